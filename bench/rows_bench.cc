@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "core/machine/state_machine.h"
-#include "real/row_store.h"
+#include "real/disk/row_store.h"
 
 namespace {
 

@@ -1,6 +1,6 @@
-// What one durable write costs, by the way in which it is made: the choice of real/segment_files.cc rests on
-// this. All ways take turns, because the disk is shared; read the ratios to a file that is appended to and
-// synced.
+// What one durable write costs, by the way in which it is made: the choice of real/disk/segment_files.cc
+// rests on this. All ways take turns, because the disk is shared; read the ratios to a file that is appended
+// to and synced.
 
 #include <fcntl.h>
 #include <fmt/format.h>

@@ -11,21 +11,21 @@
 #include <optional>
 #include <utility>
 
-#include "real/clock.h"
-#include "real/descriptors.h"
-#include "real/folder.h"
-#include "real/folder_marks.h"
-#include "real/grpc/server.h"
-#include "real/host.h"
-#include "real/http/server.h"
-#include "real/listener.h"
-#include "real/membership.h"
-#include "real/peers.h"
-#include "real/random_choices.h"
-#include "real/resp/server.h"
-#include "real/room.h"
-#include "real/scrubber.h"
-#include "real/store.h"
+#include "real/base/clock.h"
+#include "real/base/random_choices.h"
+#include "real/disk/folder.h"
+#include "real/disk/folder_marks.h"
+#include "real/disk/room.h"
+#include "real/disk/scrubber.h"
+#include "real/disk/store.h"
+#include "real/edges/grpc/server.h"
+#include "real/edges/http/server.h"
+#include "real/edges/resp/server.h"
+#include "real/host/host.h"
+#include "real/net/descriptors.h"
+#include "real/net/listener.h"
+#include "real/peers/membership.h"
+#include "real/peers/peers.h"
 
 namespace pawl::real {
 namespace {

@@ -5,8 +5,8 @@
 #include <expected>
 #include <functional>
 
-#include "real/config.h"
-#include "real/failure.h"
+#include "real/base/failure.h"
+#include "real/options/config.h"
 
 namespace pawl::real {
 

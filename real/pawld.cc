@@ -1,5 +1,5 @@
 // pawld: one node. Reads its configuration, takes its data folder, listens, and turns the loop until it is
-// told to leave. Exit codes are those of real/failure.h.
+// told to leave. Exit codes are those of real/base/failure.h.
 
 #include <fmt/format.h>
 #include <sys/resource.h>
@@ -11,7 +11,7 @@
 
 #include "core/base/check.h"
 #include "real/daemon.h"
-#include "real/offline.h"
+#include "real/offline/offline.h"
 
 namespace {
 

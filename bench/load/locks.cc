@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "real/clock.h"
-#include "real/grpc/session.h"
+#include "real/base/clock.h"
+#include "real/edges/grpc/session.h"
 
 namespace pawl::bench {
 namespace {

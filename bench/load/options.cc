@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "core/base/limits.h"
-#include "real/defaults.h"
+#include "real/base/defaults.h"
 
 namespace pawl::bench {
 namespace {

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <utility>
 
-#include "real/address.h"
-#include "real/defaults.h"
+#include "real/base/address.h"
+#include "real/base/defaults.h"
 
 namespace pawl::real::cli {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "real/base/failure.h"
 #include "real/cli/command.h"
-#include "real/failure.h"
 
 namespace pawl::real::cli {
 

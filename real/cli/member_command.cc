@@ -7,7 +7,7 @@
 #include <charconv>
 #include <string_view>
 
-#include "real/address.h"
+#include "real/base/address.h"
 
 namespace pawl::real::cli {
 namespace {

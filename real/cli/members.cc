@@ -14,10 +14,10 @@
 
 #include "core/wire/api.h"
 #include "core/wire/pawl.grpc.pb.h"
+#include "real/base/clock.h"
+#include "real/base/failure.h"
 #include "real/cli/status.h"
-#include "real/clock.h"
-#include "real/failure.h"
-#include "real/grpc/link.h"
+#include "real/edges/grpc/link.h"
 
 namespace pawl::real::cli {
 namespace {

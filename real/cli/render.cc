@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/base/overloaded.h"
-#include "real/failure.h"
+#include "real/base/failure.h"
 
 namespace pawl::real::cli {
 namespace {

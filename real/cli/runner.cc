@@ -16,12 +16,12 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "real/base/clock.h"
+#include "real/base/failure.h"
 #include "real/cli/members.h"
 #include "real/cli/render.h"
 #include "real/cli/status.h"
 #include "real/cli/under_lock.h"
-#include "real/clock.h"
-#include "real/failure.h"
 
 namespace pawl::real::cli {
 namespace {

@@ -9,7 +9,7 @@
 
 #include "real/cli/command.h"
 #include "real/cli/flags.h"
-#include "real/grpc/session.h"
+#include "real/edges/grpc/session.h"
 
 namespace pawl::real::cli {
 

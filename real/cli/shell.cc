@@ -17,7 +17,7 @@
 #include <readline/history.h>
 #include <readline/readline.h>
 
-#include "real/failure.h"
+#include "real/base/failure.h"
 
 namespace pawl::real::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/wire/pawl.grpc.pb.h"
-#include "real/grpc/link.h"
+#include "real/edges/grpc/link.h"
 
 namespace pawl::real::cli {
 namespace {

@@ -16,9 +16,9 @@
 
 #include "core/base/limits.h"
 #include "core/client/held_lock.h"
+#include "real/base/clock.h"
+#include "real/base/failure.h"
 #include "real/cli/supervisor.h"
-#include "real/clock.h"
-#include "real/failure.h"
 
 namespace pawl::real::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include "core/base/time.h"
 #include "core/machine/operation.h"
 #include "real/cli/command.h"
-#include "real/grpc/session.h"
+#include "real/edges/grpc/session.h"
 
 namespace pawl::real::cli {
 

@@ -1,7 +1,7 @@
 // Goal: answers leave in the order of their commands, whatever the order in which they become known. Method:
 // every order of three answers, beside answers that are known at once and answers in parts.
 
-#include "real/resp/answers.h"
+#include "real/edges/resp/answers.h"
 
 #include <gtest/gtest.h>
 

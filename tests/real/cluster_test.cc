@@ -192,7 +192,7 @@ TEST_F(Cluster, ANodeWithDamagedRowsGoesOnWithThoseOfAnother) {
     nodes_[index(i)]->send_signal(SIGTERM);
     EXPECT_EQ(nodes_[index(i)]->wait(), 0) << logs();
   }
-  // What real/scrubber.cc says is to be done.
+  // What real/disk/scrubber.cc says is to be done.
   std::filesystem::remove_all(rows(0));
   std::filesystem::copy(rows(1), rows(0), std::filesystem::copy_options::recursive);
   start(0);

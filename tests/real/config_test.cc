@@ -1,7 +1,7 @@
 // Goal: flags and file mean the same, a flag wins, and every wrong text gets a sentence that names it, with
 // line and column where there are any.
 
-#include "real/config.h"
+#include "real/options/config.h"
 
 #include <gtest/gtest.h>
 

@@ -13,8 +13,8 @@
 #include <memory>
 #include <vector>
 
-#include "real/log_store.h"
-#include "real/row_store.h"
+#include "real/disk/log_store.h"
+#include "real/disk/row_store.h"
 #include "tests/real/pawld_process.h"
 #include "tests/real/raw_client.h"
 #include "tests/real/temporary_folder.h"

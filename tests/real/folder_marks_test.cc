@@ -1,6 +1,6 @@
 // Goal: a folder that was copied, or put back from a copy, is known for one; a folder that stayed is not.
 
-#include "real/folder_marks.h"
+#include "real/disk/folder_marks.h"
 
 #include <gtest/gtest.h>
 

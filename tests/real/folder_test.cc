@@ -1,7 +1,7 @@
 // Goal: a data folder belongs to one node of one cluster and to one process at a time; whatever else it is
 // given is refused with a sentence and an exit code, and is left as it was.
 
-#include "real/folder.h"
+#include "real/disk/folder.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // Goal: who watches a node over HTTP learns whether it lives, whether it can serve, and its figures in the
 // form that Prometheus reads. Method: pages made from values.
 
-#include "real/http/pages.h"
+#include "real/edges/http/pages.h"
 
 #include <gtest/gtest.h>
 

@@ -6,8 +6,8 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "real/resp/parser.h"
-#include "real/resp/sequence_command.h"
+#include "real/edges/resp/parser.h"
+#include "real/edges/resp/sequence_command.h"
 
 namespace {
 

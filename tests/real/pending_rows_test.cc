@@ -1,7 +1,7 @@
 // Goal: whatever changes in which order, each key is written once, in the order of keys, with its newest
 // value. Method: random changes of names that begin alike, beside a map.
 
-#include "real/pending_rows.h"
+#include "real/disk/pending_rows.h"
 
 #include <gtest/gtest.h>
 

@@ -10,9 +10,9 @@
 #include <string>
 
 #include "core/wire/pawl.pb.h"
-#include "real/grpc/status.h"
-#include "real/resp/commands.h"
-#include "real/resp/reply.h"
+#include "real/edges/grpc/status.h"
+#include "real/edges/resp/commands.h"
+#include "real/edges/resp/reply.h"
 
 namespace pawl::real {
 namespace {

@@ -1,7 +1,7 @@
 // Goal: times of the log's lines grow on each node, and follow what was heard of others. Method: the clock by
 // itself, with clocks on the wall that a test sets.
 
-#include "real/shared_clock.h"
+#include "real/base/shared_clock.h"
 
 #include <gtest/gtest.h>
 

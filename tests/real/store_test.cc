@@ -3,7 +3,7 @@
 // damage is bytes flipped in its files. (What a power cut and a bad disk can do to the log is tried whole in
 // tests/journal.)
 
-#include "real/store.h"
+#include "real/disk/store.h"
 
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>
@@ -16,7 +16,7 @@
 #include "core/node/command.h"
 #include "core/wire/members.h"
 #include "core/wire/row.h"
-#include "real/store_options.h"
+#include "real/disk/store_options.h"
 #include "tests/real/temporary_folder.h"
 
 namespace pawl::real {

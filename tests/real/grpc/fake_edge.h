@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "real/edge.h"
+#include "real/host/edge.h"
 
 namespace pawl::real::api::test {
 

@@ -1,7 +1,7 @@
 // Goal: what clients of the gRPC API see: every call's answer, every error's status and details, and that
 // nothing they send harms the server. Method: a real server on a free port before an edge without a node.
 
-#include "real/grpc/server.h"
+#include "real/edges/grpc/server.h"
 
 #include <grpcpp/client_context.h>
 #include <grpcpp/create_channel.h>
@@ -12,7 +12,7 @@
 #include <thread>
 
 #include "core/wire/pawl.grpc.pb.h"
-#include "real/grpc/status.h"
+#include "real/edges/grpc/status.h"
 #include "tests/real/grpc/fake_edge.h"
 
 namespace pawl::real::api {

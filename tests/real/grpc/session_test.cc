@@ -1,7 +1,7 @@
 // Goal: a client's call ends well although nodes refuse, redirect, go away and come back. Method: the session
 // against real servers before edges without nodes.
 
-#include "real/grpc/session.h"
+#include "real/edges/grpc/session.h"
 
 #include <gtest/gtest.h>
 
@@ -11,7 +11,7 @@
 #include <string>
 #include <thread>
 
-#include "real/grpc/server.h"
+#include "real/edges/grpc/server.h"
 #include "tests/real/grpc/fake_edge.h"
 
 namespace pawl::real::api {

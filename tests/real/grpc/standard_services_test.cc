@@ -10,7 +10,7 @@
 
 #include <chrono>
 
-#include "real/grpc/server.h"
+#include "real/edges/grpc/server.h"
 #include "tests/real/grpc/fake_edge.h"
 #include "tests/real/raw_client.h"
 

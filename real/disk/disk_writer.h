@@ -1,0 +1,62 @@
+#pragma once
+// The disk thread: takes all writes that wait, makes one batch of them, says how far it came. Group commit
+// comes from this: while one batch is being written, the next gathers. Rows go on to their own thread. A
+// batch that finds no room waits for it: to the node that is a disk that hangs.
+
+#include <condition_variable>
+#include <functional>
+#include <mutex>
+#include <span>
+#include <thread>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "real/base/failure.h"
+#include "real/disk/disk_write.h"
+#include "real/disk/log_store.h"
+#include "real/disk/room.h"
+#include "real/disk/row_writer.h"
+
+namespace pawl::real {
+
+class DiskWriter {
+ public:
+  /// `persisted` and `failed` are called on the disk thread. After `failed` nothing is written any more. The
+  /// log belongs to this object until it is destroyed.
+  DiskWriter(LogStore& log, RowWriter& rows, Room& room, std::function<void(PersistSeq)> persisted,
+             std::function<void(Failure)> failed);
+  /// Stops without writing what waits.
+  ~DiskWriter();
+
+  /// Queues a write, in the order of `seq`. A write for which nobody waits rides with the next one that must
+  /// be synced.
+  void write(DiskWrite write);
+
+  /// Writes everything that waits, synced, and ends the thread.
+  void drain();
+
+ private:
+  enum class Phase : std::uint8_t { Running, Draining, Stopped };
+
+  void run();
+  std::vector<DiskWrite> take();
+  bool wait_for_room();
+  bool write(std::span<DiskWrite> writes);
+  void keep(node::StateWrite state);
+  bool install(DiskWrite& write);
+  void stop(Phase phase);
+
+  LogStore& log_;
+  RowWriter& rows_;
+  Room& room_;
+  std::function<void(PersistSeq)> persisted_;
+  std::function<void(Failure)> failed_;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::vector<DiskWrite> waiting_;
+  bool must_sync_ = false;
+  Phase phase_ = Phase::Running;
+  std::thread thread_;
+};
+
+}  // namespace pawl::real

@@ -1,0 +1,44 @@
+#include "real/disk/durable_file.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstring>
+
+namespace pawl::real {
+
+Failure cannot(std::string_view verb, const std::string& path, int exit_code) {
+  return {exit_code, fmt::format("cannot {} {}: {}", verb, path, std::strerror(errno))};
+}
+
+std::expected<void, Failure> sync_folder(const std::string& path, int exit_code) {
+  const int folder = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (folder < 0) return std::unexpected(cannot("open", path, exit_code));
+  const bool is_synced = ::fsync(folder) == 0;
+  const Failure failure = cannot("sync", path, exit_code);
+  ::close(folder);
+  if (!is_synced) return std::unexpected(failure);
+  return {};
+}
+
+std::expected<void, Failure> write_durably(const std::string& folder, const std::string& path,
+                                           const std::string& text) {
+  const std::string next = path + ".next";
+  const int file = ::open(next.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  if (file < 0) return std::unexpected(cannot("create", next));
+  const ssize_t written = ::write(file, text.data(), text.size());
+  if (written >= 0 && static_cast<std::size_t>(written) < text.size()) errno = ENOSPC;
+  const bool is_written = written == static_cast<ssize_t>(text.size()) && ::fsync(file) == 0;
+  const Failure failure = cannot("write", next);
+  ::close(file);
+  if (!is_written) {
+    ::unlink(next.c_str());
+    return std::unexpected(failure);
+  }
+  if (::rename(next.c_str(), path.c_str()) != 0) return std::unexpected(cannot("rename", next));
+  return sync_folder(folder, kExitCannotCreate);
+}
+
+}  // namespace pawl::real

@@ -1,0 +1,244 @@
+#include "real/disk/folder.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <cstring>
+#include <filesystem>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "core/base/digest.h"
+#include "real/disk/durable_file.h"
+
+namespace pawl::real {
+namespace {
+
+/// 3: remembered requests lie on pages. A start brings folders of format 2 there.
+constexpr std::uint64_t kFormat = 3;
+constexpr std::uint64_t kOldestFormat = 2;
+constexpr std::size_t kTextBytesMax = 4096;
+
+enum class State : std::uint8_t { New, Ready };
+
+std::string identity_text(Identity identity, State state, std::uint64_t format = kFormat) {
+  std::string text =
+      fmt::format("pawl data folder\nformat {}\ncluster {}\nnode {}\nstate {}\n", format,
+                  identity.cluster.value, identity.node.value, state == State::New ? "new" : "ready");
+  const Digest digest = Hasher{}.add(std::string_view(text)).finish();
+  return text + fmt::format("check {:016x}\n", digest.low);
+}
+
+std::optional<std::uint64_t> field(std::string_view text, std::string_view label) {
+  const std::size_t at = text.find(fmt::format("\n{} ", label));
+  if (at == std::string_view::npos) return std::nullopt;
+  const char* begin = text.data() + at + label.size() + 2;
+  std::uint64_t number = 0;
+  const auto [end, error] = std::from_chars(begin, text.data() + text.size(), number);
+  if (error != std::errc{} || end == text.data() + text.size() || *end != '\n') return std::nullopt;
+  return number;
+}
+
+struct Found {
+  Identity identity;
+  /// Whether its first start was finished.
+  State state = State::New;
+  std::uint64_t format = kFormat;
+};
+
+std::expected<Found, Failure> read_identity(const std::string& path, std::string_view text) {
+  const auto format = field(text, "format");
+  if (!text.starts_with("pawl data folder\n") || !format) {
+    return std::unexpected(
+        Failure{kExitData, fmt::format("{} is damaged or not pawl's; give another --data, or put back this "
+                                       "file from before; nothing was touched",
+                                       path)});
+  }
+  if (*format > kFormat) {
+    return std::unexpected(Failure{
+        kExitData,
+        fmt::format("{} has format {}, this pawld knows up to {}; use the newer pawld; nothing was touched",
+                    path, *format, kFormat)});
+  }
+  if (*format < kOldestFormat) {
+    return std::unexpected(Failure{
+        kExitData,
+        fmt::format(
+            "{} has format {}, this pawld knows none before {}; go on with the pawld that wrote it, or "
+            "begin a new cluster in other folders; nothing was touched",
+            path, *format, kOldestFormat)});
+  }
+  const auto cluster = field(text, "cluster");
+  const auto node = field(text, "node");
+  if (cluster && node) {
+    const Identity found{ClusterId{*cluster}, NodeId{*node}};
+    for (const State state : {State::Ready, State::New})
+      if (text == identity_text(found, state, *format)) return Found{found, state, *format};
+  }
+  return std::unexpected(Failure{
+      kExitData,
+      fmt::format(
+          "{} is damaged (its checksum does not fit); put back this file from before; nothing was touched",
+          path)});
+}
+
+Failure belongs_to_another(const std::string& path, Identity found, Identity wanted) {
+  return {kExitData,
+          fmt::format("{} says: node {} of cluster {}; this is node {} of cluster {}; "
+                      "give the folder that belongs to it, or a new one; nothing was touched",
+                      path, found.node.value, found.cluster.value, wanted.node.value, wanted.cluster.value)};
+}
+
+/// Whether the folder holds nothing but what an interrupted first start leaves behind.
+bool is_virgin(const std::string& path) {
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
+    const std::string name = entry.path().filename();
+    if (name != "LOCK" && name != "identity.next" && name != "lost+found") return false;
+  }
+  return !error;
+}
+
+/// `flags`: of open(2). A folder without a lock, that is not to get one, is nobody's.
+std::expected<int, Failure> lock_folder(const std::string& path, int flags) {
+  const std::string file = path + "/LOCK";
+  const int lock = ::open(file.c_str(), flags | O_CLOEXEC, 0600);
+  if (lock < 0 && errno == ENOENT) return lock;
+  if (lock < 0) return std::unexpected(cannot("create", file));
+  if (::flock(lock, LOCK_EX | LOCK_NB) == 0) return lock;
+  const bool is_taken = errno == EWOULDBLOCK;
+  const Failure failure = cannot("lock", file);
+  ::close(lock);
+  if (!is_taken) return std::unexpected(failure);
+  return std::unexpected(
+      Failure{kExitTryLater,
+              fmt::format("another process uses the data folder {}; stop it, or give another --data", path)});
+}
+
+}  // namespace
+
+std::expected<std::optional<std::string>, Failure> read_file(const std::string& path) {
+  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (file < 0 && errno == ENOENT) return std::optional<std::string>{};
+  if (file < 0) return std::unexpected(cannot("open", path));
+  std::array<char, kTextBytesMax> bytes;
+  const ssize_t count = ::read(file, bytes.data(), bytes.size());
+  const Failure failure = cannot("read", path);
+  ::close(file);
+  if (count < 0) return std::unexpected(failure);
+  return std::string(bytes.data(), static_cast<std::size_t>(count));
+}
+
+std::expected<Folder, Failure> Folder::open(const std::string& path, Identity identity) {
+  const std::string identity_path = path + "/identity";
+  std::error_code error;
+  std::filesystem::create_directories(path, error);
+  if (error) {
+    return std::unexpected(
+        Failure{kExitCannotCreate, fmt::format("cannot make the data folder {}: {}", path, error.message())});
+  }
+  auto found = read_file(identity_path);
+  if (!found) return std::unexpected(found.error());
+  if (!*found && !is_virgin(path)) {
+    return std::unexpected(
+        Failure{kExitData, fmt::format("{} holds files but no identity: it is no data folder of pawl, "
+                                       "or its identity is lost; nothing was touched",
+                                       path)});
+  }
+  State state = State::New;
+  std::uint64_t format = kFormat;
+  if (*found) {
+    const auto known = read_identity(identity_path, **found);
+    if (!known) return std::unexpected(known.error());
+    if (known->identity != identity)
+      return std::unexpected(belongs_to_another(identity_path, known->identity, identity));
+    state = known->state;
+    format = known->format;
+  }
+
+  auto lock = lock_folder(path, O_RDWR | O_CREAT);
+  if (!lock) return std::unexpected(lock.error());
+  Folder folder(path, identity, *lock);
+  folder.is_current_ = format == kFormat;
+  if (state == State::Ready) return folder;
+
+  folder.is_new_ = true;
+  ::chmod(path.c_str(), 0700);
+  if (auto written = write_durably(path, identity_path, identity_text(identity, State::New)); !written) {
+    return std::unexpected(written.error());
+  }
+  // What an interrupted first start left of log and rows was never used.
+  for (const std::string& unused : {folder.log_path(), folder.rows_path()}) {
+    std::filesystem::remove_all(unused, error);
+    if (error) {
+      return std::unexpected(
+          Failure{kExitCannotCreate, fmt::format("cannot clear {}: {}", unused, error.message())});
+    }
+  }
+  return folder;
+}
+
+std::expected<Folder, Failure> Folder::look(const std::string& path) {
+  const std::string identity_path = path + "/identity";
+  const auto text = read_file(identity_path);
+  if (!text) return std::unexpected(text.error());
+  if (!*text) {
+    return std::unexpected(Failure{
+        kExitData, fmt::format("{} is no data folder of pawl: there is no file identity in it", path)});
+  }
+  const auto known = read_identity(identity_path, **text);
+  if (!known) return std::unexpected(known.error());
+  const auto lock = lock_folder(path, O_RDONLY);
+  if (!lock) return std::unexpected(lock.error());
+  Folder folder(path, known->identity, *lock);
+  folder.is_new_ = known->state == State::New;
+  return folder;
+}
+
+Folder::Folder(Folder&& other) noexcept
+    : path_(std::move(other.path_)),
+      identity_(other.identity_),
+      lock_(std::exchange(other.lock_, -1)),
+      is_new_(other.is_new_),
+      is_current_(other.is_current_) {}
+
+Folder::~Folder() {
+  if (lock_ >= 0) ::close(lock_);
+}
+
+std::expected<std::string, Failure> Folder::read(const std::string& name) const {
+  auto text = read_file(path_of(name));
+  if (!text) return std::unexpected(text.error());
+  if (!*text) {
+    return std::unexpected(Failure{
+        kExitData,
+        fmt::format("{} is missing; put back this file from before; nothing was touched", path_of(name))});
+  }
+  return **std::move(text);
+}
+
+std::expected<void, Failure> Folder::write(const std::string& name, const std::string& text) const {
+  return write_durably(path_, path_of(name), text);
+}
+
+std::expected<void, Failure> Folder::make_current() {
+  if (is_current_) return {};
+  auto written = write_durably(path_, path_ + "/identity", identity_text(identity_, State::Ready));
+  if (written) is_current_ = true;
+  return written;
+}
+
+std::expected<void, Failure> Folder::mark_ready() {
+  auto written = write_durably(path_, path_ + "/identity", identity_text(identity_, State::Ready));
+  if (written) is_new_ = false;
+  return written;
+}
+
+}  // namespace pawl::real

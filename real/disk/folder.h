@@ -1,0 +1,79 @@
+#pragma once
+// A node's data folder: whose it is, and that only one process has it.
+//
+//   DIR/LOCK       locked (flock) by the process that uses the folder
+//   DIR/identity   text: format, cluster, node, state, checksum; replaced whole
+//   DIR/members    text: the members of its cluster (membership.h)
+//   DIR/marks      text: where its files lie (folder_marks.h)
+//   DIR/log/       the log (core/journal)
+//   DIR/rows/      the rows, in RocksDB
+//   DIR/reserve    room that is put by (room.h)
+//
+// docs/FORMATS.md says what is in them. A folder of another cluster, another node or another format is
+// refused before anything in it is touched.
+
+#include <cstdint>
+#include <expected>
+#include <optional>
+#include <string>
+
+#include "core/base/ids.h"
+#include "real/base/failure.h"
+
+namespace pawl::real {
+
+struct Identity {
+  ClusterId cluster;
+  NodeId node;
+  bool operator==(const Identity&) const = default;
+};
+
+/// The whole text of a small file; none if there is no such file.
+std::expected<std::optional<std::string>, Failure> read_file(const std::string& path);
+
+class Folder {
+ public:
+  /// Makes or opens the folder, locks it and checks that it is `identity`'s. Errors: kExitTryLater if another
+  /// process has it, kExitData if it is another's or damaged, kExitCannotCreate if it cannot be made or
+  /// written.
+  static std::expected<Folder, Failure> open(const std::string& path, Identity identity);
+
+  /// The folder of a node that does not run, whoever's it is. Nothing in it is changed. Errors: as with
+  /// open().
+  static std::expected<Folder, Failure> look(const std::string& path);
+
+  Folder(Folder&& other) noexcept;
+  Folder& operator=(Folder&&) = delete;
+  ~Folder();
+
+  /// Where log and rows are to be. If is_new, nothing is there yet and the node's whole state is to be made.
+  std::string log_path() const { return path_ + "/log"; }
+  std::string rows_path() const { return path_ + "/rows"; }
+  bool is_new() const { return is_new_; }
+  Identity identity() const { return identity_; }
+
+  /// A file of the folder itself. `write` replaces it so that after a crash the old or the new text is there,
+  /// whole.
+  std::string path_of(const std::string& name) const { return path_ + "/" + name; }
+  const std::string& path() const { return path_; }
+  std::expected<std::string, Failure> read(const std::string& name) const;
+  std::expected<void, Failure> write(const std::string& name, const std::string& text) const;
+
+  /// What is written from now on may be of the newest format: older programs are refused.
+  std::expected<void, Failure> make_current();
+
+  /// Log and rows stand, durably: from now on a folder without them is damaged and not new.
+  std::expected<void, Failure> mark_ready();
+
+ private:
+  Folder(std::string path, Identity identity, int lock)
+      : path_(std::move(path)), identity_(identity), lock_(lock) {}
+
+  std::string path_;
+  Identity identity_;
+  int lock_ = -1;
+  bool is_new_ = false;
+  bool is_current_ = true;
+};
+
+}  // namespace pawl::real

@@ -1,0 +1,426 @@
+#include "real/disk/row_store.h"
+
+#include <fmt/format.h>
+#include <rocksdb/env.h>
+#include <rocksdb/write_batch.h>
+
+#include <algorithm>
+#include <cstdarg>
+#include <filesystem>
+#include <future>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <system_error>
+
+#include "real/disk/store_options.h"
+
+namespace pawl::real {
+namespace {
+
+constexpr const char* kAppliedKey = "m";
+/// The rows lie in one of two ranges of keys, as the mark says; it comes before both.
+constexpr char kFirstRange = 'r';
+constexpr char kSecondRange = 's';
+/// Who asks for no further part has gone, and files are kept for it.
+constexpr std::chrono::seconds kIdleMax{60};
+
+/// The database keeps a log beside its files; who only looks leaves none.
+class Silence : public rocksdb::Logger {
+ public:
+  using rocksdb::Logger::Logv;
+  void Logv(const char*, std::va_list) override {}
+};
+
+char prefix_of(bool is_second_range) { return is_second_range ? kSecondRange : kFirstRange; }
+
+void drop_range(char prefix, rocksdb::WriteBatch& batch) {
+  batch.DeleteRange(std::string(1, prefix), std::string(1, static_cast<char>(prefix + 1)))
+      .PermitUncheckedError();
+}
+
+std::string_view view(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
+rocksdb::Slice slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
+
+/// Of the remembered request whose change stands under that key; none: it is another row's.
+std::optional<std::uint64_t> request_at(std::string_view key) { return wire::order_in_key(key.substr(1)); }
+
+/// The database begins a log at each start, though rows are written without it, and would keep an empty one
+/// of each start that nothing was flushed in.
+void drop_empty_logs(const std::string& path) {
+  // What cannot be read here the database will not read either, and say so.
+  std::error_code ignored;
+  std::filesystem::directory_iterator file(path, ignored);
+  for (; file != std::filesystem::directory_iterator(); file.increment(ignored)) {
+    if (file->path().extension() == ".log" && file->file_size(ignored) == 0)
+      std::filesystem::remove(file->path(), ignored);
+  }
+}
+
+rocksdb::ReadOptions careful() {
+  rocksdb::ReadOptions options;
+  options.verify_checksums = true;
+  return options;
+}
+
+/// They lie in the order in which they came, and are kept in that of the times in their keys: put into it
+/// many at a time, nearly each stands behind the one before.
+class ByTheirTimes {
+ public:
+  explicit ByTheirTimes(machine::StoredState& state) : state_(state) { numbers_.reserve(kAtOnce); }
+
+  void add(const machine::RememberedNumbers& numbers) {
+    numbers_.push_back(numbers);
+    if (numbers_.size() == kAtOnce) flush();
+  }
+  void flush() {
+    places_.clear();
+    for (const machine::RememberedNumbers& each : numbers_) places_.push_back({each.key, &each});
+    std::ranges::sort(places_, {}, &Place::key);
+    for (const Place& place : places_) state_.add(*place.numbers);
+    numbers_.clear();
+  }
+
+ private:
+  static constexpr std::size_t kAtOnce = 1U << 15U;
+  struct Place {
+    machine::TimedKey key;
+    const machine::RememberedNumbers* numbers;
+  };
+  machine::StoredState& state_;
+  std::vector<machine::RememberedNumbers> numbers_;
+  std::vector<Place> places_;
+};
+
+Failure damaged(std::string_view what) {
+  return {kExitDisk, fmt::format("the rows are damaged: {}; nothing was changed. {}", what, kDamageAdvice)};
+}
+
+}  // namespace
+
+std::expected<RowStore, Failure> RowStore::open(const std::string& path, OpenMode mode,
+                                                std::function<void(Failure)> background_failure) {
+  rocksdb::Options options = store_options(std::move(background_failure));
+  options.create_if_missing = mode == OpenMode::Create;
+  options.error_if_exists = mode == OpenMode::Create;
+  if (mode == OpenMode::MustExist) drop_empty_logs(path);
+  // A start has something better to do with the disk and the processor, until read() is done.
+  options.disable_auto_compactions = mode == OpenMode::MustExist;
+  rocksdb::DB* database = nullptr;
+  if (mode == OpenMode::Look) options.info_log = std::make_shared<Silence>();
+  const rocksdb::Status status = mode == OpenMode::Look
+                                     ? rocksdb::DB::OpenForReadOnly(options, path, &database)
+                                     : rocksdb::DB::Open(options, path, &database);
+  if (status.ok()) return RowStore(std::unique_ptr<rocksdb::DB>(database), mode == OpenMode::Look);
+  if (mode == OpenMode::Create) {
+    return std::unexpected(Failure{
+        kExitCannotCreate,
+        fmt::format("cannot create the database {}: {}; is the disk full?", path, status.ToString())});
+  }
+  if (status.IsNoSpace()) {
+    return std::unexpected(Failure{
+        kExitDisk,
+        fmt::format("cannot open the database {}: {}; free some space and start again; nothing is lost", path,
+                    status.ToString())});
+  }
+  return std::unexpected(damaged(status.ToString()));
+}
+
+std::expected<wire::AppliedMark, Failure> RowStore::read(machine::StoredState& state) {
+  wire::AppliedMark applied;
+  std::string bytes;
+  const rocksdb::Status status = database_->Get(careful(), kAppliedKey, &bytes);
+  if (!status.ok() && !status.IsNotFound()) return std::unexpected(damaged(status.ToString()));
+  if (status.ok()) {
+    const auto mark = wire::decode_applied(bytes);
+    if (!mark) return std::unexpected(damaged(mark.error().detail));
+    applied = *mark;
+  }
+  const char prefix = prefix_of(applied.is_second_range);
+  // Every byte of its files, those that no row needs included: a later compaction would read them.
+  auto files =
+      std::async(std::launch::async, [&] { return database_->VerifyFileChecksums(rocksdb::ReadOptions()); });
+  // There may be ten million remembered requests. Two threads read half of them each.
+  const std::string middle = middle_of_requests(prefix);
+  machine::StoredState second_half;
+  auto other = std::async(std::launch::async, [&]() -> std::expected<bool, Failure> {
+    return middle.empty() ? std::expected<bool, Failure>(false) : read_rows(middle, {}, prefix, second_half);
+  });
+  const auto first = read_rows({}, middle, prefix, state);
+  const auto second = other.get();
+  if (!first || !second) return std::unexpected(first ? second.error() : first.error());
+  if (const rocksdb::Status sound = files.get(); !sound.ok())
+    return std::unexpected(damaged(sound.ToString()));
+  state.add(std::move(second_half));
+  // That changes files, even of a database which was opened to be read.
+  if (!only_looks_)
+    database_->EnableAutoCompaction({database_->DefaultColumnFamily()}).PermitUncheckedError();
+  is_second_range_ = applied.is_second_range;
+  has_loose_requests_ = *first || *second;
+  return applied;
+}
+
+/// The key of a page with about as many requests before it as behind it; empty: they are few.
+std::string RowStore::middle_of_requests(char prefix) const {
+  std::string bytes;
+  const std::string head_key = wire::encode_row_key(machine::HeadRowKey{});
+  if (!database_->Get(careful(), prefix + head_key, &bytes).ok()) return {};
+  const auto row = wire::decode_row(head_key, bytes);
+  const auto* head = row ? std::get_if<machine::MachineHead>(&*row) : nullptr;
+  constexpr std::uint64_t kMany = 100'000;
+  if (head == nullptr || head->remembered.value_or(0) < kMany || head->next_order < *head->remembered)
+    return {};
+  // The newest are all there; before them one may be left here and there.
+  return prefix + wire::encode_page_key(head->next_order - *head->remembered / 2);
+}
+
+/// What a version before this one wrote is put on pages. Each step is whole, and a start goes on with the
+/// rest.
+std::expected<void, Failure> RowStore::give_pages() {
+  if (!std::exchange(has_loose_requests_, false)) return {};
+  const char prefix = prefix_of(is_second_range_);
+  constexpr int kAtOnce = 10'000;
+  const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(careful()));
+  it->Seek(prefix + wire::encode_row_key(machine::RequestRowKey{0}));
+  while (it->Valid() && request_at(view(it->key()))) {
+    PendingRows rows;
+    rocksdb::WriteBatch batch;
+    for (int count = 0; count < kAtOnce && it->Valid() && request_at(view(it->key())); ++count, it->Next()) {
+      const auto row = wire::decode_row(view(it->key()).substr(1), view(it->value()));
+      if (!row) return std::unexpected(damaged(row.error().detail));
+      rows.add(prefix, *row);
+      batch.Delete(it->key()).PermitUncheckedError();
+    }
+    if (auto added = put(rows, prefix, batch); !added) return added;
+    if (auto written = write(batch); !written) return written;
+  }
+  if (!it->status().ok()) return std::unexpected(damaged(it->status().ToString()));
+  return {};
+}
+
+/// All rows whose keys lie before `end` and not before `begin`; an empty one is no bound.
+std::expected<bool, Failure> RowStore::read_rows(std::string_view begin, std::string_view end, char prefix,
+                                                 machine::StoredState& state) const {
+  bool has_loose_requests = false;
+  ByTheirTimes numbers(state);
+  const rocksdb::Slice bound(end.data(), end.size());
+  rocksdb::ReadOptions options = careful();
+  if (!end.empty()) options.iterate_upper_bound = &bound;
+  options.readahead_size = 2U << 20U;
+  const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(options));
+  for (it->Seek(rocksdb::Slice(begin.data(), begin.size())); it->Valid(); it->Next()) {
+    const std::string_view key = view(it->key());
+    if (key == kAppliedKey) continue;
+    const bool is_row = !key.empty() && (key.front() == kFirstRange || key.front() == kSecondRange);
+    if (!is_row) return std::unexpected(damaged("a key of no kind"));
+    // Left of a state that never became whole, or of the one before it.
+    if (key.front() != prefix) continue;
+    if (const auto first = wire::decode_page_key(key.substr(1))) {
+      for (wire::PageReader page(*first, view(it->value())); !page.is_at_end();) {
+        if (auto next = page.next(); !next) return std::unexpected(damaged(next.error().detail));
+        if (page.numbers()) {
+          numbers.add(*page.numbers());
+        } else {
+          state.add(page.request());
+        }
+      }
+      continue;
+    }
+    has_loose_requests = has_loose_requests || request_at(key);
+    auto row = wire::decode_row(key.substr(1), view(it->value()));
+    if (!row) return std::unexpected(damaged(row.error().detail));
+    state.add(*std::move(row));
+  }
+  if (!it->status().ok()) return std::unexpected(damaged(it->status().ToString()));
+  numbers.flush();
+  return has_loose_requests;
+}
+
+Failure RowStore::failed(std::string_view verb, const rocksdb::Status& status) {
+  lacks_room_ = status.IsNoSpace();
+  return {kExitDisk, fmt::format("the database could not {}: {}", verb, status.ToString()), lacks_room_};
+}
+
+void RowStore::go_on() {
+  // A failure shows in what is done next.
+  if (std::exchange(lacks_room_, false)) database_->Resume().PermitUncheckedError();
+}
+
+RowStore::~RowStore() {
+  // The database flushes when it is closed. What cannot be written is in the log.
+  if (database_) static_cast<void>(write_pending());
+}
+
+void RowStore::add(const node::RowsWrite& rows) {
+  pending_.add(prefix_of(is_second_range_), rows.changes);
+  const wire::AppliedMark applied{
+      .index = rows.applied, .time = rows.applied_time, .is_second_range = is_second_range_};
+  pending_.put(kAppliedKey, wire::encode_applied(applied));
+  drop_idle_readings();
+}
+
+std::expected<void, Failure> RowStore::put(PendingRows& rows, char prefix, rocksdb::WriteBatch& batch) const {
+  std::expected<void, Failure> done;
+  std::vector<wire::PageChange> page;
+  const auto finish_page = [&] {
+    if (!page.empty() && done) done = change_page(prefix, page, batch);
+    page.clear();
+  };
+  // A batch in memory takes every operation; only the write itself can fail.
+  rows.for_each([&](std::string_view key, std::optional<std::string_view> value) {
+    if (const auto order = request_at(key)) {
+      if (!page.empty() && wire::page_of(page.front().order) != wire::page_of(*order)) finish_page();
+      page.push_back({*order, value});
+    } else if (value) {
+      batch.Put(slice(key), slice(*value)).PermitUncheckedError();
+    } else {
+      batch.Delete(slice(key)).PermitUncheckedError();
+    }
+  });
+  finish_page();
+  return done;
+}
+
+std::expected<void, Failure> RowStore::change_page(char prefix, std::span<const wire::PageChange> changes,
+                                                   rocksdb::WriteBatch& batch) const {
+  const std::string key = prefix + wire::encode_page_key(changes.front().order);
+  std::string before;
+  const rocksdb::Status found = database_->Get(careful(), key, &before);
+  if (!found.ok() && !found.IsNotFound()) return std::unexpected(damaged(found.ToString()));
+  const auto after = wire::change_page(before, changes);
+  if (!after) return std::unexpected(damaged(after.error().detail));
+  if (!after->empty()) batch.Put(key, *after).PermitUncheckedError();
+  if (after->empty() && found.ok()) batch.Delete(key).PermitUncheckedError();
+  return {};
+}
+
+/// One batch: rows and mark reach the disk together, whenever the database makes a file of what it holds.
+std::expected<void, Failure> RowStore::write_pending() {
+  if (pending_.empty()) return {};
+  rocksdb::WriteBatch batch(pending_.bytes());
+  if (auto added = put(pending_, prefix_of(is_second_range_), batch); !added) return added;
+  if (auto written = write(batch); !written) return written;
+  pending_.clear();
+  return {};
+}
+
+std::expected<void, Failure> RowStore::write(rocksdb::WriteBatch& batch) {
+  go_on();
+  rocksdb::WriteOptions options;
+  options.disableWAL = true;
+  const rocksdb::Status status = database_->Write(options, &batch);
+  if (!status.ok()) return std::unexpected(failed("write", status));
+  return {};
+}
+
+std::vector<RowStore::Table> RowStore::tables() const {
+  std::vector<rocksdb::LiveFileMetaData> files;
+  database_->GetLiveFilesMetaData(&files);
+  std::vector<Table> tables;
+  for (const rocksdb::LiveFileMetaData& file : files)
+    tables.push_back({file.db_path + file.name, file.file_checksum});
+  return tables;
+}
+
+std::expected<void, Failure> RowStore::write(const node::StateWrite& state) {
+  const char prefix = prefix_of(!is_second_range_);
+  if (state.is_new) {
+    rocksdb::WriteBatch batch;
+    drop_range(prefix, batch);
+    if (auto dropped = write(batch); !dropped) return dropped;
+  }
+  PendingRows rows;
+  for (const auto& part : state.parts)
+    for (const machine::Row& row : part->rows) rows.add(prefix, row);
+  rocksdb::WriteBatch batch;
+  if (auto added = put(rows, prefix, batch); !added) return added;
+  return write(batch);
+}
+
+std::expected<void, Failure> RowStore::install(raft::LogPosition last, ClusterTime time,
+                                               std::string members) {
+  rocksdb::WriteBatch batch;
+  const wire::AppliedMark applied{.index = last.index,
+                                  .time = time,
+                                  .installed = last.term,
+                                  .is_second_range = !is_second_range_,
+                                  .members = std::move(members)};
+  batch.Put(kAppliedKey, wire::encode_applied(applied)).PermitUncheckedError();
+  drop_range(prefix_of(is_second_range_), batch);
+  if (auto written = write(batch); !written) return written;
+  // They are of the state that was dropped.
+  pending_.clear();
+  is_second_range_ = !is_second_range_;
+  return {};
+}
+
+std::expected<node::RowsRead, Failure> RowStore::read(const node::ReadRows& wanted) {
+  if (wanted.part == 0) {
+    // An older state would do, and is what there is without room.
+    if (auto written = write_pending(); !written && !written.error().lacks_room)
+      return std::unexpected(written.error());
+    Reading reading{.rows = std::unique_ptr<rocksdb::Iterator>(database_->NewIterator(careful())),
+                    .mark = {},
+                    .part = 0,
+                    .used_at = {}};
+    reading.rows->Seek(kAppliedKey);
+    if (reading.rows->Valid() && view(reading.rows->key()) == kAppliedKey) {
+      const auto mark = wire::decode_applied(view(reading.rows->value()));
+      if (!mark) return std::unexpected(damaged(mark.error().detail));
+      reading.mark = *mark;
+    }
+    reading.rows->Seek(std::string(1, prefix_of(reading.mark.is_second_range)));
+    readings_.insert_or_assign(wanted.reader, std::move(reading));
+  }
+  node::RowsRead read{.reader = wanted.reader,
+                      .part = wanted.part,
+                      .applied = {},
+                      .applied_time = {},
+                      .rows = {},
+                      .is_final = false};
+  const auto found = readings_.find(wanted.reader);
+  // Of a state that is read no more nothing is given: whoever asks begins anew.
+  if (found == readings_.end() || found->second.part != wanted.part) return read;
+  Reading& reading = found->second;
+  read.applied = reading.mark.index;
+  read.applied_time = reading.mark.time;
+  const char prefix = prefix_of(reading.mark.is_second_range);
+  std::uint64_t bytes = 0;
+  rocksdb::Iterator& it = *reading.rows;
+  const auto has_more = [&] { return it.Valid() && view(it.key()).front() == prefix; };
+  for (; has_more() && (bytes < wanted.bytes || read.rows.empty()); it.Next()) {
+    bytes += it.key().size() + it.value().size();
+    if (const auto first = wire::decode_page_key(view(it.key()).substr(1))) {
+      for (wire::PageReader page(*first, view(it.value())); !page.is_at_end();) {
+        if (auto next = page.next(); !next) return std::unexpected(damaged(next.error().detail));
+        read.rows.emplace_back(page.request());
+      }
+      continue;
+    }
+    auto row = wire::decode_row(view(it.key()).substr(1), view(it.value()));
+    if (!row) return std::unexpected(damaged(row.error().detail));
+    read.rows.push_back(*std::move(row));
+  }
+  if (!it.status().ok()) return std::unexpected(damaged(it.status().ToString()));
+  read.is_final = !has_more();
+  ++reading.part;
+  reading.used_at = std::chrono::steady_clock::now();
+  if (read.is_final) readings_.erase(found);
+  return read;
+}
+
+void RowStore::drop_idle_readings() {
+  if (readings_.empty()) return;
+  const auto now = std::chrono::steady_clock::now();
+  std::erase_if(readings_, [&](const auto& each) { return now - each.second.used_at > kIdleMax; });
+}
+
+std::expected<void, Failure> RowStore::flush() {
+  go_on();
+  if (auto written = write_pending(); !written) return written;
+  const rocksdb::Status status = database_->Flush(rocksdb::FlushOptions());
+  if (!status.ok()) return std::unexpected(failed("flush its rows", status));
+  return {};
+}
+
+}  // namespace pawl::real

@@ -1,0 +1,110 @@
+#pragma once
+// The rows of the replicated state in RocksDB, with the mark where they stand. They are a checkpoint of the
+// log: what changes is gathered, and becomes durable as a whole when it is flushed. After a crash the rows
+// are those of some earlier flush(). It belongs to one thread at a time: the one that boots, then the row
+// writer's.
+
+#include <rocksdb/db.h>
+#include <rocksdb/write_batch.h>
+
+#include <chrono>
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/machine/stored_state.h"
+#include "core/node/effects.h"
+#include "core/wire/request_page.h"
+#include "core/wire/row.h"
+#include "real/base/failure.h"
+#include "real/disk/pending_rows.h"
+
+namespace pawl::real {
+
+enum class OpenMode : std::uint8_t { Create, MustExist, Look };
+
+class RowStore {
+ public:
+  /// Opens the database in the folder `path`. `background_failure` is called, from a thread of the database's
+  /// own, when a flush or compaction failed: the node must stop. Errors: kExitCannotCreate, kExitDisk.
+  static std::expected<RowStore, Failure> open(const std::string& path, OpenMode mode,
+                                               std::function<void(Failure)> background_failure);
+
+  /// All rows, added to `state`, and where they stand. Error kExitDisk: something is damaged.
+  std::expected<wire::AppliedMark, Failure> read(machine::StoredState& state);
+
+  /// What a version before this one wrote is put on pages, if read() found such. Errors as with write().
+  std::expected<void, Failure> give_pages();
+
+  RowStore(RowStore&&) = default;
+  /// Flushes, as far as it can: a start after an orderly end has less of the log to apply again.
+  ~RowStore();
+
+  /// They are durable and can be read when they are flushed.
+  void add(const node::RowsWrite& rows);
+  /// Keeps rows of a state that is not whole yet beside the present ones. Error kExitDisk: this process must
+  /// not write again, unless it was room that lacked.
+  std::expected<void, Failure> write(const node::StateWrite& state);
+  /// They are all of the state after entry `last`, where `members` (wire::AppliedMark) belonged to the group,
+  /// and the rows from now on; the others are dropped. At a crash both have happened or neither. Errors as
+  /// with write().
+  std::expected<void, Failure> install(raft::LogPosition last, ClusterTime time, std::string members);
+
+  /// Rows for another member, as node::ReadRows says. Error kExitDisk: something is damaged.
+  std::expected<node::RowsRead, Failure> read(const node::ReadRows& wanted);
+
+  /// A file of the database and the checksum of all its bytes, as RocksDB's own CRC32C gives it.
+  struct Table {
+    std::string path;
+    std::string checksum;
+  };
+  /// The files that count now. Any thread.
+  std::vector<Table> tables() const;
+
+  /// What was written is durable. Errors as with write().
+  std::expected<void, Failure> flush();
+
+ private:
+  RowStore(std::unique_ptr<rocksdb::DB> database, bool only_looks)
+      : database_(std::move(database)), only_looks_(only_looks) {}
+
+  /// After a write or flush that found no room the database takes none until it is told to go on.
+  void go_on();
+  Failure failed(std::string_view verb, const rocksdb::Status& status);
+  /// What is being read for a member: an iterator sees the rows as they were when it was made.
+  struct Reading {
+    std::unique_ptr<rocksdb::Iterator> rows;
+    wire::AppliedMark mark;
+    std::uint64_t part = 0;
+    std::chrono::steady_clock::time_point used_at;
+  };
+  std::string middle_of_requests(char prefix) const;
+  /// True: there are remembered requests that lie on no page.
+  std::expected<bool, Failure> read_rows(std::string_view begin, std::string_view end, char prefix,
+                                         machine::StoredState& state) const;
+  /// Adds to `batch` what the rows come to, which lie in the range with that prefix.
+  std::expected<void, Failure> put(PendingRows& rows, char prefix, rocksdb::WriteBatch& batch) const;
+  std::expected<void, Failure> change_page(char prefix, std::span<const wire::PageChange> changes,
+                                           rocksdb::WriteBatch& batch) const;
+  std::expected<void, Failure> write(rocksdb::WriteBatch& batch);
+  void drop_idle_readings();
+  std::expected<void, Failure> write_pending();
+
+  std::unique_ptr<rocksdb::DB> database_;
+  PendingRows pending_;
+  bool lacks_room_ = false;
+  bool is_second_range_ = false;
+  bool only_looks_ = false;
+  /// read() found remembered requests that lie on no page.
+  bool has_loose_requests_ = false;
+  std::map<NodeId, Reading> readings_;
+};
+
+}  // namespace pawl::real

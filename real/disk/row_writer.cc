@@ -1,0 +1,131 @@
+#include "real/disk/row_writer.h"
+
+#include <memory>
+#include <utility>
+
+namespace pawl::real {
+namespace {
+
+/// A start applies the entries behind the last flush again: some 100,000 requests. Until then the log keeps
+/// them in memory, where they take several times as much.
+constexpr std::uint64_t kEntryBytesMax = 8U << 20U;
+/// It reads the log's files; a request that came alone takes a block of its own there.
+constexpr std::uint64_t kLogBytesMax = 16U << 20U;
+
+}  // namespace
+
+RowWriter::RowWriter(RowStore& store, Room& room, std::function<void(LogIndex)> persisted,
+                     std::function<void(Failure)> failed)
+    : store_(store),
+      room_(room),
+      persisted_(std::move(persisted)),
+      failed_(std::move(failed)),
+      thread_([this] { run(); }) {}
+
+RowWriter::~RowWriter() {
+  {
+    const std::lock_guard lock(mutex_);
+    is_stopped_ = true;
+  }
+  changed_.notify_all();
+  thread_.join();
+}
+
+void RowWriter::write(node::RowsWrite rows, std::uint64_t log_bytes) {
+  {
+    const std::lock_guard lock(mutex_);
+    waiting_.push_back({std::move(rows), log_bytes, nullptr});
+  }
+  changed_.notify_all();
+}
+
+void RowWriter::perform(Task task) {
+  {
+    const std::lock_guard lock(mutex_);
+    waiting_.push_back({{}, 0, std::move(task)});
+  }
+  changed_.notify_all();
+}
+
+bool RowWriter::install(raft::LogPosition last, ClusterTime time, std::string members) {
+  const auto is_done = std::make_shared<bool>(false);
+  // Two steps, because each is tried again where it finds no room.
+  perform([last, time, members = std::move(members)](RowStore& store) {
+    return store.install(last, time, members);
+  });
+  perform([this, last, is_done](RowStore& store) -> std::expected<void, Failure> {
+    if (auto flushed = store.flush(); !flushed) return flushed;
+    persisted_(last.index);
+    {
+      const std::lock_guard lock(mutex_);
+      *is_done = true;
+    }
+    changed_.notify_all();
+    return {};
+  });
+  std::unique_lock lock(mutex_);
+  changed_.wait(lock, [&] { return *is_done || has_ended_; });
+  return *is_done;
+}
+
+std::vector<RowWriter::Queued> RowWriter::take() {
+  std::unique_lock lock(mutex_);
+  changed_.wait(lock, [&] { return is_stopped_ || !waiting_.empty(); });
+  if (is_stopped_) return {};
+  return std::exchange(waiting_, {});
+}
+
+void RowWriter::run() {
+  write_all();
+  const std::lock_guard lock(mutex_);
+  has_ended_ = true;
+  changed_.notify_all();
+}
+
+void RowWriter::write_all() {
+  while (true) {
+    const std::vector<Queued> queued = take();
+    if (queued.empty()) return;
+    if (auto written = write(queued); !written) {
+      // Without room it gives up only when it is told to stop: the log has it all.
+      if (!written.error().lacks_room) failed_(std::move(written.error()));
+      return;
+    }
+  }
+}
+
+std::expected<void, Failure> RowWriter::insist(const std::function<std::expected<void, Failure>()>& attempt) {
+  auto done = attempt();
+  while (!done && done.error().lacks_room && wait_for_room()) done = attempt();
+  return done;
+}
+
+/// Whether to try again.
+bool RowWriter::wait_for_room() {
+  room_.found_none();
+  std::unique_lock lock(mutex_);
+  return !changed_.wait_for(lock, Room::kTryAgain, [&] { return is_stopped_; });
+}
+
+std::expected<void, Failure> RowWriter::write(const std::vector<Queued>& queued) {
+  const Queued* newest = nullptr;
+  for (const Queued& each : queued) {
+    if (each.task) {
+      if (auto done = insist([&] { return each.task(store_); }); !done) return done;
+      continue;
+    }
+    store_.add(each.rows);
+    entry_bytes_ += each.rows.entry_bytes;
+    newest = &each;
+  }
+  if (newest == nullptr) return {};
+  const std::uint64_t log_bytes = newest->log_bytes;
+  if (entry_bytes_ < kEntryBytesMax && log_bytes < flushed_log_bytes_ + kLogBytesMax) return {};
+  if (auto flushed = insist([&] { return store_.flush(); }); !flushed) return flushed;
+  entry_bytes_ = 0;
+  flushed_log_bytes_ = log_bytes;
+  persisted_(newest->rows.applied);
+  return {};
+}
+
+}  // namespace pawl::real

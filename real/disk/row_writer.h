@@ -1,0 +1,71 @@
+#pragma once
+// The thread that writes the checkpoint: rows are gathered as they come, and become durable when the log
+// behind the last flush has grown so long that a start would feel it. Nobody waits for it, so it can wait for
+// room.
+
+#include <condition_variable>
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include "core/node/effects.h"
+#include "real/base/failure.h"
+#include "real/disk/room.h"
+#include "real/disk/row_store.h"
+
+namespace pawl::real {
+
+class RowWriter {
+ public:
+  /// `persisted` and `failed` are called on this thread; after `failed` nothing is written any more. The
+  /// store belongs to this object until it is destroyed.
+  RowWriter(RowStore& store, Room& room, std::function<void(LogIndex)> persisted,
+            std::function<void(Failure)> failed);
+  /// Stops without writing what waits: the log has it.
+  ~RowWriter();
+
+  /// Queues rows whose log is durable. `log_bytes`: LogStore::log_bytes() at that moment.
+  void write(node::RowsWrite rows, std::uint64_t log_bytes);
+
+  using Task = std::function<std::expected<void, Failure>(RowStore&)>;
+  /// Does something else with the rows, behind all that was queued before.
+  void perform(Task task);
+  /// The state that was written is whole: waits until it has taken the place of all rows. False if the thread
+  /// has ended.
+  bool install(raft::LogPosition last, ClusterTime time, std::string members);
+
+ private:
+  struct Queued {
+    node::RowsWrite rows;
+    std::uint64_t log_bytes = 0;
+    /// If there is one, it stands for itself.
+    Task task;
+  };
+
+  void run();
+  void write_all();
+  std::vector<Queued> take();
+  std::expected<void, Failure> write(const std::vector<Queued>& queued);
+  std::expected<void, Failure> insist(const std::function<std::expected<void, Failure>()>& attempt);
+  bool wait_for_room();
+
+  RowStore& store_;
+  Room& room_;
+  std::function<void(LogIndex)> persisted_;
+  std::function<void(Failure)> failed_;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::vector<Queued> waiting_;
+  bool is_stopped_ = false;
+  bool has_ended_ = false;
+  /// Of the entries that were applied since the last flush.
+  std::uint64_t entry_bytes_ = 0;
+  /// The log's bytes at the last flush; all that a start found count as written since.
+  std::uint64_t flushed_log_bytes_ = 0;
+  std::thread thread_;
+};
+
+}  // namespace pawl::real

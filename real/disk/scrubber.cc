@@ -1,0 +1,150 @@
+#include "real/disk/scrubber.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <rocksdb/file_checksum.h>
+#include <unistd.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <utility>
+
+#include "core/journal/batch.h"
+#include "real/disk/segment_files.h"
+
+namespace pawl::real {
+namespace {
+
+/// Its segments are used in turn.
+constexpr std::string_view kLogAdvice =
+    "Do not stop it before it says that the file is sound again: the log writes it over as it grows";
+/// All members hold the same rows, and the log here leads on from any that it still covers.
+constexpr std::string_view kRowsAdvice =
+    "It would not start again with this file: stop it and another member, put a copy of that one's folder "
+    "rows "
+    "in the place of this one's, and start both";
+
+constexpr std::size_t kPieceBytes = 64U << 10U;
+/// 4 MiB a second.
+constexpr std::chrono::microseconds kRestAfterPiece(15'625);
+/// A sector that is being written may be read half; it is whole when it is read again.
+constexpr int kLooks = 5;
+constexpr std::chrono::microseconds kRestBetweenLooks(20'000);
+
+}  // namespace
+
+/// Read past the cache, where the file system knows a way: what counts is what the disk has.
+class Scrubber::File {
+ public:
+  explicit File(const std::string& path)
+      : descriptor_(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_DIRECT)) {
+    if (descriptor_ < 0) descriptor_ = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  }
+  File(const File&) = delete;
+  File& operator=(const File&) = delete;
+  ~File() {
+    if (descriptor_ >= 0) ::close(descriptor_);
+  }
+  /// What is there of the piece that begins at `offset`; empty at the end, and if it cannot be read.
+  std::string_view read(char* buffer, std::uint64_t offset, std::size_t bytes = kPieceBytes) const {
+    const ssize_t count = ::pread(descriptor_, buffer, bytes, static_cast<off_t>(offset));
+    return {buffer, count > 0 ? static_cast<std::size_t>(count) : 0};
+  }
+
+ private:
+  int descriptor_;
+};
+
+void Scrubber::FreeMemory::operator()(char* memory) const { std::free(memory); }
+
+Scrubber::Scrubber(std::string log_folder, const RowStore& rows, const Log& log, std::chrono::seconds every)
+    : log_folder_(std::move(log_folder)),
+      rows_(rows),
+      log_(log),
+      every_(every),
+      buffer_(static_cast<char*>(std::aligned_alloc(journal::kBlockBytes, kPieceBytes))),
+      thread_([this] { run(); }) {}
+
+Scrubber::~Scrubber() {
+  {
+    const std::lock_guard lock(mutex_);
+    is_stopped_ = true;
+  }
+  changed_.notify_one();
+  thread_.join();
+}
+
+bool Scrubber::rest(std::chrono::microseconds time) {
+  std::unique_lock lock(mutex_);
+  return !changed_.wait_for(lock, time, [&] { return is_stopped_; });
+}
+
+void Scrubber::run() {
+  if (every_ == std::chrono::seconds(0)) return;
+  while (rest(every_)) {
+    look_at_log();
+    look_at_rows();
+  }
+}
+
+void Scrubber::look_at_log() {
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(log_folder_, error)) {
+    const auto segment = SegmentFiles::id_of(entry.path().filename().string());
+    if (segment) note(entry.path(), damage_in(entry.path(), segment->value), kLogAdvice);
+  }
+}
+
+/// Every sector of a segment is valid at any time, whoever wrote it and whether or not it still counts.
+std::optional<std::string> Scrubber::damage_in(const std::string& path, std::uint64_t segment) {
+  const File file(path);
+  std::uint64_t offset = 0;
+  int looks = 0;
+  while (true) {
+    const std::string_view piece = file.read(buffer_.get(), offset);
+    if (piece.empty()) return std::nullopt;
+    std::optional<std::uint64_t> damaged;
+    for (std::uint64_t at = 0; at < piece.size() && !damaged; at += journal::kSectorBytes) {
+      const journal::SectorPlace place{{segment}, (offset + at) / journal::kSectorBytes};
+      if (!journal::batch_of(piece.substr(at, journal::kSectorBytes), place)) damaged = offset + at;
+    }
+    if (damaged && ++looks == kLooks) return fmt::format("byte {}", *damaged);
+    if (!rest(damaged ? kRestBetweenLooks : kRestAfterPiece)) return std::nullopt;
+    if (damaged) continue;
+    looks = 0;
+    offset += piece.size();
+  }
+}
+
+void Scrubber::look_at_rows() {
+  for (const RowStore::Table& table : rows_.tables()) note(table.path, damage_in(table), kRowsAdvice);
+}
+
+std::optional<std::string> Scrubber::damage_in(const RowStore::Table& table) {
+  const File file(table.path);
+  const auto checksum = rocksdb::GetFileChecksumGenCrc32cFactory()->CreateFileChecksumGenerator({});
+  std::uint64_t offset = 0;
+  while (true) {
+    const std::string_view piece = file.read(buffer_.get(), offset);
+    if (piece.empty()) break;
+    checksum->Update(piece.data(), piece.size());
+    offset += piece.size();
+    if (!rest(kRestAfterPiece)) return std::nullopt;
+  }
+  checksum->Finalize();
+  // A table that went away meanwhile was merged into another.
+  if (checksum->GetChecksum() == table.checksum || !std::filesystem::exists(table.path)) return std::nullopt;
+  return "its checksum";
+}
+
+void Scrubber::note(const std::string& path, const std::optional<std::string>& damage,
+                    std::string_view advice) {
+  if (damage && damaged_.insert(path).second) {
+    log_.error("the disk damaged {} ({}); this node has in memory what was there, and goes on. {}", path,
+               *damage, advice);
+  } else if (!damage && damaged_.erase(path) > 0) {
+    log_.info("{} is sound again", path);
+  }
+}
+
+}  // namespace pawl::real

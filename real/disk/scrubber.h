@@ -1,0 +1,59 @@
+#pragma once
+// Reads all that lies on the disk again and again, at a bounded rate, on a thread of its own: damage is found
+// while this node still has in memory what was damaged, and not by the start that needs it.
+
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <thread>
+
+#include "real/base/log.h"
+#include "real/disk/row_store.h"
+
+namespace pawl::real {
+
+class Scrubber {
+ public:
+  /// A pass begins `every` so often; zero: never. `rows` must live longer.
+  Scrubber(std::string log_folder, const RowStore& rows, const Log& log, std::chrono::seconds every);
+  ~Scrubber();
+  Scrubber(const Scrubber&) = delete;
+  Scrubber& operator=(const Scrubber&) = delete;
+
+ private:
+  class File;
+  struct FreeMemory {
+    void operator()(char* memory) const;
+  };
+
+  void run();
+  void look_at_log();
+  void look_at_rows();
+  /// What is wrong with the file, in words; none: it is sound.
+  std::optional<std::string> damage_in(const std::string& path, std::uint64_t segment);
+  std::optional<std::string> damage_in(const RowStore::Table& table);
+  /// Says that a file is damaged, with what to do, or that it no longer is.
+  void note(const std::string& path, const std::optional<std::string>& damage, std::string_view advice);
+  /// False if it is to stop.
+  bool rest(std::chrono::microseconds time);
+
+  std::string log_folder_;
+  const RowStore& rows_;
+  Log log_;
+  std::chrono::seconds every_;
+  std::unique_ptr<char, FreeMemory> buffer_;
+  /// What was said to be damaged.
+  std::set<std::string> damaged_;
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  bool is_stopped_ = false;
+  std::thread thread_;
+};
+
+}  // namespace pawl::real

@@ -1,0 +1,147 @@
+#include "real/disk/store.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <iterator>
+#include <memory>
+#include <span>
+#include <system_error>
+
+#include "core/wire/members.h"
+#include "real/disk/durable_file.h"
+
+namespace pawl::real {
+namespace {
+
+std::expected<LogStore, Failure> make_log(const Folder& folder) {
+  std::error_code error;
+  std::filesystem::create_directory(folder.log_path(), error);
+  if (error) {
+    return std::unexpected(
+        Failure{kExitCannotCreate, fmt::format("cannot make {}: {}", folder.log_path(), error.message())});
+  }
+  auto log = LogStore::create(folder.log_path());
+  if (!log) return std::unexpected(Failure{kExitCannotCreate, log.error().what});
+  return log;
+}
+
+}  // namespace
+
+std::expected<Store, Failure> Store::open(Folder& folder, std::function<void(Failure)> background_failure) {
+  const bool is_new = folder.is_new();
+  auto log = is_new ? make_log(folder) : LogStore::open(folder.log_path());
+  if (!log) return std::unexpected(log.error());
+  auto rows = RowStore::open(folder.rows_path(), is_new ? OpenMode::Create : OpenMode::MustExist,
+                             std::move(background_failure));
+  if (!rows) return std::unexpected(rows.error());
+  if (is_new) {
+    if (auto ready = folder.mark_ready(); !ready) return std::unexpected(ready.error());
+  }
+  return Store(*std::move(log), *std::move(rows));
+}
+
+std::expected<node::Boot, Failure> Store::boot() {
+  std::optional<DiskWrite> unfinished;
+  auto boot = read(unfinished);
+  if (!boot || !unfinished) return boot;
+  if (auto written = log_.write(std::span(&*unfinished, 1)); !written)
+    return std::unexpected(written.error());
+  return boot;
+}
+
+std::expected<void, Failure> Store::make_current(Folder& folder) {
+  if (auto marked = folder.make_current(); !marked) return marked;
+  auto given = rows_.give_pages();
+  if (!given && given.error().lacks_room)
+    given.error().what += "; make room and start again: nothing is lost, and the start goes on from here";
+  return given;
+}
+
+std::expected<node::Boot, Failure> Store::look(const Folder& folder) {
+  auto log = LogStore::open(folder.log_path(), Access::Look);
+  if (!log) return std::unexpected(log.error());
+  auto rows = RowStore::open(folder.rows_path(), OpenMode::Look, {});
+  if (!rows) return std::unexpected(rows.error());
+  std::optional<DiskWrite> unfinished;
+  return Store(*std::move(log), *std::move(rows)).read(unfinished);
+}
+
+std::expected<void, Failure> Store::fill(Folder& folder, raft::LogPosition last, ClusterTime time,
+                                         std::vector<machine::Row> rows) {
+  auto log = make_log(folder);
+  if (!log) return std::unexpected(log.error());
+  // What fails in the background fails the flush, too.
+  auto store = RowStore::open(folder.rows_path(), OpenMode::Create, [](const Failure&) {});
+  if (!store) return std::unexpected(store.error());
+  // Of millions of rows a few are in memory twice.
+  constexpr std::size_t kAtOnce = 10'000;
+  std::expected<void, Failure> done;
+  for (std::size_t from = 0; done && (from == 0 || from < rows.size()); from += kAtOnce) {
+    StatePart part;
+    const auto begin = rows.begin() + static_cast<std::ptrdiff_t>(from);
+    const auto end = rows.begin() + static_cast<std::ptrdiff_t>(std::min(from + kAtOnce, rows.size()));
+    part.rows.assign(std::move_iterator(begin), std::move_iterator(end));
+    done = store->write(
+        node::StateWrite{.is_new = from == 0, .parts = {std::make_shared<const StatePart>(std::move(part))}});
+  }
+  if (done) done = store->install(last, time, {});
+  if (done) done = store->flush();
+  DiskWrite begun;
+  begun.hard = raft::HardState{.term = last.term, .voted_for = kNobody};
+  begun.reset_to = last;
+  if (done) done = log->write(std::span(&begun, 1));
+  if (done) done = folder.mark_ready();
+  return done;
+}
+
+std::expected<node::Boot, Failure> Store::read(std::optional<DiskWrite>& unfinished) {
+  node::Boot boot;
+  auto log = log_.boot();
+  if (!log) return std::unexpected(log.error());
+  boot.raft = *std::move(log);
+  const auto applied = rows_.read(boot.state);
+  if (!applied) return std::unexpected(applied.error());
+  auto begun = begin_behind_state(*applied, boot.raft);
+  if (!begun) return std::unexpected(begun.error());
+  unfinished = *std::move(begun);
+  boot.raft.applied = applied->index;
+  boot.applied_time = applied->time;
+  // Rows are written when the log that they come from is durable, and no entry is dropped before its rows
+  // are: a log or rows that lost their end without a trace are found here.
+  const LogIndex last = boot.raft.base.index.plus(boot.raft.log.size());
+  if (boot.raft.applied < boot.raft.base.index || boot.raft.applied > last) {
+    return std::unexpected(Failure{
+        kExitDisk,
+        fmt::format("the data folder is damaged: its rows stand at entry {}, its log covers {} to {}; "
+                    "nothing was changed. Log and rows belong together: put back neither alone",
+                    boot.raft.applied.value, boot.raft.base.index.value, last.value)});
+  }
+  return boot;
+}
+
+/// A state was taken whole, and this node died before its log began behind it.
+std::expected<std::optional<DiskWrite>, Failure> Store::begin_behind_state(const wire::AppliedMark& applied,
+                                                                           raft::Boot& found) {
+  const raft::LogPosition state{applied.installed, applied.index};
+  if (state.term == Term{} || state.index <= found.base.index) return std::nullopt;
+  const std::uint64_t place = state.index.value - found.base.index.value - 1;
+  if (place < found.log.size() && found.log[place].term == state.term) return std::nullopt;
+  found.base = state;
+  found.log.clear();
+  DiskWrite write;
+  write.reset_to = state;
+  if (!applied.members.empty()) {
+    auto members = wire::decode_members(applied.members);
+    if (!members) {
+      return std::unexpected(Failure{
+          kExitDisk, fmt::format("the rows say wrongly who belongs to the cluster: {}; nothing was changed",
+                                 members.error().detail)});
+    }
+    write.members = found.members = *std::move(members);
+  }
+  return write;
+}
+
+}  // namespace pawl::real

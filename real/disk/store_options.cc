@@ -1,0 +1,65 @@
+#include "real/disk/store_options.h"
+
+#include <fmt/format.h>
+#include <rocksdb/file_checksum.h>
+#include <rocksdb/listener.h>
+#include <rocksdb/table.h>
+
+#include <memory>
+#include <utility>
+
+namespace pawl::real {
+namespace {
+
+class StopOnError : public rocksdb::EventListener {
+ public:
+  explicit StopOnError(std::function<void(Failure)> failed) : failed_(std::move(failed)) {}
+  void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* status) override {
+    // Who writes rows hears of it, too, and waits for room.
+    if (status->IsNoSpace()) return;
+    failed_(Failure{kExitDisk, fmt::format("the database failed in the background: {}", status->ToString())});
+  }
+
+ private:
+  std::function<void(Failure)> failed_;
+};
+
+}  // namespace
+
+rocksdb::Options store_options(std::function<void(Failure)> background_failure) {
+  rocksdb::Options options;
+
+  options.paranoid_checks = true;
+  // Of each file as a whole, so that bytes that no row needs are proved, too.
+  options.file_checksum_gen_factory = rocksdb::GetFileChecksumGenCrc32cFactory();
+  // After a failed sync nobody knows what is on the disk: the node stops, it does not resume.
+  options.max_bgerror_resume_count = 0;
+  options.listeners.push_back(std::make_shared<StopOnError>(std::move(background_failure)));
+
+  // One thread writes; what serves many writers only costs.
+  options.allow_concurrent_memtable_write = false;
+  options.enable_write_thread_adaptive_yield = false;
+  options.write_buffer_size = 64U << 20U;
+  options.max_write_buffer_number = 4;
+  options.max_background_jobs = 2;
+  // A start reads all files, in whatever number they are; to put them together costs as much as to write
+  // them.
+  options.level0_file_num_compaction_trigger = 8;
+  options.bytes_per_sync = 1U << 20U;
+  options.compression = rocksdb::kNoCompression;
+  options.max_open_files = 256;
+
+  options.info_log_level = rocksdb::WARN_LEVEL;
+  options.keep_log_file_num = 3;
+  options.max_log_file_size = 4U << 20U;
+  options.stats_dump_period_sec = 0;
+  options.stats_persist_period_sec = 0;
+
+  // Memory is the authority: the database is read once, at boot.
+  rocksdb::BlockBasedTableOptions table;
+  table.no_block_cache = true;
+  options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  return options;
+}
+
+}  // namespace pawl::real

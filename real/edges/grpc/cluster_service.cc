@@ -1,0 +1,140 @@
+#include "real/edges/grpc/cluster_service.h"
+
+#include <fmt/format.h>
+
+#include <expected>
+#include <string>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "real/base/address.h"
+#include "real/edges/grpc/status.h"
+
+namespace pawl::real::api {
+namespace {
+
+v1::Role write_role(raft::Role role) {
+  switch (role) {
+    case raft::Role::Follower: return v1::FOLLOWER;
+    case raft::Role::PreCandidate: return v1::PRE_CANDIDATE;
+    case raft::Role::Candidate: return v1::CANDIDATE;
+    case raft::Role::Leader: return v1::LEADER;
+  }
+  std::unreachable();
+}
+
+v1::Standing write_standing(Standing standing) {
+  switch (standing) {
+    case Standing::Voter: return v1::VOTER;
+    case Standing::Learner: return v1::LEARNER;
+    case Standing::Leaving: return v1::LEAVING;
+    case Standing::Guest: return v1::GUEST;
+  }
+  std::unreachable();
+}
+
+void write_member(const MemberStatus& member, v1::Member& out) {
+  out.set_id(member.id.value);
+  out.set_peer_address(member.peer_address);
+  out.set_grpc_address(member.client_addresses.grpc);
+  out.set_resp_address(member.client_addresses.resp);
+  out.set_connected(member.is_connected);
+  out.set_standing(write_standing(member.standing));
+  out.set_match_index(member.match.value);
+}
+
+void write_status(const NodeStatus& from, v1::StatusReply& to) {
+  const raft::Status& raft = from.node.raft;
+  to.set_cluster_id(from.cluster.value);
+  to.set_node_id(from.self.value);
+  to.set_role(write_role(raft.role));
+  to.set_term(raft.term.value);
+  to.set_leader_id(raft.leader.value);
+  to.set_last_index(raft.last.value);
+  to.set_durable_index(raft.durable.value);
+  to.set_commit_index(raft.commit.value);
+  to.set_applied_index(from.node.applied.value);
+  to.set_sequences(from.node.sequences);
+  to.set_waiting_requests(from.node.waiting_requests);
+  to.set_waiting_bytes(from.node.waiting_bytes);
+  to.set_digest(fmt::format("{:016x}{:016x}", from.node.digest.high, from.node.digest.low));
+  to.set_retiring(from.node.is_retiring);
+  for (const MemberStatus& member : from.members) write_member(member, *to.add_members());
+  for (const MemberStatus& guest : from.guests) write_member(guest, *to.add_guests());
+  to.set_changing(from.is_changing);
+}
+
+std::expected<Order, Error> read_change(const v1::ChangeMembersRequest& from) {
+  using Verb = node::MemberVerb;
+  const auto wrong = [](std::string why) {
+    return std::unexpected(Error{ErrorCode::InvalidArgument, std::move(why)});
+  };
+  node::MemberOrder order{.verb = Verb::Add,
+                          .node = {from.id()},
+                          .folder = {},
+                          .successor = {from.successor()},
+                          .address = from.address()};
+  if (from.id() == 0) return wrong("no node is named");
+  switch (from.change()) {
+    case v1::ADD: break;
+    case v1::REMOVE: order.verb = Verb::Remove; break;
+    case v1::PROMOTE: order.verb = Verb::Promote; break;
+    case v1::REPLACE: order.verb = Verb::Replace; break;
+    case v1::SET_ADDRESS: order.verb = Verb::SetAddress; break;
+    default: return wrong("no change is named, or one of a later version");
+  }
+  if (order.address.empty() && order.verb != Verb::SetAddress) return order;
+  const auto address = parse_address(order.address);
+  if (!address || address->port == 0 || order.address.size() > kAddressBytesMax)
+    return wrong(fmt::format("'{}' is no address of a node; write HOST:PORT", order.address));
+  return order;
+}
+
+}  // namespace
+
+grpc::ServerUnaryReactor* ClusterService::Status(grpc::CallbackServerContext* context,
+                                                 const v1::StatusRequest* /*request*/,
+                                                 v1::StatusReply* reply) {
+  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+  Edge* edge = entrance_.edge();
+  if (edge == nullptr) {
+    reactor->Finish({grpc::StatusCode::UNAVAILABLE, "this node is still starting; try again"});
+    return reactor;
+  }
+  edge->status([reactor, reply](const NodeStatus& status) {
+    write_status(status, *reply);
+    reactor->Finish(grpc::Status::OK);
+  });
+  return reactor;
+}
+
+grpc::ServerUnaryReactor* ClusterService::ChangeMembers(grpc::CallbackServerContext* context,
+                                                        const v1::ChangeMembersRequest* request,
+                                                        v1::ChangeMembersReply* /*reply*/) {
+  return order(context, read_change(*request));
+}
+
+grpc::ServerUnaryReactor* ClusterService::TransferLeadership(grpc::CallbackServerContext* context,
+                                                             const v1::TransferLeadershipRequest* request,
+                                                             v1::TransferLeadershipReply* /*reply*/) {
+  return order(context, node::HandOver{{request->to()}});
+}
+
+grpc::ServerUnaryReactor* ClusterService::order(grpc::CallbackServerContext* context,
+                                                const std::expected<Order, Error>& order) {
+  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
+  Edge* edge = entrance_.edge();
+  if (!order) {
+    reactor->Finish(status_of(order.error(), {}));
+  } else if (edge == nullptr) {
+    reactor->Finish(status_of({ErrorCode::Overloaded, "this node is still starting; try again"}, {}));
+  } else {
+    edge->order(*order, [reactor](const Ordered& ordered) {
+      const wire::LeaderHint leader{.node = ordered.leader, .address = ordered.leader_addresses.grpc};
+      reactor->Finish(ordered.refusal ? status_of(*ordered.refusal, leader) : grpc::Status::OK);
+    });
+  }
+  return reactor;
+}
+
+}  // namespace pawl::real::api

@@ -1,0 +1,31 @@
+#pragma once
+// The calls of pawl.v1.Cluster.
+
+#include <expected>
+
+#include "core/wire/pawl.grpc.pb.h"
+#include "real/edges/grpc/entrance.h"
+
+namespace pawl::real::api {
+
+class ClusterService final : public v1::Cluster::CallbackService {
+ public:
+  explicit ClusterService(Entrance& entrance) : entrance_(entrance) {}
+
+  grpc::ServerUnaryReactor* Status(grpc::CallbackServerContext* context, const v1::StatusRequest* request,
+                                   v1::StatusReply* reply) override;
+  grpc::ServerUnaryReactor* ChangeMembers(grpc::CallbackServerContext* context,
+                                          const v1::ChangeMembersRequest* request,
+                                          v1::ChangeMembersReply* reply) override;
+  grpc::ServerUnaryReactor* TransferLeadership(grpc::CallbackServerContext* context,
+                                               const v1::TransferLeadershipRequest* request,
+                                               v1::TransferLeadershipReply* reply) override;
+
+ private:
+  grpc::ServerUnaryReactor* order(grpc::CallbackServerContext* context,
+                                  const std::expected<Order, Error>& order);
+
+  Entrance& entrance_;
+};
+
+}  // namespace pawl::real::api

@@ -1,0 +1,114 @@
+#include "real/edges/grpc/door.h"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace pawl::real::api {
+namespace {
+
+constexpr std::chrono::seconds kSweepInterval{1};
+constexpr std::chrono::seconds kTellInterval{60};
+
+std::optional<tcp_info> info_of(int descriptor) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  if (::getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return std::nullopt;
+  return info;
+}
+
+/// gRPC shuts its sockets down before it closes them.
+bool is_over(int descriptor) {
+  const auto info = info_of(descriptor);
+  return !info || (info->tcpi_state != TCP_ESTABLISHED && info->tcpi_state != TCP_SYN_RECV);
+}
+
+}  // namespace
+
+std::expected<Address, Failure> Door::listen(const Address& address) {
+  auto acceptor = real::listen(loop_, address, {.clients = "gRPC clients", .flag = "--grpc"});
+  if (!acceptor) return std::unexpected(acceptor.error());
+  listening_.emplace(*std::move(acceptor));
+  return Address{.host = address.host, .port = local_address(*listening_).port};
+}
+
+void Door::open(std::function<void(int)> take) {
+  take_ = std::move(take);
+  acceptor_.emplace(*std::exchange(listening_, std::nullopt), "gRPC clients", log_,
+                    [this](tcp::socket socket) { on_accepted(std::move(socket)); });
+  acceptor_->start();
+  sweep();
+  thread_ = std::thread([this] { loop_.run(); });
+}
+
+void Door::close() {
+  if (thread_.joinable()) {
+    loop_.stop();
+    thread_.join();
+  }
+  acceptor_.reset();
+  listening_.reset();
+  for (const Entry& entry : std::exchange(entries_, {})) ::close(entry.descriptor);
+}
+
+void Door::on_accepted(tcp::socket socket) {
+  if (entries_.size() >= connections_max_) make_way();
+  end_when_gone(socket);
+  boost::system::error_code error;
+  const int descriptor = socket.release(error);
+  if (error) return;
+  const int second = ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
+  if (second >= 0) entries_.push_back({second});
+  take_(descriptor);
+}
+
+void Door::sweep() {
+  forget_closed();
+  timer_.expires_after(kSweepInterval);
+  timer_.async_wait([this](const boost::system::error_code& cancelled) {
+    if (!cancelled) sweep();
+  });
+}
+
+void Door::forget_closed() {
+  std::erase_if(entries_, [](const Entry& entry) {
+    if (!is_over(entry.descriptor)) return false;
+    ::close(entry.descriptor);
+    return true;
+  });
+}
+
+/// For several at once: to look at all of them takes a millisecond, and clients that are turned out and come
+/// again at once would otherwise cost as much each time, while new ones wait at the door. So a few more go
+/// than would have to.
+void Door::make_way() {
+  forget_closed();
+  const std::size_t kept = connections_max_ - std::max<std::size_t>(connections_max_ / 16, 1);
+  if (entries_.size() <= kept) return;
+  for (Entry& entry : entries_) {
+    const auto info = info_of(entry.descriptor);
+    entry.idle_ms = info ? info->tcpi_last_data_recv : UINT32_MAX;
+  }
+  std::ranges::nth_element(entries_, entries_.begin() + static_cast<std::ptrdiff_t>(kept), {},
+                           &Entry::idle_ms);
+  for (; entries_.size() > kept; entries_.pop_back()) {
+    ::shutdown(entries_.back().descriptor, SHUT_RDWR);
+    ::close(entries_.back().descriptor);
+    ++gave_way_;
+  }
+  const auto now = std::chrono::steady_clock::now();
+  if (now < tell_at_) return;
+  tell_at_ = now + kTellInterval;
+  log_.warn(
+      "{} gRPC clients are connected, which is the limit (it follows from the limit of open files): {} gave "
+      "way "
+      "since the start, the longest idle first",
+      connections_max_, gave_way_);
+}
+
+}  // namespace pawl::real::api

@@ -1,0 +1,62 @@
+#pragma once
+// The connections of the gRPC edge: accepts them on a thread of its own and hands them to gRPC, which itself
+// knows no limit. Where there are too many, the longest idle gives way.
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <thread>
+#include <vector>
+
+#include "real/base/address.h"
+#include "real/base/failure.h"
+#include "real/base/log.h"
+#include "real/net/acceptor.h"
+#include "real/net/listener.h"
+
+namespace pawl::real::api {
+
+class Door {
+ public:
+  Door(std::size_t connections_max, const Log& log) : connections_max_(connections_max), log_(log) {}
+  ~Door() { close(); }
+  Door(const Door&) = delete;
+  Door& operator=(const Door&) = delete;
+
+  /// Errors: the port is taken, or no such address.
+  std::expected<Address, Failure> listen(const Address& address);
+  /// From now on `take` gets the descriptor of each connection, and owns it.
+  void open(std::function<void(int)> take);
+  /// No more connections; those that are there stay.
+  void close();
+
+ private:
+  /// A connection that gRPC has; the descriptor here is a second one of the same socket.
+  struct Entry {
+    int descriptor = -1;
+    /// As make_way() saw it last.
+    std::uint32_t idle_ms = 0;
+  };
+
+  void on_accepted(tcp::socket socket);
+  void sweep();
+  void forget_closed();
+  void make_way();
+
+  std::size_t connections_max_;
+  Log log_;
+  boost::asio::io_context loop_{1};
+  std::optional<tcp::acceptor> listening_;
+  std::optional<Acceptor> acceptor_;
+  boost::asio::steady_timer timer_{loop_};
+  std::function<void(int)> take_;
+  std::vector<Entry> entries_;
+  std::uint64_t gave_way_ = 0;
+  std::chrono::steady_clock::time_point tell_at_;
+  std::thread thread_;
+};
+
+}  // namespace pawl::real::api

@@ -1,0 +1,29 @@
+#include "real/edges/grpc/elections_service.h"
+
+#include "real/edges/grpc/lock_stream.h"
+#include "real/edges/grpc/unary.h"
+
+namespace pawl::real::api {
+
+grpc::ServerWriteReactor<v1::LockReply>* ElectionsService::Campaign(grpc::CallbackServerContext* /*context*/,
+                                                                    const v1::AcquireRequest* request) {
+  return api::Campaign::start(entrance_, *request);
+}
+
+grpc::ServerUnaryReactor* ElectionsService::Proclaim(grpc::CallbackServerContext* context,
+                                                     const v1::RenewRequest* request, v1::LockReply* reply) {
+  return serve<machine::Answer>(entrance_, context->DefaultReactor(), request, reply);
+}
+
+grpc::ServerUnaryReactor* ElectionsService::Resign(grpc::CallbackServerContext* context,
+                                                   const v1::ReleaseRequest* request,
+                                                   v1::ReleaseReply* reply) {
+  return serve<machine::Released>(entrance_, context->DefaultReactor(), request, reply);
+}
+
+grpc::ServerWriteReactor<v1::LockReply>* ElectionsService::Observe(grpc::CallbackServerContext* /*context*/,
+                                                                   const v1::GetLockRequest* request) {
+  return Observation::start(entrance_, *request);
+}
+
+}  // namespace pawl::real::api

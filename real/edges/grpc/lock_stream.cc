@@ -1,0 +1,144 @@
+#include "real/edges/grpc/lock_stream.h"
+
+#include <chrono>
+#include <utility>
+
+#include "core/wire/api.h"
+#include "real/base/clock.h"
+#include "real/edges/grpc/status.h"
+
+namespace pawl::real::api {
+namespace {
+
+/// For how long a place in line is taken at a time: whose node dies leaves it after that.
+constexpr Duration kPlace = seconds(5);
+/// Until a node that could not answer is asked again.
+constexpr Duration kPause = milliseconds(100);
+
+}  // namespace
+
+void LockStream::ask(node::Ask content) {
+  entrance_.submit(std::move(content), node::WhenNotLeader::Forward,
+                   [this](const Answered& told) { answered(told); });
+}
+
+void LockStream::pause(Duration duration) {
+  alarm_.Set(std::chrono::system_clock::now() + std::chrono::nanoseconds(duration.ns),
+             [this](bool /*ok*/) { go_on(); });
+}
+
+void LockStream::tell(const machine::Answer& answer) {
+  reply_.Clear();
+  wire::write_answer(answer, reply_);
+  StartWrite(&reply_);
+}
+
+void LockStream::tell_that_nobody_holds_it() {
+  reply_.Clear();
+  StartWrite(&reply_);
+}
+
+bool LockStream::goes_on_after(const Answered& refusal) {
+  const ErrorCode code = refusal.outcome.error().code;
+  const bool is_passing = code == ErrorCode::NotLeader || code == ErrorCode::Overloaded ||
+                          certainty(code) == Certainty::MayHaveHappened;
+  if (!is_passing) Finish(status_of(refusal.outcome.error(), hint_of(refusal)));
+  return is_passing;
+}
+
+Campaign* Campaign::start(Entrance& entrance, const v1::AcquireRequest& request) {
+  wire::ApiAsk asked = wire::read_call(v1::AcquireRequest(request));
+  auto* campaign = new Campaign(entrance, std::get<machine::Request>(std::move(asked.content)));
+  campaign->ask(campaign->request_);
+  return campaign;
+}
+
+Campaign::Campaign(Entrance& entrance, machine::Request request)
+    : LockStream(entrance),
+      request_(std::move(request)),
+      wanted_(std::get<machine::LockAcquire>(request_.operation)),
+      place_until_(read_monotonic() + kPlace) {
+  std::get<machine::LockAcquire>(request_.operation).wait = kPlace;
+}
+
+void Campaign::go_on() {
+  if (stage_ == Stage::IsTold) return end();
+  if (is_cancelled()) return leave();
+  const Instant now = read_monotonic();
+  if (stage_ == Stage::IsTurn) {
+    // Its lease began when its turn came, which may have been a while ago.
+    return ask(machine::Request{
+        .key = {},
+        .operation = machine::LockRenew{.name = wanted_.name, .token = token_, .lease = wanted_.lease}});
+  }
+  if (now + nanoseconds(kPlace.ns / 2) < place_until_)
+    return ask(machine::Query{machine::LockAwait{.name = wanted_.name, .token = token_}});
+  place_until_ = now + kPlace;
+  ask(machine::Request{
+      .key = {}, .operation = machine::LockRenew{.name = wanted_.name, .token = token_, .lease = kPlace}});
+}
+
+void Campaign::answered(const Answered& told) {
+  if (stage_ == Stage::Leaves) return end();
+  if (!told.outcome) {
+    // A first request that may have been taken must not be made again: a key is what its client needs for
+    // that.
+    if (token_ == 0) return Finish(status_of(told.outcome.error(), hint_of(told)));
+    if (goes_on_after(told)) pause(kPause);
+    return;
+  }
+  const bool is_first = token_ == 0;
+  if (const auto* in_line = std::get_if<machine::InLine>(&*told.outcome)) {
+    token_ = in_line->token;
+    return is_first ? tell(*told.outcome) : go_on();
+  }
+  const auto& locked = std::get<machine::Locked>(*told.outcome);
+  token_ = locked.lock.token;
+  // What is answered under a key may have been true long ago.
+  const bool has_fresh_lease =
+      (is_first && !request_.key) || stage_ == Stage::IsTurn || wanted_.lease == Duration{};
+  if (!has_fresh_lease) {
+    stage_ = Stage::IsTurn;
+    return go_on();
+  }
+  if (is_cancelled()) return leave();
+  stage_ = Stage::IsTold;
+  tell(*told.outcome);
+}
+
+/// Nobody was told that it leads, so nobody does.
+void Campaign::leave() {
+  if (request_.key) return end();
+  stage_ = Stage::Leaves;
+  ask(machine::Request{.key = {}, .operation = machine::LockRelease{.name = wanted_.name, .token = token_}});
+}
+
+Observation* Observation::start(Entrance& entrance, const v1::GetLockRequest& request) {
+  auto* observation = new Observation(entrance, request.name());
+  observation->go_on();
+  return observation;
+}
+
+void Observation::go_on() {
+  if (is_cancelled()) return end();
+  ask(machine::Query{look_});
+}
+
+void Observation::answered(const Answered& told) {
+  const bool is_free = !told.outcome && told.outcome.error().code == ErrorCode::NotFound;
+  if (!told.outcome && !is_free) {
+    if (goes_on_after(told)) pause(kPause);
+    return;
+  }
+  machine::HolderSeen now;
+  if (told.outcome) {
+    const machine::Lock& lock = std::get<machine::Locked>(*told.outcome).lock;
+    now = {.token = lock.token, .owner = lock.owner};
+  }
+  // A node keeps the question for a while; it must not be asked in a circle if it does not.
+  if (look_.seen == now) return pause(milliseconds(20));
+  look_.seen = now;
+  is_free ? tell_that_nobody_holds_it() : tell(*told.outcome);
+}
+
+}  // namespace pawl::real::api

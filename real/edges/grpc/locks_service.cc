@@ -1,0 +1,37 @@
+#include "real/edges/grpc/locks_service.h"
+
+#include "real/edges/grpc/page.h"
+
+namespace pawl::real::api {
+
+grpc::ServerUnaryReactor* LocksService::Acquire(grpc::CallbackServerContext* context,
+                                                const v1::AcquireRequest* request, v1::LockReply* reply) {
+  return serve<machine::Answer>(entrance_, context->DefaultReactor(), request, reply);
+}
+
+grpc::ServerUnaryReactor* LocksService::Renew(grpc::CallbackServerContext* context,
+                                              const v1::RenewRequest* request, v1::LockReply* reply) {
+  return serve<machine::Answer>(entrance_, context->DefaultReactor(), request, reply);
+}
+
+grpc::ServerUnaryReactor* LocksService::Release(grpc::CallbackServerContext* context,
+                                                const v1::ReleaseRequest* request, v1::ReleaseReply* reply) {
+  return serve<machine::Released>(entrance_, context->DefaultReactor(), request, reply);
+}
+
+grpc::ServerUnaryReactor* LocksService::Get(grpc::CallbackServerContext* context,
+                                            const v1::GetLockRequest* request, v1::LockReply* reply) {
+  return serve<machine::Answer>(entrance_, context->DefaultReactor(), request, reply);
+}
+
+grpc::ServerUnaryReactor* LocksService::Await(grpc::CallbackServerContext* context,
+                                              const v1::AwaitRequest* request, v1::LockReply* reply) {
+  return serve<machine::Answer>(entrance_, context->DefaultReactor(), request, reply);
+}
+
+grpc::ServerUnaryReactor* LocksService::List(grpc::CallbackServerContext* context,
+                                             const v1::ListLocksRequest* request, v1::ListLocksReply* reply) {
+  return serve_page<machine::LocksListed>(entrance_, context, request, reply);
+}
+
+}  // namespace pawl::real::api

@@ -1,0 +1,106 @@
+#include "real/edges/grpc/server.h"
+
+#include <grpcpp/ext/proto_server_reflection_plugin.h>
+#include <grpcpp/health_check_service_interface.h>
+#include <grpcpp/resource_quota.h>
+#include <grpcpp/security/server_credentials.h>
+#include <grpcpp/server_builder.h>
+#include <grpcpp/server_posix.h>
+
+#include <chrono>
+#include <mutex>
+#include <utility>
+
+#include "real/base/clock.h"
+#include "real/edges/grpc/grpc_log.h"
+
+namespace pawl::real::api {
+namespace {
+
+/// A request is a name, a key and a few numbers; an Exchange message holds many of them.
+constexpr int kRequestBytesMax = 4 << 20;
+constexpr std::chrono::seconds kStopMax{2};
+/// Calls of one connection at a time; more wait at the client.
+constexpr int kStreamsMax = 1000;
+/// What gRPC may hold for all connections.
+constexpr std::size_t kMemoryMax = 512U << 20U;
+
+/// Plug-ins of gRPC are for the whole process and must be there before the first server.
+void install_plugins() {
+  static std::once_flag once;
+  std::call_once(once, [] {
+    grpc::EnableDefaultHealthCheckService(true);
+    grpc::reflection::InitProtoReflectionServerBuilderPlugin();
+  });
+}
+
+}  // namespace
+
+Server::Server(std::size_t connections_max, const Log& log) : door_(connections_max, log) {}
+
+Server::~Server() { stop(); }
+
+std::expected<std::unique_ptr<Server>, Failure> Server::listen(const Settings& settings, const Log& log) {
+  install_plugins();
+  bring_grpc_log_to(log);
+  std::unique_ptr<Server> server(new Server(settings.connections_max, log));
+  auto address = server->door_.listen(settings.address);
+  if (!address) return std::unexpected(address.error());
+  server->address_ = *std::move(address);
+
+  grpc::ServerBuilder builder;
+  builder.SetMaxReceiveMessageSize(kRequestBytesMax);
+  builder.SetResourceQuota(grpc::ResourceQuota("pawl").Resize(kMemoryMax));
+  builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsMax);
+  // A client whose machine is gone is noticed; a careful one may ask as often itself.
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 60'000);
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 20'000);
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
+  builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 5'000);
+  builder.RegisterService(&server->sequencer_);
+  builder.RegisterService(&server->locks_);
+  builder.RegisterService(&server->leases_);
+  builder.RegisterService(&server->elections_);
+  builder.RegisterService(&server->cluster_);
+  server->server_ = builder.BuildAndStart();
+  if (!server->server_)
+    return std::unexpected(Failure{kExitUnavailable, "gRPC does not start on this machine"});
+  server->set_serving(false);
+  server->door_.open([grpc_server = server->server_.get()](int descriptor) {
+    grpc::AddInsecureChannelFromFd(grpc_server, descriptor);
+  });
+  return server;
+}
+
+void Server::set_serving(bool is_serving) {
+  if (std::exchange(is_serving_, is_serving) == is_serving) return;
+  grpc::HealthCheckServiceInterface& health = *server_->GetHealthCheckService();
+  // Probes ask for the whole server or for a service by its name.
+  health.SetServingStatus(is_serving);
+  for (const char* service :
+       {v1::Sequencer::service_full_name(), v1::Locks::service_full_name(), v1::Leases::service_full_name(),
+        v1::Elections::service_full_name(), v1::Cluster::service_full_name()})
+    health.SetServingStatus(service, is_serving);
+}
+
+void Server::serve(Edge& edge, const Meter* meter) {
+  entrance_.open(edge);
+  meter_ = meter;
+  set_serving(meter == nullptr || meter->can_serve(read_monotonic()));
+}
+
+void Server::retire() {
+  meter_ = nullptr;
+  set_serving(false);
+}
+
+void Server::stop() {
+  if (!server_) return;
+  door_.close();
+  exchanges_.end_all();
+  server_->Shutdown(std::chrono::system_clock::now() + kStopMax);
+  server_->Wait();
+  server_.reset();
+}
+
+}  // namespace pawl::real::api

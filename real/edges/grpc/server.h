@@ -1,0 +1,83 @@
+#pragma once
+// The gRPC edge of a node: the client API, reflection, and the standard health service, on a port of its own.
+// gRPC brings its own threads; the node's loop only calls what TurnHook names.
+
+#include <grpcpp/server.h>
+
+#include <cstddef>
+#include <expected>
+#include <memory>
+#include <string>
+
+#include "real/base/address.h"
+#include "real/base/failure.h"
+#include "real/edges/grpc/cluster_service.h"
+#include "real/edges/grpc/door.h"
+#include "real/edges/grpc/elections_service.h"
+#include "real/edges/grpc/entrance.h"
+#include "real/edges/grpc/exchanges.h"
+#include "real/edges/grpc/leases_service.h"
+#include "real/edges/grpc/locks_service.h"
+#include "real/edges/grpc/sequencer_service.h"
+#include "real/host/edge.h"
+#include "real/host/host.h"
+#include "real/host/meter.h"
+
+namespace pawl::real::api {
+
+class Server final : public TurnHook {
+ public:
+  struct Settings {
+    /// Port 0: any free one.
+    Address address;
+    /// With more connections the longest idle gives way.
+    std::size_t connections_max = 1000;
+  };
+  /// Listens. Calls are refused as Overloaded until serve(). Errors: the port is taken, or no such address.
+  static std::expected<std::unique_ptr<Server>, Failure> listen(const Settings& settings, const Log& log);
+  ~Server() override;
+
+  /// Where it listens, with the port that it got.
+  const Address& address() const { return address_; }
+
+  /// From now on calls reach `edge`, and the health service says SERVING; with a meter, only while a client
+  /// can hope for an answer.
+  void serve(Edge& edge, const Meter* meter = nullptr);
+
+  void before_step() override {}
+  /// The loop has given the answers of a turn: they leave now.
+  void after_step(Instant now) override {
+    exchanges_.flush();
+    if (meter_ != nullptr) set_serving(meter_->can_serve(now));
+  }
+  bool is_drained() const override { return exchanges_.are_drained(); }
+
+  /// The node is going to leave: the health service says NOT_SERVING.
+  void retire();
+
+  /// Ends every stream and call, after what was answered has left, at most within two seconds. To be called
+  /// when `edge` has answered everything and refuses what still comes; afterwards `edge` is not called any
+  /// more.
+  void stop();
+
+ private:
+  Server(std::size_t connections_max, const Log& log);
+  void set_serving(bool is_serving);
+
+  Address address_;
+  Entrance entrance_;
+  Exchanges exchanges_;
+  SequencerService sequencer_{entrance_, exchanges_};
+  LocksService locks_{entrance_};
+  LeasesService leases_{entrance_, exchanges_};
+  ElectionsService elections_{entrance_};
+  ClusterService cluster_{entrance_};
+  Door door_;
+  std::unique_ptr<grpc::Server> server_;
+  /// None: clients are not let in yet, or not any more.
+  const Meter* meter_ = nullptr;
+  /// As the health service says.
+  bool is_serving_ = true;
+};
+
+}  // namespace pawl::real::api

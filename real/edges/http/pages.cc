@@ -1,0 +1,136 @@
+#include "real/edges/http/pages.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+
+#include "real/base/memory.h"
+
+namespace pawl::real::http {
+namespace {
+
+constexpr double kSecond = 1e9;
+
+/// One figure without labels.
+struct Figure {
+  std::string_view name;
+  std::string_view type;
+  std::string_view help;
+  std::uint64_t (*value)(const NodeStatus& status, const Meter& meter);
+};
+
+constexpr std::array kFigures = std::to_array<Figure>({
+    {"pawl_is_leader", "gauge", "1 on the node that leads.",
+     [](const NodeStatus& it, const Meter&) -> std::uint64_t {
+       return it.node.raft.role == raft::Role::Leader;
+     }},
+    {"pawl_term", "gauge", "The term that the node is in.",
+     [](const NodeStatus& it, const Meter&) { return it.node.raft.term.value; }},
+    {"pawl_leader_changes_total", "counter", "How often the node came to follow or to be a leader.",
+     [](const NodeStatus&, const Meter& it) { return it.leaders(); }},
+    {"pawl_log_last_index", "gauge", "The last entry of the log.",
+     [](const NodeStatus& it, const Meter&) { return it.node.raft.last.value; }},
+    {"pawl_log_durable_index", "gauge", "The last entry on this node's disk.",
+     [](const NodeStatus& it, const Meter&) { return it.node.raft.durable.value; }},
+    {"pawl_log_commit_index", "gauge", "The last entry that cannot be lost any more.",
+     [](const NodeStatus& it, const Meter&) { return it.node.raft.commit.value; }},
+    {"pawl_log_applied_index", "gauge", "The last entry that this node's answers know of.",
+     [](const NodeStatus& it, const Meter&) { return it.node.applied.value; }},
+    {"pawl_log_first_index", "gauge", "The first entry that this node still holds.",
+     [](const NodeStatus& it, const Meter&) { return it.node.raft.base.index.value + 1; }},
+    {"pawl_requests_applied_total", "counter", "Changes that were made, whoever asked for them.",
+     [](const NodeStatus&, const Meter& it) { return it.applied(); }},
+    {"pawl_requests_waiting", "gauge", "Requests that wait for their answer.",
+     [](const NodeStatus& it, const Meter&) { return it.node.waiting_requests; }},
+    {"pawl_requests_waiting_bytes", "gauge", "Their size.",
+     [](const NodeStatus& it, const Meter&) { return it.node.waiting_bytes; }},
+    {"pawl_sequences", "gauge", "How many sequences there are.",
+     [](const NodeStatus& it, const Meter&) { return it.node.sequences; }},
+    {"pawl_remembered_requests", "gauge",
+     "Answered requests that are remembered, under keys that tell their time.",
+     [](const NodeStatus& it, const Meter&) { return it.node.timed_keys; }},
+    {"pawl_remembered_requests_max", "gauge",
+     "How many there may be: then each new one takes the place of the oldest.",
+     [](const NodeStatus& it, const Meter&) { return it.node.timed_keys_max; }},
+    {"pawl_remembered_seconds", "gauge", "For how long the oldest of them has been remembered.",
+     [](const NodeStatus& it, const Meter&) {
+       return static_cast<std::uint64_t>(it.node.oldest_key.ns) / static_cast<std::uint64_t>(kSecond);
+     }},
+    {"pawl_remembered_free_form_requests", "gauge", "The same under all other keys, each for a day.",
+     [](const NodeStatus& it, const Meter&) { return it.node.free_form_keys; }},
+    {"pawl_resident_memory_bytes", "gauge", "What the process holds in memory.",
+     [](const NodeStatus&, const Meter&) { return resident_bytes(); }},
+});
+
+void add_head(std::string& text, std::string_view name, std::string_view type, std::string_view help) {
+  text += fmt::format("# HELP {} {}\n# TYPE {} {}\n", name, help, name, type);
+}
+
+void add_answers(std::string& text, const Meter& meter) {
+  constexpr std::string_view kName = "pawl_answers_total";
+  add_head(text, kName, "counter", "Answers to this node's clients: done, or why not.");
+  text += fmt::format("{}{{outcome=\"done\"}} {}\n", kName, meter.done());
+  for (int i = 0; i < kErrorCodeCount; ++i) {
+    const auto code = static_cast<ErrorCode>(i);
+    text += fmt::format("{}{{outcome=\"{}\"}} {}\n", kName, name(code), meter.refused(code));
+  }
+}
+
+void add_members(std::string& text, const NodeStatus& status) {
+  constexpr std::string_view kName = "pawl_member_connected";
+  add_head(text, kName, "gauge", "1 if this node has a connection to the member.");
+  for (const MemberStatus& member : status.members)
+    text += fmt::format("{}{{member=\"{}\"}} {}\n", kName, member.id.value, member.is_connected ? 1 : 0);
+}
+
+void add_histogram(std::string& text, std::string_view name, std::string_view help,
+                   const Histogram& histogram) {
+  add_head(text, name, "histogram", help);
+  std::uint64_t sum = 0;
+  for (std::size_t place = 0; place < Histogram::kPlaces; ++place) {
+    sum += histogram.count(place);
+    const bool is_last = place + 1 == Histogram::kPlaces;
+    const auto below = static_cast<double>(Histogram::below(place).ns) / kSecond;
+    text +=
+        fmt::format("{}_bucket{{le=\"{}\"}} {}\n", name, is_last ? "+Inf" : fmt::format("{}", below), sum);
+  }
+  text += fmt::format("{}_sum {}\n{}_count {}\n", name, static_cast<double>(histogram.sum().ns) / kSecond,
+                      name, sum);
+}
+
+std::string metrics_text(const NodeStatus& status, const Meter& meter) {
+  std::string text;
+  for (const Figure& figure : kFigures) {
+    add_head(text, figure.name, figure.type, figure.help);
+    text += fmt::format("{} {}\n", figure.name, figure.value(status, meter));
+  }
+  add_answers(text, meter);
+  add_members(text, status);
+  add_histogram(text, "pawl_log_write_seconds", "How long writes to the log took to become durable.",
+                meter.writes());
+  return text;
+}
+
+Page readiness(const NodeStatus& status, const Meter& meter, Instant now) {
+  if (status.node.is_retiring) return {.status = 503, .body = "this node is leaving\n"};
+  if (meter.can_serve(now)) return {.body = "ready\n"};
+  const auto is_there = [](const MemberStatus& member) { return member.is_connected; };
+  return {.status = 503,
+          .body = fmt::format("no leader: this node hears {} of {} members, itself included\n",
+                              std::ranges::count_if(status.members, is_there), status.members.size())};
+}
+
+}  // namespace
+
+Page page_at(std::string_view target, const NodeStatus& status, const Meter& meter, Instant now) {
+  const std::string_view path = target.substr(0, target.find('?'));
+  if (path == "/livez") return {.body = "alive\n"};
+  if (path == "/readyz") return readiness(status, meter, now);
+  if (path == "/metrics") {
+    return {.type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_text(status, meter)};
+  }
+  return {.status = 404, .body = "there are /livez, /readyz and /metrics\n"};
+}
+
+}  // namespace pawl::real::http

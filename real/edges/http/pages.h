@@ -1,0 +1,23 @@
+#pragma once
+// What a node tells over HTTP: whether it lives, whether it can serve, and its figures in the text format
+// that Prometheus reads (https://prometheus.io/docs/instrumenting/exposition_formats). Pure.
+
+#include <string>
+#include <string_view>
+
+#include "core/base/time.h"
+#include "real/host/edge.h"
+#include "real/host/meter.h"
+
+namespace pawl::real::http {
+
+struct Page {
+  int status = 200;
+  std::string_view type = "text/plain; charset=utf-8";
+  std::string body;
+};
+
+/// The page at `target`, which may carry a query: /livez, /readyz, /metrics; else 404 with what there is.
+Page page_at(std::string_view target, const NodeStatus& status, const Meter& meter, Instant now);
+
+}  // namespace pawl::real::http

@@ -1,0 +1,134 @@
+#pragma once
+// What the connections of the Redis edge have asked of the node and wait for. Belongs to the loop's thread.
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "real/base/clock.h"
+#include "real/edges/resp/budget.h"
+#include "real/edges/resp/clients.h"
+#include "real/edges/resp/combiner.h"
+#include "real/edges/resp/continuation.h"
+#include "real/edges/resp/listing.h"
+#include "real/edges/resp/parser.h"
+#include "real/edges/resp/shape.h"
+#include "real/host/host.h"
+
+namespace pawl::real::resp {
+
+/// Who gets the answer to a single ask, and how it looks.
+struct Single {
+  std::shared_ptr<Session> session;
+  AnswerNumber answer = 0;
+  /// Which part of a split answer; kWhole if it is not split.
+  std::size_t part = 0;
+  Shape shape = Shape::LastNumber;
+  /// What is made of the outcome instead.
+  std::shared_ptr<Continuation> then = nullptr;
+  bool lists = false;
+  /// Of the name, for clients that are told where to go.
+  std::uint16_t slot = 0;
+  /// A lock that is waited for by nobody but this connection.
+  std::string line{};
+};
+inline constexpr std::size_t kWhole = SIZE_MAX;
+
+class Asks final : public Asker {
+ public:
+  /// `redirects`: what clients get that do not say otherwise. `on_missing`: what INCR does with a name that
+  /// is not there.
+  Asks(Host& host, Clients& clients, bool redirects, machine::OnMissing on_missing)
+      : host_(host), clients_(clients), redirects_(redirects), on_missing_(on_missing) {}
+
+  /// To be answered behind all that was asked before it.
+  void ask(Single single, node::Ask content, node::WhenNotLeader when_not_leader);
+  void increment(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader,
+                 const std::shared_ptr<Session>& session) {
+    combiner_.add(name, by, when_not_leader, session);
+  }
+  /// The last number handed out.
+  void look(std::string_view name, node::WhenNotLeader when_not_leader,
+            const std::shared_ptr<Session>& session) {
+    looks_.add(name, 0, when_not_leader, session);
+  }
+  /// Gives the node what was combined until now.
+  void seal();
+
+  /// The session's connection is gone, and its place in line for the lock with it.
+  void leave_line(const std::shared_ptr<Session>& session, std::string lock, std::uint64_t token);
+
+  /// Whether another listing may be asked for now; if not, the session is touched when it may. A page is
+  /// long, so that few at a time bound what all clients together can make the node hold.
+  bool may_list(const std::shared_ptr<Session>& session);
+
+  NodeStatus status() const { return host_.status(); }
+  bool redirects() const { return redirects_; }
+  machine::OnMissing on_missing() const { return on_missing_; }
+  /// Whether somebody leads, or will soon.
+  bool can_serve() const { return host_.meter().can_serve(read_monotonic()); }
+  Clients& clients() { return clients_; }
+  Budget& budget() { return budget_; }
+  Instant began() const { return began_; }
+  Cursors& cursors() { return cursors_; }
+  void count_commands(std::uint64_t count) { command_count_ += count; }
+  std::uint64_t command_count() const { return command_count_; }
+  /// For one command at a time, whoever reads it.
+  Command& command() { return command_; }
+
+  void answered(std::uint64_t token, machine::Outcome outcome, NodeId leader) override;
+
+ private:
+  /// Things under way, by a number that tells which.
+  template <class Thing>
+  class Slots {
+   public:
+    std::uint64_t add(Thing thing) {
+      if (free_.empty()) {
+        things_.push_back(std::move(thing));
+        return things_.size() - 1;
+      }
+      const std::uint64_t slot = free_.back();
+      free_.pop_back();
+      things_[slot] = std::move(thing);
+      return slot;
+    }
+    Thing take(std::uint64_t slot) {
+      free_.push_back(slot);
+      return std::exchange(things_[slot], Thing{});
+    }
+
+   private:
+    std::vector<Thing> things_;
+    std::vector<std::uint64_t> free_;
+  };
+
+  void answer(Group group, const machine::Outcome& outcome, NodeId leader);
+  void tell(const Group& group, const machine::Outcome& outcome, NodeId leader);
+  void deal_out(const Group& group, const machine::Reserved& range);
+  void ask_one_by_one(const Group& group);
+  void refuse(const Group& group, const Error& error, NodeId leader);
+  void answer(const Single& single, const machine::Outcome& outcome, NodeId leader);
+  void add_refusal(std::string& out, const Error& error, NodeId leader, const Session& session,
+                   std::uint16_t slot) const;
+
+  Host& host_;
+  Clients& clients_;
+  bool redirects_;
+  machine::OnMissing on_missing_;
+  Budget budget_;
+  Instant began_ = read_monotonic();
+  Cursors cursors_;
+  Command command_;
+  std::uint64_t command_count_ = 0;
+  std::size_t listing_count_ = 0;
+  std::deque<std::shared_ptr<Session>> waiting_to_list_;
+  Combiner combiner_;
+  Combiner looks_;
+  Slots<Group> groups_;
+  Slots<Single> singles_;
+};
+
+}  // namespace pawl::real::resp

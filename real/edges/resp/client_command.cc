@@ -1,0 +1,215 @@
+// CLIENT: what connections say of themselves, and of others.
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <string>
+
+#include "real/edges/resp/asks.h"
+#include "real/edges/resp/session.h"
+
+namespace pawl::real::resp {
+namespace {
+
+constexpr std::size_t kClientNameBytesMax = 256;
+
+std::string line_of(const ClientFacts& client) {
+  return fmt::format(
+      "id={} addr={} laddr={} fd=-1 name={} age={} idle={} flags={} db=0 sub=0 psub=0 ssub=0 multi={} "
+      "qbuf={} "
+      "qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem={} tot-mem={} events=r cmd={} "
+      "user=default redir=-1 resp={}\n",
+      client.id, client.address, client.local_address, client.name, client.age.ns / seconds(1).ns,
+      client.idle.ns / seconds(1).ns, client.queued >= 0 ? "x" : "N", client.queued, client.received_bytes,
+      client.unsent_bytes, client.held_bytes, client.last_command.empty() ? "NULL" : client.last_command,
+      static_cast<int>(client.protocol));
+}
+
+bool is_number(std::string_view value) { return read_integer(value).value_or(0) > 0; }
+bool is_type(std::string_view value) {
+  constexpr std::array<std::string_view, 5> kTypes{"NORMAL", "MASTER", "REPLICA", "SLAVE", "PUBSUB"};
+  return std::ranges::any_of(kTypes, [&](std::string_view type) { return is_word(value, type); });
+}
+bool is_user(std::string_view value) { return value == "default"; }
+bool is_anything(std::string_view /*value*/) { return true; }
+
+/// By what CLIENT KILL and CLIENT LIST choose connections.
+struct Filter {
+  std::string_view word;
+  bool (*can_be)(std::string_view value);
+  /// Behind "ERR ", where the value cannot be; Redis's words, for clients compare them.
+  std::string_view problem;
+  bool (*fits)(const ClientFacts& client, std::string_view value);
+};
+
+constexpr std::array kFilters = std::to_array<Filter>({
+    {"ID", is_number, "client-id should be greater than 0",
+     [](const ClientFacts& client, std::string_view value) { return value == std::to_string(client.id); }},
+    {"ADDR", is_anything, "",
+     [](const ClientFacts& client, std::string_view value) { return value == client.address; }},
+    {"LADDR", is_anything, "",
+     [](const ClientFacts& client, std::string_view value) { return value == client.local_address; }},
+    {"TYPE", is_type, "Unknown client type",
+     [](const ClientFacts&, std::string_view value) { return is_word(value, "NORMAL"); }},
+    {"USER", is_user, "No such user", [](const ClientFacts&, std::string_view) { return true; }},
+});
+
+const Filter* find_filter(std::string_view word) {
+  const auto found = std::ranges::find_if(kFilters, [&](const Filter& it) { return is_word(word, it.word); });
+  return found == kFilters.end() ? nullptr : &*found;
+}
+
+std::string problem_of(const Filter& filter, std::string_view value) {
+  return fmt::format("ERR {} '{}'", filter.problem, value.substr(0, 64));
+}
+
+}  // namespace
+
+bool is_client_name(std::string_view text) {
+  return text.size() <= kClientNameBytesMax &&
+         std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
+}
+
+ClientFacts Session::facts() const {
+  ClientFacts facts;
+  facts.id = id_;
+  facts.name = name_;
+  facts.last_command = last_command_;
+  facts.queued = transaction_ ? static_cast<std::int64_t>(transaction_->size()) : -1;
+  facts.protocol = protocol_;
+  return facts;
+}
+
+bool Session::client(const Command& command) {
+  struct Known {
+    /// As Redis calls it.
+    std::string_view name;
+    int arity;
+    Run run;
+  };
+  constexpr std::array kKnown = std::to_array<Known>({{"client|setname", 3, &Session::set_client_name},
+                                                      {"client|getname", 2, &Session::tell_client_name},
+                                                      {"client|id", 2, &Session::tell_client_id},
+                                                      {"client|info", 2, &Session::list_clients},
+                                                      {"client|list", -2, &Session::list_clients},
+                                                      {"client|kill", -3, &Session::kill_clients},
+                                                      {"client|setinfo", 4, &Session::agree},
+                                                      {"client|no-evict", 3, &Session::agree_to_switch},
+                                                      {"client|no-touch", 3, &Session::agree_to_switch},
+                                                      {"client|tracking", -3, &Session::agree_to_switch},
+                                                      {"client|getredir", 2, &Session::tell_no_redirection},
+                                                      {"client|help", 2, &Session::help_with_client}});
+  const std::string name = "client|" + lower(command[1].substr(0, 64));
+  const auto found = std::ranges::find(kKnown, name, &Known::name);
+  if (found == kKnown.end())
+    return say_error(fmt::format("ERR unknown subcommand '{}'. Try CLIENT HELP.", command[1].substr(0, 64)));
+  const CommandFacts facts{.name = found->name, .arity = found->arity};
+  if (!facts.takes(command.size())) return say_error(wrong_arity(facts));
+  last_command_ = found->name;
+  return (this->*found->run)(command);
+}
+
+bool Session::set_client_name(const Command& command) {
+  if (!is_client_name(command[2]))
+    return say_error("ERR Client names cannot contain spaces, newlines or special characters.");
+  name_ = std::string(command[2]);
+  return say_ok();
+}
+
+bool Session::tell_client_name(const Command& /*command*/) {
+  say([&](std::string& out) { name_.empty() ? add_nil(out, protocol_) : add_bulk(out, name_); });
+  return true;
+}
+
+bool Session::tell_client_id(const Command& /*command*/) {
+  say([&](std::string& out) { add_integer(out, static_cast<std::int64_t>(id_)); });
+  return true;
+}
+
+bool Session::tell_no_redirection(const Command& /*command*/) {
+  say([](std::string& out) { add_integer(out, -1); });
+  return true;
+}
+
+/// There is nothing to switch: connections give way, and values are not tracked.
+bool Session::agree_to_switch(const Command& command) {
+  const bool is_on = is_word(command[2], "ON");
+  if (!is_on && !is_word(command[2], "OFF")) return say_error("ERR syntax error");
+  if (is_on && is_word(command[1], "TRACKING"))
+    return say_error("ERR values are not tracked here: GET is always the newest");
+  return say_ok();
+}
+
+/// CLIENT INFO, CLIENT LIST [TYPE type|ID id ...]: those that one of the values fits.
+bool Session::list_clients(const Command& command) {
+  const Filter* filter = command.size() > 3 ? find_filter(command[2]) : nullptr;
+  const bool is_sound =
+      command.size() == 2 ||
+      (filter != nullptr && (is_word(command[2], "ID") || (filter->word == "TYPE" && command.size() == 4)));
+  if (!is_sound) return say_error("ERR syntax error");
+  const auto values = command.arguments().subspan(std::min<std::size_t>(3, command.size()));
+  for (const std::string_view value : values)
+    if (!filter->can_be(value)) return say_error(problem_of(*filter, value));
+  std::string text;
+  for (const ClientFacts& client : asks_.clients().clients()) {
+    const bool is_asked_for =
+        filter == nullptr
+            ? is_word(command[1], "LIST") || client.id == id_
+            : std::ranges::any_of(values, [&](auto value) { return filter->fits(client, value); });
+    if (is_asked_for) text += line_of(client);
+  }
+  say([&](std::string& out) { add_bulk(out, text); });
+  return true;
+}
+
+/// CLIENT KILL address, or filters with their values, of which all must fit.
+bool Session::kill_clients(const Command& command) {
+  const bool is_old_form = command.size() == 3;
+  bool spares_me = !is_old_form;
+  std::vector<std::pair<const Filter*, std::string_view>> wanted;
+  if (is_old_form) wanted.emplace_back(find_filter("ADDR"), command[2]);
+  for (std::size_t i = 2; !is_old_form && i < command.size(); i += 2) {
+    if (i + 1 == command.size()) return say_error("ERR syntax error");
+    const std::string_view value = command[i + 1];
+    if (is_word(command[i], "SKIPME") && (is_word(value, "YES") || is_word(value, "NO"))) {
+      spares_me = is_word(value, "YES");
+      continue;
+    }
+    const Filter* filter = find_filter(command[i]);
+    if (filter == nullptr) return say_error("ERR syntax error");
+    if (!filter->can_be(value)) return say_error(problem_of(*filter, value));
+    wanted.emplace_back(filter, value);
+  }
+  std::int64_t killed = 0;
+  for (const ClientFacts& client : asks_.clients().clients()) {
+    const auto fits = [&](const auto& one) { return one.first->fits(client, one.second); };
+    if ((spares_me && client.id == id_) || !std::ranges::all_of(wanted, fits)) continue;
+    if (asks_.clients().end(client.id)) ++killed;
+  }
+  if (is_old_form) return killed > 0 ? say_ok() : say_error("ERR No such client");
+  say([&](std::string& out) { add_integer(out, killed); });
+  return true;
+}
+
+bool Session::help_with_client(const Command& /*command*/) {
+  constexpr std::array<std::string_view, 11> kHelp{
+      "CLIENT <subcommand> [<arg> ...]. Subcommands are:",
+      "SETNAME <name>",
+      "GETNAME",
+      "ID",
+      "INFO",
+      "LIST [TYPE <type> | ID <id> ...]",
+      "KILL <addr> | [ID <id>] [ADDR <addr>] [LADDR <addr>] [TYPE <type>] [USER <user>] [SKIPME YES|NO]",
+      "SETINFO LIB-NAME|LIB-VER <text>",
+      "NO-EVICT ON|OFF",
+      "NO-TOUCH ON|OFF",
+      "TRACKING OFF"};
+  say([&](std::string& out) {
+    add_array(out, kHelp.size());
+    for (const std::string_view line : kHelp) add_simple(out, line);
+  });
+  return true;
+}
+
+}  // namespace pawl::real::resp

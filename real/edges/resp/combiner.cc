@@ -1,0 +1,69 @@
+#include "real/edges/resp/combiner.h"
+
+#include <utility>
+
+#include "core/base/limits.h"
+#include "real/edges/resp/session.h"
+
+namespace pawl::real::resp {
+
+void Combiner::add(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader,
+                   const std::shared_ptr<Session>& session) {
+  Group& group = group_for(name, by, when_not_leader);
+  // A pipeline of the same command is one share: one answer of several lines.
+  if (!group.shares.empty() && by <= 1) {
+    Share& last = group.shares.back();
+    if (last.session == session && last.by == by && last.answer == session->answers().last()) {
+      ++last.count;
+      group.total += by;
+      return;
+    }
+  }
+  group.shares.push_back({session, session->answers().expect(), group.total, by, 1});
+  group.total += by;
+}
+
+Group& Combiner::group_for(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader) {
+  const auto fits = [&](const Group& group) {
+    return group.name == name && group.when_not_leader == when_not_leader &&
+           group.total + by <= kReserveCountMax;
+  };
+  if (!groups_.empty() && fits(groups_[last_])) return groups_[last_];
+  const std::uint32_t hash = machine::NameIndex::hash_of(name);
+  const std::uint32_t found =
+      open_.find(hash, [&](std::uint32_t number) { return groups_[number].name == name; })
+          .value_or(machine::NameIndex::kNone);
+  const bool is_open = found != machine::NameIndex::kNone;
+  if (is_open && fits(groups_[found])) return groups_[last_ = found];
+  if (is_open) open_.erase(hash, found);
+  groups_.push_back(
+      {.name = std::string(name), .when_not_leader = when_not_leader, .total = 0, .shares = {}});
+  open(hash);
+  last_ = groups_.size() - 1;
+  return groups_.back();
+}
+
+/// The group that was begun last, whose name has this hash.
+void Combiner::open(std::uint32_t hash) {
+  if (open_.has_room()) return open_.insert(hash, static_cast<std::uint32_t>(groups_.size() - 1));
+  open_.clear(groups_.size());
+  // Of several groups of one name the newest alone: an older one would be found again once that is full, and
+  // who asks later would get smaller numbers.
+  for (std::size_t number = groups_.size(); number-- > 0;) {
+    const std::string& name = groups_[number].name;
+    const std::uint32_t each = machine::NameIndex::hash_of(name);
+    const auto found = open_.find(each, [&](std::uint32_t other) { return groups_[other].name == name; });
+    if (found == machine::NameIndex::kNone) open_.insert(each, static_cast<std::uint32_t>(number));
+  }
+}
+
+std::vector<Group> Combiner::take() {
+  std::vector<Group> taken = std::exchange(groups_, {});
+  // The next turn is mostly like this one.
+  groups_.reserve(taken.size());
+  open_.clear(taken.size());
+  last_ = 0;
+  return taken;
+}
+
+}  // namespace pawl::real::resp

@@ -1,0 +1,61 @@
+#pragma once
+// INCR and INCRBY of one name that arrive in one turn, from however many connections, become one reserve; its
+// range is dealt out in the order of arrival. In the same way GETs become one look. Each caller gets just
+// what it would have got alone, at a fraction of the cost: a hot counter is what most callers have.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/machine/sequences/name_index.h"
+#include "core/node/effects.h"
+#include "real/edges/resp/answers.h"
+
+namespace pawl::real::resp {
+
+class Session;
+
+/// One connection's part of a group: `count` answers, each the last of `by` numbers.
+struct Share {
+  std::shared_ptr<Session> session;
+  AnswerNumber answer = 0;
+  /// Numbers of the group that come before this share's.
+  std::int64_t offset = 0;
+  /// 0: it only looks.
+  std::int64_t by = 1;
+  std::size_t count = 1;
+};
+
+struct Group {
+  std::string name;
+  node::WhenNotLeader when_not_leader = node::WhenNotLeader::Forward;
+  /// 0: all of them only look.
+  std::int64_t total = 0;
+  std::vector<Share> shares;
+};
+
+class Combiner {
+ public:
+  /// Adds one request for `by` numbers (1 to kReserveCountMax) of a name within its limits; or, in a combiner
+  /// of their own, looks, by 0.
+  void add(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader,
+           const std::shared_ptr<Session>& session);
+
+  bool empty() const { return groups_.empty(); }
+  /// The groups in the order in which each was begun.
+  std::vector<Group> take();
+
+ private:
+  Group& group_for(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader);
+
+  void open(std::uint32_t hash);
+
+  std::vector<Group> groups_;
+  /// The newest group of each name. Where it does not know, another one begins.
+  machine::NameIndex open_;
+  std::size_t last_ = 0;
+};
+
+}  // namespace pawl::real::resp

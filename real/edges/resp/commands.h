@@ -1,0 +1,69 @@
+#pragma once
+// The table of all commands of the Redis protocol that are served here, and of those that are not, with what
+// to write instead. COMMAND, the checks of arguments and docs/PROTOCOLS.md say what stands here. Pure.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "real/edges/resp/parser.h"
+
+namespace pawl::real::resp {
+
+/// One command as COMMAND tells it.
+struct CommandFacts {
+  /// In lower case.
+  std::string_view name;
+  /// How many words it has, its name included; -n: n or more.
+  int arity = 1;
+  /// Words of Redis, separated by blanks: write, readonly, fast, ...
+  std::string_view flags{};
+  /// Where the names of sequences stand: first, last (-1: up to the end), and the step between them; 0:
+  /// nowhere.
+  int first_key = 0;
+  int last_key = 0;
+  int key_step = 0;
+  /// generic, string, sequence, connection, server or transactions.
+  std::string_view group{};
+  /// What follows its name.
+  std::string_view arguments{};
+  std::string_view summary{};
+
+  bool takes(std::size_t words) const {
+    return arity >= 0 ? words == static_cast<std::size_t>(arity) : words >= static_cast<std::size_t>(-arity);
+  }
+};
+
+std::span<const CommandFacts> commands();
+/// By its name in any mixture of cases; null: there is none.
+const CommandFacts* find_command(std::string_view name);
+
+/// A command of Redis that pawl cannot serve, and what does.
+struct Advice {
+  std::string_view name;
+  std::string_view text;
+};
+std::span<const Advice> advices();
+
+/// The whole error for a command that is not in the table: "ERR ...".
+std::string unknown_command(std::string_view name);
+/// As Redis says it, for its clients compare the text; then how to write the command.
+std::string wrong_arity(const CommandFacts& command);
+/// The whole error for words that cannot be read: how to write the command, which is in the table.
+std::string wrong_words(const Command& command);
+
+/// Whether two words are equal but for the case of ASCII letters; `upper` has no lower-case ones.
+bool is_word(std::string_view word, std::string_view upper);
+std::string lower(std::string_view word);
+std::string upper(std::string_view word);
+
+/// A decimal number that is all of `text`.
+std::optional<std::int64_t> read_integer(std::string_view text);
+
+/// Whether `text` fits a pattern of Redis: * any bytes, ? one byte, [abc], [a-c], [^a], and \ before a byte
+/// that means itself.
+bool is_like(std::string_view text, std::string_view pattern);
+
+}  // namespace pawl::real::resp

@@ -1,0 +1,228 @@
+#include "real/edges/resp/connection.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstring>
+#include <utility>
+
+namespace pawl::real::resp {
+namespace {
+
+/// A client that is only connected costs this much; a busy one grows to the largest command.
+constexpr std::size_t kFirstBufferBytes = 4096;
+constexpr std::size_t kBufferBytesMax = kCommandBytesMax + 4096;
+/// Of a long pipeline so much is taken before it is the next one's turn: some four hundred commands.
+constexpr std::size_t kBiteBytes = 16U << 10U;
+constexpr Duration kHalfSentMax = seconds(5);
+/// Who writes for long before it reads its first answer takes none in all that time.
+constexpr Duration kUnreadMax = seconds(60);
+constexpr Duration kLingerMax = seconds(2);
+
+/// Whether something stands still for longer than `max`. `is_pending`: there is something that could move.
+template <class Watch>
+bool is_overdue(Watch& watch, bool is_pending, std::uint64_t moved, Instant now, Duration max) {
+  if (!is_pending || watch.since == kNever || watch.moved != moved) {
+    watch = {.moved = moved, .since = is_pending ? now : kNever};
+  }
+  return is_pending && now - watch.since > max;
+}
+
+}  // namespace
+
+Connection::Connection(boost::asio::ip::tcp::socket socket, Asks& asks, std::uint64_t id,
+                       Surroundings& surroundings, std::function<void()> closed)
+    : socket_(std::move(socket)),
+      asks_(asks),
+      surroundings_(surroundings),
+      place_(surroundings.by_idleness.insert(surroundings.by_idleness.end(), this)),
+      closed_(std::move(closed)),
+      session_(std::make_shared<Session>(asks, id, outbox_.tail(), *this)),
+      buffer_(kFirstBufferBytes, '\0'),
+      began_(surroundings.now),
+      heard_at_(surroundings.now) {
+  account();
+}
+
+void Connection::close() {
+  if (phase_ == Phase::Closed) return;
+  phase_ = Phase::Closed;
+  session_->close();
+  surroundings_.by_idleness.erase(place_);
+  asks_.budget().change(std::exchange(held_bytes_, 0), 0);
+  boost::system::error_code ignored;
+  socket_.close(ignored);
+  closed_();
+}
+
+void Connection::account() {
+  const std::size_t held = buffer_.size() + outbox_.pending_bytes() + session_->held_bytes();
+  asks_.budget().change(std::exchange(held_bytes_, held), held);
+}
+
+bool Connection::is_greedy() const { return is_waiting_for_room_ || end_ - begin_ >= kFirstBufferBytes; }
+
+void Connection::touched() {
+  if (std::exchange(is_touched_, true)) return;
+  (is_greedy() ? surroundings_.greedy : surroundings_.waiting).push_back(shared_from_this());
+}
+
+ClientFacts Connection::facts() const {
+  ClientFacts facts = session_->facts();
+  boost::system::error_code ignored;
+  const auto text = [](const boost::asio::ip::tcp::endpoint& endpoint) {
+    return fmt::format("{}:{}", endpoint.address().to_string(), endpoint.port());
+  };
+  facts.address = text(socket_.remote_endpoint(ignored));
+  facts.local_address = text(socket_.local_endpoint(ignored));
+  facts.age = surroundings_.now - began_;
+  facts.idle = surroundings_.now - heard_at_;
+  facts.received_bytes = end_ - begin_;
+  facts.unsent_bytes = outbox_.pending_bytes();
+  facts.held_bytes = held_bytes_;
+  return facts;
+}
+
+void Connection::read() {
+  if (is_reading_ || phase_ != Phase::Open || !make_room()) return;
+  is_reading_ = true;
+  socket_.async_read_some(
+      boost::asio::buffer(buffer_.data() + end_, buffer_.size() - end_),
+      [self = shared_from_this()](const boost::system::error_code& error, std::size_t bytes) {
+        self->is_reading_ = false;
+        if (self->phase_ == Phase::Closed) return;
+        if (error) {
+          self->close();
+        } else if (self->phase_ == Phase::Lingering) {
+          self->discard();
+        } else {
+          self->on_read(bytes);
+        }
+      });
+}
+
+bool Connection::make_room() {
+  if (begin_ == end_) {
+    begin_ = end_ = 0;
+  } else if (begin_ > 0) {
+    std::memmove(buffer_.data(), buffer_.data() + begin_, end_ - begin_);
+    end_ -= begin_;
+    begin_ = 0;
+  }
+  // A full buffer without a whole command: the parser refuses the command before the buffer's limit is
+  // reached.
+  if (end_ < buffer_.size()) return true;
+  if (!asks_.budget().has_room(2 * buffer_.size())) {
+    session_->refuse("this node holds too much for its clients: send shorter commands, or try later");
+    progress_ = Progress::Closing;
+    return false;
+  }
+  buffer_.resize(std::min(2 * buffer_.size(), kBufferBytesMax));
+  return true;
+}
+
+/// Commands are taken when all that is ready was received: then each client gets its share of the turn, and
+/// the members of the cluster do not wait for them.
+void Connection::on_read(std::size_t bytes) {
+  end_ += bytes;
+  was_filled_ = end_ == buffer_.size();
+  surroundings_.by_idleness.splice(surroundings_.by_idleness.end(), surroundings_.by_idleness, place_);
+  progress_ = Progress::NeedsAnswers;
+  if (!is_greedy()) surroundings_.modest_at = surroundings_.now;
+  touched();
+}
+
+void Connection::consume() {
+  const std::string_view received = std::string_view(buffer_).substr(begin_, end_ - begin_);
+  Consumed consumed = session_->consume(received.substr(0, kBiteBytes));
+  const bool has_more = received.size() > kBiteBytes && consumed.progress == Progress::NeedsBytes;
+  // One command may be longer.
+  if (has_more && consumed.bytes == 0) consumed = session_->consume(received);
+  begin_ += consumed.bytes;
+  commands_moved_ += consumed.bytes;
+  progress_ = consumed.progress;
+  if (!has_more || consumed.bytes == 0 || progress_ != Progress::NeedsBytes) return;
+  progress_ = Progress::NeedsAnswers;
+  touched();
+}
+
+void Connection::work() {
+  is_touched_ = false;
+  if (phase_ != Phase::Open) return;
+  if (session_->is_closing()) progress_ = Progress::Closing;
+  flush();
+  if (phase_ != Phase::Open) return;
+  if (progress_ == Progress::NeedsAnswers) {
+    heard_at_ = surroundings_.now;
+    consume();
+    // A pipeline that fills the buffer is read in larger pieces from now on.
+    const bool is_more_wanted = was_filled_ && begin_ == end_ && buffer_.size() < kBufferBytesMax;
+    if (is_more_wanted && asks_.budget().has_room(2 * buffer_.size())) {
+      buffer_.resize(std::min(2 * buffer_.size(), kBufferBytesMax));
+    }
+    if (progress_ == Progress::NeedsBytes) read();
+  }
+  // Answers of its own come out at the turn's end, together with the others.
+  if (progress_ == Progress::Closing) flush();
+  account();
+}
+
+void Connection::flush() {
+  if (is_waiting_for_room_ || phase_ != Phase::Open) return;
+  const std::size_t before = outbox_.pending_bytes();
+  if (outbox_.flush(socket_)) {
+    close();
+    return;
+  }
+  if (outbox_.pending_bytes() < before) ++answers_moved_;
+  if (outbox_.pending_bytes() == 0) {
+    if (progress_ == Progress::Closing && session_->waiting_count() == 0) linger();
+    return;
+  }
+  is_waiting_for_room_ = true;
+  socket_.async_wait(boost::asio::ip::tcp::socket::wait_write,
+                     [self = shared_from_this()](const boost::system::error_code& error) {
+                       self->is_waiting_for_room_ = false;
+                       if (!error) self->touched();
+                     });
+}
+
+void Connection::linger() {
+  phase_ = Phase::Lingering;
+  boost::system::error_code ignored;
+  socket_.shutdown(boost::asio::ip::tcp::socket::shutdown_send, ignored);
+  if (!is_reading_) discard();
+}
+
+void Connection::discard() {
+  socket_.async_read_some(boost::asio::buffer(buffer_),
+                          [self = shared_from_this()](const boost::system::error_code& error, std::size_t) {
+                            if (self->phase_ != Phase::Lingering) return;
+                            if (error) {
+                              self->close();
+                            } else {
+                              self->discard();
+                            }
+                          });
+}
+
+void Connection::check_deadlines(Instant now) {
+  if (phase_ == Phase::Lingering) {
+    if (linger_until_ == kNever) linger_until_ = now + kLingerMax;
+    if (now > linger_until_) close();
+    return;
+  }
+  if (phase_ != Phase::Open) return;
+  if (is_overdue(unread_, outbox_.pending_bytes() > 0, answers_moved_, now, kUnreadMax)) {
+    close();
+    return;
+  }
+  const bool is_half_sent = progress_ == Progress::NeedsBytes && begin_ < end_;
+  if (is_overdue(half_sent_, is_half_sent, commands_moved_, now, kHalfSentMax)) {
+    session_->refuse("Protocol error: the rest of the command did not come in time");
+    progress_ = Progress::Closing;
+    flush();
+  }
+}
+
+}  // namespace pawl::real::resp

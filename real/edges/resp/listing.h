@@ -1,0 +1,79 @@
+#pragma once
+// SCAN, KEYS, and the names of a slot: page by page, as Redis's clients ask for them.
+
+#include <cstdint>
+#include <deque>
+#include <expected>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "real/edges/resp/continuation.h"
+#include "real/edges/resp/sequence_command.h"
+
+namespace pawl::real::resp {
+
+/// Redis's cursors are numbers, while a listing goes on behind a name: the newest cursors are remembered, for
+/// all connections alike.
+class Cursors {
+ public:
+  /// The number by which `after` is found again; never 0.
+  std::uint64_t add(std::string after);
+  const std::string* find(std::uint64_t cursor) const;
+
+ private:
+  static constexpr std::size_t kCountMax = 4096;
+  std::deque<std::string> names_;
+  std::uint64_t next_ = 1;
+};
+
+/// A page of names that fit a pattern.
+class NamePages final : public Continuation {
+ public:
+  enum class Until : std::uint8_t { PageEnd, End };
+
+  NamePages(std::string pattern, std::uint64_t page, Until until)
+      : pattern_(std::move(pattern)), page_(page), until_(until) {}
+
+  /// What to ask first; `after`: where an earlier page ended.
+  machine::Query query(std::optional<std::string> after) const;
+  bool answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) override;
+
+ private:
+  std::string pattern_;
+  std::uint64_t page_;
+  Until until_;
+  std::string found_;
+  std::size_t count_ = 0;
+};
+
+/// The names of one slot, or how many there are. Nothing knows names by their slots, so all are looked at, a
+/// page at a time.
+class SlotNames final : public Continuation {
+ public:
+  enum class Tell : std::uint8_t { Count, Names };
+
+  SlotNames(std::uint16_t slot, std::uint64_t count_max, Tell tell)
+      : slot_(slot), count_max_(count_max), tell_(tell) {}
+
+  static machine::Query query(std::optional<std::string> after);
+  bool answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) override;
+
+ private:
+  std::uint16_t slot_;
+  std::uint64_t count_max_;
+  Tell tell_;
+  std::string found_;
+  std::uint64_t count_ = 0;
+};
+
+/// SCAN's words behind its cursor; none: they are wrong.
+struct ScanOptions {
+  std::string pattern = "*";
+  std::uint64_t page = 10;
+  /// Only names of another type are asked for, and there are none.
+  bool is_of_other_type = false;
+};
+std::optional<ScanOptions> read_scan_options(const Command& command);
+
+}  // namespace pawl::real::resp

@@ -1,0 +1,260 @@
+#include "real/edges/resp/sequence_command.h"
+
+#include <array>
+#include <initializer_list>
+#include <utility>
+
+#include "core/base/overloaded.h"
+#include "real/edges/resp/commands.h"
+#include "real/edges/resp/lease_command.h"
+#include "real/edges/resp/lock_command.h"
+
+namespace pawl::real::resp {
+namespace {
+
+using machine::Request;
+
+using Read = std::expected<SequenceCommand, std::string>;
+
+/// As Redis says it.
+std::unexpected<std::string> no_integer() {
+  return std::unexpected<std::string>("ERR value is not an integer or out of range");
+}
+
+/// The words behind the fixed ones: options in any order, each at most once.
+struct Options {
+  std::optional<std::string> key;
+  std::optional<machine::Guard> guard;
+  std::optional<std::int64_t> initial, increment, min, max, limit, restart;
+  std::optional<std::string> prefix, after;
+  std::optional<bool> cycle;
+  bool create = false;
+  bool clock = false;
+};
+
+bool set_once(std::optional<std::int64_t>& option, std::string_view text) {
+  if (option) return false;
+  option = read_integer(text);
+  return option.has_value();
+}
+
+bool set_once(std::optional<std::string>& option, std::string_view text) {
+  if (option) return false;
+  option = std::string(text);
+  return true;
+}
+
+bool set_valued(Options& options, std::string_view word, std::string_view value) {
+  if (is_word(word, "KEY")) return set_once(options.key, value);
+  if (is_word(word, "INITIAL")) return set_once(options.initial, value);
+  if (is_word(word, "INCREMENT")) return set_once(options.increment, value);
+  if (is_word(word, "RESTART")) return set_once(options.restart, value);
+  if (is_word(word, "MIN")) return set_once(options.min, value);
+  if (is_word(word, "MAX")) return set_once(options.max, value);
+  if (is_word(word, "LIMIT")) return set_once(options.limit, value);
+  if (is_word(word, "PREFIX")) return set_once(options.prefix, value);
+  if (is_word(word, "AFTER")) return set_once(options.after, value);
+  return false;
+}
+
+bool is_among(std::string_view word, std::initializer_list<std::string_view> allowed) {
+  for (const std::string_view each : allowed) {
+    if (is_word(word, each)) return true;
+  }
+  return false;
+}
+
+/// Nothing if a word is not among `allowed`, comes twice, or lacks its value.
+std::optional<Options> read_options(const Command& command, std::size_t at,
+                                    std::initializer_list<std::string_view> allowed) {
+  Options options;
+  while (at < command.size()) {
+    const std::string_view word = command[at++];
+    if (!is_among(word, allowed)) return std::nullopt;
+    if (is_word(word, "CYCLE") || is_word(word, "NOCYCLE")) {
+      if (options.cycle) return std::nullopt;
+      options.cycle = is_word(word, "CYCLE");
+    } else if (is_word(word, "CREATE")) {
+      if (std::exchange(options.create, true)) return std::nullopt;
+    } else if (is_word(word, "CLOCK")) {
+      if (std::exchange(options.clock, true)) return std::nullopt;
+    } else if (is_word(word, "GUARD")) {
+      if (options.guard) return std::nullopt;
+      options.guard = read_guard(command, at);
+      if (!options.guard) return std::nullopt;
+      at += 2;
+    } else if (at == command.size() || !set_valued(options, word, command[at++])) {
+      return std::nullopt;
+    }
+  }
+  return options;
+}
+
+Read read_increment(const Command& command, machine::OnMissing on_missing) {
+  const auto count = command.size() == 3 ? read_integer(command[2]) : std::optional<std::int64_t>(1);
+  if (!count) return no_integer();
+  return one(Request{{}, machine::SequenceReserve{std::string(command[1]), *count, on_missing}},
+             Shape::LastNumber);
+}
+
+Read read_create(const Command& command) {
+  const auto options =
+      read_options(command, 2, {"INITIAL", "INCREMENT", "MIN", "MAX", "CYCLE", "CLOCK", "KEY", "GUARD"});
+  if (!options) return std::unexpected(wrong_words(command));
+  const machine::SequenceParameters parameters{.initial = options->initial.value_or(0),
+                                               .increment = options->increment.value_or(1),
+                                               .min = options->min,
+                                               .max = options->max,
+                                               .cycle = options->cycle.value_or(false),
+                                               .follows_clock = options->clock};
+  return one(
+      Request{options->key, machine::SequenceCreate{std::string(command[1]), parameters}, options->guard},
+      Shape::IsNew);
+}
+
+Read read_reserve(const Command& command) {
+  const bool is_next = is_word(command[0], "SEQ.NEXT");
+  const auto count = is_next ? std::optional<std::int64_t>(1) : read_integer(command[2]);
+  if (!count) return no_integer();
+  const auto options = read_options(command, is_next ? 2 : 3, {"CREATE", "KEY", "GUARD"});
+  if (!options) return std::unexpected(wrong_words(command));
+  const auto on_missing = options->create ? machine::OnMissing::Create : machine::OnMissing::Refuse;
+  return one(Request{options->key, machine::SequenceReserve{std::string(command[1]), *count, on_missing},
+                     options->guard},
+             is_next ? Shape::LastNumber : Shape::Range);
+}
+
+Read read_time(const Command& command) {
+  const auto options = read_options(command, 2, {"KEY", "GUARD"});
+  if (!options) return std::unexpected(wrong_words(command));
+  return one(
+      Request{options->key,
+              machine::SequenceReserve{std::string(command[1]), 1, machine::OnMissing::CreateFollowingClock},
+              options->guard},
+      Shape::LastNumber);
+}
+
+Read read_delete(const Command& command) {
+  const auto options = read_options(command, 2, {"KEY", "GUARD"});
+  if (!options) return std::unexpected(wrong_words(command));
+  return one(Request{options->key, machine::SequenceDelete{std::string(command[1])}, options->guard},
+             Shape::Gone);
+}
+
+Read read_alter(const Command& command) {
+  const auto options =
+      read_options(command, 2, {"RESTART", "INCREMENT", "MIN", "MAX", "CYCLE", "NOCYCLE", "KEY", "GUARD"});
+  if (!options) return std::unexpected(wrong_words(command));
+  return one(Request{options->key,
+                     machine::SequenceAlter{.name = std::string(command[1]),
+                                            .restart = options->restart,
+                                            .increment = options->increment,
+                                            .min = options->min,
+                                            .max = options->max,
+                                            .cycle = options->cycle},
+                     options->guard},
+             Shape::Gone);
+}
+
+Read read_list(const Command& command) {
+  const auto options = read_options(command, 1, {"PREFIX", "AFTER", "LIMIT"});
+  if (!options || options->limit.value_or(1) < 1) return std::unexpected(wrong_words(command));
+  return one(machine::Query{machine::SequenceList{
+                 .prefix = options->prefix.value_or(""),
+                 .after = options->after,
+                 .limit = static_cast<std::uint64_t>(options->limit.value_or(100))}},
+             Shape::Page);
+}
+
+/// One look or one delete for each name.
+template <class Each>
+Read read_names(const Command& command, Shape shape, Join join, const Each& each) {
+  SequenceCommand read{.content = each(command[1]), .shape = shape, .join = join, .more = {}};
+  for (std::size_t i = 2; i < command.size(); ++i) read.more.push_back(each(command[i]));
+  return read;
+}
+
+node::Ask look_at(std::string_view name) { return machine::Query{machine::SequenceGet{std::string(name)}}; }
+
+node::Ask remove(std::string_view name) { return Request{{}, machine::SequenceDelete{std::string(name)}}; }
+
+template <Shape kShape, Join kJoin = Join::Each>
+Read read_looks(const Command& command) {
+  return read_names(command, kShape, kJoin, look_at);
+}
+
+Read read_removes(const Command& command) { return read_names(command, Shape::IsThere, Join::Sum, remove); }
+
+struct Known {
+  std::string_view name;
+  Read (*read)(const Command&, machine::OnMissing);
+};
+
+/// For all that does not depend on how INCR is configured.
+template <Read (*kRead)(const Command&)>
+Read plain(const Command& command, machine::OnMissing) {
+  return kRead(command);
+}
+
+constexpr std::array kKnown =
+    std::to_array<Known>({{"INCR", read_increment},
+                          {"GET", plain<read_looks<Shape::CurrentOrNil>>},
+                          {"INCRBY", read_increment},
+                          {"SEQ.NEXT", plain<read_reserve>},
+                          {"SEQ.RESERVE", plain<read_reserve>},
+                          {"SEQ.CREATE", plain<read_create>},
+                          {"TS.NEXT", plain<read_time>},
+                          {"SEQ.GET", plain<read_looks<Shape::Details>>},
+                          {"SEQ.DELETE", plain<read_delete>},
+                          {"SEQ.ALTER", plain<read_alter>},
+                          {"SEQ.LIST", plain<read_list>},
+                          {"LOCK.ACQUIRE", plain<read_lock_command>},
+                          {"LOCK.AWAIT", plain<read_lock_command>},
+                          {"LOCK.RENEW", plain<read_lock_command>},
+                          {"LOCK.RELEASE", plain<read_lock_command>},
+                          {"LOCK.GET", plain<read_lock_command>},
+                          {"LOCK.LIST", plain<read_lock_list>},
+                          {"LEASE.GRANT", plain<read_lease_command>},
+                          {"LEASE.KEEPALIVE", plain<read_lease_command>},
+                          {"LEASE.REVOKE", plain<read_lease_command>},
+                          {"LEASE.TTL", plain<read_lease_command>},
+                          {"LEASE.LIST", plain<read_lock_list>},
+                          {"DEL", plain<read_removes>},
+                          {"UNLINK", plain<read_removes>},
+                          {"EXISTS", plain<read_looks<Shape::IsThere, Join::Sum>>},
+                          {"TOUCH", plain<read_looks<Shape::IsThere, Join::Sum>>},
+                          {"MGET", plain<read_looks<Shape::CurrentOrNil, Join::Array>>},
+                          {"TYPE", plain<read_looks<Shape::TypeName>>},
+                          {"TTL", plain<read_looks<Shape::TimeToLive>>},
+                          {"PTTL", plain<read_looks<Shape::TimeToLive>>}});
+
+const Known* find(std::string_view name) {
+  for (const Known& known : kKnown) {
+    if (is_word(name, known.name)) return &known;
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+bool is_sequence_command(std::string_view name) { return find(name) != nullptr; }
+
+Read read_sequence_command(const Command& command, machine::OnMissing on_missing) {
+  const Known* known = find(command[0]);
+  if (known == nullptr) return std::unexpected(unknown_command(command[0]));
+  const CommandFacts* facts = find_command(command[0]);
+  if (!facts->takes(command.size())) return std::unexpected(wrong_arity(*facts));
+  return known->read(command, on_missing);
+}
+
+std::optional<machine::Step> step_of(node::Ask&& content) {
+  if (auto* query = std::get_if<machine::Query>(&content)) {
+    auto* get = std::get_if<machine::SequenceGet>(query);
+    return get == nullptr ? std::nullopt : std::optional<machine::Step>(std::move(*get));
+  }
+  auto& request = std::get<Request>(content);
+  if (request.key || request.guard) return std::nullopt;
+  return machine::step_of(std::move(request.operation));
+}
+
+}  // namespace pawl::real::resp

@@ -1,0 +1,132 @@
+#include "real/edges/resp/server.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "real/base/clock.h"
+
+namespace pawl::real::resp {
+namespace {
+
+constexpr Duration kCheckInterval = milliseconds(500);
+/// What all clients together may take of a turn before the node steps, and behind it: heartbeats do not wait
+/// longer.
+constexpr Duration kWorkMax = milliseconds(2);
+/// Greedy ones have all that if they are alone; beside others, who would wait for them, so much.
+constexpr Duration kGreedyWorkMax = microseconds(300);
+constexpr Duration kAlone = milliseconds(20);
+/// Who gives way is told at most so often.
+constexpr Duration kTellInterval = seconds(60);
+
+}  // namespace
+
+Server::Server(Host& host, boost::asio::ip::tcp::acceptor acceptor, const Settings& settings, const Log& log)
+    : host_(host),
+      log_(log),
+      acceptor_(std::move(acceptor), "Redis clients", log,
+                [this](boost::asio::ip::tcp::socket socket) { on_accepted(std::move(socket)); }),
+      connections_max_(settings.connections_max),
+      asks_(host, *this, settings.redirects,
+            settings.creates ? machine::OnMissing::Create : machine::OnMissing::Refuse) {}
+
+Server::~Server() {
+  for (const auto& [id, connection] : std::exchange(connections_, {})) connection->close();
+}
+
+void Server::start() { acceptor_.start(); }
+
+void Server::on_accepted(boost::asio::ip::tcp::socket socket) {
+  surroundings_.now = read_monotonic();
+  if (connections_.size() >= connections_max_) make_way();
+  end_when_gone(socket);
+  ++counts_.connections;
+  const std::uint64_t id = next_id_++;
+  auto connection = std::make_shared<Connection>(std::move(socket), asks_, id, surroundings_,
+                                                 [this, id] { connections_.erase(id); });
+  connections_.emplace(id, connection);
+  connection->start();
+}
+
+void Server::make_way() {
+  surroundings_.by_idleness.front()->close();
+  ++counts_.gave_way;
+  if (surroundings_.now < tell_at_) return;
+  tell_at_ = surroundings_.now + kTellInterval;
+  log_.warn(
+      "{} Redis clients are connected, which is the limit (it follows from the limit of open files): {} gave "
+      "way, "
+      "the longest idle first",
+      connections_max_, counts_.gave_way - std::exchange(told_gave_way_, counts_.gave_way));
+}
+
+void Server::work(Connection::Line& line, Instant until) {
+  for (std::size_t i = line.size(); i > 0 && !host_.is_full(); --i) {
+    const std::shared_ptr<Connection> connection = std::move(line.front());
+    line.pop_front();
+    connection->work();
+    if (read_monotonic() >= until) return;
+  }
+}
+
+void Server::before_step() {
+  if (!surroundings_.waiting.empty() || !surroundings_.greedy.empty()) surroundings_.now = read_monotonic();
+  if (!surroundings_.waiting.empty()) work(surroundings_.waiting, surroundings_.now + kWorkMax);
+  if (!surroundings_.greedy.empty()) {
+    const bool are_alone = surroundings_.now - surroundings_.modest_at > kAlone;
+    work(surroundings_.greedy, read_monotonic() + (are_alone ? kWorkMax : kGreedyWorkMax));
+  }
+  asks_.seal();
+}
+
+void Server::after_step(Instant now) {
+  surroundings_.now = now;
+  // A connection that goes on may have to be looked at again at once, for a command that it answers itself.
+  const Instant until = surroundings_.waiting.empty() ? now : read_monotonic() + kWorkMax;
+  while (!surroundings_.waiting.empty() && !host_.is_full()) {
+    work(surroundings_.waiting, until);
+    if (read_monotonic() >= until) break;
+  }
+  asks_.seal();
+  if (now >= next_check_) check_deadlines(now);
+}
+
+Instant Server::wake_at() const {
+  const bool is_there_work = !surroundings_.waiting.empty() || !surroundings_.greedy.empty();
+  if (is_there_work && !host_.is_full()) return Instant{};
+  return connections_.empty() ? kNever : next_check_;
+}
+
+void Server::check_deadlines(Instant now) {
+  next_check_ = now + kCheckInterval;
+  // A connection that is closed leaves the map.
+  std::vector<std::shared_ptr<Connection>> all;
+  all.reserve(connections_.size());
+  for (const auto& [id, connection] : connections_) all.push_back(connection);
+  for (const auto& connection : all) connection->check_deadlines(now);
+}
+
+bool Server::is_drained() const {
+  return std::ranges::all_of(connections_, [](const auto& each) { return each.second->is_idle(); });
+}
+
+std::vector<ClientFacts> Server::clients() const {
+  std::vector<ClientFacts> all;
+  all.reserve(connections_.size());
+  for (const auto& [id, connection] : connections_)
+    if (connection->is_open()) all.push_back(connection->facts());
+  return all;
+}
+
+std::size_t Server::client_count() const {
+  const auto is_open = [](const auto& each) { return each.second->is_open(); };
+  return static_cast<std::size_t>(std::ranges::count_if(connections_, is_open));
+}
+
+bool Server::end(std::uint64_t id) {
+  const auto found = connections_.find(id);
+  if (found == connections_.end()) return false;
+  found->second->end();
+  return true;
+}
+
+}  // namespace pawl::real::resp

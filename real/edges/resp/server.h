@@ -1,0 +1,67 @@
+#pragma once
+// The edge for Redis clients: accepts connections, and gives each its share of the loop's turns. Belongs to
+// the loop's thread.
+
+#include <boost/asio/ip/tcp.hpp>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "real/base/log.h"
+#include "real/edges/resp/asks.h"
+#include "real/edges/resp/clients.h"
+#include "real/edges/resp/connection.h"
+#include "real/host/host.h"
+#include "real/net/acceptor.h"
+
+namespace pawl::real::resp {
+
+class Server final : public TurnHook, public Clients {
+ public:
+  struct Settings {
+    /// With more connections the longest idle gives way.
+    std::size_t connections_max = 0;
+    /// Whether clients that do not say otherwise (SEQ.REDIRECT) are told where the leader is.
+    bool redirects = false;
+    /// Whether INCR makes a name that is not there.
+    bool creates = true;
+  };
+  /// `acceptor` listens for clients.
+  Server(Host& host, boost::asio::ip::tcp::acceptor acceptor, const Settings& settings, const Log& log);
+  ~Server() override;
+
+  void start();
+
+  void before_step() override;
+  void after_step(Instant now) override;
+  Instant wake_at() const override;
+  bool is_drained() const override;
+
+  std::vector<ClientFacts> clients() const override;
+  std::size_t client_count() const override;
+  const ClientCounts& counts() const override { return counts_; }
+  bool end(std::uint64_t id) override;
+
+ private:
+  void on_accepted(boost::asio::ip::tcp::socket socket);
+  void make_way();
+  /// Works on those who wait now, as long as the turn lasts.
+  void work(Connection::Line& line, Instant until);
+  void check_deadlines(Instant now);
+
+  Host& host_;
+  Log log_;
+  Acceptor acceptor_;
+  std::size_t connections_max_;
+  Asks asks_;
+  Connection::Surroundings surroundings_;
+  std::map<std::uint64_t, std::shared_ptr<Connection>> connections_;
+  std::uint64_t next_id_ = 1;
+  ClientCounts counts_;
+  std::uint64_t told_gave_way_ = 0;
+  Instant tell_at_;
+  Instant next_check_;
+};
+
+}  // namespace pawl::real::resp

@@ -1,0 +1,137 @@
+#include "real/edges/resp/server_facts.h"
+
+#include <fmt/format.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "real/base/memory.h"
+#include "real/edges/resp/commands.h"
+
+namespace pawl::real::resp {
+namespace {
+
+constexpr std::string_view kPawlVersion = "0.1.0";
+
+std::string server_text(const ServerFacts& facts) {
+  return fmt::format(
+      "redis_version:{}\r\nredis_mode:standalone\r\npawl_version:{}\r\nos:Linux\r\narch_bits:64\r\nprocess_"
+      "id:{}\r\n"
+      "uptime_in_seconds:{}\r\nuptime_in_days:{}\r\n",
+      kRedisVersion, kPawlVersion, getpid(), facts.uptime.ns / seconds(1).ns,
+      facts.uptime.ns / seconds(86'400).ns);
+}
+
+std::string clients_text(const ServerFacts& facts) {
+  return fmt::format("connected_clients:{}\r\nblocked_clients:0\r\n", facts.client_count);
+}
+
+std::string memory_text(const ServerFacts& facts) {
+  const std::uint64_t bytes = resident_bytes();
+  return fmt::format("used_memory:{}\r\nused_memory_rss:{}\r\nmem_clients_normal:{}\r\nmaxmemory:0\r\n",
+                     bytes, bytes, facts.held_bytes);
+}
+
+std::string persistence_text(const ServerFacts&) {
+  return "loading:0\r\nrdb_bgsave_in_progress:0\r\naof_enabled:1\r\naof_rewrite_in_progress:0\r\n";
+}
+
+std::string stats_text(const ServerFacts& facts) {
+  return fmt::format(
+      "total_connections_received:{}\r\ntotal_commands_processed:{}\r\nconnections_that_gave_way:{}\r\n",
+      facts.counts.connections, facts.command_count, facts.counts.gave_way);
+}
+
+std::string replication_text(const ServerFacts& facts) {
+  const NodeStatus& status = facts.status;
+  std::string text =
+      fmt::format("role:{}\r\nmaster_repl_offset:{}\r\n", role_of(status), status.node.applied.value);
+  const NodeId leader = status.node.raft.leader;
+  if (leader == status.self) return text + fmt::format("connected_slaves:{}\r\n", status.members.size() - 1);
+  for (const MemberStatus& member : status.members) {
+    if (member.id != leader) continue;
+    const std::string& address = member.client_addresses.resp;
+    const std::size_t colon = address.rfind(':');
+    if (colon == std::string::npos) continue;
+    text += fmt::format("master_host:{}\r\nmaster_port:{}\r\n", address.substr(0, colon),
+                        address.substr(colon + 1));
+  }
+  return text + fmt::format("master_link_status:{}\r\n", leader == kNobody ? "down" : "up");
+}
+
+std::string cpu_text(const ServerFacts&) {
+  rusage used{};
+  getrusage(RUSAGE_SELF, &used);
+  const auto text = [](const timeval& time) { return fmt::format("{}.{:06}", time.tv_sec, time.tv_usec); };
+  return fmt::format("used_cpu_sys:{}\r\nused_cpu_user:{}\r\n", text(used.ru_stime), text(used.ru_utime));
+}
+/// Clients in cluster mode look here before they ask for slots.
+std::string cluster_text(const ServerFacts&) { return "cluster_enabled:1\r\n"; }
+
+std::string keyspace_text(const ServerFacts& facts) {
+  const std::uint64_t count = facts.status.node.sequences;
+  return count == 0 ? "" : fmt::format("db0:keys={},expires=0,avg_ttl=0\r\n", count);
+}
+
+std::string node_text(const ServerFacts& facts) {
+  const NodeStatus& status = facts.status;
+  const node::Status& node = status.node;
+  return fmt::format(
+      "cluster:{}\r\nnode:{}\r\nterm:{}\r\nleader:{}\r\nlast:{}\r\ndurable:{}\r\ncommit:{}\r\napplied:{}\r\n"
+      "sequences:{}\r\nwaiting_requests:{}\r\nwaiting_bytes:{}\r\ndigest:{:016x}{:016x}\r\n",
+      status.cluster.value, status.self.value, node.raft.term.value, node.raft.leader.value,
+      node.raft.last.value, node.raft.durable.value, node.raft.commit.value, node.applied.value,
+      node.sequences, node.waiting_requests, node.waiting_bytes, node.digest.high, node.digest.low);
+}
+
+std::string members_text(const ServerFacts& facts) {
+  std::string text;
+  for (const MemberStatus& member : facts.status.members) {
+    text +=
+        fmt::format("member{}:peer={},grpc={},resp={},connected={}\r\n", member.id.value, member.peer_address,
+                    member.client_addresses.grpc, member.client_addresses.resp, member.is_connected ? 1 : 0);
+  }
+  return text;
+}
+
+struct Section {
+  std::string_view name;
+  std::string (*text)(const ServerFacts&);
+};
+
+constexpr std::array kSections = std::to_array<Section>({{"Server", server_text},
+                                                         {"Clients", clients_text},
+                                                         {"Memory", memory_text},
+                                                         {"Persistence", persistence_text},
+                                                         {"Stats", stats_text},
+                                                         {"Replication", replication_text},
+                                                         {"CPU", cpu_text},
+                                                         {"Cluster", cluster_text},
+                                                         {"Keyspace", keyspace_text},
+                                                         {"Node", node_text},
+                                                         {"Members", members_text}});
+
+}  // namespace
+
+std::string_view role_of(const NodeStatus& status) {
+  return status.node.raft.role == raft::Role::Leader ? "master" : "slave";
+}
+
+std::string info_text(const ServerFacts& facts, std::span<const std::string_view> sections) {
+  const auto is_asked_for = [&](const Section& section) {
+    return sections.empty() || std::ranges::any_of(sections, [&](std::string_view word) {
+             return is_word(word, upper(section.name)) || is_word(word, "ALL") ||
+                    is_word(word, "EVERYTHING") || is_word(word, "DEFAULT");
+           });
+  };
+  std::string text;
+  for (const Section& section : kSections) {
+    if (!is_asked_for(section)) continue;
+    if (!text.empty()) text += "\r\n";
+    text += fmt::format("# {}\r\n{}", section.name, section.text(facts));
+  }
+  return text;
+}
+
+}  // namespace pawl::real::resp

@@ -1,0 +1,262 @@
+#include "real/edges/resp/topology.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "real/base/address.h"
+#include "real/edges/resp/commands.h"
+
+namespace pawl::real::resp {
+namespace {
+
+/// A member that serves Redis clients, as far as this node knows.
+struct Place {
+  NodeId node;
+  std::string id;
+  std::string host;
+  std::uint16_t port = 0;
+  bool leads = false;
+  bool is_connected = false;
+
+  std::string address() const { return fmt::format("{}:{}", host, port); }
+};
+
+struct Topology {
+  /// The leader first, if one is known.
+  std::vector<Place> places;
+  NodeId self;
+  Term term;
+
+  const Place* leader() const { return !places.empty() && places.front().leads ? &places.front() : nullptr; }
+  std::span<const Place> replicas() const { return std::span(places).subspan(leader() == nullptr ? 0 : 1); }
+};
+
+Topology topology_of(const NodeStatus& status) {
+  Topology topology{.places = {}, .self = status.self, .term = status.node.raft.term};
+  for (const MemberStatus& member : status.members) {
+    auto address = parse_address(member.client_addresses.resp);
+    if (!address) continue;
+    topology.places.push_back({.node = member.id,
+                               .id = topology_id(status.cluster, member.id),
+                               .host = std::move(address->host),
+                               .port = address->port,
+                               .leads = member.id == status.node.raft.leader,
+                               .is_connected = member.is_connected});
+  }
+  const auto leader = std::ranges::find_if(topology.places, &Place::leads);
+  if (leader != topology.places.end()) std::rotate(topology.places.begin(), leader, leader + 1);
+  return topology;
+}
+
+using Fields = std::vector<std::pair<std::string_view, std::string>>;
+
+void add_fields(std::string& out, const Fields& fields, Protocol protocol) {
+  add_map(out, fields.size(), protocol);
+  for (const auto& [name, value] : fields) {
+    add_bulk(out, name);
+    add_bulk(out, value);
+  }
+}
+
+// -- CLUSTER --
+
+void add_slots(std::string& out, const Topology& topology) {
+  add_array(out, topology.leader() == nullptr ? 0 : 1);
+  if (topology.leader() == nullptr) return;
+  add_array(out, 2 + topology.places.size());
+  add_integer(out, 0);
+  add_integer(out, kSlots - 1);
+  for (const Place& place : topology.places) {
+    add_array(out, 4);
+    add_bulk(out, place.host);
+    add_integer(out, place.port);
+    add_bulk(out, place.id);
+    add_array(out, 0);
+  }
+}
+
+void add_shards(std::string& out, const Topology& topology, Protocol protocol) {
+  add_array(out, 1);
+  add_map(out, 2, protocol);
+  add_bulk(out, "slots");
+  add_array(out, topology.leader() == nullptr ? 0 : 2);
+  if (topology.leader() != nullptr) {
+    add_integer(out, 0);
+    add_integer(out, kSlots - 1);
+  }
+  add_bulk(out, "nodes");
+  add_array(out, topology.places.size());
+  for (const Place& place : topology.places) {
+    add_map(out, 7, protocol);
+    add_bulk(out, "id");
+    add_bulk(out, place.id);
+    add_bulk(out, "port");
+    add_integer(out, place.port);
+    add_bulk(out, "ip");
+    add_bulk(out, place.host);
+    add_bulk(out, "endpoint");
+    add_bulk(out, place.host);
+    add_bulk(out, "role");
+    add_bulk(out, place.leads ? "master" : "replica");
+    add_bulk(out, "replication-offset");
+    add_integer(out, 0);
+    add_bulk(out, "health");
+    add_bulk(out, place.is_connected ? "online" : "fail");
+  }
+}
+
+std::string nodes_text(const Topology& topology) {
+  std::string text;
+  const Place* leader = topology.leader();
+  for (const Place& place : topology.places) {
+    text +=
+        fmt::format("{} {}@{} {}{}{} {} 0 0 {} {}{}\n", place.id, place.address(), place.port,
+                    place.node == topology.self ? "myself," : "", place.leads ? "master" : "slave",
+                    place.is_connected ? "" : ",fail", place.leads || leader == nullptr ? "-" : leader->id,
+                    topology.term.value, place.is_connected ? "connected" : "disconnected",
+                    place.leads ? fmt::format(" 0-{}", kSlots - 1) : "");
+  }
+  return text;
+}
+
+std::string cluster_info_text(const Topology& topology) {
+  const std::uint16_t slots = topology.leader() == nullptr ? 0 : kSlots;
+  return fmt::format(
+      "cluster_state:{}\r\ncluster_slots_assigned:{}\r\ncluster_slots_ok:{}\r\ncluster_slots_pfail:0\r\n"
+      "cluster_slots_fail:0\r\ncluster_known_nodes:{}\r\ncluster_size:{}\r\ncluster_current_epoch:{}\r\n"
+      "cluster_my_epoch:{}\r\n",
+      slots == 0 ? "fail" : "ok", slots, slots, topology.places.size(), slots == 0 ? 0 : 1,
+      topology.term.value, topology.term.value);
+}
+
+// -- SENTINEL --
+
+Fields sentinel_fields(const Place& place, const Topology& topology, std::string_view flags) {
+  return {{"name", place.address()},
+          {"ip", place.host},
+          {"port", std::to_string(place.port)},
+          {"runid", place.id},
+          {"flags", std::string(flags) + (place.is_connected ? "" : ",s_down,disconnected")},
+          {"config-epoch", std::to_string(topology.term.value)}};
+}
+
+/// The cluster as a Sentinel tells of one of its masters; `name` is what the client calls it.
+Fields master_fields(std::string_view name, const Topology& topology) {
+  Fields fields = sentinel_fields(*topology.leader(), topology, "master");
+  fields.front().second = name;
+  fields.emplace_back("num-slaves", std::to_string(topology.replicas().size()));
+  fields.emplace_back("num-other-sentinels", std::to_string(topology.places.size() - 1));
+  fields.emplace_back("quorum", std::to_string(topology.places.size() / 2 + 1));
+  return fields;
+}
+
+void add_replicas(std::string& out, const Topology& topology, Protocol protocol) {
+  add_array(out, topology.replicas().size());
+  for (const Place& place : topology.replicas()) {
+    Fields fields = sentinel_fields(place, topology, "slave");
+    fields.emplace_back("master-link-status", topology.leader() == nullptr ? "err" : "ok");
+    add_fields(out, fields, protocol);
+  }
+}
+
+/// Every node answers as a Sentinel, so the others are this one's peers.
+void add_other_sentinels(std::string& out, const Topology& topology, Protocol protocol) {
+  const auto is_other = [&](const Place& place) { return place.node != topology.self; };
+  add_array(out, static_cast<std::size_t>(std::ranges::count_if(topology.places, is_other)));
+  for (const Place& place : topology.places)
+    if (is_other(place)) add_fields(out, sentinel_fields(place, topology, "sentinel"), protocol);
+}
+
+}  // namespace
+
+std::uint16_t slot_of(std::string_view name) {
+  const std::size_t open = name.find('{');
+  const std::size_t close = open == std::string_view::npos ? open : name.find('}', open + 1);
+  // An empty tag is none.
+  if (close != std::string_view::npos && close > open + 1) name = name.substr(open + 1, close - open - 1);
+  std::uint32_t crc = 0;  // CRC-16/XMODEM
+  for (const char c : name) {
+    crc ^= static_cast<std::uint32_t>(static_cast<unsigned char>(c)) << 8U;
+    for (int bit = 0; bit < 8; ++bit) crc = (crc & 0x8000U) != 0 ? (crc << 1U) ^ 0x1021U : crc << 1U;
+  }
+  return static_cast<std::uint16_t>(crc % kSlots);
+}
+
+std::string topology_id(ClusterId cluster, NodeId node) {
+  return fmt::format("{:020x}{:020x}", cluster.value, node.value);
+}
+
+bool add_cluster_answer(std::string& out, const Command& command, const NodeStatus& status,
+                        Protocol protocol) {
+  const std::string_view verb = command[1];
+  if (is_word(verb, "KEYSLOT") && command.size() == 3) {
+    add_integer(out, slot_of(command[2]));
+    return true;
+  }
+  if (command.size() != 2) return false;
+  const Topology topology = topology_of(status);
+  if (is_word(verb, "SLOTS")) {
+    add_slots(out, topology);
+  } else if (is_word(verb, "SHARDS")) {
+    add_shards(out, topology, protocol);
+  } else if (is_word(verb, "NODES")) {
+    add_bulk(out, nodes_text(topology));
+  } else if (is_word(verb, "INFO")) {
+    add_bulk(out, cluster_info_text(topology));
+  } else if (is_word(verb, "MYID")) {
+    add_bulk(out, topology_id(status.cluster, status.self));
+  } else {
+    return false;
+  }
+  return true;
+}
+
+bool add_sentinel_answer(std::string& out, const Command& command, const NodeStatus& status,
+                         Protocol protocol) {
+  const std::string_view verb = command[1];
+  const Topology topology = topology_of(status);
+  const Place* leader = topology.leader();
+  if (is_word(verb, "MYID") && command.size() == 2) {
+    add_bulk(out, topology_id(status.cluster, status.self));
+    return true;
+  }
+  if (is_word(verb, "MASTERS") && command.size() == 2) {
+    // Some clients look for the name that they were given among all. Most are given the first of these.
+    constexpr std::array kNames{"mymaster", "pawl"};
+    add_array(out, leader == nullptr ? 0 : kNames.size());
+    for (const char* name : kNames)
+      if (leader != nullptr) add_fields(out, master_fields(name, topology), protocol);
+    return true;
+  }
+  if (command.size() != 3) return false;
+  if (is_word(verb, "GET-MASTER-ADDR-BY-NAME")) {
+    if (leader == nullptr) {
+      out += protocol == Protocol::Resp3 ? "_\r\n" : "*-1\r\n";
+      return true;
+    }
+    add_array(out, 2);
+    add_bulk(out, leader->host);
+    add_bulk(out, std::to_string(leader->port));
+  } else if (is_word(verb, "MASTER")) {
+    leader == nullptr ? add_error(out, "ERR No leader is known: ask again")
+                      : add_fields(out, master_fields(command[2], topology), protocol);
+  } else if (is_word(verb, "REPLICAS") || is_word(verb, "SLAVES")) {
+    add_replicas(out, topology, protocol);
+  } else if (is_word(verb, "SENTINELS")) {
+    add_other_sentinels(out, topology, protocol);
+  } else if (is_word(verb, "CKQUORUM")) {
+    leader == nullptr ? add_error(out, "NOQUORUM no leader is known")
+                      : add_simple(out, "OK a quorum of members follows the leader");
+  } else {
+    return false;
+  }
+  return true;
+}
+
+}  // namespace pawl::real::resp

@@ -1,0 +1,31 @@
+#pragma once
+// The cluster as clients of Redis look at it that follow its leader by themselves: CLUSTER and SENTINEL. All
+// names live in one log, so one node, the leader, has every slot, and the others are its replicas. Pure.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "real/edges/resp/parser.h"
+#include "real/edges/resp/reply.h"
+#include "real/host/edge.h"
+
+namespace pawl::real::resp {
+
+inline constexpr std::uint16_t kSlots = 16'384;
+
+/// The slot of a name by Redis's formula: CRC16 of what stands between its first { and the next }, else of
+/// all of it, modulo 16,384.
+std::uint16_t slot_of(std::string_view name);
+
+/// A node in the 40 hexadecimal digits that Redis's clients expect.
+std::string topology_id(ClusterId cluster, NodeId node);
+
+/// Appends the answer to CLUSTER or SENTINEL with a subcommand; false: there is none like that, and nothing
+/// was appended.
+bool add_cluster_answer(std::string& out, const Command& command, const NodeStatus& status,
+                        Protocol protocol);
+bool add_sentinel_answer(std::string& out, const Command& command, const NodeStatus& status,
+                         Protocol protocol);
+
+}  // namespace pawl::real::resp

@@ -1,0 +1,140 @@
+#include "real/edges/resp/transaction.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.h"
+#include "core/base/limits.h"
+#include "core/base/overloaded.h"
+#include "real/edges/resp/asks.h"
+#include "real/edges/resp/session.h"
+
+namespace pawl::real::resp {
+namespace {
+
+machine::Outcome outcome_of(const machine::StepAnswer& answer) {
+  return std::visit(
+      Overloaded{[](const machine::Missing&) -> machine::Outcome {
+                   return std::unexpected(Error{ErrorCode::NotFound, "there is no sequence of that name"});
+                 },
+                 [](const auto& it) -> machine::Outcome { return it; }},
+      answer);
+}
+
+const machine::Transacted& transacted(const machine::Outcome& outcome) {
+  const auto* done = std::get_if<machine::Transacted>(&*outcome);
+  PAWL_CHECK(done != nullptr);
+  return *done;
+}
+
+/// Refusals of what the transaction asks for; others are about the way to it, and keep their codes.
+bool is_of_steps(ErrorCode code) {
+  return code == ErrorCode::NotFound || code == ErrorCode::AlreadyExists || code == ErrorCode::Exhausted ||
+         code == ErrorCode::InvalidArgument;
+}
+
+/// False if both say something, and not the same.
+template <typename Option>
+bool agree(std::optional<Option>& whole, std::optional<Option> one) {
+  if (whole && one && *whole != *one) return false;
+  if (one) whole = std::move(one);
+  return true;
+}
+
+}  // namespace
+
+bool TransactionQueue::take_options(node::Ask& ask) {
+  auto* request = std::get_if<machine::Request>(&ask);
+  return request == nullptr || (agree(key_, std::exchange(request->key, std::nullopt)) &&
+                                agree(guard_, std::exchange(request->guard, std::nullopt)));
+}
+
+std::expected<void, std::string> TransactionQueue::add(SequenceCommand command) {
+  // Of a step with its strings and what it is answered.
+  constexpr std::size_t kStepBytes = 256;
+  std::vector<node::Ask> asks;
+  asks.push_back(std::move(command.content));
+  for (node::Ask& more : command.more) asks.push_back(std::move(more));
+  if (is_spoilt_) return {};
+  for (node::Ask& ask : asks) {
+    if (!take_options(ask))
+      return std::unexpected("ERR a MULTI has one KEY and one GUARD: name the same, or only one");
+    auto step = step_of(std::move(ask));
+    if (!step) return std::unexpected("ERR a listing or a lock cannot stand in a MULTI");
+    held_bytes_ += kStepBytes + std::visit([](const auto& it) { return it.name.size(); }, *step);
+    transaction_.steps.push_back(*std::move(step));
+  }
+  plan_.push_back({.shape = command.shape, .join = command.join, .steps = asks.size(), .text = {}});
+  return {};
+}
+
+void TransactionQueue::spoil() {
+  is_spoilt_ = true;
+  transaction_ = {};
+  plan_.clear();
+  held_bytes_ = 0;
+}
+
+void add_planned(std::string& out, const std::vector<PlannedAnswer>& plan, const machine::Transacted& done,
+                 Protocol protocol) {
+  std::size_t at = 0;
+  for (const PlannedAnswer& one : plan) {
+    out += one.text;
+    if (one.steps == 1 && one.join == Join::Each) {
+      add_outcome(out, one.shape, outcome_of(done.answers[at++]), protocol);
+      continue;
+    }
+    std::vector<std::string> parts(one.steps);
+    for (std::string& part : parts) add_outcome(part, one.shape, outcome_of(done.answers[at++]), protocol);
+    if (one.steps > 0) add_joined(out, one.join, parts);
+  }
+  PAWL_CHECK(at == done.answers.size());
+}
+
+bool ExecAnswer::answer(const machine::Outcome& outcome, const Single& single, Asks& /*asks*/,
+                        std::string& out) {
+  const Protocol protocol = single.session->protocol();
+  if (outcome) {
+    const bool has_steps = std::ranges::any_of(plan_, [](const PlannedAnswer& one) { return one.steps > 0; });
+    const machine::Transacted nothing;
+    add_array(out, plan_.size());
+    add_planned(out, plan_, has_steps ? transacted(outcome) : nothing, protocol);
+  } else if (outcome.error().code == ErrorCode::Conflict) {
+    out += protocol == Protocol::Resp3 ? "_\r\n" : "*-1\r\n";
+  } else if (is_of_steps(outcome.error().code)) {
+    add_error(out, "EXECABORT Transaction discarded: " + std::string(name(outcome.error().code)) + ": " +
+                       outcome.error().detail);
+  } else {
+    add_error(out, outcome.error());
+  }
+  return true;
+}
+
+bool StepsAnswer::answer(const machine::Outcome& outcome, const Single& single, Asks& /*asks*/,
+                         std::string& out) {
+  if (outcome) {
+    add_planned(out, plan_, transacted(outcome), single.session->protocol());
+  } else {
+    add_error(out, outcome.error());
+  }
+  return true;
+}
+
+bool WatchAnswer::answer(const machine::Outcome& outcome, const Single& single, Asks& /*asks*/,
+                         std::string& out) {
+  if (!outcome) {
+    add_error(out, outcome.error());
+    return true;
+  }
+  const machine::Transacted& seen = transacted(outcome);
+  for (std::size_t i = 0; i < names_.size(); ++i) {
+    machine::SequenceStands stands{.name = names_[i]};
+    if (const auto* found = std::get_if<machine::Found>(&seen.answers[i]))
+      stands = {names_[i], found->sequence.incarnation, found->sequence.revision};
+    single.session->watch(stands);
+  }
+  add_simple(out, "OK");
+  return true;
+}
+
+}  // namespace pawl::real::resp

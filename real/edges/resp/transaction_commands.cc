@@ -1,0 +1,146 @@
+// MULTI, EXEC, DISCARD, WATCH, UNWATCH, and what becomes of a command between the first two.
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "real/edges/resp/asks.h"
+#include "real/edges/resp/session.h"
+
+namespace pawl::real::resp {
+namespace {
+
+/// Of a name that was not seen yet: no sequence has this incarnation, so that an EXEC that comes first does
+/// nothing.
+constexpr std::uint64_t kUnseen = UINT64_MAX;
+constexpr std::size_t kWatchedMax = 4096;
+
+}  // namespace
+
+bool Session::run_transaction_command(const Command& command) {
+  const std::string_view name = command[0];
+  if (is_word(name, "MULTI")) {
+    if (transaction_) return say_error("ERR MULTI calls can not be nested");
+    transaction_ = std::make_unique<TransactionQueue>();
+    return say_ok();
+  }
+  if (is_word(name, "WATCH")) {
+    if (transaction_) return say_error("ERR WATCH inside MULTI is not allowed");
+    return watch_names(command);
+  }
+  if (is_word(name, "UNWATCH")) {
+    if (transaction_) {
+      queue(command);
+      return true;
+    }
+    forget_watched();
+    return say_ok();
+  }
+  if (!transaction_) return say_error("ERR " + upper(name) + " without MULTI");
+  if (is_word(name, "EXEC")) return exec();
+  transaction_.reset();
+  forget_watched();
+  return say_ok();
+}
+
+void Session::queue(const Command& command) {
+  std::expected<void, std::string> queued;
+  if (is_sequence_command(command[0])) {
+    auto read = read_sequence_command(command, asks_.on_missing());
+    queued = read ? transaction_->add(*std::move(read)) : std::unexpected(std::move(read.error()));
+  } else if (is_word(command[0], "PING") || is_word(command[0], "ECHO")) {
+    std::string text;
+    command.size() == 1 ? add_simple(text, "PONG") : add_bulk(text, command[1]);
+    transaction_->add(std::move(text));
+  } else if (is_word(command[0], "UNWATCH") || (is_word(command[0], "SELECT") && command[1] == "0")) {
+    transaction_->add("+OK\r\n");
+  } else {
+    queued = std::unexpected("ERR " + upper(command[0]) + " cannot stand in a MULTI");
+  }
+  if (queued && !asks_.budget().has_room(out_->size() + held_bytes())) {
+    queued = std::unexpected(
+        "ERR the transaction is too large, or this node holds too much for others: less at a time");
+  }
+  if (!queued) {
+    complain(queued.error());
+    return;
+  }
+  say([](std::string& out) { add_simple(out, "QUEUED"); });
+}
+
+bool Session::exec() {
+  if (asked_count_ > 0 && (asked_kind_ != Kind::Change || is_watching_)) return false;
+  is_watching_ = false;
+  const std::unique_ptr<TransactionQueue> transaction = std::move(transaction_);
+  std::vector<machine::SequenceStands> watched;
+  for (auto& [name, stands] : watched_) watched.push_back(std::move(stands));
+  // Whoever did not wait for the refusal relies on it.
+  if (watches_too_much_) watched.push_back({.name = "watched", .incarnation = kUnseen, .revision = 0});
+  forget_watched();
+  if (transaction->is_spoilt())
+    return say_error("EXECABORT Transaction discarded because of previous errors.");
+  machine::Transaction whole = transaction->take_transaction();
+  std::vector<PlannedAnswer> plan = transaction->take_plan();
+  if (whole.steps.empty() && !watched.empty()) {
+    // A transaction has to do something: it looks at a name, and ExecAnswer tells nobody.
+    whole.steps.emplace_back(machine::SequenceGet{watched.front().name});
+  }
+  if (whole.steps.empty()) {
+    say([&](std::string& out) {
+      add_array(out, plan.size());
+      add_planned(out, plan, {}, protocol_);
+    });
+    return true;
+  }
+  std::optional<std::string> key = transaction->take_key();
+  // A repetition would watch what the first one has changed, and be another request.
+  if (key && !watched.empty()) return say_error("EXECABORT nothing was done: use KEY or WATCH, not both");
+  whole.conditions = std::move(watched);
+  return ask_transaction({std::move(key), std::move(whole), transaction->take_guard()},
+                         std::make_shared<ExecAnswer>(std::move(plan)));
+}
+
+/// Through the log, so that one moment holds for all names.
+bool Session::watch_names(const Command& command) {
+  if (asked_count_ > 0 && asked_kind_ != Kind::Change) return false;
+  std::size_t count = watched_.size();
+  bool is_sound = true;
+  for (std::size_t i = 1; i < command.size(); ++i) {
+    count += watched_.contains(command[i]) ? 0 : 1;
+    is_sound = is_sound && command[i].size() <= kNameBytesMax;
+  }
+  if (!is_sound || count > kWatchedMax) {
+    watches_too_much_ = true;
+    return say_error(
+        fmt::format("ERR at most {} names of {} bytes are watched at a time", kWatchedMax, kNameBytesMax));
+  }
+  machine::Transaction looks;
+  std::vector<std::string> names;
+  for (std::size_t i = 1; i < command.size(); ++i) {
+    names.emplace_back(command[i]);
+    looks.steps.emplace_back(machine::SequenceGet{names.back()});
+    // A name that is watched already must stand as it was seen first.
+    const bool is_new =
+        watched_.try_emplace(names.back(), machine::SequenceStands{names.back(), kUnseen, 0}).second;
+    if (is_new) name_bytes_ += names.back().size();
+  }
+  is_watching_ = true;
+  return ask_transaction({{}, std::move(looks)}, std::make_shared<WatchAnswer>(std::move(names)));
+}
+
+void Session::watch(const machine::SequenceStands& stands) {
+  const auto watched = watched_.find(stands.name);
+  if (watched != watched_.end() && watched->second.incarnation == kUnseen) watched->second = stands;
+}
+
+void Session::forget_watched() {
+  for (const auto& [name, stands] : watched_) name_bytes_ -= name.size();
+  watched_.clear();
+  watches_too_much_ = false;
+}
+
+}  // namespace pawl::real::resp

@@ -1,0 +1,367 @@
+#include "real/host/host.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/post.hpp>
+#include <iterator>
+#include <utility>
+
+#include "core/base/member_id.h"
+#include "real/base/clock.h"
+#include "real/host/event_text.h"
+
+namespace pawl::real {
+namespace {
+
+/// So many handlers run before the node steps, whatever else is ready: answers do not wait for the loudest
+/// client.
+constexpr int kHandlersPerTurn = 1024;
+/// The clock is asked once for so many handlers.
+constexpr int kHandlersPerLook = 32;
+constexpr Duration kHandlersMax = milliseconds(2);
+constexpr std::uint64_t kCachedEntryBytes = 64U << 20U;
+constexpr Duration kRetireMax = seconds(5);
+/// Whose disk failed has less time: what waits for that disk waits in vain.
+constexpr Duration kFailedMax = seconds(1);
+
+Answered has_stopped() {
+  return {std::unexpected(Error{ErrorCode::ShuttingDown, "this node has stopped; try another"}), kNobody, {}};
+}
+
+Failure outvoted(const node::StateDiffers& differs) {
+  return {kExitDisk,
+          fmt::format("at entry {} this node's state is not that of the other members, so it answers nothing "
+                      "from it; started again it makes its state anew from its disk, and is compared again",
+                      differs.index.value)};
+}
+
+}  // namespace
+
+Host::Host(boost::asio::io_context& loop, HostSettings settings, const node::Options& options,
+           node::Boot boot, Store& store, const Log& log, std::function<void(Failure)> failed)
+    : loop_(loop),
+      settings_(std::move(settings)),
+      log_(log),
+      options_(options),
+      node_(options, std::move(boot), read_clocks(), choices_),
+      cache_(kCachedEntryBytes),
+      failed_(std::move(failed)),
+      inbox_([this] { boost::asio::post(loop_, [] {}); }),
+      room_(settings_.data_folder, [this](std::uint64_t bytes) { inbox_.add_room(bytes); }),
+      rows_(
+          store.rows(), room_, [this](LogIndex applied) { inbox_.add_rows(applied); },
+          [this](Failure failure) { fail(std::move(failure)); }),
+      disk_(
+          store.log(), rows_, room_, [this](PersistSeq seq) { inbox_.add(seq); },
+          [this](Failure failure) { fail(std::move(failure)); }) {}
+
+void Host::begin(NodeId self, raft::Configuration members) {
+  options_.raft.self = self;
+  options_.raft.members = std::move(members);
+  node_ = node::Node(options_, node::Boot{}, read_clocks(), choices_);
+  inputs_.emplace_back(node::TimerFired{});
+}
+
+void Host::run() {
+  const auto guard = boost::asio::make_work_guard(loop_);
+  inputs_.emplace_back(node::TimerFired{});
+  while (true) {
+    gather();
+    const Now now = read_clocks();
+    admit_asks(now.monotonic);
+    if (!inputs_.empty() || now.monotonic >= wake_at_) step(now);
+    follow_members();
+    for (TurnHook* hook : hooks_) hook->after_step(now.monotonic);
+    if (can_serve_) let_clients_in();
+    if (is_retired(now.monotonic)) break;
+  }
+  if (failure_) failed_(*failure_);
+  leave();
+}
+
+void Host::let_clients_in() {
+  if (is_alone() && !node_.raft().is_leader()) return;
+  std::exchange(can_serve_, nullptr)();
+}
+
+void Host::gather() {
+  Instant until = retire_until_ ? std::min(wake_at_, *retire_until_) : wake_at_;
+  for (const TurnHook* hook : hooks_) until = std::min(until, hook->wake_at());
+  // Asks of the last turn's end were not looked at yet: they wait only if the pacing says so.
+  const bool has_asks = next_submission_ < submissions_.size() || (!asks_.empty() && !pacing_.is_holding());
+  if (!asks_.empty()) until = std::min(until, pacing_.hold_until());
+  if (inputs_.empty() && !has_asks) loop_.run_one_until(timer_point(until));
+  const Instant enough = read_monotonic() + kHandlersMax;
+  for (int i = 1; i < kHandlersPerTurn && loop_.poll_one() > 0; ++i) {
+    if (i % kHandlersPerLook == 0 && read_monotonic() >= enough) break;
+  }
+  empty_inbox();
+  for (TurnHook* hook : hooks_) hook->before_step();
+}
+
+void Host::admit_asks(Instant now) {
+  if (asks_.empty() || pacing_.should_hold(now)) return;
+  for (node::FromClient& each : asks_) inputs_.emplace_back(std::move(each));
+  asks_.clear();
+}
+
+void Host::empty_inbox() {
+  InboxContent content = inbox_.take();
+  if (content.persisted.value > 0) {
+    pacing_.persisted(content.persisted);
+    meter_.persisted(content.persisted, read_monotonic());
+    inputs_.emplace_back(node::Persisted{content.persisted});
+    if (current_with_ > PersistSeq{} && content.persisted >= current_with_ && settings_.folder_is_current)
+      std::exchange(settings_.folder_is_current, nullptr)();
+  }
+  if (content.rows_persisted.value > 0) inputs_.emplace_back(node::RowsPersisted{content.rows_persisted});
+  if (content.room) inputs_.emplace_back(node::DiskRoom{*content.room});
+  if (content.failure) take_failure(*std::move(content.failure));
+  for (node::RowsRead& read : content.rows_read) inputs_.emplace_back(std::move(read));
+  if (next_submission_ == submissions_.size()) {
+    submissions_ = std::move(content.submissions);
+    next_submission_ = 0;
+  } else {
+    std::ranges::move(content.submissions, std::back_inserter(submissions_));
+  }
+  while (next_submission_ < submissions_.size() && !is_full()) {
+    Submission& submission = submissions_[next_submission_++];
+    const Waiter waiter{&submitted_, submitted_.keep(std::move(submission.done))};
+    ask(waiter, std::move(submission.content), submission.when_not_leader);
+  }
+  for (const OrderGiven& given : content.orders) given.done(obey(given.order));
+  for (const auto& done : content.status_questions) done(status());
+}
+
+Ordered Host::obey(const Order& order) {
+  const NodeId leader = node_of(node_.raft().status().leader);
+  Ordered ordered{.refusal = {}, .leader = leader, .leader_addresses = client_addresses(leader)};
+  if (retire_until_ || mail_ == nullptr) {
+    ordered.refusal = Error{ErrorCode::ShuttingDown, "this node is leaving; try another"};
+    return ordered;
+  }
+  Decision decision = decide(order, node_.raft(), settings_.members, mail_->guests());
+  if (decision.input) inputs_.push_back(*std::move(decision.input));
+  ordered.refusal = std::move(decision.refusal);
+  return ordered;
+}
+
+/// The log says who belongs to the cluster, and the connections follow it.
+void Host::follow_members() {
+  const raft::Raft& raft = node_.raft();
+  if (mail_ == nullptr ||
+      (raft.members() == followed_ && raft.settled_members().members == followed_settled_))
+    return;
+  followed_ = raft.members();
+  followed_settled_ = raft.settled_members().members;
+  settings_.members = mail_->follow(followed_, raft.settled_members());
+}
+
+/// Whether nobody else votes: there is nobody to hand over to, or to wait for.
+bool Host::is_alone() const {
+  const raft::Configuration& members = node_.raft().members();
+  return !members.is_joint() && members.voters == std::vector{options_.raft.self};
+}
+
+void Host::step(Now now) {
+  if (inputs_.empty()) inputs_.emplace_back(node::TimerFired{});
+  if (mail_ != nullptr)
+    for (const NodeId guest : mail_->newcomers()) inputs_.emplace_back(node::GuestHeard{guest});
+  perform(node_.step(now, std::exchange(inputs_, {}), choices_));
+}
+
+void Host::perform(node::Effects effects) {
+  const wire::FrameOrigin origin{settings_.cluster, settings_.self};
+  const std::int64_t sent_at = effects.send.empty() ? 0 : log_.clock().tick();
+  for (const node::Envelope& envelope : effects.send) {
+    if (mail_ != nullptr)
+      mail_->send(envelope.to, wire::encode_envelopes(origin, envelope.messages, cache_, sent_at));
+  }
+  if (effects.persist) persist(std::move(*effects.persist));
+  for (const node::ReadRows& wanted : effects.read) {
+    rows_.perform([this, wanted](RowStore& store) -> std::expected<void, Failure> {
+      auto read = store.read(wanted);
+      if (!read) return std::unexpected(read.error());
+      inbox_.add(*std::move(read));
+      return {};
+    });
+  }
+  for (node::ClientReply& reply : effects.reply) {
+    meter_.answered(reply.outcome);
+    if (const auto waiter = waiters_.take(reply.client)) {
+      waiter->asker->answered(waiter->token, std::move(reply.outcome), node_of(reply.leader));
+    }
+  }
+  if (!effects.events.empty()) tell(effects.events);
+  wake_at_ = effects.wake_at;
+}
+
+void Host::tell(const std::vector<node::Event>& events) {
+  const Instant now = read_monotonic();
+  for (const node::Event& event : events) {
+    meter_.happened(event, now);
+    const auto* inner = std::get_if<raft::Event>(&event);
+    const auto* differs = std::get_if<node::StateDiffers>(&event);
+    if (differs != nullptr && differs->is_outvoted) take_failure(outvoted(*differs));
+    const auto* lie = inner == nullptr ? nullptr : std::get_if<raft::Disbelieved>(inner);
+    if (lie != nullptr && mail_ != nullptr) mail_->hang_up(lie->node, lie->what);
+    const auto line = render(event, settings_.self, log_.least());
+    if (!line) continue;
+    if (line->level == LogLevel::Debug) {
+      log_.write(line->level, line->text);
+    } else if (const auto text = seldom_.pass(line->text, read_monotonic())) {
+      log_.write(line->level, *text);
+    }
+    const auto* change = inner == nullptr ? nullptr : std::get_if<raft::RoleChanged>(inner);
+    if (change != nullptr && change->leader != kNobody) seldom_.forget();
+  }
+}
+
+void Host::persist(node::Persist persist) {
+  DiskWrite write{.seq = persist.seq,
+                  .must_sync = persist.must_sync,
+                  .hard = persist.log.hard,
+                  .reset_to = persist.log.reset_to,
+                  .truncate_from = persist.log.truncate_from,
+                  .append = {},
+                  .compact_to = persist.log.compact_to,
+                  .members = std::move(persist.log.members),
+                  .rows = std::move(persist.rows),
+                  .state = std::move(persist.state)};
+  if (persist.is_current && current_with_ == PersistSeq{}) current_with_ = persist.seq;
+  if (write.must_sync) {
+    pacing_.writes(write.seq);
+    meter_.writes(write.seq, read_monotonic());
+  }
+  write.append.reserve(persist.log.append.size());
+  for (const raft::Entry& entry : persist.log.append)
+    write.append.push_back({.position = {entry.term, entry.index}, .bytes = cache_.get(entry)});
+  disk_.write(std::move(write));
+}
+
+void Host::receive(wire::ReceivedEnvelope envelope) {
+  log_.clock().hear(envelope.sent_at);
+  for (auto& entry : envelope.entries) cache_.put(entry.position, std::move(entry.encoded));
+  inputs_.emplace_back(std::move(envelope.input));
+}
+
+void Host::retire() {
+  if (retire_until_) return;
+  log_.info("asked to stop: finishes what is under way and hands over");
+  retire_until_ = read_monotonic() + kRetireMax;
+  inputs_.emplace_back(node::Retire{});
+}
+
+void Host::fail(Failure failure) {
+  if (!inbox_.add(failure)) failed_(std::move(failure));
+}
+
+/// What the node holds in memory is still true, and the others can go on with it at once.
+void Host::take_failure(Failure failure) {
+  if (failure_) return;
+  failure_ = std::move(failure);
+  if (!is_alone()) log_.warn("this node must stop: it hands over what it leads");
+  retire_until_ = read_monotonic() + kFailedMax;
+  inputs_.emplace_back(node::Retire{});
+}
+
+bool Host::is_retired(Instant now) const {
+  if (!retire_until_) return false;
+  if (now >= *retire_until_ || (failure_ && is_alone())) return true;
+  if (!inputs_.empty() || !asks_.empty() || next_submission_ < submissions_.size()) return false;
+  const node::Status status = node_.status();
+  const bool has_handed_over = status.raft.role != raft::Role::Leader || is_alone();
+  return has_handed_over && status.waiting_requests == 0 &&
+         std::ranges::all_of(hooks_, [](const TurnHook* hook) { return hook->is_drained(); });
+}
+
+void Host::leave() {
+  disk_.drain();
+  for (const Waiter& waiter : waiters_.take_all()) {
+    waiter.asker->answered(waiter.token,
+                           std::unexpected(Error{ErrorCode::LeadershipLost,
+                                                 "this node stopped; the request may have taken effect"}),
+                           kNobody);
+  }
+  for (; next_submission_ < submissions_.size(); ++next_submission_)
+    submissions_[next_submission_].done(has_stopped());
+  InboxContent late = inbox_.close();
+  for (const Submission& submission : late.submissions) submission.done(has_stopped());
+  for (const auto& done : late.status_questions) done(status());
+  for (const OrderGiven& given : late.orders) given.done(obey(given.order));
+  for (TurnHook* hook : hooks_) hook->after_step(read_monotonic());
+}
+
+ClientAddresses Host::client_addresses(NodeId member) const {
+  if (member == settings_.self) return settings_.own_addresses;
+  if (mail_ == nullptr || member == kNobody) return {};
+  return mail_->client_addresses(member);
+}
+
+NodeStatus Host::status() const {
+  NodeStatus status{
+      .cluster = settings_.cluster, .self = settings_.self, .node = node_.status(), .members = {}};
+  // People know nodes, not their folders.
+  status.node.raft.leader = node_of(status.node.raft.leader);
+  status.node.raft.voted_for = node_of(status.node.raft.voted_for);
+  for (const auto& [id, address] : settings_.members) {
+    status.members.push_back(
+        {.id = id,
+         .peer_address = text_of(address),
+         .client_addresses = client_addresses(id),
+         .is_connected = id == settings_.self || (mail_ != nullptr && mail_->is_connected(id)),
+         .standing = standing_of(node_.raft().members(), id),
+         .match = match_of(node_.raft(), id)});
+  }
+  if (mail_ != nullptr) {
+    for (const Guest& guest : mail_->guests()) {
+      status.guests.push_back({.id = guest.node,
+                               .peer_address = text_of(guest.address),
+                               .client_addresses = client_addresses(guest.node),
+                               .is_connected = mail_->is_connected(guest.node),
+                               .standing = Standing::Guest});
+    }
+  }
+  status.is_changing = is_changing(node_.raft());
+  return status;
+}
+
+void Host::submit(node::Ask content, node::WhenNotLeader when_not_leader,
+                  std::function<void(Answered)> done) {
+  Submission submission{std::move(content), when_not_leader, std::move(done)};
+  if (!inbox_.add(submission)) submission.done(has_stopped());
+}
+
+void Host::status(std::function<void(NodeStatus)> done) {
+  // A node that has stopped no longer changes, so any thread may look at it.
+  if (!inbox_.add(done)) done(status());
+}
+
+void Host::order(Order order, std::function<void(Ordered)> done) {
+  OrderGiven given{std::move(order), std::move(done)};
+  if (inbox_.add(given)) return;
+  given.done({.refusal = Error{ErrorCode::ShuttingDown, "this node has stopped; try another"},
+              .leader = kNobody,
+              .leader_addresses = {}});
+}
+
+std::uint64_t Host::Submitted::keep(std::function<void(Answered)> done) {
+  if (free_.empty()) {
+    slots_.push_back(std::move(done));
+    return slots_.size() - 1;
+  }
+  const std::uint64_t slot = free_.back();
+  free_.pop_back();
+  slots_[slot] = std::move(done);
+  return slot;
+}
+
+void Host::Submitted::answered(std::uint64_t token, machine::Outcome outcome, NodeId leader) {
+  const std::function<void(Answered)> done = std::exchange(slots_[token], nullptr);
+  free_.push_back(token);
+  done({std::move(outcome), leader, host_.client_addresses(leader)});
+}
+
+}  // namespace pawl::real

@@ -1,0 +1,192 @@
+#pragma once
+// The real host: one thread, one loop, one node. All that comes in during one turn of the loop (peers'
+// frames, requests of every edge, the disk's progress, the timer) enters the node as one step; then its
+// effects are performed. Everything here belongs to the loop's thread unless it says otherwise.
+
+#include <boost/asio/io_context.hpp>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/node/node.h"
+#include "core/wire/entry_cache.h"
+#include "core/wire/frame.h"
+#include "real/base/address.h"
+#include "real/base/log.h"
+#include "real/base/random_choices.h"
+#include "real/base/seldom.h"
+#include "real/disk/disk_writer.h"
+#include "real/disk/room.h"
+#include "real/disk/store.h"
+#include "real/host/edge.h"
+#include "real/host/inbox.h"
+#include "real/host/meter.h"
+#include "real/host/pacing.h"
+#include "real/host/waiters.h"
+
+namespace pawl::real {
+
+/// The way to the other members.
+class Mail {
+ public:
+  virtual ~Mail() = default;
+  /// May lose, delay and repeat.
+  virtual void send(NodeId to, std::vector<std::string> frames) = 0;
+  virtual bool is_connected(NodeId member) const = 0;
+  /// The member said what cannot be true: `what`. Its connection ends; it may come back.
+  virtual void hang_up(NodeId member, std::string_view what) = 0;
+  /// As the member told; empty before it did.
+  virtual ClientAddresses client_addresses(NodeId member) const = 0;
+  /// The node goes by other members: the newest ones in its log, and those that are committed. Returns where
+  /// they are reached, this node among them.
+  virtual AddressBook follow(const raft::Configuration& newest, const raft::MembersSince& settled) = 0;
+  /// Who is there and no member.
+  virtual std::vector<Guest> guests() const = 0;
+  /// Folders that the cluster does not know, of nodes that are connected now (node::GuestHeard).
+  virtual const std::vector<NodeId>& newcomers() const = 0;
+};
+
+/// An edge that lives in the loop.
+class TurnHook {
+ public:
+  virtual ~TurnHook() = default;
+  /// The last moment to ask something in this turn.
+  virtual void before_step() = 0;
+  /// The turn's answers are given; `now` is when the step began.
+  virtual void after_step(Instant now) = 0;
+  /// When it wants a turn at the latest, for deadlines of its own.
+  virtual Instant wake_at() const { return kNever; }
+  /// Asked while the node retires: whether answers are still on their way to clients.
+  virtual bool is_drained() const = 0;
+};
+
+struct HostSettings {
+  ClusterId cluster;
+  NodeId self;
+  /// At the start; they change.
+  AddressBook members;
+  ClientAddresses own_addresses;
+  /// Of this process, as the node's options have it.
+  std::uint64_t life = 0;
+  std::string data_folder;
+  /// Called once, when a folder that may have been an old copy holds all that its node has promised.
+  std::function<void()> folder_is_current = nullptr;
+};
+
+class Host final : public Edge {
+ public:
+  /// `failed` is called when the disk failed and what the node led is handed over, as far as it can be:
+  /// nothing may carry on.
+  Host(boost::asio::io_context& loop, HostSettings settings, const node::Options& options, node::Boot boot,
+       Store& store, const Log& log, std::function<void(Failure)> failed);
+
+  void connect(Mail& mail) { mail_ = &mail; }
+  /// The cluster is born, by these members; from now on the node is `self`, if they take it for one. Until
+  /// then it is none and refuses requests; so far nothing was written.
+  void begin(NodeId self, raft::Configuration members);
+  void add(TurnHook& hook) { hooks_.push_back(&hook); }
+
+  /// Turns the loop until the node has retired, then makes everything durable and answers whoever still
+  /// waits.
+  void run();
+
+  /// Hands leadership over, finishes what is under way, at most for kRetireMax; then run() returns.
+  void retire();
+  /// The disk failed, or what it holds is wrong: the node hands over and ends. Any thread.
+  void fail(Failure failure);
+
+  /// Asks the node in this turn, or in the next one that pays (Pacing).
+  void ask(Waiter waiter, node::Ask content, node::WhenNotLeader when_not_leader) {
+    asks_.push_back({waiters_.add(waiter), std::move(content), when_not_leader});
+  }
+  /// Whether so much was asked in this turn that clients should wait for the next.
+  bool is_full() const { return asks_.size() >= kAsksPerTurn; }
+  /// `lead` is called once, at the end of the first turn in which a cluster of one leads, or at once in any
+  /// other: who can answer soon lets clients in then.
+  void when_it_can_serve(std::function<void()> lead) { can_serve_ = std::move(lead); }
+  /// A peer's messages enter in this turn.
+  void receive(wire::ReceivedEnvelope envelope);
+  /// A peer's machine says that the peer's process is not there; the node learns it in this turn.
+  void peer_gone(NodeId peer) { inputs_.emplace_back(node::PeerGone{peer}); }
+  NodeStatus status() const;
+  const Meter& meter() const { return meter_; }
+  ClientAddresses client_addresses(NodeId member) const;
+
+  // Edge; any thread.
+  void submit(node::Ask content, node::WhenNotLeader when_not_leader,
+              std::function<void(Answered)> done) override;
+  void status(std::function<void(NodeStatus)> done) override;
+  void order(Order order, std::function<void(Ordered)> done) override;
+
+ private:
+  static constexpr std::size_t kAsksPerTurn = 16384;
+
+  /// Answers what came through submit().
+  class Submitted final : public Asker {
+   public:
+    explicit Submitted(Host& host) : host_(host) {}
+    std::uint64_t keep(std::function<void(Answered)> done);
+    void answered(std::uint64_t token, machine::Outcome outcome, NodeId leader) override;
+
+   private:
+    Host& host_;
+    std::vector<std::function<void(Answered)>> slots_;
+    std::vector<std::uint64_t> free_;
+  };
+
+  void gather();
+  void admit_asks(Instant now);
+  void empty_inbox();
+  void tell(const std::vector<node::Event>& events);
+  void let_clients_in();
+  void follow_members();
+  bool is_alone() const;
+  Ordered obey(const Order& order);
+  void step(Now now);
+  void perform(node::Effects effects);
+  void persist(node::Persist persist);
+  bool is_retired(Instant now) const;
+  void take_failure(Failure failure);
+  void leave();
+
+  boost::asio::io_context& loop_;
+  HostSettings settings_;
+  Log log_;
+  RandomChoices choices_;
+  node::Options options_;
+  node::Node node_;
+  wire::EntryCache cache_;
+  std::function<void(Failure)> failed_;
+  std::optional<Failure> failure_;
+  Inbox inbox_;
+  Room room_;
+  RowWriter rows_;
+  DiskWriter disk_;
+  Mail* mail_ = nullptr;
+  std::vector<TurnHook*> hooks_;
+  Waiters waiters_;
+  Submitted submitted_{*this};
+  std::vector<node::Input> inputs_;
+  /// What came by submit(), from next_submission_ on not yet asked.
+  std::vector<Submission> submissions_;
+  std::size_t next_submission_ = 0;
+  /// What clients asked and the node has not been given yet.
+  std::vector<node::FromClient> asks_;
+  Pacing pacing_;
+  Instant wake_at_;
+  /// The members that are followed, and those of them that were committed; none voted: not yet.
+  raft::Configuration followed_;
+  raft::Configuration followed_settled_;
+  std::optional<Instant> retire_until_;
+  std::function<void()> can_serve_;
+  /// The write with which the folder is current; 0: none yet.
+  PersistSeq current_with_;
+  Seldom seldom_;
+  Meter meter_;
+};
+
+}  // namespace pawl::real

@@ -1,0 +1,132 @@
+#include "real/host/orders.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/member_id.h"
+#include "core/base/overloaded.h"
+
+namespace pawl::real {
+namespace {
+
+Decision refuse(ErrorCode code, std::string why) {
+  return {.input = {}, .refusal = Error{code, std::move(why)}};
+}
+
+bool holds_node(const std::vector<NodeId>& members, NodeId node) {
+  return std::ranges::find(members, node, node_of) != members.end();
+}
+
+/// Where nobody but the node itself can reach it.
+bool is_no_place(const Address& address) {
+  return address.port == 0 || address.host == "0.0.0.0" || address.host == "::" || address.host == "*";
+}
+
+/// The members with the addresses that this node goes by: from now on all do.
+raft::Configuration with_addresses(const raft::Configuration& members, const AddressBook& addresses) {
+  raft::Configuration now = members;
+  now.addresses.clear();
+  for (const NodeId node : node::nodes_of(now)) {
+    const auto found = addresses.find(node);
+    if (found != addresses.end()) now.addresses.push_back({.node = node, .address = text_of(found->second)});
+  }
+  return now;
+}
+
+Decision hand_over(const node::HandOver& order, const raft::Raft& raft) {
+  const std::vector<NodeId>& voters = raft.members().voters;
+  if (voters.size() < 2)
+    return refuse(ErrorCode::InvalidArgument, "no other node votes: nobody can take over");
+  if (order.to == kNobody) return {.input = order, .refusal = {}};
+  const auto successor = std::ranges::find(voters, order.to, node_of);
+  if (successor == voters.end())
+    return refuse(ErrorCode::InvalidArgument,
+                  fmt::format("node {} has no vote: it cannot lead", order.to.value));
+  if (*successor == raft.options().self)
+    return refuse(ErrorCode::InvalidArgument, fmt::format("node {} leads already", order.to.value));
+  if (const std::string_view why = raft.refusal_of_successor(*successor); !why.empty()) {
+    return refuse(ErrorCode::Overloaded,
+                  fmt::format("node {} cannot take over now: {}", order.to.value, why));
+  }
+  return {.input = node::HandOver{*successor}, .refusal = {}};
+}
+
+Decision change(node::MemberOrder order, const raft::Raft& raft, const AddressBook& addresses,
+                const std::vector<Guest>& guests) {
+  using Verb = node::MemberVerb;
+  if (is_changing(raft)) {
+    return refuse(
+        ErrorCode::Overloaded,
+        "another change of the members is under way: it ends by itself when most of the voters are there");
+  }
+  const raft::Configuration now = with_addresses(raft.members(), addresses);
+  if (order.verb == Verb::Add && standing_of(now, order.node) == Standing::Guest) {
+    const auto guest = std::ranges::find(guests, order.node, &Guest::node);
+    if (guest == guests.end()) {
+      return refuse(ErrorCode::Overloaded,
+                    fmt::format("node {} is not there: start it with --id {} --join and the "
+                                "address of a member",
+                                order.node.value, order.node.value));
+    }
+    order.folder = guest->folder;
+    if (order.address.empty()) order.address = text_of(guest->address);
+    for (const auto& [node, address] : addresses) {
+      if (!is_no_place(address)) continue;
+      return refuse(
+          ErrorCode::InvalidArgument,
+          fmt::format("node {} is known at {}, where others cannot reach it: say where they can with "
+                      "`pawl member set-address {} HOST:PORT`",
+                      node.value, text_of(address), node.value));
+    }
+  }
+  auto target = node::members_after(now, order);
+  if (!target) return refuse(ErrorCode::InvalidArgument, std::move(target.error()));
+  if (*target == raft.members()) return {};
+  // Raft could do without it, but whoever waits for an answer would lose it.
+  const bool leaves = (order.verb == Verb::Remove || order.verb == Verb::Replace) &&
+                      order.node == node_of(raft.options().self);
+  if (leaves && raft.members().voters.size() > 1) {
+    return {
+        .input = node::HandOver{},
+        .refusal = Error{ErrorCode::Overloaded,
+                         fmt::format("node {} leads, and hands over first: try again", order.node.value)}};
+  }
+  if (const std::string_view why = raft.refusal_of_members(*target); !why.empty())
+    return refuse(ErrorCode::Overloaded, std::string(why));
+  return {.input = node::ChangeMembers{*std::move(target)}, .refusal = {}};
+}
+
+}  // namespace
+
+Decision decide(const Order& order, const raft::Raft& raft, const AddressBook& addresses,
+                const std::vector<Guest>& guests) {
+  if (!raft.is_leader())
+    return refuse(ErrorCode::NotLeader, "this node does not lead, and only the leader changes the members");
+  return std::visit(
+      Overloaded{[&](const node::MemberOrder& it) { return change(it, raft, addresses, guests); },
+                 [&](const node::HandOver& it) { return hand_over(it, raft); }},
+      order);
+}
+
+Standing standing_of(const raft::Configuration& members, NodeId node) {
+  if (holds_node(members.voters, node)) return Standing::Voter;
+  if (holds_node(members.learners, node)) return Standing::Learner;
+  return holds_node(members.outgoing, node) ? Standing::Leaving : Standing::Guest;
+}
+
+LogIndex match_of(const raft::Raft& raft, NodeId node) {
+  if (!raft.is_leader()) return {};
+  if (node == node_of(raft.options().self)) return raft.status().durable;
+  LogIndex most;
+  for (const raft::Progress& it : raft.followers())
+    if (node_of(it.node()) == node) most = std::max(most, it.match());
+  return most;
+}
+
+bool is_changing(const raft::Raft& raft) {
+  return raft.members().is_joint() || raft.members_since() > raft.status().commit;
+}
+
+}  // namespace pawl::real

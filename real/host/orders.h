@@ -1,0 +1,54 @@
+#pragma once
+// What operators see of the members, and what becomes of their orders: the node's own number for each node,
+// and a sentence for each order that cannot be. Belongs to the loop's thread.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/base/error.h"
+#include "core/base/ids.h"
+#include "core/node/effects.h"
+#include "core/node/member_order.h"
+#include "core/raft/raft.h"
+#include "real/disk/members_file.h"
+
+namespace pawl::real {
+
+enum class Standing : std::uint8_t {
+  Voter,
+  Learner,  ///< gets the log, and has no say yet
+  Leaving,  ///< votes until the change that removes it is committed
+  Guest,    ///< asks to be taken in
+};
+
+/// A node that is there and no member.
+struct Guest {
+  NodeId node;
+  /// Which member it would be with its folder.
+  NodeId folder;
+  Address address;
+};
+
+/// HandOver names a node here, not a member.
+using Order = std::variant<node::MemberOrder, node::HandOver>;
+
+struct Decision {
+  /// For the node's next step. There may be one although the order is refused: then the way is made free for
+  /// it.
+  std::optional<node::Input> input;
+  /// Overloaded: the same order may be taken later. None: it begins.
+  std::optional<Error> refusal;
+};
+Decision decide(const Order& order, const raft::Raft& raft, const AddressBook& addresses,
+                const std::vector<Guest>& guests);
+
+Standing standing_of(const raft::Configuration& members, NodeId node);
+/// The last entry that the node has for certain; 0 if this one does not lead.
+LogIndex match_of(const raft::Raft& raft, NodeId node);
+/// Whether a change of members is not committed yet.
+bool is_changing(const raft::Raft& raft);
+
+}  // namespace pawl::real

@@ -1,0 +1,88 @@
+#include "real/offline/folder_text.h"
+
+#include <fmt/format.h>
+
+#include <nlohmann/json.hpp>
+
+#include "core/base/member_id.h"
+
+namespace pawl::real {
+namespace {
+
+using Json = nlohmann::ordered_json;
+
+/// How `pawl status` writes it, too.
+std::string digest_text(const Digest& digest) {
+  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
+}
+
+std::string stage_text(birth::Stage stage) {
+  switch (stage) {
+    case birth::Stage::New: return "has met no other member";
+    case birth::Stage::Promised:
+    case birth::Stage::Accepted:
+    case birth::Stage::Born: return "takes part in the birth of its cluster";
+    case birth::Stage::Open: return "founded its cluster";
+    case birth::Stage::Guest: return "came into its cluster later";
+  }
+  return {};
+}
+
+std::string standing_text(const raft::Configuration& members, NodeId node) {
+  for (const NodeId member : members.members())
+    if (node_of(member) == node) return members.is_voter(member) ? "votes" : "learns";
+  return "is no member";
+}
+
+}  // namespace
+
+std::string folder_json(const FolderView& view) {
+  const auto& [identity, known, boot, last, member, members] = view;
+  ClusterTime time;
+  const machine::StateMachine state = replay(boot, time);
+  Json json;
+  json["node"] = identity.node.value;
+  json["cluster"] = identity.cluster.value;
+  json["folder"] = known.self.number;
+  json["removed"] = known.is_removed;
+  for (const auto& [node, address] : known.addresses)
+    json["members"].push_back(
+        {{"id", node.value}, {"address", text_of(address)}, {"standing", standing_text(members, node)}});
+  json["term"] = boot.raft.hard.term.value;
+  json["voted_for"] = node_of(boot.raft.hard.voted_for).value;
+  json["first"] = boot.raft.base.index.value + 1;
+  json["last"] = last.index.value;
+  json["last_term"] = last.term.value;
+  json["rows_at"] = boot.raft.applied.value;
+  json["sequences"] = state.sequence_count();
+  json["lock_claims"] = state.locks().count();
+  json["remembered"] = state.remembered_count();
+  json["digest"] = digest_text(state.digest());
+  return json.dump();
+}
+
+std::string folder_text(const FolderView& view) {
+  const auto& [identity, known, boot, last, member, members] = view;
+  const std::uint64_t first = boot.raft.base.index.value + 1;
+  ClusterTime time;
+  const machine::StateMachine state = replay(boot, time);
+  std::string text = fmt::format("node {} of cluster {}; its folder {} {}{}\n", identity.node.value,
+                                 identity.cluster.value, known.self.number, stage_text(known.record.stage),
+                                 known.is_removed ? ", and was removed from it" : "");
+  for (const auto& [node, address] : known.addresses)
+    text += fmt::format("member {} at {} {}\n", node.value, text_of(address), standing_text(members, node));
+  const NodeId vote = node_of(boot.raft.hard.voted_for);
+  text += fmt::format("term {}, {}\n", boot.raft.hard.term.value,
+                      vote == kNobody ? "no vote in it" : fmt::format("voted for node {}", vote.value));
+  text += last.index.value < first
+              ? fmt::format("log: empty behind entry {} of term {}\n", last.index.value, last.term.value)
+              : fmt::format("log: entries {} to {}, the last of term {}\n", first, last.index.value,
+                            last.term.value);
+  text += fmt::format("rows: as after entry {}\n", boot.raft.applied.value);
+  text += fmt::format(
+      "after the last entry: {} sequences, {} claims on locks, {} remembered requests, digest {}\n",
+      state.sequence_count(), state.locks().count(), state.remembered_count(), digest_text(state.digest()));
+  return text + "sound: all of it was read and checked";
+}
+
+}  // namespace pawl::real

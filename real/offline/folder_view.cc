@@ -1,0 +1,77 @@
+#include "real/offline/folder_view.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/base/member_id.h"
+#include "core/node/command.h"
+#include "real/disk/store.h"
+
+namespace pawl::real {
+namespace {
+
+std::unexpected<Failure> no_data(std::string what) {
+  return std::unexpected(Failure{kExitData, std::move(what)});
+}
+
+raft::Configuration first_members(const birth::Record& record) {
+  raft::Configuration founders;
+  for (const birth::Incarnation& each : record.members) founders.voters.push_back(each.node);
+  return founders;
+}
+
+raft::Configuration newest_of(const raft::Boot& boot, const birth::Record& record) {
+  const auto says_so = [](const raft::Entry& entry) { return entry.members != nullptr; };
+  const auto entry = std::find_if(boot.log.rbegin(), boot.log.rend(), says_so);
+  return entry != boot.log.rend() ? *entry->members : boot.members.value_or(first_members(record));
+}
+
+}  // namespace
+
+std::expected<FolderView, Failure> look_into(const std::string& path) {
+  const auto folder = Folder::look(path);
+  if (!folder) return std::unexpected(folder.error());
+  if (folder->is_new())
+    return no_data(fmt::format(
+        "{} is new: its node has not finished its first start, and nothing is lost with it", path));
+  const auto text = folder->read("members");
+  if (!text) return std::unexpected(text.error());
+  auto known = read_members_file(*text);
+  if (!known)
+    return no_data(fmt::format("{} is damaged; put back this file from before", folder->path_of("members")));
+  auto boot = Store::look(*folder);
+  if (!boot) return std::unexpected(boot.error());
+  const auto& founders = known->record.members;
+  const bool is_founder = founders.empty() || std::ranges::find(founders, known->self) != founders.end();
+  FolderView view{.identity = folder->identity(),
+                  .known = *std::move(known),
+                  .boot = *std::move(boot),
+                  .last = {},
+                  .member = {},
+                  .members = {}};
+  view.last = view.boot.raft.log.empty()
+                  ? view.boot.raft.base
+                  : raft::LogPosition{view.boot.raft.log.back().term, view.boot.raft.log.back().index};
+  const auto [node, number] = view.known.self;
+  view.member = is_founder ? node : later_member(node, number);
+  view.members = newest_of(view.boot.raft, view.known.record);
+  return view;
+}
+
+machine::StateMachine replay(node::Boot boot, ClusterTime& time) {
+  machine::StateMachine machine(machine::Retention{}, std::move(boot.state));
+  std::vector<machine::Outcome> outcomes;
+  time = boot.applied_time;
+  for (const raft::Entry& entry : boot.raft.log) {
+    if (entry.index <= boot.raft.applied || entry.command == nullptr) continue;
+    time = entry.command->now;
+    machine.apply(context_of(entry.index, *entry.command), entry.command->requests, outcomes);
+    outcomes.clear();
+  }
+  return machine;
+}
+
+}  // namespace pawl::real

@@ -1,0 +1,37 @@
+#pragma once
+// What lies in the data folder of a node that does not run, read without changing a byte of it.
+
+#include <expected>
+#include <string>
+
+#include "core/machine/state_machine.h"
+#include "core/node/node.h"
+#include "core/raft/configuration.h"
+#include "core/raft/entry.h"
+#include "real/base/failure.h"
+#include "real/disk/folder.h"
+#include "real/disk/members_file.h"
+
+namespace pawl::real {
+
+struct FolderView {
+  Identity identity;
+  KnownCluster known;
+  /// Its rows, and the log behind them.
+  node::Boot boot;
+  /// Where the log ends.
+  raft::LogPosition last;
+  /// Which member of its cluster it is (core/base/member_id.h), and who the others are by the newest entry
+  /// that says so.
+  NodeId member;
+  raft::Configuration members;
+};
+
+/// Reads and checks everything. Errors: kExitData if it is no data folder or nothing began in it, kExitDisk
+/// if something is damaged, kExitTryLater if its node runs.
+std::expected<FolderView, Failure> look_into(const std::string& path);
+
+/// The state after the last entry of the log, whether or not that was ever committed, and its cluster time.
+machine::StateMachine replay(node::Boot boot, ClusterTime& time);
+
+}  // namespace pawl::real

@@ -1,0 +1,55 @@
+#include "real/offline/offline.h"
+
+#include <fmt/format.h>
+
+#include <string>
+#include <string_view>
+
+#include "real/offline/folder_text.h"
+#include "real/offline/folder_view.h"
+#include "real/offline/recovery.h"
+
+namespace pawl::real {
+namespace {
+
+constexpr std::string_view kHowToInspect =
+    "write: pawld inspect [--format text|json] FOLDER, with the data folder of a node that does not run";
+
+Failure inspect(std::span<const char* const> words) {
+  const auto wrong = [](std::string_view what) {
+    return Failure{kExitUsage, fmt::format("{}; {}", what, kHowToInspect)};
+  };
+  std::string folder;
+  std::string_view format = "text";
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string_view word = words[i];
+    if (word == "--help" || word == "-h") return Failure{0, std::string(kHowToInspect)};
+    if (word == "--format" && i + 1 < words.size()) {
+      format = words[++i];
+    } else if (word.starts_with("-") || !folder.empty()) {
+      return wrong(fmt::format("'{}' is not known here", word));
+    } else {
+      folder = word;
+    }
+  }
+  if (folder.empty()) return wrong("no folder is given");
+  if (format != "text" && format != "json") return wrong(fmt::format("'{}' is no format", format));
+  const auto view = look_into(folder);
+  if (!view) return view.error();
+  return Failure{0, format == "json" ? folder_json(*view) : folder_text(*view)};
+}
+
+}  // namespace
+
+std::optional<Failure> run_offline(std::span<const char* const> words) {
+  if (words.empty()) return std::nullopt;
+  const std::string_view command = words.front();
+  if (command == "inspect") return inspect(words.subspan(1));
+  if (command != "recover") return std::nullopt;
+  const auto recovery = read_recovery(words.subspan(1));
+  if (!recovery) return recovery.error();
+  const auto told = recover(*recovery);
+  return told ? Failure{0, *told} : told.error();
+}
+
+}  // namespace pawl::real

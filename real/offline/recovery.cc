@@ -1,0 +1,149 @@
+#include "real/offline/recovery.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "core/base/member_id.h"
+#include "core/raft/quorum.h"
+#include "real/disk/store.h"
+#include "real/offline/folder_view.h"
+#include "real/peers/membership.h"
+
+namespace pawl::real {
+namespace {
+
+constexpr std::string_view kHowTo =
+    "write: pawld recover --into NEW-FOLDER FOLDER..., with the data folders that are left of the old "
+    "cluster";
+
+struct Source {
+  std::string path;
+  FolderView view;
+};
+
+/// Those that are sound, and lines about the others.
+struct Sources {
+  std::vector<Source> sound;
+  std::string left_out;
+};
+
+std::expected<Sources, Failure> look_into_all(const std::vector<std::string>& paths) {
+  Sources sources;
+  std::optional<Failure> first;
+  for (const std::string& path : paths) {
+    auto view = look_into(path);
+    if (view) {
+      sources.sound.push_back({path, *std::move(view)});
+      continue;
+    }
+    // What a node that runs holds goes on changing.
+    if (view.error().exit_code == kExitTryLater) return std::unexpected(view.error());
+    sources.left_out += fmt::format("left out: {}\n", view.error().what);
+    if (!first) first = view.error();
+  }
+  if (sources.sound.empty()) return std::unexpected(*first);
+  return sources;
+}
+
+std::optional<Failure> find_stranger(const std::vector<Source>& sources) {
+  const Source& one = sources.front();
+  for (const Source& other : sources)
+    if (other.view.identity.cluster != one.view.identity.cluster ||
+        other.view.known.record.members != one.view.known.record.members)
+      return Failure{
+          kExitData,
+          fmt::format("{} and {} are of different clusters: give the folders of one; nothing was made",
+                      one.path, other.path)};
+  return std::nullopt;
+}
+
+/// The voters whose folders are not there, if those could have agreed to something that nobody here knows.
+std::vector<std::uint64_t> missed(const std::vector<Source>& sources, const raft::Configuration& members) {
+  const auto is_there = [&](NodeId member) {
+    return std::ranges::any_of(sources, [&](const Source& it) { return it.view.member == member; });
+  };
+  const auto result = raft::vote_result(members, [&](NodeId member) {
+    return is_there(member) ? raft::Ballot::Granted : raft::Ballot::Missing;
+  });
+  std::vector<std::uint64_t> missed;
+  if (result == raft::VoteResult::Won) return missed;
+  for (const NodeId member : members.members())
+    if (members.is_voter(member) && !is_there(member)) missed.push_back(node_of(member).value);
+  return missed;
+}
+
+std::string advice(const Source& best, const Recovery& recovery, const std::vector<std::uint64_t>& missed) {
+  const std::string certainty =
+      missed.empty()
+          ? "Nothing that was acknowledged is missing: most of the old cluster's voters are here."
+          : fmt::format(
+                "Something that was acknowledged may be missing: of the old cluster's voters {} {} not "
+                "here, and without them nobody knows. Numbers may be handed out again. So before "
+                "clients come back say of each sequence where it is to go on, behind all that anybody "
+                "has seen: pawl alter-sequence NAME --restart N",
+                fmt::join(missed, ", "), missed.size() == 1 ? "is" : "are");
+  return fmt::format(
+      "{}\nStart it with: pawld --id {} --data {} (and the addresses it had); then add nodes with --join and "
+      "`pawl member add`. Keep the old folders, and start none of them again.",
+      certainty, best.view.identity.node.value, recovery.into);
+}
+
+}  // namespace
+
+std::expected<Recovery, Failure> read_recovery(std::span<const char* const> words) {
+  const auto wrong = [](std::string what) {
+    return std::unexpected(Failure{kExitUsage, fmt::format("{}; {}", what, kHowTo)});
+  };
+  Recovery recovery;
+  for (std::size_t i = 0; i < words.size(); ++i) {
+    const std::string_view word = words[i];
+    if (word == "--help" || word == "-h") return std::unexpected(Failure{0, std::string(kHowTo)});
+    if (word == "--into") {
+      if (++i == words.size()) return wrong("--into needs a folder");
+      recovery.into = words[i];
+    } else if (word.starts_with("-")) {
+      return wrong(fmt::format("recover knows no {}", word));
+    } else {
+      recovery.from.emplace_back(word);
+    }
+  }
+  if (recovery.into.empty()) return wrong("it is not said where the new cluster is to be");
+  if (recovery.from.empty()) return wrong("no folder is given to recover from");
+  return recovery;
+}
+
+std::expected<std::string, Failure> recover(const Recovery& recovery) {
+  auto sources = look_into_all(recovery.from);
+  if (!sources) return std::unexpected(sources.error());
+  if (const auto stranger = find_stranger(sources->sound)) return std::unexpected(*stranger);
+  Source& best = *std::ranges::max_element(sources->sound, {}, [](const Source& it) { return it.view.last; });
+
+  auto folder = Folder::open(recovery.into, best.view.identity);
+  if (!folder) return std::unexpected(folder.error());
+  if (!folder->is_new())
+    return std::unexpected(Failure{
+        kExitData, fmt::format("{} holds a node's data already: give a new folder; nothing was touched",
+                               recovery.into)});
+  Config alone;
+  alone.id = best.view.identity.node;
+  alone.cluster = best.view.identity.cluster;
+  alone.peer = best.view.known.addresses.at(alone.id);
+  if (auto founded = Membership::open(*folder, alone); !founded) return std::unexpected(founded.error());
+
+  const std::vector<std::uint64_t> absent = missed(sources->sound, best.view.members);
+  ClusterTime time;
+  const machine::StateMachine machine = replay(std::move(best.view.boot), time);
+  if (auto filled = Store::fill(*folder, best.view.last, time, machine.rows()); !filled)
+    return std::unexpected(filled.error());
+  return fmt::format(
+      "{}{} holds {} sequences and {} remembered requests, as {} had them after entry {} of term {}.\n{}",
+      sources->left_out, recovery.into, machine.sequence_count(), machine.remembered_count(), best.path,
+      best.view.last.index.value, best.view.last.term.value, advice(best, recovery, absent));
+}
+
+}  // namespace pawl::real

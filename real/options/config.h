@@ -1,0 +1,73 @@
+#pragma once
+// What a node is told at its start: by flags, by a file (config.proto), by neither. It owns no resource and
+// opens nothing but the file.
+
+#include <cstdint>
+#include <expected>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "real/base/address.h"
+#include "real/base/failure.h"
+#include "real/base/log.h"
+
+namespace pawl::real {
+
+/// What a Redis client gets that does not say what it is, from a node that does not lead.
+enum class RespMode : std::uint8_t {
+  Proxy,    ///< its requests are brought to the leader
+  Cluster,  ///< it is told where the leader is (MOVED)
+};
+
+/// When a start asks all others how far they are, before this member votes.
+enum class Confirm : std::uint8_t {
+  Moved,   ///< if the folder is not where it was (real/disk/folder_marks.h)
+  Always,  ///< also where whole disks may be set back
+  Never,   ///< the operator knows that no newer copy has run
+};
+
+struct Config {
+  /// The data folder.
+  std::string data = "./pawl-data";
+  NodeId id{1};
+  ClusterId cluster{1};
+  /// Where to listen for peers. If neither this nor the members were given, it is where the folder says that
+  /// this node is reached.
+  Address peer;
+  bool is_peer_given = false;
+  /// Where to listen for clients; none: that protocol is not served.
+  std::optional<Address> grpc;
+  std::optional<Address> resp;
+  std::optional<Address> http;
+  RespMode resp_mode = RespMode::Proxy;
+  /// Where clients elsewhere find them, if it was said.
+  std::optional<Address> advertised_grpc;
+  std::optional<Address> advertised_resp;
+  /// Every member with the address under which the others reach it; this node among them. Empty if none were
+  /// given.
+  std::map<NodeId, Address> members;
+  /// Members whom a new folder asks for its cluster. Then `peer` and `id` were given, and `members` is empty.
+  std::vector<Address> join;
+  /// Megabytes of memory that sequences may take; locks may take a quarter of it.
+  std::uint32_t quota_mb = 1024;
+  /// Whether INCR makes a name that is not there.
+  bool resp_create = true;
+  Confirm confirm = Confirm::Moved;
+  LogLevel log = LogLevel::Info;
+  /// How often all that lies on the disk is read again; 0: never.
+  std::uint32_t scrub_seconds = 3600;
+  bool operator==(const Config&) const = default;
+};
+
+/// Reads "ID=HOST:PORT" texts, each of which may hold several, joined by commas. The error names the one that
+/// is none.
+std::expected<std::map<NodeId, Address>, std::string> parse_members(const std::vector<std::string>& texts);
+
+/// Reads the command line, and the file that it may name. A request for help is a Failure with exit code 0
+/// whose text is the help.
+std::expected<Config, Failure> read_config(int argc, const char* const* argv);
+
+}  // namespace pawl::real
