@@ -87,5 +87,6 @@ if(PAWL_BENCH)
   add_subdirectory(bench)
 endif()
 
+include(profile)
 include(package)
 include(links)

@@ -38,7 +38,8 @@ void stop_at_once(const Log& log, const Failure& failure) {
 
 std::int64_t in_ms(Duration duration) { return duration.ns / milliseconds(1).ns; }
 
-node::Options node_options(const Membership& membership, std::uint64_t quota_mb) {
+node::Options node_options(const Membership& membership, const Numbers& numbers) {
+  constexpr std::uint64_t kMegabyte = 1U << 20U;
   node::Options options;
   options.raft.self = membership.own_member();
   options.raft.members = membership.configuration();
@@ -46,7 +47,18 @@ node::Options node_options(const Membership& membership, std::uint64_t quota_mb)
   options.raft.compaction_keep = 64;
   // About a thousand requests: so many changes leave at once, in a millisecond.
   options.rows_bytes = 128U << 10U;
-  options.quota = {.sequence_bytes = quota_mb << 20U, .lock_bytes = quota_mb << 18U};
+  options.raft.election_timeout = milliseconds(numbers.election_ms);
+  options.raft.heartbeat_interval = milliseconds(numbers.heartbeat_ms);
+  options.raft.log_entries_max = numbers.log_entries;
+  options.raft.log_bytes_max = numbers.log_mb * kMegabyte;
+  options.forward_timeout = milliseconds(numbers.forward_ms);
+  options.waiting_count_max = numbers.waiting_requests;
+  options.waiting_bytes_max = numbers.waiting_mb * kMegabyte;
+  options.timed_keys_max = numbers.remembered_keys;
+  options.quota = {.sequence_bytes = numbers.quota_mb * kMegabyte,
+                   .lock_bytes = numbers.quota_mb * kMegabyte / 4};
+  options.disk.room_warned_bytes = numbers.disk_warning_mb * kMegabyte;
+  options.disk.patience = milliseconds(numbers.disk_patience_ms);
   options.life = RandomChoices::fresh();
   return options;
 }
@@ -68,6 +80,19 @@ std::string advertised(const std::optional<Address>& told, const std::optional<A
   if (address.port == 0 || !told) address.port = port;
   if (address.host == "0.0.0.0" || address.host == "::" || address.host == "*") address.host = member.host;
   return text_of(address);
+}
+
+/// There is no encryption and no password.
+void warn_of_open_ports(const Config& config, const Address& peer, const Log& log) {
+  const auto warn = [&](std::string_view flag, const std::optional<Address>& address, std::string_view can) {
+    if (!address || is_loopback(*address)) return;
+    log.warn("{} {} is not loopback and asks nobody for a password: whoever reaches it can {}", flag,
+             text_of(*address), can);
+  };
+  warn("--peer", peer, "speak as a member; let a firewall close it to all but the members");
+  warn("--grpc", config.grpc, "change sequences, locks and members; close it to all but your programs");
+  warn("--resp", config.resp, "change sequences and locks; close it to all but your programs");
+  warn("--http", config.http, "read this node's figures");
 }
 
 using ReadAgain = std::function<std::expected<Config, Failure>()>;
@@ -160,7 +185,7 @@ std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& r
       boot->state.sequences.size(), boot->state.requests.count(), in_ms(opened - began),
       in_ms(read_monotonic() - opened));
 
-  node::Options options = node_options(*membership, config.quota_mb);
+  node::Options options = node_options(*membership, config.numbers);
   options.raft.may_be_old =
       config.confirm == Confirm::Always || (is_moved && config.confirm == Confirm::Moved);
   const auto mark = [&folder, log] {
@@ -191,7 +216,8 @@ std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& r
                             *resp_acceptor ? local_address(**resp_acceptor).port : std::uint16_t{0}, own)},
       .life = options.life,
       .data_folder = folder->path(),
-      .folder_is_current = mark};
+      .folder_is_current = mark,
+      .readmits = config.readmit == Readmit::Auto};
   const auto failed = [log](const Failure& failure) { stop_at_once(log, failure); };
   Host host(loop, settings, options, *std::move(boot), *store, log, failed);
   log.info("listens for peers on {}", text_of(local_address(*peer_acceptor)));
@@ -218,6 +244,7 @@ std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& r
     log.info("listens for gRPC clients on {}", text_of(server->address()));
     host.add(*server);
   }
+  warn_of_open_ports(config, peer, log);
   host.when_it_can_serve([&] {
     if (resp_server) resp_server->start();
     if (*grpc_server) (*grpc_server)->serve(host, &host.meter());
@@ -229,7 +256,8 @@ std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& r
     if (*grpc_server) (*grpc_server)->retire();
     host.retire();
   });
-  const Scrubber scrubber(folder->log_path(), store->rows(), log, std::chrono::seconds(config.scrub_seconds));
+  const Scrubber scrubber(folder->log_path(), store->rows(), log,
+                          std::chrono::seconds(config.numbers.scrub_seconds));
   serving = &host;
   host.run();
   serving = nullptr;

@@ -32,4 +32,6 @@ pawl_library(pawl_checker_decide
   sets/adapt_set.cc
   sets/growing_set.cc
   LIBS pawl_checker_history pawl_fmt)
-pawl_each_alone(pawl_checker_decide)
+pawl_together(pawl_checker_decide "^(deci|counter/)" "^queues/(adapt|bag|elements|fifo|nesting|quiet|stack)"
+              "^sequencer/(adapt|gap|sequence_|sequencer\\.|sequencer_(follower|pairs|units))"
+              "^register/(adapt|register_chains|register_zones)" "^locks/(adapt|fencing)" "^sets/")

@@ -51,8 +51,11 @@ def free_ports(count):
 def start(command, **options):
     """Starts `command`; the kernel kills it if this script dies first."""
 
+    # Looked up here: between fork and exec no lock may be needed that another thread held.
+    prctl = ctypes.CDLL(None).prctl
+
     def die_with_parent():
-        ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+        prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 
     return subprocess.Popen(command, stdin=subprocess.DEVNULL, preexec_fn=die_with_parent, **options)
 
@@ -66,9 +69,10 @@ class Node:
         self.grpc = f"{LOOPBACK}:{grpc}"
         self.resp = (LOOPBACK, resp)
         self.log_path = folder / f"node-{node_id}.log"
+        self.data = folder / f"node-{node_id}"
         self.command = [
             str(pawld),
-            "--data", str(folder / f"node-{node_id}"),
+            "--data", str(self.data),
             "--id", str(node_id),
             "--peer", f"{LOOPBACK}:{peer}",
             "--grpc", self.grpc,
@@ -78,9 +82,9 @@ class Node:
         ]
         self.process = None
 
-    def start(self):
+    def start(self, **options):
         with open(self.log_path, "ab") as log:
-            self.process = start(self.command, stdout=log, stderr=log)
+            self.process = start(self.command, stdout=log, stderr=log, **options)
 
     def kill(self):
         """SIGKILL; returns once the process is gone."""

@@ -24,9 +24,12 @@ class Connection:
         self.socket.close()
 
     def ask(self, *words):
-        """The reply as int, str or None. RespError for an error reply, OSError when the connection fails."""
+        """The reply as int, str, list or None. RespError for an error reply, OSError when the connection fails."""
         parts = [f"*{len(words)}\r\n"] + [f"${len(word)}\r\n{word}\r\n" for word in words]
         self.socket.sendall("".join(parts).encode())
+        return self.read()
+
+    def read(self):
         line = self.reader.readline()
         if not line.endswith(b"\r\n"):
             raise ConnectionError("the node closed the connection within a reply")
@@ -40,6 +43,8 @@ class Connection:
         if kind == b"$":
             size = int(text)
             return None if size < 0 else self.reader.read(size + 2)[:-2].decode(errors="replace")
+        if kind == b"*":
+            return [self.read() for _ in range(int(text))]
         raise RespError(f"a reply of a kind that was not asked for: {line!r}")
 
 

@@ -48,6 +48,24 @@ function(pawl_each_alone)
   set_target_properties(${ARGN} PROPERTIES UNITY_BUILD OFF)
 endfunction()
 
+# pawl_together(TARGET PATTERNS...): in a unity build the files that match one pattern become one file; the others, and
+# those that have a group already, stay as they are. For libraries of which only some files share names.
+function(pawl_together target)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_MODE GROUP)
+  set(group 0)
+  foreach(pattern IN LISTS ARGN)
+    math(EXPR group "${group} + 1")
+    get_target_property(files ${target} SOURCES)
+    list(FILTER files INCLUDE REGEX "${pattern}")
+    foreach(file IN LISTS files)
+      get_source_file_property(has_group ${file} UNITY_GROUP)
+      if(CMAKE_UNITY_BUILD AND NOT has_group)
+        set_source_files_properties(${file} PROPERTIES UNITY_GROUP ${group})
+      endif()
+    endforeach()
+  endforeach()
+endfunction()
+
 # pawl_hot(TARGETS...): what every event of a history passes through; in the build that users run, inlining it pays.
 function(pawl_hot)
   foreach(target IN LISTS ARGN)

@@ -18,7 +18,7 @@ using CheckHandler = void (*)(const CheckFailure&);
 /// Sets the handler for the whole process; the host does it once, before the first step.
 void set_check_handler(CheckHandler handler);
 
-[[noreturn]] void check_failed(const char* fact, const char* file, int line);
+[[noreturn, gnu::cold]] void check_failed(const char* fact, const char* file, int line);
 
 }  // namespace pawl
 

@@ -30,12 +30,12 @@ struct Digest {
 /// every compiler and machine: no padding, no addresses, no host byte order.
 class Hasher {
  public:
-  Hasher& add(std::uint64_t field) {
+  [[gnu::always_inline]] Hasher& add(std::uint64_t field) {
     a_ = rotate(a_ ^ (field * 0x87c37b91114253d5U), 31) * 5 + b_;
     b_ = rotate(b_ ^ (field * 0x4cf5ad432745937fU), 29) * 9 + a_;
     return *this;
   }
-  Hasher& add(std::int64_t field) { return add(static_cast<std::uint64_t>(field)); }
+  [[gnu::always_inline]] Hasher& add(std::int64_t field) { return add(static_cast<std::uint64_t>(field)); }
   /// Adds the length and then the bytes, so that "ab","c" differs from "a","bc".
   Hasher& add(std::string_view bytes);
   /// Adds whether there is a field, and then the field or 0.

@@ -17,7 +17,7 @@ void RowChanges::add(const SequenceView& sequence) {
 
 void RowChanges::add(Row row) {
   RowKey key = key_of(row);
-  others_.push_back({std::move(key), std::move(row)});
+  others_.emplace_back(std::move(key), std::move(row));
 }
 
 std::vector<RowChange> RowChanges::apart() const {

@@ -31,7 +31,7 @@ class RowChanges {
   void add(const SequenceView& sequence);
   void add(const RememberedNumbers& request) { numbers_.push_back(request); }
   void add(Row row);
-  void remove(RowKey key) { others_.push_back({std::move(key), std::nullopt}); }
+  void remove(RowKey key) { others_.emplace_back(std::move(key), std::nullopt); }
 
   std::size_t size() const { return sequences_.size() + numbers_.size() + others_.size(); }
   bool empty() const { return size() == 0; }

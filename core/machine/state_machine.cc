@@ -27,7 +27,9 @@ StateMachine::StateMachine(const Retention& retention, StoredState stored)
       saved_head_(head()),
       head_digest_(digest_of(saved_head_)) {
   PAWL_SOMETIMES("machine.begins-again-with-sequences", !stored.sequences.empty());
-  for (const Sequence& sequence : stored.sequences) {
+  for (Sequence& each : stored.sequences) {
+    // The memory of a million names is not needed twice.
+    const Sequence sequence = std::move(each);
     PAWL_CHECK(sequence.incarnation < next_incarnation_);
     sequences_.restore(sequence);
   }

@@ -14,7 +14,6 @@ namespace pawl::node {
 
 void Node::admit(Work& work) {
   take_held(work);
-  if (work.arrivals.empty()) return;
   const raft::Status status = raft_.status();
   const Instant now = work.now.monotonic;
   if (is_between_leaders(status, now) || has_just_lost_its_leader(status, now)) hold_back(status, work);
@@ -33,6 +32,10 @@ void Node::admit(Work& work) {
 
 void Node::admit_as_leader(Work& work) {
   Draft draft;
+  const auto changes = static_cast<std::uint64_t>(std::ranges::count_if(
+      work.arrivals, [](const Arrival& it) { return std::holds_alternative<machine::Request>(it.content); }));
+  draft.command.requests.reserve(std::min(changes, options_.entry_requests_max));
+  draft.waiters.reserve(draft.command.requests.capacity());
   for (Arrival& arrival : work.arrivals) {
     if (auto* query = std::get_if<machine::Query>(&arrival.content)) {
       if (auto valid = machine::validate(*query, options_.request_limits); !valid) {
@@ -145,6 +148,8 @@ void Node::propose(Draft& draft, Work& work) {
   const Instant now = work.now.monotonic;
   Command stamped = begin_command(work.now);
   stamped.requests = std::move(entry.command.requests);
+  // It stays in memory for long, and room was made for those who were refused, too.
+  stamped.requests.shrink_to_fit();
   auto command = std::make_shared<const Command>(std::move(stamped));
   const auto index = raft_.propose(now, std::move(command), static_cast<std::uint32_t>(entry.bytes));
   // Who hands leadership over is leaving, and has refused before it came to this.
@@ -191,8 +196,8 @@ void Node::admit_elsewhere(Arrival& arrival, const raft::Status& status, Work& w
   PAWL_SOMETIMES("node.forwards-a-query", std::holds_alternative<machine::Query>(arrival.content));
   PAWL_SOMETIMES("node.forwards-a-request", std::holds_alternative<machine::Request>(arrival.content));
   work.mail_to(status.leader)
-      .push_back(forwarded_out_.begin(work.now.monotonic, arrival.waiter.client, status.leader, status.term,
-                                      std::move(arrival.content)));
+      .emplace_back(forwarded_out_.begin(work.now.monotonic, arrival.waiter.client, status.leader,
+                                         status.term, std::move(arrival.content)));
 }
 
 /// With what a leader writes on its entries.

@@ -6,7 +6,6 @@
 #include <map>
 #include <optional>
 #include <span>
-#include <utility>
 #include <vector>
 
 #include "core/base/digest.h"
@@ -40,12 +39,13 @@ class Agreement {
   std::optional<StateDiffers> takes(NodeId node, const StateDigest& state, std::span<const NodeId> voters);
 
  private:
-  using Held = std::vector<std::pair<NodeId, Digest>>;
+  /// What `node` said of that index; none: nothing, or it is forgotten.
+  std::optional<Digest> digest_at(NodeId node, LogIndex index) const;
 
   NodeId self_;
   std::uint64_t every_;
-  /// The newest indices of which anybody spoke.
-  std::map<LogIndex, Held> held_;
+  /// What each said last, in that order. Each has room of its own: nobody's words push out another's.
+  std::map<NodeId, std::vector<StateDigest>> said_;
 };
 
 }  // namespace pawl::node

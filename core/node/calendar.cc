@@ -18,7 +18,9 @@ void Calendar::heard(NodeId member, Instant now, ClockReading reading) {
 }
 
 WallTime Calendar::read(Now now, std::span<const NodeId> voters) const {
-  std::vector<WallTime> clocks{now.wall};
+  std::vector<WallTime> clocks;
+  clocks.reserve(voters.size() + 1);
+  clocks.push_back(now.wall);
   for (const NodeId voter : voters) {
     const auto found = ahead_.find(voter);
     if (voter != self_ && found != ahead_.end()) clocks.push_back(WallTime{now.monotonic.ns} + found->second);

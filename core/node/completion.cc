@@ -20,6 +20,7 @@ void Node::apply_committed(const std::vector<raft::Entry>& committed, Work& work
       PAWL_CHECK(entry.command->now >= applied_time_);
       applied_time_ = entry.command->now;
       applied_stamp_ = {entry.term, entry.index};
+      outcomes.reserve(entry.command->requests.size());
       machine_.apply(context_of(entry.index, *entry.command), entry.command->requests, outcomes);
       PAWL_CHECK(outcomes.size() == entry.command->requests.size());
       work.effects.events.push_back(Applied{entry.index, entry.command->requests.size()});
@@ -38,6 +39,7 @@ void Node::answer_entry(const raft::Entry& entry, std::vector<machine::Outcome>&
   for (WaitingEntry& waiting : waiting_.take_entries_to(entry.index)) {
     if (waiting.index == entry.index && waiting.term == entry.term) {
       PAWL_CHECK(waiting.waiters.size() == outcomes.size());
+      if (work.effects.reply.empty()) work.effects.reply.reserve(outcomes.size());
       for (std::size_t i = 0; i < outcomes.size(); ++i)
         answer(waiting.waiters[i], std::move(outcomes[i]), work);
     } else {
@@ -89,6 +91,13 @@ void Node::give_up_on(NodeId peer, Work& work) {
   }
 }
 
+void Node::time_out_forwarded(Work& work) {
+  for (const ClientRef client : forwarded_out_.take_expired(work.now.monotonic)) {
+    refuse(Waiter{.client = client}, ErrorCode::TimedOut,
+           "the leader did not answer in time; a change may have taken effect", work);
+  }
+}
+
 void Node::tell_state(Work& work) {
   const StateDigest own{.index = applied_, .digest = machine_.digest()};
   for (const NodeId member : raft_.members().voters)
@@ -105,7 +114,7 @@ void Node::compare_state(NodeId node, const StateDigest& state, Work& work) {
   is_retiring_ = true;
 }
 
-void Node::answer(const Waiter& waiter, machine::Outcome outcome, Work& work) {
+void Node::answer(const Waiter& waiter, machine::Outcome&& outcome, Work& work) {
   if (is_outvoted_) {
     outcome = std::unexpected(Error{ErrorCode::LeadershipLost,
                                     "this node's state is not that of the others, and it stops; the request "
@@ -115,13 +124,13 @@ void Node::answer(const Waiter& waiter, machine::Outcome outcome, Work& work) {
     PAWL_SOMETIMES("node.answers-a-node-that-forwarded");
     PAWL_SOMETIMES("node.refuses-a-node-that-forwarded", !outcome);
     work.mail_to(waiter.peer)
-        .push_back(ForwardedOutcome{
-            .id = waiter.forwarded_id, .life = waiter.forwarded_life, .outcome = std::move(outcome)});
+        .emplace_back(std::in_place_type<ForwardedOutcome>, waiter.forwarded_id, waiter.forwarded_life,
+                      std::move(outcome));
     return;
   }
   const bool wants_hint = !outcome && outcome.error().code == ErrorCode::NotLeader;
   const NodeId leader = wants_hint ? raft_.leader() : kNobody;
-  work.effects.reply.push_back({waiter.client, std::move(outcome), leader});
+  work.effects.reply.emplace_back(waiter.client, std::move(outcome), leader);
 }
 
 void Node::refuse(const Waiter& waiter, ErrorCode code, std::string detail, Work& work) {

@@ -53,10 +53,11 @@ bool ForwardedOut::fits(const Fitting& wanted, const machine::Answer& answer) {
   return transacted == nullptr || transacted->answers.size() == wanted.steps;
 }
 
-ForwardedRequest ForwardedOut::begin(Instant now, ClientRef client, NodeId leader, Term term, Ask content) {
-  const std::uint64_t id = next_id_++;
+ForwardedRequest ForwardedOut::begin(Instant now, ClientRef client, NodeId leader, Term term, Ask&& content) {
+  const std::uint64_t id = first_id_ + waiting_.size();
   const bool is_query = std::holds_alternative<machine::Query>(content);
-  waiting_.emplace(id, Waiting{{client, is_query}, fitting(content), leader, now + timeout_});
+  waiting_.emplace_back(Waiting{{client, is_query}, fitting(content), leader, now + timeout_});
+  ++waiting_count_;
   return ForwardedRequest{.id = id, .life = life_, .term = term, .content = std::move(content)};
 }
 
@@ -65,44 +66,48 @@ std::optional<ClientRef> ForwardedOut::finish(const ForwardedOutcome& outcome) {
     PAWL_SOMETIMES("node.forwarded-answer-is-of-an-earlier-life");
     return std::nullopt;
   }
-  const auto found = waiting_.find(outcome.id);
-  if (found == waiting_.end()) {
+  const std::uint64_t place = outcome.id - first_id_;
+  if (outcome.id < first_id_ || place >= waiting_.size() || !waiting_[place]) {
     PAWL_SOMETIMES("node.forwarded-answer-comes-late-or-again");
     return std::nullopt;
   }
   // Who waits is told nothing rather than something else.
-  const bool is_fitting = !outcome.outcome || fits(found->second.wanted, *outcome.outcome);
+  const bool is_fitting = !outcome.outcome || fits(waiting_[place]->wanted, *outcome.outcome);
   PAWL_SOMETIMES("node.forwarded-answer-is-of-another-request", !is_fitting);
   if (!is_fitting) return std::nullopt;
   PAWL_SOMETIMES("node.forwarded-answer-arrives");
-  const ClientRef client = found->second.who.client;
-  waiting_.erase(found);
-  return client;
+  return take(waiting_[place]).client;
+}
+
+ForwardedOut::Unanswered ForwardedOut::take(std::optional<Waiting>& place) {
+  const Unanswered who = place->who;
+  place.reset();
+  --waiting_count_;
+  for (; !waiting_.empty() && !waiting_.front(); ++first_id_) waiting_.pop_front();
+  return who;
 }
 
 std::vector<ClientRef> ForwardedOut::take_expired(Instant now) {
   std::vector<ClientRef> expired;
-  while (!waiting_.empty() && waiting_.begin()->second.deadline <= now) {
+  while (!waiting_.empty() && waiting_.front()->deadline <= now) {
     PAWL_SOMETIMES("node.forwarded-request-times-out");
-    expired.push_back(waiting_.begin()->second.who.client);
-    waiting_.erase(waiting_.begin());
+    expired.push_back(take(waiting_.front()).client);
   }
   return expired;
 }
 
 void ForwardedOut::hasten(Instant until) {
   PAWL_SOMETIMES("node.forwarded-request-outlives-its-leadership", !waiting_.empty());
-  for (auto& [id, waiting] : waiting_) waiting.deadline = std::min(waiting.deadline, until);
+  for (std::optional<Waiting>& waiting : waiting_)
+    if (waiting) waiting->deadline = std::min(waiting->deadline, until);
 }
 
 std::vector<ForwardedOut::Unanswered> ForwardedOut::take_unanswered(NodeId leader) {
   std::vector<Unanswered> unanswered;
-  std::erase_if(waiting_, [&](const auto& each) {
-    const Waiting& waiting = each.second;
-    if (waiting.leader != leader) return false;
-    unanswered.push_back(waiting.who);
-    return true;
-  });
+  for (std::uint64_t id = first_id_; id < first_id_ + waiting_.size(); id = std::max(id + 1, first_id_)) {
+    std::optional<Waiting>& place = waiting_[id - first_id_];
+    if (place && place->leader == leader) unanswered.push_back(take(place));
+  }
   return unanswered;
 }
 
@@ -117,25 +122,27 @@ bool ForwardedIn::accept(Term term, NodeId from, const ForwardedRequest& request
   }
   // No life of a node numbers so many.
   if (request.id > kNumberMax) return false;
-  Seen& seen = seen_[Sender{from, request.life}];
-  if (request.id + ids_max_ <= seen.newest) {
+  std::deque<std::uint64_t>& ids = seen_[Sender{from, request.life}];
+  const bool is_newest = ids.empty() || request.id > ids.back();
+  if (!is_newest && request.id + ids_max_ <= ids.back()) {
     PAWL_SOMETIMES("node.forwarded-request-is-too-old-to-tell");
     return false;
   }
-  if (!seen.ids.insert(request.id).second) {
+  const auto place = is_newest ? ids.end() : std::ranges::lower_bound(ids, request.id);
+  if (!is_newest && *place == request.id) {
     PAWL_SOMETIMES("node.forwarded-request-comes-again");
     return false;
   }
-  PAWL_SOMETIMES("node.forwarded-request-overtakes-another", request.id < seen.newest);
-  PAWL_SOMETIMES("node.forwarded-ids-are-forgotten", *seen.ids.begin() + ids_max_ <= request.id);
-  if (request.id > seen.newest) seen.newest = request.id;
-  while (*seen.ids.begin() + ids_max_ <= seen.newest) seen.ids.erase(seen.ids.begin());
+  ids.insert(place, request.id);
+  PAWL_SOMETIMES("node.forwarded-request-overtakes-another", !is_newest);
+  PAWL_SOMETIMES("node.forwarded-ids-are-forgotten", ids.front() + ids_max_ <= ids.back());
+  while (ids.front() + ids_max_ <= ids.back()) ids.pop_front();
   return true;
 }
 
 std::uint64_t ForwardedIn::most_ids() const {
   std::uint64_t most = 0;
-  for (const auto& [sender, seen] : seen_) most = std::max<std::uint64_t>(most, seen.ids.size());
+  for (const auto& [sender, ids] : seen_) most = std::max<std::uint64_t>(most, ids.size());
   return most;
 }
 

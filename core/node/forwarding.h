@@ -4,9 +4,9 @@
 // follower addressed, so no copy can be taken up by a later leadership that remembers nothing of the first.
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -40,7 +40,7 @@ class ForwardedOut {
   ForwardedOut(std::uint64_t life, Duration timeout) : life_(life), timeout_(timeout) {}
 
   /// Registers a client and makes the message for `leader` of `term`.
-  ForwardedRequest begin(Instant now, ClientRef client, NodeId leader, Term term, Ask content);
+  ForwardedRequest begin(Instant now, ClientRef client, NodeId leader, Term term, Ask&& content);
   /// The client that waited for this outcome; nullopt for an outcome that is late, repeated, of another life
   /// or of another request.
   std::optional<ClientRef> finish(const ForwardedOutcome& outcome);
@@ -55,8 +55,8 @@ class ForwardedOut {
   std::vector<Unanswered> take_unanswered(NodeId leader);
   /// Nobody waits longer than until then: the leadership that all of them asked is over.
   void hasten(Instant until);
-  Instant next_deadline() const { return waiting_.empty() ? kNever : waiting_.begin()->second.deadline; }
-  std::uint64_t waiting_count() const { return waiting_.size(); }
+  Instant next_deadline() const { return waiting_.empty() ? kNever : waiting_.front()->deadline; }
+  std::uint64_t waiting_count() const { return waiting_count_; }
 
  private:
   /// What answers a request, if it is done.
@@ -77,10 +77,15 @@ class ForwardedOut {
     NodeId leader;
     Instant deadline;
   };
+  /// Empties the place; those behind it may move up.
+  Unanswered take(std::optional<Waiting>& place);
+
   std::uint64_t life_;
   Duration timeout_;
-  std::uint64_t next_id_ = 1;
-  std::map<std::uint64_t, Waiting> waiting_;  // ids ascend with deadlines
+  /// By id, and so by deadline, from `first_id_` on. The first one waits; later ones may have their answers.
+  std::deque<std::optional<Waiting>> waiting_;
+  std::uint64_t first_id_ = 1;
+  std::uint64_t waiting_count_ = 0;
 };
 
 /// The leader's side: which forwarded requests of this term were taken up already.
@@ -100,13 +105,10 @@ class ForwardedIn {
     std::uint64_t life;
     auto operator<=>(const Sender&) const = default;
   };
-  struct Seen {
-    std::uint64_t newest = 0;
-    std::set<std::uint64_t> ids;
-  };
   std::uint64_t ids_max_;
   Term term_;
-  std::map<Sender, Seen> seen_;
+  /// Ids in ascending order, which is nearly always the one in which they come.
+  std::map<Sender, std::deque<std::uint64_t>> seen_;
 };
 
 }  // namespace pawl::node

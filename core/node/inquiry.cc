@@ -93,7 +93,6 @@ void Node::take(const HowFar& word, NodeId from, Work& work) {
 }
 
 void Node::inquire(Work& work, Choices& choices) {
-  if (!raft_.is_silent()) return;
   const Instant now = work.now.monotonic;
   std::vector<NodeId> awaited = inquiry_.awaited(raft_);
   if (awaited.empty() && inquiry_.begin_second_round()) {

@@ -30,6 +30,7 @@ std::optional<ClusterTime> Node::next_end_in_log() const {
 
 /// When the leader has to look after leases; kNever: it need not, as far as is known now.
 Instant Node::next_lease_end(Instant now) const {
+  if (machine_.locks().count() == 0 && lease_book_.count() == 0) return kNever;
   // At the end of the log nothing changes any more.
   if (!raft_.is_leader() || disk_.is_full() || raft_.last_index().value >= kRequestIndexMax) return kNever;
   std::optional<ClusterTime> next = next_end_in_log();

@@ -9,13 +9,18 @@
 namespace pawl::node {
 namespace {
 constexpr std::size_t kFewPeers = 4;
+/// More than these in one step are mostly clients'.
+constexpr std::size_t kFewInputs = 8;
 /// Clocks that jump do so rarely.
 constexpr Duration kTellClockInterval = seconds(1);
 }  // namespace
 
 Node::Node(const Options& options, Boot boot, Now now, Choices& choices)
     : options_(options),
-      raft_(options.raft, boot.raft, now.monotonic, choices),
+      raft_(options.raft,
+            {boot.raft.hard, boot.raft.base, std::move(boot.raft.log), boot.raft.applied,
+             std::move(boot.raft.members)},
+            now.monotonic, choices),
       machine_(options.retention, std::move(boot.state)),
       applied_(boot.raft.applied),
       applied_time_(boot.applied_time),
@@ -31,9 +36,10 @@ Node::Node(const Options& options, Boot boot, Now now, Choices& choices)
       agreement_(options.raft.self, options.digest_every),
       inquiry_(options.life) {}
 
-Effects Node::step(Now now, std::vector<Input> inputs, Choices& choices) {
+Effects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices) {
   Effects effects;
   Work work{.now = now, .effects = effects};
+  if (inputs.size() > kFewInputs) work.arrivals.reserve(inputs.size());
   for (Input& input : inputs) {
     std::visit(
         Overloaded{[&](FromPeer& it) { take(it, work, choices); }, [&](FromClient& it) { take(it, work); },
@@ -55,10 +61,11 @@ Effects Node::step(Now now, std::vector<Input> inputs, Choices& choices) {
                    }},
         input);
   }
+  inputs.clear();
   // After the inputs: a heartbeat that waited while this node was paused counts before the election timer
   // does.
   raft_.wake(now.monotonic, choices);
-  inquire(work, choices);
+  if (raft_.is_silent()) inquire(work, choices);
   clock_.heard(now.monotonic, newest_stamp());
   if (!work.guests.empty()) readmit(work);
   drop_lost_waiters(work);
@@ -66,8 +73,8 @@ Effects Node::step(Now now, std::vector<Input> inputs, Choices& choices) {
   for (const NodeId peer : work.gone) give_up_on(peer, work);
   mind_the_disk(work);
   if (raft_.is_leader()) lease_book_.lead(raft_.term(), applied_, raft_.last_index());
-  lease_book_.tidy(machine_.locks());
-  admit(work);
+  if (lease_book_.count() > 0) lease_book_.tidy(machine_.locks());
+  if (!work.arrivals.empty() || !held_.empty()) admit(work);
   end_leases(work);
   PAWL_SOMETIMES("node.leaving-waits-for-its-last-answers", is_retiring_ && waiting_.has_entries());
   if (is_retiring_ && !waiting_.has_entries()) raft_.transfer_leadership(now.monotonic);
@@ -76,6 +83,8 @@ Effects Node::step(Now now, std::vector<Input> inputs, Choices& choices) {
 }
 
 void Node::take(FromPeer& input, Work& work, Choices& choices) {
+  if (input.messages.size() > kFewInputs && work.arrivals.empty() && raft_.is_leader())
+    work.arrivals.reserve(input.messages.size());
   for (PeerMessage& message : input.messages) {
     std::visit(Overloaded{[&](const raft::Message& it) { take(it, input.from, work, choices); },
                           [&](ForwardedRequest& it) { take(it, input.from, work); },
@@ -100,7 +109,8 @@ void Node::take(const raft::Message& message, NodeId from, Work& work, Choices& 
   const std::string_view wrong = request == nullptr ? std::string_view{} : impossible(*request);
   if (wrong.empty()) {
     raft_.receive(work.now.monotonic, from, message, choices);
-    return take_state(from, work);
+    if (std::holds_alternative<raft::SnapshotRequest>(message)) take_state(from, work);
+    return;
   }
   work.effects.events.emplace_back(raft::Disbelieved{.node = from, .what = wrong});
 }
@@ -115,11 +125,11 @@ void Node::take(ForwardedRequest& request, NodeId from, Work& work) {
     return refuse(waiter, ErrorCode::LeadershipLost,
                   "the leader has started again; the request may have taken effect", work);
   }
-  work.arrivals.push_back({waiter, std::move(request.content), WhenNotLeader::Refuse});
+  work.arrivals.emplace_back(waiter, std::move(request.content), WhenNotLeader::Refuse);
 }
 
 void Node::take(FromClient& input, Work& work) {
-  work.arrivals.push_back({Waiter{.client = input.client}, std::move(input.content), input.when_not_leader});
+  work.arrivals.emplace_back(Waiter{.client = input.client}, std::move(input.content), input.when_not_leader);
 }
 
 void Node::take(PeerGone input, Work& work, Choices& choices) {
@@ -166,11 +176,12 @@ void Node::finish(Work& work) {
     const auto* vote = std::get_if<raft::VoteReply>(&message.message);
     const bool elects = vote != nullptr && vote->granted && vote->round == raft::Round::Vote;
     std::vector<PeerMessage>& mail = work.mail_to(message.to);
-    mail.push_back(std::move(message.message));
+    mail.emplace_back(std::move(message.message));
     // A new leader's first entry may hold requests: it must not be dated by its own clock alone.
     if (elects) mail.emplace_back(ClockReading{work.now.wall});
   }
-  for (raft::Event& event : output.events) work.effects.events.push_back(std::move(event));
+  work.effects.events.reserve(work.effects.events.size() + output.events.size() + output.committed.size());
+  for (raft::Event& event : output.events) work.effects.events.emplace_back(std::move(event));
 
   for (const raft::StateWanted& wanted : output.read_state)
     work.effects.read.push_back(
@@ -178,17 +189,14 @@ void Node::finish(Work& work) {
   // Another leader sends another state, or the log.
   if (arriving_ && !raft_.is_receiving_state()) arriving_.reset();
 
-  apply_committed(output.committed, work);
+  if (!output.committed.empty()) apply_committed(output.committed, work);
   // Who asks in this step knows its news already.
-  answer_awaiting(work);
-  answer_reads(output.reads, work);
+  if (!output.committed.empty() || awaiting_.count() > 0) answer_awaiting(work);
+  if (!output.reads.empty()) answer_reads(output.reads, work);
   drop_lost_waiters(work);
   // What this step proposed was made now.
-  clock_.heard(work.now.monotonic, newest_stamp());
-  for (const ClientRef client : forwarded_out_.take_expired(work.now.monotonic)) {
-    refuse(Waiter{.client = client}, ErrorCode::TimedOut,
-           "the leader did not answer in time; a change may have taken effect", work);
-  }
+  if (!output.write.append.empty()) clock_.heard(work.now.monotonic, newest_stamp());
+  if (forwarded_out_.next_deadline() <= work.now.monotonic) time_out_forwarded(work);
 
   tell_clock(work);
   persist(std::move(output.write), work);
@@ -201,34 +209,31 @@ void Node::finish(Work& work) {
   if (raft_.is_silent()) work.effects.wake_at = std::min(work.effects.wake_at, ask_at_);
 }
 
-void Node::persist(raft::LogWrite write, Work& work) {
-  std::optional<RowsWrite> rows = take_rows();
-  if (write.empty() && !rows && !work.state) return;
+void Node::persist(raft::LogWrite&& write, Work& work) {
+  const bool has_rows = are_rows_due();
+  if (write.empty() && !has_rows && !work.state) return;
   // Parts of a state are many: they leave as they come.
   const bool must_sync = write.must_sync() || work.state.has_value();
   PAWL_SOMETIMES("node.write-need-not-be-durable", !must_sync);
   std::uint64_t bytes = 0;
   for (const raft::Entry& entry : write.append) bytes += entry.bytes;
   if (must_sync) disk_.writes(work.now.monotonic, next_seq_, bytes);
-  work.effects.persist = Persist{.seq = next_seq_,
-                                 .log = std::move(write),
-                                 .rows = std::move(rows),
-                                 .state = std::exchange(work.state, std::nullopt),
-                                 .must_sync = must_sync,
-                                 .is_current = options_.raft.may_be_old && raft_.holds_its_promises()};
+  Persist& wanted = work.effects.persist.emplace(next_seq_, std::move(write));
+  if (has_rows)
+    wanted.rows.emplace(machine_.take_row_changes(), applied_, applied_time_,
+                        std::exchange(unwritten_bytes_, 0));
+  wanted.state.swap(work.state);
+  wanted.must_sync = must_sync;
+  wanted.is_current = options_.raft.may_be_old && raft_.holds_its_promises();
   next_seq_ = next_seq_.next();
 }
 
 /// A row that changes often leaves once for many changes. All entries up to the applied one are in this
 /// step's Persist or in an earlier one, so rows never get ahead of the log that they come from.
-std::optional<RowsWrite> Node::take_rows() {
+bool Node::are_rows_due() const {
   PAWL_SOMETIMES("node.rows-wait-for-more-changes",
                  unwritten_bytes_ > 0 && unwritten_bytes_ < options_.rows_bytes);
-  if (unwritten_bytes_ == 0 || unwritten_bytes_ < options_.rows_bytes) return std::nullopt;
-  return RowsWrite{.changes = machine_.take_row_changes(),
-                   .applied = applied_,
-                   .applied_time = applied_time_,
-                   .entry_bytes = std::exchange(unwritten_bytes_, 0)};
+  return unwritten_bytes_ > 0 && unwritten_bytes_ >= options_.rows_bytes;
 }
 
 Status Node::status() const {

@@ -116,8 +116,9 @@ class Node {
   Node(const Options& options, Boot boot, Now now, Choices& choices);
 
   /// What must be done now that `inputs` happened, in their order. Never fails: bad input of clients is
-  /// answered, what peers say that cannot be true becomes an event (raft::Disbelieved).
-  [[nodiscard]] Effects step(Now now, std::vector<Input> inputs, Choices& choices);
+  /// answered, what peers say that cannot be true becomes an event (raft::Disbelieved). `inputs` is left
+  /// empty, with its memory.
+  [[nodiscard]] Effects step(Now now, std::vector<Input>&& inputs, Choices& choices);
 
   Status status() const;
   const raft::Raft& raft() const { return raft_; }
@@ -168,8 +169,8 @@ class Node {
   void notice_new_leader(Instant now);
   void tell_clock(Work& work);
   void finish(Work& work);
-  void persist(raft::LogWrite write, Work& work);
-  std::optional<RowsWrite> take_rows();
+  void persist(raft::LogWrite&& write, Work& work);
+  bool are_rows_due() const;
 
   // own_disk.cc
   static void tell(const std::optional<DiskNews>& news, Work& work);
@@ -226,9 +227,10 @@ class Node {
   void answer_reads(const std::vector<raft::ReadReady>& ready, Work& work);
   void drop_lost_waiters(Work& work);
   void give_up_on(NodeId peer, Work& work);
+  void time_out_forwarded(Work& work);
   void compare_state(NodeId node, const StateDigest& state, Work& work);
   void tell_state(Work& work);
-  void answer(const Waiter& waiter, machine::Outcome outcome, Work& work);
+  void answer(const Waiter& waiter, machine::Outcome&& outcome, Work& work);
   void refuse(const Waiter& waiter, ErrorCode code, std::string detail, Work& work);
 
   Options options_;

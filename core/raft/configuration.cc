@@ -6,7 +6,7 @@ namespace pawl::raft {
 namespace {
 
 bool holds(const std::vector<NodeId>& nodes, NodeId node) {
-  return std::find(nodes.begin(), nodes.end(), node) != nodes.end();
+  return std::ranges::find(nodes, node) != nodes.end();
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 #include "core/raft/invariants.h"
 
-#include "core/raft/quorum.h"
+#include <algorithm>
 
 namespace pawl::raft {
 
@@ -67,9 +67,8 @@ Fact broken_role(const Present& present) {
   return std::nullopt;
 }
 
-Fact broken_progress(const Present& present) {
-  const Status& now = present.now;
-  for (const Progress& it : present.raft.followers()) {
+Fact broken_progress(const Raft& raft, const Status& now) {
+  for (const Progress& it : raft.followers()) {
     if (it.match() >= it.next()) return "What matches need not be sent again.";
     if (it.match() > now.last) return "Nobody matches what the leader does not have.";
     if (it.next() > now.last.next()) return "Nothing was sent that the leader does not have.";
@@ -80,19 +79,20 @@ Fact broken_progress(const Present& present) {
 }
 
 /// Raft thesis 3.6.2: whatever a leader committed in its own term, a quorum holds durably.
-Fact broken_commitment(const Present& present) {
-  const Raft& raft = present.raft;
-  const Status& now = present.now;
-  if (now.role != Role::Leader || present.commit_term != now.term) return std::nullopt;
+Fact broken_commitment(const Raft& raft, const Status& now) {
+  if (raft.term_at(now.commit) != now.term) return std::nullopt;
   // What was committed before a change was counted by those who belonged to the group then.
   if (raft.members_since() > now.commit) return std::nullopt;
-  const std::uint64_t held = committed_position(raft.members(), [&](NodeId node) {
-    if (node == raft.options().self) return now.durable.value;
-    for (const Progress& it : raft.followers())
-      if (it.node() == node) return it.once_held().value;
-    return std::uint64_t{0};
-  });
-  if (held < now.commit.value) return "A quorum holds durably what the leader committed in its term.";
+  const auto holds = [&, followers = raft.followers()](NodeId node) {
+    for (const Progress& it : followers)
+      if (it.node() == node) return it.once_held() >= now.commit;
+    return node == raft.options().self && now.durable >= now.commit;
+  };
+  // Not by quorum.h: a mistake there must not blind who looks for it.
+  for (const std::vector<NodeId>* half : {&raft.members().voters, &raft.members().outgoing}) {
+    if (!half->empty() && 2 * std::ranges::count_if(*half, holds) <= std::ssize(*half))
+      return "A quorum holds durably what the leader committed in its term.";
+  }
   return std::nullopt;
 }
 
@@ -103,8 +103,13 @@ std::optional<std::string_view> broken_invariant(const Raft& raft) {
   if (const Fact fact = broken_order(present.now)) return fact;
   if (const Fact fact = broken_terms(present)) return fact;
   if (const Fact fact = broken_role(present)) return fact;
-  if (const Fact fact = broken_progress(present)) return fact;
-  return broken_commitment(present);
+  return broken_leading(raft, present.now);
+}
+
+std::optional<std::string_view> broken_leading(const Raft& raft, const Status& now) {
+  if (now.role != Role::Leader) return std::nullopt;
+  if (const Fact fact = broken_progress(raft, now)) return fact;
+  return broken_commitment(raft, now);
 }
 
 std::optional<std::string_view> broken_transition(const Status& before, const Status& after) {

@@ -40,13 +40,13 @@ class Log {
   std::span<const Mark> marks() const { return marks_; }
 
   /// The term at `index`; known for the base and every entry in memory.
-  std::optional<Term> term_at(LogIndex index) const {
+  [[gnu::always_inline]] std::optional<Term> term_at(LogIndex index) const {
     if (index == base_.index) return base_.term;
     const Entry* entry = at(index);
     return entry == nullptr ? std::nullopt : std::optional(entry->term);
   }
   /// The entry at `index`, valid until the log changes; null if it is not in memory.
-  const Entry* at(LogIndex index) const {
+  [[gnu::always_inline]] const Entry* at(LogIndex index) const {
     return index <= base_.index || index > last_index() ? nullptr : &entries_[slot_of(index)];
   }
   /// The entries from `first` to `last`, both included and both in memory; valid until the log changes.

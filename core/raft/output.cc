@@ -22,7 +22,7 @@ Output Raft::take_output(PersistSeq seq) {
   output_.wake_at = leader != nullptr ? leader_wake_at(*leader) : election_at_;
   Output output = std::move(output_);
   // Vectors that were moved are empty; the rest of a write is not.
-  output_.write = {};
+  if (!output.write.empty()) output_.write = {};
   return output;
 }
 
@@ -91,8 +91,8 @@ void Raft::take_write(PersistSeq seq) {
   }
   log_.take_write(seq, output_.write);
   const bool begins_elsewhere = output_.write.reset_to || output_.write.compact_to;
-  if (const Configuration& there = memberships_.at(log_.base().index);
-      begins_elsewhere && there != options_.members)
+  if (!begins_elsewhere) return;
+  if (const Configuration& there = memberships_.at(log_.base().index); there != options_.members)
     output_.write.members = there;
 }
 

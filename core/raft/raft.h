@@ -95,6 +95,7 @@ struct Status {
   Instant election_at = kNever;
   /// A leader that hands leadership over and has not given up.
   bool is_handing_over = false;
+  bool operator==(const Status&) const = default;
 };
 
 /// The whole state between two steps, for those who compare states: two nodes with equal options and views do
@@ -206,7 +207,7 @@ class Raft {
   NodeId leader() const;
   LogIndex last_index() const { return log_.last_index(); }
   /// The term of the entry at `index`; nullopt if it is not in memory.
-  std::optional<Term> term_at(LogIndex index) const { return log_.term_at(index); }
+  [[gnu::always_inline]] std::optional<Term> term_at(LogIndex index) const { return log_.term_at(index); }
   /// The entry at `index`, valid until the next call that is not const; null if it is not in memory.
   const Entry* entry_at(LogIndex index) const { return log_.at(index); }
   /// What a leader knows of its followers, in ascending order; empty on every other node. Valid until the

@@ -19,8 +19,11 @@ target_include_directories(pawl_wire_proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
 target_link_libraries(pawl_wire_proto PUBLIC protobuf::libprotobuf)
 
 # It holds no marks, so that what is compiled once serves both forms of the core.
-add_library(pawl_wire_objects OBJECT api_calls.cc api_answers.cc birth.cc crc32c.cc entry.cc entry_cache.cc frame.cc locks.cc members.cc
+add_library(pawl_wire_objects OBJECT api_calls.cc api_answers.cc birth.cc columns.cc crc32c.cc entry.cc entry_cache.cc
+            forwarded.cc frame.cc locks.cc members.cc
             messages.cc operations.cc outcomes.cc request_page.cc row.cc state_part.cc utf8.cc)
 target_link_libraries(pawl_wire_objects PRIVATE pawl_warnings pawl_wire_proto)
 pawl_core_library(pawl_wire $<TARGET_OBJECTS:pawl_wire_objects> LIBS pawl_wire_proto pawl_birth pawl_machine pawl_base)
-pawl_each_alone(pawl_wire_proto pawl_wire_objects)
+pawl_each_alone(pawl_wire_proto)
+pawl_together(pawl_wire_objects "^(birth|columns|entry|forwarded|frame|members|messages)"
+              "^(locks|operations|outcomes|request_page|row|state_part)")

@@ -6,23 +6,28 @@ namespace pawl::wire {
 
 EncodedEntry EntryCache::get(const raft::Entry& entry) {
   const auto at = kept_.find(entry.index);
-  if (at != kept_.end() && at->second.term == entry.term) return at->second.encoded;
+  if (at != kept_.end() && at->second.is_of(entry)) return at->second.encoded;
   EncodedEntry encoded = std::make_shared<const std::string>(encode_entry(entry));
-  put({.term = entry.term, .index = entry.index}, encoded);
+  put(entry, encoded);
   return encoded;
 }
 
-void EntryCache::put(raft::LogPosition position, EncodedEntry encoded) {
-  Kept& kept = kept_[position.index];
-  if (kept.encoded) bytes_ -= kept.encoded->size();
-  bytes_ += encoded->size();
-  kept = {.term = position.term, .encoded = std::move(encoded)};
+/// Entries without a command are few and small.
+bool EntryCache::Kept::is_of(const raft::Entry& entry) const {
+  return term == entry.term && entry.command != nullptr && command.lock() == entry.command;
+}
+
+void EntryCache::put(const raft::Entry& entry, EncodedEntry encoded) {
+  Kept& kept = kept_[entry.index];
+  if (kept.encoded) bytes_ -= kAroundBytes + kept.encoded->size();
+  bytes_ += kAroundBytes + encoded->size();
+  kept = {.term = entry.term, .command = entry.command, .encoded = std::move(encoded)};
   shrink();
 }
 
 void EntryCache::shrink() {
   while (bytes_ > bytes_max_ && !kept_.empty()) {
-    bytes_ -= kept_.begin()->second.encoded->size();
+    bytes_ -= kAroundBytes + kept_.begin()->second.encoded->size();
     kept_.erase(kept_.begin());
   }
 }

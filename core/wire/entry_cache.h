@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 
 #include "core/base/ids.h"
 #include "core/wire/entry.h"
@@ -12,22 +13,27 @@ namespace pawl::wire {
 
 class EntryCache {
  public:
-  /// Keeps about `bytes_max` bytes; the entries with the lowest indices go first.
+  /// What keeping an entry takes besides its bytes; more than those of a lone request are.
+  static constexpr std::uint64_t kAroundBytes = 256;
+
+  /// Takes about `bytes_max` bytes of memory; the entries with the lowest indices go first.
   explicit EntryCache(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
 
   /// The entry's bytes; encodes and remembers them if they are not here.
   EncodedEntry get(const raft::Entry& entry);
 
-  /// Remembers the bytes of the entry at (term, index) as they came from the leader. Replaces another term's
-  /// entry at that index.
-  void put(raft::LogPosition position, EncodedEntry encoded);
+  /// Remembers the bytes from which `entry` was read, in the place of what was kept for its index. They are
+  /// given for this entry and its copies alone: who sent it may have lied about its term and index.
+  void put(const raft::Entry& entry, EncodedEntry encoded);
 
   std::uint64_t bytes() const { return bytes_; }
 
  private:
   struct Kept {
     Term term;
+    std::weak_ptr<const Command> command;
     EncodedEntry encoded;
+    bool is_of(const raft::Entry& entry) const;
   };
   void shrink();
 

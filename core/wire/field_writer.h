@@ -39,14 +39,17 @@ class FieldWriter {
   /// A message, which `write` writes behind the text as it is then.
   template <class Write>
   void message(int field, const Write& write) {
-    const std::size_t begin = to_.size();
+    append(Form::MakeTag(field, Form::WIRETYPE_LENGTH_DELIMITED));
+    // Its length is mostly one byte, and then nothing has to move.
+    const std::size_t at = to_.size();
+    to_.push_back('\0');
     write();
-    const std::size_t size = to_.size() - begin;
-    std::uint8_t head[2 * kVarintMax];
-    std::uint8_t* end =
-        Output::WriteVarint32ToArray(Form::MakeTag(field, Form::WIRETYPE_LENGTH_DELIMITED), head);
-    end = Output::WriteVarint64ToArray(size, end);
-    to_.insert(begin, reinterpret_cast<const char*>(head), static_cast<std::size_t>(end - head));
+    std::uint8_t length[kVarintMax];
+    const std::uint8_t* end = Output::WriteVarint64ToArray(to_.size() - at - 1, length);
+    to_[at] = static_cast<char>(length[0]);
+    if (end > length + 1)
+      to_.insert(at + 1, reinterpret_cast<const char*>(length + 1),
+                 static_cast<std::size_t>(end - length - 1));
   }
 
  private:
@@ -59,9 +62,8 @@ class FieldWriter {
     append(number);
   }
   void append(std::uint64_t number) {
-    std::uint8_t bytes[kVarintMax];
-    const std::uint8_t* end = Output::WriteVarint64ToArray(number, bytes);
-    to_.append(reinterpret_cast<const char*>(bytes), static_cast<std::size_t>(end - bytes));
+    for (; number >= 0x80U; number >>= 7U) to_.push_back(static_cast<char>(number | 0x80U));
+    to_.push_back(static_cast<char>(number));
   }
 
   std::string& to_;

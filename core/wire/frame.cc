@@ -1,5 +1,6 @@
 #include "core/wire/frame.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -7,6 +8,7 @@
 #include "core/wire/birth.h"
 #include "core/wire/crc32c.h"
 #include "core/wire/fixed_width.h"
+#include "core/wire/forwarded.h"
 #include "core/wire/members.h"
 #include "core/wire/messages.h"
 #include "core/wire/peer.pb.h"
@@ -47,6 +49,16 @@ std::string make_frame(FrameOrigin origin, FrameKind kind, const google::protobu
   return frame;
 }
 
+std::expected<void, WireError> read_into(proto::PeerMessage& from, ReceivedEnvelope& to) {
+  if (from.group() != 0) return wrong("PeerMessage.group: of a later version, which has more than one");
+  if (from.has_forwarded_requests()) return read_batch(*from.mutable_forwarded_requests(), to.input.messages);
+  if (from.has_forwarded_numbers()) return read_batch(from.forwarded_numbers(), to.input.messages);
+  auto message = read_message(from, to.entries);
+  if (!message) return std::unexpected(message.error());
+  to.input.messages.push_back(std::move(*message));
+  return {};
+}
+
 }  // namespace
 
 std::vector<std::string> encode_envelopes(FrameOrigin origin, std::span<const node::PeerMessage> messages,
@@ -63,10 +75,13 @@ std::vector<std::string> encode_envelopes(FrameOrigin origin, std::span<const no
     envelope.Clear();
     envelope_bytes = 0;
   };
-  for (const node::PeerMessage& message : messages) {
+  while (!messages.empty()) {
     proto::PeerMessage written;
-    write_message(message, cache, written);
-    const std::size_t bytes = written.ByteSizeLong() + kAroundMessage;
+    const std::size_t batched = write_batch(messages, written);
+    if (batched == 0) write_message(messages.front(), cache, written);
+    const std::size_t bytes = std::max<std::size_t>(written.ByteSizeLong() + kAroundMessage,
+                                                    forwarded_bytes(messages.first(batched)));
+    messages = messages.subspan(std::max<std::size_t>(batched, 1));
     if (bytes > kFrameBytesMax) continue;
     if (envelope_bytes + bytes > kFrameBytesMax) flush();
     envelope_bytes += bytes;
@@ -85,6 +100,7 @@ std::string encode_greeting(FrameOrigin origin, const Greeting& greeting) {
   to.set_peer_address(greeting.peer_address);
   to.set_is_joining(greeting.is_joining);
   to.set_was_member(greeting.was_member);
+  to.set_hears_receiver(greeting.hears_receiver);
   if (greeting.members) {
     write_members(greeting.members->members, *to.mutable_members());
     to.set_members_since(greeting.members->since.value);
@@ -140,10 +156,14 @@ std::expected<ReceivedEnvelope, WireError> decode_envelope(const FrameHeader& he
   ReceivedEnvelope received{
       .input = {.from = header.origin.sender, .messages = {}}, .sent_at = from.sent_at(), .entries = {}};
   received.input.messages.reserve(static_cast<std::size_t>(from.messages_size()));
+  std::uint64_t batched_bytes = 0;
   for (proto::PeerMessage& one : *from.mutable_messages()) {
-    auto message = read_message(one, received.entries);
-    if (!message) return std::unexpected(message.error());
-    received.input.messages.push_back(std::move(*message));
+    const std::size_t before = received.input.messages.size();
+    if (auto read = read_into(one, received); !read) return std::unexpected(read.error());
+    if (one.has_forwarded_requests())
+      batched_bytes += forwarded_bytes(std::span(received.input.messages).subspan(before));
+    if (batched_bytes > kFrameBytesMax)
+      return wrong("Envelope: its batches stand for more than a frame may hold");
   }
   return received;
 }
@@ -166,7 +186,8 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
                     .life = from.life(),
                     .peer_address = std::move(*from.mutable_peer_address()),
                     .is_joining = from.is_joining(),
-                    .was_member = from.was_member()};
+                    .was_member = from.was_member(),
+                    .hears_receiver = from.hears_receiver()};
   if (from.has_members()) {
     auto members = read_members(from.members());
     if (!members) return std::unexpected(members.error());

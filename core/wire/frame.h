@@ -27,7 +27,7 @@
 namespace pawl::wire {
 
 inline constexpr std::size_t kFrameHeaderBytes = 32;
-inline constexpr std::uint16_t kFrameVersion = 3;
+inline constexpr std::uint16_t kFrameVersion = 4;
 
 /// Who sends a frame.
 struct FrameOrigin {
@@ -63,6 +63,8 @@ struct Greeting {
   bool was_member = false;
   /// Who belongs to the cluster for certain, with the addresses of all; none: it knows no cluster yet.
   std::optional<raft::MembersSince> members{};
+  /// What the receiver sends to this node arrives at this very process.
+  bool hears_receiver = false;
   bool operator==(const Greeting&) const = default;
 };
 
@@ -73,7 +75,7 @@ struct ReceivedEnvelope {
   std::int64_t sent_at = 0;
   /// The bytes of every entry in it, to be stored as they are (EntryCache::put).
   struct ReceivedEntry {
-    raft::LogPosition position;
+    raft::Entry entry;
     EncodedEntry encoded;
   };
   std::vector<ReceivedEntry> entries;

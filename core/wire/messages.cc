@@ -142,8 +142,7 @@ ReadMessage read_append(proto::AppendRequest& from, Entries& entries) {
       return wrong("AppendRequest.entries: not consecutive after `previous`");
     }
     if (entry->term > message.term) return wrong("AppendRequest.entries: of a later term than the leader's");
-    entries.push_back({.position = {.term = entry->term, .index = entry->index},
-                       .encoded = std::make_shared<const std::string>(std::move(bytes))});
+    entries.push_back({.entry = *entry, .encoded = std::make_shared<const std::string>(std::move(bytes))});
     message.entries.push_back(std::move(*entry));
   }
   return message;
@@ -290,6 +289,9 @@ std::expected<node::PeerMessage, WireError> read_message(proto::PeerMessage& fro
     case proto::PeerMessage::kClockReading:
       return node::ClockReading{.wall = {from.clock_reading().wall_ns()}};
     case proto::PeerMessage::kHowFar: return read_how_far(from.how_far());
+    // Batches are no single messages (forwarded.h).
+    case proto::PeerMessage::kForwardedRequests:
+    case proto::PeerMessage::kForwardedNumbers:
     case proto::PeerMessage::MESSAGE_NOT_SET: break;
   }
   return wrong("PeerMessage.message is missing or of a later version");

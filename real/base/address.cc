@@ -35,4 +35,10 @@ std::string text_of(const Address& address) {
                : fmt::format("{}:{}", address.host, address.port);
 }
 
+bool is_loopback(const Address& address) {
+  const bool is_number = address.host.find_first_not_of("0123456789.") == std::string::npos;
+  return address.host == "localhost" || address.host == "::1" ||
+         (is_number && address.host.starts_with("127."));
+}
+
 }  // namespace pawl::real

@@ -22,4 +22,7 @@ std::expected<Address, std::string> parse_address(std::string_view text);
 /// The inverse of parse_address.
 std::string text_of(const Address& address);
 
+/// Whether only this machine can reach it. Names other than localhost are not looked up, and taken not to be.
+bool is_loopback(const Address& address);
+
 }  // namespace pawl::real

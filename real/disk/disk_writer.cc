@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/wire/members.h"
+#include "real/base/clock.h"
 
 namespace pawl::real {
 
@@ -14,19 +15,28 @@ DiskWriter::DiskWriter(LogStore& log, RowWriter& rows, Room& room, std::function
       room_(room),
       persisted_(std::move(persisted)),
       failed_(std::move(failed)),
-      thread_([this] { run(); }) {}
+      thread_([this] { run(); }) {
+  log_.when_full([this] { return wait_for_room(); });
+}
 
 DiskWriter::~DiskWriter() { stop(Phase::Stopped); }
 
-void DiskWriter::write(DiskWrite write) {
-  bool is_urgent = false;
-  {
-    const std::lock_guard lock(mutex_);
-    must_sync_ = must_sync_ || write.must_sync;
-    is_urgent = must_sync_;
-    waiting_.push_back(std::move(write));
-  }
-  if (is_urgent) changed_.notify_one();
+void DiskWriter::add(DiskWrite write) {
+  const std::lock_guard lock(mutex_);
+  must_sync_ = must_sync_ || write.must_sync;
+  waiting_.push_back(std::move(write));
+}
+
+bool DiskWriter::is_idle_and_quick() {
+  const std::lock_guard lock(mutex_);
+  return !is_writing_ && was_quick_;
+}
+
+void DiskWriter::write_here() {
+  std::unique_lock lock(mutex_);
+  if (is_writing_ || !must_sync_) return;
+  write_waiting(lock);
+  if (must_sync_ || phase_ != Phase::Running) changed_.notify_all();
 }
 
 void DiskWriter::drain() { stop(Phase::Draining); }
@@ -36,16 +46,8 @@ void DiskWriter::stop(Phase phase) {
     const std::lock_guard lock(mutex_);
     phase_ = phase;
   }
-  changed_.notify_one();
+  changed_.notify_all();
   if (thread_.joinable()) thread_.join();
-}
-
-std::vector<DiskWrite> DiskWriter::take() {
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [&] { return phase_ != Phase::Running || must_sync_; });
-  if (phase_ == Phase::Stopped) return {};
-  must_sync_ = false;
-  return std::exchange(waiting_, {});
 }
 
 /// Whether to try again.
@@ -57,19 +59,39 @@ bool DiskWriter::wait_for_room() {
 }
 
 void DiskWriter::run() {
-  log_.when_full([this] { return wait_for_room(); });
+  std::unique_lock lock(mutex_);
   while (true) {
-    std::vector<DiskWrite> writes = take();
-    if (writes.empty()) return;
-    // Rows go on in the order of their writes: those before a new state must not come behind it.
-    for (auto begin = writes.begin(); begin != writes.end();) {
-      const auto end = std::find_if(begin + 1, writes.end(),
-                                    [](const DiskWrite& later) { return later.reset_to.has_value(); });
-      if (begin->reset_to && !install(*begin)) return;
-      if (!write(std::span(begin, end))) return;
-      begin = end;
-    }
+    changed_.wait(lock, [&] { return !is_writing_ && (phase_ != Phase::Running || must_sync_); });
+    if (phase_ == Phase::Stopped || has_failed_ || waiting_.empty()) return;
+    write_waiting(lock);
   }
+}
+
+void DiskWriter::write_waiting(std::unique_lock<std::mutex>& lock) {
+  constexpr Duration kQuick = milliseconds(1);
+  if (has_failed_) return;
+  is_writing_ = true;
+  must_sync_ = false;
+  std::vector<DiskWrite> writes = std::exchange(waiting_, {});
+  lock.unlock();
+  const Instant began = read_monotonic();
+  const bool is_written = write_all(std::move(writes));
+  lock.lock();
+  is_writing_ = false;
+  was_quick_ = read_monotonic() - began < kQuick;
+  has_failed_ = !is_written;
+}
+
+bool DiskWriter::write_all(std::vector<DiskWrite> writes) {
+  // Rows go on in the order of their writes: those before a new state must not come behind it.
+  for (auto begin = writes.begin(); begin != writes.end();) {
+    const auto end = std::find_if(begin + 1, writes.end(),
+                                  [](const DiskWrite& later) { return later.reset_to.has_value(); });
+    if (begin->reset_to && !install(*begin)) return false;
+    if (!write(std::span(begin, end))) return false;
+    begin = end;
+  }
+  return true;
 }
 
 bool DiskWriter::write(std::span<DiskWrite> writes) {

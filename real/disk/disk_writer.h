@@ -21,16 +21,22 @@ namespace pawl::real {
 
 class DiskWriter {
  public:
-  /// `persisted` and `failed` are called on the disk thread. After `failed` nothing is written any more. The
-  /// log belongs to this object until it is destroyed.
+  /// `persisted` and `failed` are called on the thread that writes. After `failed` nothing is written any
+  /// more. The log belongs to this object until it is destroyed.
   DiskWriter(LogStore& log, RowWriter& rows, Room& room, std::function<void(PersistSeq)> persisted,
              std::function<void(Failure)> failed);
   /// Stops without writing what waits.
   ~DiskWriter();
 
   /// Queues a write, in the order of `seq`. A write for which nobody waits rides with the next one that must
-  /// be synced.
-  void write(DiskWrite write);
+  /// be synced; one that must is followed by wake() or write_here().
+  void add(DiskWrite write);
+  /// The disk thread writes what waits.
+  void wake() { changed_.notify_all(); }
+  /// Whether nothing is being written, and the last write took no longer than some wake-ups of a thread do.
+  bool is_idle_and_quick();
+  /// The calling thread writes what waits, unless the disk thread has taken it.
+  void write_here();
 
   /// Writes everything that waits, synced, and ends the thread.
   void drain();
@@ -39,7 +45,8 @@ class DiskWriter {
   enum class Phase : std::uint8_t { Running, Draining, Stopped };
 
   void run();
-  std::vector<DiskWrite> take();
+  void write_waiting(std::unique_lock<std::mutex>& lock);
+  bool write_all(std::vector<DiskWrite> writes);
   bool wait_for_room();
   bool write(std::span<DiskWrite> writes);
   void keep(node::StateWrite state);
@@ -55,6 +62,10 @@ class DiskWriter {
   std::condition_variable changed_;
   std::vector<DiskWrite> waiting_;
   bool must_sync_ = false;
+  /// The log belongs to who has set it.
+  bool is_writing_ = false;
+  bool was_quick_ = true;
+  bool has_failed_ = false;
   Phase phase_ = Phase::Running;
   std::thread thread_;
 };

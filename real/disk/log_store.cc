@@ -12,7 +12,6 @@ namespace {
 
 using journal::RecordKind;
 
-constexpr std::uint64_t kSegmentBytes = 8U << 20U;
 static_assert(journal::batch_bytes(kEntryBytesMax + journal::kRecordHeaderBytes) <
               kSegmentBytes - journal::kBlockBytes);
 /// What a busy node needs: the log since the rows were last durable, and segments to change with.

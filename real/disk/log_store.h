@@ -17,6 +17,8 @@
 
 namespace pawl::real {
 
+inline constexpr std::uint64_t kSegmentBytes = 8U << 20U;
+
 class LogStore {
  public:
   /// A new log in the folder `path`, which exists and is empty. Error kExitDisk.

@@ -65,6 +65,7 @@ void PendingRows::sort(Kind& kind) const {
   std::size_t alike = first.size();
   for (const Change& change : kind) {
     const std::string_view key = key_of(change).substr(0, alike);
+    if (key == first.substr(0, alike)) continue;
     alike = static_cast<std::size_t>(std::ranges::mismatch(first.substr(0, alike), key).in1 - first.begin());
   }
   for (Change& change : kind) change.sign = number_at(key_of(change), alike);

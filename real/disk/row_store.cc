@@ -123,6 +123,14 @@ std::expected<RowStore, Failure> RowStore::open(const std::string& path, OpenMod
         fmt::format("cannot open the database {}: {}; free some space and start again; nothing is lost", path,
                     status.ToString())});
   }
+  // A start writes, too; and a write that fails says nothing against what was written before.
+  if (status.IsIOError() && !status.IsPathNotFound()) {
+    return std::unexpected(Failure{
+        kExitDisk,
+        fmt::format("the disk failed while the database {} was opened: {}; look after the disk and start "
+                    "again. If that does not help: {}",
+                    path, status.ToString(), kDamageAdvice)});
+  }
   return std::unexpected(damaged(status.ToString()));
 }
 
@@ -238,7 +246,9 @@ std::expected<bool, Failure> RowStore::read_rows(std::string_view begin, std::st
 
 Failure RowStore::failed(std::string_view verb, const rocksdb::Status& status) {
   lacks_room_ = status.IsNoSpace();
-  return {kExitDisk, fmt::format("the database could not {}: {}", verb, status.ToString()), lacks_room_};
+  return {kExitDisk,
+          fmt::format("the database {} could not {}: {}", database_->GetName(), verb, status.ToString()),
+          lacks_room_};
 }
 
 void RowStore::go_on() {

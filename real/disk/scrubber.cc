@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/journal/batch.h"
+#include "real/disk/log_store.h"
 #include "real/disk/segment_files.h"
 
 namespace pawl::real {
@@ -45,6 +46,7 @@ class Scrubber::File {
   ~File() {
     if (descriptor_ >= 0) ::close(descriptor_);
   }
+  bool is_open() const { return descriptor_ >= 0; }
   /// What is there of the piece that begins at `offset`; empty at the end, and if it cannot be read.
   std::string_view read(char* buffer, std::uint64_t offset, std::size_t bytes = kPieceBytes) const {
     const ssize_t count = ::pread(descriptor_, buffer, bytes, static_cast<off_t>(offset));
@@ -102,7 +104,12 @@ std::optional<std::string> Scrubber::damage_in(const std::string& path, std::uin
   int looks = 0;
   while (true) {
     const std::string_view piece = file.read(buffer_.get(), offset);
-    if (piece.empty()) return std::nullopt;
+    if (piece.empty()) {
+      // A segment that went away meanwhile was one too many.
+      const bool is_whole = offset >= kSegmentBytes || !file.is_open();
+      return is_whole ? std::nullopt
+                      : std::optional(fmt::format("it cannot be read from byte {} on", offset));
+    }
     std::optional<std::uint64_t> damaged;
     for (std::uint64_t at = 0; at < piece.size() && !damaged; at += journal::kSectorBytes) {
       const journal::SectorPlace place{{segment}, (offset + at) / journal::kSectorBytes};

@@ -8,9 +8,11 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/limits.h"
 #include "core/base/member_id.h"
 #include "real/base/clock.h"
 #include "real/host/event_text.h"
+#include "real/host/stand_in.h"
 
 namespace pawl::real {
 namespace {
@@ -21,7 +23,8 @@ constexpr int kHandlersPerTurn = 1024;
 /// The clock is asked once for so many handlers.
 constexpr int kHandlersPerLook = 32;
 constexpr Duration kHandlersMax = milliseconds(2);
-constexpr std::uint64_t kCachedEntryBytes = 64U << 20U;
+/// For the disk and the followers that keep up. For one that is behind, entries are encoded again.
+constexpr std::uint64_t kCachedEntryBytes = kEntryBytesMax;
 constexpr Duration kRetireMax = seconds(5);
 /// Whose disk failed has less time: what waits for that disk waits in vain.
 constexpr Duration kFailedMax = seconds(1);
@@ -67,18 +70,33 @@ void Host::begin(NodeId self, raft::Configuration members) {
 void Host::run() {
   const auto guard = boost::asio::make_work_guard(loop_);
   inputs_.emplace_back(node::TimerFired{});
-  while (true) {
-    gather();
-    const Now now = read_clocks();
-    admit_asks(now.monotonic);
-    if (!inputs_.empty() || now.monotonic >= wake_at_) step(now);
-    follow_members();
-    for (TurnHook* hook : hooks_) hook->after_step(now.monotonic);
-    if (can_serve_) let_clients_in();
-    if (is_retired(now.monotonic)) break;
+  StandIn stand_in(
+      [this] {
+        const bool goes_on = turn();
+        if (std::exchange(writes_here_, false)) disk_.wake();
+        return goes_on;
+      },
+      [this] { boost::asio::post(loop_, [] {}); });
+  while (turn()) {
+    if (std::exchange(writes_here_, false)) stand_in.leave_for([this] { disk_.write_here(); });
   }
+}
+
+/// False: the node has left.
+bool Host::turn() {
+  if (has_left_) return false;
+  gather();
+  const Now now = read_clocks();
+  admit_asks(now.monotonic);
+  if (!inputs_.empty() || now.monotonic >= wake_at_) step(now);
+  follow_members();
+  for (TurnHook* hook : hooks_) hook->after_step(now.monotonic);
+  if (can_serve_) let_clients_in();
+  if (!is_retired(now.monotonic)) return true;
   if (failure_) failed_(*failure_);
   leave();
+  has_left_ = true;
+  return false;
 }
 
 void Host::let_clients_in() {
@@ -167,9 +185,9 @@ bool Host::is_alone() const {
 
 void Host::step(Now now) {
   if (inputs_.empty()) inputs_.emplace_back(node::TimerFired{});
-  if (mail_ != nullptr)
+  if (mail_ != nullptr && settings_.readmits)
     for (const NodeId guest : mail_->newcomers()) inputs_.emplace_back(node::GuestHeard{guest});
-  perform(node_.step(now, std::exchange(inputs_, {}), choices_));
+  perform(node_.step(now, std::move(inputs_), choices_));
 }
 
 void Host::perform(node::Effects effects) {
@@ -238,12 +256,23 @@ void Host::persist(node::Persist persist) {
   write.append.reserve(persist.log.append.size());
   for (const raft::Entry& entry : persist.log.append)
     write.append.push_back({.position = {entry.term, entry.index}, .bytes = cache_.get(entry)});
-  disk_.write(std::move(write));
+  writes_here_ = persist.must_sync && pays_to_write_here(write);
+  disk_.add(std::move(write));
+  if (persist.must_sync && !writes_here_) disk_.wake();
+}
+
+/// If the loop has nothing better to do meanwhile, and will be back at once.
+bool Host::pays_to_write_here(const DiskWrite& write) {
+  constexpr std::size_t kSmallBytes = 64U << 10U;
+  std::size_t bytes = 0;
+  for (const auto& entry : write.append) bytes += entry.bytes->size();
+  return !write.state && bytes <= kSmallBytes && node_.status().waiting_requests <= 1 &&
+         disk_.is_idle_and_quick();
 }
 
 void Host::receive(wire::ReceivedEnvelope envelope) {
   log_.clock().hear(envelope.sent_at);
-  for (auto& entry : envelope.entries) cache_.put(entry.position, std::move(entry.encoded));
+  for (auto& [entry, encoded] : envelope.entries) cache_.put(entry, std::move(encoded));
   inputs_.emplace_back(std::move(envelope.input));
 }
 
@@ -358,7 +387,7 @@ std::uint64_t Host::Submitted::keep(std::function<void(Answered)> done) {
   return slot;
 }
 
-void Host::Submitted::answered(std::uint64_t token, machine::Outcome outcome, NodeId leader) {
+void Host::Submitted::answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) {
   const std::function<void(Answered)> done = std::exchange(slots_[token], nullptr);
   free_.push_back(token);
   done({std::move(outcome), leader, host_.client_addresses(leader)});

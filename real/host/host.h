@@ -75,6 +75,8 @@ struct HostSettings {
   std::string data_folder;
   /// Called once, when a folder that may have been an old copy holds all that its node has promised.
   std::function<void()> folder_is_current = nullptr;
+  /// Whether as leader it takes in by itself a member that has lost its folder.
+  bool readmits = true;
 };
 
 class Host final : public Edge {
@@ -100,8 +102,8 @@ class Host final : public Edge {
   void fail(Failure failure);
 
   /// Asks the node in this turn, or in the next one that pays (Pacing).
-  void ask(Waiter waiter, node::Ask content, node::WhenNotLeader when_not_leader) {
-    asks_.push_back({waiters_.add(waiter), std::move(content), when_not_leader});
+  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader) {
+    asks_.emplace_back(waiters_.add(waiter), std::move(content), when_not_leader);
   }
   /// Whether so much was asked in this turn that clients should wait for the next.
   bool is_full() const { return asks_.size() >= kAsksPerTurn; }
@@ -130,7 +132,7 @@ class Host final : public Edge {
    public:
     explicit Submitted(Host& host) : host_(host) {}
     std::uint64_t keep(std::function<void(Answered)> done);
-    void answered(std::uint64_t token, machine::Outcome outcome, NodeId leader) override;
+    void answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) override;
 
    private:
     Host& host_;
@@ -138,6 +140,7 @@ class Host final : public Edge {
     std::vector<std::uint64_t> free_;
   };
 
+  bool turn();
   void gather();
   void admit_asks(Instant now);
   void empty_inbox();
@@ -149,6 +152,7 @@ class Host final : public Edge {
   void step(Now now);
   void perform(node::Effects effects);
   void persist(node::Persist persist);
+  bool pays_to_write_here(const DiskWrite& write);
   bool is_retired(Instant now) const;
   void take_failure(Failure failure);
   void leave();
@@ -177,6 +181,9 @@ class Host final : public Edge {
   /// What clients asked and the node has not been given yet.
   std::vector<node::FromClient> asks_;
   Pacing pacing_;
+  /// What this turn wants written is not handed to the disk thread (stand_in.h).
+  bool writes_here_ = false;
+  bool has_left_ = false;
   Instant wake_at_;
   /// The members that are followed, and those of them that were committed; none voted: not yet.
   raft::Configuration followed_;

@@ -15,7 +15,7 @@ namespace pawl::real {
 class Asker {
  public:
   /// `token` is what it gave with the question. `leader` is who leads, with NotLeader, if that is known.
-  virtual void answered(std::uint64_t token, machine::Outcome outcome, NodeId leader) = 0;
+  virtual void answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) = 0;
 
  protected:
   ~Asker() = default;

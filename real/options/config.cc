@@ -102,6 +102,8 @@ std::expected<std::vector<Address>, std::string> parse_doors(const std::vector<s
 
 /// Nobody could answer a node that does not say where, and nobody else may have its number.
 std::expected<void, std::string> check_join(const ConfigFile& given, const Config& config) {
+  if (given.alone() && (!config.members.empty() || !config.join.empty()))
+    return std::unexpected("--alone begins a cluster of one: leave it out beside --members or --join");
   if (config.join.empty()) return {};
   if (!config.members.empty())
     return std::unexpected("--members founds a cluster and --join looks for one: give one of them");
@@ -111,10 +113,35 @@ std::expected<void, std::string> check_join(const ConfigFile& given, const Confi
   return {};
 }
 
-/// The texts together mean a configuration, or they do not.
+/// The file's field for the flag of that name.
+const google::protobuf::FieldDescriptor* field_of(std::string_view flag) {
+  std::string name(flag);
+  std::ranges::replace(name, '-', '_');
+  return ConfigFile::descriptor()->FindFieldByName(name);
+}
+
+std::expected<Numbers, std::string> read_numbers(const ConfigFile& given) {
+  Numbers numbers;
+  for (const NumberOption& option : kNumberOptions) {
+    if (!given.GetReflection()->HasField(given, field_of(option.name))) continue;
+    const std::uint32_t value = given.GetReflection()->GetUInt32(given, field_of(option.name));
+    if (value < option.min || value > option.max)
+      return std::unexpected(
+          fmt::format("{}: at least {} and at most {}, not {}", option.name, option.min, option.max, value));
+    numbers.*option.value = value;
+  }
+  if (numbers.election_ms < 3 * numbers.heartbeat_ms) {
+    return std::unexpected(fmt::format(
+        "election-ms: at least three times heartbeat-ms ({}), or one late heartbeat begins an election",
+        numbers.heartbeat_ms));
+  }
+  return numbers;
+}
+
 constexpr std::array<std::pair<std::string_view, Confirm>, 3> kConfirms{
     {{"moved", Confirm::Moved}, {"always", Confirm::Always}, {"never", Confirm::Never}}};
 
+/// The texts together mean a configuration, or they do not.
 std::expected<Config, std::string> assemble(const ConfigFile& given) {
   Config config;
   if (given.has_data()) config.data = given.data();
@@ -144,6 +171,7 @@ std::expected<Config, std::string> assemble(const ConfigFile& given) {
   if (!join) return std::unexpected(join.error());
   config.join = *std::move(join);
   if (auto fits = check_join(given, config); !fits) return std::unexpected(fits.error());
+  config.may_begin_alone = given.alone() || (!given.has_id() && is_loopback(config.peer));
 
   auto grpc = parse_edge("grpc", given.has_grpc() ? given.grpc() : kDefaultGrpcAddress);
   if (!grpc) return std::unexpected(grpc.error());
@@ -175,9 +203,13 @@ std::expected<Config, std::string> assemble(const ConfigFile& given) {
   auto level = parse_log_level(given.has_log() ? given.log() : "info");
   if (!level) return std::unexpected(level.error());
   config.log = *level;
-  if (given.has_scrub_seconds()) config.scrub_seconds = given.scrub_seconds();
-  if (given.has_quota_mb()) config.quota_mb = given.quota_mb();
-  if (config.quota_mb == 0) return std::unexpected("quota-mb: at least 1, or nothing could be made");
+  const auto numbers = read_numbers(given);
+  if (!numbers) return std::unexpected(numbers.error());
+  config.numbers = *numbers;
+  const std::string readmit = given.has_readmit() ? given.readmit() : "auto";
+  if (readmit != "auto" && readmit != "manual")
+    return std::unexpected(fmt::format("readmit: '{}' is none; write auto or manual", readmit));
+  config.readmit = readmit == "manual" ? Readmit::Manual : Readmit::Auto;
   if (given.has_resp_create()) config.resp_create = given.resp_create();
   const std::string confirm = given.has_confirm() ? given.confirm() : "moved";
   const auto known = std::ranges::find(kConfirms, confirm, &std::pair<std::string_view, Confirm>::first);
@@ -185,6 +217,65 @@ std::expected<Config, std::string> assemble(const ConfigFile& given) {
     return std::unexpected(fmt::format("confirm: '{}' is none; write moved, always or never", confirm));
   config.confirm = known->second;
   return config;
+}
+
+/// Each flag that is given sets the field of its name in `to`.
+void declare_flags(CLI::App& app, ConfigFile& to) {
+  const auto text = [&](const std::string& name, const std::string& about) {
+    const auto set = [&to, name](const std::string& it) {
+      to.GetReflection()->SetString(&to, field_of(name), it);
+    };
+    app.add_option_function<std::string>("--" + name, set, about);
+  };
+  const auto texts = [&](const std::string& name, const std::string& about) {
+    const auto set = [&to, name](const std::vector<std::string>& all) {
+      for (const std::string& it : all) to.GetReflection()->AddString(&to, field_of(name), it);
+    };
+    app.add_option_function<std::vector<std::string>>("--" + name, set, about)->allow_extra_args(false);
+  };
+  text("data", "the data folder [./pawl-data]");
+  app.add_option_function<std::uint64_t>(
+      "--id", [&to](std::uint64_t it) { to.set_id(it); }, "this node's number among the members [1]");
+  text("peer", "HOST:PORT to listen on for the other members [its member address]");
+  text("grpc", "HOST:PORT for gRPC clients, or off [127.0.0.1:7420]");
+  text("resp", "HOST:PORT for Redis clients, or off [127.0.0.1:7422]");
+  text("resp-mode",
+       "for Redis clients of a node that does not lead: proxy brings requests to the leader, cluster answers "
+       "MOVED [proxy]");
+  app.add_option_function<bool>(
+         "--resp-create", [&to](bool it) { to.set_resp_create(it); },
+         "yes or no: whether INCR makes a name that is not there, as Redis does [yes]")
+      ->check([](const std::string& word) { return std::string(word.empty() ? "write yes or no" : ""); });
+  text("http", "HOST:PORT for /livez, /readyz and /metrics (Prometheus), or off [off]");
+  text("advertise-grpc",
+       "HOST:PORT where clients elsewhere find --grpc [where it listens, or this member's host]");
+  text("advertise-resp", "the same for --resp");
+  texts("members", "1=HOST:PORT,2=HOST:PORT,... whom a new folder founds a cluster with");
+  texts("join",
+        "HOST:PORT,... of members that there are: a new folder asks them for their cluster (pawl member add "
+        "takes it in)");
+  app.add_flag_callback(
+      "--alone", [&to] { to.set_alone(true); },
+      "a new folder is a cluster of its own, though it has an --id or --peer");
+  text("readmit",
+       "who takes a member in again that comes back with an empty folder: auto, the leader; manual, whoever "
+       "says pawl member remove and add [auto]");
+  text("confirm",
+       "when a start asks all other members how far they are before this one votes: moved, if its folder is "
+       "not where it was; always, where whole disks may be set back; never, if you know that no newer copy "
+       "has run [moved]");
+  text("log", "debug, info, warn or error [info]");
+  app.add_option_function<std::uint64_t>(
+      "--cluster", [&to](std::uint64_t it) { to.set_cluster(it); },
+      "the cluster's number; no two clusters mix [1]");
+  for (const NumberOption& option : kNumberOptions) {
+    const auto set = [&to, name = option.name](std::uint32_t it) {
+      to.GetReflection()->SetUInt32(&to, field_of(name), it);
+    };
+    app.add_option_function<std::uint32_t>(fmt::format("--{}", option.name), set,
+                                           fmt::format("{} [{}]", option.about, Numbers{}.*option.value))
+        ->group("Limits and timeouts");
+  }
 }
 
 }  // namespace
@@ -230,59 +321,13 @@ std::expected<Config, Failure> read_config(int argc, const char* const* argv) {
   CLI::App app{"pawld: one node of a replicated sequencer. Without flags it is a whole cluster of one."};
   ConfigFile flags;
   std::string file;
-  std::vector<std::string> members;
-  std::uint64_t id = 0;
-  std::uint64_t cluster = 0;
   app.set_version_flag("--version", "pawld " PAWL_VERSION);
   app.add_option("--config", file, "a file in protobuf text with fields named like these flags");
   app.footer(
       "Of a node that does not run: `pawld inspect FOLDER` checks its data, `pawld recover` begins anew with "
       "what is "
       "left of a cluster.");
-  app.add_option("--data", *flags.mutable_data(), "the data folder [./pawl-data]");
-  auto* id_option = app.add_option("--id", id, "this node's number among the members [1]");
-  app.add_option("--peer", *flags.mutable_peer(),
-                 "HOST:PORT to listen on for the other members [its member address]");
-  app.add_option("--grpc", *flags.mutable_grpc(), "HOST:PORT for gRPC clients, or off [127.0.0.1:7420]");
-  app.add_option("--resp", *flags.mutable_resp(), "HOST:PORT for Redis clients, or off [127.0.0.1:7422]");
-  app.add_option(
-      "--resp-mode", *flags.mutable_resp_mode(),
-      "for Redis clients of a node that does not lead: proxy brings requests to the leader, cluster "
-      "answers MOVED [proxy]");
-  app.add_option("--http", *flags.mutable_http(),
-                 "HOST:PORT for /livez, /readyz and /metrics (Prometheus), or off [off]");
-  app.add_option("--advertise-grpc", *flags.mutable_advertise_grpc(),
-                 "HOST:PORT where clients elsewhere find --grpc [where it listens, or this member's host]");
-  app.add_option("--advertise-resp", *flags.mutable_advertise_resp(), "the same for --resp");
-  app.add_option("--members", members,
-                 "1=HOST:PORT,2=HOST:PORT,... whom a new folder founds a cluster with [this node alone]")
-      ->allow_extra_args(false);
-  std::vector<std::string> join;
-  app.add_option(
-         "--join", join,
-         "HOST:PORT,... of members that there are: a new folder asks them for their cluster (pawl member add "
-         "takes it in)")
-      ->allow_extra_args(false);
-  std::uint32_t scrub_seconds = 0;
-  auto* scrub_option = app.add_option("--scrub-seconds", scrub_seconds,
-                                      "how often all that lies on the disk is read again, 0: never [3600]");
-  std::uint32_t quota_mb = 0;
-  auto* quota_option =
-      app.add_option("--quota-mb", quota_mb,
-                     "megabytes of memory that sequences may take, and locks a quarter of it; what "
-                     "would need more is refused [1024]");
-  bool resp_create = true;
-  auto* create_option =
-      app.add_option("--resp-create", resp_create,
-                     "yes or no: whether INCR makes a name that is not there, as Redis does [yes]")
-          ->check([](const std::string& word) { return std::string(word.empty() ? "write yes or no" : ""); });
-  app.add_option("--confirm", *flags.mutable_confirm(),
-                 "when a start asks all other members how far they are before this one votes: moved, if its "
-                 "folder is not where it was; always, where whole disks may be set back; never, if you know "
-                 "that no newer copy has run [moved]");
-  app.add_option("--log", *flags.mutable_log(), "debug, info, warn or error [info]");
-  auto* cluster_option =
-      app.add_option("--cluster", cluster, "the cluster's number; no two clusters mix [1]");
+  declare_flags(app, flags);
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {
@@ -300,23 +345,9 @@ std::expected<Config, Failure> read_config(int argc, const char* const* argv) {
     if (!read) return std::unexpected(read.error());
     given = *std::move(read);
   }
-  if (app.count("--data") > 0) given.set_data(flags.data());
-  if (id_option->count() > 0) given.set_id(id);
-  if (app.count("--peer") > 0) given.set_peer(flags.peer());
-  if (app.count("--grpc") > 0) given.set_grpc(flags.grpc());
-  if (app.count("--resp") > 0) given.set_resp(flags.resp());
-  if (app.count("--resp-mode") > 0) given.set_resp_mode(flags.resp_mode());
-  if (app.count("--http") > 0) given.set_http(flags.http());
-  if (app.count("--advertise-grpc") > 0) given.set_advertise_grpc(flags.advertise_grpc());
-  if (app.count("--advertise-resp") > 0) given.set_advertise_resp(flags.advertise_resp());
-  if (app.count("--members") > 0) given.mutable_members()->Assign(members.begin(), members.end());
-  if (app.count("--join") > 0) given.mutable_join()->Assign(join.begin(), join.end());
-  if (app.count("--confirm") > 0) given.set_confirm(flags.confirm());
-  if (app.count("--log") > 0) given.set_log(flags.log());
-  if (cluster_option->count() > 0) given.set_cluster(cluster);
-  if (scrub_option->count() > 0) given.set_scrub_seconds(scrub_seconds);
-  if (quota_option->count() > 0) given.set_quota_mb(quota_mb);
-  if (create_option->count() > 0) given.set_resp_create(resp_create);
+  if (!flags.members().empty()) given.clear_members();
+  if (!flags.join().empty()) given.clear_join();
+  given.MergeFrom(flags);
   auto config = assemble(given);
   if (!config) return std::unexpected(Failure{file.empty() ? kExitUsage : kExitData, config.error()});
   return *std::move(config);

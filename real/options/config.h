@@ -13,6 +13,7 @@
 #include "real/base/address.h"
 #include "real/base/failure.h"
 #include "real/base/log.h"
+#include "real/options/numbers.h"
 
 namespace pawl::real {
 
@@ -27,6 +28,12 @@ enum class Confirm : std::uint8_t {
   Moved,   ///< if the folder is not where it was (real/disk/folder_marks.h)
   Always,  ///< also where whole disks may be set back
   Never,   ///< the operator knows that no newer copy has run
+};
+
+/// Who takes a member in again that comes back with an empty folder.
+enum class Readmit : std::uint8_t {
+  Auto,    ///< the leader
+  Manual,  ///< a person, who removes and adds it
 };
 
 struct Config {
@@ -51,14 +58,15 @@ struct Config {
   std::map<NodeId, Address> members;
   /// Members whom a new folder asks for its cluster. Then `peer` and `id` were given, and `members` is empty.
   std::vector<Address> join;
-  /// Megabytes of memory that sequences may take; locks may take a quarter of it.
-  std::uint32_t quota_mb = 1024;
+  /// Whether a new folder without `members` and `join` is a cluster of its own. Not if it was given a number
+  /// among members, or an address for them: that is how a wiped node looks whose later starts needed no more.
+  bool may_begin_alone = true;
+  Readmit readmit = Readmit::Auto;
   /// Whether INCR makes a name that is not there.
   bool resp_create = true;
   Confirm confirm = Confirm::Moved;
   LogLevel log = LogLevel::Info;
-  /// How often all that lies on the disk is read again; 0: never.
-  std::uint32_t scrub_seconds = 3600;
+  Numbers numbers;
   bool operator==(const Config&) const = default;
 };
 

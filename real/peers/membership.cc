@@ -61,6 +61,15 @@ Failure no_joiner(const std::string& path, const KnownCluster& known) {
                       path, whose(known))};
 }
 
+Failure of_no_cluster(const std::string& path, NodeId node) {
+  return {kExitData,
+          fmt::format(
+              "{} is a new folder, and nothing says whose node {} it is. If it was a member and has lost its "
+              "folder, give --join with the others' addresses, or the --members of its first start; if its "
+              "disk is not mounted, mount it; --alone begins a new cluster of one, whose numbers begin anew",
+              path, node.value)};
+}
+
 /// What somebody says and did not say `before` is news, and holds from now on.
 void take_news(const AddressBook& said, AddressBook& before, AddressBook& addresses) {
   for (const auto& [node, address] : said) {
@@ -138,6 +147,8 @@ std::expected<Membership, Failure> Membership::open(const Folder& folder, const 
   KnownCluster known;
   bool is_changed = folder.is_new();
   if (folder.is_new()) {
+    if (config.members.empty() && config.join.empty() && !config.may_begin_alone)
+      return std::unexpected(of_no_cluster(folder.path(), config.id));
     known = begin(config);
   } else {
     const auto text = folder.read(kFile);
@@ -331,8 +342,9 @@ std::string Membership::waiting_text() const {
           text_of(others), known_.self.node.value);
     }
     return fmt::format(
-        "the cluster of members {} knows an earlier data folder of node {}: this one has no vote until the "
-        "others have taken it in and it holds what they hold; that needs most of them",
+        "the cluster of members {0} knows an earlier data folder of node {1}: this one has no vote until the "
+        "others have taken it in and it holds what they hold; that needs most of them, and where they run "
+        "with --readmit manual `pawl member remove {1}` and `pawl member add {1}`",
         text_of(others), known_.self.node.value);
   }
   std::vector<std::string> parts;

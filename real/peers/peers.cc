@@ -97,26 +97,32 @@ void Peers::on_accepted(boost::asio::ip::tcp::socket socket) {
   const std::uint64_t number = next_reader_++;
   boost::system::error_code ignored;
   std::string host = socket.remote_endpoint(ignored).address().to_string();
-  PeerReaderSink sink{.greeted =
-                          [this, number](NodeId from, wire::Greeting greeting) {
-                            return greeted(number, from, std::move(greeting));
-                          },
-                      .received =
-                          [this, number](wire::ReceivedEnvelope envelope) {
-                            look_for_twins(number);
-                            if (!membership_.has_begun() || overtaken_.contains(readers_.at(number).life))
-                              return;
-                            if (node::asks_how_far(envelope.input)) overtake_others(number);
-                            envelope.input.from = membership_.member_of(readers_.at(number).folder);
-                            host_.receive(std::move(envelope));
-                          },
-                      .ended = [this, number](const std::string& remote,
-                                              const std::string& why) { ended(number, remote, why); }};
+  PeerReaderSink sink{
+      .greeted = [this, number](
+                     NodeId from,
+                     wire::Greeting greeting) { return greeted(number, from, std::move(greeting)); },
+      .received = [this, number](wire::ReceivedEnvelope envelope) { received(number, std::move(envelope)); },
+      .ended = [this, number](const std::string& remote,
+                              const std::string& why) { ended(number, remote, why); }};
   auto reader = std::make_shared<PeerReader>(std::move(socket), cluster_, std::move(sink));
   readers_.emplace(
       number,
       Reader{.connection = reader, .folder = {}, .life = 0, .address = host, .host = host, .newcomer = {}});
   reader->start();
+}
+
+void Peers::received(std::uint64_t reader, wire::ReceivedEnvelope envelope) {
+  look_for_twins(reader);
+  const Reader& speaker = readers_.at(reader);
+  if (!membership_.has_begun() || overtaken_.contains(speaker.life)) return;
+  if (node::asks_how_far(envelope.input)) {
+    // A copy that runs elsewhere gets no answer and can take nobody's place: it must not shut the original
+    // out.
+    if (!speaker.hears_this_node) return;
+    overtake_others(reader);
+  }
+  envelope.input.from = membership_.member_of(speaker.folder);
+  host_.receive(std::move(envelope));
 }
 
 void Peers::look_for_twins(std::uint64_t reader) {
@@ -160,6 +166,7 @@ bool Peers::greeted(std::uint64_t reader, NodeId from, wire::Greeting greeting) 
   }
   look_for_stranger(from, greeting, speaker.host);
   speaker.folder = greeting.birth.from;
+  speaker.hears_this_node = greeting.hears_receiver;
   // A member greets again on the same connection when it has news.
   if (speaker.life != greeting.life) {
     speaker.life = greeting.life;
@@ -308,7 +315,8 @@ wire::Greeting Peers::greeting_now(NodeId member) const {
                           .life = life_,
                           .peer_address = text_of(membership_.addresses().at(self_)),
                           .is_joining = membership_.is_joining(),
-                          .was_member = membership_.was_member()};
+                          .was_member = membership_.was_member(),
+                          .hears_receiver = member != kNobody && speaks(member)};
   if (membership_.has_begun()) greeting.members = membership_.told_to_others();
   return greeting;
 }

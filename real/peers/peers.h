@@ -64,6 +64,7 @@ class Peers final : public Mail {
   };
 
   void on_accepted(boost::asio::ip::tcp::socket socket);
+  void received(std::uint64_t reader, wire::ReceivedEnvelope envelope);
   bool greeted(std::uint64_t reader, NodeId from, wire::Greeting greeting);
   /// An earlier process of a member is silent when a later one has come; if not, there are two.
   void look_for_twins(std::uint64_t reader);
@@ -117,6 +118,7 @@ class Peers final : public Mail {
     std::string host;
     /// Who it is to its cluster, which does not know its folder; kNobody: it does.
     NodeId newcomer{};
+    bool hears_this_node = false;
   };
   std::map<std::uint64_t, Reader> readers_;
   std::vector<NodeId> newcomers_;

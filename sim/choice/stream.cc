@@ -98,13 +98,18 @@ std::uint64_t Stream::choose(const char* label, std::uint64_t count, std::uint64
   return make(asked, count, scale(draw_bits(asked), count), quiet);
 }
 
-std::uint64_t Stream::make(Line& line, std::uint64_t count, std::uint64_t drawn, std::uint64_t quiet) {
-  std::uint64_t value = drawn;
-  if (has_list_ || record_ != nullptr) [[unlikely]] {
-    quiet = quiet_of(line, count, quiet);
-    if (has_list_) value = listed(line, count, is_drawn(line) ? drawn : quiet);
-    if (record_ != nullptr) record_->push_back({line.label, line.next, value, count, quiet});
-  }
+inline std::uint64_t Stream::make(Line& line, std::uint64_t count, std::uint64_t drawn, std::uint64_t quiet) {
+  if (has_list_ || record_ != nullptr) [[unlikely]]
+    return make_by_the_book(line, count, drawn, quiet);
+  ++line.next;
+  return drawn;
+}
+
+std::uint64_t Stream::make_by_the_book(Line& line, std::uint64_t count, std::uint64_t drawn,
+                                       std::uint64_t quiet) {
+  quiet = quiet_of(line, count, quiet);
+  const std::uint64_t value = has_list_ ? listed(line, count, is_drawn(line) ? drawn : quiet) : drawn;
+  if (record_ != nullptr) record_->push_back({line.label, line.next, value, count, quiet});
   ++line.next;
   return value;
 }
@@ -134,8 +139,7 @@ void Stream::draw_from(std::uint64_t seed) {
   for (Line& line : lines_) line.drawn_from = origin(seed, name_, line.label);
 }
 
-bool Stream::chance(const char* label, std::uint64_t per_million) {
-  if (per_million == 0) return false;
+bool Stream::draw_chance(const char* label, std::uint64_t per_million) {
   Line& asked = line(label);
   const std::uint64_t drawn = scale(draw_bits(asked), kMillion) >= kMillion - std::min(per_million, kMillion);
   return make(asked, 2, drawn, 0) != 0;

@@ -46,7 +46,9 @@ class Stream final : public Choices {
   std::uint64_t choose(const char* label, std::uint64_t count, std::uint64_t quiet);
 
   /// True in `per_million` of a million cases; quiet is false.
-  bool chance(const char* label, std::uint64_t per_million);
+  bool chance(const char* label, std::uint64_t per_million) {
+    return per_million != 0 && draw_chance(label, per_million);
+  }
   /// A number of the range, each as likely as any other.
   std::int64_t within(const char* label, Range range, Quiet quiet);
   /// A number of the range, its ends far likelier than the others: limits are to be met.
@@ -89,8 +91,9 @@ class Stream final : public Choices {
     const char* label = nullptr;
     std::size_t place = 0;
   };
-  static constexpr int kKnownBits = 4;
+  static constexpr int kKnownBits = 5;
 
+  bool draw_chance(const char* label, std::uint64_t per_million);
   Line& line(const char* label);
   /// The place of its line, which is made if there is none.
   std::size_t place_of(const char* label);
@@ -98,6 +101,7 @@ class Stream final : public Choices {
   static std::uint64_t quiet_of(const Line& line, std::uint64_t count, std::uint64_t asked);
   /// Makes the choice whose drawn value would be `drawn`.
   std::uint64_t make(Line& line, std::uint64_t count, std::uint64_t drawn, std::uint64_t quiet);
+  std::uint64_t make_by_the_book(Line& line, std::uint64_t count, std::uint64_t drawn, std::uint64_t quiet);
   void hush(Line& line) const;
   bool is_drawn(const Line& line) const;
   /// What the list says; `otherwise` if it says nothing.
@@ -110,7 +114,6 @@ class Stream final : public Choices {
   std::uint64_t part_ = 0;
   std::uint64_t parts_ = 1;
   std::vector<Line> lines_;
-  std::array<Known, std::size_t{1} << kKnownBits> known_{};
   std::vector<Choice>* record_ = nullptr;
   bool has_list_ = false;
   bool is_strict_ = false;
@@ -120,6 +123,7 @@ class Stream final : public Choices {
   const ChoiceList::Stream* list_ = nullptr;
   std::uint64_t asked_ = 0;
   std::uint64_t unknown_ = 0;
+  std::array<Known, std::size_t{1} << kKnownBits> known_{};
 };
 
 /// How well a list fitted the run that it was made in.

@@ -45,8 +45,9 @@ class Findings {
     node_ = kNoHost;
     is_answer_ = false;
   }
-  /// Records a violation, unless the oracle is switched off or there is one already.
-  void violated(std::string_view oracle, std::string detail);
+  /// Records a violation, unless the oracle is switched off or there is one already. Cold, so that the
+  /// making of its words lies out of the way of the steps that are right.
+  [[gnu::cold]] void violated(std::string_view oracle, std::string detail);
   const std::optional<Violation>& violation() const { return violation_; }
   bool is_clean() const { return !violation_.has_value(); }
   /// The oracles that the system has beside everybody's; they live as long as the program.

@@ -23,15 +23,5 @@ set_source_files_properties(
   disk_image.cc node.cc phases.cc system.cc oracle/answers.cc oracle/bounds.cc oracle/claims_kept.cc oracle/log_book.cc oracle/oracles.cc
   oracle/promises.cc oracle/quotas.cc
   PROPERTIES UNITY_GROUP step)
-# The others in a unity build: most of a file's cost is its headers.
-foreach(group client oracle scenario)
-  get_target_property(files pawl_under_test SOURCES)
-  list(FILTER files INCLUDE REGEX "^${group}/")
-  foreach(file IN LISTS files)
-    get_source_file_property(has_group ${file} UNITY_GROUP)
-    if(CMAKE_UNITY_BUILD AND NOT has_group)
-      set_source_files_properties(${file} PROPERTIES UNITY_GROUP ${group})
-    endif()
-  endforeach()
-endforeach()
+pawl_together(pawl_under_test "^client/" "^oracle/" "^scenario/" "^(wire/|log_files|render|tell|model/(answered|model))")
 set_target_properties(pawl_under_test PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)

@@ -43,7 +43,7 @@ void DiskImage::apply(node::Persist&& persist) {
     rows_ = std::exchange(arriving_, {});
     rows_.applied = persist.log.reset_to->index;
   }
-  if (persist.rows) written_rows_.push_back({persist.seq, std::move(*persist.rows)});
+  if (persist.rows) written_rows_.emplace_back(persist.seq, std::move(*persist.rows));
   flush_rows(persist.seq);
 }
 
@@ -51,7 +51,7 @@ void DiskImage::take(const node::StateWrite& state) {
   if (state.is_new) arriving_ = {};
   for (const auto& part : state.parts) {
     arriving_.applied_time = part->time;
-    for (const machine::Row& row : part->rows) arriving_.apply({machine::key_of(row), row});
+    for (const machine::Row& row : part->rows) arriving_.apply(machine::RowChange{machine::key_of(row), row});
   }
 }
 
@@ -117,33 +117,38 @@ void DiskImage::crash(const node::Persist* under_way, Stream& choices) {
 void DiskImage::flush_rows(PersistSeq seq) {
   while (!written_rows_.empty() && written_rows_.front().seq.plus(kRowsLag) <= seq) {
     node::RowsWrite& rows = written_rows_.front().rows;
-    for (machine::RowChange& change : rows.changes.apart()) rows_.apply(std::move(change));
+    rows.changes.for_each([&](const auto& change) { rows_.apply(change); });
     rows_.applied = rows.applied;
     rows_.applied_time = rows.applied_time;
     written_rows_.pop_front();
   }
 }
 
+void DiskImage::Rows::apply(const machine::SequenceView& sequence) {
+  sequences.insert_or_assign(std::string(sequence.name), sequence.copy());
+}
+
+void DiskImage::Rows::apply(const machine::RememberedNumbers& request) {
+  // The newest one, nearly always.
+  requests.insert_or_assign(requests.end(), request.order, request.whole());
+}
+
 template <class Key, class Thing>
-void DiskImage::Rows::apply(Key key, std::optional<machine::Row>&& row, std::map<Key, Thing>& to) {
+void DiskImage::Rows::apply(const Key& key, const std::optional<machine::Row>& row,
+                            std::map<Key, Thing>& to) {
   if (row)
-    to.insert_or_assign(std::move(key), std::get<Thing>(*std::move(row)));
+    to.insert_or_assign(key, std::get<Thing>(*row));
   else
     to.erase(key);
 }
 
-void DiskImage::Rows::apply(machine::RowChange&& change) {
-  if (auto* sequence = std::get_if<machine::SequenceRowKey>(&change.key)) {
-    apply(std::move(sequence->name), std::move(change.row), sequences);
-  } else if (auto* lock = std::get_if<machine::LockRowKey>(&change.key)) {
-    apply(std::move(*lock), std::move(change.row), locks);
+void DiskImage::Rows::apply(const machine::RowChange& change) {
+  if (const auto* sequence = std::get_if<machine::SequenceRowKey>(&change.key)) {
+    apply(sequence->name, change.row, sequences);
+  } else if (const auto* lock = std::get_if<machine::LockRowKey>(&change.key)) {
+    apply(*lock, change.row, locks);
   } else if (const auto* request = std::get_if<machine::RequestRowKey>(&change.key)) {
-    // The newest one, nearly always.
-    if (change.row)
-      requests.insert_or_assign(requests.end(), request->order,
-                                std::get<machine::RememberedRequest>(*std::move(change.row)));
-    else
-      requests.erase(request->order);
+    apply(request->order, change.row, requests);
   } else {
     head = change.row ? std::get<machine::MachineHead>(*change.row) : machine::MachineHead{};
   }
@@ -183,13 +188,18 @@ node::Boot DiskImage::boot() const {
   boot.raft.hard = hard_;
   boot.raft.base = base_;
   boot.raft.members = members_;
+  // It grows at once.
+  boot.raft.log.reserve(2 * log_.size());
   boot.raft.log.assign(log_.begin(), log_.end());
   boot.raft.applied = rows_.applied;
   boot.applied_time = rows_.applied_time;
   boot.state.head = rows_.head;
   for (const auto& [name, sequence] : rows_.sequences) boot.state.sequences.push_back(sequence);
   for (const auto& [key, lock] : rows_.locks) boot.state.locks.push_back(lock);
-  for (const auto& [order, request] : rows_.requests) boot.state.add(request);
+  for (const auto& [order, request] : rows_.requests) {
+    const bool is_new = boot.state.requests.add(request);
+    PAWL_CHECK(is_new);
+  }
   return boot;
 }
 
@@ -201,6 +211,8 @@ std::optional<raft::Configuration> DiskImage::members() const {
 
 Term DiskImage::term_at(LogIndex index) const {
   if (index == base_.index) return base_.term;
+  // Nearly always it is the last one that is asked for.
+  if (!log_.empty() && log_.back().index == index) return log_.back().term;
   if (index < base_.index || index > last()) return Term{0};
   return log_[index.value - base_.index.value - 1].term;
 }

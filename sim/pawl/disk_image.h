@@ -70,9 +70,11 @@ class DiskImage {
     std::map<std::string, machine::Sequence> sequences;
     std::map<machine::LockRowKey, machine::Lock> locks;
     std::map<std::uint64_t, machine::RememberedRequest> requests;
-    void apply(machine::RowChange&& change);
+    void apply(const machine::SequenceView& sequence);
+    void apply(const machine::RememberedNumbers& request);
+    void apply(const machine::RowChange& change);
     template <class Key, class Thing>
-    static void apply(Key key, std::optional<machine::Row>&& row, std::map<Key, Thing>& to);
+    static void apply(const Key& key, const std::optional<machine::Row>& row, std::map<Key, Thing>& to);
     /// In the order in which a disk has them.
     std::vector<machine::Row> in_order() const;
   };

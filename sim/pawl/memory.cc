@@ -124,6 +124,8 @@ bool begin_region() {
   region.is_refused = memory == MAP_FAILED;
   if (region.is_refused) return false;
   keep_pages();
+  // Blocks that were used and given back lie all over it.
+  madvise(memory, kRegionBytes, MADV_HUGEPAGE);
   region.next = static_cast<char*>(memory);
   region.begin.store(reinterpret_cast<std::uintptr_t>(memory));
   return true;
@@ -142,7 +144,7 @@ bool cut_slab(std::size_t kind, Chain& chain) {
   return true;
 }
 
-void* allocate_large(std::size_t bytes) {
+[[gnu::noinline]] void* allocate_large(std::size_t bytes) {
   void* memory = std::malloc(bytes);
   if (memory == nullptr) throw std::bad_alloc();
   return memory;
@@ -174,29 +176,29 @@ void* allocate_large(std::size_t bytes) {
 
 [[gnu::always_inline]] inline void give_back(std::size_t kind, void* memory) {
   Chain& chain = t_chains[kind];
-  if (chain.first == nullptr) [[unlikely]]
-    note_thread();
   chain.put(memory);
+  if (chain.count == 1) [[unlikely]]
+    return note_thread();
   if (chain.count > kKeptMax[kind]) [[unlikely]]
-    share(kind);
+    return share(kind);
 }
 
 }  // namespace
 
-void* operator new(std::size_t bytes) {
+[[gnu::noinline]] void* operator new(std::size_t bytes) {
   if (bytes > kSmallMax) return allocate_large(bytes);
   const std::size_t kind = kind_of(bytes);
   Chain& chain = t_chains[kind];
   return chain.first != nullptr ? chain.take() : refill(kind);
 }
 
-void operator delete(void* memory) noexcept {
+[[gnu::noinline]] void operator delete(void* memory) noexcept {
   const std::uintptr_t offset = offset_of(memory);
   if (offset >= kRegionBytes) return std::free(memory);
   give_back(region.kinds[offset / kSlabBytes], memory);
 }
 
-void operator delete(void* memory, std::size_t bytes) noexcept {
+[[gnu::noinline]] void operator delete(void* memory, std::size_t bytes) noexcept {
   if (offset_of(memory) >= kRegionBytes) return std::free(memory);
   give_back(kind_of(bytes), memory);
 }

@@ -43,9 +43,8 @@ void hear(const node::Input& input, std::vector<Heard>& heard) {
 
 }  // namespace
 
-Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>> inputs, Choices& choices) {
-  std::vector<node::Input> taken;
-  taken.reserve(inputs.size());
+Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices& choices) {
+  std::vector<node::Input>& taken = taken_;
   heard_.clear();
   for (Input<Pawl>& input : inputs) {
     if (auto* received = std::get_if<Received<Pawl>>(&input); lies_ppm_ != 0 && received != nullptr)
@@ -53,9 +52,7 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>> inputs, Choices& 
     if (const auto* written = std::get_if<Written>(&input)) tell_of_rows(written->number, taken);
     take(now.monotonic, std::move(input), taken);
   }
-  for (const auto& [host, peer] : peers_)
-    if (peer.greeted_at && now.monotonic < *peer.greeted_at + kGreetingLasts)
-      taken.emplace_back(node::GuestHeard{peer.member});
+  if (now.monotonic < guests_until_) tell_of_guests(now.monotonic, taken);
   for (const node::Input& input : taken) {
     hear(input, heard_);
     const auto* message = std::get_if<node::FromPeer>(&input);
@@ -78,9 +75,9 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>> inputs, Choices& 
 void PawlNode::take(Instant now, Input<Pawl>&& input, std::vector<node::Input>& taken) {
   std::visit(Overloaded{[&](Received<Pawl>& it) { take(now, std::move(it), taken); },
                         [&](Requested<Pawl>& it) {
-                          taken.emplace_back(node::FromClient{ClientRef{it.request.value},
-                                                              std::move(it.content.content),
-                                                              it.content.when_not_leader});
+                          taken.emplace_back(std::in_place_type<node::FromClient>,
+                                             ClientRef{it.request.value}, std::move(it.content.content),
+                                             it.content.when_not_leader);
                         },
                         // A reply to who has gone is dropped by the host; the core would only search for it.
                         [&](GaveUp&) { taken.emplace_back(node::TimerFired{}); },
@@ -98,6 +95,12 @@ void PawlNode::take(Instant now, Input<Pawl>&& input, std::vector<node::Input>& 
              input);
 }
 
+void PawlNode::tell_of_guests(Instant now, std::vector<node::Input>& inputs) const {
+  for (const auto& [host, peer] : peers_)
+    if (peer.greeted_at && now < *peer.greeted_at + kGreetingLasts)
+      inputs.emplace_back(node::GuestHeard{peer.member});
+}
+
 /// Node 1 has a bug, or a folder that is not its own. Nobody may end because of it.
 void PawlNode::hear_lies(Received<Pawl>& received, Choices& choices) const {
   if (received.from != HostId{1} || received.message.parts.empty()) return;
@@ -112,7 +115,10 @@ void PawlNode::take(Instant now, Received<Pawl>&& received, std::vector<node::In
   Peer& peer = peers_[received.from];
   // The end of a connection is the end of what was said on it.
   if (message.life > peer.life) peer = {message.from, message.life};
-  if (message.life == peer.life && message.is_guest) peer.greeted_at = now;
+  if (message.life == peer.life && message.is_guest) {
+    peer.greeted_at = now;
+    guests_until_ = now + kGreetingLasts;
+  }
   const bool is_for_me = message.to == node_.raft().options().self;
   PAWL_SOMETIMES("wire.message-is-for-a-lost-folder", !is_for_me && !message.is_guest);
   if (!is_for_me || message.parts.empty()) return;
@@ -127,7 +133,7 @@ Effects<Pawl> PawlNode::effects_of(node::Effects&& did) const {
   if (did.persist) {
     const std::uint64_t number = did.persist->seq.value;
     const bool is_urgent = did.persist->must_sync;
-    effects.write = Write<Pawl>{number, is_urgent, std::move(*did.persist)};
+    effects.write.emplace(number, is_urgent, std::move(*did.persist));
   }
   effects.send.reserve(did.send.size());
   for (node::Envelope& it : did.send)
@@ -139,7 +145,7 @@ Effects<Pawl> PawlNode::effects_of(node::Effects&& did) const {
   for (node::ClientReply& it : did.reply) {
     // Clients know nodes, whatever their folders.
     it.leader = pawl::node_of(it.leader);
-    effects.answer.push_back({RequestId{it.client.value}, std::move(it)});
+    effects.answer.emplace_back(RequestId{it.client.value}, std::move(it));
   }
   effects.wake_at = did.wake_at;
   return effects;

@@ -57,7 +57,7 @@ class PawlNode {
         lies_ppm_(plan.lies_ppm),
         status_(node_.status()) {}
 
-  Effects<Pawl> step(Now now, std::vector<Input<Pawl>> inputs, Choices& choices);
+  Effects<Pawl> step(Now now, std::vector<Input<Pawl>>&& inputs, Choices& choices);
 
   const node::Node& node() const { return node_; }
   const node::Status& status() const { return status_; }
@@ -71,6 +71,7 @@ class PawlNode {
   Effects<Pawl> effects_of(node::Effects&& did) const;
   void greet(Now now, Effects<Pawl>& effects);
   void hear_lies(Received<Pawl>& received, Choices& choices) const;
+  void tell_of_guests(Instant now, std::vector<node::Input>& inputs) const;
   void tell_of_rows(std::uint64_t durable, std::vector<node::Input>& inputs);
   void change_members(std::vector<node::Input>& inputs, Choices& choices) const;
   static void demote(const raft::Configuration& now, std::vector<node::Input>& inputs, Choices& choices);
@@ -99,7 +100,11 @@ class PawlNode {
   /// Rows that are not durable yet, by the write that they came with.
   std::deque<std::pair<PersistSeq, LogIndex>> rows_under_way_;
   std::vector<Heard> heard_;
+  /// Empty between two steps; kept for its memory.
+  std::vector<node::Input> taken_;
   std::map<HostId, Peer> peers_;
+  /// No greeting of any of them counts from then on.
+  Instant guests_until_;
   /// When a node that its cluster does not know greets the others again.
   Instant greet_at_;
 };

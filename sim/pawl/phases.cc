@@ -1,5 +1,7 @@
 #include "sim/pawl/phases.h"
 
+#include <utility>
+
 #include "sim/run/strikes.h"
 
 namespace pawl::sim {
@@ -38,14 +40,14 @@ void Phases::stepped(NodeId node, const node::Node& machine, const raft::Status&
   if (persist != nullptr && persist->log.compact_to) compacting_[node.value] = persist->seq;
   if (status.leader != kNobody) recovering_[node.value] = false;
   const bool leads = status.role == raft::Role::Leader;
-  of_nodes_[node.value] =
+  const std::uint32_t phases =
       bit(Phase::Leading, leads && raft.term_at(status.commit) == status.term) |
       bit(Phase::Electing, status.role == raft::Role::PreCandidate || status.role == raft::Role::Candidate) |
       bit(Phase::Transferring, status.is_handing_over) |
       bit(Phase::CatchingUp, leads && searches(raft, status.last)) |
       bit(Phase::Compacting, compacting_[node.value] != PersistSeq{}) |
       bit(Phase::Reading, machine.has_waiting_reads()) | bit(Phase::Recovering, recovering_[node.value]);
-  tell();
+  if (std::exchange(of_nodes_[node.value], phases) != phases) tell();
 }
 
 void Phases::became_durable(NodeId node, PersistSeq seq) {

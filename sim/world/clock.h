@@ -39,15 +39,15 @@ class Clock {
   SimTime when(Instant instant) const {
     if (instant == kNever) return kSimNever;
     // elapsed * (1 + drift) = ahead, in whole numbers; the loop below makes up for the rounding.
-    const Wide ahead = Wide{instant.ns - zero_.ns} * kMillion / (kMillion + drift_ppm_);
-    SimTime guess{began_.ns + static_cast<std::int64_t>(ahead)};
+    const std::int64_t ahead = instant.ns - zero_.ns;
+    const std::int64_t pace = kMillion + drift_ppm_;
+    SimTime guess{began_.ns + ahead / pace * kMillion + ahead % pace * kMillion / pace};
     while (read(guess).monotonic < instant)
       guess = guess + nanoseconds(instant.ns - read(guess).monotonic.ns);
     return guess;
   }
 
  private:
-  __extension__ using Wide = __int128;
   static constexpr std::int64_t kMillion = 1'000'000;
 
   std::int64_t drifted(std::int64_t elapsed) const { return elapsed * drift_ppm_ / kMillion; }

@@ -30,12 +30,27 @@ const char* name_of(EventKind kind) {
   return kNames[static_cast<std::size_t>(kind)];
 }
 
-void EventQueue::push(const Event& event) {
-  heap_.push_back(event);
-  rise(heap_.size() - 1, event);
+void EventQueue::plan(SimTime at, EventKind kind, std::uint8_t node, std::uint32_t slot, std::uint64_t tag) {
+  constexpr Duration kSoon = milliseconds(8);
+  at = std::max(at, now_);
+  if (at - now_ > kSoon || soon_count_ == soon_.size()) {
+    heap_.emplace_back();
+    return rise(heap_.size() - 1, {at, order_++, tag, slot, kind, node});
+  }
+  Event* place = &soon_[soon_count_++];
+  for (; place != soon_.data() && place[-1].at <= at; --place) *place = place[-1];
+  *place = {at, order_++, tag, slot, kind, node};
 }
 
 Event EventQueue::pop() {
+  if (soon_count_ == 0 || (!heap_.empty() && is_before(heap_.front(), soon_[soon_count_ - 1])))
+    return pop_from_heap();
+  const Event first = soon_[--soon_count_];
+  now_ = first.at;
+  return first;
+}
+
+Event EventQueue::pop_from_heap() {
   PAWL_CHECK(!heap_.empty());
   const Event first = heap_.front();
   const Event last = heap_.back();

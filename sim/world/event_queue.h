@@ -2,6 +2,7 @@
 // What will happen, in order of simulated time; equal times in the order in which they were planned.
 // Simulated time jumps from one event to the next.
 
+#include <array>
 #include <cstdint>
 #include <vector>
 
@@ -46,15 +47,11 @@ struct Event {
 
 class EventQueue {
  public:
-  EventQueue() { heap_.reserve(1024); }
-
   SimTime now() const { return now_; }
-  bool empty() const { return heap_.empty(); }
-  std::size_t size() const { return heap_.size(); }
+  bool empty() const { return size() == 0; }
+  std::size_t size() const { return soon_count_ + heap_.size(); }
 
-  void plan(SimTime at, EventKind kind, std::uint8_t node, std::uint32_t slot, std::uint64_t tag) {
-    push({at < now_ ? now_ : at, order_++, tag, slot, kind, node});
-  }
+  void plan(SimTime at, EventKind kind, std::uint8_t node, std::uint32_t slot, std::uint64_t tag);
   void plan_in(Duration delay, EventKind kind, std::uint8_t node, std::uint32_t slot, std::uint64_t tag) {
     plan(now_ + delay, kind, node, slot, tag);
   }
@@ -73,10 +70,14 @@ class EventQueue {
     return static_cast<Place>(static_cast<std::uint64_t>(event.at.ns)) << 64U | event.order;
   }
   static std::size_t first_child(std::size_t place) { return place * 4 + 1; }
-  void push(const Event& event);
+  Event pop_from_heap();
   /// Puts the event where the hole is, or above it where it belongs.
   void rise(std::size_t hole, const Event& event);
 
+  /// Most events happen within milliseconds of their planning, while timers and stragglers lie about for
+  /// seconds. A few of the former stand here, the next one last, and never pass through the heap.
+  std::array<Event, 32> soon_;
+  std::size_t soon_count_ = 0;
   /// A heap of four children a node: half as deep as a binary one, and children share a cache line pair.
   std::vector<Event> heap_;
   SimTime now_;

@@ -9,7 +9,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <span>
 #include <string>
@@ -51,7 +50,11 @@ class Hosts final : public Victims {
   /// Performs an event of kind Deliver, HangUp, Turn, Wake, DiskDone, DiskLazy, DiskFinds, Start or Resume.
   void happens(const Event& event);
   /// Feeds an input, now or with the node's next turn. The host must be up.
-  void feed(HostId host, Input<S>&& input);
+  template <std::convertible_to<Input<S>> Kind>
+  void feed(HostId host, Kind&& input) {
+    at(host).inbox.emplace_back(std::forward<Kind>(input));
+    notice(at(host));
+  }
 
   std::uint32_t size() const override { return static_cast<std::uint32_t>(hosts_.size()); }
   bool is_up(HostId host) const override { return at(host).node.has_value(); }
@@ -112,9 +115,10 @@ class Hosts final : public Victims {
 
   Host& at(HostId host) { return hosts_[host.value - 1]; }
   const Host& at(HostId host) const { return hosts_[host.value - 1]; }
+  void notice(Host& host);
   void turn(Host& host);
   void perform(Host& host, Effects<S>&& effects);
-  void perform_partly_and_die(Host& host, Effects<S>&& effects);
+  [[gnu::cold]] void perform_partly_and_die(Host& host, Effects<S>&& effects);
   void perform_one(Host& host, Effects<S>& effects, std::size_t which);
   void send(Host& host, Send<S>&& sent);
   void plan(const Host& host, SimTime at, EventKind kind) {
@@ -129,7 +133,8 @@ class Hosts final : public Victims {
 
   Parts parts_;
   ClientSide<S>* clients_;
-  std::deque<Host> hosts_;
+  /// Never grows after its making: oracles point into it.
+  std::vector<Host> hosts_;
   HostCounts counts_;
 };
 
@@ -147,6 +152,7 @@ Hosts<S>::Host::Host(HostId host_id, const typename S::Plan& plan, EventQueue& q
 template <System S>
 Hosts<S>::Hosts(const Parts& parts, ClientSide<S>& clients) : parts_(parts), clients_(&clients) {
   PAWL_CHECK(parts.plan.hosts <= kHostsMax);
+  hosts_.reserve(parts.plan.hosts);
   for (std::uint64_t n = 1; n <= parts.plan.hosts; ++n) {
     Host& host = hosts_.emplace_back(HostId{n}, parts.plan, parts.queue, parts.book);
     const Duration off =
@@ -208,10 +214,8 @@ void Hosts<S>::happens(const Event& event) {
 }
 
 template <System S>
-void Hosts<S>::feed(HostId id, Input<S>&& input) {
-  Host& host = at(id);
+void Hosts<S>::notice(Host& host) {
   PAWL_CHECK(host.node.has_value());
-  host.inbox.push_back(std::move(input));
   if (host.is_paused || host.is_turn_planned) return;
   // Half of the turns are taken at once, the others gather what else comes in.
   if (!host.choices->chance("host.gather", 500'000)) return turn(host);
@@ -226,11 +230,10 @@ void Hosts<S>::turn(Host& host) {
   const SimTime now = parts_.queue.now();
   if (host.wake_at <= now) host.inbox.emplace_back(Woken{});
   if (host.inbox.empty()) return;
-  std::vector<Input<S>> inputs;
-  inputs.swap(host.inbox);
-  PAWL_SOMETIMES("host.many-inputs-are-one-step", inputs.size() > 1);
+  PAWL_SOMETIMES("host.many-inputs-are-one-step", host.inbox.size() > 1);
   const Now shown = host.clock.read(now);
-  Effects<S> effects = host.node->step(shown, std::move(inputs), *host.node_choices);
+  Effects<S> effects = host.node->step(shown, std::move(host.inbox), *host.node_choices);
+  host.inbox.clear();
   ++counts_.steps;
   host.standing = S::standing(*host.node);
   parts_.oracles.stepped(

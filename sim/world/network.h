@@ -47,6 +47,8 @@ class Network final : public Links {
     bool is_copy = false;
     bool was_held = false;
     bool straggles = false;
+    /// Of the message, once a checkpoint has asked: a straggler sees many.
+    mutable std::optional<Digest> said{};
   };
 
   void healed(HostId from, HostId to) override;
@@ -151,8 +153,8 @@ template <System S>
 void Network<S>::add(const Slot& slot, Hasher& hasher) {
   hasher.add(slot.from.value << 8U | slot.to.value).add(slot.number).add(slot.sent.ns);
   if constexpr (requires { S::fingerprint(slot.message); }) {
-    const Digest said = S::fingerprint(slot.message);
-    hasher.add(said.low).add(said.high);
+    if (!slot.said) slot.said = S::fingerprint(slot.message);
+    hasher.add(slot.said->low).add(slot.said->high);
   }
 }
 

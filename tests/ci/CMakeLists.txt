@@ -36,6 +36,12 @@ if(PAWL_REAL AND PAWL_BENCH)
   add_test(NAME kill_leader COMMAND ${CMAKE_SOURCE_DIR}/ci/kill-leader --rounds 5 --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(kill_leader PROPERTIES LABELS real TIMEOUT 300 RUN_SERIAL TRUE)
 
+  # Some of their stories, always the same ones; all of them are campaigns by hand.
+  add_test(NAME identity COMMAND ${CMAKE_SOURCE_DIR}/ci/identity --draw 40 --seed 1 --bin ${CMAKE_BINARY_DIR}/bin)
+  add_test(NAME failing_calls COMMAND ${CMAKE_SOURCE_DIR}/ci/failing-calls --draw 40 --seed 1 --bin ${CMAKE_BINARY_DIR}/bin)
+  add_test(NAME hung_disks COMMAND ${CMAKE_SOURCE_DIR}/ci/slow-disks --only "hung for 7" --bin ${CMAKE_BINARY_DIR}/bin)
+  set_tests_properties(identity failing_calls hung_disks PROPERTIES LABELS real TIMEOUT 600 RUN_SERIAL TRUE)
+
   add_test(NAME late_holders COMMAND ${CMAKE_SOURCE_DIR}/ci/late-holders --rounds 4 --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(late_holders PROPERTIES LABELS real TIMEOUT 300)
   # It would see a late holder that gets something.

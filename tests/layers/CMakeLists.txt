@@ -13,6 +13,7 @@ layers_test(layers_checks_test checks_test.py $<TARGET_FILE:layers_impure>)
 layers_test(layers_includes check_includes.py ${CMAKE_SOURCE_DIR})
 layers_test(layers_links check_links.py ${CMAKE_BINARY_DIR}/links.txt)
 layers_test(layers_style check_style.py ${CMAKE_SOURCE_DIR})
+layers_test(layers_raft_map check_raft_map.py ${CMAKE_SOURCE_DIR})
 
 # core/wire is not among them: protobuf's generated code uses locks and streams.
 foreach(library pawl_base pawl_raft pawl_machine pawl_node pawl_client)

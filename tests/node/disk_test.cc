@@ -234,6 +234,17 @@ TEST(Agreement, OneAgainstOneOfThreeWaitsForTheThird) {
   EXPECT_TRUE(says(3, 6)->is_outvoted);
 }
 
+TEST(Agreement, WordsOfFarIndicesSwitchNothingOff) {
+  const std::vector<NodeId> voters{{1}, {2}, {3}};
+  Agreement agreement(NodeId{1}, 10);
+  for (std::uint64_t far = 1'000'000; far < 1'001'000; ++far)
+    EXPECT_FALSE(agreement.takes(NodeId{2}, {.index = {far}, .digest = {}}, voters));
+  EXPECT_FALSE(agreement.takes(NodeId{1}, {.index = {20}, .digest = {.high = 0, .low = 5}}, voters));
+  EXPECT_TRUE(agreement.takes(NodeId{3}, {.index = {20}, .digest = {.high = 0, .low = 6}}, voters));
+  EXPECT_TRUE(
+      agreement.takes(NodeId{2}, {.index = {20}, .digest = {.high = 0, .low = 6}}, voters)->is_outvoted);
+}
+
 TEST(Agreement, OneAgainstOneOfTwoIsNobodysState) {
   const std::vector<NodeId> voters{{1}, {2}};
   Agreement agreement(NodeId{1}, 10);

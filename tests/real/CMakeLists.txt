@@ -4,6 +4,7 @@ pawl_test(resp_text_test commands_test.cc parser_test.cc sequence_command_test.c
 pawl_test(real_folder_test folder_marks_test.cc folder_test.cc LIBS pawl_real_disk LABELS threads)
 pawl_test(real_store_test pending_rows_test.cc store_test.cc LIBS pawl_real_disk LABELS threads)
 pawl_test(real_config_test config_test.cc shared_clock_test.cc LIBS pawl_real_config)
+pawl_test(real_stand_in_test stand_in_test.cc LIBS pawl_real_host LABELS threads)
 pawl_test(real_pages_test pages_test.cc LIBS pawl_real_http)
 pawl_fuzzer(resp_parser_fuzzer parser_fuzzer.cc LIBS pawl_real_resp_text pawl_machine)
 
@@ -33,3 +34,10 @@ foreach(part grpc cli)
     add_subdirectory(${part})
   endif()
 endforeach()
+
+# Sanitizers want to come before the C library themselves.
+if(NOT PAWL_SANITIZE)
+  add_library(failing_calls MODULE failing_calls.cc)
+  target_link_libraries(failing_calls PRIVATE pawl_warnings)
+  set_target_properties(failing_calls PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+endif()

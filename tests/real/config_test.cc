@@ -5,7 +5,9 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <fstream>
+#include <iterator>
 #include <vector>
 
 #include "tests/real/temporary_folder.h"
@@ -42,6 +44,42 @@ TEST(Config, SaysWhenOthersAreAskedWhetherTheFolderIsOld) {
   EXPECT_EQ(read({"--confirm", "always"})->confirm, Confirm::Always);
   EXPECT_EQ(read({"--confirm", "never"})->confirm, Confirm::Never);
   expect_refused({"--confirm", "no"}, kExitUsage, "write moved, always or never");
+}
+
+TEST(Config, EachNumberIsAFlagAndAFieldWithinItsRangeAndIsDocumented) {
+  std::ifstream page(PAWL_SOURCE_DIR "/docs/OPERATING.md");
+  const std::string documented{std::istreambuf_iterator<char>(page), {}};
+  const TemporaryFolder folder;
+  const std::string file = folder / "configuration";
+  for (const NumberOption& option : kNumberOptions) {
+    const std::string flag = fmt::format("--{}", option.name);
+    const std::uint32_t usual = Numbers{}.*option.value;
+    std::string field(option.name);
+    std::ranges::replace(field, '-', '_');
+    std::ofstream(file) << field << ": " << usual + 1;
+    EXPECT_EQ(read({"--config", file.c_str()}).value().numbers.*option.value, usual + 1);
+    EXPECT_EQ(
+        read({"--config", file.c_str(), flag.c_str(), std::to_string(usual + 2).c_str()}).value().numbers.*
+            option.value,
+        usual + 2);
+    for (const std::uint32_t beyond : {option.min - 1, option.max + 1})
+      expect_refused({flag.c_str(), std::to_string(beyond).c_str()}, kExitUsage,
+                     fmt::format("at least {} and at most {}", option.min, option.max));
+    const std::string line =
+        fmt::format("| `{}` | {} | {} to {} | {} |", flag, usual, option.min, option.max, option.about);
+    EXPECT_TRUE(documented.contains(line)) << line;
+  }
+  expect_refused({"--heartbeat-ms", "101"}, kExitUsage, "at least three times heartbeat-ms (101)");
+}
+
+TEST(Config, WhoHasANumberBeginsAloneOnlyIfItSaysSo) {
+  EXPECT_TRUE(read({})->may_begin_alone);
+  EXPECT_FALSE(read({"--id", "1"})->may_begin_alone);
+  EXPECT_FALSE(read({"--peer", "10.0.0.1:7421"})->may_begin_alone);
+  EXPECT_TRUE(read({"--peer", "127.0.0.1:7001"})->may_begin_alone);
+  EXPECT_TRUE(read({"--id", "1", "--alone"})->may_begin_alone);
+  expect_refused({"--alone", "--members", "1=a:1"}, kExitUsage, "leave it out");
+  expect_refused({"--readmit", "no"}, kExitUsage, "write auto or manual");
 }
 
 TEST(Config, ReadsEveryFlag) {

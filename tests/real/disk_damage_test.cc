@@ -94,6 +94,14 @@ TEST_F(Damage, OfTheRowsStopsAStartAndACopyOfTheDiskHelps) {
   expect_advice_to_help(table, static_cast<std::streamoff>(std::filesystem::file_size(table) / 2), "500");
 }
 
+TEST_F(Damage, WhatCannotBeReadIsNotTakenForTheEndOfItsFile) {
+  with_node(SIGKILL, [&](PawldProcess& node, RawClient&) {
+    std::filesystem::resize_file(data_ + "/log/000004.segment", 65536);
+    EXPECT_TRUE(node.log_comes_to_hold("000004.segment (it cannot be read from byte 65536 on)"))
+        << node.log();
+  });
+}
+
 TEST_F(Damage, FoundByARunningNodeIsWrittenOverAsItSays) {
   int last = 0;
   with_node(SIGKILL, [&](PawldProcess& node, RawClient& client) {

@@ -39,7 +39,7 @@ class Membership : public ::testing::Test {
     nodes_[id] = std::make_unique<PawldProcess>(flags, log_path(id));
   }
   void start_with(int id, const Ids& ids) { start(id, {"--members", members(ids)}); }
-  void start_alone(int id) { start(id, {"--peer", "127.0.0.1:" + std::to_string(peer_port(id))}); }
+  void start_alone(int id) { start(id, {"--alone", "--peer", "127.0.0.1:" + std::to_string(peer_port(id))}); }
   void kill(int id) {
     nodes_.at(id)->send_signal(SIGKILL);
     nodes_.at(id)->wait();
@@ -113,9 +113,22 @@ TEST_F(Membership, AForgottenFlagChangesNothing) {
   EXPECT_EQ(next(3), ":4");
 }
 
+TEST_F(Membership, AWipedNodeWithTheFlagsOfALaterStartIsNoClusterOfItsOwn) {
+  for (const int id : {1, 2, 3}) start_with(id, {1, 2, 3});
+  EXPECT_EQ(next(2), ":1");
+  kill(2);
+  wipe(2);
+  const std::string own = "127.0.0.1:" + std::to_string(peer_port(2));
+  start(2, {"--peer", own});
+  EXPECT_EQ(nodes_[2]->wait(), 65);
+  EXPECT_TRUE(nodes_[2]->log().contains("give --join with the others' addresses")) << logs();
+  start(2, {"--peer", own, "--join", "127.0.0.1:" + std::to_string(peer_port(1))});
+  EXPECT_EQ(next(2), ":2");
+}
+
 TEST_F(Membership, WhoIsAloneMayHaveAnyPort) {
   for (int i = 1; i <= 2; ++i) {
-    start(1, {"--peer", "127.0.0.1:0"});
+    start(1, {"--alone", "--peer", "127.0.0.1:0"});
     EXPECT_EQ(next(1), ":" + std::to_string(i));
     kill(1);
   }
@@ -223,6 +236,22 @@ TEST_F(Membership, AQuestionOfAnEarlierProcessShutsNobodyOut) {
   nodes_[1]->send_signal(SIGCONT);
   EXPECT_TRUE(nodes_[2]->log_comes_to_hold("takes part again")) << logs();
   EXPECT_EQ(next(2), ":2");
+}
+
+TEST_F(Membership, ACopyThatRunsElsewhereShutsNobodyOut) {
+  for (const int id : {1, 2, 3}) start_with(id, {1, 2, 3});
+  EXPECT_EQ(next(3), ":1");
+  kill(3);
+  std::filesystem::copy(folder(3), folder(4), std::filesystem::copy_options::recursive);
+  start(3, {});
+  EXPECT_EQ(next(3), ":2");
+  const PawldProcess copy(
+      {"--data", folder(4), "--id", "3", "--peer", "127.0.0.1:0", "--grpc", "off", "--resp", "off"},
+      log_path(4));
+  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("node 3 is there twice")) << logs();
+  kill(2);
+  EXPECT_EQ(next(3), ":3");
+  EXPECT_FALSE(logs().contains("takes its place")) << logs();
 }
 
 TEST_F(Membership, AnOperatorMayVouchForACopy) {

@@ -171,7 +171,7 @@ class Operating : public ::testing::Test {
 };
 
 TEST_F(Operating, AClusterGrowsMovesAndShrinksUnderLoad) {
-  start(1, {});
+  start(1, {"--alone"});
   start_clients(4);
   wait_for_more();
 
@@ -216,7 +216,7 @@ TEST_F(Operating, AClusterGrowsMovesAndShrinksUnderLoad) {
 }
 
 TEST_F(Operating, WhatCannotBeIsRefusedWithWhatToDo) {
-  start(1, {});
+  start(1, {"--alone"});
   expect(1, "member list", 0, peer(1));
   expect(1, "member remove 7", 1, "refused: node 7 is no member; the members are 1");
   expect(1, "member remove 1", 1, "node 1 is the last one that votes: replace it by another, or stop it");
@@ -250,6 +250,26 @@ TEST_F(Operating, ADamagedFolderIsReplacedAsItsNodeSays) {
   std::filesystem::rename(folder_of(2), folder_of(2) + "-damaged");
   start(2, {"--join", peer(1) + "," + peer(3)});
   expect(1, "member promote 2", 0, "node 2 votes");
+  wait_for_more();
+  stop_clients();
+  expect_each_number_once();
+}
+
+TEST_F(Operating, WhereAPersonReadmitsAWipedNodeWaitsAndSaysForWhat) {
+  const std::vector<std::string> flags{"--readmit", "manual", "--members",
+                                       "1=" + peer(1) + ",2=" + peer(2) + ",3=" + peer(3)};
+  for (const int id : {1, 2, 3}) start(id, flags);
+  start_clients(2);
+  wait_for_more();
+  stop(2);
+  std::filesystem::remove_all(folder_of(2));
+  start(2, flags);
+  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("`pawl member remove 2` and `pawl member add 2`")) << logs();
+  // By itself a leader would have taken it in after two election timeouts.
+  EXPECT_FALSE(comes_true([&] { return logs().contains("1 learners"); }, std::chrono::seconds(3))) << logs();
+  expect(1, "member remove 2", 0, "node 2");
+  expect(1, "member add 2", 0, "node 2 is a member and votes");
+  stop(3);
   wait_for_more();
   stop_clients();
   expect_each_number_once();

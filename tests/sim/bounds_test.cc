@@ -27,7 +27,7 @@ struct BoundsRig {
     status.raft.role = raft::Role::Leader;
   }
   void show() {
-    const Bounds bounds(options, findings);
+    Bounds bounds(options, findings);
     bounds.stepped({.node = NodeId{1},
                     .life = 1,
                     .machine = *machine,

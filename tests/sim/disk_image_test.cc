@@ -57,5 +57,18 @@ TEST(DiskImage, ItsFingerprintSeesTheLogAndTheVote) {
   EXPECT_NE(Pawl::fingerprint(image), one);
 }
 
+TEST(DiskImage, NodesThatComeOfOtherRowsHaveNotConverged) {
+  const auto settled = [](std::uint64_t next_incarnation) {
+    Plan plan;
+    plan.options.raft.members.voters = {{1}, {2}, {3}};
+    plan.beginning.next_incarnation = next_incarnation;
+    const DiskImage image(plan.beginning, DiskImage::Form::Values);
+    Stream choices(1, "node.1");
+    return Pawl::settled(Pawl::boot({HostId{1}, 1, Now{}, image, plan}, choices));
+  };
+  EXPECT_EQ(settled(5), settled(5));
+  EXPECT_NE(settled(5), settled(6));
+}
+
 }  // namespace
 }  // namespace pawl::sim

@@ -117,6 +117,8 @@ TEST(Entry, TextsAreNeverReadBeyondTheirEnd) {
   EXPECT_EQ(error_of(entry), "Command.keys: no such text");
   entry = spoilable();
   entry.mutable_command()->set_text_bytes(0, UINT32_MAX);
+  EXPECT_EQ(error_of(entry), "Command.text_bytes: far too long");
+  entry.mutable_command()->set_text_bytes(0, 100);
   EXPECT_EQ(error_of(entry), "Command.text_bytes: more than the texts hold");
   entry.mutable_command()->set_text_bytes(0, 1);
   EXPECT_EQ(error_of(entry), "Command.text_bytes: less than the texts hold");
@@ -166,13 +168,24 @@ TEST(EntryCache, EncodesOnceAndForgetsTheLowest) {
   const EncodedEntry first = cache.get(entry);
   EXPECT_EQ(*first, encode_entry(entry));
   EXPECT_EQ(cache.get(entry), first);
-  EXPECT_EQ(cache.bytes(), first->size());
+  EXPECT_EQ(cache.bytes(), EntryCache::kAroundBytes + first->size());
   raft::Entry of_later_term = entry;
   of_later_term.term = {4};
   EXPECT_NE(cache.get(of_later_term), first);
-  EXPECT_EQ(cache.bytes(), cache.get(of_later_term)->size());
-  cache.put({.term = {4}, .index = {18}}, std::make_shared<const std::string>(990, 'x'));
-  EXPECT_EQ(cache.bytes(), 990U);
+  EXPECT_EQ(cache.bytes(), EntryCache::kAroundBytes + cache.get(of_later_term)->size());
+  raft::Entry next = of_later_term;
+  next.index = next.index.next();
+  cache.put(next, std::make_shared<const std::string>(700, 'x'));
+  EXPECT_EQ(cache.bytes(), EntryCache::kAroundBytes + 700);
+}
+
+TEST(EntryCache, AForgedEntryIsNotWrittenInThePlaceOfTheTrueOne) {
+  const raft::Entry entry = entry_of({reserve("orders")});
+  const raft::Entry forged = entry_of({reserve("invoices")});
+  EntryCache cache(1000);
+  cache.put(entry, std::make_shared<const std::string>(encode_entry(entry)));
+  cache.put(forged, std::make_shared<const std::string>(encode_entry(forged)));
+  EXPECT_EQ(*cache.get(entry), encode_entry(entry));
 }
 
 }  // namespace

@@ -67,6 +67,65 @@ RC_GTEST_PROP(FrameProperty, MessagesComeBackEqual, ()) {
   RC_ASSERT(same(received->input.messages, messages));
 }
 
+/// Mostly one behind the other, as a node sends them; now and then something ends the run.
+std::vector<node::PeerMessage> any_forwarded() {
+  const auto seldom = [] { return *rc::gen::resize(100, rc::gen::inRange(0, 12)) == 0 ? 1U : 0U; };
+  const bool are_answers = test::any_bool();
+  std::uint64_t id = test::any_unsigned();
+  std::uint64_t life = 7;
+  Term term{3};
+  std::vector<node::PeerMessage> messages;
+  for (int i = 0; i < 20; ++i) {
+    id += 1 + seldom();
+    life += seldom();
+    term.value += seldom();
+    const machine::Reserved numbers{test::any_signed(), test::any_signed(),   test::any_signed(),
+                                    test::any_signed(), test::any_unsigned(), test::any_unsigned()};
+    if (are_answers)
+      messages.emplace_back(node::ForwardedOutcome{id, life, seldom() ? test::any_outcome() : numbers});
+    else
+      messages.emplace_back(node::ForwardedRequest{id, life, term, test::any_valid_request()});
+    if (seldom()) messages.push_back(test::any_message());
+  }
+  return messages;
+}
+
+RC_GTEST_PROP(FrameProperty, BatchesComeBackAsTheMessagesThatTheyWereMadeOf, ()) {
+  const auto messages = any_forwarded();
+  EntryCache cache(1U << 20U);
+  const auto received = receive(encode_envelopes(kOrigin, messages, cache).at(0));
+  RC_ASSERT(received.has_value());
+  RC_ASSERT(same(received->input.messages, messages));
+}
+
+TEST(Frame, ForwardedRequestsCostAFewBytesEachHoweverManyTheyAre) {
+  std::vector<node::PeerMessage> messages;
+  for (std::uint64_t id = 1; id <= 10'000; ++id)
+    messages.emplace_back(
+        node::ForwardedRequest{id, 7, {3}, machine::Request{{}, machine::SequenceReserve{"orders"}}});
+  EntryCache cache(1U << 20U);
+  const std::string frame = encode_envelopes(kOrigin, messages, cache).at(0);
+  EXPECT_LT(frame.size(), 3 * messages.size());
+  EXPECT_TRUE(same(receive(frame).value().input.messages, messages));
+}
+
+TEST(Frame, AFewBytesDoNotStandForGigabytes) {
+  std::vector<node::PeerMessage> messages;
+  const machine::Request request{{}, machine::SequenceReserve{std::string(kNameBytesMax, 'n')}};
+  for (std::uint64_t id = 1; id <= 20'000; ++id)
+    messages.emplace_back(node::ForwardedRequest{id, 7, {3}, request});
+  EntryCache cache(1U << 20U);
+  // Two envelopes, one behind the other, read as one.
+  std::string joined;
+  for (const std::string& frame : encode_envelopes(kOrigin, messages, cache)) {
+    EXPECT_TRUE(receive(frame).has_value());
+    joined += parts_of(frame).payload;
+  }
+  const auto received = decode_envelope({.origin = kOrigin}, joined);
+  ASSERT_FALSE(received.has_value());
+  EXPECT_EQ(received.error().detail, "Envelope: its batches stand for more than a frame may hold");
+}
+
 RC_GTEST_PROP(FrameProperty, HandsBackTheBytesOfEveryEntry, ()) {
   const raft::AppendRequest append = test::any_append();
   const std::vector<node::PeerMessage> messages{append};
@@ -76,8 +135,8 @@ RC_GTEST_PROP(FrameProperty, HandsBackTheBytesOfEveryEntry, ()) {
   RC_ASSERT(received->entries.size() == append.entries.size());
   for (std::size_t i = 0; i < append.entries.size(); ++i) {
     RC_ASSERT(*received->entries[i].encoded == encode_entry(append.entries[i]));
-    RC_ASSERT(received->entries[i].position.index == append.entries[i].index);
-    RC_ASSERT(received->entries[i].position.term == append.entries[i].term);
+    RC_ASSERT(received->entries[i].entry.index == append.entries[i].index);
+    RC_ASSERT(received->entries[i].entry.term == append.entries[i].term);
   }
 }
 
@@ -184,7 +243,7 @@ TEST(Frame, SaysWhatIsWrongWithIt) {
             "frame: does not begin like one; is the other side a member of a pawl cluster?");
   bad = good;
   bad[12] = 9;
-  EXPECT_EQ(error_of({77}, bad), "frame: version 9, this node speaks 3");
+  EXPECT_EQ(error_of({77}, bad), "frame: version 9, this node speaks 4");
   bad = good;
   bad[14] = 9;
   EXPECT_EQ(error_of({77}, bad), "frame: unknown kind 9");
@@ -279,6 +338,24 @@ TEST(Message, MissingAndUnknownPartsAreErrors) {
   EXPECT_EQ(error_of(message), "Found.sequence is missing");
   message.mutable_forwarded_outcome()->mutable_outcome()->mutable_found()->mutable_sequence();
   EXPECT_EQ(error_of(message), "Sequence.parameters is missing");
+}
+
+TEST(Message, BatchesThatDoNotFitAndOtherGroupsAreErrors) {
+  proto::PeerMessage message;
+  message.mutable_forwarded_numbers()->add_numbers(1);
+  EXPECT_EQ(error_of(message), "ForwardedNumbers: not six for each answer");
+  message.mutable_forwarded_numbers()->mutable_numbers()->Resize(6 * 4097, 1);
+  EXPECT_EQ(error_of(message), "ForwardedNumbers: too many");
+  proto::Command& requests = *message.mutable_forwarded_requests()->mutable_requests();
+  requests.add_text_bytes(1'000'000);
+  EXPECT_EQ(error_of(message), "Command.text_bytes: far too long");
+  requests.add_kinds(proto::OPERATION_KIND_RESERVE);
+  EXPECT_EQ(error_of(message), "Command.names: not one for each request");
+  requests.mutable_kinds()->Resize(4097, proto::OPERATION_KIND_RESERVE);
+  EXPECT_EQ(error_of(message), "ForwardedRequests: too many");
+  message.mutable_campaign_now();
+  message.set_group(1);
+  EXPECT_EQ(error_of(message), "PeerMessage.group: of a later version, which has more than one");
 }
 
 TEST(Message, EntriesOfAnAppendAreConsecutiveAndNotOfALaterTerm) {

@@ -165,6 +165,14 @@ TEST(Golden, Frames) {
   const auto frames = encode_envelopes(origin, messages, cache);
   ASSERT_EQ(frames.size(), 1U);
   expect_golden("envelope", frames.front());
+  const std::vector<node::PeerMessage> batched{
+      node::ForwardedRequest{
+          .id = 8, .life = 0xabcdef, .term = {9}, .content = golden_entry().command->requests[0]},
+      node::ForwardedRequest{
+          .id = 9, .life = 0xabcdef, .term = {9}, .content = golden_entry().command->requests[1]},
+      node::ForwardedOutcome{.id = 8, .life = 0xabcdef, .outcome = kReserved},
+      node::ForwardedOutcome{.id = 9, .life = 0xabcdef, .outcome = kReserved}};
+  expect_golden("envelope_batches", encode_envelopes(origin, batched, cache).at(0));
   expect_golden("greeting",
                 encode_greeting(origin, {.grpc_address = "127.0.0.1:7420",
                                          .resp_address = "127.0.0.1:7422",

@@ -42,6 +42,7 @@ void AnsweredRequests::restore(const MachineHead& head) {
 
 std::vector<MachineHead::RootExpired> AnsweredRequests::roots_expired() const {
   std::vector<MachineHead::RootExpired> roots;
+  roots.reserve(roots_expired_to_.size());
   for (const auto& [root, to] : roots_expired_to_) roots.push_back({root, to});
   return roots;
 }

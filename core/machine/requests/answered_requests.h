@@ -72,10 +72,7 @@ class AnsweredRequests {
   std::uint64_t count() const { return requests_.count(); }
   /// When the one was answered that has been remembered for longest under a key that tells its time, but for
   /// a few; none: there is none.
-  std::optional<ClusterTime> oldest() const {
-    const RequestTable::Record* first = requests_.first_timed();
-    return first == nullptr ? std::nullopt : std::optional(first->at);
-  }
+  std::optional<ClusterTime> oldest() const { return requests_.first_timed_at(); }
   /// The sum over all records.
   Digest digest() const { return requests_.digest(); }
 

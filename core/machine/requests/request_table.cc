@@ -112,7 +112,8 @@ bool RequestTable::insert(const Timed& timed) {
   const std::uint64_t root = root_in(timed.record.fingerprint);
   SortedQueue<Timed>& queue = timed_[root];
   const bool is_first = queue.empty() || timed.key < queue.front().key;
-  const std::optional<Record> before = queue.empty() ? std::nullopt : std::optional(queue.front().record);
+  const std::optional<Record> before =
+      is_first && !queue.empty() ? std::optional(queue.front().record) : std::nullopt;
   if (!queue.insert(timed)) return false;
   if (is_first) note_first(root, before ? &*before : nullptr);
   ++timed_count_;

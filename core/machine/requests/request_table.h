@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -26,33 +27,38 @@ namespace pawl::machine {
 class Places {
  public:
   std::uint64_t all() const { return all_; }
-  std::uint64_t of(std::uint64_t root) const { return by_root_.empty() ? 0 : by_root_[root]; }
-  /// How many roots have some.
-  std::uint64_t roots() const { return roots_; }
-  /// Who has most; of several the first one.
-  std::uint64_t greediest() const {
-    return static_cast<std::uint64_t>(std::ranges::max_element(by_root_) - by_root_.begin());
+  std::uint64_t of(std::uint64_t root) const {
+    const auto found = std::ranges::lower_bound(shares_, root, {}, &Share::root);
+    return found != shares_.end() && found->root == root ? found->places : 0;
   }
+  /// How many roots have some.
+  std::uint64_t roots() const { return shares_.size(); }
+  /// Who has most; of several the first one. Somebody has some.
+  std::uint64_t greediest() const { return std::ranges::max_element(shares_, {}, &Share::places)->root; }
   void add(std::uint64_t root, std::uint64_t places) {
-    if (by_root_.empty()) by_root_.resize(kRoots);
-    roots_ += by_root_[root] == 0 ? 1 : 0;
-    by_root_[root] += places;
+    auto share = std::ranges::lower_bound(shares_, root, {}, &Share::root);
+    if (share == shares_.end() || share->root != root) share = shares_.insert(share, {root, 0});
+    share->places += places;
     all_ += places;
   }
   void remove(std::uint64_t root, std::uint64_t places) {
-    by_root_[root] -= places;
+    const auto share = std::ranges::lower_bound(shares_, root, {}, &Share::root);
+    share->places -= places;
     all_ -= places;
-    roots_ -= by_root_[root] == 0 ? 1 : 0;
+    if (share->places == 0) shares_.erase(share);
   }
   void add(const Places& part) {
-    for (std::size_t root = 0; root < part.by_root_.size(); ++root)
-      if (part.by_root_[root] > 0) add(root, part.by_root_[root]);
+    for (const Share& share : part.shares_) add(share.root, share.places);
   }
 
  private:
+  struct Share {
+    std::uint64_t root;
+    std::uint64_t places;
+  };
   std::uint64_t all_ = 0;
-  std::uint64_t roots_ = 0;
-  std::vector<std::uint64_t> by_root_;
+  /// Of those who have some, by root.
+  std::vector<Share> shares_;
 };
 
 class RequestTable {
@@ -87,6 +93,10 @@ class RequestTable {
   /// Of these first ones of all roots the one that was answered first; null: there is none.
   const Record* first_timed() const {
     return firsts_.empty() ? nullptr : first_timed(firsts_.begin()->second);
+  }
+  /// When that one was answered.
+  std::optional<ClusterTime> first_timed_at() const {
+    return firsts_.empty() ? std::nullopt : std::optional(firsts_.begin()->first);
   }
   /// Of the free-form ones the one that was answered first; null: there is none.
   const Record* first_free_form() const;

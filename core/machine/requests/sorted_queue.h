@@ -102,6 +102,7 @@ class SortedQueue {
   /// The first one that is not before the key.
   Place lower_bound(const Key& key) const {
     const auto is_before = [&](const std::vector<T>& block) { return block.back().key < key; };
+    if (blocks_.empty() || is_before(blocks_.back())) return {blocks_.size(), 0};
     // Twice as far from the end each time: most keys are new.
     std::size_t back = 1;
     while (back < blocks_.size() && !is_before(blocks_[blocks_.size() - back])) back *= 2;

@@ -34,8 +34,8 @@ class NameOrder {
     const auto number = static_cast<std::size_t>(block - blocks_.begin());
     const std::vector<Entry>& entries = block->entries;
     const auto is_before = [&](const Entry& entry) { return name_of(entry.number) < name; };
-    if (!is_before(entries.front())) return {number, 0};
-    // It lies between two names of the block, and so begins as they do.
+    // It is not behind the last one; so it begins as they all do, or lies before them.
+    if (!name.starts_with(block->last.view().substr(0, block->alike))) return {number, 0};
     const auto same = std::ranges::equal_range(entries, sign_of(name, block->alike), {}, &Entry::sign);
     return {number,
             static_cast<std::size_t>(std::ranges::partition_point(same, is_before) - entries.begin())};

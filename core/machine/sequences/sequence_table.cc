@@ -148,8 +148,13 @@ void SequenceTable::take_changes(RowChanges& changes) {
     // A name that was made again leaves as what it is now.
     if (find(name) == Place::None) changes.remove(SequenceRowKey{std::move(name)});
   }
-  for (const Place place : changed_) {
-    Slot& changed = slot(place);
+  constexpr std::size_t kAhead = 8;
+  for (std::size_t at = 0; at < changed_.size(); ++at) {
+    if (at + kAhead < changed_.size()) {
+      pawl::foresee(&slot(changed_[at + kAhead]));
+      pawl::foresee(&slot(changed_[at + kAhead]).changed_at);
+    }
+    Slot& changed = slot(changed_[at]);
     changes.add(view_of(changed));
     changed.changed_at = 0;
   }

@@ -66,7 +66,7 @@ void Asks::seal() {
   }
 }
 
-void Asks::answered(std::uint64_t token, machine::Outcome outcome, NodeId leader) {
+void Asks::answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) {
   if ((token & kGroupBit) != 0) {
     answer(groups_.take(token >> 1U), outcome, leader);
   } else {

@@ -78,7 +78,7 @@ class Asks final : public Asker {
   /// For one command at a time, whoever reads it.
   Command& command() { return command_; }
 
-  void answered(std::uint64_t token, machine::Outcome outcome, NodeId leader) override;
+  void answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) override;
 
  private:
   /// Things under way, by a number that tells which.

@@ -58,6 +58,8 @@ void Combiner::open(std::uint32_t hash) {
 }
 
 std::vector<Group> Combiner::take() {
+  // Most turns bring nothing, and say nothing of the next one.
+  if (groups_.empty()) return {};
   std::vector<Group> taken = std::exchange(groups_, {});
   // The next turn is mostly like this one.
   groups_.reserve(taken.size());

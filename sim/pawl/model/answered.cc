@@ -1,6 +1,7 @@
 #include "sim/pawl/model/answered.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 
 #include "core/base/digest.h"
@@ -15,12 +16,16 @@ __extension__ using Wide = __int128;
 
 Outcome refusal(ErrorCode code) { return std::unexpected(Error{code, {}}); }
 
-/// -1: none.
-int digit_of(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1;
-}
+/// What each byte is worth as a digit; -1: it is none.
+constexpr std::array<int, 256> kDigits = [] {
+  std::array<int, 256> digits{};
+  digits.fill(-1);
+  for (int digit = 0; digit < 16; ++digit) {
+    digits[static_cast<unsigned char>("0123456789abcdef"[digit])] = digit;
+    digits[static_cast<unsigned char>("0123456789ABCDEF"[digit])] = digit;
+  }
+  return digits;
+}();
 
 /// Keys of transactions stand beside those of all names.
 std::string name_of(const machine::Operation& operation) {
@@ -92,7 +97,7 @@ std::optional<WallTime> time_inside(std::string_view key) {
       if (key[i] != kForm[i]) return std::nullopt;
       continue;
     }
-    const int digit = digit_of(key[i]);
+    const int digit = kDigits[static_cast<unsigned char>(key[i])];
     if (digit < 0 || (kForm[i] == 'v' && (digit < 8 || digit > 11))) return std::nullopt;
     if (kForm[i] == 't') milliseconds = milliseconds * 16 + digit;
   }
@@ -108,7 +113,7 @@ bool Answered::is_valid(const std::string& key, const machine::RequestLimits& li
 void Answered::begin_entry(const Moment& moment, std::size_t requests) {
   for (std::size_t i = 0; i < 16 + 2 * requests; ++i) {
     Root* root = first_to_be_over();
-    if (root != nullptr && is_over(std::get<Id>(*root->keys.begin()), moment.now)) {
+    if (root != nullptr && is_over(root->keys.begin()->second, moment.now)) {
       drop_oldest_time(*root);
     } else if (!free_.empty() && is_over(free_.front(), moment.now)) {
       drop_first_free();
@@ -140,8 +145,8 @@ std::optional<Outcome> Answered::known(const Moment& moment, const machine::Requ
   if (free_places_ >= 2 * retention_.count) return refusal(ErrorCode::KeysFull);
   if (is_over(free_.front(), moment.now)) return std::nullopt;
   std::map<std::uint64_t, std::uint64_t> used{{number_of_root(name_that_counts(request.operation)), 0}};
-  for (const Id& id : free_)
-    used[number_of_root(name_that_counts(records_.at(id).operation))] += records_.at(id).places;
+  for (const Place& record : free_)
+    used[number_of_root(name_that_counts(record->second.operation))] += record->second.places;
   // Beyond that each root gets what it would have if all had the same.
   const bool has_share =
       used.at(number_of_root(name_that_counts(request.operation))) < retention_.count / used.size();
@@ -150,25 +155,27 @@ std::optional<Outcome> Answered::known(const Moment& moment, const machine::Requ
 
 void Answered::remember(const Moment& moment, const machine::Request& request, const Outcome& answer) {
   const std::string& key = *request.key;
-  const Id id{key, name_of(request.operation)};
+  const std::string name = name_of(request.operation);
+  const std::uint64_t places = places_of(answer);
+  const Place record =
+      records_.emplace_hint(records_.end(), Id{key, name},
+                            Record{request.operation, session_of(request), moment.now, answer, places});
   if (const auto time = time_inside(key)) {
-    make_room(moment.timed_keys_max, places_of(answer));
+    make_room(moment.timed_keys_max, places);
     Root& root = roots_[number_of_root(name_that_counts(request.operation))];
-    root.keys.emplace(*time, machine::request_key(id.second, key), id);
-    root.places += places_of(answer);
+    root.keys.emplace_hint(root.keys.end(), std::pair(*time, machine::request_key(name, key)), record);
+    root.places += places;
   } else {
     if (free_places_ >= retention_.count && is_over(free_.front(), moment.now)) drop_first_free();
-    free_.push_back(id);
+    free_.push_back(record);
+    free_places_ += places;
   }
-  const Record record{request.operation, session_of(request), moment.now, answer, places_of(answer)};
-  if (!time_inside(key)) free_places_ += record.places;
-  records_.emplace(id, record);
   next_order_ += 1;
 }
 
-void Answered::drop(const Id& id, std::uint64_t& places) {
-  places -= records_.at(id).places;
-  records_.erase(id);
+void Answered::drop(Place record, std::uint64_t& places) {
+  places -= record->second.places;
+  records_.erase(record);
 }
 
 /// Twice as much as is wanted goes where there is less room than there was.
@@ -193,7 +200,7 @@ Answered::Root* Answered::first_to_be_over() {
   ClusterTime at;
   for (auto& [number, root] : roots_) {
     if (root.keys.empty()) continue;
-    const ClusterTime answered = records_.at(std::get<Id>(*root.keys.begin())).at;
+    const ClusterTime answered = root.keys.begin()->second->second.at;
     if (first != nullptr && answered >= at) continue;
     first = &root;
     at = answered;
@@ -202,10 +209,10 @@ Answered::Root* Answered::first_to_be_over() {
 }
 
 void Answered::drop_oldest_time(Root& root) {
-  const auto oldest = root.keys.extract(root.keys.begin()).value();
-  const WallTime time = std::get<WallTime>(oldest);
+  const auto oldest = root.keys.extract(root.keys.begin());
+  const WallTime time = oldest.key().first;
   root.dropped_to = std::max(root.dropped_to.value_or(time), time);
-  drop(std::get<Id>(oldest), root.places);
+  drop(oldest.mapped(), root.places);
 }
 
 void Answered::drop_first_free() {

@@ -6,10 +6,8 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <utility>
 
 #include "core/machine/operation.h"
@@ -26,6 +24,9 @@ class Answered {
  public:
   Answered(const machine::Retention& retention, std::uint64_t next_order)
       : retention_(retention), next_order_(next_order) {}
+  /// It points into itself.
+  Answered(const Answered&) = delete;
+  Answered(Answered&&) = default;
 
   static bool is_valid(const std::string& key, const machine::RequestLimits& limits);
 
@@ -48,9 +49,10 @@ class Answered {
     /// How much room it takes.
     std::uint64_t places = 1;
   };
-  bool is_over(const Id& id, ClusterTime now) const { return (now - records_.at(id).at) > retention_.time; }
+  using Place = std::map<Id, Record>::const_iterator;
+  bool is_over(Place record, ClusterTime now) const { return (now - record->second.at) > retention_.time; }
   /// In the order in which they go. Which of one moment goes first is the machine's to say.
-  using Keys = std::set<std::tuple<WallTime, machine::RequestKey, Id>>;
+  using Keys = std::map<std::pair<WallTime, machine::RequestKey>, Place>;
   /// The names that have one part in common before `/`, or in braces.
   struct Root {
     Keys keys;
@@ -58,7 +60,7 @@ class Answered {
     /// The latest time inside a key that was dropped.
     std::optional<WallTime> dropped_to;
   };
-  void drop(const Id& id, std::uint64_t& places);
+  void drop(Place record, std::uint64_t& places);
   void make_room(std::uint64_t most, std::uint64_t wanted);
   void drop_oldest_time(Root& root);
   Root* first_to_be_over();
@@ -70,7 +72,7 @@ class Answered {
   std::map<Id, Record> records_;
   /// By a number that a few roots may share.
   std::map<std::uint64_t, Root> roots_;
-  std::deque<Id> free_;
+  std::deque<Place> free_;
   std::uint64_t free_places_ = 0;
 };
 

@@ -85,8 +85,8 @@ class Answers {
   bool may_lack_room(const NodeStep& step, const Attempt& attempt) const;
   void check_count(const Content& content, const machine::Request& request);
   void leave(const Attempt& attempt);
-  void wrong(std::string_view oracle, const Attempt& attempt, const machine::Outcome& outcome,
-             std::string_view why);
+  [[gnu::cold]] void wrong(std::string_view oracle, const Attempt& attempt, const machine::Outcome& outcome,
+                           std::string_view why);
 
   Findings* findings_;
   node::Options options_;

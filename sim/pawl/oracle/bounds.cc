@@ -28,7 +28,11 @@ std::uint64_t bytes_of(const machine::Request& request) {
 
 }  // namespace
 
-void Bounds::stepped(const NodeStep& step, const DiskImage& disk) const {
+void Bounds::stepped(const NodeStep& step, const DiskImage& disk) {
+  if (step.persist != nullptr) {
+    for (const raft::Entry& entry : step.persist->log.append)
+      largest_entry_bytes_ = std::max(largest_entry_bytes_, entry.bytes);
+  }
   check_memory(step);
   check_limit(step, disk);
   if (step.wake_at <= step.now)
@@ -97,14 +101,15 @@ void Bounds::check_under_way(const NodeStep& step) const {
 /// What every member holds durably, and the leader's own disk has applied, is dropped but for the entries
 /// that are kept on purpose; in steps of a quarter of them.
 void Bounds::check_log(const NodeStep& step, const DiskImage& disk) const {
+  const std::uint64_t kept = options_.raft.compaction_keep;
+  const LogIndex base = step.status.raft.base.index;
+  if (disk.applied() <= base.plus(kept + kept / 4)) return;
   // A new leader knows of nobody yet, of itself either, until its first entry is on its disk.
   const raft::Raft& raft = step.machine.raft();
   const auto newest = raft.term_at(step.status.raft.durable);
   if (newest && *newest < step.status.raft.term) return;
   LogIndex needless = std::min(step.status.raft.durable, disk.applied());
   for (const raft::Progress& follower : raft.followers()) needless = std::min(needless, follower.match());
-  const std::uint64_t kept = options_.raft.compaction_keep;
-  const LogIndex base = step.status.raft.base.index;
   at_most(step, "entries that nobody needs", needless > base ? needless.value - base.value : 0,
           kept + kept / 4);
 }
@@ -116,7 +121,7 @@ void Bounds::check_limit(const NodeStep& step, const DiskImage& disk) const {
   at_most(step, "entries in a log that could be cut", raft.last.value - raft.base.index.value,
           options_.raft.log_entries_max);
   const std::uint64_t length = raft.last.value - raft.base.index.value;
-  if (length * options_.entry_bytes_max <= options_.raft.log_bytes_max) return;
+  if (length * largest_entry_bytes_ <= options_.raft.log_bytes_max) return;
   // A log that nobody cuts stays too long. So each entry is counted some sixteen times, however many there
   // are.
   const bool has_grown = step.persist != nullptr && !step.persist->log.append.empty();

@@ -20,7 +20,7 @@ class Bounds {
   Bounds(const node::Options& options, Findings& findings) : options_(options), findings_(&findings) {}
 
   /// `disk` is the durable image of the node that took the step.
-  void stepped(const NodeStep& step, const DiskImage& disk) const;
+  void stepped(const NodeStep& step, const DiskImage& disk);
 
  private:
   void check_memory(const NodeStep& step) const;
@@ -31,10 +31,13 @@ class Bounds {
   void at_most(const NodeStep& step, std::string_view what, std::uint64_t is, std::uint64_t most) const {
     if (is > most) object(step, what, is, most);
   }
-  void object(const NodeStep& step, std::string_view what, std::uint64_t is, std::uint64_t most) const;
+  [[gnu::cold]] void object(const NodeStep& step, std::string_view what, std::uint64_t is,
+                            std::uint64_t most) const;
 
   node::Options options_;
   Findings* findings_;
+  /// Of all that any node has written.
+  std::uint32_t largest_entry_bytes_ = 0;
 };
 
 }  // namespace pawl::sim

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "core/base/member_id.h"
 #include "core/raft/invariants.h"
 #include "sim/pawl/oracle/rules.h"
@@ -39,6 +41,30 @@ void Oracles::booted(NodeId node, std::uint64_t life, const node::Node& machine,
 }
 
 void Oracles::stepped(const NodeStep& step, std::span<const DiskImage* const> disks) {
+  const DiskImage& disk = *disks[step.node.value - 1];
+  if (has_changed(step))
+    check_change(step, disks);
+  else if (const auto broken = raft::broken_leading(step.machine.raft(), step.status.raft))
+    findings_->violated(oracle::kInvariant, fmt::format("node {}: {}", step.node.value, *broken));
+  logs_.trusts(step.node, step.status.raft.durable, disk);
+  attention_.stepped(step);
+  answers_.stepped(step);
+  bounds_.stepped(step, disk);
+  quotas_.stepped(step);
+  claims_.stepped(step);
+}
+
+/// Most steps are heartbeats, repetitions and refusals: they move a timer, and leave log, role and state as
+/// they were when they were judged last.
+bool Oracles::has_changed(const NodeStep& step) {
+  Seen& seen = seen_[step.node.value];
+  if (step.status.raft.election_at != kNever && seen.raft.election_at != kNever)
+    seen.raft.election_at = step.status.raft.election_at;
+  return !std::exchange(seen.is_judged, true) || step.persist != nullptr || !step.events.empty() ||
+         step.status.applied != seen.applied || step.status.raft != seen.raft;
+}
+
+void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* const> disks) {
   if (step.persist != nullptr) {
     const raft::LogWrite& write = step.persist->log;
     if (write.reset_to) promises_.truncated(step.node, write.reset_to->index.next());
@@ -63,14 +89,8 @@ void Oracles::stepped(const NodeStep& step, std::span<const DiskImage* const> di
   }
   check_invariants(step);
   logs_.committed(step.node, step.status.raft, disks);
-  logs_.trusts(step.node, step.status.raft.durable, *disks[step.node.value - 1]);
   check_applied(step);
-  attention_.stepped(step);
   answers_.committed(logs_);
-  answers_.stepped(step);
-  bounds_.stepped(step, *disks[step.node.value - 1]);
-  quotas_.stepped(step);
-  claims_.stepped(step);
 }
 
 /// What an operator must act upon. The simulated disks keep what they took, so there is nothing to tell, but

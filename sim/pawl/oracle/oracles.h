@@ -47,6 +47,8 @@ class Oracles {
   struct Seen {
     LogIndex applied;
     raft::Status raft;
+    /// Not before the first step of a life.
+    bool is_judged = false;
   };
   /// What a node holds after it applied an entry.
   struct State {
@@ -58,6 +60,8 @@ class Oracles {
   void check_state(NodeId node, LogIndex applied, const State& state);
   void check_applied(const NodeStep& step);
   void check_alarm(NodeId node, const raft::Event& event, std::span<const DiskImage* const> disks);
+  bool has_changed(const NodeStep& step);
+  void check_change(const NodeStep& step, std::span<const DiskImage* const> disks);
   void check_invariants(const NodeStep& step);
 
   Findings* findings_;

@@ -27,6 +27,13 @@ std::vector<std::string_view> makes(const machine::Operation& operation) {
   return names;
 }
 
+bool lengthens_owner(const machine::Operation& operation, const machine::LockTable& locks) {
+  const auto* renew = std::get_if<machine::LockRenew>(&operation);
+  if (renew == nullptr || !renew->owner) return false;
+  const machine::Lock* claim = locks.find({.name = renew->name, .token = renew->token});
+  return claim != nullptr && renew->owner->size() > claim->owner.size();
+}
+
 }  // namespace
 
 bool may_add_sequence(const machine::Operation& operation) { return !makes(operation).empty(); }
@@ -42,7 +49,8 @@ void Quotas::stepped(const NodeStep& step) {
   for (const raft::Entry& entry : step.persist->log.append) {
     if (entry.command == nullptr || entry.term != step.status.raft.term) continue;
     for (const machine::Request& request : entry.command->requests) {
-      if (!may_add_claim(request.operation) && !may_add_sequence(request.operation)) continue;
+      const bool renews = std::holds_alternative<machine::LockRenew>(request.operation);
+      if (!renews && !may_add_claim(request.operation) && !may_add_sequence(request.operation)) continue;
       const bool is_new = !request.key || keys_.insert(*request.key).second;
       // What a step applies it does after it let them in, and may have made room or taken it.
       if (is_new && shows_what_it_saw) look_at(step, request);
@@ -54,6 +62,8 @@ void Quotas::look_at(const NodeStep& step, const machine::Request& request) {
   const machine::StateMachine& machine = step.machine.machine();
   if (may_add_claim(request.operation) && machine.locks().bytes() >= quota_.lock_bytes)
     return object(step, "a claim on a lock", machine.locks().bytes(), quota_.lock_bytes);
+  if (machine.locks().bytes() >= quota_.lock_bytes && lengthens_owner(request.operation, machine.locks()))
+    return object(step, "a longer name of a lock's owner", machine.locks().bytes(), quota_.lock_bytes);
   if (machine.sequence_bytes() < quota_.sequence_bytes) return;
   const auto is_missing = [&](std::string_view name) {
     return !machine.query(machine::SequenceGet{std::string(name)});

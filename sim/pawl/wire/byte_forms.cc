@@ -70,7 +70,7 @@ void ByteForms::received(const node::FromPeer& input) {
     if (append == nullptr) continue;
     // Equal entries have equal bytes: these are the ones that came.
     for (const raft::Entry& entry : append->entries)
-      cache_.put({entry.term, entry.index}, std::make_shared<const std::string>(wire::encode_entry(entry)));
+      cache_.put(entry, std::make_shared<const std::string>(wire::encode_entry(entry)));
   }
 }
 

@@ -1,0 +1,119 @@
+#include "core/wire/forwarded.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/wire/columns.h"
+
+namespace pawl::wire {
+namespace {
+
+/// Far below what a frame holds.
+constexpr std::size_t kBatchCountMax = 4096;
+constexpr std::uint64_t kBatchBytesMax = 1U << 20U;
+constexpr int kNumbersOfAnswer = 6;
+
+std::size_t write_requests(std::span<const node::PeerMessage> messages, proto::PeerMessage& to) {
+  const auto& first = std::get<node::ForwardedRequest>(messages.front());
+  std::vector<const machine::Request*> requests;
+  std::uint64_t bytes = 0;
+  for (const node::PeerMessage& message : messages) {
+    const auto* next = std::get_if<node::ForwardedRequest>(&message);
+    if (next == nullptr || next->id != first.id + requests.size()) break;
+    const auto* request = std::get_if<machine::Request>(&next->content);
+    if (request == nullptr || next->life != first.life || next->term != first.term) break;
+    bytes += machine::size_bytes(*request);
+    if (bytes > kBatchBytesMax) break;
+    requests.push_back(request);
+  }
+  if (requests.size() < 2) return 0;
+  proto::ForwardedRequests& out = *to.mutable_forwarded_requests();
+  out.set_first_id(first.id);
+  out.set_life(first.life);
+  out.set_term(first.term.value);
+  write_columns(requests, *out.mutable_requests());
+  return requests.size();
+}
+
+std::size_t write_numbers(std::span<const node::PeerMessage> messages, proto::PeerMessage& to) {
+  const auto& first = std::get<node::ForwardedOutcome>(messages.front());
+  std::vector<const machine::Reserved*> answers;
+  for (const node::PeerMessage& message : messages) {
+    const auto* next = std::get_if<node::ForwardedOutcome>(&message);
+    if (next == nullptr || next->id != first.id + answers.size()) break;
+    const auto* answer = next->outcome ? std::get_if<machine::Reserved>(&*next->outcome) : nullptr;
+    if (answer == nullptr || next->life != first.life) break;
+    answers.push_back(answer);
+  }
+  if (answers.size() < 2) return 0;
+  proto::ForwardedNumbers& out = *to.mutable_forwarded_numbers();
+  out.set_first_id(first.id);
+  out.set_life(first.life);
+  out.mutable_numbers()->Reserve(static_cast<int>(answers.size()) * kNumbersOfAnswer);
+  for (const machine::Reserved* it : answers) {
+    for (const std::int64_t number : {it->first, it->last, it->count, it->increment}) out.add_numbers(number);
+    for (const std::uint64_t number : {it->revision, it->incarnation})
+      out.add_numbers(static_cast<std::int64_t>(number));
+  }
+  return answers.size();
+}
+
+/// Once for the usual frame, which holds one batch; one of many batches is not copied for each.
+void make_room(std::size_t count, std::vector<node::PeerMessage>& to) {
+  if (count > to.capacity()) to.reserve(to.capacity() + count);
+}
+
+}  // namespace
+
+std::size_t write_batch(std::span<const node::PeerMessage> messages, proto::PeerMessage& to) {
+  if (messages.size() < 2) return 0;
+  messages = messages.first(std::min(messages.size(), kBatchCountMax));
+  if (std::holds_alternative<node::ForwardedRequest>(messages.front())) return write_requests(messages, to);
+  if (std::holds_alternative<node::ForwardedOutcome>(messages.front())) return write_numbers(messages, to);
+  return 0;
+}
+
+std::uint64_t forwarded_bytes(std::span<const node::PeerMessage> messages) {
+  std::uint64_t bytes = 0;
+  for (const node::PeerMessage& message : messages) {
+    const auto* forwarded = std::get_if<node::ForwardedRequest>(&message);
+    const auto* request = forwarded == nullptr ? nullptr : std::get_if<machine::Request>(&forwarded->content);
+    if (request != nullptr) bytes += machine::size_bytes(*request);
+  }
+  return bytes;
+}
+
+std::expected<void, WireError> read_batch(proto::ForwardedRequests& from,
+                                          std::vector<node::PeerMessage>& to) {
+  const auto count = static_cast<std::size_t>(from.requests().kinds_size());
+  if (count > kBatchCountMax) return wrong("ForwardedRequests: too many");
+  auto requests = read_columns(*from.mutable_requests());
+  if (!requests) return std::unexpected(std::move(requests.error()));
+  make_room(count, to);
+  std::uint64_t id = from.first_id();
+  for (machine::Request& request : *requests)
+    to.emplace_back(std::in_place_type<node::ForwardedRequest>, id++, from.life(), Term{from.term()},
+                    std::move(request));
+  return {};
+}
+
+std::expected<void, WireError> read_batch(const proto::ForwardedNumbers& from,
+                                          std::vector<node::PeerMessage>& to) {
+  if (from.numbers_size() % kNumbersOfAnswer != 0) return wrong("ForwardedNumbers: not six for each answer");
+  const auto count = static_cast<std::size_t>(from.numbers_size() / kNumbersOfAnswer);
+  if (count > kBatchCountMax) return wrong("ForwardedNumbers: too many");
+  make_room(count, to);
+  std::uint64_t id = from.first_id();
+  for (int at = 0; at < from.numbers_size(); at += kNumbersOfAnswer) {
+    const machine::Reserved answer{.first = from.numbers(at),
+                                   .last = from.numbers(at + 1),
+                                   .count = from.numbers(at + 2),
+                                   .increment = from.numbers(at + 3),
+                                   .revision = static_cast<std::uint64_t>(from.numbers(at + 4)),
+                                   .incarnation = static_cast<std::uint64_t>(from.numbers(at + 5))};
+    to.emplace_back(node::ForwardedOutcome{.id = id++, .life = from.life(), .outcome = answer});
+  }
+  return {};
+}
+
+}  // namespace pawl::wire
