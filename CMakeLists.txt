@@ -87,6 +87,14 @@ if(PAWL_BENCH)
   add_subdirectory(bench)
 endif()
 
+# g++ may leave a function an empty cold part. lld then unwinds by its empty record instead of that of the function which
+# follows, and an exception that somebody would catch aborts. GNU ld drops such records (tests/layers/check_unwinding).
+foreach(program pawld pawl pawl-sim pawl-check)
+  if(TARGET ${program} AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+    target_link_options(${program} PRIVATE -fuse-ld=bfd)
+  endif()
+endforeach()
+
 include(profile)
 include(package)
 include(links)

@@ -11,8 +11,7 @@ elseif(PAWL_PROFILE STREQUAL "use")
   set(flags -flto=auto -fprofile-use -fprofile-correction -fno-unroll-loops -fno-peel-loops -fno-tree-vectorize -fno-tracer)
   # Warnings are the usual build's matter: here they would depend on the profile.
   set_property(TARGET ${stepping} APPEND PROPERTY COMPILE_OPTIONS ${flags} -w)
-  # lld cannot read what g++ leaves for the link.
-  target_link_options(pawl-sim PRIVATE ${flags} -w -fuse-ld=bfd)
+  target_link_options(pawl-sim PRIVATE ${flags} -w)
 elseif(NOT PAWL_PROFILE STREQUAL "")
   message(FATAL_ERROR "PAWL_PROFILE must be empty, generate or use, not '${PAWL_PROFILE}'")
 endif()

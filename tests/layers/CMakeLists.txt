@@ -29,3 +29,8 @@ foreach(program pawl-sim pawl-check)
   endif()
 endforeach()
 layers_test(layers_programs check_programs.py ${light_programs})
+
+if(TARGET pawld AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  add_test(NAME layers_unwinding COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_unwinding ${light_programs} $<TARGET_FILE:pawld> $<TARGET_FILE:pawl>)
+  set_tests_properties(layers_unwinding PROPERTIES LABELS layers TIMEOUT 60)
+endif()

@@ -89,6 +89,11 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
   }
   check_invariants(step);
   logs_.committed(step.node, step.status.raft, disks);
+  // Raft thesis 4.1: a change of members goes with its entry.
+  if (step.persist != nullptr && step.persist->log.truncate_from &&
+      step.machine.raft().members() != logs_.members_of(step.node))
+    findings_->violated(oracle::kInvariant,
+                        fmt::format("node {} goes by other members than its log names", step.node.value));
   check_applied(step);
   answers_.committed(logs_);
 }
