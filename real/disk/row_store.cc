@@ -1,11 +1,9 @@
 #include "real/disk/row_store.h"
 
 #include <fmt/format.h>
-#include <rocksdb/env.h>
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
-#include <cstdarg>
 #include <filesystem>
 #include <future>
 #include <memory>
@@ -24,13 +22,6 @@ constexpr char kFirstRange = 'r';
 constexpr char kSecondRange = 's';
 /// Who asks for no further part has gone, and files are kept for it.
 constexpr std::chrono::seconds kIdleMax{60};
-
-/// The database keeps a log beside its files; who only looks leaves none.
-class Silence : public rocksdb::Logger {
- public:
-  using rocksdb::Logger::Logv;
-  void Logv(const char*, std::va_list) override {}
-};
 
 char prefix_of(bool is_second_range) { return is_second_range ? kSecondRange : kFirstRange; }
 
@@ -107,7 +98,6 @@ std::expected<RowStore, Failure> RowStore::open(const std::string& path, OpenMod
   // A start has something better to do with the disk and the processor, until read() is done.
   options.disable_auto_compactions = mode == OpenMode::MustExist;
   rocksdb::DB* database = nullptr;
-  if (mode == OpenMode::Look) options.info_log = std::make_shared<Silence>();
   const rocksdb::Status status = mode == OpenMode::Look
                                      ? rocksdb::DB::OpenForReadOnly(options, path, &database)
                                      : rocksdb::DB::Open(options, path, &database);

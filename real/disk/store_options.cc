@@ -1,10 +1,12 @@
 #include "real/disk/store_options.h"
 
 #include <fmt/format.h>
+#include <rocksdb/env.h>
 #include <rocksdb/file_checksum.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
 
+#include <cstdarg>
 #include <memory>
 #include <utility>
 
@@ -22,6 +24,14 @@ class StopOnError : public rocksdb::EventListener {
 
  private:
   std::function<void(Failure)> failed_;
+};
+
+/// The database would keep a diary beside its files, and Debian's aborts when a write of it fails, as on a
+/// full disk. Whatever goes wrong it also says to who called it, or to the listener above.
+class Silence : public rocksdb::Logger {
+ public:
+  using rocksdb::Logger::Logv;
+  void Logv(const char*, std::va_list) override {}
 };
 
 }  // namespace
@@ -49,9 +59,7 @@ rocksdb::Options store_options(std::function<void(Failure)> background_failure) 
   options.compression = rocksdb::kNoCompression;
   options.max_open_files = 256;
 
-  options.info_log_level = rocksdb::WARN_LEVEL;
-  options.keep_log_file_num = 3;
-  options.max_log_file_size = 4U << 20U;
+  options.info_log = std::make_shared<Silence>();
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
 
