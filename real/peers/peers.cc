@@ -267,6 +267,12 @@ AddressBook Peers::follow(const raft::Configuration& newest, const raft::Members
   // Who was removed is told so.
   for (const auto& [node, address] : before)
     if (!is_member(node) && speaks(node)) callers_[node] = {.address = address, .folder = {}};
+  // A new folder of that node may have heard of it first, from another member, and will not greet again.
+  for (const auto& [number, reader] : readers_) {
+    const NodeId node = reader.folder.node;
+    if (before.contains(node) && !is_member(node) && std::ranges::count(newcomers_, reader.newcomer) > 0)
+      callers_[node] = {.address = before.at(node), .folder = reader.folder, .asks_in = true};
+  }
   for (const auto& [node, link] : links_) tell(node);
   update_links();
   log_birth();
