@@ -2,8 +2,9 @@
 
 Usage: holder.py FILE NAME ADDRESS[,ADDRESS...] guarded|unguarded
 
-Writes a line for each number, "TOKEN NUMBER BEGAN ENDED" (by a clock that all processes share, in ns), and "TOKEN fenced" where
-it was told that its lock is another's by now. Ends between two numbers when its standard input is closed.
+Writes a line for each number, "TOKEN NUMBER BEGAN ENDED LEFT" (times by a clock that all processes share, in ns; LEFT more it will ask
+for under this token), and "TOKEN fenced" where it was told that its lock is another's by now.
+Ends between two numbers when its standard input is closed.
 """
 
 import pathlib
@@ -56,19 +57,19 @@ class Holder:
         self.ask("LOCK.RENEW", LOCK, str(token), str(LEASE_MS), "KEY", str(uuid.uuid4()))
         return token
 
-    def number(self, token):
+    def number(self, token, left):
         guard = ["GUARD", LOCK, str(token)] if self.is_guarded else []
         began = time.monotonic_ns()
         number = self.ask("SEQ.NEXT", SEQUENCE, "CREATE", *guard, "KEY", str(uuid.uuid4()))
-        print(token, number, began, time.monotonic_ns(), file=self.out, flush=True)
+        print(token, number, began, time.monotonic_ns(), left, file=self.out, flush=True)
 
     def run(self):
         while not self.is_over():
             token = 0
             try:
                 token = self.take()
-                for _ in range(random.randint(1, 200)):
-                    self.number(token)
+                for left in reversed(range(random.randint(1, 200))):
+                    self.number(token, left)
                     if self.is_over():
                         return
                 if random.random() < 0.7:
