@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/marks.h"
+#include "core/base/member_id.h"
 #include "core/node/node.h"
 
 namespace pawl::node {
@@ -44,6 +45,8 @@ void Inquiry::hear(NodeId from, const HowFar& answer) {
   if (answer.life == life_ && answer.reached) answers_.insert_or_assign(from, *answer.reached);
 }
 
+void Inquiry::notice(NodeId member) { speakers_.insert_or_assign(node_of(member), member); }
+
 std::vector<NodeId> Inquiry::awaited(const raft::Raft& raft) const {
   const Reached own = how_far_is(raft);
   const raft::MembersSince* settled = &own.settled;
@@ -63,6 +66,15 @@ std::vector<NodeId> Inquiry::awaited(const raft::Raft& raft) const {
   for (const auto& [member, reached] : answers_) add(reached.newest);
   std::ranges::sort(awaited);
   awaited.erase(std::ranges::unique(awaited).begin(), awaited.end());
+  return awaited;
+}
+
+std::vector<NodeId> Inquiry::to_ask(std::vector<NodeId> awaited) const {
+  for (const auto& [node, member] : speakers_) {
+    if (answers_.contains(member) || std::ranges::binary_search(awaited, member)) continue;
+    PAWL_SOMETIMES("node.asks-a-member-that-its-old-folder-does-not-name");
+    awaited.insert(std::ranges::lower_bound(awaited, member), member);
+  }
   return awaited;
 }
 
@@ -107,7 +119,7 @@ void Node::inquire(Work& work, Choices& choices) {
   }
   if (now < ask_at_) return;
   ask_at_ = now + options_.raft.election_timeout;
-  for (const NodeId member : awaited) work.mail_to(member).emplace_back(inquiry_.question());
+  for (const NodeId member : inquiry_.to_ask(awaited)) work.mail_to(member).emplace_back(inquiry_.question());
 }
 
 }  // namespace pawl::node

@@ -57,10 +57,15 @@ class Inquiry {
   HowFar question() const { return {.life = life_, .reached = std::nullopt}; }
   static HowFar answer_to(const HowFar& question, const raft::Raft& raft);
   void hear(NodeId from, const HowFar& answer);
+  /// That member has spoken to this one, of whatever.
+  void notice(NodeId member);
 
   /// Who has still to answer, ascending. Whoever voted in a majority that counted this member is among those
   /// whom it asks.
   std::vector<NodeId> awaited(const raft::Raft& raft) const;
+  /// Those, and whoever else has spoken and not answered, ascending. All whom the copy names may have been
+  /// replaced since; then only a stranger can say who belongs to the group.
+  std::vector<NodeId> to_ask(std::vector<NodeId> awaited) const;
   /// The latest term and the newest end of a log that anybody has told.
   Term term() const;
   raft::LogPosition last() const;
@@ -69,6 +74,8 @@ class Inquiry {
   std::uint64_t life_;
   bool is_second_round_ = false;
   std::map<NodeId, Reached> answers_;
+  /// For each node the member as which it spoke last.
+  std::map<NodeId, NodeId> speakers_;
 };
 
 }  // namespace pawl::node

@@ -83,6 +83,7 @@ Effects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices) {
 }
 
 void Node::take(FromPeer& input, Work& work, Choices& choices) {
+  if (raft_.is_silent()) inquiry_.notice(input.from);
   if (input.messages.size() > kFewInputs && work.arrivals.empty() && raft_.is_leader())
     work.arrivals.reserve(input.messages.size());
   for (PeerMessage& message : input.messages) {

@@ -72,6 +72,12 @@ class Membership : public ::testing::Test {
     for (const auto& [id, node] : nodes_) all += node->log() + "\n";
     return all;
   }
+  int times_said(int id, const std::string& words) const {
+    const std::string log = nodes_.at(id)->log();
+    int times = 0;
+    for (auto at = log.find(words); at != std::string::npos; at = log.find(words, at + 1)) ++times;
+    return times;
+  }
   std::string folder(int id) const { return folder_ / ("node-" + std::to_string(id)); }
   std::string log_path(int id) const { return folder_ / ("log-" + std::to_string(id)); }
 
@@ -219,6 +225,29 @@ TEST_F(Membership, AnOldCopyOfAFolderNeverMakesThoseForgetWhoStillKnow) {
   start(2, {});
   kill(1);
   EXPECT_EQ(next(2), ":23");
+}
+
+TEST_F(Membership, AnOldCopyTakesPartThoughAllWhomItKnewAreReplaced) {
+  for (const int id : {1, 2, 3}) start_with(id, {1, 2, 3});
+  EXPECT_EQ(next(1), ":1");
+  kill(1);
+  copy_folder(folder(1), folder(1) + ".copy");
+  start(1, {});
+  for (const int id : {2, 3}) {
+    kill(id);
+    wipe(id);
+    start_with(id, {1, 2, 3});
+    // It reads of earlier changes in the log, too; node 1 tells of each once.
+    EXPECT_TRUE(comes_true([&] { return times_said(1, "goes by 3 voters and 0 learners") >= 2 * (id - 1); }))
+        << logs();
+    EXPECT_EQ(next(id), ":" + std::to_string(id));
+  }
+  kill(1);
+  wipe(1);
+  copy_folder(folder(1) + ".copy", folder(1));
+  start(1, {});
+  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("takes part again")) << logs();
+  EXPECT_EQ(next(1), ":4");
 }
 
 TEST_F(Membership, AQuestionOfAnEarlierProcessShutsNobodyOut) {
