@@ -84,7 +84,7 @@ class Campaign {
     report_.cost.wall = Clock::now() - begin;
     report_.cost.processor = std::chrono::nanoseconds(
         static_cast<std::int64_t>(std::clock() - processor_begin) * (1'000'000'000 / CLOCKS_PER_SEC));
-    if (told_ > kToldMax) fmt::print(asked_.out, "... and {} more\n", told_ - kToldMax);
+    if (untold_ > 0) fmt::print(asked_.out, "... and {} more\n", untold_);
     return std::move(report_);
   }
 
@@ -99,7 +99,10 @@ class Campaign {
     bar_.clear();
     // A violation of its own kind is told though others filled the terminal.
     const bool is_kept = result.violation && kept_[result.violation->oracle]++ < kEvidenceMax;
-    if (told_++ < kToldMax || is_kept) tell_verdict(asked_.out, report_.invocation, result);
+    if ((result.violation ? violations_ : others_)++ < kToldMax || is_kept)
+      tell_verdict(asked_.out, report_.invocation, result);
+    else
+      ++untold_;
     if (is_kept) {
       RunSettings settings;
       settings.seed = result.seed;
@@ -124,7 +127,10 @@ class Campaign {
   std::optional<std::chrono::nanoseconds> time_;
   ProgressBar bar_;
   CampaignReport report_;
-  std::uint64_t told_ = 0;
+  /// Counted apart: thin runs, of which a long campaign has some, must not crowd out a violation's seed.
+  std::uint64_t violations_ = 0;
+  std::uint64_t others_ = 0;
+  std::uint64_t untold_ = 0;
   /// By the oracle's name.
   std::map<std::string, std::uint64_t> kept_;
 };
