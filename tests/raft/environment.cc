@@ -40,6 +40,7 @@ void Environment::boot(NodeId node) {
   Machine& it = machine(node);
   Options options = options_;
   options.self = node;
+  options.may_be_old = it.may_be_old;
   FixedChoices choices(it.jitter);
   last_seen_.erase(node);
   it.seq = {};

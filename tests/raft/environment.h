@@ -19,6 +19,8 @@ namespace pawl::raft::story {
 
 struct Machine {
   Disk disk;
+  Disk copy;
+  bool may_be_old = false;
   std::optional<Raft> raft;  ///< Empty while crashed.
   Instant now;
   PersistSeq seq;
@@ -80,6 +82,9 @@ class Environment {
   void crash(const Command& command);
   void restart(const Command& command);
   void wipe(const Command& command);
+  void back_up(const Command& command);
+  void put_back(const Command& command);
+  void inquire(const Command& command);
   void propose(const Command& command);
   void read(const Command& command);
   void members(const Command& command);

@@ -60,7 +60,7 @@ TEST_P(Story, prints_what_it_says) {
 INSTANTIATE_TEST_SUITE_P(All, Story, testing::ValuesIn(stories()),
                          [](const auto& it) { return it.param.stem().string(); });
 
-TEST(Stories, are_at_least_twenty_five) { EXPECT_GE(stories().size(), 25U); }
+TEST(Stories, are_at_least_eighty) { EXPECT_GE(stories().size(), 80U); }
 
 [[noreturn]] void throw_check(const CheckFailure& failure) {
   throw std::runtime_error(std::string("failed check: ") + failure.fact);

@@ -74,7 +74,8 @@ const std::map<std::string, Environment::Verb>& Environment::verbs() {
       {"transfer", &Environment::transfer}, {"hang-up", &Environment::hang_up},
       {"status", &Environment::status},     {"log", &Environment::log},
       {"disk", &Environment::disk},         {"followers", &Environment::followers},
-      {"network", &Environment::network}};
+      {"network", &Environment::network},   {"back-up", &Environment::back_up},
+      {"put-back", &Environment::put_back}, {"inquire", &Environment::inquire}};
   return table;
 }
 
@@ -254,6 +255,42 @@ void Environment::restart(const Command& command) {
 void Environment::wipe(const Command& command) {
   machine(first_node(command)).disk = Disk{};
   restart(command);
+}
+
+/// `back-up 2`: a copy is made of what its disk holds durably.
+void Environment::back_up(const Command& command) {
+  Machine& it = machine(first_node(command));
+  it.copy = it.disk;
+  it.copy.pending.clear();
+}
+
+/// `put-back 2`: a crashed node comes back with that copy, and knows that it may be old.
+void Environment::put_back(const Command& command) {
+  Machine& it = machine(first_node(command));
+  it.disk = it.copy;
+  it.may_be_old = true;
+  restart(command);
+}
+
+/// `inquire 2`: all others tell it how far they are, as core/node/inquiry.h has them do.
+void Environment::inquire(const Command& command) {
+  const NodeId node = first_node(command);
+  Term term;
+  LogPosition floor;
+  for (auto& [other, it] : machines_) {
+    if (other == node) continue;
+    Raft& raft = *running(other).raft;
+    raft.forget(it.now, node);
+    const LogIndex durable = raft.status().durable;
+    term = std::max(term, raft.term());
+    floor = std::max(floor, LogPosition{raft.term_at(durable).value_or(Term{}), durable});
+    settle(other);
+  }
+  say(node, fmt::format("learns of term {} and of a log that ends at {}", term.value, story::render(floor)));
+  Machine& it = running(node);
+  FixedChoices choices(it.jitter);
+  it.raft->take_part(it.now, term, floor, choices);
+  settle(node);
 }
 
 /// `propose 1 x [bytes=N]`
