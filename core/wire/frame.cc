@@ -49,11 +49,12 @@ std::string make_frame(FrameOrigin origin, FrameKind kind, const google::protobu
   return frame;
 }
 
-std::expected<void, WireError> read_into(proto::PeerMessage& from, ReceivedEnvelope& to) {
+std::expected<void, WireError> read_into(proto::PeerMessage& from, ReceivedEnvelope& to,
+                                         std::uint64_t& request_bytes) {
   if (from.group() != 0) return wrong("PeerMessage.group: of a later version, which has more than one");
   if (from.has_forwarded_requests()) return read_batch(*from.mutable_forwarded_requests(), to.input.messages);
   if (from.has_forwarded_numbers()) return read_batch(from.forwarded_numbers(), to.input.messages);
-  auto message = read_message(from, to.entries);
+  auto message = read_message(from, to.entries, request_bytes);
   if (!message) return std::unexpected(message.error());
   to.input.messages.push_back(std::move(*message));
   return {};
@@ -157,9 +158,10 @@ std::expected<ReceivedEnvelope, WireError> decode_envelope(const FrameHeader& he
       .input = {.from = header.origin.sender, .messages = {}}, .sent_at = from.sent_at(), .entries = {}};
   received.input.messages.reserve(static_cast<std::size_t>(from.messages_size()));
   std::uint64_t batched_bytes = 0;
+  std::uint64_t request_bytes = 0;
   for (proto::PeerMessage& one : *from.mutable_messages()) {
     const std::size_t before = received.input.messages.size();
-    if (auto read = read_into(one, received); !read) return std::unexpected(read.error());
+    if (auto read = read_into(one, received, request_bytes); !read) return std::unexpected(read.error());
     if (one.has_forwarded_requests())
       batched_bytes += forwarded_bytes(std::span(received.input.messages).subspan(before));
     if (batched_bytes > kFrameBytesMax)

@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "core/base/limits.h"
 #include "core/base/overloaded.h"
+#include "core/node/command.h"
 #include "core/wire/entry.h"
 #include "core/wire/members.h"
 #include "core/wire/operations.h"
@@ -125,7 +127,7 @@ ReadMessage read_vote_request(const proto::VoteRequest& from) {
       .term = {from.term()}, .round = *round, .urgency = *urgency, .last = read_position(from.last())};
 }
 
-ReadMessage read_append(proto::AppendRequest& from, Entries& entries) {
+ReadMessage read_append(proto::AppendRequest& from, Entries& entries, std::uint64_t& request_bytes) {
   if (!from.has_previous()) return wrong("AppendRequest.previous is missing");
   raft::AppendRequest message{.term = {from.term()},
                               .previous = read_position(from.previous()),
@@ -142,6 +144,12 @@ ReadMessage read_append(proto::AppendRequest& from, Entries& entries) {
       return wrong("AppendRequest.entries: not consecutive after `previous`");
     }
     if (entry->term > message.term) return wrong("AppendRequest.entries: of a later term than the leader's");
+    if (entry->command != nullptr)
+      for (const machine::Request& request : entry->command->requests)
+        request_bytes += machine::size_bytes(request);
+    // Thousands of requests may share one long name. A leader has far less under way (raft::Options).
+    if (request_bytes > kFrameBytesMax)
+      return wrong("AppendRequest.entries: they stand for more than a frame may hold");
     entries.push_back({.entry = *entry, .encoded = std::make_shared<const std::string>(std::move(bytes))});
     message.entries.push_back(std::move(*entry));
   }
@@ -266,11 +274,13 @@ void write_message(const node::PeerMessage& from, EntryCache& cache, proto::Peer
       from);
 }
 
-std::expected<node::PeerMessage, WireError> read_message(proto::PeerMessage& from, Entries& entries) {
+std::expected<node::PeerMessage, WireError> read_message(proto::PeerMessage& from, Entries& entries,
+                                                         std::uint64_t& request_bytes) {
   switch (from.message_case()) {
     case proto::PeerMessage::kVoteRequest: return read_vote_request(from.vote_request());
     case proto::PeerMessage::kVoteReply: return read_vote_reply(from.vote_reply());
-    case proto::PeerMessage::kAppendRequest: return read_append(*from.mutable_append_request(), entries);
+    case proto::PeerMessage::kAppendRequest:
+      return read_append(*from.mutable_append_request(), entries, request_bytes);
     case proto::PeerMessage::kAppendReply:
       return raft::AppendReply{.term = {from.append_reply().term()},
                                .match = {from.append_reply().match()},

@@ -6,6 +6,8 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/node/command.h"
+#include "core/raft/raft.h"
 #include "core/wire/birth.h"
 #include "core/wire/crc32c.h"
 #include "core/wire/peer.pb.h"
@@ -124,6 +126,28 @@ TEST(Frame, AFewBytesDoNotStandForGigabytes) {
   const auto received = decode_envelope({.origin = kOrigin}, joined);
   ASSERT_FALSE(received.has_value());
   EXPECT_EQ(received.error().detail, "Envelope: its batches stand for more than a frame may hold");
+}
+
+TEST(Frame, AFewBytesOfEntriesDoNotEither) {
+  // A megabyte by what it says, three thousand bytes on the wire.
+  Command command;
+  command.requests.assign(960, {{}, machine::SequenceReserve{std::string(kNameBytesMax, 'n')}});
+  const auto shared = std::make_shared<const Command>(command);
+  const auto send = [&](std::size_t messages, std::uint64_t entries) {
+    raft::AppendRequest append;
+    append.term = Term{1};
+    for (std::uint64_t index = 1; index <= entries; ++index)
+      append.entries.push_back({.term = {1}, .index = {index}, .bytes = 0, .command = shared});
+    EntryCache cache(1U << 20U);
+    const std::vector<node::PeerMessage> all(messages, raft::Message{append});
+    return receive(encode_envelopes(kOrigin, all, cache).at(0));
+  };
+  // All that a leader may have under way.
+  EXPECT_TRUE(send((raft::Options{}.inflight_bytes_max + kEntryBytesMax) >> 20U, 1).has_value());
+  for (const auto& received : {send(1, 100), send(100, 1)}) {
+    ASSERT_FALSE(received.has_value());
+    EXPECT_EQ(received.error().detail, "AppendRequest.entries: they stand for more than a frame may hold");
+  }
 }
 
 RC_GTEST_PROP(FrameProperty, HandsBackTheBytesOfEveryEntry, ()) {
