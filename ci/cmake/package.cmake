@@ -27,6 +27,11 @@ set_target_properties(pawl_sim PROPERTIES EXPORT_NAME sim_parts)
 set_target_properties(pawl_for_others PROPERTIES EXPORT_NAME sim)
 set_target_properties(pawl_checker PROPERTIES EXPORT_NAME check)
 install(TARGETS ${exported} EXPORT pawl ARCHIVE DESTINATION lib/pawl)
+if(PAWL_LTO)
+  # Another version of g++ refuses what this one wrote for its linker.
+  install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND ${CMAKE_OBJCOPY} -R .gnu.lto_* -R .gnu.debuglto_*
+    \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/lib/pawl/$<TARGET_FILE_NAME:pawl_sim>\")")
+endif()
 install(EXPORT pawl NAMESPACE pawl:: DESTINATION lib/cmake/pawl FILE pawl-targets.cmake)
 
 install(DIRECTORY sim checker DESTINATION include/pawl FILES_MATCHING PATTERN "*.h" PATTERN "sim/pawl" EXCLUDE)

@@ -111,9 +111,13 @@ void Answers::booted(NodeId node, const node::Status& status) {
 
 void Answers::committed(const LogBook& logs) {
   if (model_.applied() == logs.committed_last()) return;
-  LogIndex oldest = model_.applied();
-  for (const auto& [client, attempt] : waiting_) oldest = std::min(oldest, attempt.since);
-  model_.keep_from(oldest);
+  // It only frees memory, and looks at all who wait: now and then is enough.
+  constexpr std::uint64_t kTidyEvery = 16;
+  if (model_.applied().value / kTidyEvery != logs.committed_last().value / kTidyEvery) {
+    LogIndex oldest = model_.applied();
+    for (const auto& [client, attempt] : waiting_) oldest = std::min(oldest, attempt.since);
+    model_.keep_from(oldest);
+  }
   while (model_.applied() < logs.committed_last()) {
     const LogIndex index = model_.applied().next();
     const Command* command = logs.committed_command(index);
