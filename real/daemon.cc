@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <boost/asio/post.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <chrono>
 #include <csignal>
@@ -21,6 +22,8 @@
 #include "real/edges/grpc/server.h"
 #include "real/edges/http/server.h"
 #include "real/edges/resp/server.h"
+#include "real/healing/healer.h"
+#include "real/healing/renewal.h"
 #include "real/host/host.h"
 #include "real/net/descriptors.h"
 #include "real/net/listener.h"
@@ -78,7 +81,7 @@ std::string advertised(const std::optional<Address>& told, const std::optional<A
   if (!listening) return "";
   Address address = told.value_or(*listening);
   if (address.port == 0 || !told) address.port = port;
-  if (address.host == "0.0.0.0" || address.host == "::" || address.host == "*") address.host = member.host;
+  if (is_wildcard(address)) address.host = member.host;
   return text_of(address);
 }
 
@@ -134,10 +137,60 @@ std::expected<std::optional<tcp::acceptor>, Failure> listen_if(boost::asio::io_c
   return std::optional<tcp::acceptor>(*std::move(acceptor));
 }
 
-}  // namespace
+/// How a node's life ends, if not by a failure.
+enum class End : std::uint8_t { Left, GaveUpFolder };
 
-std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& read_again) {
-  const Log log(config.log, config.id);
+std::expected<End, Failure> end_with_damage(const Folder& folder, const std::string& damage, const Log& log) {
+  log.error("the disk damaged {}; this node gives up its folder, and gets everything from the others",
+            damage);
+  if (const auto given_up = give_up(folder, damage); !given_up) return std::unexpected(given_up.error());
+  return End::GaveUpFolder;
+}
+
+std::string obstacle_to_healing(const Folder& folder, const Config& config) {
+  if (config.readmit == Readmit::Manual) return "it runs with --readmit manual";
+  // The others would wait for this very folder at their next start.
+  if (config.confirm == Confirm::Always) return "it runs with --confirm always";
+  return obstacle_to_renewal(folder);
+}
+
+/// Who cannot start has no vote to lose, and asks nobody.
+std::expected<End, Failure> heal_or_refuse(Failure failure, const Folder& folder, const Config& config,
+                                           const Log& log) {
+  if (failure.damage.empty()) return std::unexpected(std::move(failure));
+  const std::string obstacle = obstacle_to_healing(folder, config);
+  if (obstacle.empty()) return end_with_damage(folder, failure.damage, log);
+  failure.what += fmt::format(". It does not heal by itself, because {}", obstacle);
+  return std::unexpected(std::move(failure));
+}
+
+/// Of what the scrubber found: what a new folder is to heal.
+std::string healable(const std::string& damage, const Folder& folder, const Config& config, const Log& log) {
+  if (damage.empty()) return {};
+  if (const std::string obstacle = obstacle_to_healing(folder, config); !obstacle.empty()) {
+    log.warn("its folder is damaged and does not heal by itself, because {}", obstacle);
+    return {};
+  }
+  log.warn("its folder is damaged: it heals by itself as soon as the others can do without it");
+  return damage;
+}
+
+/// With all that must be there before its contents are read.
+std::expected<Folder, Failure> open_folder(const Config& config, const Log& log) {
+  auto folder = Folder::open(config.data, {.cluster = config.cluster, .node = config.id});
+  if (!folder) return folder;
+  const int without_room = folder->is_new() ? kExitCannotCreate : kExitDisk;
+  if (const auto room = Room::prepare(folder->path(), without_room); !room)
+    return std::unexpected(room.error());
+  const auto is_renewed = renew_if_given_up(*folder);
+  if (!is_renewed) return std::unexpected(is_renewed.error());
+  if (*is_renewed)
+    log.warn("what was damaged lies in {}: look after the disk, and remove that when this node votes again",
+             folder->path_of("damaged"));
+  return folder;
+}
+
+std::expected<End, Failure> live(const Config& config, const ReadAgain& read_again, const Log& log) {
   boost::asio::io_context loop(1);
   boost::asio::signal_set signals(loop, SIGTERM, SIGINT);
   boost::asio::signal_set hangups(loop, SIGHUP);
@@ -156,11 +209,8 @@ std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& r
   auto grpc_server = listen_grpc_if(config.grpc, limits.grpc, log);
   if (!grpc_server) return std::unexpected(grpc_server.error());
 
-  auto folder = Folder::open(config.data, {.cluster = config.cluster, .node = config.id});
+  auto folder = open_folder(config, log);
   if (!folder) return std::unexpected(folder.error());
-  const int without_room = folder->is_new() ? kExitCannotCreate : kExitDisk;
-  if (const auto room = Room::prepare(folder->path(), without_room); !room)
-    return std::unexpected(room.error());
   auto membership = Membership::open(*folder, config);
   if (!membership) return std::unexpected(membership.error());
   const Instant began = read_monotonic();
@@ -171,10 +221,10 @@ std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& r
     if (Host* host = serving) return host->fail(failure);
     stop_at_once(log, failure);
   });
-  if (!store) return std::unexpected(store.error());
+  if (!store) return heal_or_refuse(store.error(), *folder, config, log);
   const Instant opened = read_monotonic();
   auto boot = store->boot();
-  if (!boot) return std::unexpected(boot.error());
+  if (!boot) return heal_or_refuse(boot.error(), *folder, config, log);
   if (auto current = store->make_current(*folder); !current) return std::unexpected(current.error());
   log.info(
       "data in {}: term {}, log {} to {}, rows at {}, {} sequences, {} keys remembered; opened in {} ms, "
@@ -256,14 +306,39 @@ std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& r
     if (*grpc_server) (*grpc_server)->retire();
     host.retire();
   });
+  Healer healer(host, peers);
+  if (settings.readmits) host.add(healer);
+  const auto tell_healer = [&](const std::string& damage) {
+    boost::asio::post(loop, [&healer, it = healable(damage, *folder, config, log)] { healer.take(it); });
+  };
   const Scrubber scrubber(folder->log_path(), store->rows(), log,
-                          std::chrono::seconds(config.numbers.scrub_seconds));
+                          std::chrono::seconds(config.numbers.scrub_seconds), tell_healer);
   serving = &host;
   host.run();
   serving = nullptr;
   if (*grpc_server) (*grpc_server)->stop();
   log.info("left in peace");
   if (membership->is_removed()) return std::unexpected(Failure{kExitData, membership->removed_text()});
+  if (healer.left_for()) return end_with_damage(*folder, *healer.left_for(), log);
+  return End::Left;
+}
+
+}  // namespace
+
+std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& read_again) {
+  const Log log(config.log, config.id);
+  // Signals mean the same between two lives as within one.
+  boost::asio::io_context between(1);
+  const boost::asio::signal_set hangups(between, SIGHUP);
+  boost::asio::signal_set signals(between, SIGTERM, SIGINT);
+  bool is_asked_to_stop = false;
+  signals.async_wait([&](const boost::system::error_code&, int) { is_asked_to_stop = true; });
+  while (!is_asked_to_stop) {
+    const auto end = live(config, read_again, log);
+    if (!end) return std::unexpected(end.error());
+    if (*end == End::Left) break;
+    between.poll();
+  }
   return {};
 }
 

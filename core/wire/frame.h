@@ -65,6 +65,10 @@ struct Greeting {
   std::optional<raft::MembersSince> members{};
   /// What the receiver sends to this node arrives at this very process.
   bool hears_receiver = false;
+  /// Its folder is damaged, and it would give it up for a new one.
+  bool is_damaged = false;
+  /// Of a leader: the damaged member that the others can do without now.
+  NodeId spared{};
   bool operator==(const Greeting&) const = default;
 };
 

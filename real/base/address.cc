@@ -35,6 +35,10 @@ std::string text_of(const Address& address) {
                : fmt::format("{}:{}", address.host, address.port);
 }
 
+bool is_wildcard(const Address& address) {
+  return address.host == "0.0.0.0" || address.host == "::" || address.host == "*";
+}
+
 bool is_loopback(const Address& address) {
   const bool is_number = address.host.find_first_not_of("0123456789.") == std::string::npos;
   return address.host == "localhost" || address.host == "::1" ||

@@ -24,5 +24,7 @@ std::string text_of(const Address& address);
 
 /// Whether only this machine can reach it. Names other than localhost are not looked up, and taken not to be.
 bool is_loopback(const Address& address);
+/// Whether it means "all of this machine's": one can listen there, and nobody is found there.
+bool is_wildcard(const Address& address);
 
 }  // namespace pawl::real

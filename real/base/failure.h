@@ -27,6 +27,8 @@ struct Failure {
   std::string what;
   /// The disk is full and nothing else is wrong: the same may be tried again when there is room.
   bool lacks_room = false;
+  /// Where bytes were read without an error and are wrong, so that no later try can help; empty: nowhere.
+  std::string damage{};
 };
 
 }  // namespace pawl::real

@@ -175,14 +175,20 @@ std::expected<Folder, Failure> Folder::open(const std::string& path, Identity id
     return std::unexpected(written.error());
   }
   // What an interrupted first start left of log and rows was never used.
-  for (const std::string& unused : {folder.log_path(), folder.rows_path()}) {
+  if (auto cleared = folder.remove_log_and_rows(); !cleared) return std::unexpected(cleared.error());
+  return folder;
+}
+
+std::expected<void, Failure> Folder::remove_log_and_rows() const {
+  for (const std::string& unused : {log_path(), rows_path()}) {
+    std::error_code error;
     std::filesystem::remove_all(unused, error);
     if (error) {
       return std::unexpected(
           Failure{kExitCannotCreate, fmt::format("cannot clear {}: {}", unused, error.message())});
     }
   }
-  return folder;
+  return {};
 }
 
 std::expected<Folder, Failure> Folder::look(const std::string& path) {

@@ -8,6 +8,7 @@
 //   DIR/log/       the log (core/journal)
 //   DIR/rows/      the rows, in RocksDB
 //   DIR/reserve    room that is put by (room.h)
+//   DIR/damaged/   what was here when the disk damaged it (real/healing/renewal.h)
 //
 // docs/FORMATS.md says what is in them. A folder of another cluster, another node or another format is
 // refused before anything in it is touched.
@@ -58,6 +59,9 @@ class Folder {
   const std::string& path() const { return path_; }
   std::expected<std::string, Failure> read(const std::string& name) const;
   std::expected<void, Failure> write(const std::string& name, const std::string& text) const;
+
+  /// Only those of which nobody was told anything. Error: kExitCannotCreate.
+  std::expected<void, Failure> remove_log_and_rows() const;
 
   /// What is written from now on may be of the newest format: older programs are refused.
   std::expected<void, Failure> make_current();

@@ -46,13 +46,21 @@ std::expected<LogStore, Failure> LogStore::create(const std::string& path) {
 std::expected<LogStore, Failure> LogStore::open(const std::string& path, Access access) {
   auto files = SegmentFiles::open(path, kSegmentBytes, access);
   if (!files) return std::unexpected(files.error());
+  // A disk that is not mounted, or does not answer, may be sound tomorrow.
+  bool was_read = !files->ids().empty();
   auto found =
       journal::recover({.ids = files->ids(),
                         .segment_bytes = kSegmentBytes,
                         .read = [&](journal::SegmentId id, std::uint64_t offset, std::uint64_t bytes) {
-                          return files->read(id, offset, bytes);
+                          auto read = files->read(id, offset, bytes);
+                          was_read = was_read && read.has_value();
+                          return read;
                         }});
-  if (!found) return std::unexpected(damaged(path, found.error()));
+  if (!found) {
+    Failure failure = damaged(path, found.error());
+    if (was_read) failure.damage = fmt::format("{} ({})", path, found.error().what);
+    return std::unexpected(std::move(failure));
+  }
   for (const journal::TornArea& torn : found->torn) {
     if (access == Access::Look) break;
     if (auto blank = files->blank(torn); !blank) return std::unexpected(blank.error());

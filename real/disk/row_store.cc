@@ -87,6 +87,12 @@ Failure damaged(std::string_view what) {
   return {kExitDisk, fmt::format("the rows are damaged: {}; nothing was changed. {}", what, kDamageAdvice)};
 }
 
+Failure damaged(const rocksdb::Status& status) {
+  Failure failure = damaged(status.ToString());
+  if (status.IsCorruption()) failure.damage = fmt::format("the rows ({})", status.ToString());
+  return failure;
+}
+
 }  // namespace
 
 std::expected<RowStore, Failure> RowStore::open(const std::string& path, OpenMode mode,
@@ -121,14 +127,14 @@ std::expected<RowStore, Failure> RowStore::open(const std::string& path, OpenMod
                     "again. If that does not help: {}",
                     path, status.ToString(), kDamageAdvice)});
   }
-  return std::unexpected(damaged(status.ToString()));
+  return std::unexpected(damaged(status));
 }
 
 std::expected<wire::AppliedMark, Failure> RowStore::read(machine::StoredState& state) {
   wire::AppliedMark applied;
   std::string bytes;
   const rocksdb::Status status = database_->Get(careful(), kAppliedKey, &bytes);
-  if (!status.ok() && !status.IsNotFound()) return std::unexpected(damaged(status.ToString()));
+  if (!status.ok() && !status.IsNotFound()) return std::unexpected(damaged(status));
   if (status.ok()) {
     const auto mark = wire::decode_applied(bytes);
     if (!mark) return std::unexpected(damaged(mark.error().detail));
@@ -147,8 +153,7 @@ std::expected<wire::AppliedMark, Failure> RowStore::read(machine::StoredState& s
   const auto first = read_rows({}, middle, prefix, state);
   const auto second = other.get();
   if (!first || !second) return std::unexpected(first ? second.error() : first.error());
-  if (const rocksdb::Status sound = files.get(); !sound.ok())
-    return std::unexpected(damaged(sound.ToString()));
+  if (const rocksdb::Status sound = files.get(); !sound.ok()) return std::unexpected(damaged(sound));
   state.add(std::move(second_half));
   // That changes files, even of a database which was opened to be read.
   if (!only_looks_)
@@ -192,7 +197,7 @@ std::expected<void, Failure> RowStore::give_pages() {
     if (auto added = put(rows, prefix, batch); !added) return added;
     if (auto written = write(batch); !written) return written;
   }
-  if (!it->status().ok()) return std::unexpected(damaged(it->status().ToString()));
+  if (!it->status().ok()) return std::unexpected(damaged(it->status()));
   return {};
 }
 
@@ -229,7 +234,7 @@ std::expected<bool, Failure> RowStore::read_rows(std::string_view begin, std::st
     if (!row) return std::unexpected(damaged(row.error().detail));
     state.add(*std::move(row));
   }
-  if (!it->status().ok()) return std::unexpected(damaged(it->status().ToString()));
+  if (!it->status().ok()) return std::unexpected(damaged(it->status()));
   numbers.flush();
   return has_loose_requests;
 }
@@ -286,7 +291,7 @@ std::expected<void, Failure> RowStore::change_page(char prefix, std::span<const 
   const std::string key = prefix + wire::encode_page_key(changes.front().order);
   std::string before;
   const rocksdb::Status found = database_->Get(careful(), key, &before);
-  if (!found.ok() && !found.IsNotFound()) return std::unexpected(damaged(found.ToString()));
+  if (!found.ok() && !found.IsNotFound()) return std::unexpected(damaged(found));
   const auto after = wire::change_page(before, changes);
   if (!after) return std::unexpected(damaged(after.error().detail));
   if (!after->empty()) batch.Put(key, *after).PermitUncheckedError();
@@ -401,7 +406,7 @@ std::expected<node::RowsRead, Failure> RowStore::read(const node::ReadRows& want
     if (!row) return std::unexpected(damaged(row.error().detail));
     read.rows.push_back(*std::move(row));
   }
-  if (!it.status().ok()) return std::unexpected(damaged(it.status().ToString()));
+  if (!it.status().ok()) return std::unexpected(damaged(it.status()));
   read.is_final = !has_more();
   ++reading.part;
   reading.used_at = std::chrono::steady_clock::now();

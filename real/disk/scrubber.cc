@@ -21,9 +21,8 @@ constexpr std::string_view kLogAdvice =
     "Do not stop it before it says that the file is sound again: the log writes it over as it grows";
 /// All members hold the same rows, and the log here leads on from any that it still covers.
 constexpr std::string_view kRowsAdvice =
-    "It would not start again with this file: stop it and another member, put a copy of that one's folder "
-    "rows "
-    "in the place of this one's, and start both";
+    "It would not start again with this file. Unless it says that it heals: stop it and another member, put "
+    "a copy of that one's folder rows in the place of this one's, and start both";
 
 constexpr std::size_t kPieceBytes = 64U << 10U;
 /// 4 MiB a second.
@@ -59,11 +58,13 @@ class Scrubber::File {
 
 void Scrubber::FreeMemory::operator()(char* memory) const { std::free(memory); }
 
-Scrubber::Scrubber(std::string log_folder, const RowStore& rows, const Log& log, std::chrono::seconds every)
+Scrubber::Scrubber(std::string log_folder, const RowStore& rows, const Log& log, std::chrono::seconds every,
+                   Tell tell)
     : log_folder_(std::move(log_folder)),
       rows_(rows),
       log_(log),
       every_(every),
+      tell_(std::move(tell)),
       buffer_(static_cast<char*>(std::aligned_alloc(journal::kBlockBytes, kPieceBytes))),
       thread_([this] { run(); }) {}
 
@@ -86,6 +87,8 @@ void Scrubber::run() {
   while (rest(every_)) {
     look_at_log();
     look_at_rows();
+    std::erase_if(damaged_, [](const auto& each) { return ::access(each.first.c_str(), F_OK) != 0; });
+    tell_(damaged_.empty() ? "" : fmt::format("{} ({})", damaged_.begin()->first, damaged_.begin()->second));
   }
 }
 
@@ -107,6 +110,7 @@ std::optional<std::string> Scrubber::damage_in(const std::string& path, std::uin
     if (piece.empty()) {
       // A segment that went away meanwhile was one too many.
       const bool is_whole = offset >= kSegmentBytes || !file.is_open();
+      if (!is_whole && ++looks < kLooks && rest(kRestBetweenLooks)) continue;
       return is_whole ? std::nullopt
                       : std::optional(fmt::format("it cannot be read from byte {} on", offset));
     }
@@ -115,7 +119,7 @@ std::optional<std::string> Scrubber::damage_in(const std::string& path, std::uin
       const journal::SectorPlace place{{segment}, (offset + at) / journal::kSectorBytes};
       if (!journal::batch_of(piece.substr(at, journal::kSectorBytes), place)) damaged = offset + at;
     }
-    if (damaged && ++looks == kLooks) return fmt::format("byte {}", *damaged);
+    if (damaged && ++looks >= kLooks) return fmt::format("byte {}", *damaged);
     if (!rest(damaged ? kRestBetweenLooks : kRestAfterPiece)) return std::nullopt;
     if (damaged) continue;
     looks = 0;
@@ -124,11 +128,16 @@ std::optional<std::string> Scrubber::damage_in(const std::string& path, std::uin
 }
 
 void Scrubber::look_at_rows() {
-  for (const RowStore::Table& table : rows_.tables()) note(table.path, damage_in(table), kRowsAdvice);
+  for (const RowStore::Table& table : rows_.tables()) {
+    // One read that fails says little.
+    const bool is_suspect = damage_in(table).has_value();
+    note(table.path, is_suspect ? damage_in(table) : std::nullopt, kRowsAdvice);
+  }
 }
 
 std::optional<std::string> Scrubber::damage_in(const RowStore::Table& table) {
   const File file(table.path);
+  if (!file.is_open()) return std::nullopt;
   const auto checksum = rocksdb::GetFileChecksumGenCrc32cFactory()->CreateFileChecksumGenerator({});
   std::uint64_t offset = 0;
   while (true) {
@@ -146,7 +155,9 @@ std::optional<std::string> Scrubber::damage_in(const RowStore::Table& table) {
 
 void Scrubber::note(const std::string& path, const std::optional<std::string>& damage,
                     std::string_view advice) {
-  if (damage && damaged_.insert(path).second) {
+  // A file that was not read to its end is not sound.
+  if (!rest({})) return;
+  if (damage && damaged_.emplace(path, *damage).second) {
     log_.error("the disk damaged {} ({}); this node has in memory what was there, and goes on. {}", path,
                *damage, advice);
   } else if (!damage && damaged_.erase(path) > 0) {

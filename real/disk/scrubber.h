@@ -5,10 +5,11 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -20,8 +21,11 @@ namespace pawl::real {
 
 class Scrubber {
  public:
+  /// Hears after each pass, on the scrubber's thread, what is damaged; empty: nothing.
+  using Tell = std::function<void(const std::string& damage)>;
   /// A pass begins `every` so often; zero: never. `rows` must live longer.
-  Scrubber(std::string log_folder, const RowStore& rows, const Log& log, std::chrono::seconds every);
+  Scrubber(std::string log_folder, const RowStore& rows, const Log& log, std::chrono::seconds every,
+           Tell tell);
   ~Scrubber();
   Scrubber(const Scrubber&) = delete;
   Scrubber& operator=(const Scrubber&) = delete;
@@ -47,9 +51,10 @@ class Scrubber {
   const RowStore& rows_;
   Log log_;
   std::chrono::seconds every_;
+  Tell tell_;
   std::unique_ptr<char, FreeMemory> buffer_;
-  /// What was said to be damaged.
-  std::set<std::string> damaged_;
+  /// The files that were said to be damaged, and where.
+  std::map<std::string, std::string> damaged_;
   std::mutex mutex_;
   std::condition_variable changed_;
   bool is_stopped_ = false;

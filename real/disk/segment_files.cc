@@ -58,11 +58,17 @@ std::expected<SegmentFiles, Failure> SegmentFiles::open(const std::string& path,
     if (!id) continue;
     auto file = files.open_file(entry.path(), is_own ? O_RDWR : O_RDONLY);
     if (!file) return std::unexpected(file.error());
+    // The last process may have ended in a write whose bytes can be read and are not durable: what is read
+    // now will be acknowledged.
+    if (is_own && ::fdatasync(file->get()) != 0) return std::unexpected(failed("sync", entry.path()));
     files.files_.emplace(*id, *std::move(file));
   }
   if (error) {
     return std::unexpected(Failure{kExitDisk, fmt::format("cannot read {}: {}", path, error.message())});
   }
+  if (!is_own) return files;
+  // The same holds for the name of a segment.
+  if (auto synced = sync_folder(path, kExitDisk); !synced) return std::unexpected(synced.error());
   return files;
 }
 

@@ -42,6 +42,14 @@ std::expected<Store, Failure> Store::open(Folder& folder, std::function<void(Fai
   return Store(*std::move(log), *std::move(rows));
 }
 
+std::expected<void, Failure> Store::make_empty(const Folder& folder) {
+  if (auto cleared = folder.remove_log_and_rows(); !cleared) return cleared;
+  if (const auto log = make_log(folder); !log) return std::unexpected(log.error());
+  const auto rows = RowStore::open(folder.rows_path(), OpenMode::Create, [](const Failure&) {});
+  if (!rows) return std::unexpected(rows.error());
+  return sync_folder(folder.path(), kExitCannotCreate);
+}
+
 std::expected<node::Boot, Failure> Store::boot() {
   std::optional<DiskWrite> unfinished;
   auto boot = read(unfinished);

@@ -39,6 +39,9 @@ class Store {
   static std::expected<void, Failure> fill(Folder& folder, raft::LogPosition last, ClusterTime time,
                                            std::vector<machine::Row> rows);
 
+  /// Log and rows that hold nothing take the place of those that are there. Error: kExitCannotCreate.
+  static std::expected<void, Failure> make_empty(const Folder& folder);
+
   LogStore& log() { return log_; }
   RowStore& rows() { return rows_; }
 

@@ -276,9 +276,9 @@ void Host::receive(wire::ReceivedEnvelope envelope) {
   inputs_.emplace_back(std::move(envelope.input));
 }
 
-void Host::retire() {
+void Host::retire(std::string_view why) {
   if (retire_until_) return;
-  log_.info("asked to stop: finishes what is under way and hands over");
+  log_.info("{}: finishes what is under way and hands over", why);
   retire_until_ = read_monotonic() + kRetireMax;
   inputs_.emplace_back(node::Retire{});
 }

@@ -97,7 +97,7 @@ class Host final : public Edge {
   void run();
 
   /// Hands leadership over, finishes what is under way, at most for kRetireMax; then run() returns.
-  void retire();
+  void retire(std::string_view why = "asked to stop");
   /// The disk failed, or what it holds is wrong: the node hands over and ends. Any thread.
   void fail(Failure failure);
 
@@ -115,6 +115,7 @@ class Host final : public Edge {
   /// A peer's machine says that the peer's process is not there; the node learns it in this turn.
   void peer_gone(NodeId peer) { inputs_.emplace_back(node::PeerGone{peer}); }
   NodeStatus status() const;
+  const raft::Raft& raft() const { return node_.raft(); }
   const Meter& meter() const { return meter_; }
   ClientAddresses client_addresses(NodeId member) const;
 

@@ -257,9 +257,10 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
   app.add_flag_callback(
       "--alone", [&to] { to.set_alone(true); },
       "a new folder is a cluster of its own, though it has an --id or --peer");
-  text("readmit",
-       "who takes a member in again that comes back with an empty folder: auto, the leader; manual, whoever "
-       "says pawl member remove and add [auto]");
+  text(
+      "readmit",
+      "who takes a member in again that comes back with an empty folder: auto, the leader; manual, whoever "
+      "says pawl member remove and add. With auto a damaged folder is put aside and replaced so, too [auto]");
   text("confirm",
        "when a start asks all other members how far they are before this one votes: moved, if its folder is "
        "not where it was; always, where whole disks may be set back; never, if you know that no newer copy "

@@ -106,7 +106,9 @@ std::expected<void, Failure> take_flags(const std::string& path, const Config& c
     // Who was never a member is found where it says itself.
     const bool is_new_here =
         is_alone || (known.record.stage == birth::Stage::Guest && known.named_at == LogIndex{});
-    if (config.is_peer_given && is_new_here)
+    const bool says_less =
+        !is_alone && is_wildcard(config.peer) && config.peer.port == known.addresses.at(known.self.node).port;
+    if (config.is_peer_given && is_new_here && !says_less)
       take_news({{known.self.node, config.peer}}, known.given, known.addresses);
     return {};
   }

@@ -21,8 +21,7 @@ constexpr Duration kLastWordsMax = seconds(2);
 /// Who listens everywhere on its machine is found where it calls from.
 std::expected<Address, std::string> place_of(const std::string& told, const std::string& host) {
   auto address = parse_address(told);
-  if (address && (address->host == "0.0.0.0" || address->host == "::" || address->host == "*"))
-    address->host = host;
+  if (address && is_wildcard(*address)) address->host = host;
   return address;
 }
 
@@ -167,6 +166,8 @@ bool Peers::greeted(std::uint64_t reader, NodeId from, wire::Greeting greeting) 
   look_for_stranger(from, greeting, speaker.host);
   speaker.folder = greeting.birth.from;
   speaker.hears_this_node = greeting.hears_receiver;
+  speaker.is_damaged = greeting.is_damaged;
+  speaker.spared = greeting.spared;
   // A member greets again on the same connection when it has news.
   if (speaker.life != greeting.life) {
     speaker.life = greeting.life;
@@ -298,6 +299,28 @@ void Peers::count_newcomers() {
       newcomers_.push_back(reader.newcomer);
 }
 
+void Peers::tell_of_damage(bool is_damaged, NodeId spared) {
+  if (is_damaged == is_damaged_ && spared == spared_) return;
+  is_damaged_ = is_damaged;
+  spared_ = spared;
+  for (const auto& [node, link] : links_) tell(node);
+}
+
+std::vector<NodeId> Peers::damaged() const {
+  std::vector<NodeId> members;
+  for (const auto& [number, reader] : readers_)
+    if (reader.is_damaged) members.push_back(membership_.member_of(reader.folder));
+  return members;
+}
+
+NodeId Peers::spared_by(NodeId leader) const {
+  NodeId spared;
+  // Its newest connection counts.
+  for (const auto& [number, reader] : readers_)
+    if (reader.folder.node == node_of(leader)) spared = reader.spared;
+  return spared;
+}
+
 bool Peers::speaks(NodeId node) const {
   return std::ranges::any_of(readers_, [&](const auto& each) { return each.second.folder.node == node; });
 }
@@ -322,7 +345,9 @@ wire::Greeting Peers::greeting_now(NodeId member) const {
                           .peer_address = text_of(membership_.addresses().at(self_)),
                           .is_joining = membership_.is_joining(),
                           .was_member = membership_.was_member(),
-                          .hears_receiver = member != kNobody && speaks(member)};
+                          .hears_receiver = member != kNobody && speaks(member),
+                          .is_damaged = is_damaged_,
+                          .spared = spared_};
   if (membership_.has_begun()) greeting.members = membership_.told_to_others();
   return greeting;
 }

@@ -1,0 +1,141 @@
+// Goal: a member whose disk damaged its folder votes again without a hand, keeps what was damaged, and never
+// takes a vote away that its cluster needs. Method: bits flipped in the files of real nodes while clients
+// work.
+
+#include "real/healing/sparing.h"
+#include "tests/real/operating.h"
+
+namespace pawl::real {
+namespace {
+
+class Healing : public Operating {
+ protected:
+  void start_three(const std::string& scrub_seconds) {
+    const std::string members = "1=" + peer(1) + ",2=" + peer(2) + ",3=" + peer(3);
+    for (const int id : {1, 2, 3}) start(id, {"--members", members, "--scrub-seconds", scrub_seconds});
+    take_numbers();
+  }
+  void take_numbers() {
+    start_clients(2);
+    wait_for_more();
+    stop_clients();
+  }
+  void damage_log(int id) { flip(folder_of(id) + "/log/000001.segment", 4096 + 40); }
+  bool has_given_up(int id) const { return std::filesystem::exists(folder_of(id) + "/damaged/why"); }
+  void expect_healed(int id, int times = 1) {
+    const auto is_member_again = [&] {
+      const std::string log = nodes_[id]->log();
+      std::size_t at = 0;
+      for (int i = 0; i < times; ++i)
+        at = log.find("is a member of its cluster now", log.find("gives up its folder", at));
+      return at != std::string::npos;
+    };
+    EXPECT_TRUE(comes_true(is_member_again, std::chrono::seconds(180))) << logs();
+    expect(id, "member promote " + std::to_string(id), 0, "votes");
+    EXPECT_TRUE(has_given_up(id));
+  }
+};
+
+TEST_F(Healing, AStartPutsADamagedLogAsideOnceAndSaysWhyNotTwice) {
+  start_three("0");
+  stop(2);
+  damage_log(2);
+  start(2, {});
+  expect_healed(2);
+  expect(1, "inspect " + folder_of(2) + "/damaged", 74, "byte 4096");
+
+  stop(2);
+  damage_log(2);
+  start(2, {});
+  EXPECT_EQ(nodes_[2]->wait(), 74) << logs();
+  EXPECT_TRUE(nodes_[2]->log().contains("replace the disk, or remove " + folder_of(2) + "/damaged"))
+      << logs();
+  std::filesystem::remove_all(folder_of(2) + "/damaged");
+  start(2, {});
+  expect_healed(2, 2);
+  stop(1);
+  take_numbers();
+  expect_each_number_once();
+}
+
+TEST_F(Healing, WhatWasGivenUpCanBePutBackWholeAndNotInPart) {
+  namespace fs = std::filesystem;
+  start_three("0");
+  for (const int id : {2, 3}) stop(id);
+  damage_log(2);
+  start(2, {});
+  ASSERT_TRUE(nodes_[2]->log_comes_to_hold("knows an earlier data folder")) << logs();
+  stop(2);
+
+  const std::string data = folder_of(2);
+  fs::copy_file(data + "/damaged/members", data + "/members", fs::copy_options::overwrite_existing);
+  start(2, {});
+  EXPECT_EQ(nodes_[2]->wait(), 65) << logs();
+
+  fs::rename(data, data + ".new");
+  fs::rename(data + ".new/damaged", data);
+  // The same bit once more repairs it.
+  damage_log(2);
+  start(2, {"--confirm", "never"});
+  take_numbers();
+  expect_each_number_once();
+}
+
+TEST_F(Healing, WhoBeganAloneAndHasDamagedRowsDoesNotBeginAloneAgain) {
+  start(1, {"--alone"});
+  take_numbers();
+  for (const int id : {2, 3}) {
+    start(id, {"--join", peer(1)});
+    expect(1, "member add " + std::to_string(id), 0, "is a member");
+  }
+  for (const char* id : {"2", "3"}) expect(1, std::string("member promote ") + id, 0, "votes");
+  stop(1);
+  for (const auto& file : std::filesystem::directory_iterator(folder_of(1) + "/rows"))
+    if (file.path().filename().string().starts_with("MANIFEST")) flip(file.path(), 10);
+  start(1, {"--alone"});
+  expect_healed(1);
+  take_numbers();
+  expect_each_number_once();
+}
+
+TEST_F(Healing, RunningNodesKeepTheirVotesWhileTheyAreNeededAndThenHealOneByOne) {
+  start_three("1");
+  // Its connections stay open.
+  nodes_[3]->send_signal(SIGSTOP);
+  for (const int id : {1, 2}) damage_log(id);
+  for (const int id : {1, 2})
+    ASSERT_TRUE(nodes_[id]->log_comes_to_hold("as soon as the others can do without it")) << logs();
+  const std::chrono::nanoseconds long_enough(Sparing::kLeavingMax.ns);
+  EXPECT_FALSE(comes_true([&] { return has_given_up(1) || has_given_up(2); },
+                          std::chrono::duration_cast<std::chrono::seconds>(long_enough)))
+      << logs();
+  nodes_[3]->send_signal(SIGCONT);
+  for (const int id : {1, 2}) expect_healed(id);
+  stop(3);
+  take_numbers();
+  expect_each_number_once();
+  nodes_[1]->send_signal(SIGTERM);
+  EXPECT_EQ(nodes_[1]->wait(), 0) << logs();
+}
+
+const std::vector<NodeId> kThree{{1}, {2}, {3}};
+
+TEST(Sparing, NobodyGoesWhoseVoteIsNeeded) {
+  const raft::Configuration three{.voters = kThree, .outgoing = {}};
+  const raft::Configuration two{.voters = {{1}, {2}}, .outgoing = {}, .learners = {{3}}};
+  EXPECT_EQ(Sparing().choose({}, three, std::vector{NodeId{2}}, two.voters), kNobody);
+  EXPECT_EQ(Sparing().choose({}, two, two.voters, kThree), kNobody);
+  EXPECT_EQ(Sparing().choose({}, two, kThree, kThree), NodeId{3});
+}
+
+TEST(Sparing, WhoMayStillBeLeavingIsNotCountedOn) {
+  const raft::Configuration three{.voters = kThree, .outgoing = {}};
+  const std::vector other{NodeId{2}};
+  Sparing sparing;
+  EXPECT_EQ(sparing.choose({}, three, std::vector{NodeId{3}}, kThree), NodeId{3});
+  EXPECT_EQ(sparing.choose(Instant{} + seconds(1), three, other, kThree), kNobody);
+  EXPECT_EQ(sparing.choose(Instant{} + Sparing::kLeavingMax, three, other, kThree), NodeId{2});
+}
+
+}  // namespace
+}  // namespace pawl::real
