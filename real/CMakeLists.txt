@@ -39,6 +39,7 @@ pawl_library(pawl_real_host net/acceptor.cc net/descriptors.cc host/event_text.c
 pawl_library(pawl_real_resp_text edges/resp/commands.cc edges/resp/lease_command.cc edges/resp/lock_command.cc
              edges/resp/parser.cc edges/resp/reply.cc edges/resp/sequence_command.cc edges/resp/shape.cc
              LIBS pawl_machine pawl_base)
+pawl_parses(pawl_real_resp_text)
 pawl_library(pawl_real_resp edges/resp/asks.cc edges/resp/client_command.cc edges/resp/combiner.cc
              edges/resp/connection.cc edges/resp/connection_commands.cc edges/resp/listing.cc edges/resp/server.cc
              edges/resp/server_commands.cc edges/resp/server_facts.cc edges/resp/session.cc edges/resp/topology.cc

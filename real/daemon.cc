@@ -301,15 +301,18 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
   });
   peers.start();
 
-  signals.async_wait([&host, &grpc_server](const boost::system::error_code& error, int) {
-    if (error) return;
+  const auto retire = [&host, &grpc_server](std::string_view why) {
     if (*grpc_server) (*grpc_server)->retire();
-    host.retire();
+    host.retire(why);
+  };
+  signals.async_wait([retire](const boost::system::error_code& error, int) {
+    if (!error) retire("asked to stop");
   });
-  Healer healer(host, peers);
+  Healer healer(host, peers, [retire] { retire("the others can do without its damaged folder"); });
   if (settings.readmits) host.add(healer);
-  const auto tell_healer = [&](const std::string& damage) {
-    boost::asio::post(loop, [&healer, it = healable(damage, *folder, config, log)] { healer.take(it); });
+  const auto tell_healer = [&](Scrubber::Found found) {
+    found.what = healable(found.what, *folder, config, log);
+    boost::asio::post(loop, [&healer, found] { healer.take(found); });
   };
   const Scrubber scrubber(folder->log_path(), store->rows(), log,
                           std::chrono::seconds(config.numbers.scrub_seconds), tell_healer);

@@ -60,7 +60,9 @@ class Recovery {
     for (const auto step : {&Recovery::read_heads, &Recovery::choose_live, &Recovery::read_live,
                             &Recovery::judge_other_heads, &Recovery::finish}) {
       if (auto done = (this->*step)(); !done) {
-        return std::unexpected(Damage{.what = std::move(done.error()), .sound_to = replay_.last()});
+        return std::unexpected(Damage{.what = std::move(done.error()),
+                                      .sound_to = replay_.last(),
+                                      .is_of_later_version = is_of_later_version_});
       }
     }
     return std::move(found_);
@@ -73,6 +75,11 @@ class Recovery {
                                               std::string_view what) {
     return std::unexpected("segment " + std::to_string(segment.value) + ", byte " +
                            std::to_string(sector * kSectorBytes) + ": " + std::string(what));
+  }
+
+  std::unexpected<std::string> unknown(SegmentId segment, std::uint64_t sector, std::string_view what) {
+    is_of_later_version_ = true;
+    return damaged(segment, sector, what);
   }
 
   Step read_heads() {
@@ -90,7 +97,7 @@ class Recovery {
         const std::string contents = contents_of(*blocks, kBatchHeaderBytes + kRecordHeaderBytes);
         const auto record = decode_record(std::string_view(contents).substr(kBatchHeaderBytes));
         if (!record || record->kind != RecordKind::Segment) {
-          return damaged(id, 0, "the segment does not begin as one, which a later version wrote");
+          return unknown(id, 0, "the segment does not begin as one, which a later version wrote");
         }
         head.oldest = BatchNumber{record->number};
       }
@@ -160,7 +167,7 @@ class Recovery {
     std::string_view rest = std::string_view(contents).substr(kBatchHeaderBytes);
     while (!rest.empty()) {
       const auto record = decode_record(rest);
-      if (!record) return damaged(segment.id, sector, record.error());
+      if (!record) return unknown(segment.id, sector, record.error());
       if (auto taken = replay_.take(*record); !taken) return damaged(segment.id, sector, taken.error());
       if (record->kind == RecordKind::Entry) {
         segment.last_entry = std::max(segment.last_entry, LogIndex{record->number});
@@ -244,6 +251,7 @@ class Recovery {
   BatchNumber next_;
   Replay replay_;
   Recovered found_;
+  bool is_of_later_version_ = false;
 };
 
 }  // namespace

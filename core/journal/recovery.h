@@ -61,6 +61,8 @@ struct Damage {
   std::string what;
   /// The log is sound up to here; of later entries nobody knows.
   LogIndex sound_to;
+  /// Every checksum is right, and this version does not know what is said there: no disk is to blame.
+  bool is_of_later_version = false;
 };
 
 std::expected<Recovered, Damage> recover(const SegmentFiles& files);

@@ -24,6 +24,7 @@ add_library(pawl_wire_objects OBJECT api_calls.cc api_answers.cc birth.cc column
             messages.cc operations.cc outcomes.cc request_page.cc row.cc state_part.cc utf8.cc)
 target_link_libraries(pawl_wire_objects PRIVATE pawl_warnings pawl_wire_proto)
 pawl_core_library(pawl_wire $<TARGET_OBJECTS:pawl_wire_objects> LIBS pawl_wire_proto pawl_birth pawl_machine pawl_base)
+pawl_parses(pawl_wire_objects pawl_wire_proto)
 pawl_each_alone(pawl_wire_proto)
 pawl_together(pawl_wire_objects "^(birth|columns|entry|forwarded|frame|members|messages)"
               "^(locks|operations|outcomes|request_page|row|state_part)")

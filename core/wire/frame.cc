@@ -102,8 +102,9 @@ std::string encode_greeting(FrameOrigin origin, const Greeting& greeting) {
   to.set_is_joining(greeting.is_joining);
   to.set_was_member(greeting.was_member);
   to.set_hears_receiver(greeting.hears_receiver);
-  to.set_is_damaged(greeting.is_damaged);
-  to.set_spared(greeting.spared.value);
+  to.set_is_damaged(greeting.health.is_damaged);
+  to.set_spared(greeting.health.spared.value);
+  to.set_has_damaged_rows(greeting.health.has_damaged_rows);
   if (greeting.members) {
     write_members(greeting.members->members, *to.mutable_members());
     to.set_members_since(greeting.members->since.value);
@@ -192,8 +193,9 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
                     .is_joining = from.is_joining(),
                     .was_member = from.was_member(),
                     .hears_receiver = from.hears_receiver(),
-                    .is_damaged = from.is_damaged(),
-                    .spared = {from.spared()}};
+                    .health = {.is_damaged = from.is_damaged(),
+                               .has_damaged_rows = from.has_damaged_rows(),
+                               .spared = {from.spared()}}};
   if (from.has_members()) {
     auto members = read_members(from.members());
     if (!members) return std::unexpected(members.error());

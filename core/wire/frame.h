@@ -46,6 +46,17 @@ struct FrameHeader {
   bool operator==(const FrameHeader&) const = default;
 };
 
+/// What members tell each other about damaged folders.
+struct Health {
+  /// Its folder is damaged, and it would give it up for a new one.
+  bool is_damaged = false;
+  /// It would end if it had to give its state to somebody.
+  bool has_damaged_rows = false;
+  /// Of a leader: the damaged member that the others can do without now.
+  NodeId spared{};
+  bool operator==(const Health&) const = default;
+};
+
 /// What a node says of itself, first thing on every connection that it opens, and again when it changes.
 struct Greeting {
   /// Where clients find it, "host:port"; empty: it does not serve that protocol.
@@ -65,10 +76,7 @@ struct Greeting {
   std::optional<raft::MembersSince> members{};
   /// What the receiver sends to this node arrives at this very process.
   bool hears_receiver = false;
-  /// Its folder is damaged, and it would give it up for a new one.
-  bool is_damaged = false;
-  /// Of a leader: the damaged member that the others can do without now.
-  NodeId spared{};
+  Health health{};
   bool operator==(const Greeting&) const = default;
 };
 

@@ -56,6 +56,11 @@ std::expected<LogStore, Failure> LogStore::open(const std::string& path, Access 
                           was_read = was_read && read.has_value();
                           return read;
                         }});
+  if (!found && found.error().is_of_later_version) {
+    return std::unexpected(Failure{
+        kExitDisk, fmt::format("{}: {}; start the version that last ran on this folder; nothing was changed",
+                               path, found.error().what)});
+  }
   if (!found) {
     Failure failure = damaged(path, found.error());
     if (was_read) failure.damage = fmt::format("{} ({})", path, found.error().what);

@@ -31,6 +31,10 @@ constexpr std::chrono::microseconds kRestAfterPiece(15'625);
 constexpr int kLooks = 5;
 constexpr std::chrono::microseconds kRestBetweenLooks(20'000);
 
+std::string unreadable_from(std::uint64_t offset) {
+  return fmt::format("it cannot be read from byte {} on", offset);
+}
+
 }  // namespace
 
 /// Read past the cache, where the file system knows a way: what counts is what the disk has.
@@ -46,10 +50,12 @@ class Scrubber::File {
     if (descriptor_ >= 0) ::close(descriptor_);
   }
   bool is_open() const { return descriptor_ >= 0; }
-  /// What is there of the piece that begins at `offset`; empty at the end, and if it cannot be read.
-  std::string_view read(char* buffer, std::uint64_t offset, std::size_t bytes = kPieceBytes) const {
+  /// What is there of the piece that begins at `offset`; empty at the end; none if it cannot be read.
+  std::optional<std::string_view> read(char* buffer, std::uint64_t offset,
+                                       std::size_t bytes = kPieceBytes) const {
     const ssize_t count = ::pread(descriptor_, buffer, bytes, static_cast<off_t>(offset));
-    return {buffer, count > 0 ? static_cast<std::size_t>(count) : 0};
+    if (count < 0) return std::nullopt;
+    return std::string_view(buffer, static_cast<std::size_t>(count));
   }
 
  private:
@@ -87,9 +93,18 @@ void Scrubber::run() {
   while (rest(every_)) {
     look_at_log();
     look_at_rows();
-    std::erase_if(damaged_, [](const auto& each) { return ::access(each.first.c_str(), F_OK) != 0; });
-    tell_(damaged_.empty() ? "" : fmt::format("{} ({})", damaged_.begin()->first, damaged_.begin()->second));
+    tell_(sum_up());
   }
+}
+
+Scrubber::Found Scrubber::sum_up() {
+  std::erase_if(damaged_, [](const auto& each) { return ::access(each.first.c_str(), F_OK) != 0; });
+  Found found;
+  for (const auto& [path, damage] : damaged_) {
+    if (found.what.empty() && damage.was_read) found.what = fmt::format("{} ({})", path, damage.where);
+    found.is_in_rows = found.is_in_rows || !path.starts_with(log_folder_);
+  }
+  return found;
 }
 
 void Scrubber::look_at_log() {
@@ -101,25 +116,25 @@ void Scrubber::look_at_log() {
 }
 
 /// Every sector of a segment is valid at any time, whoever wrote it and whether or not it still counts.
-std::optional<std::string> Scrubber::damage_in(const std::string& path, std::uint64_t segment) {
+std::optional<Scrubber::Damage> Scrubber::damage_in(const std::string& path, std::uint64_t segment) {
   const File file(path);
   std::uint64_t offset = 0;
   int looks = 0;
   while (true) {
-    const std::string_view piece = file.read(buffer_.get(), offset);
+    const auto read = file.read(buffer_.get(), offset);
+    const std::string_view piece = read.value_or("");
     if (piece.empty()) {
       // A segment that went away meanwhile was one too many.
       const bool is_whole = offset >= kSegmentBytes || !file.is_open();
       if (!is_whole && ++looks < kLooks && rest(kRestBetweenLooks)) continue;
-      return is_whole ? std::nullopt
-                      : std::optional(fmt::format("it cannot be read from byte {} on", offset));
+      return is_whole ? std::nullopt : std::optional(Damage{unreadable_from(offset), read.has_value()});
     }
     std::optional<std::uint64_t> damaged;
     for (std::uint64_t at = 0; at < piece.size() && !damaged; at += journal::kSectorBytes) {
       const journal::SectorPlace place{{segment}, (offset + at) / journal::kSectorBytes};
       if (!journal::batch_of(piece.substr(at, journal::kSectorBytes), place)) damaged = offset + at;
     }
-    if (damaged && ++looks >= kLooks) return fmt::format("byte {}", *damaged);
+    if (damaged && ++looks >= kLooks) return Damage{fmt::format("byte {}", *damaged)};
     if (!rest(damaged ? kRestBetweenLooks : kRestAfterPiece)) return std::nullopt;
     if (damaged) continue;
     looks = 0;
@@ -135,31 +150,33 @@ void Scrubber::look_at_rows() {
   }
 }
 
-std::optional<std::string> Scrubber::damage_in(const RowStore::Table& table) {
+std::optional<Scrubber::Damage> Scrubber::damage_in(const RowStore::Table& table) {
   const File file(table.path);
   if (!file.is_open()) return std::nullopt;
   const auto checksum = rocksdb::GetFileChecksumGenCrc32cFactory()->CreateFileChecksumGenerator({});
   std::uint64_t offset = 0;
   while (true) {
-    const std::string_view piece = file.read(buffer_.get(), offset);
-    if (piece.empty()) break;
-    checksum->Update(piece.data(), piece.size());
-    offset += piece.size();
+    const auto piece = file.read(buffer_.get(), offset);
+    if (!piece) return Damage{.where = unreadable_from(offset), .was_read = false};
+    if (piece->empty()) break;
+    checksum->Update(piece->data(), piece->size());
+    offset += piece->size();
+    // The end. A direct read that begins there, in the middle of a sector, may be refused.
+    if (offset % journal::kSectorBytes != 0) break;
     if (!rest(kRestAfterPiece)) return std::nullopt;
   }
   checksum->Finalize();
   // A table that went away meanwhile was merged into another.
   if (checksum->GetChecksum() == table.checksum || !std::filesystem::exists(table.path)) return std::nullopt;
-  return "its checksum";
+  return Damage{"its checksum"};
 }
 
-void Scrubber::note(const std::string& path, const std::optional<std::string>& damage,
-                    std::string_view advice) {
+void Scrubber::note(const std::string& path, const std::optional<Damage>& damage, std::string_view advice) {
   // A file that was not read to its end is not sound.
   if (!rest({})) return;
-  if (damage && damaged_.emplace(path, *damage).second) {
+  if (damage && damaged_.insert_or_assign(path, *damage).second) {
     log_.error("the disk damaged {} ({}); this node has in memory what was there, and goes on. {}", path,
-               *damage, advice);
+               damage->where, advice);
   } else if (!damage && damaged_.erase(path) > 0) {
     log_.info("{} is sound again", path);
   }

@@ -21,8 +21,14 @@ namespace pawl::real {
 
 class Scrubber {
  public:
-  /// Hears after each pass, on the scrubber's thread, what is damaged; empty: nothing.
-  using Tell = std::function<void(const std::string& damage)>;
+  struct Found {
+    /// A file whose bytes are wrong; empty: there is none. One that does not answer may do so tomorrow.
+    std::string what;
+    /// Some file of the rows is wrong, or does not answer.
+    bool is_in_rows = false;
+  };
+  /// Hears after each pass, on the scrubber's thread.
+  using Tell = std::function<void(Found)>;
   /// A pass begins `every` so often; zero: never. `rows` must live longer.
   Scrubber(std::string log_folder, const RowStore& rows, const Log& log, std::chrono::seconds every,
            Tell tell);
@@ -36,14 +42,20 @@ class Scrubber {
     void operator()(char* memory) const;
   };
 
+  struct Damage {
+    std::string where;
+    bool was_read = true;
+  };
+
   void run();
+  Found sum_up();
   void look_at_log();
   void look_at_rows();
-  /// What is wrong with the file, in words; none: it is sound.
-  std::optional<std::string> damage_in(const std::string& path, std::uint64_t segment);
-  std::optional<std::string> damage_in(const RowStore::Table& table);
+  /// None: the file is sound.
+  std::optional<Damage> damage_in(const std::string& path, std::uint64_t segment);
+  std::optional<Damage> damage_in(const RowStore::Table& table);
   /// Says that a file is damaged, with what to do, or that it no longer is.
-  void note(const std::string& path, const std::optional<std::string>& damage, std::string_view advice);
+  void note(const std::string& path, const std::optional<Damage>& damage, std::string_view advice);
   /// False if it is to stop.
   bool rest(std::chrono::microseconds time);
 
@@ -54,7 +66,7 @@ class Scrubber {
   Tell tell_;
   std::unique_ptr<char, FreeMemory> buffer_;
   /// The files that were said to be damaged, and where.
-  std::map<std::string, std::string> damaged_;
+  std::map<std::string, Damage> damaged_;
   std::mutex mutex_;
   std::condition_variable changed_;
   bool is_stopped_ = false;

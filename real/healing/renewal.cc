@@ -63,13 +63,20 @@ std::expected<void, Failure> keep_evidence(const Folder& folder) {
 std::expected<void, Failure> refuse_a_mixture(const Folder& folder, const std::string& evidence) {
   const auto own = read_known(folder, "members");
   const auto old = read_known(folder, evidence + "/members");
-  if (!own || !old || own->self != old->self || ::access(folder.log_path().c_str(), F_OK) != 0) return {};
+  const auto is_there = [&](const std::string& name) {
+    return ::access(folder.path_of(name).c_str(), F_OK) == 0;
+  };
+  const bool was_copied = own && old && own->self == old->self;
+  // `mv` takes the files, and leaves the folders that have a namesake.
+  const bool was_moved =
+      evidence == kEvidence && is_there(evidence + "/log") && !is_there(evidence + "/members");
+  if (!(was_copied || was_moved) || !is_there("log")) return {};
   return std::unexpected(Failure{
       kExitData,
-      fmt::format(
-          "{} is that of the folder which was given up. If its log and rows were put back with it, move {} "
-          "out of the way; else start this node with a new folder and --join; nothing was touched",
-          folder.path_of("members"), folder.path_of(evidence))});
+      fmt::format("{} seems to be that of the folder which was given up. If its log and rows were put back "
+                  "with it, move {} "
+                  "out of the way; else start this node with a new folder and --join; nothing was touched",
+                  folder.path_of("members"), folder.path_of(evidence))});
 }
 
 /// The new incarnation comes first: an empty log never stands under the name of who has promised something.

@@ -7,6 +7,7 @@
 
 #include "core/base/time.h"
 #include "core/raft/quorum.h"
+#include "core/wire/frame.h"
 
 namespace pawl::real {
 
@@ -15,20 +16,28 @@ class Sparing {
   /// Who was told that it may go has gone by then, and is missed.
   static constexpr Duration kLeavingMax = seconds(10);
 
-  /// One of `damaged` without whom those who are `answering` are most of the voters; else kNobody. `members`
-  /// are committed, and in no change.
-  NodeId choose(Instant now, const raft::Configuration& members, std::span<const NodeId> damaged,
-                std::span<const NodeId> answering) {
+  struct Member {
+    NodeId id;
+    wire::Health health{};
+    bool answers = true;
+  };
+
+  /// The first damaged one of `all` without whom those that can be counted on are most of the voters; else
+  /// kNobody. `members` are committed, and in no change.
+  NodeId choose(Instant now, const raft::Configuration& members, std::span<const Member> all) {
     const bool is_one_leaving = now < leaving_until_ && members.is_member(leaving_);
-    for (const NodeId one : damaged) {
-      if (!members.is_member(one) || (is_one_leaving && one != leaving_)) continue;
+    for (const Member& one : all) {
+      if (!one.health.is_damaged || !members.is_member(one.id) || (is_one_leaving && one.id != leaving_))
+        continue;
       const auto stays = [&](NodeId voter) {
-        return voter != one && std::ranges::count(answering, voter) > 0 ? raft::Ballot::Granted
-                                                                        : raft::Ballot::Missing;
+        const auto it = std::ranges::find(all, voter, &Member::id);
+        // The new folder will need somebody's rows, and who reads damaged ones ends.
+        const bool counts = voter != one.id && it != all.end() && it->answers && !it->health.has_damaged_rows;
+        return counts ? raft::Ballot::Granted : raft::Ballot::Missing;
       };
       if (raft::vote_result(members, stays) != raft::VoteResult::Won) continue;
       leaving_until_ = now + kLeavingMax;
-      return leaving_ = one;
+      return leaving_ = one.id;
     }
     return kNobody;
   }

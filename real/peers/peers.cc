@@ -166,8 +166,7 @@ bool Peers::greeted(std::uint64_t reader, NodeId from, wire::Greeting greeting) 
   look_for_stranger(from, greeting, speaker.host);
   speaker.folder = greeting.birth.from;
   speaker.hears_this_node = greeting.hears_receiver;
-  speaker.is_damaged = greeting.is_damaged;
-  speaker.spared = greeting.spared;
+  speaker.health = greeting.health;
   // A member greets again on the same connection when it has news.
   if (speaker.life != greeting.life) {
     speaker.life = greeting.life;
@@ -299,26 +298,17 @@ void Peers::count_newcomers() {
       newcomers_.push_back(reader.newcomer);
 }
 
-void Peers::tell_of_damage(bool is_damaged, NodeId spared) {
-  if (is_damaged == is_damaged_ && spared == spared_) return;
-  is_damaged_ = is_damaged;
-  spared_ = spared;
+void Peers::tell_of(const wire::Health& health) {
+  if (std::exchange(health_, health) == health) return;
   for (const auto& [node, link] : links_) tell(node);
 }
 
-std::vector<NodeId> Peers::damaged() const {
-  std::vector<NodeId> members;
+std::map<NodeId, wire::Health> Peers::health() const {
+  std::map<NodeId, wire::Health> told;
+  // Of one that has not greeted yet nothing is known; else a member's newest connection counts.
   for (const auto& [number, reader] : readers_)
-    if (reader.is_damaged) members.push_back(membership_.member_of(reader.folder));
-  return members;
-}
-
-NodeId Peers::spared_by(NodeId leader) const {
-  NodeId spared;
-  // Its newest connection counts.
-  for (const auto& [number, reader] : readers_)
-    if (reader.folder.node == node_of(leader)) spared = reader.spared;
-  return spared;
+    if (reader.folder.node != kNobody) told[membership_.member_of(reader.folder)] = reader.health;
+  return told;
 }
 
 bool Peers::speaks(NodeId node) const {
@@ -346,8 +336,7 @@ wire::Greeting Peers::greeting_now(NodeId member) const {
                           .is_joining = membership_.is_joining(),
                           .was_member = membership_.was_member(),
                           .hears_receiver = member != kNobody && speaks(member),
-                          .is_damaged = is_damaged_,
-                          .spared = spared_};
+                          .health = health_};
   if (membership_.has_begun()) greeting.members = membership_.told_to_others();
   return greeting;
 }

@@ -45,11 +45,10 @@ class Peers final : public Mail {
   std::vector<Guest> guests() const override;
   const std::vector<NodeId>& newcomers() const override { return newcomers_; }
 
-  /// Whether this node would give up its folder, and which member it, as a leader, lets do so.
-  void tell_of_damage(bool is_damaged, NodeId spared);
-  /// The same, as those who are connected say it.
-  std::vector<NodeId> damaged() const;
-  NodeId spared_by(NodeId leader) const;
+  /// Tells all others, if it is news.
+  void tell_of(const wire::Health& health);
+  /// By member, of those who are connected.
+  std::map<NodeId, wire::Health> health() const;
 
  private:
   /// A node that speaks to this one and is found where it says itself: it is no member, or one that knows
@@ -125,8 +124,7 @@ class Peers final : public Mail {
     /// Who it is to its cluster, which does not know its folder; kNobody: it does.
     NodeId newcomer{};
     bool hears_this_node = false;
-    bool is_damaged = false;
-    NodeId spared{};
+    wire::Health health{};
   };
   std::map<std::uint64_t, Reader> readers_;
   std::vector<NodeId> newcomers_;
@@ -140,8 +138,7 @@ class Peers final : public Mail {
   Seldom seldom_;
   std::string logged_birth_;
   bool has_left_ = false;
-  bool is_damaged_ = false;
-  NodeId spared_;
+  wire::Health health_;
   /// What was refused and why, so that each is logged once.
   std::set<std::string> complaints_;
 };

@@ -46,6 +46,16 @@ TEST(Format, OfALaterVersionIsRefused) {
   EXPECT_EQ(decode_record(group).error(), "a record is of group 1, which a later version wrote");
 }
 
+TEST(Format, OfALaterVersionIsNotTakenForWhatADiskDid) {
+  MemoryFiles files;
+  Journal journal(kSegmentBytes, {});
+  journal.add({.kind = static_cast<RecordKind>(7), .term = {}, .number = 0, .content = {}});
+  while (const auto write = journal.next_write()) files.write(*write);
+  EXPECT_TRUE(files.recover().error().is_of_later_version);
+  files.files.at(SegmentId{1})[kBlockBytes + 40] ^= 1;
+  EXPECT_FALSE(files.recover().error().is_of_later_version);
+}
+
 TEST(Format, CutOffRecordsAreRefused) {
   const std::string sound = encode_header(entry(1, 1, "hello")) + "hello";
   for (std::size_t bytes = 0; bytes < sound.size(); ++bytes) {

@@ -71,6 +71,10 @@ TEST_F(Healing, WhatWasGivenUpCanBePutBackWholeAndNotInPart) {
   fs::copy_file(data + "/damaged/members", data + "/members", fs::copy_options::overwrite_existing);
   start(2, {});
   EXPECT_EQ(nodes_[2]->wait(), 65) << logs();
+  fs::rename(data + "/damaged/members", data + "/members");
+  start(2, {"--confirm", "never"});
+  EXPECT_EQ(nodes_[2]->wait(), 65) << logs();
+  fs::rename(data + "/members", data + "/damaged/members");
 
   fs::rename(data, data + ".new");
   fs::rename(data + ".new/damaged", data);
@@ -105,7 +109,8 @@ TEST_F(Healing, RunningNodesKeepTheirVotesWhileTheyAreNeededAndThenHealOneByOne)
   for (const int id : {1, 2}) damage_log(id);
   for (const int id : {1, 2})
     ASSERT_TRUE(nodes_[id]->log_comes_to_hold("as soon as the others can do without it")) << logs();
-  const std::chrono::nanoseconds long_enough(Sparing::kLeavingMax.ns);
+  // A new leader spares nobody at first.
+  const std::chrono::nanoseconds long_enough((Sparing::kLeavingMax + seconds(4)).ns);
   EXPECT_FALSE(comes_true([&] { return has_given_up(1) || has_given_up(2); },
                           std::chrono::duration_cast<std::chrono::seconds>(long_enough)))
       << logs();
@@ -118,23 +123,30 @@ TEST_F(Healing, RunningNodesKeepTheirVotesWhileTheyAreNeededAndThenHealOneByOne)
   EXPECT_EQ(nodes_[1]->wait(), 0) << logs();
 }
 
-const std::vector<NodeId> kThree{{1}, {2}, {3}};
+using Members = std::vector<Sparing::Member>;
+const raft::Configuration kThree{.voters = {{1}, {2}, {3}}, .outgoing = {}};
+constexpr wire::Health kBadLog{.is_damaged = true};
+constexpr wire::Health kBadRows{.is_damaged = true, .has_damaged_rows = true};
 
 TEST(Sparing, NobodyGoesWhoseVoteIsNeeded) {
-  const raft::Configuration three{.voters = kThree, .outgoing = {}};
   const raft::Configuration two{.voters = {{1}, {2}}, .outgoing = {}, .learners = {{3}}};
-  EXPECT_EQ(Sparing().choose({}, three, std::vector{NodeId{2}}, two.voters), kNobody);
-  EXPECT_EQ(Sparing().choose({}, two, two.voters, kThree), kNobody);
-  EXPECT_EQ(Sparing().choose({}, two, kThree, kThree), NodeId{3});
+  EXPECT_EQ(Sparing().choose({}, kThree, Members{{{1}}, {{2}, kBadLog}, {.id = {3}, .answers = false}}),
+            kNobody);
+  EXPECT_EQ(Sparing().choose({}, two, Members{{{1}, kBadLog}, {{2}, kBadLog}, {{3}}}), kNobody);
+  EXPECT_EQ(Sparing().choose({}, two, Members{{{1}, kBadLog}, {{2}, kBadLog}, {{3}, kBadLog}}), NodeId{3});
+}
+
+TEST(Sparing, WhoCouldNotGiveItsRowsIsNotCountedOn) {
+  EXPECT_EQ(Sparing().choose({}, kThree, Members{{{1}, kBadLog}, {{2}, kBadRows}, {{3}}}), NodeId{2});
+  EXPECT_EQ(Sparing().choose({}, kThree, Members{{{1}, kBadRows}, {{2}, kBadRows}, {{3}}}), kNobody);
 }
 
 TEST(Sparing, WhoMayStillBeLeavingIsNotCountedOn) {
-  const raft::Configuration three{.voters = kThree, .outgoing = {}};
-  const std::vector other{NodeId{2}};
+  const Members later{{{1}}, {{2}, kBadLog}, {{3}}};
   Sparing sparing;
-  EXPECT_EQ(sparing.choose({}, three, std::vector{NodeId{3}}, kThree), NodeId{3});
-  EXPECT_EQ(sparing.choose(Instant{} + seconds(1), three, other, kThree), kNobody);
-  EXPECT_EQ(sparing.choose(Instant{} + Sparing::kLeavingMax, three, other, kThree), NodeId{2});
+  EXPECT_EQ(sparing.choose({}, kThree, Members{{{1}}, {{2}}, {{3}, kBadLog}}), NodeId{3});
+  EXPECT_EQ(sparing.choose(Instant{} + seconds(1), kThree, later), kNobody);
+  EXPECT_EQ(sparing.choose(Instant{} + Sparing::kLeavingMax, kThree, later), NodeId{2});
 }
 
 }  // namespace
