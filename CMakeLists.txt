@@ -62,7 +62,7 @@ if(PAWL_FUZZ)
     message(FATAL_ERROR "PAWL_FUZZ needs clang++ (libFuzzer is part of it): use the preset 'fuzz'")
   endif()
   # The fuzzer is guided by coverage of the code under test, not only of the target's own file.
-  add_compile_options(-fsanitize=fuzzer-no-link)
+  add_compile_options(-fsanitize-coverage=inline-8bit-counters,pc-table)
 endif()
 
 if(PAWL_COVERAGE)

@@ -18,6 +18,7 @@ pawl_library(pawl_checker_history
   LIBS pawl_fmt)
 
 pawl_hot(pawl_checker_history)
+pawl_parses(pawl_checker_history)
 add_subdirectory(decide)
 add_subdirectory(transactions)
 add_subdirectory(workloads)

@@ -73,6 +73,21 @@ function(pawl_hot)
   endforeach()
 endfunction()
 
+# pawl_cold(TARGETS...): what runs once, as the story of a test does. Optimising it takes longer than it ever runs.
+function(pawl_cold)
+  foreach(target IN LISTS ARGN)
+    target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og> $<$<CONFIG:Sanitize>:-O0>)
+  endforeach()
+endfunction()
+
+# pawl_parses(TARGETS...): what reads a fuzzer's bytes tells it with what they are compared. That is a call for each comparison,
+# so all other code only tells where it ran.
+function(pawl_parses)
+  foreach(target IN LISTS ARGN)
+    target_compile_options(${target} PRIVATE $<$<BOOL:${PAWL_FUZZ}>:-fsanitize=fuzzer-no-link>)
+  endforeach()
+endfunction()
+
 # pawl_program(NAME SOURCES... [LIBS libs...]): a program, built into bin/.
 function(pawl_program name)
   cmake_parse_arguments(ARG "" "" "LIBS" ${ARGN})
@@ -80,15 +95,19 @@ function(pawl_program name)
   target_link_libraries(${name} PRIVATE pawl_warnings ${ARG_LIBS})
 endfunction()
 
-# pawl_test(NAME SOURCES... [LIBS libs...] [LABELS labels...]): a GoogleTest program that is one ctest entry.
+# pawl_test(NAME SOURCES... [COMPUTES] [LIBS libs...] [LABELS labels...]): a GoogleTest program that is one ctest entry.
+# Its own code is cold, unless it COMPUTES: searches, exhausts, or holds a simulator's templates.
 # The label `threads` is for what runs more than one: ThreadSanitizer is asked about these alone (target `threaded_tests`),
 # for the core has no threads (tests/layers holds it to that), and one thread races with nobody.
 function(pawl_test name)
-  cmake_parse_arguments(ARG "" "" "LIBS;LABELS" ${ARGN})
+  cmake_parse_arguments(ARG "COMPUTES" "" "LIBS;LABELS" ${ARGN})
   find_package(GTest REQUIRED)
   add_executable(${name} ${ARG_UNPARSED_ARGUMENTS})
   target_link_libraries(${name} PRIVATE pawl_warnings ${ARG_LIBS} GTest::gmock GTest::gtest_main)
   target_compile_definitions(${name} PRIVATE PAWL_SOURCE_DIR="${CMAKE_SOURCE_DIR}" PAWL_BIN_DIR="${CMAKE_BINARY_DIR}/bin")
+  if(NOT ARG_COMPUTES)
+    pawl_cold(${name})
+  endif()
   add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_BINARY_DIR})
   set_tests_properties(${name} PROPERTIES LABELS "${ARG_LABELS}" TIMEOUT 900)
   if("threads" IN_LIST ARG_LABELS)
@@ -106,6 +125,7 @@ function(pawl_fuzzer name)
   cmake_parse_arguments(ARG "" "" "LIBS" ${ARGN})
   add_executable(${name} ${ARG_UNPARSED_ARGUMENTS})
   target_link_libraries(${name} PRIVATE pawl_warnings ${ARG_LIBS} -fsanitize=fuzzer)
+  pawl_parses(${name})
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/fuzzers)
   if(NOT TARGET fuzzers)
     add_custom_target(fuzzers)

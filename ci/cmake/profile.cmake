@@ -23,6 +23,8 @@ elseif(PAWL_LTO AND PAWL_MARKS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     # Effects are some hundred bytes of zeros at each step, for which `rep stos` takes longer to begin than a loop to end.
     list(APPEND flags -mmemset-strategy=vector_loop:1024:noalign,libcall:-1:noalign)
+    # Many of Intel's processors decode a jump anew each time if it lies across 32 bytes.
+    list(APPEND flags -Wa,-mbranches-within-32B-boundaries)
   endif()
   # The objects hold their machine code as well: that is what tests link, and all that is installed (package.cmake).
   set_property(TARGET ${stepping} pawl-sim APPEND PROPERTY COMPILE_OPTIONS ${flags} -ffat-lto-objects)

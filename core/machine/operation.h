@@ -87,6 +87,9 @@ struct RequestLimits {
   std::int64_t reserve_count_max = kReserveCountMax;
   std::uint64_t list_page_max = kListPageMax;
   std::uint64_t transaction_bytes_max = kTransactionBytesMax;
+  std::uint64_t keyed_steps_max = kKeyedStepsMax;
+  std::uint64_t lock_holders_max = kLockHoldersMax;
+  Duration lease_max = kLeaseMax;
 };
 
 /// Whether the request is well formed: names, keys, counts and parameters within the limits. A request that

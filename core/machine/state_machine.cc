@@ -21,8 +21,9 @@ Outcome StateMachine::refuse_unguarded(const Guard& guard, Standing standing) {
 
 StateMachine::StateMachine(const Retention& retention) : StateMachine(retention, StoredState{}) {}
 
-StateMachine::StateMachine(const Retention& retention, StoredState stored)
-    : answered_(retention, stored.head, std::move(stored.requests)),
+StateMachine::StateMachine(const Retention& retention, StoredState stored, std::uint64_t locks_under_one_max)
+    : locks_under_one_max_(locks_under_one_max),
+      answered_(retention, stored.head, std::move(stored.requests)),
       next_incarnation_(stored.head.next_incarnation),
       saved_head_(head()),
       head_digest_(digest_of(saved_head_)) {

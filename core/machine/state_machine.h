@@ -25,8 +25,9 @@ namespace pawl::machine {
 class StateMachine {
  public:
   explicit StateMachine(const Retention& retention);
-  /// The state that was stored.
-  StateMachine(const Retention& retention, StoredState stored);
+  /// The state that was stored. `locks_under_one_max` decides outcomes, so all members have the same.
+  StateMachine(const Retention& retention, StoredState stored,
+               std::uint64_t locks_under_one_max = kLocksUnderOneMax);
 
   /// Adds a row of a state that another node sends: first the head, if there is one, then the remembered
   /// requests by their order, then the sequences by name. False: no state holds it behind those before it.
@@ -107,6 +108,7 @@ class StateMachine {
 
   SequenceTable sequences_;
   LockTable locks_;
+  std::uint64_t locks_under_one_max_;
   AnsweredRequests answered_;
   std::uint64_t next_incarnation_ = 1;
   /// The head as its row left last.

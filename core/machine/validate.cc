@@ -127,12 +127,12 @@ Valid validate(const Request& request, const RequestLimits& limits) {
   const auto* acquire = std::get_if<LockAcquire>(&request.operation);
   const bool lasts_with_session = request.guard && acquire != nullptr && acquire->lease == Duration{};
   if (acquire != nullptr && !lasts_with_session) {
-    if (auto valid = validate_lease(acquire->lease); !valid) return valid;
+    if (auto valid = validate_lease(acquire->lease, limits); !valid) return valid;
   }
   const auto* transaction = std::get_if<Transaction>(&request.operation);
-  if (request.key && transaction != nullptr && transaction->steps.size() > kKeyedStepsMax) {
+  if (request.key && transaction != nullptr && transaction->steps.size() > limits.keyed_steps_max) {
     return invalid("the transaction has " + std::to_string(transaction->steps.size()) + " steps, at most " +
-                   std::to_string(kKeyedStepsMax) + " are allowed under an idempotency key");
+                   std::to_string(limits.keyed_steps_max) + " are allowed under an idempotency key");
   }
   return std::visit([&](const auto& it) { return validate_operation(it, limits); }, request.operation);
 }

@@ -179,6 +179,9 @@ using Event = std::variant<raft::Event, Applied, Refused, DiskNews, StateDiffers
 
 /// Independent of each other: any order, any delay, in parallel.
 struct Effects {
+  /// Not `= default`: g++ would fill the Persist that is not there with zeros, at every step.
+  Effects() {}  // NOLINT(modernize-use-equals-default)
+
   std::optional<Persist> persist;
   std::vector<Envelope> send;
   std::vector<ClientReply> reply;

@@ -115,6 +115,7 @@ bool ForwardedIn::accept(Term term, NodeId from, const ForwardedRequest& request
   if (term != term_) {
     term_ = term;
     seen_.clear();
+    most_ids_ = 0;
   }
   if (request.term != term) {
     PAWL_SOMETIMES("node.forwarded-request-is-for-another-term");
@@ -137,13 +138,8 @@ bool ForwardedIn::accept(Term term, NodeId from, const ForwardedRequest& request
   PAWL_SOMETIMES("node.forwarded-request-overtakes-another", !is_newest);
   PAWL_SOMETIMES("node.forwarded-ids-are-forgotten", ids.front() + ids_max_ <= ids.back());
   while (ids.front() + ids_max_ <= ids.back()) ids.pop_front();
+  most_ids_ = std::max<std::uint64_t>(most_ids_, ids.size());
   return true;
-}
-
-std::uint64_t ForwardedIn::most_ids() const {
-  std::uint64_t most = 0;
-  for (const auto& [sender, ids] : seen_) most = std::max<std::uint64_t>(most, ids.size());
-  return most;
 }
 
 }  // namespace pawl::node

@@ -96,8 +96,8 @@ class ForwardedIn {
 
   /// True exactly once for each request; false for repetitions and for ones too old to tell.
   bool accept(Term term, NodeId from, const ForwardedRequest& request);
-  /// Ids remembered of the sender of whom there are most.
-  std::uint64_t most_ids() const;
+  /// The most ids of one sender that were remembered at a time, in this term.
+  std::uint64_t most_ids() const { return most_ids_; }
 
  private:
   struct Sender {
@@ -109,6 +109,7 @@ class ForwardedIn {
   Term term_;
   /// Ids in ascending order, which is nearly always the one in which they come.
   std::map<Sender, std::deque<std::uint64_t>> seen_;
+  std::uint64_t most_ids_ = 0;
 };
 
 }  // namespace pawl::node

@@ -9,6 +9,7 @@
 namespace pawl::node {
 namespace {
 constexpr std::size_t kFewPeers = 4;
+constexpr std::size_t kFewMessages = 2;
 /// More than these in one step are mostly clients'.
 constexpr std::size_t kFewInputs = 8;
 /// Clocks that jump do so rarely.
@@ -21,7 +22,7 @@ Node::Node(const Options& options, Boot boot, Now now, Choices& choices)
             {boot.raft.hard, boot.raft.base, std::move(boot.raft.log), boot.raft.applied,
              std::move(boot.raft.members)},
             now.monotonic, choices),
-      machine_(options.retention, std::move(boot.state)),
+      machine_(options.retention, std::move(boot.state), options.locks_under_one_max),
       applied_(boot.raft.applied),
       applied_time_(boot.applied_time),
       clock_(now.monotonic, {.entry = {}, .time = boot.applied_time}),
@@ -142,12 +143,13 @@ std::vector<PeerMessage>& Node::Work::mail_to(NodeId peer) {
   std::vector<Envelope>& mail = effects.send;
   const auto place = std::ranges::lower_bound(mail, peer, {}, &Envelope::to);
   if (place != mail.end() && place->to == peer) return place->messages;
+  const bool is_last = place == mail.end();
   // A leader mostly writes to all others.
-  if (mail.empty()) {
-    mail.reserve(kFewPeers);
-    return mail.emplace_back(Envelope{peer, {}}).messages;
-  }
-  return mail.insert(place, Envelope{peer, {}})->messages;
+  if (mail.empty()) mail.reserve(kFewPeers);
+  Envelope& envelope =
+      is_last ? mail.emplace_back(Envelope{peer, {}}) : *mail.insert(place, Envelope{peer, {}});
+  envelope.messages.reserve(kFewMessages);
+  return envelope.messages;
 }
 
 /// Who forwarded to a leader that died silently need not wait longer than its last answers may be under way.

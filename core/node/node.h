@@ -43,6 +43,8 @@ inline constexpr std::uint64_t kEntryBytesLeast = 64;
 struct Options {
   raft::Options raft;
   machine::Retention retention;
+  /// Like the retention, the same on all members.
+  std::uint64_t locks_under_one_max = kLocksUnderOneMax;
   /// What a leader writes on its entries: how many requests under keys that carry their time are remembered.
   std::uint64_t timed_keys_max = 10'000'000;
   /// Requests and queries beyond them are refused as InvalidArgument.
@@ -91,7 +93,7 @@ struct Status {
   std::uint64_t waiting_bytes = 0;
   /// Of the waiting ones: those that were forwarded to the leader.
   std::uint64_t forwarded_waiting = 0;
-  /// Ids remembered of the one sender of forwarded requests of whom there are most.
+  /// The most ids of forwarded requests that were remembered of one sender, in this term.
   std::uint64_t forwarded_ids = 0;
   std::uint64_t sequences = 0;
   /// Requests that are remembered under keys that carry their time, how many may be if this node leads, and

@@ -10,22 +10,24 @@
 namespace pawl::node {
 
 void Node::take(RowsRead& input, Work& work) {
-  Digest& sum = sums_read_[input.reader];
-  if (input.part == 0) sum = {};
+  Digest sum = input.part == 0 ? Digest{} : sums_read_[input.reader];
   for (const machine::Row& row : input.rows) sum = sum.plus(machine::digest_of(row));
   auto content = std::make_shared<const StatePart>(
       StatePart{.time = input.applied_time, .rows = std::move(input.rows), .sum = sum});
-  raft_.state_read(work.now.monotonic, {.reader = input.reader,
-                                        .part = input.part,
-                                        .last = input.applied,
-                                        .is_final = input.is_final,
-                                        .content = std::move(content)});
+  raft::StateRead read{.reader = input.reader,
+                       .part = input.part,
+                       .last = input.applied,
+                       .is_final = input.is_final,
+                       .content = std::move(content)};
+  // What was read for a try that is over may come at any time.
+  if (raft_.state_read(work.now.monotonic, std::move(read))) sums_read_[input.reader] = sum;
 }
 
 void Node::take_state(NodeId from, Work& work) {
   for (const raft::SnapshotRequest& part : raft_.take_arrived()) {
     if (part.part == 0) {
-      arriving_.emplace(machine::StateMachine(options_.retention), Digest{});
+      arriving_.emplace(machine::StateMachine(options_.retention, {}, options_.locks_under_one_max),
+                        Digest{});
       work.state = StateWrite{.is_new = true, .parts = {}};
     }
     if (const std::string_view wrong = add_to_state(part); !wrong.empty()) {

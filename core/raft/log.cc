@@ -54,7 +54,6 @@ void Log::truncate_from(LogIndex index) {
   PAWL_SOMETIMES("raft.durable-entries-are-truncated", durable_ > kept);
   if (taken_ > kept) {
     // Only what a write carried can lie on the disk and has to go from there.
-    PAWL_SOMETIMES("raft.second-truncation-goes-further-back", truncate_from_ && *truncate_from_ > index);
     if (!truncate_from_ || *truncate_from_ > index) truncate_from_ = index;
     taken_ = kept;
   }

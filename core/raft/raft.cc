@@ -111,10 +111,7 @@ std::optional<LogIndex> Raft::propose(Instant now, std::shared_ptr<const Command
   advance_now(now);
   auto* leader = std::get_if<Leader>(&role_);
   // Raft thesis 3.10: while leadership is handed over, nothing is added that the successor would lack.
-  if (leader == nullptr || leader->transfer) {
-    PAWL_SOMETIMES("raft.proposal-refused-during-hand-over", leader != nullptr);
-    return std::nullopt;
-  }
+  if (leader == nullptr || leader->transfer) return std::nullopt;
   return append_own(std::move(command), bytes);
 }
 

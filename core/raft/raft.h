@@ -172,7 +172,8 @@ class Raft {
 
   /// What Output::read_state asked for. A host that has lost the state from which it read gives a part of any
   /// other: then it is read anew.
-  void state_read(Instant now, StateRead read);
+  /// False: it is not what is waited for, and goes to nobody.
+  bool state_read(Instant now, StateRead read);
   /// Whether this member holds its tongue, because nobody here knows what it has promised.
   bool is_silent() const { return is_silent_; }
   /// The others know of no later term than `term`, and of no log that ends behind `floor`. From now on this

@@ -31,28 +31,35 @@ bool Raft::has_outlived(Progress& follower) {
   return has_all;
 }
 
-void Raft::state_read(Instant now, StateRead read) {
+bool Raft::state_read(Instant now, StateRead read) {
   advance_now(now);
   auto* leader = std::get_if<Leader>(&role_);
   Progress* follower = leader == nullptr ? nullptr : leader->find(read.reader);
   OutgoingSnapshot* snapshot = follower == nullptr ? nullptr : follower->snapshot();
   if (snapshot == nullptr || snapshot->content != nullptr || snapshot->part != read.part) {
     PAWL_SOMETIMES("raft.state-is-read-in-vain");
-    return;
+    return false;
   }
   if (read.part == 0) {
     // What follows the state must still be in the log, or it would be worth nothing.
     const std::optional<Term> term = log_.term_at(read.last);
     PAWL_SOMETIMES("raft.state-is-older-than-the-log", !term);
-    if (!term) return begin_snapshot(*follower);
+    if (!term) {
+      begin_snapshot(*follower);
+      return false;
+    }
     snapshot->last = {*term, read.last};
     snapshot->members = memberships_.at(read.last);
   }
   PAWL_SOMETIMES("raft.part-is-of-another-state", read.last != snapshot->last.index);
-  if (read.last != snapshot->last.index) return begin_snapshot(*follower);
+  if (read.last != snapshot->last.index) {
+    begin_snapshot(*follower);
+    return false;
+  }
   snapshot->content = std::move(read.content);
   snapshot->is_final = read.is_final;
   snapshot->due_at = now_;
+  return true;
 }
 
 void Raft::send_part(const Leader& leader, Progress& follower) {
@@ -84,6 +91,10 @@ void Raft::on(NodeId from, const SnapshotReply& reply) {
   OutgoingSnapshot* snapshot = follower->snapshot();
   if (snapshot == nullptr || reply.last != snapshot->last) return;
   if (reply.next > snapshot->part && !snapshot->is_final) {
+    // Who has parts of an earlier try is ahead of the reading. None is skipped: each carries the sum of all
+    // before it.
+    PAWL_SOMETIMES("raft.follower-has-a-part-that-is-still-read", snapshot->content == nullptr);
+    if (snapshot->content == nullptr) return;
     ++snapshot->part;
     snapshot->content = nullptr;
     want_part(*follower);

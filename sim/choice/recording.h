@@ -9,6 +9,9 @@
 //
 //   sparse                       what differs from the quiet run; all else is quiet
 //   link.1-2 net.loss 17 1       stream, label, number from 0, value
+//   node.2.3 raft.jitter 0 9     what a node chooses bears the number of its group, unless that is 0
+//   steady net.delay 0 3         as if the scenario had one number for this label's range:
+//                                1 the least, 3 the middle, 5 the most
 //
 //   partial                      what is forced upon a run; all else is drawn from its seed
 //   link.1-2 net.loss 17 1
@@ -23,6 +26,10 @@
 #include <vector>
 
 namespace pawl::sim {
+
+/// The stream whose choices move the quiet value of a label; they are never drawn.
+inline constexpr const char* kSteady = "steady";
+inline constexpr std::uint64_t kSteadyMost = 5;
 
 /// One choice as it was made.
 struct Choice {

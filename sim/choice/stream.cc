@@ -55,10 +55,11 @@ std::uint64_t mix(std::uint64_t x) {
 
 Stream::Stream(std::uint64_t seed, std::string_view name) : seed_(seed), name_(hash_of(name)) {}
 
-Stream::Line& Stream::line(const char* label) {
+inline Stream::Line& Stream::line(const char* label) {
   // Where it lies decides only how soon it is found.
   Known& known = known_[(reinterpret_cast<std::uintptr_t>(label) * kGolden) >> (64 - kKnownBits)];
-  if (known.label != label) known = {label, place_of(label)};
+  if (known.label != label) [[unlikely]]
+    known = {label, place_of(label)};
   return lines_[known.place];
 }
 
@@ -77,6 +78,8 @@ std::size_t Stream::place_of(const char* label) {
 }
 
 void Stream::hush(Line& line) const {
+  if (steady_ != nullptr && steady_->contains({line.label, 0}))
+    line.steady = static_cast<std::uint8_t>(std::min(steady_->at({line.label, 0}).value, kSteadyMost));
   for (const ChoiceList::Hush& hush : hushed_) {
     if (hush.label != line.label) continue;
     line.is_hushed = true;
@@ -116,6 +119,8 @@ std::uint64_t Stream::make_by_the_book(Line& line, std::uint64_t count, std::uin
 
 std::uint64_t Stream::quiet_of(const Line& line, std::uint64_t count, std::uint64_t asked) {
   if (line.varies_from != 0) return scale(mix(line.varies_from + line.next * kGolden), count);
+  if (line.steady != 0)
+    return static_cast<std::uint64_t>(static_cast<Wide>(count - 1) * (line.steady - 1U) / (kSteadyMost - 1));
   return std::min(asked, count - 1);
 }
 
@@ -142,7 +147,8 @@ void Stream::draw_from(std::uint64_t seed) {
 bool Stream::draw_chance(const char* label, std::uint64_t per_million) {
   Line& asked = line(label);
   const std::uint64_t drawn = scale(draw_bits(asked), kMillion) >= kMillion - std::min(per_million, kMillion);
-  return make(asked, 2, drawn, 0) != 0;
+  // What is certain is so in a quiet run, too.
+  return make(asked, 2, drawn, per_million >= kMillion ? 1 : 0) != 0;
 }
 
 std::int64_t Stream::within(const char* label, Range range, Quiet quiet) {
@@ -178,6 +184,13 @@ Duration Stream::millis(const char* label, Range range_ms, Quiet quiet) {
   return microseconds(within(label, {range_ms.min * 1000, range_ms.max * 1000}, quiet));
 }
 
+Choices& Stream::of_group(GroupId group) {
+  if (group == GroupId{} || book_ == nullptr) return *this;
+  Stream& its = book_->stream(std::string(title_) + '.' + std::to_string(group.value));
+  its.spread_quiet(part_, parts_);
+  return its;
+}
+
 void Stream::spread_quiet(std::uint64_t part, std::uint64_t parts) {
   part_ = part % parts;
   parts_ = parts;
@@ -189,6 +202,8 @@ Stream& ChoiceBook::stream(const std::string& name) {
   const auto [place, is_new] = streams_.try_emplace(name, seed_, name);
   Stream& stream = place->second;
   if (!is_new) return stream;
+  stream.book_ = this;
+  stream.title_ = place->first;
   if (recording_ != nullptr) stream.record_ = &(*recording_)[name];
   if (list_ != nullptr) {
     stream.has_list_ = true;
@@ -198,6 +213,13 @@ Stream& ChoiceBook::stream(const std::string& name) {
     stream.list_ = found == list_->streams.end() ? nullptr : &found->second;
     for (const ChoiceList::Hush& hush : list_->hushed)
       if (hush.covers(name, hush.label)) stream.hushed_.push_back(hush);
+    if (name == kSteady && stream.list_ != nullptr) {
+      // So they are recorded and counted like all others.
+      for (const auto& [where, made] : *stream.list_)
+        if (where.number == 0) stream.choose(where.label.c_str(), kSteadyMost + 1, 0);
+    } else if (list_->streams.contains(kSteady)) {
+      stream.steady_ = this->stream(kSteady).list_;
+    }
   }
   return stream;
 }

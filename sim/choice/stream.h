@@ -35,6 +35,8 @@ enum class Quiet : std::uint8_t {
   Nearest0,  ///< 0 if the range holds it
 };
 
+class ChoiceBook;
+
 class Stream final : public Choices {
  public:
   Stream(std::uint64_t seed, std::string_view name);
@@ -44,9 +46,11 @@ class Stream final : public Choices {
     return choose(label, count, static_cast<std::uint64_t>(static_cast<Wide>(count) * part_ / parts_));
   }
   std::uint64_t choose(const char* label, std::uint64_t count, std::uint64_t quiet);
+  /// Of `node.2`, group 3 is the stream `node.2.3` of the same book; group 0 is this one.
+  Choices& of_group(GroupId group) override;
 
-  /// True in `per_million` of a million cases; quiet is false.
-  bool chance(const char* label, std::uint64_t per_million) {
+  /// True in `per_million` of a million cases; quiet is false, unless that cannot be.
+  bool chance(const char* label, std::uint64_t per_million) override {
     return per_million != 0 && draw_chance(label, per_million);
   }
   /// A number of the range, each as likely as any other.
@@ -83,6 +87,8 @@ class Stream final : public Choices {
     std::uint64_t varies_from = 0;
     /// What a partial list does not say is quiet but once in `drawn_one_in` times; 0: always.
     bool is_hushed = false;
+    /// As the stream kSteady says; 0: quiet is what was asked for.
+    std::uint8_t steady = 0;
     std::uint64_t drawn_one_in = 0;
   };
 
@@ -96,12 +102,13 @@ class Stream final : public Choices {
   bool draw_chance(const char* label, std::uint64_t per_million);
   Line& line(const char* label);
   /// The place of its line, which is made if there is none.
-  std::size_t place_of(const char* label);
+  [[gnu::noinline]] std::size_t place_of(const char* label);
   std::uint64_t draw_bits(const Line& line) const;
   static std::uint64_t quiet_of(const Line& line, std::uint64_t count, std::uint64_t asked);
   /// Makes the choice whose drawn value would be `drawn`.
   std::uint64_t make(Line& line, std::uint64_t count, std::uint64_t drawn, std::uint64_t quiet);
-  std::uint64_t make_by_the_book(Line& line, std::uint64_t count, std::uint64_t drawn, std::uint64_t quiet);
+  [[gnu::noinline]] std::uint64_t make_by_the_book(Line& line, std::uint64_t count, std::uint64_t drawn,
+                                                   std::uint64_t quiet);
   void hush(Line& line) const;
   bool is_drawn(const Line& line) const;
   /// What the list says; `otherwise` if it says nothing.
@@ -121,9 +128,13 @@ class Stream final : public Choices {
   /// What the list hushes in this stream.
   std::vector<ChoiceList::Hush> hushed_;
   const ChoiceList::Stream* list_ = nullptr;
+  const ChoiceList::Stream* steady_ = nullptr;
   std::uint64_t asked_ = 0;
   std::uint64_t unknown_ = 0;
   std::array<Known, std::size_t{1} << kKnownBits> known_{};
+  /// Where it stands, and under which name; null: in no book.
+  ChoiceBook* book_ = nullptr;
+  std::string_view title_;
 };
 
 /// How well a list fitted the run that it was made in.
@@ -137,6 +148,8 @@ struct ListFit {
 class ChoiceBook {
  public:
   explicit ChoiceBook(std::uint64_t seed) : seed_(seed) {}
+  ChoiceBook(const ChoiceBook&) = delete;
+  ChoiceBook& operator=(const ChoiceBook&) = delete;
   /// Every stream handed out from now on records into `recording`, which must outlive the book.
   void record_to(Recording* recording) { recording_ = recording; }
   /// Every stream handed out from now on makes the choices of `list`, which must outlive the book.

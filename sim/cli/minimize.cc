@@ -31,7 +31,7 @@ ExitCode leave_test_of_core(const Subject& subject, const AskedToMinimize& asked
   const auto failure = subject.blame_core(std::chrono::duration_cast<std::chrono::nanoseconds>(time));
   if (!failure) return kViolation;
   if (!write_file(file, failure->test)) return kCannotWrite;
-  fmt::print("  the core alone is to blame: {}\n  test of the core: {}\n", failure->about, file);
+  fmt::print("  the core breaks a rule by itself, too: {}\n  test of the core: {}\n", failure->about, file);
   return kViolation;
 }
 

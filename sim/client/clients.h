@@ -103,6 +103,9 @@ class Clients final : public ClientSide<S> {
     std::optional<Request> content;
     bool straggles = false;
     bool is_copy = false;
+    /// Its answers come as over one connection: in order, and none behind one that was lost.
+    bool has_lost_an_answer = false;
+    SimTime answered_until{};
     /// The life of the host that it was sent to.
     std::uint64_t life = 0;
   };
@@ -242,7 +245,7 @@ RequestId Clients<S>::send(std::uint32_t client, HostId to, Request&& content) {
     PAWL_STRIKES("fault.client-cut-loses-a-request", is_hidden);
     PAWL_STRIKES("fault.client-request-is-lost", !is_hidden);
     attempt.state = State::Over;
-    parts_.trace.lost(now(), attempt.flight);
+    parts_.trace.lost(now(), kNoHost, to, attempt.flight);
     return request;
   }
   if constexpr (requires { S::may_come_twice(content); })
@@ -308,10 +311,12 @@ void Clients<S>::replied(HostId host, Answer<S>&& answer) {
     attempt.state = State::Over;
     std::erase(at_host_[host.value], answer.request);
   }
+  if (attempt.has_lost_an_answer) return parts_.trace.lost(now(), host, kNoHost, flight);
   if (wire(attempt.client).chance("wire.reply_lost", loss_ppm_) || nemesis_->is_hidden(host)) {
     PAWL_STRIKES("fault.client-cut-loses-an-answer", nemesis_->is_hidden(host));
     PAWL_STRIKES("fault.client-answer-is-lost", !nemesis_->is_hidden(host));
-    parts_.trace.lost(now(), flight);
+    parts_.trace.lost(now(), host, kNoHost, flight);
+    attempt.has_lost_an_answer = true;
     return;
   }
   send_back({answer.request, std::move(answer.reply), Reached::Maybe, answer.is_last, flight});
@@ -350,7 +355,7 @@ void Clients<S>::give_up_arrives(RequestId request) {
 
 template <System S>
 void Clients<S>::send_back(Word&& word) {
-  const std::uint32_t client = at(word.request).client;
+  Attempt& attempt = at(word.request);
   std::uint32_t slot = 0;
   if (free_words_.empty()) {
     slot = static_cast<std::uint32_t>(words_.size());
@@ -360,7 +365,9 @@ void Clients<S>::send_back(Word&& word) {
     free_words_.pop_back();
     words_[slot] = std::move(word);
   }
-  parts_.queue.plan_in(draw_delay("wire.reply_delay", client), EventKind::ReplyArrives, 0, slot, 0);
+  attempt.answered_until =
+      std::max(attempt.answered_until, now() + draw_delay("wire.reply_delay", attempt.client));
+  parts_.queue.plan(attempt.answered_until, EventKind::ReplyArrives, 0, slot, 0);
 }
 
 template <System S>

@@ -19,6 +19,7 @@ enum class NoReply : std::uint8_t {
   Unreached,  ///< it never reached its host
   Lost,       ///< the connection broke; it may have reached its host
   TooLate,    ///< nothing came in time; it may have reached its host, or may yet
+  Ended,      ///< the last one was given before
 };
 
 template <class S>
@@ -35,9 +36,12 @@ class PlainSession : public Session {
 
   // -- for scripts --
 
-  /// Asks `host` and waits for the first reply, at most so long.
+  /// Asks `host` and waits for the first reply, at most so long. An earlier call that has not ended is given
+  /// up.
   std::expected<Reply, NoReply> call(HostId host, Request request, Duration patience) {
+    if (!failure_) clients_->give_up(waits_for_);
     replies_.clear();
+    failure_.reset();
     waits_for_ = clients_->send(number(), host, std::move(request));
     return next(patience);
   }
@@ -47,7 +51,7 @@ class PlainSession : public Session {
     plan_timer();
     while (replies_.empty() && !failure_) wait();
     gives_up_at_ = kSimNever;
-    if (replies_.empty()) return std::unexpected(*std::exchange(failure_, std::nullopt));
+    if (replies_.empty()) return std::unexpected(*failure_);
     Reply reply = std::move(replies_.front());
     replies_.pop_front();
     return reply;
@@ -69,9 +73,10 @@ class PlainSession : public Session {
 
   // -- for Clients --
 
-  void received(RequestId request, Reply&& reply, bool) {
+  void received(RequestId request, Reply&& reply, bool is_last) {
     if (request != waits_for_) return;
     replies_.push_back(std::move(reply));
+    if (is_last) return fail(NoReply::Ended);
     if (gives_up_at_ != kSimNever) go_on();
   }
   void failed(RequestId request, Reached reached) {
@@ -88,17 +93,17 @@ class PlainSession : public Session {
 
  private:
   void fail(NoReply failure) {
-    if (gives_up_at_ == kSimNever) return;
     failure_ = failure;
     waits_for_ = {};
-    go_on();
+    if (gives_up_at_ != kSimNever) go_on();
   }
 
   typename S::ClientPlan plan_;
   Clients<S>* clients_;
   RequestId waits_for_;
   std::deque<Reply> replies_;
-  std::optional<NoReply> failure_;
+  /// Why nothing comes behind those.
+  std::optional<NoReply> failure_ = NoReply::Ended;
   SimTime gives_up_at_ = kSimNever;
 };
 

@@ -52,6 +52,12 @@ std::string oracle::names_of(std::span<const OracleRule> own) {
   return names;
 }
 
+void Findings::violated(std::string_view oracle, std::string detail, std::string about) {
+  if (violation_) return;
+  violated(oracle, std::move(detail));
+  if (violation_) violation_->about = std::move(about);
+}
+
 void Findings::violated(std::string_view oracle, std::string detail) {
   if (violation_ || lists(off_, oracle) || (!judges_.empty() && !lists(judges_, oracle))) return;
   violation_ = Violation{.oracle = std::string(oracle),

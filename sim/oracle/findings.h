@@ -27,6 +27,8 @@ struct Violation {
   bool is_of_answer = false;
   /// The rule that was broken, as a sentence; empty: nobody told it.
   std::string rule{};
+  /// What two runs must share to fail in the same way; empty: the words of `detail`, but for its numbers.
+  std::string about{};
 };
 
 class Findings {
@@ -48,6 +50,8 @@ class Findings {
   /// Records a violation, unless the oracle is switched off or there is one already. Cold, so that the
   /// making of its words lies out of the way of the steps that are right.
   [[gnu::cold]] void violated(std::string_view oracle, std::string detail);
+  /// For a detail that quotes more than the failure is about.
+  [[gnu::cold]] void violated(std::string_view oracle, std::string detail, std::string about);
   const std::optional<Violation>& violation() const { return violation_; }
   bool is_clean() const { return !violation_.has_value(); }
   /// The oracles that the system has beside everybody's; they live as long as the program.

@@ -91,6 +91,7 @@ void DiskImage::crash(const node::Persist* under_way, Stream& choices) {
     under_way = nullptr;
   }
   if (under_way != nullptr) files_->tear(under_way->log, torn);
+  if (torn % 4 == 1) files_->tear_the_mending(torn);
   const journal::StoredLog found = files_->recover();
   // Of the write under way more or less may be there; the oracles know what must be. All else is as it was.
   const bool is_as_before = found.hard == hard_ && found.base == base_ && found.entries.size() == log_.size();

@@ -18,6 +18,27 @@ using journal::RecordKind;
 
 constexpr std::size_t kWritesRemembered = 16;
 
+/// What is left of a write that did not end.
+enum class Tear : std::uint8_t { AnySectors, AnyBlocks, Short };
+
+/// Which of the bytes arrive follows from `lot`.
+void write_partly(std::string& file, std::uint64_t offset, std::string_view bytes, std::uint64_t lot) {
+  const auto tear = static_cast<Tear>(lot % 3);
+  const bool is_by_blocks = tear == Tear::AnyBlocks && bytes.size() > journal::kBlockBytes;
+  const std::uint64_t unit = is_by_blocks ? journal::kBlockBytes : kSectorBytes;
+  std::uint64_t arrived = 0;
+  for (std::uint64_t at = 0; at < bytes.size(); at += unit) {
+    if (tear == Tear::Short ? at >= mix(lot) % bytes.size() : mix(lot + at) % 2 == 0) continue;
+    PAWL_SOMETIMES("disk.later-bytes-of-a-write-overtake-earlier-ones", arrived < at);
+    file.replace(offset + at, unit, bytes.substr(at, unit));
+    arrived += unit;
+  }
+  if (arrived == 0 || arrived == bytes.size()) return;
+  PAWL_SOMETIMES("disk.write-is-torn-between-sectors", tear == Tear::AnySectors);
+  PAWL_SOMETIMES("disk.write-is-torn-between-blocks", is_by_blocks);
+  PAWL_SOMETIMES("disk.write-is-short", tear == Tear::Short);
+}
+
 }  // namespace
 
 LogFiles::LogFiles(const raft::HardState& hard, raft::LogPosition base, std::uint64_t segment_bytes)
@@ -92,13 +113,12 @@ void LogFiles::tear(const raft::LogWrite& log, std::uint64_t torn) {
       perform(*write);
       continue;
     }
+    // A new segment gets its name when all of it is durable, and is written to when its name is.
+    const bool is_nameless = write->makes_segment && mix(kept) % 2 != 0;
+    PAWL_SOMETIMES("disk.crash-loses-the-name-of-a-new-segment", is_nameless);
+    if (is_nameless) return;
     if (write->makes_segment) make_segment(write->segment);
-    std::string& file = files_.at(write->segment);
-    for (std::uint64_t at = 0; kept != 0 && at < write->bytes.size(); at += kSectorBytes) {
-      if ((mix(kept + at) & 1U) != 0) {
-        file.replace(write->offset + at, kSectorBytes, write->bytes.substr(at, kSectorBytes));
-      }
-    }
+    if (kept != 0) write_partly(files_.at(write->segment), write->offset, write->bytes, kept);
     return;
   }
 }
@@ -114,6 +134,17 @@ std::expected<journal::Recovered, journal::Damage> LogFiles::read(const Files& f
     return file.substr(offset, bytes);
   };
   return journal::recover(segments);
+}
+
+void LogFiles::tear_the_mending(std::uint64_t torn) {
+  const auto found = read(files_, segment_bytes_);
+  PAWL_CHECK(found.has_value());
+  for (const journal::TornArea& area : found->torn) {
+    PAWL_SOMETIMES("disk.crash-finds-a-start-that-mends-the-log");
+    std::string blank(area.bytes, '\0');
+    journal::fill_blank(blank, {area.segment, area.offset / kSectorBytes});
+    write_partly(files_.at(area.segment), area.offset, blank, mix(torn));
+  }
 }
 
 journal::StoredLog LogFiles::recover() {

@@ -1,7 +1,7 @@
 #pragma once
 // The log of a simulated disk as bytes: the journal that production runs, in files that a crash may tear. Of
-// what was being written when the host died any sectors may be there. And the disk may damage what lies
-// there: then the next start must say so.
+// what was being written when the host died any sectors may be there, any blocks, or its beginning. And the
+// disk may damage what lies there: then the next start must say so.
 
 #include <cstdint>
 #include <deque>
@@ -28,6 +28,8 @@ class LogFiles {
   void write(const raft::LogWrite& log);
   /// The host dies while this is being written. What of it is there follows from `torn`; of 0 nothing is.
   void tear(const raft::LogWrite& log, std::uint64_t torn);
+  /// The host starts, and dies again while it blanks what was torn.
+  void tear_the_mending(std::uint64_t torn);
   /// What the next start finds; the journal goes on from there.
   journal::StoredLog recover();
   /// The disk damages its files while the host is down: a start must notice, unless it finds all that it

@@ -49,6 +49,7 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
   for (Input<Pawl>& input : inputs) {
     if (auto* received = std::get_if<Received<Pawl>>(&input); lies_ppm_ != 0 && received != nullptr)
       hear_lies(*received, choices);
+    if (auto* read = std::get_if<LookedUp<Pawl>>(&input)) lose_view(read->found, choices);
     if (const auto* written = std::get_if<Written>(&input)) tell_of_rows(written->number, taken);
     take(now.monotonic, std::move(input), taken);
   }
@@ -59,7 +60,7 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
     if (bytes_ && message != nullptr) bytes_->received(*message);
   }
   if (steps_per_change_ != 0 && status_.raft.role == raft::Role::Leader) change_members(taken, choices);
-  node::Effects did = node_.step(now, std::move(taken), choices);
+  node::Effects did = node_.step(now, std::move(taken), choices.of_group(kOnlyGroup));
   if (bytes_) bytes_->leave(did);
   if (did.persist && did.persist->log.reset_to)
     rows_under_way_.emplace_back(did.persist->seq, did.persist->log.reset_to->index);
@@ -89,7 +90,10 @@ void PawlNode::take(Instant now, Input<Pawl>&& input, std::vector<node::Input>& 
                           taken.emplace_back(node::PeerGone{known == peers_.end() ? node_of(it.peer)
                                                                                   : known->second.member});
                         },
-                        [&](Room& it) { taken.emplace_back(node::DiskRoom{it.bytes}); },
+                        [&](Room& it) {
+                          room_bytes_ = it.bytes;
+                          taken.emplace_back(node::DiskRoom{it.bytes});
+                        },
                         [&](Woken&) { taken.emplace_back(node::TimerFired{}); },
                         [&](Leave&) { taken.emplace_back(node::Retire{}); }},
              input);
@@ -101,10 +105,16 @@ void PawlNode::tell_of_guests(Instant now, std::vector<node::Input>& inputs) con
       inputs.emplace_back(node::GuestHeard{peer.member});
 }
 
+/// As a real host does with a view that nobody has used for a minute.
+void PawlNode::lose_view(node::RowsRead& read, Choices& choices) const {
+  if (read.part == 0 || !choices.chance("view.lost", lost_view_ppm_)) return;
+  read = {.reader = read.reader, .part = read.part, .applied = {}, .applied_time = {}, .rows = {}};
+}
+
 /// Node 1 has a bug, or a folder that is not its own. Nobody may end because of it.
 void PawlNode::hear_lies(Received<Pawl>& received, Choices& choices) const {
   if (received.from != HostId{1} || received.message.parts.empty()) return;
-  if (choices.choose("lie", 1'000'000) >= lies_ppm_) return;
+  if (!choices.chance("lie", lies_ppm_)) return;
   const bool is_lie = tell_a_lie(received.message.parts, choices);
   PAWL_SOMETIMES("wire.member-says-what-is-not-so", is_lie);
 }

@@ -55,6 +55,7 @@ class PawlNode {
         steps_per_change_(plan.steps_per_change),
         demotes_(plan.demotes),
         lies_ppm_(plan.lies_ppm),
+        lost_view_ppm_(plan.lost_view_ppm),
         status_(node_.status()) {}
 
   Effects<Pawl> step(Now now, std::vector<Input<Pawl>>&& inputs, Choices& choices);
@@ -64,6 +65,8 @@ class PawlNode {
   const std::vector<node::Event>& events() const { return events_; }
   /// What other nodes said of who leads, as it came in.
   const std::vector<Heard>& heard() const { return heard_; }
+  /// What it was last told that its disk has left.
+  std::uint64_t room_bytes() const { return room_bytes_; }
 
  private:
   void take(Instant now, Input<Pawl>&& input, std::vector<node::Input>& taken);
@@ -71,6 +74,7 @@ class PawlNode {
   Effects<Pawl> effects_of(node::Effects&& did) const;
   void greet(Now now, Effects<Pawl>& effects);
   void hear_lies(Received<Pawl>& received, Choices& choices) const;
+  void lose_view(node::RowsRead& read, Choices& choices) const;
   void tell_of_guests(Instant now, std::vector<node::Input>& inputs) const;
   void tell_of_rows(std::uint64_t durable, std::vector<node::Input>& inputs);
   void change_members(std::vector<node::Input>& inputs, Choices& choices) const;
@@ -95,6 +99,8 @@ class PawlNode {
   std::uint64_t steps_per_change_ = 0;
   bool demotes_ = true;
   std::uint64_t lies_ppm_ = 0;
+  std::uint64_t lost_view_ppm_ = 0;
+  std::uint64_t room_bytes_ = UINT64_MAX;
   node::Status status_;
   std::vector<node::Event> events_;
   /// Rows that are not durable yet, by the write that they came with.

@@ -28,6 +28,7 @@ enum class Script : std::uint8_t {
   Flood,         ///< next, at its own pace: whether or not earlier ones were answered
   Transactions,  ///< several changes as one, and sequences that get other parameters
   Locks,         ///< locks taken, held too long, renewed, given back and left behind
+  Hoarder,       ///< many locks at once
 };
 inline constexpr int kScriptCount = 15;
 
@@ -65,6 +66,8 @@ struct Plan : RunPlan {
   bool demotes = true;
   /// Of what node 1 says so many messages in a million say one thing that is not so.
   std::uint64_t lies_ppm = 0;
+  /// Of the parts of states that are read.
+  std::uint64_t lost_view_ppm = 0;
   std::vector<ClientPlan> clients;
   Beginning beginning;
 };

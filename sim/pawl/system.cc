@@ -127,7 +127,7 @@ void mark_stamp(const StepSeen<Pawl>& step) {
 }  // namespace
 
 PawlOracles::PawlOracles(const Plan& plan, Findings& findings)
-    : oracles_(plan.hosts, plan.options, plan.beginning, findings),
+    : oracles_(plan.hosts, plan.options, plan.beginning, findings, kOnlyGroup),
       folders_(plan.hosts, &empty_),
       phases_(plan.hosts) {}
 
@@ -154,7 +154,8 @@ void PawlOracles::stepped(const StepSeen<Pawl>& step) {
                     .persist = persist,
                     .events = step.node.events(),
                     .replies = replies_,
-                    .wake_at = step.effects.wake_at},
+                    .wake_at = step.effects.wake_at,
+                    .room_bytes = step.node.room_bytes()},
                    folders_);
   phases_.stepped(node_of(step.host), step.node.node(), step.node.status().raft, persist);
   mark_stamp(step);

@@ -76,9 +76,10 @@ std::string figures_text(const RunResult& result) {
     width = (fits ? width + 2 : 0) + one.size();
     text += one;
   }
-  return text + fmt::format("\nserved again after {} ms, events {}, simulated {} ms, hash {:016x}{:016x}\n",
-                            result.recovery.ns / 1'000'000, result.events, result.simulated.ns / 1'000'000,
-                            result.hash.high, result.hash.low);
+  text += '\n';
+  if (!result.violation) text += fmt::format("served again after {} ms, ", result.recovery.ns / 1'000'000);
+  return text + fmt::format("events {}, simulated {} ms, hash {:016x}{:016x}\n", result.events,
+                            result.simulated.ns / 1'000'000, result.hash.high, result.hash.low);
 }
 
 ProgressBar::ProgressBar(Extent extent)

@@ -19,6 +19,7 @@ void Trace::died(SimTime at, HostId host, Story::WritesAtDeath writes) {
 
 void Trace::became_durable(SimTime at, HostId host, std::uint64_t number) {
   if (story_ != nullptr) story_->became_durable(at, number_of(host), number);
+  if (sink_) line(at, host, fmt::format("write {} is durable", number));
 }
 
 void Trace::arrived(SimTime at, HostId to, HostId from, std::uint64_t flight) {
@@ -26,8 +27,11 @@ void Trace::arrived(SimTime at, HostId to, HostId from, std::uint64_t flight) {
   if (sink_) line(at, to, fmt::format("<- n{}", from.value));
 }
 
-void Trace::lost(SimTime at, std::uint64_t flight) {
+void Trace::lost(SimTime at, HostId from, HostId to, std::uint64_t flight) {
   if (story_ != nullptr) story_->lost(at, flight);
+  if (sink_)
+    line(at, from,
+         to == kNoHost ? "LOST on its way to a client" : fmt::format("LOST on its way to n{}", to.value));
 }
 
 std::uint64_t Trace::say_asked(SimTime at, const Between& between, std::string text) {

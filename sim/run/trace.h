@@ -49,7 +49,8 @@ class Trace {
 
   /// A message arrived or was lost; it is known by the number that S::tell_sent gave its flight.
   void arrived(SimTime at, HostId to, HostId from, std::uint64_t flight);
-  void lost(SimTime at, std::uint64_t flight);
+  /// kNoHost is a client.
+  void lost(SimTime at, HostId from, HostId to, std::uint64_t flight);
 
   /// A client's request leaves for a host, or a host's answer for a client; `call` is the number of its call.
   struct Between {

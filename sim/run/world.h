@@ -57,7 +57,12 @@ class World {
   void end_faults();
   std::vector<HostId> draw_minority(Stream& choices);
   void too_late();
-  bool is_converged() const;
+  /// Why the nodes do not stand equal yet, and which one shows it; `why` is null if they do.
+  struct Apart {
+    const char* why = nullptr;
+    HostId host = kNoHost;
+  };
+  Apart apart() const;
   void sum_up(RunResult& result);
   std::vector<Floor> floors(const RunResult& result) const;
 
@@ -253,11 +258,15 @@ void World<S>::too_late() {
     case Stage::Draining:
       findings_.violated(oracle::kAnswers, "a client's call did not end by its deadline");
       break;
-    case Stage::Converging:
-      findings_.violated(
-          oracle::kConvergence,
-          fmt::format("the nodes did not come to stand equal within {} ms", ms(plan_.span.converge)));
+    case Stage::Converging: {
+      const auto [why, host] = apart();
+      if (why == nullptr) break;
+      const std::string what =
+          fmt::format("the nodes did not come to stand equal within {} ms", ms(plan_.span.converge));
+      const std::string who = host == kNoHost ? "" : fmt::format("n{} ", host.value);
+      findings_.violated(oracle::kConvergence, fmt::format("{}: {}{}", what, who, why), "no convergence");
       break;
+    }
     case Stage::Reading: findings_.violated(oracle::kAnswers, "reads at the end were not answered"); break;
     case Stage::Over: return;
   }
@@ -309,7 +318,7 @@ bool World<S>::is_stage_done() const {
     case Stage::Recovering:
     case Stage::Reading: return clients_.is_done(awaited_client_);
     case Stage::Draining: return clients_.is_done();
-    case Stage::Converging: return is_converged();
+    case Stage::Converging: return apart().why == nullptr;
     default: return false;
   }
 }
@@ -343,17 +352,20 @@ void World<S>::begin_next_stage() {
 }
 
 template <System S>
-bool World<S>::is_converged() const {
-  if (hosts_.leader() == kNoHost) return false;
+typename World<S>::Apart World<S>::apart() const {
+  // A system need not have leaders.
+  if (hosts_.has_had_a_leader() && hosts_.leader() == kNoHost) return {"nobody leads"};
   std::optional<Digest> all;
   for (std::uint64_t n = 1; n <= plan_.hosts; ++n) {
-    if (!hosts_.is_up(HostId{n})) return false;
+    if (!hosts_.is_there(HostId{n})) continue;
+    if (!hosts_.is_up(HostId{n})) return {"is down", HostId{n}};
     const std::optional<Digest> one = S::settled(hosts_.node(HostId{n}));
     if (one == Digest{}) continue;
-    if (!one || (all && *all != *one)) return false;
+    if (!one) return {"is not settled", HostId{n}};
+    if (all && *all != *one) return {"differs from those before it", HostId{n}};
     all = one;
   }
-  return true;
+  return {};
 }
 
 template <System S>

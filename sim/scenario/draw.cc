@@ -19,6 +19,7 @@ FaultPlan draw_fault(const proto::Fault& fault, std::uint32_t place, std::span<c
   plan.jump_ms = one_of("fault_jump", fault.jump_ms(), plan.jump_ms, choices);
   plan.slow_factor = one_of("fault_slow", fault.slow_factor(), plan.slow_factor, choices);
   plan.loss_ppm = ppm_one_of("fault_loss", fault.loss_permille(), choices, 300);
+  plan.leader_ppm = std::uint64_t{fault.leader_percent()} * 10'000;
   plan.aims = aims_of(fault, aims);
   return plan;
 }

@@ -38,10 +38,15 @@ Complaint check_clients(const proto::PlainScenario& scenario, const Spot& top, c
 }
 
 Complaint check_knobs(const proto::PlainScenario& scenario, const Spot& top, const PlainWords& words) {
+  std::vector<std::string_view> names;
+  names.reserve(words.knobs.size());
+  for (const PlainKnob& knob : words.knobs) names.push_back(knob.name);
   for (int i = 0; i < scenario.knob_size(); ++i) {
     const proto::Knob& knob = scenario.knob(i);
-    if (std::ranges::none_of(words.knobs, [&](const PlainKnob& it) { return it.name == knob.name(); }))
-      return complaint_at(top, "knob", i, fmt::format("knob: the system has none called '{}'", knob.name()));
+    if (place_of(names, knob.name()) == names.size())
+      return complaint_at(top, "knob", i,
+                          fmt::format("knob: the system has none called '{}'; these there are: {}",
+                                      knob.name(), fmt::join(names, ", ")));
     if (knob.min() > knob.max())
       return complaint_at(top, "knob", i,
                           fmt::format("knob: min {} is above max {}; swap them", knob.min(), knob.max()));

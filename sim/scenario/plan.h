@@ -83,8 +83,10 @@ enum class FaultKind : std::uint8_t {
   FailedDisk,
   LostFolder,
   OldFolder,
+  ClonedFolder,
+  SwappedFolders,
 };
-inline constexpr int kFaultKindCount = 19;
+inline constexpr int kFaultKindCount = 21;
 std::string_view name_of(FaultKind kind);
 
 struct FaultPlan {
@@ -100,6 +102,8 @@ struct FaultPlan {
   /// Syncs take so many times as long.
   std::int64_t slow_factor = 20;
   std::uint64_t loss_ppm = 300'000;
+  /// How often it takes the leader, where it would take any host.
+  std::uint64_t leader_ppm = 0;
 };
 
 struct SpanPlan {

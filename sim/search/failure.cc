@@ -6,7 +6,8 @@
 namespace pawl::sim {
 
 Failure failure_of(const Violation& violation) {
-  Failure failure{violation.oracle, {}};
+  Failure failure{violation.oracle, violation.about};
+  if (!failure.about.empty()) return failure;
   std::istringstream words(violation.detail);
   for (std::string word; words >> word;) {
     const bool has_digit = std::ranges::any_of(word, [](char c) { return c >= '0' && c <= '9'; });

@@ -1,7 +1,10 @@
 #include "sim/search/hush.h"
 
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -25,6 +28,8 @@ struct Unit {
   std::uint64_t quiet = 0;
   /// How many choices of it were not quiet.
   std::uint64_t lively = 0;
+  /// Of a label: it is more than yes or no.
+  bool is_range = false;
 };
 
 /// `link.1-2` is one of many `link.*`; `knobs` stands alone.
@@ -38,17 +43,20 @@ std::string kind_of(const std::string& stream) {
 std::vector<Unit> units_of(const Recording& recording) {
   std::vector<Unit> units;
   std::map<std::pair<std::string, std::string>, std::uint64_t> lively;
+  std::set<std::string> ranges;
   for (const auto& [stream, choices] : recording) {
     const std::string kind = kind_of(stream);
     for (const Choice& choice : choices) {
       const std::uint64_t count = choice.is_quiet() ? 0 : 1;
+      if (choice.number == 0 && choice.count > 2) ranges.insert(choice.label);
       if (kind == stream)
         units.push_back({stream, choice.label, true, choice.number, choice.value, choice.quiet, count});
       else
         lively[{kind, choice.label}] += count;
     }
   }
-  for (const auto& [name, count] : lively) units.push_back({name.first, name.second, false, 0, 0, 0, count});
+  for (const auto& [name, count] : lively)
+    units.push_back({name.first, name.second, false, 0, 0, 0, count, ranges.contains(name.second)});
   const auto place = [](const Unit& unit) {
     return std::tuple(!unit.is_one_choice, ~unit.lively, std::string_view(unit.streams),
                       std::string_view(unit.label), unit.number);
@@ -57,57 +65,68 @@ std::vector<Unit> units_of(const Recording& recording) {
   return units;
 }
 
+/// What only moves events by microseconds. It is most of a run, few failures need it, and while it is there
+/// no other choice can be left out without changing all that follows.
+bool is_jitter(const Unit& unit) {
+  constexpr std::array<std::string_view, 11> kLabels{
+      "net.delay", "wire.delay",   "wire.reply_delay", "host.gather", "host.turn_us", "host.late",
+      "disk.sync", "disk.partial", "disk.batch",       "clock.zero",  "client-key"};
+  return std::ranges::count(kLabels, unit.label) > 0;
+}
+
 /// How seldom a label is anything but quiet: once in so many times.
 constexpr std::uint64_t kNever = 0;
 
-/// A walk towards quiet: each try makes some units quieter, chosen by lot, and begins anew from a fresh seed;
-/// where a run fails in the same way, the walk goes on from its rates. No unit is ever judged by a number of
-/// runs, so this works for failures that come in one run of hundreds, too: what they need is seldom left out
-/// by a run that fails, and what only hid them is soon gone.
+/// A walk towards quiet: each try makes some units quieter, chosen by lot, and where a run fails in the same
+/// way, the walk goes on from its rates. Most tries keep the seed, so their faults come as they came;
+/// the others begin anew. No unit is ever judged by a number of runs, so this works for failures that come in
+/// one run of hundreds, too: what they need is seldom left out by a run that fails, and what only hid them is
+/// soon gone.
 class HushedSearch {
  public:
   HushedSearch(Trials& trials, std::uint64_t& next_seed, Smallest& smallest)
-      : trials_(trials),
-        next_seed_(next_seed),
-        smallest_(smallest),
-        units_(units_of(smallest.recording)),
-        one_in_(units_.size(), 1) {
-    for (std::size_t i = 0; i < units_.size(); ++i)
-      if (units_[i].lively == 0) one_in_[i] = kNever;
+      : trials_(trials), next_seed_(next_seed), smallest_(smallest) {
+    stand_at_smallest();
   }
 
   void search() {
-    if (is_quiet_enough()) return;
-    std::uint64_t steps = 0;
-    std::uint64_t tries_of_steps = 0;
+    // From there on leaving out is quicker.
+    const std::uint64_t enough = std::min(kFew, smallest_.size() / 2);
     std::uint64_t in_vain = 0;
-    // From a few steps nobody can say how long the next one takes.
-    const auto patience = [&] {
-      return steps < 4 ? kUnlucky : kPatience * std::max(kBatch, tries_of_steps / steps);
-    };
-    while (!trials_.is_over() && has_lively() && in_vain < patience()) {
-      const bool is_nearer = step();
-      in_vain += trials_.made();
-      if (!is_nearer) continue;
-      steps += 1;
-      tries_of_steps += std::exchange(in_vain, 0);
+    for (std::uint64_t round = 1; !trials_.is_over() && smallest_.size() > enough; ++round) {
+      in_vain = (round % 4 == 2 ? look_for_sooner() : step()) ? 0 : in_vain + kBatch;
+      if (in_vain > std::min(kUnlucky, smallest_.size() * smallest_.size() / 2)) return;
     }
-    choose();
   }
 
  private:
-  static constexpr std::uint64_t kBatch = 16;
-  /// It ends when nothing was found for so many times as long as a step took so far.
-  static constexpr std::uint64_t kPatience = 4;
+  static constexpr std::uint64_t kBatch = 8;
   static constexpr std::uint64_t kUnlucky = 2000;
+  static constexpr std::uint64_t kFew = 50;
+  static constexpr std::uint64_t kRarest = 1U << 16U;
   using Rates = std::vector<std::uint64_t>;
+  /// Labels that are made steady, beside those that the smallest run has.
+  using Steady = std::map<std::string, std::uint64_t>;
 
-  /// Whether anything is left to be hushed.
-  bool has_lively() const {
-    return std::ranges::any_of(one_in_, [](std::uint64_t rate) { return rate != kNever; });
+  void stand_at_smallest() {
+    seed_ = smallest_.seed;
+    units_ = units_of(smallest_.recording);
+    one_in_.assign(units_.size(), 1);
+    for (std::size_t i = 0; i < units_.size(); ++i) {
+      for (const ChoiceList::Hush& hush : smallest_.hushed)
+        if (hush.streams == units_[i].streams && hush.label == units_[i].label) one_in_[i] = hush.one_in;
+      if (units_[i].lively == 0) one_in_[i] = kNever;
+    }
+    counted_at_ = one_in_;
+    steady_.clear();
   }
 
-  ChoiceList list_of(const Rates& one_in) const {
+  /// About how many choices of the unit are not quiet where the walk stands.
+  std::uint64_t noise_of(std::size_t i) const {
+    return one_in_[i] == kNever ? 0 : units_[i].lively * counted_at_[i] / one_in_[i];
+  }
+
+  ChoiceList list_of(const Rates& one_in, const Steady& steady) const {
     ChoiceList list{ChoiceList::Rule::Partial, {}, {}};
     for (std::size_t i = 0; i < units_.size(); ++i) {
       const Unit& unit = units_[i];
@@ -117,64 +136,115 @@ class HushedSearch {
         list.streams[unit.streams].insert(
             {{unit.label, unit.number}, {one_in[i] == kNever ? unit.quiet : unit.value, 0}});
     }
+    for (const auto& [label, value] : steady) list.streams[kSteady][{label, 0}] = {value, 0};
     return list;
   }
 
-  /// Whether nothing at all needs to happen.
-  bool is_quiet_enough() {
-    const std::vector<Trial> quiet{trial_of({})};
-    return trials_.first_failing(quiet, smallest_.failure, events_allowed(smallest_)) &&
-           keep_if_smaller(trials_, quiet.front(), smallest_);
-  }
-
-  /// Rates that are quieter than now: of some units, one of two up to one of eight; or of all labels, a
-  /// little.
-  Rates quieter(std::uint64_t seed) const {
+  /// A run's size is in its loud labels, its story in those that are seldom asked. So of the labels above
+  /// some loudness nearly all, half or a few become quieter, and of the other units hardly any.
+  Rates quieter(Stream& lots) const {
     Rates rates = one_in_;
-    const std::uint64_t one_of = std::uint64_t{1} << (mix(seed) % 4);
+    const bool hushes_jitter = lots.choose("jitter", 3) != 0;
+    // A plainer world makes all later tries quicker.
+    const bool is_plainer = lots.choose("plainer", 3) == 0;
+    std::uint64_t loudest = 1;
     for (std::size_t i = 0; i < units_.size(); ++i) {
-      const std::uint64_t lot = mix(seed + mix(i + 1));
-      if (rates[i] == kNever || lot % one_of != 0 || (one_of == 1 && units_[i].is_one_choice)) continue;
-      const bool is_rarer = !units_[i].is_one_choice && rates[i] < kRarest;
-      rates[i] = is_rarer && (one_of == 1 || lot / one_of % 2 == 0) ? rates[i] * kRarer : kNever;
+      if (hushes_jitter && is_jitter(units_[i])) rates[i] = kNever;
+      if (is_plainer && units_[i].is_one_choice && lots.choose("knob", 3) == 0) rates[i] = kNever;
+      if (rates[i] != kNever) loudest = std::max(loudest, noise_of(i));
+    }
+    if (rates != one_in_ && lots.choose("more", 2) == 0) return rates;
+    const std::uint64_t loud = std::max<std::uint64_t>(
+        1, (loudest / 2) >>
+               lots.lesser("loud", {0, static_cast<std::int64_t>(std::bit_width(loudest))}, Quiet::Least));
+    constexpr std::array<std::uint64_t, 4> kSixteenths{15, 12, 8, 3};
+    const std::uint64_t share = kSixteenths[lots.choose("share", kSixteenths.size())];
+    const std::uint64_t of_others = lots.choose("others", 3);
+    const bool thins = lots.choose("thins", 2) == 0;
+    for (std::size_t i = 0; i < units_.size(); ++i) {
+      if (rates[i] == kNever || lots.choose("unit", 16) >= (noise_of(i) > loud ? share : of_others)) continue;
+      const bool is_rarer =
+          thins && !units_[i].is_one_choice && rates[i] < kRarest && lots.choose("rarer", 4) != 0;
+      rates[i] = is_rarer ? rates[i] * std::max<std::uint64_t>(2, noise_of(i) / loud) : kNever;
     }
     return rates;
   }
 
-  /// Tries some ways to go on, and takes the first that still fails.
+  /// A quiet run has the least load and the rarest faults. A failure that needs more of them seldom needs
+  /// them to vary: so what `rates` hush may stay at another value, mostly the middle one.
+  Steady steadier(const Rates& rates, Stream& lots) const {
+    Steady steady = steady_;
+    const std::uint64_t quarters = lots.choose("steadies", 4);
+    for (std::size_t i = 0; i < units_.size(); ++i) {
+      if (!units_[i].is_range || noise_of(i) < 3 || rates[i] == one_in_[i] ||
+          lots.choose("steady", 4) >= quarters)
+        continue;
+      steady[units_[i].label] = lots.choose("middle", 2) == 0 ? 3 : 1 + lots.choose("value", kSteadyMost);
+    }
+    return steady;
+  }
+
+  /// Mostly without jitter; half of the time in a world that is drawn anew, for this one may be among the
+  /// dearest.
+  ChoiceList list_for_sooner(Stream& lots) const {
+    Rates rates = one_in_;
+    const bool hushes_jitter = lots.choose("jitter", 4) != 0;
+    for (std::size_t i = 0; i < units_.size(); ++i)
+      if (hushes_jitter && is_jitter(units_[i])) rates[i] = kNever;
+    ChoiceList list = list_of(rates, steady_);
+    if (lots.choose("anew", 2) == 0)
+      std::erase_if(list.streams, [](const auto& each) { return each.first != kSteady; });
+    return list;
+  }
+
+  /// Fresh seeds, for a failure that takes fewer events. False: that brought nothing.
+  bool look_for_sooner() {
+    std::vector<Trial> trials;
+    for (std::uint64_t i = 0; i < kBatch; ++i) {
+      Stream lots(++next_seed_, "hush");
+      trials.push_back(trial_of(list_for_sooner(lots), next_seed_));
+    }
+    const auto found = trials_.first_failing(trials, smallest_.failure, smallest_.result.events * 3 / 4);
+    if (!found || !keep_if_smaller(trials_, trials[*found], smallest_)) return false;
+    stand_at_smallest();
+    return true;
+  }
+
+  /// Tries some ways to go on, and takes the first that still fails. False: that brought nothing.
   bool step() {
     std::vector<Trial> trials;
     std::vector<Rates> rates;
+    std::vector<Steady> steady;
     for (std::uint64_t i = 0; i < kBatch; ++i) {
-      rates.push_back(quieter(next_seed_));
-      trials.push_back(
-          {next_seed_++, std::make_shared<const ChoiceList>(list_of(rates.back())), std::nullopt});
+      Stream lots(++next_seed_, "hush");
+      rates.push_back(quieter(lots));
+      steady.push_back(steadier(rates.back(), lots));
+      const bool is_alike =
+          i % 4 != 3 && rates.back() != one_in_ && tried_.emplace(seed_, rates.back()).second;
+      trials.push_back(trial_of(list_of(rates.back(), steady.back()), is_alike ? seed_ : next_seed_));
     }
     const auto found = trials_.first_failing(trials, smallest_.failure, events_allowed(smallest_));
     if (!found) return false;
-    const bool is_quieter = rates[*found] != one_in_;
-    one_in_ = rates[*found];
-    return keep_if_smaller(trials_, trials[*found], smallest_) || is_quieter;
+    if (keep_if_smaller(trials_, trials[*found], smallest_)) {
+      stand_at_smallest();
+      return true;
+    }
+    seed_ = trials[*found].seed;
+    steady_ = steady[*found];
+    return std::exchange(one_in_, rates[*found]) != rates[*found];
   }
-
-  /// Of many runs that are as quiet as they can be, the smallest.
-  void choose() {
-    std::vector<Trial> trials;
-    const auto list = std::make_shared<const ChoiceList>(list_of(one_in_));
-    for (std::uint64_t i = 0; i < 2 * kBatch; ++i) trials.push_back({next_seed_++, list, std::nullopt});
-    for (const std::size_t i : trials_.all_failing(trials, smallest_.failure, events_allowed(smallest_)))
-      keep_if_smaller(trials_, trials[i], smallest_);
-  }
-
-  static constexpr std::uint64_t kRarer = 8;
-  static constexpr std::uint64_t kRarest = 4096;
 
   Trials& trials_;
   std::uint64_t& next_seed_;
   Smallest& smallest_;
+  /// Of the run at which the walk stands.
+  std::uint64_t seed_ = 0;
   std::vector<Unit> units_;
-  /// Of each unit.
+  /// Of each unit: now, and when its choices were counted.
   Rates one_in_;
+  Rates counted_at_;
+  Steady steady_;
+  std::set<std::pair<std::uint64_t, Rates>> tried_;
 };
 
 }  // namespace

@@ -11,9 +11,35 @@ namespace {
 /// A run of so few choices is not searched again.
 constexpr std::uint64_t kSmallEnough = 5;
 /// So many can be tried one by one.
-constexpr std::uint64_t kLeftOutQuickly = 200;
-/// So many rounds may bring nothing to a run of more.
-constexpr int kStuckMax = 3;
+constexpr std::uint64_t kLeftOutQuickly = 100;
+/// In a louder run whatever is left out moves all that follows: that is tried when nothing else helps.
+constexpr std::uint64_t kWorthLeavingOut = 2000;
+/// The share of the time that searching has, and then leaving out.
+constexpr double kTurn = 0.1;
+/// A person reads so many at a glance. For a run of more, all begins anew so often.
+constexpr std::uint64_t kAtAGlance = 20;
+constexpr int kDescentsMax = 6;
+/// Fewer runs that bring nothing say nothing.
+constexpr std::uint64_t kRunsInVainMax = 400;
+
+/// Each round begins from a smaller run with fewer labels that matter, and so finds what the one before could
+/// not.
+void descend(const MinimizeSettings& settings, Trials& trials, std::uint64_t& next_seed, Smallest& smallest) {
+  std::uint64_t gained_at = trials.run_count();
+  for (int stuck = 0; !trials.is_over() && trials.run_count() < gained_at + kRunsInVainMax;) {
+    const std::uint64_t size = smallest.size();
+    trials.end_at(settings.trials.spent() + kTurn);
+    if (settings.show) settings.show("searching again", smallest, trials.run_count());
+    search_hushed(trials, next_seed, smallest);
+    trials.end_at(smallest.size() > kLeftOutQuickly ? settings.trials.spent() + kTurn : 1);
+    if (settings.show) settings.show("leaving out", smallest, trials.run_count());
+    if (smallest.size() <= kWorthLeavingOut || stuck == 1) leave_out(trials, smallest);
+    trials.end_at(1);
+    stuck = smallest.size() == size ? stuck + 1 : 0;
+    if (smallest.size() * 10 <= size * 9) gained_at = trials.run_count();
+    if (smallest.size() <= kSmallEnough || (stuck > 0 && size <= kAtAGlance)) return;
+  }
+}
 
 }  // namespace
 
@@ -23,6 +49,7 @@ std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings)
   smallest.result = trials.record(settings.start, smallest.recording);
   if (!smallest.result.violation)
     return std::unexpected("the run breaks no promise: there is nothing to minimise");
+  smallest.seed = settings.start.seed;
   smallest.failure = failure_of(*smallest.result.violation);
   smallest.choices = sparse_list(smallest.recording);
 
@@ -30,26 +57,20 @@ std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings)
   for (const auto& [stream, choices] : smallest.recording) minimized.choices_at_first += choices.size();
   minimized.size_at_first = smallest.size();
   minimized.events_at_first = smallest.result.events;
-  const auto show = [&](std::string_view doing) {
-    if (settings.show) settings.show(doing, smallest, trials.run_count());
-  };
-  // Each round begins from a smaller run with fewer labels that matter, and so finds what the one before
-  // could not. Choices that cannot be left out one by one must not take the time of the search.
+  // Perhaps nothing at all needs to happen.
+  const std::vector<Trial> quiet{trial_of({})};
+  if (trials.first_failing(quiet, smallest.failure, events_allowed(smallest)))
+    keep_if_smaller(trials, quiet.front(), smallest);
+  // A descent may come by luck to where failures are rare, and never leave.
+  const Smallest first = smallest;
   std::uint64_t next_seed = settings.start.seed;
-  int is_stuck = 0;
-  for (double begin = 0; !trials.is_over(); begin += (1 - begin) / 2) {
-    const std::uint64_t size = smallest.size();
-    trials.end_at(begin + (1 - begin) * 0.4);
-    show("searching again");
-    search_hushed(trials, next_seed, smallest);
-    trials.end_at(smallest.size() > kLeftOutQuickly ? begin + (1 - begin) / 2 : 1);
-    show("leaving out");
-    leave_out(trials, smallest);
-    trials.end_at(1);
-    is_stuck = smallest.size() == size ? is_stuck + 1 : 0;
-    if (smallest.size() <= kSmallEnough || is_stuck == (size <= kLeftOutQuickly ? 1 : kStuckMax)) break;
+  descend(settings, trials, next_seed, smallest);
+  for (int i = 1; i < kDescentsMax && smallest.size() > kAtAGlance && !trials.is_over(); ++i) {
+    Smallest other = first;
+    descend(settings, trials, next_seed, other);
+    if (other.size() < smallest.size()) smallest = std::move(other);
   }
-  show("bringing near");
+  if (settings.show) settings.show("bringing near", smallest, trials.run_count());
   bring_near(trials, smallest);
   minimized.was_cut_short = trials.is_over();
   minimized.runs = trials.run_count();

@@ -72,11 +72,24 @@ std::vector<Chunk> chunks_of(const ChoiceList& list, std::size_t size) {
   return chunks;
 }
 
+/// Stretches of the run, the last one first, by how far each choice stands in its stream. What stands alone,
+/// as knobs do, is in none.
+std::vector<Chunk> stretches_of(const Recording& recording, std::size_t count) {
+  std::vector<Chunk> chunks(count);
+  for (const auto& [stream, choices] : recording)
+    for (std::size_t i = 0; i < choices.size() && stream.contains('.'); ++i)
+      if (!choices[i].is_quiet())
+        chunks[count - 1 - i * count / choices.size()].push_back(
+            {stream, {choices[i].label, choices[i].number}});
+  return chunks;
+}
+
 }  // namespace
 
 void leave_out(Trials& trials, Smallest& smallest) {
   const auto kind = [](const Name& name) { return name.first.substr(0, name.first.find('.')); };
   leave_out_each(trials, chunks_by(smallest.choices, kind), smallest);
+  leave_out_each(trials, stretches_of(smallest.recording, 8), smallest);
   const auto label = [&](const Name& name) { return kind(name) + ' ' + name.second.label; };
   leave_out_each(trials, chunks_by(smallest.choices, label), smallest);
   const auto stream = [](const Name& name) { return name.first; };
@@ -90,6 +103,7 @@ void leave_out(Trials& trials, Smallest& smallest) {
 
 void bring_near(Trials& trials, Smallest& smallest) {
   for (const Name& name : names_of(smallest.choices)) {
+    if (trials.is_over()) return;
     const auto& line = smallest.recording[name.first];
     const auto choice = std::ranges::find_if(line, [&](const Choice& made) {
       return made.label == name.second.label && made.number == name.second.number;

@@ -17,6 +17,10 @@ bool keep_if_smaller(Trials& trials, const Trial& trial, Smallest& smallest) {
   ChoiceList choices = sparse_list(recording);
   const auto is = std::tuple(choices.size(), result.events);
   if (is >= std::tuple(smallest.size(), smallest.result.events)) return false;
+  if (trial.choices != nullptr && trial.choices->rule == ChoiceList::Rule::Partial) {
+    smallest.seed = trial.seed;
+    smallest.hushed = trial.choices->hushed;
+  }
   smallest.choices = std::move(choices);
   smallest.recording = std::move(recording);
   smallest.result = std::move(result);

@@ -14,6 +14,9 @@ struct Smallest {
   /// The run of these choices.
   Recording recording;
   RunResult result;
+  /// What the run was drawn from before choices were left out of it: the next search goes on from there.
+  std::uint64_t seed = 0;
+  std::vector<ChoiceList::Hush> hushed;
 
   std::uint64_t size() const { return choices.size(); }
 };

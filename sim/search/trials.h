@@ -54,7 +54,7 @@ class Trials {
   RunResult run(const Trial& trial, RunSettings more);
 
   /// Until the next call the time is over when this share of it is used up.
-  void end_at(double share) { end_at_ = share; }
+  void end_at(double share) { end_at_ = share < 1 ? share : 1; }
   bool is_over() const { return settings_.spent() >= end_at_; }
   std::uint64_t made() const { return made_; }
   std::uint64_t run_count() const { return run_count_; }

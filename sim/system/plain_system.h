@@ -3,7 +3,7 @@
 // own:
 //
 //   Node, Message, Write, Image, Request, Reply    its types (sim/system/system.h)
-//   boot, standing, settled, fingerprint           of a node
+//   boot, settled, fingerprint                     of a node
 //   scripts, probe, read_all                       what clients do
 //   judge                                          of the whole run
 //   vocabulary, words_of, told                     how it speaks of itself
@@ -43,12 +43,18 @@ class PlainOracles {
  public:
   PlainOracles(const typename S::Plan&, Findings& findings) : findings_(&findings) {}
 
+  /// A node was made of what its disk holds; lives count from 1.
   void booted(HostId, std::uint64_t /*life*/, const typename S::Node&, const typename S::Image&) {}
+  /// After each step, before any of its effects is done.
   void stepped(const StepSeen<S>&) {}
+  /// A message leaves its host, whose disk holds this for certain.
   void leaving(HostId, const Send<S>&, const typename S::Image&) {}
+  /// All writes of the host up to this one.
   void became_durable(HostId, std::uint64_t /*number*/) {}
   void died(HostId) {}
+  /// A client's request has arrived at a host that runs.
   void asked(HostId, RequestId, const typename S::Request&) {}
+  /// An answer leaves its host; it may still be lost.
   void answered(HostId, const Answer<S>&) {}
 
  protected:
@@ -66,6 +72,8 @@ struct PlainSystem {
   using History = PlainHistory<S>;
   using Oracles = PlainOracles<S>;
 
+  /// Of a system without leaders.
+  static Standing standing(const auto& /*node*/) { return {}; }
   static std::span<const AimRule<S>> aims() { return {}; }
   static std::span<const PlainKnob> knobs() { return {}; }
   static std::span<const OracleRule> rules() { return {}; }
@@ -88,7 +96,8 @@ struct PlainSystem {
   template <class Node>
   static void tell_step(Trace& trace, SimTime at, HostId host, const Node& node, const Effects<S>& effects) {
     if (effects.write && trace.has_lines())
-      trace.line(at, host, "writes " + S::words_of(effects.write->content));
+      trace.line(at, host,
+                 fmt::format("write {}: {}", effects.write->number, S::words_of(effects.write->content)));
     if (trace.story() == nullptr) return;
     StepTold told = S::told(node);
     if (effects.write)

@@ -132,6 +132,9 @@ struct Answer {
 /// Independent of each other: any order, any delay, in parallel.
 template <class S>
 struct Effects {
+  /// Not `= default`: g++ would fill the write that is not there with zeros, at every step.
+  Effects() {}  // NOLINT(modernize-use-equals-default)
+
   std::optional<Write<S>> write;
   std::vector<Send<S>> send;
   std::vector<Lookup<S>> lookup;
@@ -168,6 +171,13 @@ struct Boot {
   Now now;
   const typename S::Image& image;
   const typename S::Plan& plan;
+};
+
+/// When a host is part of a run, counted from its beginning.
+struct Stay {
+  Duration from{};
+  /// None: to the end.
+  std::optional<Duration> until{};
 };
 
 /// A number that a run came to; names are the scenario's for its floors.

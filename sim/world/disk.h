@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -34,7 +35,7 @@ class Disk {
   std::optional<std::uint64_t> done(std::uint32_t batch, std::uint64_t life);
   /// At a DiskLazy event: the host writes what nobody waits for, if nothing else is under way.
   void lazy(std::uint64_t life);
-  /// Takes a look-up; plans a DiskFinds event. It reads what is durable at that moment.
+  /// Takes a look-up; plans a DiskFinds event. It reads what is durable then, or what is now.
   void look_up(Lookup<S>&& lookup, std::uint64_t life);
   /// At a DiskFinds event.
   std::optional<LookedUp<S>> find(std::uint32_t slot);
@@ -75,7 +76,9 @@ class Disk {
   std::size_t writing_ = 0;
   /// Which planned end of a batch counts: the newest.
   std::uint32_t batch_ = 0;
+  /// By slot: what is still to be read, and what was read and is still to be told.
   std::vector<std::optional<Lookup<S>>> lookups_;
+  std::map<std::uint32_t, std::optional<LookedUp<S>>> found_;
   bool is_lazy_planned_ = false;
   bool finished_while_hung_ = false;
   std::int64_t slow_factor_ = 1;
@@ -160,11 +163,13 @@ template <System S>
 void Disk<S>::look_up(Lookup<S>&& lookup, std::uint64_t life) {
   lookups_.push_back(std::move(lookup));
   const auto slot = static_cast<std::uint32_t>(lookups_.size() - 1);
+  if (choices_->chance("disk.reads_at_once", 500'000)) found_.emplace(slot, find(slot));
   plan(draw_latency(), EventKind::DiskFinds, slot, life);
 }
 
 template <System S>
 std::optional<LookedUp<S>> Disk<S>::find(std::uint32_t slot) {
+  if (auto found = found_.extract(slot)) return std::move(found.mapped());
   if constexpr (requires { image_.find(lookups_[slot]->content); }) {
     if (slot >= lookups_.size() || !lookups_[slot]) return std::nullopt;
     LookedUp<S> found{lookups_[slot]->number, image_.find(lookups_[slot]->content)};
@@ -213,6 +218,7 @@ std::uint64_t Disk<S>::crash() {
   PAWL_STRIKES("fault.crash-finds-a-hung-disk", finished_while_hung_ && hung_ != 0);
   waiting_.clear();
   lookups_.clear();
+  found_.clear();
   writing_ = 0;
   is_lazy_planned_ = false;
   finished_while_hung_ = false;

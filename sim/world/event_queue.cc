@@ -10,23 +10,12 @@
 namespace pawl::sim {
 
 const char* name_of(EventKind kind) {
-  static constexpr std::array kNames{"deliver",
-                                     "hang-up",
-                                     "turn",
-                                     "wake",
-                                     "disk-done",
-                                     "disk-lazy",
-                                     "disk-finds",
-                                     "start",
-                                     "resume",
-                                     "request-arrives",
-                                     "give-up-arrives",
-                                     "reply-arrives",
-                                     "client-timer",
-                                     "fault-begins",
-                                     "fault-ends",
-                                     "phase"};
-  static_assert(kNames.size() == static_cast<std::size_t>(EventKind::Phase) + 1);
+  static constexpr std::array kNames{
+      "deliver",         "hang-up",       "turn",         "wake",         "disk-done",
+      "disk-lazy",       "disk-finds",    "start",        "resume",       "request-arrives",
+      "give-up-arrives", "reply-arrives", "client-timer", "fault-begins", "fault-ends",
+      "phase",           "gone"};
+  static_assert(kNames.size() == static_cast<std::size_t>(EventKind::Gone) + 1);
   return kNames[static_cast<std::size_t>(kind)];
 }
 

@@ -31,6 +31,7 @@ enum class EventKind : std::uint8_t {
   FaultBegins,     ///< slot: which fault
   FaultEnds,       ///< slot: which fault; tag: its occurrence
   Phase,           ///< slot: which phase of the run begins
+  Gone,            ///< a host leaves the run for good
 };
 
 /// As it stands above.

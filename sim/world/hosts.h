@@ -47,7 +47,8 @@ class Hosts final : public Victims {
 
   Hosts(const Parts& parts, ClientSide<S>& clients);
 
-  /// Performs an event of kind Deliver, HangUp, Turn, Wake, DiskDone, DiskLazy, DiskFinds, Start or Resume.
+  /// Performs an event of kind Deliver, HangUp, Turn, Wake, DiskDone, DiskLazy, DiskFinds, Start, Resume or
+  /// Gone.
   void happens(const Event& event);
   /// Feeds an input, now or with the node's next turn. The host must be up.
   template <std::convertible_to<Input<S>> Kind>
@@ -80,7 +81,15 @@ class Hosts final : public Victims {
   bool lose_folder(HostId host, Duration down) override;
   void copy_folder(HostId host) override { at(host).copy = at(host).disk.image(); }
   bool put_back_folder(HostId host, Duration down) override;
+  void clone_folder(HostId from, HostId to, Duration down) override;
+  void swap_folders(HostId one, HostId other, Duration down) override;
 
+  bool has_had_a_leader() const { return has_had_a_leader_; }
+  /// Whether it has come, and not gone for good. No other host starts.
+  bool is_there(HostId host) const {
+    const Duration now = parts_.queue.now() - SimTime{};
+    return now >= at(host).stay.from && (!at(host).stay.until || now < *at(host).stay.until);
+  }
   /// The host must be up.
   const Node& node(HostId host) const { return *at(host).node; }
   const Image& folder(HostId host) const { return at(host).disk.image(); }
@@ -103,7 +112,9 @@ class Hosts final : public Victims {
     std::vector<Input<S>> inbox;
     bool is_turn_planned = false;
     bool is_paused = false;
-    /// When the node wants to be woken, and for when the next Wake event is planned.
+    /// When the node wants to be woken, by its own clock and by the world's, and for when the next Wake event
+    /// is planned.
+    Instant wake_asked = kNever;
     SimTime wake_at = kSimNever;
     SimTime wake_planned = kSimNever;
     std::optional<Doom> doom;
@@ -111,6 +122,8 @@ class Hosts final : public Victims {
     std::uint64_t room_bytes = UINT64_MAX;
     /// Of its folder, from some time ago.
     std::optional<Image> copy;
+    Stay stay;
+    SimTime started_at;
   };
 
   Host& at(HostId host) { return hosts_[host.value - 1]; }
@@ -136,6 +149,7 @@ class Hosts final : public Victims {
   /// Never grows after its making: oracles point into it.
   std::vector<Host> hosts_;
   HostCounts counts_;
+  bool has_had_a_leader_ = false;
 };
 
 template <System S>
@@ -158,6 +172,9 @@ Hosts<S>::Hosts(const Parts& parts, ClientSide<S>& clients) : parts_(parts), cli
     const Duration off =
         host.clock_choices->millis("clock.wall", parts.plan.clock.wall_off_ms, Quiet::Nearest0);
     host.clock.set_wall(parts.queue.now(), kWallBegin + off);
+    if constexpr (requires { S::stay(parts.plan, host.id); }) host.stay = S::stay(parts.plan, host.id);
+    if (!is_there(host.id)) plan(host, SimTime{} + host.stay.from, EventKind::Start);
+    if (host.stay.until) plan(host, SimTime{} + *host.stay.until, EventKind::Gone);
   }
 }
 
@@ -206,6 +223,7 @@ void Hosts<S>::happens(const Event& event) {
     case EventKind::Start:
       if (!host.node && is_this_life) start(host.id);
       return;
+    case EventKind::Gone: return kill(host.id, nanoseconds(-1));
     case EventKind::Resume:
       if (is_this_life) resume(host.id);
       return;
@@ -236,6 +254,7 @@ void Hosts<S>::turn(Host& host) {
   host.inbox.clear();
   ++counts_.steps;
   host.standing = S::standing(*host.node);
+  has_had_a_leader_ |= host.standing.leads;
   parts_.oracles.stepped(
       StepSeen<S>{host.id, host.life, shown, host.clock.undisturbed(now), *host.node, effects});
   PAWL_STRIKES("fault.drift-shows-on-the-clock", shown.monotonic != host.clock.undisturbed(now).monotonic);
@@ -290,7 +309,8 @@ void Hosts<S>::send(Host& host, Send<S>&& sent) {
 
 template <System S>
 void Hosts<S>::plan_wake(Host& host, Instant wake_at) {
-  host.wake_at = host.clock.when(wake_at);
+  // Most steps leave the timer as it is.
+  if (std::exchange(host.wake_asked, wake_at) != wake_at) host.wake_at = host.clock.when(wake_at);
   PAWL_STRIKES("fault.drift-moves-a-timer", host.wake_at != kSimNever && host.wake_at > parts_.queue.now() &&
                                                 host.clock.undisturbed(host.wake_at).monotonic != wake_at);
   if (host.wake_at >= host.wake_planned) return;
@@ -314,8 +334,10 @@ template <System S>
 void Hosts<S>::start(HostId id) {
   Host& host = at(id);
   PAWL_CHECK(!host.node);
+  if (!is_there(id)) return;
   ++counts_.starts;
   ++host.life;
+  host.started_at = parts_.queue.now();
   parts_.network.begins(id);
   const SimTime now = parts_.queue.now();
   const std::int64_t drift_max = parts_.plan.clock.drift_ppm_max;
@@ -329,6 +351,7 @@ void Hosts<S>::start(HostId id) {
   host.standing = S::standing(*host.node);
   parts_.trace.started(now, host.id, host.life);
   parts_.oracles.booted(host.id, host.life, *host.node, host.disk.image());
+  host.wake_asked = kNever;
   host.wake_at = kSimNever;
   host.wake_planned = kSimNever;
   host.inbox.emplace_back(Woken{});
@@ -341,6 +364,9 @@ void Hosts<S>::die(Host& host, Duration down) {
   ++counts_.crashes;
   PAWL_STRIKES("fault.death-finds-inputs-waiting", !host.inbox.empty());
   PAWL_STRIKES("fault.death-finds-a-paused-node", host.is_paused);
+  PAWL_STRIKES("fault.death-finds-a-leader", leader() == host.id);
+  PAWL_STRIKES("fault.death-finds-a-node-that-is-just-back",
+               host.life > 1 && parts_.queue.now() < host.started_at + milliseconds(100));
   host.node.reset();
   parts_.oracles.died(host.id);
   const std::uint64_t given = host.disk.waiting();

@@ -1,6 +1,6 @@
 #pragma once
-// What can become of a host's data folder while its node does not run: lost, or put back from an old copy.
-// The rest of Hosts (sim/world/hosts.h).
+// What can become of a host's data folder while its node does not run: lost, put back from an old copy,
+// cloned, swapped. The rest of Hosts (sim/world/hosts.h).
 
 #include <cstdint>
 #include <optional>
@@ -51,6 +51,21 @@ bool Hosts<S>::put_back_folder(HostId id, Duration down) {
     return true;
   }
   return false;
+}
+
+template <System S>
+void Hosts<S>::clone_folder(HostId from, HostId to, Duration down) {
+  die(at(to), down);
+  replace_folder(to, folder(from));
+}
+
+template <System S>
+void Hosts<S>::swap_folders(HostId one, HostId other, Duration down) {
+  die(at(one), down);
+  die(at(other), down);
+  Image first = folder(one);
+  replace_folder(one, folder(other));
+  replace_folder(other, std::move(first));
 }
 
 template <System S>

@@ -11,9 +11,10 @@ namespace pawl::sim {
 
 std::string_view name_of(FaultKind kind) {
   static constexpr std::array<std::string_view, kFaultKindCount> kNames{
-      "partition", "one-way",   "isolate-leader", "crash",       "kill-leader", "crash-loop",  "crash-all",
-      "pause",     "slow-disk", "hung-disk",      "clock-jump",  "loss-burst",  "clients-cut", "retire",
-      "reset",     "full-disk", "failed-disk",    "lost-folder", "old-folder"};
+      "partition",   "one-way",       "isolate-leader", "crash",     "kill-leader", "crash-loop",
+      "crash-all",   "pause",         "slow-disk",      "hung-disk", "clock-jump",  "loss-burst",
+      "clients-cut", "retire",        "reset",          "full-disk", "failed-disk", "lost-folder",
+      "old-folder",  "cloned-folder", "swapped-folders"};
   return kNames[static_cast<std::size_t>(kind)];
 }
 
@@ -80,13 +81,9 @@ void Nemesis::strike(std::uint32_t index) {
     case FaultKind::FullDisk: happened = fill_disk(actor); break;
     case FaultKind::FailedDisk: happened = fail_disk(actor); break;
     case FaultKind::LostFolder:
-      actor.host = any_host(actor);
-      happened = parts_.hosts.lose_folder(actor.host, lasts);
-      break;
     case FaultKind::OldFolder:
-      happened = parts_.hosts.put_back_folder(actor.host, milliseconds(50));
-      actor.has_copy = !happened;
-      break;
+    case FaultKind::ClonedFolder:
+    case FaultKind::SwappedFolders: happened = change_folder(actor, lasts); break;
     case FaultKind::CrashLoop: break;
   }
   if (happened) ++actor.occurrences;
@@ -118,6 +115,24 @@ void Nemesis::heal(Actor& actor) {
   }
   const auto index = static_cast<std::uint64_t>(&actor - actors_.data());
   parts_.trace.fault_ended(parts_.queue.now(), index, actor.host, name_of(actor.plan->kind));
+}
+
+bool Nemesis::change_folder(Actor& actor, Duration down) {
+  if (actor.plan->kind == FaultKind::OldFolder) {
+    actor.has_copy = !parts_.hosts.put_back_folder(actor.host, milliseconds(50));
+    return !actor.has_copy;
+  }
+  actor.host = any_host(actor);
+  if (actor.plan->kind == FaultKind::LostFolder) return parts_.hosts.lose_folder(actor.host, down);
+  const std::uint32_t size = parts_.hosts.size();
+  if (size < 2) return false;
+  const HostId other{1 + (actor.host.value + actor.choices->choose("fault.other", size - 1)) % size};
+  if (!parts_.hosts.is_up(actor.host) || !parts_.hosts.is_up(other)) return false;
+  if (actor.plan->kind == FaultKind::ClonedFolder)
+    parts_.hosts.clone_folder(other, actor.host, down);
+  else
+    parts_.hosts.swap_folders(other, actor.host, down);
+  return true;
 }
 
 /// What of it the faults make that still stand.
@@ -234,6 +249,8 @@ void Nemesis::cut(Actor& actor, HostId from, HostId to, Cut why) {
 }
 
 HostId Nemesis::any_host(Actor& actor) {
+  const HostId leader = parts_.hosts.leader();
+  if (leader != kNoHost && actor.choices->chance("fault.takes_leader", actor.plan->leader_ppm)) return leader;
   return HostId{1 + actor.choices->choose("fault.node", parts_.hosts.size())};
 }
 

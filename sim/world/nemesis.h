@@ -95,6 +95,7 @@ class Nemesis {
   bool crash_all(Actor& actor, Duration down);
   bool disturb_disk(Actor& actor);
   bool fill_disk(Actor& actor);
+  bool change_folder(Actor& actor, Duration down);
   bool fail_disk(Actor& actor);
   bool reset_connections(Actor& actor);
   bool jump(Actor& actor);

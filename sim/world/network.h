@@ -56,7 +56,7 @@ class Network final : public Links {
   void mark_arrival(const Slot& slot);
   static void add(const Slot& slot, Hasher& hasher);
   std::uint32_t store(Slot&& slot);
-  void lost(const Slot& slot) { trace_->lost(queue_->now(), slot.flight); }
+  void lost(const Slot& slot) { trace_->lost(queue_->now(), slot.from, slot.to, slot.flight); }
 
   Trace* trace_;
   /// The number of the newest message that arrived on a link, and that was sent when a host began its life.

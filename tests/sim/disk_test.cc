@@ -108,9 +108,11 @@ TEST(Disk, ALookUpFindsWhatIsDurableThen) {
 
 TEST(Disk, ALookUpDiesWithItsProcess) {
   DiskRig rig(1);
-  rig.disk.look_up({7, {0}}, 1);
+  rig.disk.replace({{10}});
+  // Some are read at once, and some when they are told.
+  for (std::uint64_t number = 1; number <= 20; ++number) rig.disk.look_up({number, {0}}, 1);
   (void)rig.disk.crash();
-  EXPECT_FALSE(rig.disk.find(rig.queue.pop().slot).has_value());
+  while (!rig.queue.empty()) EXPECT_FALSE(rig.disk.find(rig.queue.pop().slot).has_value());
 }
 
 }  // namespace

@@ -129,7 +129,8 @@ TEST(Scenario, EverythingIsNeverEverythingInOneRun) {
   EXPECT_GT(no_faults, 0U);
   EXPECT_GT(even, kRuns / 4);
   EXPECT_GT(lossless, kRuns / 5);
-  EXPECT_EQ(have.size(), static_cast<std::size_t>(kFaultKindCount)) << "every fault is in some runs";
+  EXPECT_EQ(have.size(), static_cast<std::size_t>(kFaultKindCount) - 2)
+      << "every fault is in some runs, but for clones and swaps, which no scenario of pawl may have";
   for (const auto& [kind, count] : have) EXPECT_LT(count, kRuns * 6 / 10) << name_of(kind);
   for (std::size_t i = 1; i < have_clients.size(); ++i) {
     EXPECT_GT(have_clients[i], kRuns / 5) << i;

@@ -66,8 +66,9 @@ std::optional<Outcome> StateMachine::refuse_under(const std::optional<Guard>& se
                                             " was itself taken under another one: " + "take this one under " +
                                             claim->session->lock + " " +
                                             std::to_string(claim->session->token) + ", too");
-  if (locks_.count_under(key) < kLocksUnderOneMax) return std::nullopt;
-  return refuse(ErrorCode::Exhausted, std::to_string(kLocksUnderOneMax) + " locks were taken under " +
+  if (locks_.count_under(key) < locks_under_one_max_) return std::nullopt;
+  PAWL_SOMETIMES("machine.session-carries-no-more-locks");
+  return refuse(ErrorCode::Exhausted, std::to_string(locks_under_one_max_) + " locks were taken under " +
                                           session->lock + " and that is the most: use several");
 }
 

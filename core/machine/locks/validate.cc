@@ -4,27 +4,27 @@
 
 namespace pawl::machine {
 
-Valid validate_lease(Duration lease, std::string_view what) {
-  if (lease >= kLeaseMin && lease <= kLeaseMax) return {};
+Valid validate_lease(Duration lease, const RequestLimits& limits, std::string_view what) {
+  if (lease >= kLeaseMin && lease <= limits.lease_max) return {};
   return invalid(std::string(what) + " is " + std::to_string(lease.ns / milliseconds(1).ns) +
                  " ms: ask for " + std::to_string(kLeaseMin.ns / milliseconds(1).ns) + " to " +
-                 std::to_string(kLeaseMax.ns / milliseconds(1).ns));
+                 std::to_string(limits.lease_max.ns / milliseconds(1).ns));
 }
 
 Valid validate_operation(const LockAcquire& acquire, const RequestLimits& limits) {
   if (auto valid = validate_name(acquire.name, limits); !valid) return valid;
   if (auto valid = validate_text("the owner", acquire.owner, limits.name_bytes_max); !valid) return valid;
-  if (acquire.holders_max < 1 || acquire.holders_max > kLockHoldersMax)
+  if (acquire.holders_max < 1 || acquire.holders_max > limits.lock_holders_max)
     return invalid("the lock is for " + std::to_string(acquire.holders_max) +
-                   " holders together: ask for 1 to " + std::to_string(kLockHoldersMax));
-  return acquire.wait == Duration{} ? Valid{} : validate_lease(acquire.wait, "the time to wait");
+                   " holders together: ask for 1 to " + std::to_string(limits.lock_holders_max));
+  return acquire.wait == Duration{} ? Valid{} : validate_lease(acquire.wait, limits, "the time to wait");
 }
 
 Valid validate_operation(const LockRenew& renew, const RequestLimits& limits) {
   if (auto valid = validate_name(renew.name, limits); !valid) return valid;
   if (auto valid = validate_text("the owner", renew.owner.value_or(""), limits.name_bytes_max); !valid)
     return valid;
-  return validate_lease(renew.lease);
+  return validate_lease(renew.lease, limits);
 }
 
 Valid validate_operation(const LockRelease& release, const RequestLimits& limits) {

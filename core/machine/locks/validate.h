@@ -5,7 +5,7 @@
 
 namespace pawl::machine {
 
-Valid validate_lease(Duration lease, std::string_view what = "the lease");
+Valid validate_lease(Duration lease, const RequestLimits& limits, std::string_view what = "the lease");
 /// But for its lease: under a session it may be 0.
 Valid validate_operation(const LockAcquire& acquire, const RequestLimits& limits);
 Valid validate_operation(const LockRenew& renew, const RequestLimits& limits);

@@ -182,4 +182,29 @@ void locks_script(PawlSession& me) {
   }
 }
 
+void hoarder_script(PawlSession& me) {
+  const auto take = [&](std::uint64_t number, const std::optional<machine::Guard>& session) {
+    machine::LockAcquire acquire{
+        .name = fmt::format("hoard{}", number), .owner = "", .lease = milliseconds(300), .wait = {}};
+    return machine::Request{me.fresh_key(), std::move(acquire), session};
+  };
+  while (me.goes_on()) {
+    me.think();
+    // Of those that were taken last time it is the last to end.
+    const machine::Outcome first = me.ask(take(me.plan().sequences, {}), kPatience);
+    const auto* locked = first ? std::get_if<machine::Locked>(&*first) : nullptr;
+    if (locked == nullptr) continue;
+    std::optional<machine::Guard> session;
+    if (me.choices().chance("client.all_under_one", 300'000))
+      session = {locked->lock.name, locked->lock.token};
+    for (std::uint64_t number = 0; number < me.plan().sequences; ++number)
+      me.ask_and_go_on(take(number, session));
+    me.think();
+    (void)me.ask(machine::Request{me.fresh_key(), machine::LockRenew{locked->lock.name, locked->lock.token,
+                                                                     milliseconds(300)}},
+                 kPatience);
+  }
+  me.await_all();
+}
+
 }  // namespace pawl::sim

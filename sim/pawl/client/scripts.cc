@@ -245,6 +245,7 @@ PawlSession::Body script_of(Script script) {
     case Script::Flood: return flood_script;
     case Script::Transactions: return transactions_script;
     case Script::Locks: return locks_script;
+    case Script::Hoarder: return hoarder_script;
   }
   return next_script;
 }

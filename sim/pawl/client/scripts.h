@@ -19,6 +19,7 @@ void odd_keys_script(PawlSession& me);
 void malformed_script(PawlSession& me);
 void transactions_script(PawlSession& me);
 void locks_script(PawlSession& me);
+void hoarder_script(PawlSession& me);
 
 /// How that sequence counts. Every client of a group says the same.
 machine::SequenceParameters parameters_of(Script script, std::uint64_t number);

@@ -20,6 +20,7 @@ enum class Deed : std::uint8_t {
   Transfer,
   GiveUp,
   Rehearse,  ///< The node's timer fires, and node `argument` alone answers its rehearsal.
+  Change,    ///< The nodes `argument` (a NodeSet) are to be the voters.
 };
 
 struct Doing {

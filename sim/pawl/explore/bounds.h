@@ -30,6 +30,8 @@ struct Bounds {
   std::uint8_t proposals = 0;
   std::uint8_t reads = 0;
   std::uint8_t transfers = 0;
+  /// Any of the nodes are to be the voters.
+  std::uint8_t changes = 0;
   std::uint8_t crashes = 0;
   /// A message arrives and stays under way.
   std::uint8_t duplicates = 0;
@@ -46,6 +48,8 @@ struct Bounds {
   bool has_rehearsals = false;
   /// Who asks in an old term is told of the newer one. Otherwise such requests are lost.
   bool answers_old_terms = false;
+  /// Who is to vote no more stays as a learner, and so becomes a voter again. Otherwise it is removed.
+  bool keeps_learners = false;
   /// Logs are compacted as soon as they may be.
   bool compacts = false;
   /// Bytes of entries in one request; one entry always goes. A proposal has one byte and a no-op none, so by

@@ -28,11 +28,18 @@ class Form {
   Form& add(raft::LogPosition at) { return add(at.term).add(at.index); }
   Form& add(std::span<const raft::Entry> entries) {
     add(entries.size());
-    for (const raft::Entry& it : entries) add(it.term.value << 8U | number_of(it));
+    for (const raft::Entry& it : entries) {
+      add(it.term.value << 8U | number_of(it));
+      // Who learns follows from these.
+      if (it.members != nullptr)
+        add(std::uint64_t{set_of(it.members->voters)} << 56U | set_of(it.members->outgoing));
+    }
     return *this;
   }
-  /// Everywhere and applied durably decide only what is compacted.
-  Form& add_compaction(LogIndex index) { return add(bounds_.compacts ? index : LogIndex{}); }
+  /// Everywhere and applied durably decide only what is compacted, and when a learner has caught up.
+  Form& add_compaction(LogIndex index) {
+    return add(bounds_.compacts || bounds_.keeps_learners ? index : LogIndex{});
+  }
 
   Form& add(const raft::Message& message) {
     add(message.index()).add(raft::term_of(message));
@@ -159,8 +166,9 @@ std::vector<Names> all_names(const Bounds& bounds) {
   Names names{};
   for (std::uint8_t node = 1; node <= bounds.nodes; ++node) names[node] = node;
   std::vector<Names> all{names};
-  // A hand-over goes to the lowest of equals, so there names are more than names.
-  if (bounds.nodes > 3 || bounds.transfers > 0) return all;
+  // A hand-over, also that of a leader who was removed, goes to the lowest of equals, so there names are more
+  // than names.
+  if (bounds.nodes > 3 || bounds.transfers > 0 || bounds.changes > 0) return all;
   while (std::next_permutation(names.begin() + 1, names.begin() + 1 + bounds.nodes)) all.push_back(names);
   return all;
 }
@@ -171,6 +179,7 @@ Digest canonical(const Node& node, const Names& names, const Bounds& bounds) {
   form.add(node.raft().options().self).add(view.hard).add(place_of(node, view.hard_seq));
   form.add(view.commit).add_compaction(view.applied_durably).add_compaction(view.everywhere);
   form.add(node.applied());
+  if (bounds.changes > 0) form.add(std::uint64_t{node.raft().status().election_at == kNever});
   add_log(form, node, *view.log);
   form.add(view.role->index());
   std::visit(Overloaded{[&](const raft::Leader& it) { add_role(form, node, it, names, bounds); },
@@ -182,7 +191,7 @@ Digest canonical(const Node& node, const Names& names, const Bounds& bounds) {
   for (const raft::Addressed& it : view.outbox)
     waiting = waiting.plus(Form(names, bounds).add(it.to).add(it.message).finish());
   form.add(waiting.high).add(waiting.low);
-  add_disk(form, node.disk(), bounds.crashes > 0 || bounds.compacts);
+  add_disk(form, node.disk(), bounds.crashes > 0 || bounds.compacts || bounds.keeps_learners);
   return form.finish();
 }
 

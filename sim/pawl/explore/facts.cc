@@ -11,8 +11,6 @@ std::uint8_t small(std::uint64_t number) {
   return static_cast<std::uint8_t>(number);
 }
 
-Slot slot_of(const raft::Entry& entry) { return {small(entry.term.value), number_of(entry)}; }
-
 Slots slots_of(LogIndex base, std::span<const raft::Entry> entries) {
   Slots slots;
   slots.base = small(base.value);
@@ -58,6 +56,11 @@ struct Weigh {
 
 }  // namespace
 
+Slot slot_of(const raft::Entry& entry) {
+  if (entry.members == nullptr) return {small(entry.term.value), number_of(entry)};
+  return {small(entry.term.value), 0, set_of(entry.members->voters), set_of(entry.members->outgoing)};
+}
+
 NodeFacts facts_of(const Node& node) {
   const raft::View view = node.raft().view();
   NodeFacts facts;
@@ -72,6 +75,7 @@ NodeFacts facts_of(const Node& node) {
                          node.now() < follower->heard_at + node.raft().options().election_timeout;
   if (const auto* leader = std::get_if<raft::Leader>(view.role))
     facts.is_handing_over = leader->transfer.has_value();
+  facts.has_election_timer = node.raft().status().election_at != kNever;
   const LogIndex base = view.log->base().index;
   facts.log = slots_of(base, view.log->range(base.next(), view.log->last_index()));
   facts.disk = slots_of(node.disk().base.index, node.disk().log);

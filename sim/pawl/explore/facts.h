@@ -12,8 +12,13 @@ namespace pawl::sim::explore {
 struct Slot {
   std::uint8_t term = 0;
   std::uint8_t command = 0;
+  /// Of an entry that changes the members; else 0.
+  NodeSet voters = 0;
+  NodeSet outgoing = 0;
   bool operator==(const Slot&) const = default;
 };
+
+Slot slot_of(const raft::Entry& entry);
 
 /// A log or the log on a disk. What was compacted is not known any more; it was committed, and everywhere.
 struct Slots {
@@ -39,6 +44,8 @@ struct NodeFacts {
   /// A follower that has heard its leader within an election timeout.
   bool hears_leader = false;
   bool is_handing_over = false;
+  /// Who does not vote has none.
+  bool has_election_timer = true;
   Slots log;
   Slots disk;
 };

@@ -14,12 +14,19 @@ std::string text(Slot slot) {
   return slot.command == 0 ? fmt::format("{}@-", slot.term) : fmt::format("{}@v{}", slot.term, slot.command);
 }
 
-/// More than half of the disks; not the core's arithmetic.
-bool is_on_quorum(std::span<const NodeFacts* const> nodes, std::size_t index, Slot slot) {
-  std::size_t holders = 0;
-  for (const NodeFacts* it : nodes)
-    if (it->disk.has(index, slot)) ++holders;
-  return holders * 2 > nodes.size();
+/// More than half of the voters' disks; not the core's arithmetic.
+bool is_on_quorum(const Seen& seen, NodeSet voters, std::size_t index, Slot slot) {
+  int more = 0;
+  for (const NodeFacts* it : seen.nodes)
+    if ((unsigned{voters} >> (it->self - 1U) & 1U) != 0) more += it->disk.has(index, slot) ? 1 : -1;
+  return more > 0;
+}
+
+/// By the newest committed change; at first, all. Whatever change comes next needs most of them, too.
+NodeSet voters_of(const Ghost& ghost) {
+  for (std::size_t index = ghost.committed_count; index > 0; --index)
+    if (ghost.committed[index].slot.voters != 0) return ghost.committed[index].slot.voters;
+  return UINT8_MAX;
 }
 
 /// Raft thesis 3.6.3: whoever leads a later term has what an earlier one committed.
@@ -52,9 +59,11 @@ std::string observe_commit(Ghost& ghost, const Seen& seen, IndexedSlot committed
   if (index != ghost.committed_count + 1U)
     return fmt::format("committed-entries-stay: {} takes {} for committed before what lies ahead of it",
                        seen.after.self, index);
+  // Raft thesis 4.3: a change is decided by the voters before it and by those after it.
+  const NodeSet before = voters_of(ghost);
   ghost.committed[index] = {slot, seen.after.term};
   ghost.committed_count = static_cast<std::uint8_t>(index);
-  if (!is_on_quorum(seen.nodes, index, slot))
+  if (!is_on_quorum(seen, before, index, slot) || !is_on_quorum(seen, voters_of(ghost), index, slot))
     return fmt::format(
         "commit-durable-on-quorum: {} takes entry {} ({}) for committed, and no quorum of disks "
         "has it",
@@ -69,7 +78,7 @@ std::string observe_commit(Ghost& ghost, const Seen& seen, IndexedSlot committed
 std::string observe_disk(const Ghost& ghost, const Seen& seen) {
   if (seen.before.disk == seen.after.disk) return {};
   for (std::size_t index = 1; index <= ghost.committed_count; ++index)
-    if (!is_on_quorum(seen.nodes, index, ghost.committed[index].slot))
+    if (!is_on_quorum(seen, voters_of(ghost), index, ghost.committed[index].slot))
       return fmt::format(
           "commit-durable-on-quorum: entry {} ({}) was committed, and no quorum of disks has it "
           "any more",
@@ -136,6 +145,7 @@ Digest canonical(const Ghost& ghost, const Names& names) {
   for (std::size_t index = 1; index <= ghost.committed_count; ++index) {
     const Ghost::Committed& it = ghost.committed[index];
     hasher.add(std::uint64_t{it.slot.term} << 16U | std::uint64_t{it.slot.command} << 8U | it.by_term);
+    hasher.add(std::uint64_t{it.slot.voters} << 8U | it.slot.outgoing);
   }
   // Reads are known by node and number, so the order in which they began is no matter.
   Digest reads;

@@ -66,6 +66,21 @@ std::uint8_t number_of(const raft::Entry& entry) {
   return static_cast<std::uint8_t>(entry.command.get() - commands().data());
 }
 
+NodeSet set_of(const std::vector<NodeId>& nodes) {
+  unsigned set = 0;
+  for (const NodeId node : nodes) set |= 1U << (node.value - 1);
+  return static_cast<NodeSet>(set);
+}
+
+raft::Configuration members_with(NodeSet voters, const Bounds& bounds) {
+  raft::Configuration members;
+  for (NodeId node{1}; node.value <= bounds.nodes; node = node.next()) {
+    const bool votes = (voters & set_of({node})) != 0;
+    if (votes || bounds.keeps_learners) (votes ? members.voters : members.learners).push_back(node);
+  }
+  return members;
+}
+
 void throw_failed_checks() {
   set_check_handler([](const CheckFailure& failure) { throw CheckThrown{failure}; });
 }
@@ -85,7 +100,7 @@ void Node::step(const Input& input, const Bounds& bounds, Outcome& outcome) {
   outcome.synced = 0;
   outcome.wrong.clear();
   try {
-    happen(input, outcome);
+    happen(input, bounds, outcome);
     sync_what_nobody_waits_for(bounds, outcome);
   } catch (const CheckThrown& thrown) {
     complain(outcome,
@@ -98,14 +113,14 @@ std::size_t Node::unsynced() const {
                                                 [](const auto& it) { return it.write.must_sync(); }));
 }
 
-void Node::happen(const Input& input, Outcome& outcome) {
+void Node::happen(const Input& input, const Bounds& bounds, Outcome& outcome) {
   LongestTimers choices;
   switch (input.act) {
     case Act::Deliver: raft_.receive(now_, input.envelope->from, input.envelope->message, choices); break;
     case Act::Sync: return sync(outcome);
     case Act::Beat: return advance(now_ + raft_.options().heartbeat_interval, outcome);
     case Act::Silence: {
-      const bool led = raft_.is_leader();
+      const bool led = raft_.is_leader() && raft_.members().voters != std::vector{raft_.options().self};
       advance(now_ + raft_.options().election_timeout, outcome);
       if (led && raft_.is_leader())
         complain(outcome, "steps-down: a leader that hears nobody for an election timeout stays leader");
@@ -116,6 +131,7 @@ void Node::happen(const Input& input, Outcome& outcome) {
     case Act::Propose: raft_.propose(now_, command_of(input.command), 1); break;
     case Act::Read: outcome.began = raft_.begin_read(now_); break;
     case Act::Transfer: raft_.transfer_leadership(now_); break;
+    case Act::Change: raft_.change_members(now_, members_with(input.command, bounds)); break;
     case Act::GiveUp: {
       const auto* leader = std::get_if<raft::Leader>(raft_.view().role);
       return advance(std::max(now_, leader->transfer->deadline), outcome);

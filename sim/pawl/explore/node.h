@@ -32,13 +32,20 @@ enum class Act : std::uint8_t {
   Read,
   Transfer,
   GiveUp,  ///< The time that a hand-over may take is over.
+  Change,  ///< Other nodes are to be the voters.
 };
+
+/// Bit n stands for node n + 1.
+using NodeSet = std::uint8_t;
+NodeSet set_of(const std::vector<NodeId>& nodes);
+/// What Act::Change asks for.
+raft::Configuration members_with(NodeSet voters, const Bounds& bounds);
 
 struct Input {
   Act act;
   /// Act::Deliver: what arrives, else null.
   const Envelope* envelope = nullptr;
-  /// Act::Propose: the command's number, else 0.
+  /// Act::Propose: the command's number; Act::Change: the voters; else 0.
   std::uint8_t command = 0;
 };
 
@@ -76,7 +83,7 @@ class Node {
   std::size_t unsynced() const;
 
  private:
-  void happen(const Input& input, Outcome& outcome);
+  void happen(const Input& input, const Bounds& bounds, Outcome& outcome);
   void start();
   void advance(Instant to, Outcome& outcome);
   void take(Outcome& outcome);

@@ -29,6 +29,7 @@ bool RaftWorld::apply(Action action) {
     }
     case Deed::Read: --left_.reads; return act(name, {Act::Read});
     case Deed::Transfer: --left_.transfers; return act(name, {Act::Transfer});
+    case Deed::Change: --left_.changes; return act(name, {Act::Change, doing.argument});
     case Deed::GiveUp: return act(name, {Act::GiveUp});
     case Deed::Rehearse: return rehearse(name, static_cast<std::uint8_t>(doing.argument));
   }
@@ -67,7 +68,8 @@ bool RaftWorld::rehearse(std::uint8_t name, std::uint8_t voter) {
     question = message;
     is_asked = true;
   }
-  if (!is_asked || wrong_ != 0) return false;
+  // Who votes alone asks nobody.
+  if (!is_asked || wrong_ != 0) return facts(name).term != term;
   Number answer = 0;
   bool is_answered = false;
   const Step asked = step(voter, {Act::Deliver, question}, false);

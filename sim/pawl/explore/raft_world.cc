@@ -15,8 +15,8 @@ namespace pawl::sim::explore {
 
 namespace {
 
-std::array<std::uint8_t, 7> bytes_of(const Budget& it) {
-  return {it.proposals, it.reads, it.transfers, it.crashes, it.duplicates, it.beats, it.silences};
+std::array<std::uint8_t, 8> bytes_of(const Budget& it) {
+  return {it.proposals, it.reads, it.transfers, it.crashes, it.duplicates, it.beats, it.silences, it.changes};
 }
 
 std::uint64_t as_number(const Budget& budget) {
@@ -35,7 +35,8 @@ RaftWorld::RaftWorld(Universe& universe) : universe_(&universe) {
            .crashes = bounds.crashes,
            .duplicates = bounds.duplicates,
            .beats = bounds.beats,
-           .silences = bounds.silences};
+           .silences = bounds.silences,
+           .changes = bounds.changes};
   PAWL_CHECK(bounds.nodes <= kNodesMax);
   PAWL_CHECK(bounds.last_term <= kTermsMax);
   const Opening opening = opening_of(bounds);
@@ -60,7 +61,7 @@ void RaftWorld::add_node_actions(std::uint8_t name, std::vector<Action>& actions
   if (it.unsynced > 0) actions.push_back(packed({Deed::Sync, name, 0}));
   if (left_.crashes > 0) actions.push_back(packed({Deed::Crash, name, 0}));
   if (it.role == raft::Role::Leader) return add_leader_actions(name, actions);
-  if (!may_campaign(it)) return;
+  if (!may_campaign(it) || !it.has_election_timer) return;
   if (universe_->bounds().has_rehearsals) {
     actions.push_back(packed({Deed::Campaign, name, 0}));
     if (it.hears_leader) actions.push_back(packed({Deed::Silence, name, 0}));
@@ -77,6 +78,8 @@ void RaftWorld::add_leader_actions(std::uint8_t name, std::vector<Action>& actio
   } else {
     if (left_.proposals > 0) actions.push_back(packed({Deed::Propose, name, 0}));
     if (left_.transfers > 0) actions.push_back(packed({Deed::Transfer, name, 0}));
+    for (std::uint32_t voters = 1; left_.changes > 0 && voters < 1U << node_count(); ++voters)
+      actions.push_back(packed({Deed::Change, name, voters}));
   }
   if (left_.reads > 0) actions.push_back(packed({Deed::Read, name, 0}));
   if (left_.beats > 0 && has_silent_link(name)) actions.push_back(packed({Deed::Beat, name, 0}));
@@ -136,8 +139,8 @@ void RaftWorld::pack(std::vector<std::uint8_t>& bytes) const {
 void RaftWorld::unpack(std::span<const std::uint8_t> bytes) {
   for (std::uint8_t name = 1; name <= node_count(); ++name) nodes_[name] = take_number(bytes);
   ghost_ = take_number(bytes);
-  left_ = {bytes[0], bytes[1], bytes[2], bytes[3], bytes[4], bytes[5], bytes[6]};
-  bytes = bytes.subspan(7);
+  left_ = {bytes[0], bytes[1], bytes[2], bytes[3], bytes[4], bytes[5], bytes[6], bytes[7]};
+  bytes = bytes.subspan(8);
   flight_count_ = 0;
   while (!bytes.empty()) flights_[flight_count_++] = take_number(bytes);
   wrong_ = 0;

@@ -24,6 +24,7 @@ struct Budget {
   std::uint8_t duplicates = 0;
   std::uint8_t beats = 0;
   std::uint8_t silences = 0;
+  std::uint8_t changes = 0;
 };
 
 class RaftWorld {

@@ -86,7 +86,7 @@ class Retelling {
     Node& node = opening_.nodes[moment.node - 1U];
     Input input{.act = moment.cause.act};
     if (input.act == Act::Deliver) input.envelope = &universe_.message(moment.cause.argument);
-    if (input.act == Act::Propose) input.command = static_cast<std::uint8_t>(moment.cause.argument);
+    if (input.act != Act::Deliver) input.command = static_cast<std::uint8_t>(moment.cause.argument);
     const Instant before = node.now();
     node.step(input, universe_.bounds(), outcome_);
     chapter.passed = node.now() - before;
@@ -114,7 +114,17 @@ class Retelling {
   int shelf_count_ = 0;
 };
 
-std::string command_text(const Chapter& chapter) {
+std::string members_text(Number voters, const Bounds& bounds) {
+  const auto list = [](const char* name, const std::vector<NodeId>& nodes) {
+    std::string words;
+    for (const NodeId node : nodes) words += fmt::format("{}{}", words.empty() ? name : ",", node.value);
+    return words;
+  };
+  const raft::Configuration members = members_with(static_cast<NodeSet>(voters), bounds);
+  return list("voters=", members.voters) + list(" learners=", members.learners);
+}
+
+std::string command_text(const Chapter& chapter, const Bounds& bounds) {
   const int node = chapter.moment.node;
   switch (chapter.moment.cause.act) {
     case Act::Deliver: return fmt::format("release {}\n", chapter.shelf);
@@ -125,6 +135,8 @@ std::string command_text(const Chapter& chapter) {
     case Act::Campaign: return fmt::format("campaign {}\n", node);
     case Act::Crash: return fmt::format("crash {}\nrestart {}\n", node, node);
     case Act::Propose: return fmt::format("propose {} v{} bytes=1\n", node, chapter.moment.cause.argument);
+    case Act::Change:
+      return fmt::format("members {} {}\n", node, members_text(chapter.moment.cause.argument, bounds));
     case Act::Read: return fmt::format("read {}\n", node);
     case Act::Transfer: return fmt::format("transfer {}\n", node);
   }
@@ -187,6 +199,9 @@ std::string sentence(const Doing& doing, const Universe& universe) {
     case Deed::Propose: return fmt::format("A client proposes at node {}", node);
     case Deed::Read: return fmt::format("A client reads at node {}", node);
     case Deed::Transfer: return fmt::format("Node {} is to hand leadership over", node);
+    case Deed::Change:
+      return fmt::format("Node {} is to change the members: {}", node,
+                         members_text(doing.argument, universe.bounds()));
     case Deed::GiveUp: return fmt::format("The time for node {}'s hand-over is up", node);
     case Deed::Rehearse:
       return fmt::format("Node {}'s election timer fires, and node {}, which hears nobody either, answers",
@@ -213,7 +228,7 @@ std::string story_of(Universe& universe, const std::vector<Action>& way, const s
   const std::vector<Chapter>& chapters = retelling.chapters();
   for (std::size_t place = 0; place < chapters.size(); ++place) {
     if (next != sentences.end() && next->first == place) story += fmt::format("# {}.\n", (next++)->second);
-    story += command_text(chapters[place]);
+    story += command_text(chapters[place], universe.bounds());
     for (int sync = 0; sync < chapters[place].synced; ++sync)
       story += fmt::format("persist {} count=1\n", chapters[place].moment.node);
     story += network_text(chapters[place]);

@@ -92,7 +92,7 @@ Universe::Record Universe::run(Number node, Cause cause) {
   scratch_ = nodes_[node];
   Input input{.act = cause.act};
   if (cause.act == Act::Deliver) input.envelope = &messages_[cause.argument];
-  if (cause.act == Act::Propose) input.command = static_cast<std::uint8_t>(cause.argument);
+  if (cause.act != Act::Deliver) input.command = static_cast<std::uint8_t>(cause.argument);
   scratch_.step(input, bounds_, outcome_);
   Record record;
   record.node = node;
@@ -107,8 +107,7 @@ Universe::Record Universe::run(Number node, Cause cause) {
   for (const Envelope& it : outcome_.sent) sent_.push_back(number_of_message(it));
   record.sent_count = static_cast<std::uint8_t>(outcome_.sent.size());
   for (const raft::Entry& it : outcome_.committed)
-    committed_.push_back({static_cast<std::uint8_t>(it.index.value),
-                          {static_cast<std::uint8_t>(it.term.value), number_of(it)}});
+    committed_.push_back({static_cast<std::uint8_t>(it.index.value), slot_of(it)});
   record.committed_count = static_cast<std::uint8_t>(outcome_.committed.size());
   for (const raft::ReadReady& it : outcome_.ready)
     ready_.push_back(

@@ -12,10 +12,10 @@ namespace {
 
 using machine::Outcome;
 
-/// From 100 milliseconds to a day.
-bool is_lease(Duration lease) {
+/// From 100 milliseconds on.
+bool is_lease(Duration lease, const machine::RequestLimits& limits) {
   constexpr std::int64_t kMillisecond = 1'000'000;
-  return lease.ns >= 100 * kMillisecond && lease.ns <= 24 * 3600 * 1000 * kMillisecond;
+  return lease.ns >= 100 * kMillisecond && lease <= limits.lease_max;
 }
 
 /// A sixteenth longer than is told: the clocks of holders may run slower than those of leaders. Without a
@@ -51,11 +51,12 @@ bool Locks::is_valid(const machine::Operation& operation, bool is_guarded,
   const std::uint64_t most = limits.name_bytes_max;
   if (const auto* acquire = std::get_if<machine::LockAcquire>(&operation))
     return is_name(acquire->name, most) && is_text(acquire->owner, most) &&
-           (is_lease(acquire->lease) || (is_guarded && acquire->lease.ns == 0)) &&
-           acquire->holders_max >= 1 && acquire->holders_max <= 1000 &&
-           (acquire->wait.ns == 0 || is_lease(acquire->wait));
+           (is_lease(acquire->lease, limits) || (is_guarded && acquire->lease.ns == 0)) &&
+           acquire->holders_max >= 1 && acquire->holders_max <= limits.lock_holders_max &&
+           (acquire->wait.ns == 0 || is_lease(acquire->wait, limits));
   if (const auto* renew = std::get_if<machine::LockRenew>(&operation))
-    return is_name(renew->name, most) && is_lease(renew->lease) && is_text(renew->owner.value_or(""), most);
+    return is_name(renew->name, most) && is_lease(renew->lease, limits) &&
+           is_text(renew->owner.value_or(""), most);
   return is_name(std::get<machine::LockRelease>(operation).name, most);
 }
 
@@ -126,7 +127,7 @@ Outcome Locks::apply(const Moment& moment, const machine::Operation& operation,
   if (guard) {
     for (const Claim& claim : *names_.newest(guard->lock))
       if (claim.token == guard->token && claim.session) return refusal(ErrorCode::Exhausted);
-    if (under(*guard, moment.index).size() >= 1000) return refusal(ErrorCode::Exhausted);
+    if (under(*guard, moment.index).size() >= under_one_max_) return refusal(ErrorCode::Exhausted);
   }
   Line line = line_at(moment, name);
   if (const auto* acquire = std::get_if<machine::LockAcquire>(&operation)) {

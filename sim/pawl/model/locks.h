@@ -15,7 +15,7 @@ namespace pawl::sim::model {
 
 class Locks {
  public:
-  explicit Locks(LogIndex begin) : names_(begin) {}
+  Locks(LogIndex begin, std::uint64_t under_one_max) : names_(begin), under_one_max_(under_one_max) {}
 
   static bool is_one(const machine::Operation& operation);
   static bool is_one(const machine::Query& query);
@@ -67,6 +67,7 @@ class Locks {
   static machine::Outcome told(const std::string& name, const Claim& claim);
 
   Versions<Line> names_;
+  std::uint64_t under_one_max_;
 };
 
 }  // namespace pawl::sim::model

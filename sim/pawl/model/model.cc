@@ -7,7 +7,8 @@ namespace pawl::sim::model {
 
 bool is_valid(const machine::Request& request, const machine::RequestLimits& limits) {
   const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
-  if (request.key && transaction != nullptr && transaction->steps.size() > 128) return false;
+  if (request.key && transaction != nullptr && transaction->steps.size() > limits.keyed_steps_max)
+    return false;
   const bool only_goes_on = std::holds_alternative<machine::LockRenew>(request.operation) ||
                             std::holds_alternative<machine::LockRelease>(request.operation);
   if (request.guard && only_goes_on) return false;

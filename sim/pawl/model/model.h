@@ -30,12 +30,13 @@ bool is_same(const machine::Outcome& a, const machine::Outcome& b);
 class Model {
  public:
   /// The objects as they are where the log begins.
-  Model(GroupId group, const machine::Retention& retention, const Beginning& beginning)
+  Model(GroupId group, const machine::Retention& retention, const Beginning& beginning,
+        std::uint64_t locks_under_one_max = kLocksUnderOneMax)
       : group_(group),
         applied_(beginning.index),
         answered_(retention, beginning.next_order),
         sequences_(beginning),
-        locks_(beginning.index) {}
+        locks_(beginning.index, locks_under_one_max) {}
 
   /// The next entry of the log, and one outcome for each of its requests.
   std::vector<machine::Outcome> apply(const Moment& moment, std::span<const machine::Request> requests);

@@ -65,6 +65,16 @@ std::optional<machine::Query> looked_up_for(const machine::Request& request) {
   return machine::LockAwait{.name = renew->name, .token = renew->token};
 }
 
+/// What a wrong answer is about: which kind of request got which kind of answer. Its owners, keys and steps
+/// are for a minimiser to leave out.
+std::string kinds_of(const node::Ask& ask, const machine::Outcome& outcome) {
+  const auto* request = std::get_if<machine::Request>(&ask);
+  return fmt::format("{} {}, {} {}", request != nullptr ? "request" : "query",
+                     request != nullptr ? request->operation.index() : std::get<machine::Query>(ask).index(),
+                     outcome ? "answer" : "error",
+                     outcome ? outcome->index() : static_cast<std::size_t>(outcome.error().code));
+}
+
 /// Only leaders say so, when nobody has renewed a lock. Whoever still held it will notice.
 bool is_of_a_leader(const machine::Request& request) {
   const auto* release = std::get_if<machine::LockRelease>(&request.operation);
@@ -77,8 +87,13 @@ Answers::Answers(std::uint32_t nodes, GroupId group, const node::Options& option
                  Findings& findings)
     : findings_(&findings),
       options_(options),
-      model_(group, options.retention, beginning),
+      model_(group, options.retention, beginning, options.locks_under_one_max),
       seen_(nodes + 1) {}
+
+Answers::Content& Answers::content_of(const machine::Request& request) {
+  const Digest digest = digest_of(request);
+  return contents_[digest.low % contents_.size()][digest];
+}
 
 void Answers::asked(NodeId node, const node::FromClient& input, const LogBook& logs) {
   Attempt attempt{.node = node,
@@ -89,7 +104,7 @@ void Answers::asked(NodeId node, const node::FromClient& input, const LogBook& l
   attempt.is_valid =
       std::visit([&](const auto& it) { return model::is_valid(it, options_.request_limits); }, input.content);
   if (const auto* request = std::get_if<machine::Request>(&input.content)) {
-    attempt.content = &contents_[digest_of(*request)];
+    attempt.content = &content_of(*request);
     ++attempt.content->attempts;
     attempt.content->waiting_since.push_back(attempt.since);
   }
@@ -137,7 +152,7 @@ void Answers::account(LogIndex index, const machine::Request& request, machine::
     findings_->violated(oracle::kModel, fmt::format("entry {} holds a request that must be refused: {}",
                                                     index.value, to_text(node::Ask(request))));
   if (is_of_a_leader(request)) return;
-  Content& content = contents_[digest_of(request)];
+  Content& content = content_of(request);
   ++content.committed;
   if (!content.waiting_since.empty()) content.fates.push_back({index, std::move(outcome)});
   check_count(content, request);
@@ -292,8 +307,10 @@ void Answers::leave(const Attempt& attempt) {
 
 void Answers::wrong(std::string_view oracle, const Attempt& attempt, const machine::Outcome& outcome,
                     std::string_view why) {
-  findings_->violated(oracle, fmt::format("node {} answers {} with {}; {}", attempt.node.value,
-                                          to_text(attempt.ask), to_text(outcome), why));
+  findings_->violated(oracle,
+                      fmt::format("node {} answers {} with {}; {}", attempt.node.value, to_text(attempt.ask),
+                                  to_text(outcome), why),
+                      kinds_of(attempt.ask, outcome));
 }
 
 }  // namespace pawl::sim

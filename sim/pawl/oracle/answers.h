@@ -74,6 +74,7 @@ class Answers {
     std::uint64_t sequence_bytes = 0;
   };
 
+  Content& content_of(const machine::Request& request);
   void account(LogIndex index, const machine::Request& request, machine::Outcome&& outcome);
   void judge(const NodeStep& step, const node::ClientReply& reply);
   void judge_done(const Attempt& attempt, const machine::Outcome& outcome);
@@ -93,8 +94,8 @@ class Answers {
   model::Model model_;
   /// By the reference of the client that waits.
   std::map<ClientRef, Attempt> waiting_;
-  /// By a hash of all that a request says.
-  std::map<Digest, Content> contents_;
+  /// By a hash of all that a request says: some bits of it choose the map, so that each is shallow.
+  std::vector<std::map<Digest, Content>> contents_{256};
   std::vector<Seen> seen_;
   std::uint64_t judged_ = 0;
 };

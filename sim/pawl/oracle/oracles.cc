@@ -11,17 +11,18 @@
 namespace pawl::sim {
 
 Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginning& beginning,
-                 Findings& findings)
+                 Findings& findings, GroupId group)
     : findings_(&findings),
       logs_(nodes, beginning, findings),
       promises_(nodes, findings),
-      answers_(nodes, kOnlyGroup, options, beginning, findings),
+      answers_(nodes, group, options, beginning, findings),
       bounds_(options, findings),
       quotas_(nodes, options.quota, findings),
       claims_(nodes, findings),
       attention_(nodes, options.raft.election_timeout, findings),
       seen_(nodes + 1),
-      begin_(beginning.index) {
+      begin_(beginning.index),
+      room_least_bytes_(options.disk.room_least_bytes) {
   states_.reserve(4096);
 }
 
@@ -52,6 +53,10 @@ void Oracles::stepped(const NodeStep& step, std::span<const DiskImage* const> di
   bounds_.stepped(step, disk);
   quotas_.stepped(step);
   claims_.stepped(step);
+  // Other oracles take the node's word for it.
+  if (step.status.disk_is_full && step.room_bytes >= room_least_bytes_ + room_least_bytes_ / 4)
+    findings_->violated(oracle::kAlarm,
+                        fmt::format("node {} says that its disk is full, which has room", step.node.value));
 }
 
 /// Most steps are heartbeats, repetitions and refusals: they move a timer, and leave log, role and state as

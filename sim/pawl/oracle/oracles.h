@@ -23,8 +23,9 @@ namespace pawl::sim {
 
 class Oracles {
  public:
-  /// `options` are those of every node.
-  Oracles(std::uint32_t nodes, const node::Options& options, const Beginning& beginning, Findings& findings);
+  /// All of them judge one group. `options` are those of every node.
+  Oracles(std::uint32_t nodes, const node::Options& options, const Beginning& beginning, Findings& findings,
+          GroupId group = kOnlyGroup);
 
   /// The node starts from its disk. Called before its first step.
   void booted(NodeId node, std::uint64_t life, const node::Node& machine, const DiskImage& image);
@@ -75,6 +76,7 @@ class Oracles {
   std::vector<Election> elections_;
   std::vector<Seen> seen_;
   LogIndex begin_;
+  std::uint64_t room_least_bytes_;
   /// By applied index, from that of the beginning on: the state of the first node that stood there.
   std::vector<std::optional<State>> states_;
   std::uint64_t digests_compared_ = 0;

@@ -39,6 +39,8 @@ struct NodeStep {
   std::span<const node::ClientReply* const> replies;
   /// When it wants to be woken.
   Instant wake_at = kNever;
+  /// What its disk has left, as it was told.
+  std::uint64_t room_bytes = 0;
 };
 
 }  // namespace pawl::sim

@@ -88,7 +88,12 @@ void draw_node(const proto::Cluster& cluster, Stream& choices, node::Options& op
                    options.retention.count);
   knobs.draw_limit("key_ahead", cluster.has_key_ahead_ms(), cluster.key_ahead_ms(),
                    options.retention.key_ahead_max);
-  machine::RequestLimits& limits = options.request_limits;
+  knobs.draw_limit("locks_under_one", cluster.has_locks_under_one_max(), cluster.locks_under_one_max(),
+                   options.locks_under_one_max);
+}
+
+void draw_request_limits(const proto::Cluster& cluster, Stream& choices, machine::RequestLimits& limits) {
+  Knobs knobs(cluster, choices);
   knobs.draw_limit("name_bytes", cluster.has_name_bytes_max(), cluster.name_bytes_max(),
                    limits.name_bytes_max);
   knobs.draw_limit("key_bytes", cluster.has_key_bytes_max(), cluster.key_bytes_max(), limits.key_bytes_max);
@@ -98,6 +103,11 @@ void draw_node(const proto::Cluster& cluster, Stream& choices, node::Options& op
   knobs.draw_limit("transaction_bytes", cluster.has_transaction_bytes_max(), cluster.transaction_bytes_max(),
                    limits.transaction_bytes_max);
   knobs.draw_limit("list_page", cluster.has_list_page_max(), cluster.list_page_max(), limits.list_page_max);
+  knobs.draw_limit("keyed_steps", cluster.has_keyed_steps_max(), cluster.keyed_steps_max(),
+                   limits.keyed_steps_max);
+  knobs.draw_limit("lock_holders", cluster.has_lock_holders_max(), cluster.lock_holders_max(),
+                   limits.lock_holders_max);
+  knobs.draw_limit("lease_max", cluster.has_lease_max_ms(), cluster.lease_max_ms(), limits.lease_max);
 }
 
 // One draw a statement: compilers differ in the order in which they evaluate what stands in one.
@@ -201,6 +211,7 @@ Plan Scenario::draw(Stream& choices) const {
   for (std::uint64_t node = 1; node <= plan.hosts; ++node)
     plan.options.raft.members.voters.push_back(NodeId{node});
   draw_node(cluster, choices, plan.options);
+  draw_request_limits(cluster, choices, plan.options.request_limits);
   plan.goes_through_bytes = choices.chance("bytes", std::uint64_t{cluster.bytes_percent()} * 10'000);
   Knobs(cluster, choices)
       .draw_limit("cached_bytes", cluster.has_cached_bytes_max(), cluster.cached_bytes_max(),
@@ -209,6 +220,7 @@ Plan Scenario::draw(Stream& choices) const {
       .draw_limit("steps_per_change", cluster.has_steps_per_change(), cluster.steps_per_change(),
                   plan.steps_per_change);
   plan.lies_ppm = std::uint64_t{cluster.lies_permille()} * 1'000;
+  plan.lost_view_ppm = std::uint64_t{cluster.lost_view_permille()} * 1'000;
   plan.turn_us = one_of("turn", cluster.turn_us(), plan.turn_us, choices);
   plan.timer_late_us = one_of("timer_late", cluster.timer_late_us(), plan.timer_late_us, choices);
   plan.network = draw_network(scenario.network(), choices);

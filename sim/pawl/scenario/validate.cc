@@ -24,6 +24,9 @@ Complaint check_cluster(const proto::Scenario& scenario, const Spot& top) {
   if (Complaint it = check_hosts(top, "cluster", cluster.nodes())) return it;
   if (cluster.name_bytes_max().max() > static_cast<std::int64_t>(kNameBytesMax) ||
       cluster.key_bytes_max().max() > static_cast<std::int64_t>(kKeyBytesMax) ||
+      cluster.keyed_steps_max().max() > static_cast<std::int64_t>(kKeyedStepsMax) ||
+      cluster.lock_holders_max().max() > static_cast<std::int64_t>(kLockHoldersMax) ||
+      cluster.lease_max_ms().max() > kLeaseMax.ns / milliseconds(1).ns ||
       cluster.reserve_count_max().max() > kReserveCountMax)
     return complaint_at(top, "cluster", -1,
                         "cluster: a limit of requests is above what the log may hold (core/base/limits.h)");
@@ -53,6 +56,17 @@ Complaint check_clients(const proto::Scenario& scenario, const Spot& top) {
   return std::nullopt;
 }
 
+/// Whose a folder is, pawld looks at before there is a core.
+Complaint check_folders(const proto::Scenario& scenario, const Spot& top) {
+  for (int i = 0; i < scenario.fault_size(); ++i)
+    if (const auto kind = scenario.fault(i).kind();
+        kind == proto::Fault::CLONED_FOLDER || kind == proto::Fault::SWAPPED_FOLDERS)
+      return complaint_at(
+          top, "fault", i,
+          "fault: no node of pawl starts with another one's folder; ci/identity shows that on real ones");
+  return std::nullopt;
+}
+
 Complaint check_judges(const proto::Scenario& scenario, const Spot& top) {
   const std::string& judges = scenario.expect().judges();
   const std::string_view unknown = oracle::first_unknown(judges, rules_of_pawl());
@@ -70,6 +84,7 @@ std::expected<void, std::string> validate(const proto::Scenario& scenario,
   if (Complaint it = check_numbers(top, kFrom1)) return std::unexpected(*it);
   if (Complaint it = check_cluster(scenario, top)) return std::unexpected(*it);
   if (Complaint it = check_clients(scenario, top)) return std::unexpected(*it);
+  if (Complaint it = check_folders(scenario, top)) return std::unexpected(*it);
   if (Complaint it = check_judges(scenario, top)) return std::unexpected(*it);
   if (Complaint it = check_faults(top, scenario.fault(), aim_names<Pawl>())) return std::unexpected(*it);
   return {};

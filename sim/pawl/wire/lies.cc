@@ -110,6 +110,11 @@ bool tell_a_lie(std::vector<node::PeerMessage>& parts, Choices& choices) {
   node::PeerMessage& part = parts[choices.choose("lie.part", parts.size())];
   auto* message = std::get_if<raft::Message>(&part);
   if (message != nullptr && choices.choose("lie.kind", 4) == 0 && turn_round(*message, choices)) return true;
+  auto* answer = std::get_if<node::ForwardedOutcome>(&part);
+  if (answer != nullptr && answer->outcome && choices.choose("lie.kind", 4) == 0) {
+    answer->outcome = machine::Deleted{};
+    return true;
+  }
   const Numbers numbers = numbers_of(part);
   if (numbers.empty()) return false;
   std::uint64_t& number = *numbers[choices.choose("lie.which", numbers.size())];

@@ -39,8 +39,7 @@ Shown shown(Universe& universe, Node node, const Input& input) {
   if (!it.wrong.empty()) return it;
   it.node = universe.number_of_node(node);
   for (const Envelope& sent : outcome.sent) it.sent.insert(universe.number_of_message(sent));
-  for (const raft::Entry& entry : outcome.committed)
-    it.committed.push_back({static_cast<std::uint8_t>(entry.term.value), number_of(entry)});
+  for (const raft::Entry& entry : outcome.committed) it.committed.push_back(slot_of(entry));
   for (const raft::ReadReady& ready : outcome.ready) it.ready.push_back(ready.index.value);
   return it;
 }
@@ -54,9 +53,10 @@ std::vector<Input> inputs_of(const Universe& universe, Number node) {
     // Whom a leader heard last is left out of its form where it cannot hand over.
     if (universe.bounds().transfers > 0) inputs.push_back({.act = Act::Transfer});
     inputs.push_back({.act = Act::Propose, .command = 3});
+    if (universe.bounds().changes > 0) inputs.push_back({.act = Act::Change, .command = 6});
     if (facts.is_handing_over) inputs.push_back({.act = Act::GiveUp});
   } else {
-    inputs.push_back({.act = Act::Campaign});
+    if (facts.has_election_timer) inputs.push_back({.act = Act::Campaign});
     if (facts.hears_leader) inputs.push_back({.act = Act::Silence});
   }
   for (Number message = 0; message < universe.messages_known(); ++message)

@@ -53,7 +53,7 @@ class Walk {
     for (const Moment& it : moments) {
       Input input{.act = it.cause.act};
       if (input.act == Act::Deliver) input.envelope = &universe_.message(it.cause.argument);
-      if (input.act == Act::Propose) input.command = static_cast<std::uint8_t>(it.cause.argument);
+      if (input.act != Act::Deliver) input.command = static_cast<std::uint8_t>(it.cause.argument);
       raw[it.node - 1U].step(input, universe_.bounds(), outcome);
     }
     return true;

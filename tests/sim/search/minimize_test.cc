@@ -87,6 +87,25 @@ TEST(Minimize, ValuesComeNearToTheirQuietOnes) {
   EXPECT_LE(value, 1'001U) << "half of it would do";
 }
 
+TEST(Minimize, WhatNeedsSlowLinksAndNoCertainDelayGetsASteadyOne) {
+  const RunnerSource source = toy(500, [] {
+    return [sum = std::make_shared<std::int64_t>(0)](const ToyEvent& event) -> std::string {
+      *sum += event.link.within("delay", {0, 100}, Quiet::Least);
+      return *sum > 20'000 ? "slow" : "";
+    };
+  });
+  const auto minimized = minimize(settings_of(source, failing_seed(source, "slow")));
+  ASSERT_TRUE(minimized.has_value());
+  const std::string text = to_text(minimized->smallest.choices);
+  EXPECT_EQ(minimized->smallest.size(), 1U) << text;
+  EXPECT_TRUE(text.contains("steady delay 0 ")) << text;
+  for (const ChoiceList& list : {list_of(text).value(), whole_list(minimized->smallest.recording)}) {
+    RunSettings again;
+    again.choices = &list;
+    EXPECT_TRUE(fails(source()(again), minimized->smallest.failure));
+  }
+}
+
 TEST(Minimize, ARunThatNeedsNothingIsTheQuietRun) {
   const RunnerSource source = toy(50, [] {
     return [](const ToyEvent& event) -> std::string {
@@ -122,6 +141,13 @@ TEST(Failures, AreTheSameIfTheirWordsAreTheSame) {
   EXPECT_EQ(failure("o", "s0.1: is lost"), failure("o", "b2.9: is lost"));
   EXPECT_NE(failure("o", "node 3 votes"), failure("p", "node 3 votes"));
   EXPECT_NE(failure("o", "node 3 votes"), failure("o", "node 3 leads"));
+  const auto about = [](std::string detail, std::string thing) {
+    Findings findings;
+    findings.violated("o", std::move(detail), std::move(thing));
+    return failure_of(*findings.violation());
+  };
+  EXPECT_EQ(about("Ann is refused", "kind 1"), about("Bob is refused", "kind 1"));
+  EXPECT_NE(about("Ann is refused", "kind 1"), about("Ann is refused", "kind 2"));
 }
 
 }  // namespace
