@@ -19,7 +19,7 @@ elseif(NOT PAWL_PROFILE STREQUAL "")
 elseif(PAWL_LTO AND PAWL_MARKS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # pawld links it, too.
   list(REMOVE_ITEM stepping pawl_base)
-  set(flags -flto=auto --param=max-inline-insns-auto=40 --param=inline-unit-growth=80)
+  set(flags -flto=auto -fno-plt --param=max-inline-insns-auto=40 --param=inline-unit-growth=80)
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     # Effects are some hundred bytes of zeros at each step, for which `rep stos` takes longer to begin than a loop to end.
     list(APPEND flags -mmemset-strategy=vector_loop:1024:noalign,libcall:-1:noalign)

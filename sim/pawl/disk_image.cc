@@ -130,8 +130,17 @@ void DiskImage::Rows::apply(const machine::SequenceView& sequence) {
 }
 
 void DiskImage::Rows::apply(const machine::RememberedNumbers& request) {
-  // The newest one, nearly always.
-  requests.insert_or_assign(requests.end(), request.order, request.whole());
+  requests.erase(request.order);
+  if (numbers.empty() || numbers.back().order < request.order) return numbers.push_back(request);
+  forget_numbers(request.order);
+  numbers.insert(std::ranges::lower_bound(numbers, request.order, {}, &machine::RememberedNumbers::order),
+                 request);
+}
+
+void DiskImage::Rows::forget_numbers(std::uint64_t order) {
+  if (!numbers.empty() && numbers.front().order == order) return numbers.pop_front();
+  const auto place = std::ranges::lower_bound(numbers, order, {}, &machine::RememberedNumbers::order);
+  if (place != numbers.end() && place->order == order) numbers.erase(place);
 }
 
 template <class Key, class Thing>
@@ -149,6 +158,7 @@ void DiskImage::Rows::apply(const machine::RowChange& change) {
   } else if (const auto* lock = std::get_if<machine::LockRowKey>(&change.key)) {
     apply(*lock, change.row, locks);
   } else if (const auto* request = std::get_if<machine::RequestRowKey>(&change.key)) {
+    forget_numbers(request->order);
     apply(request->order, change.row, requests);
   } else {
     head = change.row ? std::get<machine::MachineHead>(*change.row) : machine::MachineHead{};
@@ -157,7 +167,12 @@ void DiskImage::Rows::apply(const machine::RowChange& change) {
 
 std::vector<machine::Row> DiskImage::Rows::in_order() const {
   std::vector<machine::Row> rows{head};
-  for (const auto& [order, request] : requests) rows.emplace_back(request);
+  auto usual = numbers.begin();
+  for (const auto& [order, request] : requests) {
+    for (; usual != numbers.end() && usual->order < order; ++usual) rows.emplace_back(usual->whole());
+    rows.emplace_back(request);
+  }
+  for (; usual != numbers.end(); ++usual) rows.emplace_back(usual->whole());
   for (const auto& [key, lock] : locks) rows.emplace_back(lock);
   for (const auto& [name, sequence] : sequences) rows.emplace_back(sequence);
   return rows;
@@ -197,10 +212,12 @@ node::Boot DiskImage::boot() const {
   boot.state.head = rows_.head;
   for (const auto& [name, sequence] : rows_.sequences) boot.state.sequences.push_back(sequence);
   for (const auto& [key, lock] : rows_.locks) boot.state.locks.push_back(lock);
-  for (const auto& [order, request] : rows_.requests) {
+  const auto remember = [&](const auto& request) {
     const bool is_new = boot.state.requests.add(request);
     PAWL_CHECK(is_new);
-  }
+  };
+  for (const machine::RememberedNumbers& request : rows_.numbers) remember(request);
+  for (const auto& [order, request] : rows_.requests) remember(request);
   return boot;
 }
 

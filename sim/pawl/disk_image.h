@@ -69,7 +69,11 @@ class DiskImage {
     machine::MachineHead head;
     std::map<std::string, machine::Sequence> sequences;
     std::map<machine::LockRowKey, machine::Lock> locks;
+    /// Remembered requests by their order: the usual ones, which come at the end and go near the beginning,
+    /// and the others.
+    std::deque<machine::RememberedNumbers> numbers;
     std::map<std::uint64_t, machine::RememberedRequest> requests;
+    void forget_numbers(std::uint64_t order);
     void apply(const machine::SequenceView& sequence);
     void apply(const machine::RememberedNumbers& request);
     void apply(const machine::RowChange& change);

@@ -310,9 +310,12 @@ void Hosts<S>::send(Host& host, Send<S>&& sent) {
 template <System S>
 void Hosts<S>::plan_wake(Host& host, Instant wake_at) {
   // Most steps leave the timer as it is.
-  if (std::exchange(host.wake_asked, wake_at) != wake_at) host.wake_at = host.clock.when(wake_at);
-  PAWL_STRIKES("fault.drift-moves-a-timer", host.wake_at != kSimNever && host.wake_at > parts_.queue.now() &&
-                                                host.clock.undisturbed(host.wake_at).monotonic != wake_at);
+  if (std::exchange(host.wake_asked, wake_at) != wake_at) {
+    host.wake_at = host.clock.when(wake_at);
+    PAWL_STRIKES("fault.drift-moves-a-timer", host.wake_at != kSimNever &&
+                                                  host.wake_at > parts_.queue.now() &&
+                                                  host.clock.undisturbed(host.wake_at).monotonic != wake_at);
+  }
   if (host.wake_at >= host.wake_planned) return;
   host.wake_planned = host.wake_at;
   const Duration late = host.choices->micros("host.late", parts_.plan.timer_late_us, Quiet::Least);

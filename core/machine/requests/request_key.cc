@@ -14,14 +14,14 @@ namespace {
 constexpr std::string_view kForm = "tttttttt-tttt-7xxx-vxxx-xxxxxxxxxxxx";
 constexpr std::uint64_t kNsPerMs = 1'000'000;
 
-/// Two groups of four characters as one number, the first one lowest. Compilers make two loads of it.
+/// Four characters as one number, the first one lowest. Compilers make one load of it, but not of a loop.
+std::uint32_t four_at(const char* text) {
+  const auto byte = [&](int i) { return std::uint32_t{static_cast<unsigned char>(text[i])} << (8 * i); };
+  return byte(0) | byte(1) | byte(2) | byte(3);
+}
+
 std::uint64_t eight_of(std::string_view key, std::size_t first, std::size_t second) {
-  std::uint64_t characters = 0;
-  for (std::size_t i = 0; i < 4; ++i) {
-    characters |= std::uint64_t{static_cast<unsigned char>(key[first + i])} << (8 * i);
-    characters |= std::uint64_t{static_cast<unsigned char>(key[second + i])} << (8 * i + 32);
-  }
-  return characters;
+  return four_at(key.data() + first) | std::uint64_t{four_at(key.data() + second)} << 32U;
 }
 
 /// The highest bit of each byte that is no hexadecimal digit.

@@ -28,18 +28,19 @@ constexpr std::array<int, 256> kDigits = [] {
 }();
 
 /// Keys of transactions stand beside those of all names.
-std::string name_of(const machine::Operation& operation) {
-  return std::visit(Overloaded{[](const machine::Transaction&) { return std::string(); },
-                               [](const auto& it) { return it.name; }},
+std::string_view name_of(const machine::Operation& operation) {
+  return std::visit(Overloaded{[](const machine::Transaction&) { return std::string_view(); },
+                               [](const auto& it) { return std::string_view(it.name); }},
                     operation);
 }
 
 /// By whose root it counts.
-std::string name_that_counts(const machine::Operation& operation) {
+std::string_view name_that_counts(const machine::Operation& operation) {
   const auto* all = std::get_if<machine::Transaction>(&operation);
   if (all == nullptr) return name_of(operation);
-  return all->steps.empty() ? std::string()
-                            : std::visit([](const auto& it) { return it.name; }, all->steps[0]);
+  return all->steps.empty()
+             ? std::string_view()
+             : std::visit([](const auto& it) { return std::string_view(it.name); }, all->steps[0]);
 }
 
 /// Who does something else under a lock does it again under the next; a lock is another one then.
@@ -47,7 +48,7 @@ std::optional<machine::Guard> session_of(const machine::Request& request) {
   return std::holds_alternative<machine::LockAcquire>(request.operation) ? request.guard : std::nullopt;
 }
 
-std::string root_of(const std::string& name) {
+std::string_view root_of(std::string_view name) {
   const std::size_t open = name.find('{');
   if (open != std::string::npos) {
     const std::size_t close = name.find('}', open + 1);
@@ -58,9 +59,8 @@ std::string root_of(const std::string& name) {
 }
 
 /// Which number from 1 to 1023 stands for the root.
-std::uint64_t number_of_root(const std::string& name) {
-  const std::uint64_t number =
-      Hasher{}.add(std::string_view(root_of(name))).finish().low / (std::uint64_t{1} << 54);
+std::uint64_t number_of_root(std::string_view name) {
+  const std::uint64_t number = Hasher{}.add(root_of(name)).finish().low / (std::uint64_t{1} << 54);
   return number == 0 ? 1 : number;
 }
 
@@ -92,7 +92,8 @@ std::optional<WallTime> time_inside(std::string_view key) {
   constexpr std::string_view kForm = "tttttttt-tttt-7xxx-vxxx-xxxxxxxxxxxx";
   if (key.size() != kForm.size()) return std::nullopt;
   std::int64_t milliseconds = 0;
-  for (std::size_t i = 0; i < key.size(); ++i) {
+#pragma GCC unroll 36
+  for (std::size_t i = 0; i < kForm.size(); ++i) {
     if (kForm[i] == '-' || kForm[i] == '7') {
       if (key[i] != kForm[i]) return std::nullopt;
       continue;
@@ -125,7 +126,7 @@ void Answered::begin_entry(const Moment& moment, std::size_t requests) {
 
 std::optional<Outcome> Answered::known(const Moment& moment, const machine::Request& request) const {
   const std::string& key = *request.key;
-  if (const auto found = records_.find({key, name_of(request.operation)}); found != records_.end()) {
+  if (const auto found = records_.find(IdView{key, name_of(request.operation)}); found != records_.end()) {
     const Record& record = found->second;
     const bool is_same = record.operation == request.operation && record.session == session_of(request);
     return is_same ? record.answer : refusal(ErrorCode::KeyReused);
@@ -155,7 +156,7 @@ std::optional<Outcome> Answered::known(const Moment& moment, const machine::Requ
 
 void Answered::remember(const Moment& moment, const machine::Request& request, const Outcome& answer) {
   const std::string& key = *request.key;
-  const std::string name = name_of(request.operation);
+  const std::string_view name = name_of(request.operation);
   const std::uint64_t places = places_of(answer);
   const Place record =
       records_.emplace_hint(records_.end(), Id{key, name},

@@ -40,6 +40,11 @@ class Answered {
  private:
   /// Key and name.
   using Id = std::pair<std::string, std::string>;
+  using IdView = std::pair<std::string_view, std::string_view>;
+  struct IdOrder {
+    using is_transparent = void;  // NOLINT(readability-identifier-naming)
+    bool operator()(IdView one, IdView other) const { return one < other; }
+  };
   struct Record {
     machine::Operation operation;
     /// Of a lock: what it ends with.
@@ -49,7 +54,7 @@ class Answered {
     /// How much room it takes.
     std::uint64_t places = 1;
   };
-  using Place = std::map<Id, Record>::const_iterator;
+  using Place = std::map<Id, Record, IdOrder>::const_iterator;
   bool is_over(Place record, ClusterTime now) const { return (now - record->second.at) > retention_.time; }
   /// In the order in which they go. Which of one moment goes first is the machine's to say.
   using Keys = std::map<std::pair<WallTime, machine::RequestKey>, Place>;
@@ -69,7 +74,7 @@ class Answered {
   machine::Retention retention_;
   /// The number of the next record.
   std::uint64_t next_order_;
-  std::map<Id, Record> records_;
+  std::map<Id, Record, IdOrder> records_;
   /// By a number that a few roots may share.
   std::map<std::uint64_t, Root> roots_;
   std::deque<Place> free_;
