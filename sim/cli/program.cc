@@ -3,6 +3,7 @@
 #include <CLI/CLI.hpp>
 #include <limits>
 #include <memory>
+#include <type_traits>
 #include <utility>
 
 #include "core/base/overloaded.h"
@@ -14,8 +15,13 @@ namespace {
 template <class Value, class Place>
 CLI::Option* add_number(CLI::App& command, const Option& option, const Bounded<Value, Place>& number) {
   CLI::Option* added = command.add_option(option.name, *number.place, option.about);
-  if (number.min == Value{} && number.max == std::numeric_limits<Value>::max())
-    return added->check(CLI::NonNegativeNumber);
+  // CLI11's own check would name the largest double, in 309 digits.
+  const auto digits_alone = [](const std::string& word) {
+    const bool is_number = !word.empty() && word.find_first_not_of("0123456789") == std::string::npos;
+    return is_number ? std::string() : "'" + word + "' is no whole number from 0 on";
+  };
+  if (std::is_integral_v<Value> && number.min == Value{} && number.max == std::numeric_limits<Value>::max())
+    return added->check(CLI::Validator(digits_alone, ""));
   return added->check(CLI::Range(number.min, number.max));
 }
 

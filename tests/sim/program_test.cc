@@ -165,7 +165,9 @@ TEST(Program, WrongUsageExits64) {
   EXPECT_EQ(pawl_sim("dance").code, 64);
   EXPECT_EQ(pawl_sim("run").code, 64);
   EXPECT_EQ(pawl_sim("run " + kQuiet + " --runs 0").code, 64);
-  EXPECT_EQ(pawl_sim("run " + kQuiet + " --seed many").code, 64);
+  const Said seed = pawl_sim("run " + kQuiet + " --seed many");
+  EXPECT_EQ(seed.code, 64);
+  EXPECT_TRUE(contains(seed.text, "--seed: 'many' is no whole number from 0 on")) << seed.text;
   EXPECT_EQ(pawl_sim("run " + kQuiet + " --seed -1").code, 64);
   const Said oracle = pawl_sim("run " + kQuiet + " --oracles-off linearizable,delphi");
   EXPECT_EQ(oracle.code, 64);

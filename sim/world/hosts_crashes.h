@@ -1,0 +1,81 @@
+#pragma once
+// How a host's process dies: at once, or in the step that a crash aims at, with some of its effects done.
+// The rest of Hosts (sim/world/hosts.h).
+
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "sim/world/death_marks.h"
+#include "sim/world/hosts.h"
+
+namespace pawl::sim {
+
+template <System S>
+void Hosts<S>::die(Host& host, Duration down) {
+  ++counts_.crashes;
+  PAWL_STRIKES("fault.death-finds-inputs-waiting", !host.inbox.empty());
+  PAWL_STRIKES("fault.death-finds-a-paused-node", host.is_paused);
+  PAWL_STRIKES("fault.death-finds-a-leader", leader() == host.id);
+  PAWL_STRIKES("fault.death-finds-a-node-that-is-just-back",
+               host.life > 1 && parts_.queue.now() < host.started_at + milliseconds(100));
+  host.node.reset();
+  parts_.oracles.died(host.id);
+  const std::uint64_t given = host.disk.waiting();
+  const std::uint64_t lost = host.disk.crash();
+  counts_.lost_writes += lost;
+  parts_.trace.died(parts_.queue.now(), host.id, {.given = given, .lost = lost});
+  host.inbox.clear();
+  host.is_turn_planned = false;
+  host.is_paused = false;
+  host.doom.reset();
+  host.standing = {};
+  clients_->host_died(host.id);
+  for (const Host& peer : hosts_)
+    if (peer.id != host.id) parts_.network.hang_up(host.id, host.life, peer.id);
+  if (down.ns >= 0) plan(host, parts_.queue.now() + down, EventKind::Start);
+}
+
+template <System S>
+void Hosts<S>::doom(HostId id, const Doom& doom) {
+  Host& host = at(id);
+  host.doom = doom;
+  if (doom.aim == kAimNow) die(host, doom.down);
+}
+
+template <System S>
+bool Hosts<S>::is_fitting(const Host& host, const Effects<S>& effects) const {
+  if (parts_.queue.now() >= host.doom->until) return true;
+  PAWL_STRIKES("aim.any-step-fits", host.doom->aim == kAimAnyStep);
+  if (host.doom->aim < kAimFirst) return true;
+  return S::aims()[host.doom->aim - kAimFirst].fits(*host.node, effects);
+}
+
+template <System S>
+void Hosts<S>::perform_partly_and_die(Host& host, Effects<S>&& effects) {
+  // Effects are independent: a crash finds any subset of them done, in any order.
+  const std::size_t total = effects.count();
+  std::vector<std::size_t> order(total);
+  for (std::size_t i = 0; i < total; ++i) {
+    order[i] = i;
+    std::swap(order[i], order[host.choices->choose("host.order", i + 1, i)]);
+  }
+  const std::uint64_t done = host.choices->choose("host.cut", total + 1, total);
+  if (done < total) ++counts_.deaths_between_effects;
+  mark_death(effects, std::span(order).first(done));
+  for (std::uint64_t i = 0; i < done; ++i) perform_one(host, effects, order[i]);
+  die(host, host.doom->down);
+}
+
+template <System S>
+void Hosts<S>::perform_one(Host& host, Effects<S>& effects, std::size_t which) {
+  if (which < effects.send.size()) return send(host, std::move(effects.send[which]));
+  which -= effects.send.size();
+  if (which < effects.answer.size()) return clients_->replied(host.id, std::move(effects.answer[which]));
+  which -= effects.answer.size();
+  if (which < effects.lookup.size()) return host.disk.look_up(std::move(effects.lookup[which]), host.life);
+  host.disk.write(std::move(*effects.write), host.life);
+}
+
+}  // namespace pawl::sim
