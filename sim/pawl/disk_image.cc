@@ -212,12 +212,14 @@ node::Boot DiskImage::boot() const {
   boot.state.head = rows_.head;
   for (const auto& [name, sequence] : rows_.sequences) boot.state.sequences.push_back(sequence);
   for (const auto& [key, lock] : rows_.locks) boot.state.locks.push_back(lock);
-  const auto remember = [&](const auto& request) {
-    const bool is_new = boot.state.requests.add(request);
-    PAWL_CHECK(is_new);
-  };
-  for (const machine::RememberedNumbers& request : rows_.numbers) remember(request);
-  for (const auto& [order, request] : rows_.requests) remember(request);
+  // As pawld does, on two threads.
+  machine::StoredState later;
+  const std::uint64_t middle = rows_.head.next_order - (rows_.numbers.size() + rows_.requests.size()) / 2;
+  for (const machine::RememberedNumbers& request : rows_.numbers)
+    (request.order < middle ? boot.state : later).add(request);
+  for (const auto& [order, request] : rows_.requests)
+    (order < middle ? boot.state : later).add(machine::Row(request));
+  boot.state.add(std::move(later));
   return boot;
 }
 

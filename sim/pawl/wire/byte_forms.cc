@@ -1,5 +1,6 @@
 #include "sim/pawl/wire/byte_forms.h"
 
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,15 +17,27 @@
 namespace pawl::sim {
 namespace {
 
-machine::Row request_in(std::uint64_t order, std::string_view bytes) {
-  const auto page = wire::change_page({}, std::vector{wire::PageChange{order, bytes}});
-  PAWL_CHECK(page.has_value());
-  const auto first = wire::decode_page_key(wire::encode_page_key(order));
-  PAWL_CHECK(first.has_value());
-  wire::PageReader reader(*first, *page);
-  PAWL_CHECK(reader.next().has_value());
-  return reader.request();
-}
+/// The page that was written last; the next request mostly belongs on it, too.
+class Page {
+ public:
+  machine::Row write_and_read(std::uint64_t order, std::string_view bytes) {
+    const auto first = wire::decode_page_key(wire::encode_page_key(order));
+    PAWL_CHECK(first.has_value());
+    if (std::exchange(first_, *first) != *first) bytes_.clear();
+    auto changed = wire::change_page(bytes_, std::vector{wire::PageChange{order, bytes}});
+    PAWL_CHECK(changed.has_value());
+    bytes_ = *std::move(changed);
+    wire::PageReader reader(first_, bytes_);
+    do {
+      PAWL_CHECK(reader.next().has_value());
+    } while (reader.request().order != order);
+    return reader.request();
+  }
+
+ private:
+  std::uint64_t first_ = 0;
+  std::string bytes_;
+};
 
 machine::Row row_in(std::string_view key, std::string_view bytes) {
   auto row = wire::decode_row(key, bytes);
@@ -34,30 +47,35 @@ machine::Row row_in(std::string_view key, std::string_view bytes) {
 
 machine::RowChanges as_read(const machine::RowChanges& changes) {
   machine::RowChanges read;
+  Page page;
   std::string key;
   std::string value;
-  changes.for_each(Overloaded{[&](const machine::SequenceView& sequence) {
-                                key.clear();
-                                wire::append_row_key(sequence, key);
-                                value.clear();
-                                wire::append_row(sequence, value);
-                                read.add(row_in(key, value));
-                              },
-                              [&](const machine::RememberedNumbers& request) {
-                                value.clear();
-                                wire::append_request(request, value);
-                                read.add(request_in(request.order, value));
-                              },
-                              [&](const machine::RowChange& change) {
-                                key = wire::encode_row_key(change.key);
-                                const auto read_key = wire::decode_row_key(key);
-                                PAWL_CHECK(read_key.has_value());
-                                if (!change.row) return read.remove(*read_key);
-                                const auto* request = std::get_if<machine::RememberedRequest>(&*change.row);
-                                read.add(request == nullptr
-                                             ? row_in(key, wire::encode_row(*change.row))
-                                             : request_in(request->order, wire::encode_request(*request)));
-                              }});
+  changes.for_each(Overloaded{
+      [&](const machine::SequenceView& sequence) {
+        key.clear();
+        wire::append_row_key(sequence, key);
+        value.clear();
+        wire::append_row(sequence, value);
+        read.add(row_in(key, value));
+      },
+      [&](const machine::RememberedNumbers& request) {
+        value.clear();
+        wire::append_request(request, value);
+        read.add(page.write_and_read(request.order, value));
+      },
+      [&](const machine::RowChange& change) {
+        key = wire::encode_row_key(change.key);
+        const auto read_key = wire::decode_row_key(key);
+        PAWL_CHECK(read_key.has_value());
+        if (!change.row) return read.remove(*read_key);
+        const auto* request = std::get_if<machine::RememberedRequest>(&*change.row);
+        read.add(request == nullptr ? row_in(key, wire::encode_row(*change.row))
+                                    : page.write_and_read(request->order, wire::encode_request(*request)));
+      }});
+  const auto is_same = [](const machine::RowChange& one, const machine::RowChange& other) {
+    return one.key == other.key && one.row == other.row;
+  };
+  PAWL_CHECK(std::ranges::equal(read.apart(), changes.apart(), is_same));
   return read;
 }
 
