@@ -85,9 +85,8 @@ class PatientAsker {
   }
   machine::Outcome ask(const client::Content& content) {
     while (true) {
-      const Duration left = std::max(until_ - read_monotonic(), milliseconds(500));
       machine::Outcome outcome =
-          api::call_and_wait(session_, {.content = content, .deadline = std::min(left, kAskedAtATime)});
+          api::call_and_wait(session_, {.content = content, .deadline = kAskedAtATime});
       if (outcome || !is_worth_another_try(outcome.error().code) || read_monotonic() >= until_ ||
           is_given_up_())
         return outcome;
@@ -98,6 +97,7 @@ class PatientAsker {
   }
 
  private:
+  /// However little patience is left: that is with those who hold the lock, not with a node that is slow.
   static constexpr Duration kAskedAtATime = seconds(2);
   api::Session& session_;
   Instant until_;

@@ -235,6 +235,22 @@ def times(folder):
         expect("the same key, the same time", *[pawl(endpoint, ["timestamp", "t", "k"]) for _ in range(2)])
 
 
+def a_short_wait_bears_a_slow_node(folder):
+    cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", folder, 1)
+    try:
+        cluster.start()
+        cluster.leader(60)
+        node = cluster.nodes[0].process
+        node.send_signal(signal.SIGSTOP)
+        asker = subprocess.Popen([BIN / "pawl", "--endpoints", cluster.endpoints, "lock", "a", "60000", "--wait", "100"],
+                                 stdout=subprocess.PIPE, text=True)
+        time.sleep(0.7)
+        node.send_signal(signal.SIGCONT)
+        expect("a free lock is taken", True, asker.communicate(timeout=60)[0].startswith("locked a"))
+    finally:
+        cluster.kill()
+
+
 def waiting_in_line(folder):
     with one_node(folder) as endpoint:
         expect("lock", 0, pawl(endpoint, ["lock", "a", "60000"])[0])
@@ -338,7 +354,7 @@ def leader_dies(folder):
         cluster.kill()
 
 
-STORIES = (tutorial_in_the_shell, tutorial_in_words, tutorial_in_flags, readme, refusals, terminal, locks, commands_under_locks, waiting_in_line, who_is_told_to_end_leaves_the_line, elections, times, a_lost_lock_ends_its_command, nothing_outlives_its_lock,
+STORIES = (tutorial_in_the_shell, tutorial_in_words, tutorial_in_flags, readme, refusals, terminal, locks, commands_under_locks, waiting_in_line, a_short_wait_bears_a_slow_node, who_is_told_to_end_leaves_the_line, elections, times, a_lost_lock_ends_its_command, nothing_outlives_its_lock,
            leader_dies)
 
 
