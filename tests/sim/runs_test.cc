@@ -174,6 +174,18 @@ TEST(Runs, EveryShippedScenarioIsCleanAndNotEmpty) {
   }
 }
 
+TEST(Runs, WhatOraclesOnceTookForWrongIsClean) {
+  // Claims that begin and end within one step; a refusal of an old folder that arrives when that has caught
+  // up.
+  for (const auto& [name, seed] : {std::pair{"many_locks", 26122511U}, std::pair{"old_folders", 26122989U}}) {
+    RunSettings settings;
+    settings.seed = seed;
+    const auto scenario = Scenario::read(std::string(PAWL_SOURCE_DIR "/scenarios/") + name + ".textproto");
+    const RunResult result = runs_of(scenario.value())()(settings);
+    EXPECT_FALSE(result.violation.has_value()) << name << ": " << result.violation->detail;
+  }
+}
+
 TEST(Runs, EveryFailureThatWasMendedStaysMended) {
   // That each is still a failure where its bug lives, ci/mutants looks.
   take_over_checks();

@@ -16,6 +16,18 @@ constexpr std::uint64_t kEndedAtOnce = 16;
 /// How long a renewal for that lease may go on in the log.
 Duration in_log(Duration lease) { return machine::with_drift(lease) * 2; }
 
+/// How many claims were asked for in the entries between the two, which were applied in this step.
+std::uint64_t asked_between(const NodeStep& step, LogIndex before, LogIndex last) {
+  std::uint64_t count = 0;
+  for (LogIndex at = before.next(); at < last; at = at.next()) {
+    const raft::Entry* entry = step.machine.raft().entry_at(at);
+    if (entry == nullptr || entry->command == nullptr) continue;
+    for (const machine::Request& request : entry->command->requests)
+      count += std::holds_alternative<machine::LockAcquire>(request.operation) ? 1 : 0;
+  }
+  return count;
+}
+
 }  // namespace
 
 void ClaimsKept::stepped(const NodeStep& step) {
@@ -42,7 +54,7 @@ void ClaimsKept::note_renewals(const NodeStep& step, Leader& leader) {
 
 /// Looks at all claims after entries were applied.
 void ClaimsKept::count(const NodeStep& step, Leader& leader, bool is_first) {
-  leader.applied = step.status.applied;
+  const LogIndex before = std::exchange(leader.applied, step.status.applied);
   const machine::LockTable& locks = step.machine.machine().locks();
   if (locks.count() == 0 && leader.tokens.empty()) return;
   std::vector<machine::Row> rows;
@@ -64,7 +76,8 @@ void ClaimsKept::count(const NodeStep& step, Leader& leader, bool is_first) {
   const auto is_gone = [&](std::uint64_t token) { return !tokens.contains(token); };
   const auto ended = static_cast<std::uint64_t>(std::ranges::count_if(leader.tokens, is_gone));
   if (ended > 0) leader.ended.emplace_back(step.now, ended);
-  if (late != nullptr && ended < kEndedAtOnce && !is_first)
+  // What began and ended within this step was never seen here, and counts towards an entry's share, too.
+  if (late != nullptr && !is_first && ended + asked_between(step, before, leader.applied) < kEndedAtOnce)
     findings_->violated(oracle::kBounds, fmt::format("node {}: claim {} on {} is over and stays",
                                                      step.node.value, late->token, late->name));
   leader.tokens = std::move(tokens);

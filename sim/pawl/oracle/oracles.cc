@@ -76,6 +76,7 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
     if (write.truncate_from) promises_.truncated(step.node, *write.truncate_from);
     logs_.wrote(step.node, write);
   }
+  if (disks[step.node.value - 1]->is_old()) old_in_[step.node.value] = step.status.raft.term;
   for (const node::Event& event : step.events) {
     if (const auto* differs = std::get_if<node::StateDiffers>(&event))
       findings_->violated(oracle::kAlarm,
@@ -90,7 +91,7 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
                                 logs_.members_of(step.node));
         elections_.push_back({findings_->now(), step.node});
       }
-    check_alarm(step.node, *raft_event, disks);
+    check_alarm(step, *raft_event, disks);
   }
   check_invariants(step);
   logs_.committed(step.node, step.status.raft, disks);
@@ -104,10 +105,16 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
 }
 
 /// What an operator must act upon. The simulated disks keep what they took, so there is nothing to tell, but
-/// of a folder that somebody put back.
-void Oracles::check_alarm(NodeId node, const raft::Event& event, std::span<const DiskImage* const> disks) {
+/// of a folder that somebody put back. What that one refused may arrive when it has caught up.
+void Oracles::check_alarm(const NodeStep& step, const raft::Event& event,
+                          std::span<const DiskImage* const> disks) {
+  const NodeId node = step.node;
+  const auto was_old = [&](NodeId one) {
+    return disks[one.value - 1]->is_old() ||
+           (old_in_.contains(one.value) && old_in_.at(one.value) >= step.status.raft.term);
+  };
   const auto* lost = std::get_if<raft::FollowerLostEntries>(&event);
-  if (lost != nullptr && !disks[node_of(lost->follower).value - 1]->is_old())
+  if (lost != nullptr && !was_old(node_of(lost->follower)))
     findings_->violated(oracle::kAlarm,
                         fmt::format("node {} says that node {} lost entries up to {}, which are on its disk",
                                     node.value, lost->follower.value, lost->held.value));

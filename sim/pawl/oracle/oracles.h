@@ -3,6 +3,7 @@
 // their disks.
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <vector>
@@ -60,7 +61,7 @@ class Oracles {
   static State state_of(const node::Node& machine, const node::Status& status);
   void check_state(NodeId node, LogIndex applied, const State& state);
   void check_applied(const NodeStep& step);
-  void check_alarm(NodeId node, const raft::Event& event, std::span<const DiskImage* const> disks);
+  void check_alarm(const NodeStep& step, const raft::Event& event, std::span<const DiskImage* const> disks);
   bool has_changed(const NodeStep& step);
   void check_change(const NodeStep& step, std::span<const DiskImage* const> disks);
   void check_invariants(const NodeStep& step);
@@ -75,6 +76,8 @@ class Oracles {
   Attention attention_;
   std::vector<Election> elections_;
   std::vector<Seen> seen_;
+  /// By node: the newest term in which it ran on a folder that was put back.
+  std::map<std::uint64_t, Term> old_in_;
   LogIndex begin_;
   std::uint64_t room_least_bytes_;
   /// By applied index, from that of the beginning on: the state of the first node that stood there.
