@@ -98,8 +98,9 @@ void Raft::on(NodeId from, const SnapshotReply& reply) {
     ++snapshot->part;
     snapshot->content = nullptr;
     want_part(*follower);
-  } else if (reply.next == 0 && snapshot->part > 0) {
-    // It started again, or could make nothing of what came.
+  } else if (reply.next < snapshot->part) {
+    // It started again, or could make nothing of what came. Late copies may have given it the first parts
+    // anew.
     PAWL_SOMETIMES("raft.follower-has-lost-its-parts");
     begin_snapshot(*follower);
   }
