@@ -124,9 +124,10 @@ std::expected<Taken, Error> take_lock(api::Session& session, const Command& comm
         machine::LockAcquire{command.name, wanted.owner.value_or(""), wanted.lease, place, wanted.slots},
         command.guard);
   };
+  const Error held_by_others{ErrorCode::LockHeld, "others have held it all the time: try again later"};
   const auto give_up = [&](std::uint64_t token) {
     (void)asker.change(machine::LockRelease{command.name, token});
-    return std::unexpected(Error{ErrorCode::LockHeld, "others have held it all the time: try again later"});
+    return std::unexpected(held_by_others);
   };
   machine::Outcome outcome = acquire();
   while (outcome) {
@@ -152,8 +153,10 @@ std::expected<Taken, Error> take_lock(api::Session& session, const Command& comm
         place_until = now + place;
       }
     }
+    if (outcome || outcome.error().code != ErrorCode::Fenced) continue;
     // While nobody could be asked its place or its turn went by: it stands at the end of the line again.
-    if (!outcome && outcome.error().code == ErrorCode::Fenced && read_monotonic() < end) outcome = acquire();
+    if (read_monotonic() >= end) return std::unexpected(held_by_others);
+    outcome = acquire();
   }
   return std::unexpected(outcome.error());
 }
