@@ -13,6 +13,12 @@ pawl_program(sync_bench sync_bench.cc LIBS fmt::fmt)
 
 if(PAWL_REAL)
   pawl_program(rows_bench rows_bench.cc LIBS pawl_real_disk pawl_machine fmt::fmt)
+  # Sanitizers want to come before the C library themselves.
+  if(NOT PAWL_SANITIZE)
+    add_library(call_times MODULE call_times.cc)
+    target_link_libraries(call_times PRIVATE pawl_warnings)
+    set_target_properties(call_times PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+  endif()
   pawl_library(pawl_load load/load.cc load/locks.cc load/options.cc load/recorder.cc load/report.cc
                LIBS pawl_real_grpc_client pawl_checker_history fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json)
   pawl_knows_version(load/options.cc)

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "real/base/clock.h"
+#include "real/base/memory.h"
 #include "real/base/random_choices.h"
 #include "real/disk/folder.h"
 #include "real/disk/folder_marks.h"
@@ -225,6 +226,8 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
   const Instant opened = read_monotonic();
   auto boot = store->boot();
   if (!boot) return heal_or_refuse(boot.error(), *folder, config, log);
+  if (!folder->is_current())
+    log.info("{} is of an earlier version: its rows are written anew, which may take a while", config.data);
   if (auto current = store->make_current(*folder); !current) return std::unexpected(current.error());
   log.info(
       "data in {}: term {}, log {} to {}, rows at {}, {} sequences, {} keys remembered; opened in {} ms, "
@@ -269,7 +272,10 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
       .folder_is_current = mark,
       .readmits = config.readmit == Readmit::Auto};
   const auto failed = [log](const Failure& failure) { stop_at_once(log, failure); };
+  // Rows were read by other threads, and are in memory in another form from here on.
+  give_back_free_memory();
   Host host(loop, settings, options, *std::move(boot), *store, log, failed);
+  give_back_free_memory();
   log.info("listens for peers on {}", text_of(local_address(*peer_acceptor)));
   Peers peers(loop, settings, *std::move(peer_acceptor), log, *membership, host, failed);
   host.connect(peers);

@@ -51,6 +51,13 @@ bool Journal::has_room(std::size_t content_bytes) const {
          segment_bytes_ - kBlockBytes;
 }
 
+void Journal::seal() {
+  add({.kind = RecordKind::HardState,
+       .term = next_.hard.term,
+       .number = next_.hard.voted_for.value,
+       .content = {}});
+}
+
 void Journal::add(const Record& record) {
   PAWL_CHECK(!is_batch_placed_);
   PAWL_CHECK(has_room(record.content.size()));

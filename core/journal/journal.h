@@ -1,6 +1,6 @@
 #pragma once
 // The journal: where a node's term, vote and log entries become durable. It decides what is written where;
-// files are somebody else's (real/journal_files.h), and one write is one sync.
+// files are somebody else's (real/disk/segment_files.h), and one write is one sync.
 //
 // It is a row of segments of one size. Batches follow each other within a segment, and go on in the next.
 // Each segment begins with a batch that repeats term, vote and base, so that older segments may be dropped as
@@ -29,6 +29,11 @@ class Journal {
   Journal(std::uint64_t segment_bytes, std::vector<SegmentId> blank);
   /// Goes on with what was recovered, once its torn areas are blank.
   Journal(const Recovered& recovered, std::uint64_t segment_bytes);
+
+  /// Adds a record that changes nothing. A start makes it durable before it tells anybody what it found: the
+  /// last batch may be one whose write failed, and that only a cache holds, which takes it for clean. Lost
+  /// from there it would look like a log that ends earlier; with a batch behind it, it is missed.
+  void seal();
 
   /// Adds to the batch that is being made; has_room() for it.
   void add(const Record& record);

@@ -89,6 +89,7 @@ struct RequestLimits {
   std::uint64_t transaction_bytes_max = kTransactionBytesMax;
   std::uint64_t keyed_steps_max = kKeyedStepsMax;
   std::uint64_t lock_holders_max = kLockHoldersMax;
+  Duration lease_min = kLeaseMin;
   Duration lease_max = kLeaseMax;
 };
 

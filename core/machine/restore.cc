@@ -1,5 +1,5 @@
-// A state that another node sends, row by row in the order in which disks give them. Our own disk is checked
-// and then believed; of a member's word nothing may become an impossible state.
+// A state that another node sends, row by row: the head, remembered requests, and then all else in any order.
+// Our own disk is checked and then believed; of a member's word nothing may become an impossible state.
 
 #include <utility>
 
@@ -7,6 +7,7 @@
 #include "core/base/overloaded.h"
 #include "core/machine/sequences/sequence.h"
 #include "core/machine/state_machine.h"
+#include "core/machine/validate.h"
 
 namespace pawl::machine {
 
@@ -39,22 +40,21 @@ bool StateMachine::restore_lock(const Lock& lock) {
   // Cluster time counts from the birth of the cluster: nobody lives to see the half of it.
   const bool is_time = lock.ends.ns > 0 && lock.ends.ns <= INT64_MAX / 2;
   const bool is_possible =
-      is_time && sequences_.count() == 0 && lock.token >= 1 && lock.token < next_incarnation_ &&
+      is_time && lock.token >= 1 && lock.token < next_incarnation_ &&
       (!lock.session || lock.session->token < lock.token) &&
       validate(Request{.key = {},
                        .operation = LockAcquire{lock.name, lock.owner, lock.lease, {}, lock.holders_max},
                        .guard = lock.session});
-  if (!is_possible || !locks_.is_behind_all({.name = lock.name, .token = lock.token})) return false;
+  if (!is_possible || locks_.find({.name = lock.name, .token = lock.token}) != nullptr) return false;
   locks_.restore(lock);
   return true;
 }
 
 bool StateMachine::restore_sequence(const Sequence& sequence) {
-  const bool is_possible = !sequence.name.empty() && sequence.name.size() <= kNameBytesMax &&
-                           sequence.incarnation < next_incarnation_ && sequence.revision <= kNumberMax &&
-                           validate(sequence.parameters) &&
+  const bool is_possible = validate_name(sequence.name, {}) && sequence.incarnation < next_incarnation_ &&
+                           sequence.revision <= kNumberMax && validate(sequence.parameters) &&
                            can_stand_at(sequence.parameters, sequence.current);
-  if (!is_possible || !sequences_.is_behind_all(sequence.name)) return false;
+  if (!is_possible || sequences_.find(sequence.name) != SequenceTable::Place::None) return false;
   sequences_.restore(sequence);
   return true;
 }

@@ -28,12 +28,8 @@ StateMachine::StateMachine(const Retention& retention, StoredState stored, std::
       saved_head_(head()),
       head_digest_(digest_of(saved_head_)) {
   PAWL_SOMETIMES("machine.begins-again-with-sequences", !stored.sequences.empty());
-  for (Sequence& each : stored.sequences) {
-    // The memory of a million names is not needed twice.
-    const Sequence sequence = std::move(each);
-    PAWL_CHECK(sequence.incarnation < next_incarnation_);
-    sequences_.restore(sequence);
-  }
+  for (const Sequence& sequence : stored.sequences) PAWL_CHECK(sequence.incarnation < next_incarnation_);
+  sequences_.restore(std::move(stored.sequences));
   for (Lock& lock : stored.locks) {
     PAWL_CHECK(lock.token < next_incarnation_);
     locks_.restore(std::move(lock));

@@ -28,7 +28,8 @@ void StoredState::add(const RememberedNumbers& row) {
 }
 
 void StoredState::add(StoredState&& part) {
-  std::ranges::move(part.sequences, std::back_inserter(sequences));
+  for (; !part.sequences.empty(); part.sequences.pop_front())
+    sequences.push_back(std::move(part.sequences.front()));
   std::ranges::move(part.locks, std::back_inserter(locks));
   const bool is_new = requests.add(std::move(part.requests));
   PAWL_CHECK(is_new);

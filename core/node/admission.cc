@@ -8,6 +8,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/marks.h"
+#include "core/clock/hybrid.h"
 #include "core/node/node.h"
 
 namespace pawl::node {
@@ -202,9 +203,19 @@ void Node::admit_elsewhere(Arrival& arrival, const raft::Status& status, Work& w
 
 /// With what a leader writes on its entries.
 Command Node::begin_command(Now now) const {
-  return {.now = clock_.read(now.monotonic),
-          .wall = calendar_.read(now, raft_.members().voters),
-          .timed_keys_max = options_.timed_keys_max};
+  Command command{.now = clock_.read(now.monotonic),
+                  .wall = calendar_.read(now, raft_.members().voters),
+                  .timed_keys_max = options_.timed_keys_max};
+  const std::int64_t wall = hybrid_time_of(command);
+  command.logical = static_cast<std::uint64_t>(clock::HybridClock(newest_hybrid_time()).tick(wall) - wall);
+  PAWL_SOMETIMES("node.hybrid-time-goes-on-while-the-calendar-does-not", command.logical > 1);
+  return command;
+}
+
+std::int64_t Node::newest_hybrid_time() const {
+  for (LogIndex index = raft_.last_index(); raft_.entry_at(index) != nullptr; index = index.previous())
+    if (const auto& command = raft_.entry_at(index)->command) return hybrid_time_of(*command);
+  return 0;
 }
 
 Stamp Node::newest_stamp() const {

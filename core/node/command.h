@@ -2,6 +2,7 @@
 // What one log entry carries: all requests of one step, with the leader's stamps. Immutable once made, shared
 // by the log, the disk writer and the peers' senders.
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -16,10 +17,21 @@ struct Command {
   ClusterTime now;
   /// The cluster's calendar when the leader made the entry (core/node/calendar.h).
   WallTime wall;
+  /// With `wall` the entry's hybrid time (hybrid_time_of): nanoseconds by which that lies ahead, because the
+  /// calendar stood still or went back. Nothing is decided by it.
+  std::uint64_t logical = 0;
   /// As machine::ApplyContext has it. So members forget alike, whatever each was told and whoever leads.
   std::uint64_t timed_keys_max = 0;
   std::vector<machine::Request> requests{};
 };
+
+/// Nanoseconds since 1970 by a hybrid clock (core/clock/hybrid.h): later than those of every entry that stood
+/// in its leader's log. Whatever a member has written there, a clock can go on from it.
+inline std::int64_t hybrid_time_of(const Command& command) {
+  constexpr std::int64_t kLast = INT64_MAX / 2;
+  const auto logical = static_cast<std::int64_t>(std::min<std::uint64_t>(command.logical, kLast));
+  return std::clamp<std::int64_t>(command.wall.ns, 0, kLast) + logical;
+}
 
 /// What the entry says of the moment of its application.
 inline machine::ApplyContext context_of(LogIndex index, const Command& command) {

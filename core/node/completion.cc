@@ -28,6 +28,7 @@ void Node::apply_committed(const std::vector<raft::Entry>& committed, Work& work
     PAWL_SOMETIMES("node.applies-a-no-op", entry.command == nullptr);
     PAWL_SOMETIMES("node.applies-what-another-node-proposed", !waiting_.has_entries());
     applied_ = entry.index;
+    if (unwritten_bytes_ == 0) unwritten_since_ = work.now.monotonic;
     unwritten_bytes_ += std::max<std::uint64_t>(entry.bytes, kEntryBytesLeast);
     // Before anything is answered from a state that may be the wrong one.
     if (agreement_.is_due(applied_)) tell_state(work);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/limits.h"
+#include "core/base/marks.h"
 #include "core/base/member_id.h"
 
 namespace pawl::node {
@@ -40,9 +40,11 @@ Result no_member(const raft::Configuration& now, NodeId node) {
   return no_order(node_text(node) + " is no member; the members are " + all);
 }
 
-Result with_new(raft::Configuration members, const MemberOrder& order) {
-  if (nodes_of(members).size() >= kNodesMax)
-    return no_order("a cluster has at most " + std::to_string(kNodesMax) + " members: remove one first");
+Result with_new(raft::Configuration members, const MemberOrder& order, std::uint64_t nodes_max) {
+  if (nodes_of(members).size() >= nodes_max) {
+    PAWL_SOMETIMES("node.cluster-has-no-room-for-a-member");
+    return no_order("a cluster has at most " + std::to_string(nodes_max) + " members: remove one first");
+  }
   insert_member(members.learners, order.folder);
   set_address(members, order.node, order.address);
   return members;
@@ -96,14 +98,14 @@ std::vector<NodeId> nodes_of(const raft::Configuration& members) {
   return nodes;
 }
 
-Result members_after(const raft::Configuration& now, const MemberOrder& order) {
+Result members_after(const raft::Configuration& now, const MemberOrder& order, std::uint64_t nodes_max) {
   const std::vector<NodeId> nodes = nodes_of(now);
   const bool is_member = std::ranges::binary_search(nodes, order.node);
   if (order.verb == MemberVerb::Add && is_member)
     return no_order(node_text(order.node) + " is a member already");
   if (order.verb != MemberVerb::Add && !is_member) return no_member(now, order.node);
   switch (order.verb) {
-    case MemberVerb::Add: return with_new(now, order);
+    case MemberVerb::Add: return with_new(now, order, nodes_max);
     case MemberVerb::Remove: return without(now, order.node);
     case MemberVerb::Promote: return with_vote(now, order.node);
     case MemberVerb::Replace: return with_successor(now, order);

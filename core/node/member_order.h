@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/ids.h"
+#include "core/base/limits.h"
 #include "core/raft/configuration.h"
 
 namespace pawl::node {
@@ -32,9 +33,11 @@ struct MemberOrder {
 };
 
 /// The members as the order wants them. `now` is no joint configuration and has the addresses of all. Errors,
-/// for people, with what to do: the order names who is not there, or nobody would be left to vote.
+/// for people, with what to do: the order names who is not there, nobody would be left to vote, or there
+/// would be more than `nodes_max`.
 std::expected<raft::Configuration, std::string> members_after(const raft::Configuration& now,
-                                                              const MemberOrder& order);
+                                                              const MemberOrder& order,
+                                                              std::uint64_t nodes_max = kNodesMax);
 
 /// The nodes behind the members, ascending, each once.
 std::vector<NodeId> nodes_of(const raft::Configuration& members);

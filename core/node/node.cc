@@ -213,7 +213,7 @@ void Node::finish(Work& work) {
 }
 
 void Node::persist(raft::LogWrite&& write, Work& work) {
-  const bool has_rows = are_rows_due();
+  const bool has_rows = are_rows_due(work.now.monotonic);
   if (write.empty() && !has_rows && !work.state) return;
   // Parts of a state are many: they leave as they come.
   const bool must_sync = write.must_sync() || work.state.has_value();
@@ -233,10 +233,13 @@ void Node::persist(raft::LogWrite&& write, Work& work) {
 
 /// A row that changes often leaves once for many changes. All entries up to the applied one are in this
 /// step's Persist or in an earlier one, so rows never get ahead of the log that they come from.
-bool Node::are_rows_due() const {
-  PAWL_SOMETIMES("node.rows-wait-for-more-changes",
-                 unwritten_bytes_ > 0 && unwritten_bytes_ < options_.rows_bytes);
-  return unwritten_bytes_ > 0 && unwritten_bytes_ >= options_.rows_bytes;
+bool Node::are_rows_due(Instant now) const {
+  if (unwritten_bytes_ == 0) return false;
+  if (unwritten_bytes_ >= options_.rows_bytes) return true;
+  const bool are_old = now - unwritten_since_ >= options_.rows_age;
+  PAWL_SOMETIMES("node.rows-wait-for-more-changes", !are_old);
+  PAWL_SOMETIMES("node.rows-leave-for-their-age", are_old);
+  return are_old;
 }
 
 Status Node::status() const {

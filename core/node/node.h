@@ -61,6 +61,8 @@ struct Options {
   /// Changed rows leave for the disk when entries of so many bytes were applied since they last did, at least
   /// kEntryBytesLeast each; 0: after every step that applied something.
   std::uint64_t rows_bytes = 0;
+  /// Or with the first step after they have waited so long.
+  Duration rows_age = seconds(60);
   /// A part of the state for a member that is behind the log holds about so many.
   std::uint64_t state_part_bytes = 256U << 10U;
   /// Ids of each sender's forwarded requests that are told apart, the newest ones; at least one. What is
@@ -172,7 +174,7 @@ class Node {
   void tell_clock(Work& work);
   void finish(Work& work);
   void persist(raft::LogWrite&& write, Work& work);
-  bool are_rows_due() const;
+  bool are_rows_due(Instant now) const;
 
   // own_disk.cc
   static void tell(const std::optional<DiskNews>& news, Work& work);
@@ -211,6 +213,7 @@ class Node {
   void propose(Draft& draft, Work& work);
   void begin_read(std::vector<WaitingQuery> queries, Instant now);
   Command begin_command(Now now) const;
+  std::int64_t newest_hybrid_time() const;
   Stamp newest_stamp() const;
 
   // leases.cc
@@ -287,6 +290,7 @@ class Node {
   PersistSeq next_seq_{1};
   /// Of the entries that were applied since the rows last left, at least kEntryBytesLeast each.
   std::uint64_t unwritten_bytes_ = 0;
+  Instant unwritten_since_;
   bool is_retiring_ = false;
 };
 

@@ -13,7 +13,7 @@ namespace pawl {
 struct StatePart {
   /// Cluster time where the whole state stands.
   ClusterTime time;
-  /// In the order in which disks give them: the head, remembered requests by their order, sequences by name.
+  /// In the order in which disks give them: the head, remembered requests by their order, all else by slots.
   std::vector<machine::Row> rows;
   /// Over all rows from the first part up to the end of this one.
   Digest sum;

@@ -29,7 +29,7 @@ std::string_view Raft::impossible(NodeId from, const Message& message) const {
   const auto* request = std::get_if<AppendRequest>(&message);
   const auto* state = std::get_if<SnapshotRequest>(&message);
   // Who leads was elected; who only wants to be may say any number.
-  if (request == nullptr && state == nullptr && term.value > hard_.term.value + kTermsAheadMax)
+  if (request == nullptr && state == nullptr && term.value > hard_.term.value + options_.terms_ahead_max)
     return "a term out of all reach";
   if (request != nullptr) return impossible_request(from, *request);
   if (state != nullptr) return impossible_state(from, *state);

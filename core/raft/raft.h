@@ -17,6 +17,7 @@
 
 #include "core/base/choices.h"
 #include "core/base/ids.h"
+#include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/raft/configuration.h"
 #include "core/raft/entry.h"
@@ -50,6 +51,8 @@ struct Options {
   /// Far more than what is under way to those who are there.
   std::uint64_t log_entries_max = 65536;
   std::uint64_t log_bytes_max = 32U << 20U;
+  /// How far the term of a member that does not lead may lie ahead of this one's.
+  std::uint64_t terms_ahead_max = kTermsAheadMax;
   /// What this disk holds may be older than what this member has promised since: it says nothing before
   /// take_part().
   bool may_be_old = false;

@@ -14,6 +14,7 @@ namespace {
 void write_command(const Command& from, proto::Command& to) {
   to.set_now_ns(from.now.ns);
   to.set_wall_ns(from.wall.ns);
+  to.set_logical(from.logical);
   to.set_timed_keys_max(from.timed_keys_max);
   std::vector<const machine::Request*> requests;
   requests.reserve(from.requests.size());
@@ -30,6 +31,7 @@ std::expected<Command, WireError> read_command(proto::Command& from) {
   }
   return Command{.now = {from.now_ns()},
                  .wall = {from.wall_ns()},
+                 .logical = from.logical(),
                  .timed_keys_max = from.timed_keys_max(),
                  .requests = *std::move(requests)};
 }

@@ -63,7 +63,7 @@ std::expected<void, WireError> read_into(proto::PeerMessage& from, ReceivedEnvel
 }  // namespace
 
 std::vector<std::string> encode_envelopes(FrameOrigin origin, std::span<const node::PeerMessage> messages,
-                                          EntryCache& cache, std::int64_t sent_at) {
+                                          EntryCache& cache, std::int64_t sent_at, std::uint64_t bytes_max) {
   // What a message costs inside an envelope besides its own bytes: a tag and a length.
   constexpr std::size_t kAroundMessage = 6;
   std::vector<std::string> frames;
@@ -84,7 +84,7 @@ std::vector<std::string> encode_envelopes(FrameOrigin origin, std::span<const no
                                                     forwarded_bytes(messages.first(batched)));
     messages = messages.subspan(std::max<std::size_t>(batched, 1));
     if (bytes > kFrameBytesMax) continue;
-    if (envelope_bytes + bytes > kFrameBytesMax) flush();
+    if (envelope_bytes + bytes > bytes_max) flush();
     envelope_bytes += bytes;
     *envelope.add_messages() = std::move(written);
   }

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "core/base/ids.h"
+#include "core/base/limits.h"
 #include "core/birth/birth.h"
 #include "core/node/effects.h"
 #include "core/raft/memberships.h"
@@ -27,7 +28,7 @@
 namespace pawl::wire {
 
 inline constexpr std::size_t kFrameHeaderBytes = 32;
-inline constexpr std::uint16_t kFrameVersion = 4;
+inline constexpr std::uint16_t kFrameVersion = 5;
 
 /// Who sends a frame.
 struct FrameOrigin {
@@ -96,9 +97,10 @@ struct ReceivedEnvelope {
 /// The messages as one or more frames of kind Envelope, each with its header, in order. A frame never exceeds
 /// kFrameBytesMax; a single message that would is left out, as if the network had lost it (the node's limits
 /// keep far below it). `sent_at` is when they leave by the sender's hybrid clock, in microseconds since 1970;
-/// 0: it does not say.
+/// 0: it does not say. Only a single message makes a frame larger than `bytes_max`.
 std::vector<std::string> encode_envelopes(FrameOrigin origin, std::span<const node::PeerMessage> messages,
-                                          EntryCache& cache, std::int64_t sent_at = 0);
+                                          EntryCache& cache, std::int64_t sent_at = 0,
+                                          std::uint64_t bytes_max = kFrameBytesMax);
 
 std::string encode_greeting(FrameOrigin origin, const Greeting& greeting);
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/overloaded.h"
+#include "core/machine/slot.h"
 #include "core/wire/field_writer.h"
 #include "core/wire/fixed_width.h"
 #include "core/wire/locks.h"
@@ -19,6 +20,33 @@ constexpr char kHead = 'h';
 constexpr char kRequest = 'k';
 constexpr char kLock = 'l';
 constexpr char kSequence = 's';
+constexpr unsigned kSlotBit = 0x80;
+
+void append_slot(std::uint16_t slot, std::string& bytes) {
+  bytes.push_back(static_cast<char>(kSlotBit | slot >> 8U));
+  bytes.push_back(static_cast<char>(slot));
+}
+
+void append_name(char kind, std::string_view name, std::string& bytes) {
+  const std::string_view root = machine::root_of(name);
+  append_slot(machine::slot_of_root(root), bytes);
+  // No name holds such a byte.
+  bytes.append(root).push_back('\0');
+  bytes.push_back(kind);
+  if (root.size() != name.size()) bytes.append(name);
+}
+
+/// `bytes` begin with the kind.
+std::expected<machine::RowKey, WireError> decode_kind(std::string_view root, std::string_view bytes) {
+  if (bytes.empty()) return wrong("row key: empty");
+  const std::string_view rest = bytes.substr(1);
+  const auto name = [&](std::string_view written) { return std::string(written.empty() ? root : written); };
+  if (bytes.front() == kSequence) return machine::SequenceRowKey{name(rest)};
+  const std::size_t end = rest.find('\0');
+  if (bytes.front() == kLock && end != std::string_view::npos && end + 9 == rest.size())
+    return machine::LockRowKey{name(rest.substr(0, end)), read_ordered(rest.substr(end + 1))};
+  return wrong("row key: unknown kind or wrong length");
+}
 
 void write_head(const machine::MachineHead& from, proto::MachineHead& to) {
   to.set_next_incarnation(from.next_incarnation);
@@ -147,37 +175,40 @@ std::expected<AppliedMark, WireError> decode_applied(std::string_view bytes) {
 
 std::string encode_row_key(const machine::RowKey& key) {
   std::string bytes;
-  std::visit(Overloaded{
-                 [&](const machine::SequenceRowKey& sequence) {
-                   bytes.reserve(1 + sequence.name.size());
-                   bytes.push_back(kSequence);
-                   bytes.append(sequence.name);
-                 },
-                 [&](const machine::LockRowKey& lock) {
-                   bytes.push_back(kLock);
-                   // No name holds such a byte.
-                   bytes.append(lock.name).push_back('\0');
-                   append_ordered(bytes, lock.token);
-                 },
-                 [&](const machine::RequestRowKey& request) {
-                   bytes.push_back(kRequest);
-                   append_ordered(bytes, request.order);
-                 },
-                 [&](const machine::HeadRowKey&) { bytes.push_back(kHead); },
-             },
-             key);
+  std::visit(
+      Overloaded{
+          [&](const machine::SequenceRowKey& sequence) { append_name(kSequence, sequence.name, bytes); },
+          [&](const machine::LockRowKey& lock) {
+            append_name(kLock, lock.name, bytes);
+            bytes.push_back('\0');
+            append_ordered(bytes, lock.token);
+          },
+          [&](const machine::RequestRowKey& request) {
+            bytes.push_back(kRequest);
+            append_ordered(bytes, request.order);
+          },
+          [&](const machine::HeadRowKey&) { bytes.push_back(kHead); },
+      },
+      key);
   return bytes;
 }
 
 std::expected<machine::RowKey, WireError> decode_row_key(std::string_view bytes) {
-  if (bytes.empty()) return wrong("row key: empty");
-  const std::string_view rest = bytes.substr(1);
-  if (bytes.front() == kSequence) return machine::SequenceRowKey{std::string(rest)};
-  if (const std::size_t name = rest.find('\0'); bytes.front() == kLock && name == rest.size() - 9)
-    return machine::LockRowKey{std::string(rest.substr(0, name)), read_ordered(rest.substr(name + 1))};
   if (const auto order = order_in_key(bytes)) return machine::RequestRowKey{*order};
-  if (bytes.front() == kHead && rest.empty()) return machine::HeadRowKey{};
-  return wrong("row key: unknown kind or wrong length");
+  if (bytes.size() == 1 && bytes.front() == kHead) return machine::HeadRowKey{};
+  if (bytes.empty() || static_cast<unsigned char>(bytes.front()) < kSlotBit) return decode_kind({}, bytes);
+  const std::size_t end = bytes.find('\0', 2);
+  if (end == std::string_view::npos) return wrong("row key: its root has no end");
+  const std::string_view root = bytes.substr(2, end - 2);
+  if (!bytes.starts_with(encode_slot(machine::slot_of_root(root))))
+    return wrong("row key: in another root's slot");
+  return decode_kind(root, bytes.substr(end + 1));
+}
+
+std::string encode_slot(std::uint16_t slot) {
+  std::string bytes;
+  append_slot(slot, bytes);
+  return bytes;
 }
 
 std::optional<std::uint64_t> order_in_key(std::string_view bytes) {
@@ -192,8 +223,7 @@ std::string encode_row(const machine::Row& row) {
 }
 
 void append_row_key(const machine::SequenceView& sequence, std::string& bytes) {
-  bytes.push_back(kSequence);
-  bytes.append(sequence.name);
+  append_name(kSequence, sequence.name, bytes);
 }
 
 void append_row(const machine::SequenceView& sequence, std::string& bytes) {

@@ -1,11 +1,14 @@
 #pragma once
-// Rows of the replicated state as bytes. Keys are ordered and typed by their first byte, so one range of keys
-// holds one kind:
+// Rows of the replicated state as bytes. Within a group keys are ordered so: what belongs to no root, then
+// slot by slot and root by root all that has a name, so that one range of keys holds what stands together.
 //
-//    'h'                        the head
-//    'k' order (8, BE)          a remembered request; disks have pages of them (request_page.h)
-//    'l' name 0 token (8, BE)   a claim on a lock
-//    's' name                   a sequence
+//    'h'                                    the head
+//    'k' order (8, BE)                      a remembered request; disks have pages of them (request_page.h)
+//    slot root 0 'l' name 0 token (8, BE)   a claim on a lock
+//    slot root 0 's' name                   a sequence
+//
+// A slot is two bytes, BE, with the highest bit set. A name that is its own root is left out. Up to format 3
+// of the folder no key had slot and root; those are read, too.
 
 #include <cstdint>
 #include <expected>
@@ -40,6 +43,8 @@ std::expected<AppliedMark, WireError> decode_applied(std::string_view bytes);
 
 std::string encode_row_key(const machine::RowKey& key);
 std::expected<machine::RowKey, WireError> decode_row_key(std::string_view bytes);
+/// No key of a name in this slot or a later one lies before it, and all others do.
+std::string encode_slot(std::uint16_t slot);
 /// Of the key of a remembered request; none: it is another row's.
 std::optional<std::uint64_t> order_in_key(std::string_view bytes);
 

@@ -1,8 +1,13 @@
 #include "real/base/memory.h"
 
+#include <malloc.h>
 #include <unistd.h>
 
+#include <cstddef>
 #include <fstream>
+
+// jemalloc's, where that is linked.
+extern "C" [[gnu::weak]] int mallctl(const char*, void*, std::size_t*, void*, std::size_t);
 
 namespace pawl::real {
 
@@ -12,6 +17,15 @@ std::uint64_t resident_bytes() {
   std::uint64_t resident = 0;
   file >> all >> resident;
   return resident * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+}
+
+void give_back_free_memory() {
+  if (mallctl == nullptr) {
+    malloc_trim(0);
+    return;
+  }
+  // 4096: all arenas.
+  mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
 }
 
 }  // namespace pawl::real

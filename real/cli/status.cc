@@ -55,6 +55,7 @@ Json node_json(const NodeAnswer& answer) {
   json["sequences"] = status.sequences();
   json["waiting_requests"] = status.waiting_requests();
   json["waiting_bytes"] = status.waiting_bytes();
+  json["write_us"] = status.write_us();
   json["digest"] = status.digest();
   json["retiring"] = status.retiring();
   json["members"] = Json::array();
@@ -78,17 +79,18 @@ std::string status_json(const std::vector<NodeAnswer>& answers) {
 }
 
 std::string status_text(const std::vector<NodeAnswer>& answers) {
-  std::string text = fmt::format("{:<24}{:<6}{:<15}{:>6}{:>12}{:>12}{:>12}{:>12}\n", "endpoint", "node",
-                                 "role", "term", "last", "commit", "applied", "sequences");
+  std::string text = fmt::format("{:<24}{:<6}{:<15}{:>6}{:>12}{:>12}{:>12}{:>12}{:>10}\n", "endpoint", "node",
+                                 "role", "term", "last", "commit", "applied", "sequences", "write ms");
   for (const NodeAnswer& answer : answers) {
     if (!answer.has_answered) {
       text += fmt::format("{:<24}does not answer: {}\n", answer.endpoint, answer.trouble);
       continue;
     }
     const v1::StatusReply& status = answer.status;
-    text += fmt::format("{:<24}{:<6}{:<15}{:>6}{:>12}{:>12}{:>12}{:>12}\n", answer.endpoint, status.node_id(),
-                        role_text(status.role()), status.term(), status.last_index(), status.commit_index(),
-                        status.applied_index(), status.sequences());
+    text += fmt::format("{:<24}{:<6}{:<15}{:>6}{:>12}{:>12}{:>12}{:>12}{:>10.1f}\n", answer.endpoint,
+                        status.node_id(), role_text(status.role()), status.term(), status.last_index(),
+                        status.commit_index(), status.applied_index(), status.sequences(),
+                        static_cast<double>(status.write_us()) / 1000);
   }
   const std::uint64_t leader = leader_of(answers);
   text += leader == 0 ? "no leader\n" : fmt::format("leader: node {}\n", leader);

@@ -21,8 +21,9 @@
 namespace pawl::real {
 namespace {
 
-/// 3: remembered requests lie on pages. A start brings folders of format 2 there.
-constexpr std::uint64_t kFormat = 3;
+/// 3: remembered requests lie on pages. 4: keys of rows say group, slot and root. A start brings older
+/// folders there.
+constexpr std::uint64_t kFormat = 4;
 constexpr std::uint64_t kOldestFormat = 2;
 constexpr std::size_t kTextBytesMax = 4096;
 

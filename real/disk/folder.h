@@ -63,6 +63,7 @@ class Folder {
   /// Only those of which nobody was told anything. Error: kExitCannotCreate.
   std::expected<void, Failure> remove_log_and_rows() const;
 
+  bool is_current() const { return is_current_; }
   /// What is written from now on may be of the newest format: older programs are refused.
   std::expected<void, Failure> make_current();
 

@@ -104,6 +104,11 @@ std::expected<raft::Boot, Failure> LogStore::boot() {
   return boot;
 }
 
+std::expected<void, Failure> LogStore::seal() {
+  journal_.seal();
+  return write_batch();
+}
+
 std::expected<void, Failure> LogStore::write(std::span<const DiskWrite> writes) {
   for (const DiskWrite& write : writes) {
     if (auto added = add(write); !added) return added;

@@ -30,6 +30,9 @@ class LogStore {
   /// What was found, once: term, vote, base and entries. Error kExitDisk.
   std::expected<raft::Boot, Failure> boot();
 
+  /// Before anybody is told what was found (journal::Journal::seal). Errors as with write().
+  std::expected<void, Failure> seal();
+
   /// What write() does when there is no room: it calls `wait`, and tries again if that returns true. Without
   /// it, it fails.
   void when_full(std::function<bool()> wait) { wait_for_room_ = std::move(wait); }

@@ -11,30 +11,23 @@
 #include <string_view>
 #include <system_error>
 
+#include "core/machine/slot.h"
+#include "real/disk/row_keys.h"
 #include "real/disk/store_options.h"
 
 namespace pawl::real {
 namespace {
 
-constexpr const char* kAppliedKey = "m";
-/// The rows lie in one of two ranges of keys, as the mark says; it comes before both.
-constexpr char kFirstRange = 'r';
-constexpr char kSecondRange = 's';
+using namespace row_keys;
+
 /// Who asks for no further part has gone, and files are kept for it.
 constexpr std::chrono::seconds kIdleMax{60};
 
-char prefix_of(bool is_second_range) { return is_second_range ? kSecondRange : kFirstRange; }
-
-void drop_range(char prefix, rocksdb::WriteBatch& batch) {
-  batch.DeleteRange(std::string(1, prefix), std::string(1, static_cast<char>(prefix + 1)))
-      .PermitUncheckedError();
+void drop_range(const std::string& prefix, rocksdb::WriteBatch& batch) {
+  std::string end = prefix;
+  ++end.back();
+  batch.DeleteRange(prefix, end).PermitUncheckedError();
 }
-
-std::string_view view(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
-rocksdb::Slice slice(std::string_view bytes) { return {bytes.data(), bytes.size()}; }
-
-/// Of the remembered request whose change stands under that key; none: it is another row's.
-std::optional<std::uint64_t> request_at(std::string_view key) { return wire::order_in_key(key.substr(1)); }
 
 /// The database begins a log at each start, though rows are written without it, and would keep an empty one
 /// of each start that nothing was flushed in.
@@ -46,12 +39,6 @@ void drop_empty_logs(const std::string& path) {
     if (file->path().extension() == ".log" && file->file_size(ignored) == 0)
       std::filesystem::remove(file->path(), ignored);
   }
-}
-
-rocksdb::ReadOptions careful() {
-  rocksdb::ReadOptions options;
-  options.verify_checksums = true;
-  return options;
 }
 
 /// They lie in the order in which they came, and are kept in that of the times in their keys: put into it
@@ -82,16 +69,6 @@ class ByTheirTimes {
   std::vector<machine::RememberedNumbers> numbers_;
   std::vector<Place> places_;
 };
-
-Failure damaged(std::string_view what) {
-  return {kExitDisk, fmt::format("the rows are damaged: {}; nothing was changed. {}", what, kDamageAdvice)};
-}
-
-Failure damaged(const rocksdb::Status& status) {
-  Failure failure = damaged(status.ToString());
-  if (status.IsCorruption()) failure.damage = fmt::format("the rows ({})", status.ToString());
-  return failure;
-}
 
 }  // namespace
 
@@ -131,26 +108,19 @@ std::expected<RowStore, Failure> RowStore::open(const std::string& path, OpenMod
 }
 
 std::expected<wire::AppliedMark, Failure> RowStore::read(machine::StoredState& state) {
-  wire::AppliedMark applied;
-  std::string bytes;
-  const rocksdb::Status status = database_->Get(careful(), kAppliedKey, &bytes);
-  if (!status.ok() && !status.IsNotFound()) return std::unexpected(damaged(status));
-  if (status.ok()) {
-    const auto mark = wire::decode_applied(bytes);
-    if (!mark) return std::unexpected(damaged(mark.error().detail));
-    applied = *mark;
-  }
-  const char prefix = prefix_of(applied.is_second_range);
+  const auto applied = read_mark();
+  if (!applied) return applied;
+  is_second_range_ = applied->is_second_range;
   // Every byte of its files, those that no row needs included: a later compaction would read them.
   auto files =
       std::async(std::launch::async, [&] { return database_->VerifyFileChecksums(rocksdb::ReadOptions()); });
-  // There may be ten million remembered requests. Two threads read half of them each.
-  const std::string middle = middle_of_requests(prefix);
+  // There may be millions of rows. Two threads read half of them each.
+  const std::string middle = middle_of_rows();
   machine::StoredState second_half;
-  auto other = std::async(std::launch::async, [&]() -> std::expected<bool, Failure> {
-    return middle.empty() ? std::expected<bool, Failure>(false) : read_rows(middle, {}, prefix, second_half);
+  auto other = std::async(std::launch::async, [&] {
+    return middle.empty() ? std::expected<void, Failure>() : read_rows(middle, {}, second_half);
   });
-  const auto first = read_rows({}, middle, prefix, state);
+  const auto first = read_rows({}, middle, state);
   const auto second = other.get();
   if (!first || !second) return std::unexpected(first ? second.error() : first.error());
   if (const rocksdb::Status sound = files.get(); !sound.ok()) return std::unexpected(damaged(sound));
@@ -158,53 +128,40 @@ std::expected<wire::AppliedMark, Failure> RowStore::read(machine::StoredState& s
   // That changes files, even of a database which was opened to be read.
   if (!only_looks_)
     database_->EnableAutoCompaction({database_->DefaultColumnFamily()}).PermitUncheckedError();
-  is_second_range_ = applied.is_second_range;
-  has_loose_requests_ = *first || *second;
   return applied;
 }
 
-/// The key of a page with about as many requests before it as behind it; empty: they are few.
-std::string RowStore::middle_of_requests(char prefix) const {
+std::expected<wire::AppliedMark, Failure> RowStore::read_mark() const {
+  std::string bytes;
+  rocksdb::Status status = database_->Get(careful(), in_group(kMark), &bytes);
+  if (status.IsNotFound()) status = database_->Get(careful(), kMark, &bytes);
+  if (status.IsNotFound()) return wire::AppliedMark{};
+  if (!status.ok()) return std::unexpected(damaged(status));
+  const auto mark = wire::decode_applied(bytes);
+  if (!mark) return std::unexpected(damaged(mark.error().detail));
+  return *mark;
+}
+
+/// A key behind the head with about as many rows before it as behind it; empty: there is none.
+std::string RowStore::middle_of_rows() const {
+  const std::string prefix = prefix_of(is_second_range_);
   std::string bytes;
   const std::string head_key = wire::encode_row_key(machine::HeadRowKey{});
   if (!database_->Get(careful(), prefix + head_key, &bytes).ok()) return {};
   const auto row = wire::decode_row(head_key, bytes);
   const auto* head = row ? std::get_if<machine::MachineHead>(&*row) : nullptr;
+  if (head == nullptr) return {};
   constexpr std::uint64_t kMany = 100'000;
-  if (head == nullptr || head->remembered.value_or(0) < kMany || head->next_order < *head->remembered)
-    return {};
+  if (head->remembered.value_or(0) < kMany || head->next_order < *head->remembered)
+    return prefix + wire::encode_slot(machine::kSlots / 2);
   // The newest are all there; before them one may be left here and there.
   return prefix + wire::encode_page_key(head->next_order - *head->remembered / 2);
 }
 
-/// What a version before this one wrote is put on pages. Each step is whole, and a start goes on with the
-/// rest.
-std::expected<void, Failure> RowStore::give_pages() {
-  if (!std::exchange(has_loose_requests_, false)) return {};
-  const char prefix = prefix_of(is_second_range_);
-  constexpr int kAtOnce = 10'000;
-  const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(careful()));
-  it->Seek(prefix + wire::encode_row_key(machine::RequestRowKey{0}));
-  while (it->Valid() && request_at(view(it->key()))) {
-    PendingRows rows;
-    rocksdb::WriteBatch batch;
-    for (int count = 0; count < kAtOnce && it->Valid() && request_at(view(it->key())); ++count, it->Next()) {
-      const auto row = wire::decode_row(view(it->key()).substr(1), view(it->value()));
-      if (!row) return std::unexpected(damaged(row.error().detail));
-      rows.add(prefix, *row);
-      batch.Delete(it->key()).PermitUncheckedError();
-    }
-    if (auto added = put(rows, prefix, batch); !added) return added;
-    if (auto written = write(batch); !written) return written;
-  }
-  if (!it->status().ok()) return std::unexpected(damaged(it->status()));
-  return {};
-}
-
 /// All rows whose keys lie before `end` and not before `begin`; an empty one is no bound.
-std::expected<bool, Failure> RowStore::read_rows(std::string_view begin, std::string_view end, char prefix,
+std::expected<void, Failure> RowStore::read_rows(std::string_view begin, std::string_view end,
                                                  machine::StoredState& state) const {
-  bool has_loose_requests = false;
+  const char range = prefix_of(is_second_range_).back();
   ByTheirTimes numbers(state);
   const rocksdb::Slice bound(end.data(), end.size());
   rocksdb::ReadOptions options = careful();
@@ -212,12 +169,12 @@ std::expected<bool, Failure> RowStore::read_rows(std::string_view begin, std::st
   options.readahead_size = 2U << 20U;
   const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(options));
   for (it->Seek(rocksdb::Slice(begin.data(), begin.size())); it->Valid(); it->Next()) {
-    const std::string_view key = view(it->key());
-    if (key == kAppliedKey) continue;
+    const std::string_view key = without_group(view(it->key()));
+    if (key == kMark) continue;
     const bool is_row = !key.empty() && (key.front() == kFirstRange || key.front() == kSecondRange);
     if (!is_row) return std::unexpected(damaged("a key of no kind"));
     // Left of a state that never became whole, or of the one before it.
-    if (key.front() != prefix) continue;
+    if (key.front() != range) continue;
     if (const auto first = wire::decode_page_key(key.substr(1))) {
       for (wire::PageReader page(*first, view(it->value())); !page.is_at_end();) {
         if (auto next = page.next(); !next) return std::unexpected(damaged(next.error().detail));
@@ -229,14 +186,13 @@ std::expected<bool, Failure> RowStore::read_rows(std::string_view begin, std::st
       }
       continue;
     }
-    has_loose_requests = has_loose_requests || request_at(key);
     auto row = wire::decode_row(key.substr(1), view(it->value()));
     if (!row) return std::unexpected(damaged(row.error().detail));
     state.add(*std::move(row));
   }
   if (!it->status().ok()) return std::unexpected(damaged(it->status()));
   numbers.flush();
-  return has_loose_requests;
+  return {};
 }
 
 Failure RowStore::failed(std::string_view verb, const rocksdb::Status& status) {
@@ -257,36 +213,40 @@ RowStore::~RowStore() {
 }
 
 void RowStore::add(const node::RowsWrite& rows) {
-  pending_.add(prefix_of(is_second_range_), rows.changes);
-  const wire::AppliedMark applied{
-      .index = rows.applied, .time = rows.applied_time, .is_second_range = is_second_range_};
-  pending_.put(kAppliedKey, wire::encode_applied(applied));
+  pending_.add(rows.changes);
+  pending_mark_ = {.index = rows.applied, .time = rows.applied_time, .is_second_range = is_second_range_};
   drop_idle_readings();
 }
 
-std::expected<void, Failure> RowStore::put(PendingRows& rows, char prefix, rocksdb::WriteBatch& batch) const {
+std::expected<void, Failure> RowStore::put(PendingRows& rows, const std::string& prefix,
+                                           rocksdb::WriteBatch& batch) const {
   std::expected<void, Failure> done;
   std::vector<wire::PageChange> page;
   const auto finish_page = [&] {
     if (!page.empty() && done) done = change_page(prefix, page, batch);
     page.clear();
   };
+  std::string whole = prefix;
+  const auto in_range = [&](std::string_view key) {
+    return rocksdb::Slice(whole.replace(prefix.size(), whole.size(), key));
+  };
   // A batch in memory takes every operation; only the write itself can fail.
   rows.for_each([&](std::string_view key, std::optional<std::string_view> value) {
-    if (const auto order = request_at(key)) {
+    if (const auto order = wire::order_in_key(key)) {
       if (!page.empty() && wire::page_of(page.front().order) != wire::page_of(*order)) finish_page();
       page.push_back({*order, value});
     } else if (value) {
-      batch.Put(slice(key), slice(*value)).PermitUncheckedError();
+      batch.Put(in_range(key), *value).PermitUncheckedError();
     } else {
-      batch.Delete(slice(key)).PermitUncheckedError();
+      batch.Delete(in_range(key)).PermitUncheckedError();
     }
   });
   finish_page();
   return done;
 }
 
-std::expected<void, Failure> RowStore::change_page(char prefix, std::span<const wire::PageChange> changes,
+std::expected<void, Failure> RowStore::change_page(const std::string& prefix,
+                                                   std::span<const wire::PageChange> changes,
                                                    rocksdb::WriteBatch& batch) const {
   const std::string key = prefix + wire::encode_page_key(changes.front().order);
   std::string before;
@@ -301,11 +261,13 @@ std::expected<void, Failure> RowStore::change_page(char prefix, std::span<const 
 
 /// One batch: rows and mark reach the disk together, whenever the database makes a file of what it holds.
 std::expected<void, Failure> RowStore::write_pending() {
-  if (pending_.empty()) return {};
+  if (!pending_mark_) return {};
   rocksdb::WriteBatch batch(pending_.bytes());
+  batch.Put(in_group(kMark), wire::encode_applied(*pending_mark_)).PermitUncheckedError();
   if (auto added = put(pending_, prefix_of(is_second_range_), batch); !added) return added;
   if (auto written = write(batch); !written) return written;
   pending_.clear();
+  pending_mark_.reset();
   return {};
 }
 
@@ -328,7 +290,7 @@ std::vector<RowStore::Table> RowStore::tables() const {
 }
 
 std::expected<void, Failure> RowStore::write(const node::StateWrite& state) {
-  const char prefix = prefix_of(!is_second_range_);
+  const std::string prefix = prefix_of(!is_second_range_);
   if (state.is_new) {
     rocksdb::WriteBatch batch;
     drop_range(prefix, batch);
@@ -336,7 +298,7 @@ std::expected<void, Failure> RowStore::write(const node::StateWrite& state) {
   }
   PendingRows rows;
   for (const auto& part : state.parts)
-    for (const machine::Row& row : part->rows) rows.add(prefix, row);
+    for (const machine::Row& row : part->rows) rows.add(row);
   rocksdb::WriteBatch batch;
   if (auto added = put(rows, prefix, batch); !added) return added;
   return write(batch);
@@ -350,11 +312,12 @@ std::expected<void, Failure> RowStore::install(raft::LogPosition last, ClusterTi
                                   .installed = last.term,
                                   .is_second_range = !is_second_range_,
                                   .members = std::move(members)};
-  batch.Put(kAppliedKey, wire::encode_applied(applied)).PermitUncheckedError();
+  batch.Put(in_group(kMark), wire::encode_applied(applied)).PermitUncheckedError();
   drop_range(prefix_of(is_second_range_), batch);
   if (auto written = write(batch); !written) return written;
   // They are of the state that was dropped.
   pending_.clear();
+  pending_mark_.reset();
   is_second_range_ = !is_second_range_;
   return {};
 }
@@ -368,13 +331,13 @@ std::expected<node::RowsRead, Failure> RowStore::read(const node::ReadRows& want
                     .mark = {},
                     .part = 0,
                     .used_at = {}};
-    reading.rows->Seek(kAppliedKey);
-    if (reading.rows->Valid() && view(reading.rows->key()) == kAppliedKey) {
+    reading.rows->Seek(in_group(kMark));
+    if (reading.rows->Valid() && reading.rows->key() == in_group(kMark)) {
       const auto mark = wire::decode_applied(view(reading.rows->value()));
       if (!mark) return std::unexpected(damaged(mark.error().detail));
       reading.mark = *mark;
     }
-    reading.rows->Seek(std::string(1, prefix_of(reading.mark.is_second_range)));
+    reading.rows->Seek(prefix_of(reading.mark.is_second_range));
     readings_.insert_or_assign(wanted.reader, std::move(reading));
   }
   node::RowsRead read{.reader = wanted.reader,
@@ -389,20 +352,20 @@ std::expected<node::RowsRead, Failure> RowStore::read(const node::ReadRows& want
   Reading& reading = found->second;
   read.applied = reading.mark.index;
   read.applied_time = reading.mark.time;
-  const char prefix = prefix_of(reading.mark.is_second_range);
+  const std::string prefix = prefix_of(reading.mark.is_second_range);
   std::uint64_t bytes = 0;
   rocksdb::Iterator& it = *reading.rows;
-  const auto has_more = [&] { return it.Valid() && view(it.key()).front() == prefix; };
+  const auto has_more = [&] { return it.Valid() && it.key().starts_with(prefix); };
   for (; has_more() && (bytes < wanted.bytes || read.rows.empty()); it.Next()) {
     bytes += it.key().size() + it.value().size();
-    if (const auto first = wire::decode_page_key(view(it.key()).substr(1))) {
+    if (const auto first = wire::decode_page_key(view(it.key()).substr(prefix.size()))) {
       for (wire::PageReader page(*first, view(it.value())); !page.is_at_end();) {
         if (auto next = page.next(); !next) return std::unexpected(damaged(next.error().detail));
         read.rows.emplace_back(page.request());
       }
       continue;
     }
-    auto row = wire::decode_row(view(it.key()).substr(1), view(it.value()));
+    auto row = wire::decode_row(view(it.key()).substr(prefix.size()), view(it.value()));
     if (!row) return std::unexpected(damaged(row.error().detail));
     read.rows.push_back(*std::move(row));
   }

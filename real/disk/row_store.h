@@ -13,6 +13,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -40,8 +41,9 @@ class RowStore {
   /// All rows, added to `state`, and where they stand. Error kExitDisk: something is damaged.
   std::expected<wire::AppliedMark, Failure> read(machine::StoredState& state);
 
-  /// What a version before this one wrote is put on pages, if read() found such. Errors as with write().
-  std::expected<void, Failure> give_pages();
+  /// Brings what earlier versions wrote into the form that this one writes; after read(), before all else.
+  /// Errors as with write().
+  std::expected<void, Failure> make_current();
 
   RowStore(RowStore&&) = default;
   /// Flushes, as far as it can: a start after an orderly end has less of the log to apply again.
@@ -85,13 +87,18 @@ class RowStore {
     std::uint64_t part = 0;
     std::chrono::steady_clock::time_point used_at;
   };
-  std::string middle_of_requests(char prefix) const;
-  /// True: there are remembered requests that lie on no page.
-  std::expected<bool, Failure> read_rows(std::string_view begin, std::string_view end, char prefix,
+  std::expected<wire::AppliedMark, Failure> read_mark() const;
+  std::string middle_of_rows() const;
+  std::expected<void, Failure> read_rows(std::string_view begin, std::string_view end,
                                          machine::StoredState& state) const;
+  // older_rows.cc
+  std::expected<void, Failure> give_groups_and_slots();
+  std::expected<void, Failure> give_pages();
   /// Adds to `batch` what the rows come to, which lie in the range with that prefix.
-  std::expected<void, Failure> put(PendingRows& rows, char prefix, rocksdb::WriteBatch& batch) const;
-  std::expected<void, Failure> change_page(char prefix, std::span<const wire::PageChange> changes,
+  std::expected<void, Failure> put(PendingRows& rows, const std::string& prefix,
+                                   rocksdb::WriteBatch& batch) const;
+  std::expected<void, Failure> change_page(const std::string& prefix,
+                                           std::span<const wire::PageChange> changes,
                                            rocksdb::WriteBatch& batch) const;
   std::expected<void, Failure> write(rocksdb::WriteBatch& batch);
   void drop_idle_readings();
@@ -99,11 +106,11 @@ class RowStore {
 
   std::unique_ptr<rocksdb::DB> database_;
   PendingRows pending_;
+  /// Where the rows stand with those; none: nothing waits.
+  std::optional<wire::AppliedMark> pending_mark_;
   bool lacks_room_ = false;
   bool is_second_range_ = false;
   bool only_looks_ = false;
-  /// read() found remembered requests that lie on no page.
-  bool has_loose_requests_ = false;
   std::map<NodeId, Reading> readings_;
 };
 

@@ -15,11 +15,12 @@ constexpr std::uint64_t kLogBytesMax = 16U << 20U;
 }  // namespace
 
 RowWriter::RowWriter(RowStore& store, Room& room, std::function<void(LogIndex)> persisted,
-                     std::function<void(Failure)> failed)
+                     std::function<void(Failure)> failed, std::chrono::milliseconds age_max)
     : store_(store),
       room_(room),
       persisted_(std::move(persisted)),
       failed_(std::move(failed)),
+      age_max_(age_max),
       thread_([this] { run(); }) {}
 
 RowWriter::~RowWriter() {
@@ -55,6 +56,7 @@ bool RowWriter::install(raft::LogPosition last, ClusterTime time, std::string me
   });
   perform([this, last, is_done](RowStore& store) -> std::expected<void, Failure> {
     if (auto flushed = store.flush(); !flushed) return flushed;
+    unflushed_.reset();
     persisted_(last.index);
     {
       const std::lock_guard lock(mutex_);
@@ -68,10 +70,15 @@ bool RowWriter::install(raft::LogPosition last, ClusterTime time, std::string me
   return *is_done;
 }
 
-std::vector<RowWriter::Queued> RowWriter::take() {
+std::optional<std::vector<RowWriter::Queued>> RowWriter::take() {
   std::unique_lock lock(mutex_);
-  changed_.wait(lock, [&] { return is_stopped_ || !waiting_.empty(); });
-  if (is_stopped_) return {};
+  const auto has_news = [&] { return is_stopped_ || !waiting_.empty(); };
+  if (unflushed_) {
+    changed_.wait_until(lock, unflushed_->due, has_news);
+  } else {
+    changed_.wait(lock, has_news);
+  }
+  if (is_stopped_) return std::nullopt;
   return std::exchange(waiting_, {});
 }
 
@@ -83,10 +90,8 @@ void RowWriter::run() {
 }
 
 void RowWriter::write_all() {
-  while (true) {
-    const std::vector<Queued> queued = take();
-    if (queued.empty()) return;
-    if (auto written = write(queued); !written) {
+  while (const auto queued = take()) {
+    if (auto written = write(*queued); !written) {
       // Without room it gives up only when it is told to stop: the log has it all.
       if (!written.error().lacks_room) failed_(std::move(written.error()));
       return;
@@ -108,23 +113,25 @@ bool RowWriter::wait_for_room() {
 }
 
 std::expected<void, Failure> RowWriter::write(const std::vector<Queued>& queued) {
-  const Queued* newest = nullptr;
+  const auto now = std::chrono::steady_clock::now();
   for (const Queued& each : queued) {
     if (each.task) {
       if (auto done = insist([&] { return each.task(store_); }); !done) return done;
       continue;
     }
     store_.add(each.rows);
-    entry_bytes_ += each.rows.entry_bytes;
-    newest = &each;
+    if (!unflushed_) unflushed_ = Unflushed{.due = now + age_max_};
+    unflushed_->applied = each.rows.applied;
+    unflushed_->entry_bytes += each.rows.entry_bytes;
+    unflushed_->log_bytes = each.log_bytes;
   }
-  if (newest == nullptr) return {};
-  const std::uint64_t log_bytes = newest->log_bytes;
-  if (entry_bytes_ < kEntryBytesMax && log_bytes < flushed_log_bytes_ + kLogBytesMax) return {};
+  if (!unflushed_) return {};
+  const auto [due, applied, entry_bytes, log_bytes] = *unflushed_;
+  if (entry_bytes < kEntryBytesMax && log_bytes < flushed_log_bytes_ + kLogBytesMax && now < due) return {};
   if (auto flushed = insist([&] { return store_.flush(); }); !flushed) return flushed;
-  entry_bytes_ = 0;
+  unflushed_.reset();
   flushed_log_bytes_ = log_bytes;
-  persisted_(newest->rows.applied);
+  persisted_(applied);
   return {};
 }
 

@@ -1,13 +1,15 @@
 #pragma once
 // The thread that writes the checkpoint: rows are gathered as they come, and become durable when the log
-// behind the last flush has grown so long that a start would feel it. Nobody waits for it, so it can wait for
-// room.
+// behind the last flush has grown so long that a start would feel it, or when they are old. Nobody waits for
+// it, so it can wait for room.
 
+#include <chrono>
 #include <condition_variable>
 #include <cstdint>
 #include <expected>
 #include <functional>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <vector>
 
@@ -21,9 +23,10 @@ namespace pawl::real {
 class RowWriter {
  public:
   /// `persisted` and `failed` are called on this thread; after `failed` nothing is written any more. The
-  /// store belongs to this object until it is destroyed.
+  /// store belongs to this object until it is destroyed. Rows are flushed `age_max` after they came at the
+  /// latest.
   RowWriter(RowStore& store, Room& room, std::function<void(LogIndex)> persisted,
-            std::function<void(Failure)> failed);
+            std::function<void(Failure)> failed, std::chrono::milliseconds age_max = std::chrono::minutes(4));
   /// Stops without writing what waits: the log has it.
   ~RowWriter();
 
@@ -47,7 +50,8 @@ class RowWriter {
 
   void run();
   void write_all();
-  std::vector<Queued> take();
+  /// None: it is stopped. Empty: what waits for a flush is old.
+  std::optional<std::vector<Queued>> take();
   std::expected<void, Failure> write(const std::vector<Queued>& queued);
   std::expected<void, Failure> insist(const std::function<std::expected<void, Failure>()>& attempt);
   bool wait_for_room();
@@ -56,13 +60,20 @@ class RowWriter {
   Room& room_;
   std::function<void(LogIndex)> persisted_;
   std::function<void(Failure)> failed_;
+  std::chrono::milliseconds age_max_;
   std::mutex mutex_;
   std::condition_variable changed_;
   std::vector<Queued> waiting_;
   bool is_stopped_ = false;
   bool has_ended_ = false;
-  /// Of the entries that were applied since the last flush.
-  std::uint64_t entry_bytes_ = 0;
+  /// What came since the last flush.
+  struct Unflushed {
+    std::chrono::steady_clock::time_point due;
+    LogIndex applied{};
+    std::uint64_t entry_bytes = 0;
+    std::uint64_t log_bytes = 0;
+  };
+  std::optional<Unflushed> unflushed_;
   /// The log's bytes at the last flush; all that a start found count as written since.
   std::uint64_t flushed_log_bytes_ = 0;
   std::thread thread_;

@@ -61,6 +61,8 @@ std::expected<SegmentFiles, Failure> SegmentFiles::open(const std::string& path,
     // The last process may have ended in a write whose bytes can be read and are not durable: what is read
     // now will be acknowledged.
     if (is_own && ::fdatasync(file->get()) != 0) return std::unexpected(failed("sync", entry.path()));
+    // Where reads go through the cache: a write that failed may have left pages there that count as clean.
+    if (is_own) ::posix_fadvise(file->get(), 0, 0, POSIX_FADV_DONTNEED);
     files.files_.emplace(*id, *std::move(file));
   }
   if (error) {

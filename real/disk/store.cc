@@ -27,6 +27,21 @@ std::expected<LogStore, Failure> make_log(const Folder& folder) {
   return log;
 }
 
+/// The old rows stay until all new ones stand, whose keys are longer. Asked while there still is a way back.
+std::expected<void, Failure> check_room_for_new_rows(const Folder& folder, const RowStore& rows) {
+  std::error_code error;
+  std::uint64_t bytes = 16U << 20U;
+  for (const RowStore::Table& table : rows.tables())
+    if (const auto size = std::filesystem::file_size(table.path, error); !error) bytes += 3 * size;
+  const std::uint64_t room = std::filesystem::space(folder.path(), error).available;
+  if (error || room >= bytes) return {};
+  return std::unexpected(
+      Failure{kExitDisk, fmt::format("{} is of an earlier version, and to write its rows anew takes {} MiB, "
+                                     "of which the disk has {}; make room "
+                                     "and start again, or go on with that version",
+                                     folder.path(), (bytes >> 20U) + 1, room >> 20U)});
+}
+
 }  // namespace
 
 std::expected<Store, Failure> Store::open(Folder& folder, std::function<void(Failure)> background_failure) {
@@ -53,15 +68,20 @@ std::expected<void, Failure> Store::make_empty(const Folder& folder) {
 std::expected<node::Boot, Failure> Store::boot() {
   std::optional<DiskWrite> unfinished;
   auto boot = read(unfinished);
-  if (!boot || !unfinished) return boot;
+  if (!boot) return boot;
+  if (auto sealed = log_.seal(); !sealed) return std::unexpected(sealed.error());
+  if (!unfinished) return boot;
   if (auto written = log_.write(std::span(&*unfinished, 1)); !written)
     return std::unexpected(written.error());
   return boot;
 }
 
 std::expected<void, Failure> Store::make_current(Folder& folder) {
+  if (!folder.is_current()) {
+    if (auto room = check_room_for_new_rows(folder, rows_); !room) return room;
+  }
   if (auto marked = folder.make_current(); !marked) return marked;
-  auto given = rows_.give_pages();
+  auto given = rows_.make_current();
   if (!given && given.error().lacks_room)
     given.error().what += "; make room and start again: nothing is lost, and the start goes on from here";
   return given;

@@ -54,6 +54,8 @@ struct NodeStatus {
   std::vector<MemberStatus> guests{};
   /// A change of members is not committed yet.
   bool is_changing = false;
+  /// As Meter::write_time.
+  Duration write_time{};
 };
 
 /// What became of an order.

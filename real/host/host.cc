@@ -34,10 +34,14 @@ Answered has_stopped() {
 }
 
 Failure outvoted(const node::StateDiffers& differs) {
-  return {kExitDisk,
-          fmt::format("at entry {} this node's state is not that of the other members, so it answers nothing "
-                      "from it; started again it makes its state anew from its disk, and is compared again",
-                      differs.index.value)};
+  return {
+      kExitDisk,
+      fmt::format(
+          "at entry {} this node's state is not that of the other members, so it answers nothing "
+          "from it; started again it makes its state anew from its disk, and is compared again. If it ends "
+          "so once more, "
+          "move its data folder away and start it with --join and the others' addresses: it gets their state",
+          differs.index.value)};
 }
 
 }  // namespace
@@ -354,6 +358,7 @@ NodeStatus Host::status() const {
     }
   }
   status.is_changing = is_changing(node_.raft());
+  status.write_time = meter_.write_time(read_monotonic());
   return status;
 }
 

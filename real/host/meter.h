@@ -1,6 +1,7 @@
 #pragma once
 // What a node counts for the people who watch it, since it started. Belongs to the loop's thread.
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstddef>
@@ -52,8 +53,10 @@ class Meter {
   /// A write that somebody waits for went to the log; every one up to `seq` became durable.
   void writes(PersistSeq seq, Instant now) { under_way_.push_back({seq, now}); }
   void persisted(PersistSeq seq, Instant now) {
-    for (; !under_way_.empty() && under_way_.front().first <= seq; under_way_.pop_front())
-      writes_.add(now - under_way_.front().second);
+    for (; !under_way_.empty() && under_way_.front().first <= seq; under_way_.pop_front()) {
+      last_write_ = now - under_way_.front().second;
+      writes_.add(last_write_);
+    }
   }
 
   std::uint64_t done() const { return answers_[0]; }
@@ -61,6 +64,10 @@ class Meter {
   std::uint64_t leaders() const { return leaders_; }
   std::uint64_t applied() const { return applied_; }
   const Histogram& writes() const { return writes_; }
+  /// What the last write took, or the one under way has taken, if that is longer.
+  Duration write_time(Instant now) const {
+    return under_way_.empty() ? last_write_ : std::max(last_write_, now - under_way_.front().second);
+  }
   /// Whether a client that comes now can hope for an answer.
   bool can_serve(Instant now) const { return has_leader_ || now < without_leader_since_ + kPatience; }
 
@@ -70,6 +77,7 @@ class Meter {
   std::uint64_t applied_ = 0;
   std::deque<std::pair<PersistSeq, Instant>> under_way_;
   Histogram writes_;
+  Duration last_write_;
   bool has_leader_ = false;
   Instant without_leader_since_;
 };

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/marks.h"
 #include "core/wire/members.h"
+#include "core/wire/row.h"
 
 namespace pawl::sim {
 
@@ -173,8 +174,11 @@ std::vector<machine::Row> DiskImage::Rows::in_order() const {
     rows.emplace_back(request);
   }
   for (; usual != numbers.end(); ++usual) rows.emplace_back(usual->whole());
-  for (const auto& [key, lock] : locks) rows.emplace_back(lock);
-  for (const auto& [name, sequence] : sequences) rows.emplace_back(sequence);
+  std::map<std::string, machine::Row> by_slots;
+  for (const auto& [key, lock] : locks) by_slots.emplace(wire::encode_row_key(key), lock);
+  for (const auto& [name, sequence] : sequences)
+    by_slots.emplace(wire::encode_row_key(machine::SequenceRowKey{name}), sequence);
+  for (auto& [key, row] : by_slots) rows.push_back(std::move(row));
   return rows;
 }
 

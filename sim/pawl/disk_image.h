@@ -39,9 +39,8 @@ class DiskImage {
   /// The host died; it was writing `under_way`, or nothing. What of that is there now nobody was told.
   void crash(const node::Persist* under_way, Stream& choices);
   /// The disk damages what lies on it while the host is down; nothing here changes (LogFiles::suffer).
-  void suffer(Stream& choices) const {
-    if (files_) files_->suffer(choices);
-  }
+  bool suffer(Stream& choices) const { return files_ && files_->suffer(choices); }
+  bool lose_what_was_cached() const { return files_ && files_->lose_what_was_cached(); }
   /// What a node finds here when it starts.
   node::Boot boot() const;
   /// Rows for a member that is behind the log. Part 0 takes a copy of all; the later ones are read from that.

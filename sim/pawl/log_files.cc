@@ -1,5 +1,6 @@
 #include "sim/pawl/log_files.h"
 
+#include <algorithm>
 #include <iterator>
 #include <string_view>
 #include <utility>
@@ -157,6 +158,9 @@ journal::StoredLog LogFiles::recover() {
     journal::fill_blank(file.subspan(torn.offset, torn.bytes), {torn.segment, torn.offset / kSectorBytes});
   }
   journal_ = journal::Journal(*found, segment_bytes_);
+  found_last_ = found->last;
+  journal_.seal();
+  finish_batch();
   return std::move(found->log);
 }
 
@@ -165,28 +169,44 @@ bool LogFiles::is_there(const Made& made) const {
   return journal::batch_of(sector, {made.segment, made.offset / kSectorBytes}) == made.batch;
 }
 
-void LogFiles::suffer(Stream& choices) const {
+bool LogFiles::is_noticed(const Files& damaged) const {
+  const auto found = read(damaged, segment_bytes_);
+  if (!found) return true;
+  // Nothing that counts was damaged, or the node would go on with less than it promised.
   const auto sound = read(files_, segment_bytes_);
   PAWL_CHECK(sound.has_value());
+  PAWL_CHECK(found->log == sound->log);
+  PAWL_CHECK(found->last == sound->last);
+  PAWL_CHECK(found->end == sound->end);
+  return false;
+}
+
+bool LogFiles::lose_what_was_cached() const {
+  const auto made = std::ranges::find(made_, found_last_, &Made::batch);
+  if (made == made_.end() || !is_there(*made)) return false;
+  Files files = files_;
+  files.at(made->segment).replace(made->offset, made->before.size(), made->before);
+  const bool is_missed = is_noticed(files);
+  PAWL_SOMETIMES("disk.write-that-only-a-cache-held-is-missed", is_missed);
+  return is_missed;
+}
+
+bool LogFiles::suffer(Stream& choices) const {
   const auto harm = static_cast<Harm>(choices.choose("damage.kind", 4));
   // Of a write that was lost only a later one tells.
   const bool needs_later = harm == Harm::LostWrite || harm == Harm::MisplacedWrite;
   std::vector<const Made*> struck;
   for (const Made& made : made_)
-    if (is_there(made) && (!needs_later || made.batch < sound->last)) struck.push_back(&made);
-  if (struck.empty()) return;
+    if (is_there(made) && (!needs_later || made.batch < made_.back().batch)) struck.push_back(&made);
+  if (struck.empty()) return false;
   Files files = files_;
   damage(files, harm, *struck[choices.choose("damage.write", struck.size())], choices);
-  const auto found = read(files, segment_bytes_);
-  PAWL_SOMETIMES("disk.rot-is-noticed", harm == Harm::Rot && !found);
-  PAWL_SOMETIMES("disk.zeros-are-noticed", harm == Harm::Zeros && !found);
-  PAWL_SOMETIMES("disk.lost-write-is-noticed", harm == Harm::LostWrite && !found);
-  PAWL_SOMETIMES("disk.misplaced-write-is-noticed", harm == Harm::MisplacedWrite && !found);
-  if (!found) return;
-  // Nothing that counts was damaged, or the node would go on with less than it promised.
-  PAWL_CHECK(found->log == sound->log);
-  PAWL_CHECK(found->last == sound->last);
-  PAWL_CHECK(found->end == sound->end);
+  const bool is_found = is_noticed(files);
+  PAWL_SOMETIMES("disk.rot-is-noticed", harm == Harm::Rot && is_found);
+  PAWL_SOMETIMES("disk.zeros-are-noticed", harm == Harm::Zeros && is_found);
+  PAWL_SOMETIMES("disk.lost-write-is-noticed", harm == Harm::LostWrite && is_found);
+  PAWL_SOMETIMES("disk.misplaced-write-is-noticed", harm == Harm::MisplacedWrite && is_found);
+  return is_found;
 }
 
 void LogFiles::damage(Files& files, Harm harm, const Made& made, Stream& choices) const {

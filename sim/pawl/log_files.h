@@ -33,8 +33,11 @@ class LogFiles {
   /// What the next start finds; the journal goes on from there.
   journal::StoredLog recover();
   /// The disk damages its files while the host is down: a start must notice, unless it finds all that it
-  /// needs. Whoever follows its advice puts a copy of the files back, so they are as before.
-  void suffer(Stream& choices) const;
+  /// needs. Returns whether it does; the files stay as they were.
+  bool suffer(Stream& choices) const;
+  /// The last batch that recover() found was that of a write that failed. It lay in a cache alone, which took
+  /// it for clean, and is gone at the next power cut. Otherwise as suffer().
+  bool lose_what_was_cached() const;
 
   const Files& files() const { return files_; }
   /// What a start makes of such files.
@@ -57,6 +60,7 @@ class LogFiles {
   void perform(const journal::Journal::Write& write);
   void make_segment(journal::SegmentId id);
   bool is_there(const Made& made) const;
+  bool is_noticed(const Files& damaged) const;
   void damage(Files& files, Harm harm, const Made& made, Stream& choices) const;
 
   std::uint64_t segment_bytes_;
@@ -64,6 +68,7 @@ class LogFiles {
   journal::Journal journal_;
   /// The newest writes.
   std::deque<Made> made_;
+  journal::BatchNumber found_last_;
 };
 
 }  // namespace pawl::sim

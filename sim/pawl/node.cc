@@ -192,9 +192,10 @@ void PawlNode::change_members(std::vector<node::Input>& inputs, Choices& choices
       const NodeId node{1 + choices.choose("members.node", node_.raft().options().members.voters.size() + 1)};
       // A node that is removed while it still has its folder would stay away for ever.
       const bool removes = verb == node::MemberVerb::Remove || verb == node::MemberVerb::Replace;
-      const bool adds = verb == node::MemberVerb::Add;
-      if ((removes && !is_lost(node)) || (adds && !std::ranges::binary_search(node::nodes_of(now), node)))
-        break;
+      // And one that nobody has started would never come.
+      const std::vector<NodeId> nodes = node::nodes_of(now);
+      const bool adds = verb == node::MemberVerb::Add && !std::ranges::binary_search(nodes, node);
+      if ((removes && !is_lost(node)) || (adds && nodes.size() < nodes_max_)) break;
       order({.verb = verb,
              .node = node,
              .successor = pawl::node_of(one),
@@ -210,7 +211,8 @@ void PawlNode::change_members(std::vector<node::Input>& inputs, Choices& choices
 void PawlNode::order(const node::MemberOrder& wanted, std::vector<node::Input>& inputs) const {
   const raft::Configuration& now = node_.raft().members();
   if (now.is_joint()) return;
-  if (auto target = node::members_after(now, wanted)) inputs.emplace_back(node::ChangeMembers{*target});
+  if (auto target = node::members_after(now, wanted, nodes_max_))
+    inputs.emplace_back(node::ChangeMembers{*target});
 }
 
 /// Nodes that were removed while they had no folder wait until somebody adds them.

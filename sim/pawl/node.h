@@ -53,6 +53,7 @@ class PawlNode {
         life_(life),
         bytes_(std::move(bytes)),
         steps_per_change_(plan.steps_per_change),
+        nodes_max_(plan.nodes_max),
         demotes_(plan.demotes),
         lies_ppm_(plan.lies_ppm),
         lost_view_ppm_(plan.lost_view_ppm),
@@ -97,6 +98,7 @@ class PawlNode {
   std::uint64_t life_ = 0;
   std::optional<ByteForms> bytes_;
   std::uint64_t steps_per_change_ = 0;
+  std::uint64_t nodes_max_ = 0;
   bool demotes_ = true;
   std::uint64_t lies_ppm_ = 0;
   std::uint64_t lost_view_ppm_ = 0;

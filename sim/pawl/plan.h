@@ -60,6 +60,9 @@ struct Plan : RunPlan {
   /// bytes of entries.
   bool goes_through_bytes = false;
   std::uint64_t cached_bytes_max = 1U << 20U;
+  std::uint64_t frame_bytes_max = kFrameBytesMax;
+  /// Operators' orders for more are refused.
+  std::uint64_t nodes_max = kNodesMax;
   /// One of so many steps of a leader has an operator's order; 0: none.
   std::uint64_t steps_per_change = 0;
   /// Voters are made learners, too. Not where folders are lost: the last two could not bear it.

@@ -64,7 +64,7 @@ bool is_elected(const PawlNode& node, const Effects<Pawl>&) {
 
 /// All that the command says. Not as bytes of the wire: folders are looked at often, and hold much.
 void add(const Command& command, Hasher& hasher) {
-  hasher.add(command.now.ns).add(command.wall.ns).add(command.timed_keys_max);
+  hasher.add(command.now.ns).add(command.wall.ns).add(command.logical).add(command.timed_keys_max);
   for (const machine::Request& request : command.requests) {
     hasher.add(std::uint64_t{request.key.has_value()}).add(request.key ? std::string_view(*request.key) : "");
     hasher.add(std::string_view(machine::sequence_name(request.operation)));
@@ -186,7 +186,8 @@ PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
   const bool has_less_room = (boot.host.value + boot.life) % 3 == 0;
   options.timed_keys_max = has_less_room ? std::max<std::uint64_t>(keys / 2, 1) : keys;
   std::optional<ByteForms> bytes;
-  if (boot.plan.goes_through_bytes) bytes.emplace(options.raft.self, boot.plan.cached_bytes_max);
+  if (boot.plan.goes_through_bytes)
+    bytes.emplace(options.raft.self, boot.plan.cached_bytes_max, boot.plan.frame_bytes_max);
   return PawlNode(node::Node(options, boot.image.boot(), boot.now, choices), boot.life, std::move(bytes),
                   boot.plan);
 }

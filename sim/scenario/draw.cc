@@ -67,6 +67,7 @@ DiskPlan draw_disk(const proto::Disk& disk, Stream& choices) {
   plan.stall_ms = one_of("stall_ms", disk.stall_ms(), plan.stall_ms, choices);
   plan.lazy_ms = one_of("lazy", disk.lazy_ms(), plan.lazy_ms, choices);
   plan.damage_ppm = ppm_one_of("damage", disk.damage_permille(), choices, 0);
+  plan.heals_damage = disk.healed_percent() != 0 && has("heals", disk.healed_percent(), choices);
   return plan;
 }
 

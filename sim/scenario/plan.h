@@ -43,6 +43,8 @@ struct DiskPlan {
   Range lazy_ms{1, 500};
   /// Deaths after which the disk is damaged, where it holds bytes.
   std::uint64_t damage_ppm = 0;
+  /// A folder that is damaged is put aside for an empty one, if the system can bear that just then.
+  bool heals_damage = false;
 };
 
 struct ClockPlan {

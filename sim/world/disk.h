@@ -3,7 +3,8 @@
 // late and in order, several at once; a crash keeps any prefix of those under way and loses the rest. What it
 // holds is a value: it can be wiped, copied and exchanged while its host is down. An image that holds bytes
 // may have `crash(const S::Write* under_way, Stream&)`: then the first write that was lost may be there in
-// part. One that can be damaged has `suffer(Stream&)`: it finds out whether a start would notice.
+// part. One that can be damaged has `bool suffer(Stream&)`, and `bool lose_what_was_cached()` for a write
+// that failed and could be read all the same: they find out whether a start would notice, and change nothing.
 
 #include <cstdint>
 #include <deque>
@@ -31,7 +32,8 @@ class Disk {
   /// Takes a write; plans a DiskDone or DiskLazy event if none is under way. `life` tags the events.
   void write(Write<S>&& write, std::uint64_t life);
   /// At a DiskDone event of this batch: what was under way is durable, and the next write begins. Returns the
-  /// number up to which everything is durable; nothing if the disk hangs, or the event is overtaken.
+  /// number up to which everything is durable; nothing if the disk hangs or fails, or the event is overtaken.
+  /// Not after a failure.
   std::optional<std::uint64_t> done(std::uint32_t batch, std::uint64_t life);
   /// At a DiskLazy event: the host writes what nobody waits for, if nothing else is under way.
   void lazy(std::uint64_t life);
@@ -42,6 +44,8 @@ class Disk {
   /// The process dies: a chosen prefix of the writes under way is durable, the others never were. Returns how
   /// many were lost.
   std::uint64_t crash();
+  /// Whether the start after the last crash() notices damage.
+  bool is_damaged() const { return is_damaged_; }
 
   const Image& image() const { return image_; }
   /// The folder is another one from now on. Only while the host is down.
@@ -56,8 +60,12 @@ class Disk {
   bool is_hung() const { return hung_ != 0; }
   /// A full disk still takes writes for a while, and then none ends until there is room.
   void set_full(bool is_full, std::uint64_t life);
+  /// The next write that ends fails (EIO, EROFS), and none is begun after it as long as the process lives.
+  void set_failing(bool is_failing) { is_failing_ = is_failing; }
+  bool has_failed() const { return has_failed_; }
 
  private:
+  std::uint64_t leave_writes_behind();
   void begin(std::uint64_t life);
   void plan_end(Duration in, std::uint64_t life) { plan(in, EventKind::DiskDone, ++batch_, life); }
   void go_on(std::uint64_t life);
@@ -86,6 +94,9 @@ class Disk {
   bool is_full_ = false;
   /// A write found no room.
   bool lacks_room_ = false;
+  bool is_failing_ = false;
+  bool has_failed_ = false;
+  bool is_damaged_ = false;
 };
 
 template <System S>
@@ -139,6 +150,8 @@ std::optional<std::uint64_t> Disk<S>::done(std::uint32_t batch, std::uint64_t li
     finished_while_hung_ = true;
     return std::nullopt;
   }
+  has_failed_ = is_failing_;
+  if (has_failed_) return std::nullopt;
   std::optional<std::uint64_t> durable;
   for (; writing_ > 0; --writing_) {
     durable = waiting_.front().number;
@@ -200,16 +213,34 @@ void Disk<S>::go_on(std::uint64_t life) {
   plan_end(nanoseconds(0), life);
 }
 
+/// Returns how many of them are there whole.
 template <System S>
-std::uint64_t Disk<S>::crash() {
-  const std::uint64_t kept = choices_->choose("disk.kept", waiting_.size() + 1, waiting_.size());
+std::uint64_t Disk<S>::leave_writes_behind() {
+  const bool is_read_only = has_failed_ && choices_->chance("disk.read_only", 250'000);
+  const std::uint64_t begun = is_read_only ? 0 : has_failed_ ? writing_ : waiting_.size();
+  const std::uint64_t kept = choices_->choose("disk.kept", begun + 1, begun);
   for (std::uint64_t i = 0; i < kept; ++i) image_.apply(std::move(waiting_[i].content));
+  const bool is_cut = kept < writing_ && !is_read_only;
+  PAWL_SOMETIMES("disk.read-only-disk-keeps-nothing-of-a-write", is_read_only && kept < writing_);
+  PAWL_SOMETIMES("disk.failed-write-is-cut-off", has_failed_ && is_cut);
+  PAWL_SOMETIMES("disk.failed-write-is-there-whole", has_failed_ && kept == writing_);
   // An image that holds bytes finds out what is left of the write that was under way.
   if constexpr (requires(Write<S>& write) { image_.crash(&write.content, *choices_); }) {
-    image_.crash(kept < writing_ ? &waiting_[kept].content : nullptr, *choices_);
+    image_.crash(is_cut ? &waiting_[kept].content : nullptr, *choices_);
+  }
+  return kept;
+}
+
+template <System S>
+std::uint64_t Disk<S>::crash() {
+  const std::uint64_t kept = leave_writes_behind();
+  is_damaged_ = false;
+  if constexpr (requires { image_.lose_what_was_cached(); }) {
+    if (has_failed_ && kept > 0 && choices_->chance("disk.only_cached", 500'000))
+      is_damaged_ = image_.lose_what_was_cached();
   }
   if constexpr (requires { image_.suffer(*choices_); }) {
-    if (choices_->chance("disk.damage", plan_.damage_ppm)) image_.suffer(*choices_);
+    if (choices_->chance("disk.damage", plan_.damage_ppm)) is_damaged_ |= image_.suffer(*choices_);
   }
   const std::uint64_t lost = waiting_.size() - kept;
   PAWL_STRIKES("fault.crash-loses-writes", lost > 0);
@@ -223,6 +254,7 @@ std::uint64_t Disk<S>::crash() {
   is_lazy_planned_ = false;
   finished_while_hung_ = false;
   lacks_room_ = false;
+  has_failed_ = false;
   return lost;
 }
 

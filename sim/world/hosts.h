@@ -76,6 +76,8 @@ class Hosts final : public Victims {
   void slow_disk(HostId host, std::int64_t factor) override { at(host).disk.set_slow(factor, at(host).life); }
   void hang_disk(HostId host) override { at(host).disk.hang(); }
   void unhang_disk(HostId host) override { at(host).disk.unhang(at(host).life); }
+  void set_failing(HostId host, bool is_failing) override { at(host).disk.set_failing(is_failing); }
+  bool has_failed(HostId host) const override { return at(host).disk.has_failed(); }
   void set_room(HostId host, std::uint64_t bytes) override;
   bool lose_folder(HostId host, Duration down) override;
   void copy_folder(HostId host) override { at(host).copy = at(host).disk.image(); }
@@ -127,6 +129,7 @@ class Hosts final : public Victims {
 
   Host& at(HostId host) { return hosts_[host.value - 1]; }
   const Host& at(HostId host) const { return hosts_[host.value - 1]; }
+  void end_write(Host& host, const Event& event);
   void notice(Host& host);
   void turn(Host& host);
   void perform(Host& host, Effects<S>&& effects);
@@ -142,6 +145,7 @@ class Hosts final : public Victims {
   bool is_fitting(const Host& host, const Effects<S>& effects) const;
   bool follows(const Host& host, HostId leader) const;
   bool bears_a_loss() const;
+  void renew_folder(Host& host);
 
   Parts parts_;
   ClientSide<S>* clients_;
@@ -205,12 +209,7 @@ void Hosts<S>::happens(const Event& event) {
       if (is_this_life) wake(host, event.at);
       return;
     case EventKind::DiskDone:
-      if (!is_this_life || !host.node) return;
-      if (const auto durable = host.disk.done(event.slot, host.life)) {
-        parts_.trace.became_durable(event.at, host.id, *durable);
-        parts_.oracles.became_durable(host.id, *durable);
-        feed(host.id, Written{*durable});
-      }
+      if (is_this_life && host.node && !host.disk.has_failed()) end_write(host, event);
       return;
     case EventKind::DiskLazy:
       if (is_this_life) host.disk.lazy(host.life);
@@ -227,6 +226,21 @@ void Hosts<S>::happens(const Event& event) {
       if (is_this_life) resume(host.id);
       return;
     default: PAWL_CHECK(false && "an event that is none of the hosts'");
+  }
+}
+
+template <System S>
+void Hosts<S>::end_write(Host& host, const Event& event) {
+  if (const auto durable = host.disk.done(event.slot, host.life)) {
+    parts_.trace.became_durable(event.at, host.id, *durable);
+    parts_.oracles.became_durable(host.id, *durable);
+    feed(host.id, Written{*durable});
+  } else if (host.disk.has_failed()) {
+    PAWL_STRIKES("fault.write-fails");
+    PAWL_SOMETIMES("disk.write-of-a-leader-fails", host.standing.leads);
+    PAWL_SOMETIMES("disk.write-of-a-follower-fails", !host.standing.leads);
+    parts_.trace.tell(event.at, host.id, [] { return std::string("its write fails"); });
+    feed(host.id, Leave{});
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <span>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -20,12 +21,21 @@ void Hosts<S>::die(Host& host, Duration down) {
   PAWL_STRIKES("fault.death-finds-a-leader", leader() == host.id);
   PAWL_STRIKES("fault.death-finds-a-node-that-is-just-back",
                host.life > 1 && parts_.queue.now() < host.started_at + milliseconds(100));
+  const bool can_heal = parts_.plan.disk.heals_damage && bears_a_loss();
   host.node.reset();
   parts_.oracles.died(host.id);
   const std::uint64_t given = host.disk.waiting();
   const std::uint64_t lost = host.disk.crash();
   counts_.lost_writes += lost;
   parts_.trace.died(parts_.queue.now(), host.id, {.given = given, .lost = lost});
+  // Beyond what the others can make good, whoever looks after the host has a sound copy.
+  PAWL_SOMETIMES("disk.damage-needs-a-copy", host.disk.is_damaged() && !can_heal);
+  if (host.disk.is_damaged() && can_heal) {
+    PAWL_SOMETIMES("disk.damage-is-healed-by-the-others");
+    parts_.trace.tell(parts_.queue.now(), host.id,
+                      [] { return std::string("its folder is damaged, and put aside"); });
+    renew_folder(host);
+  }
   host.inbox.clear();
   host.is_turn_planned = false;
   host.is_paused = false;

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -21,6 +22,12 @@ void Hosts<S>::replace_folder(HostId id, Image image) {
 }
 
 template <System S>
+void Hosts<S>::renew_folder(Host& host) {
+  if constexpr (requires { S::empty_folder(parts_.plan, host.id, host.life); })
+    host.disk.replace(S::empty_folder(parts_.plan, host.id, host.life));
+}
+
+template <System S>
 bool Hosts<S>::lose_folder(HostId id, Duration down) {
   if constexpr (requires { S::empty_folder(parts_.plan, id, std::uint64_t{}); }) {
     Host& host = at(id);
@@ -28,7 +35,7 @@ bool Hosts<S>::lose_folder(HostId id, Duration down) {
     PAWL_STRIKES("fault.folder-of-the-leader-is-lost", host.standing.leads);
     PAWL_STRIKES("fault.folder-of-a-follower-is-lost", !host.standing.leads);
     die(host, down);
-    host.disk.replace(S::empty_folder(parts_.plan, id, host.life));
+    renew_folder(host);
     return true;
   }
   return false;
@@ -57,6 +64,7 @@ template <System S>
 void Hosts<S>::clone_folder(HostId from, HostId to, Duration down) {
   die(at(to), down);
   replace_folder(to, folder(from));
+  PAWL_STRIKES("fault.folder-is-there-twice", is_up(from));
 }
 
 template <System S>
@@ -66,14 +74,18 @@ void Hosts<S>::swap_folders(HostId one, HostId other, Duration down) {
   Image first = folder(one);
   replace_folder(one, folder(other));
   replace_folder(other, std::move(first));
+  PAWL_STRIKES("fault.folders-have-changed-places");
 }
 
 template <System S>
 bool Hosts<S>::bears_a_loss() const {
-  if (leader() == kNoHost) return false;
-  std::vector<const Image*> folders;
-  for (const Host& each : hosts_) folders.push_back(&each.disk.image());
-  return S::bears_a_loss(node(leader()), folders);
+  if constexpr (requires(std::span<const Image* const> all) { S::bears_a_loss(node(kNoHost), all); }) {
+    if (leader() == kNoHost) return false;
+    std::vector<const Image*> folders;
+    for (const Host& each : hosts_) folders.push_back(&each.disk.image());
+    return S::bears_a_loss(node(leader()), folders);
+  }
+  return false;
 }
 
 }  // namespace pawl::sim

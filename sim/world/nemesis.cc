@@ -158,12 +158,12 @@ void Nemesis::tell_room() {
 
 /// The node has had its time to leave; its process ends, and finds another disk when it comes back.
 void Nemesis::end_failed_disk(const Actor& actor) {
-  if (parts_.hosts.is_up(actor.host) && parts_.hosts.life(actor.host) == actor.life) {
-    PAWL_STRIKES("fault.leader-with-a-failed-disk-has-handed-over",
-                 actor.did_lead && parts_.hosts.leader() != actor.host);
-    parts_.hosts.kill(actor.host, milliseconds(50));
-  }
-  parts_.hosts.unhang_disk(actor.host);
+  parts_.hosts.set_failing(actor.host, false);
+  if (!parts_.hosts.has_failed(actor.host)) return;
+  PAWL_STRIKES(
+      "fault.leader-with-a-failed-disk-has-handed-over",
+      actor.did_lead && parts_.hosts.life(actor.host) == actor.life && parts_.hosts.leader() != actor.host);
+  parts_.hosts.kill(actor.host, milliseconds(50));
 }
 
 void Nemesis::end_leaving(const Actor& actor) {
@@ -365,8 +365,7 @@ bool Nemesis::fail_disk(Actor& actor) {
   if (!parts_.hosts.is_up(actor.host) || parts_.hosts.is_paused(actor.host)) return false;
   actor.did_lead = leader == actor.host;
   actor.life = parts_.hosts.life(actor.host);
-  parts_.hosts.hang_disk(actor.host);
-  parts_.hosts.leave(actor.host);
+  parts_.hosts.set_failing(actor.host, true);
   return true;
 }
 

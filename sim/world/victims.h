@@ -52,6 +52,10 @@ class Victims {
   virtual void slow_disk(HostId host, std::int64_t factor) = 0;
   virtual void hang_disk(HostId host) = 0;
   virtual void unhang_disk(HostId host) = 0;
+  /// While it is failing the next write that ends fails, and the node is told to leave.
+  virtual void set_failing(HostId host, bool is_failing) = 0;
+  /// Whether a write of this life has failed.
+  virtual bool has_failed(HostId host) const = 0;
   /// So many bytes are left on the disk; the host is told. Of 0 no write is sure to end.
   virtual void set_room(HostId host, std::uint64_t bytes) = 0;
   /// The process dies, its folder is lost, and after `down` it starts with an empty one. False: nothing

@@ -205,6 +205,18 @@ void expect_torn(Story& told, std::size_t which) {
   }
 }
 
+TEST(Damage, IsWhatAStartFoundInACacheAndTheDiskNeverGot) {
+  Story told = story();
+  const Story::Made failed = told.made.back();
+  const auto found = told.files.recover();
+  told.journal = Journal(*found, kSegmentBytes);
+  told.journal.seal();
+  told.write();
+  EXPECT_EQ(told.files.recover()->log, found->log) << "a seal changes nothing";
+  told.files.files.at(failed.segment).replace(failed.offset, failed.before.size(), failed.before);
+  EXPECT_FALSE(told.files.recover().has_value());
+}
+
 TEST(TornWrite, IsNoDamageInAnySubsetOfItsSectors) {
   Story told = story();
   ASSERT_EQ(told.made.back().bytes.size(), 2 * kBlockBytes);

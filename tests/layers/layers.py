@@ -55,7 +55,7 @@ LAYERS = {
     "core/birth": Layer(pawl=("core/base",), forbidden=IMPURE_HEADERS),
     "core/raft": Layer(pawl=("core/base",), forbidden=IMPURE_HEADERS),
     "core/machine": Layer(pawl=("core/base", "core/clock"), forbidden=IMPURE_HEADERS),
-    "core/node": Layer(pawl=("core/base", "core/raft", "core/machine"), forbidden=IMPURE_HEADERS),
+    "core/node": Layer(pawl=("core/base", "core/clock", "core/raft", "core/machine"), forbidden=IMPURE_HEADERS),
     "core/client": Layer(pawl=("core/base", "core/machine"), forbidden=IMPURE_HEADERS),
     "core/wire": Layer(pawl=CORE, headers=PROTOBUF, libraries=PROTOBUF_LIB, forbidden=IMPURE_HEADERS),
     "core/journal": Layer(pawl=("core/base", "core/raft", "core/wire"), forbidden=IMPURE_HEADERS),

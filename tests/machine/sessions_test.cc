@@ -2,6 +2,8 @@
 // that it has taken, and loses all of it together.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "core/base/limits.h"
 #include "tests/machine/lock_story.h"
 
@@ -127,6 +129,25 @@ TEST(Sessions, StayWhatTheyAreOverTheDisk) {
   EXPECT_EQ(copy.locks().count(), 0U);
 }
 
+TEST(Sessions, ComeOfAnotherNodeInAnyOrderAndEachOnce) {
+  LockStory story;
+  story.lock("worker");
+  story.lock_under("a", "worker", 1);
+  (void)story.ask(SequenceCreate{"orders", {}});
+  std::vector<Row> rows = story.machine.rows();
+  const auto is_head = [](const Row& row) { return std::holds_alternative<MachineHead>(row); };
+  std::erase_if(
+      rows, [&](const Row& row) { return is_head(row) || std::holds_alternative<RememberedRequest>(row); });
+  ASSERT_EQ(rows.size(), 3U);
+  for (int turn = 0; turn < 3; ++turn) {
+    std::ranges::rotate(rows, rows.begin() + 1);
+    StateMachine copy{Retention{}};
+    ASSERT_TRUE(copy.restore(Row{story.machine.head()}));
+    for (const Row& row : rows) EXPECT_TRUE(copy.restore(row));
+    for (const Row& row : rows) EXPECT_FALSE(copy.restore(row));
+  }
+}
+
 TEST(Sessions, OfAnotherNodesWordNothingImpossibleComes) {
   LockStory story;
   story.lock("worker");
@@ -139,6 +160,7 @@ TEST(Sessions, OfAnotherNodesWordNothingImpossibleComes) {
             .ends = {1},
             .session = Guard{"worker", UINT64_MAX}};
   EXPECT_FALSE(copy.restore(Row{lock})) << "nobody has that token yet";
+  EXPECT_FALSE(copy.restore(Row{Sequence{.name = std::string("a\0b", 3)}})) << "its row could not be read";
 }
 
 }  // namespace

@@ -100,10 +100,10 @@ TEST(StateTransfer, NoImpossibleStateComesOfRows) {
   };
   const std::vector<std::pair<const char*, std::vector<machine::Row>>> lies{
       {"a token that was never given", {kHead, lock(4, 1)}},
-      {"a line out of order", {kHead, lock(2, 1), lock(1, 1)}},
+      {"a claim that comes twice", {kHead, lock(1, 1), lock(2, 1), lock(1, 1)}},
       {"a lease that was over before time began", {kHead, lock(1, INT64_MIN)}},
       {"a lease that nobody lives to see the end of", {kHead, lock(1, INT64_MAX)}},
-      {"a lock behind a sequence", {kHead, sequence_of("a", 1), lock(2, 1)}},
+      {"a request behind a lock", {kHead, lock(2, 1), remembered(2)}},
       {"a head that is not the first row", {sequence_of("a", 0), kHead}},
       {"a head that counts from nothing", {machine::MachineHead{.next_incarnation = 0}}},
       {"a number that counts no further", {machine::MachineHead{.next_order = kNumberMax + 1}}},
@@ -112,7 +112,7 @@ TEST(StateTransfer, NoImpossibleStateComesOfRows) {
       {"a sequence that does not move", {kHead, without_step}},
       {"a sequence without a name", {kHead, sequence_of("", 1)}},
       {"a name that comes twice", {kHead, sequence_of("a", 1), sequence_of("a", 1)}},
-      {"names out of order", {kHead, sequence_of("b", 1), sequence_of("a", 2)}},
+      {"a name that comes again", {kHead, sequence_of("a", 1), sequence_of("b", 2), sequence_of("a", 3)}},
       {"a request that was never counted", {kHead, remembered(0)}},
       {"requests out of order", {kHead, remembered(2), remembered(1)}},
       {"a key that comes twice", {kHead, remembered(1), again}},

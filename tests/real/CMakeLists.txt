@@ -2,7 +2,7 @@
 pawl_test(resp_text_test commands_test.cc parser_test.cc sequence_command_test.cc answers_test.cc
           LIBS pawl_real_resp_text pawl_machine)
 pawl_test(real_folder_test folder_marks_test.cc folder_test.cc LIBS pawl_real_disk LABELS threads)
-pawl_test(real_store_test pending_rows_test.cc store_test.cc LIBS pawl_real_disk LABELS threads)
+pawl_test(real_store_test older_rows_test.cc pending_rows_test.cc store_test.cc LIBS pawl_real_disk LABELS threads)
 pawl_test(real_config_test config_test.cc shared_clock_test.cc LIBS pawl_real_config)
 pawl_test(real_stand_in_test stand_in_test.cc LIBS pawl_real_host LABELS threads)
 pawl_test(real_pages_test pages_test.cc LIBS pawl_real_http)
@@ -21,7 +21,7 @@ pawl_test(connections_test connections_test.cc LIBS pawld_process LABELS threads
 pawl_test(cluster_test cluster_test.cc LIBS pawld_process LABELS threads)
 pawl_test(membership_test membership_test.cc LIBS pawld_process LABELS threads)
 pawl_test(operating_test operating_test.cc LIBS pawld_process LABELS threads)
-pawl_test(healing_test healing_test.cc LIBS pawld_process pawl_raft LABELS threads)
+pawl_test(healing_test healing_test.cc LIBS pawld_process pawl_real_disk pawl_raft LABELS threads)
 foreach(test operating_test healing_test)
   target_compile_definitions(${test} PRIVATE PAWL_BIN_DIR="${CMAKE_BINARY_DIR}/bin")
   add_dependencies(${test} pawl)

@@ -77,7 +77,7 @@ TEST_F(Damage, OfTheLogStopsAStartAndACopyOfTheDiskHelps) {
     for (int i = 1; i <= 50; ++i) EXPECT_EQ(client.ask({"INCR", "a"}), ":" + std::to_string(i));
   });
   // The last acknowledged number's own block.
-  expect_advice_to_help(data_ + "/log/000001.segment", 52 * 4096 + 40, "50");
+  expect_advice_to_help(data_ + "/log/000001.segment", 53 * 4096 + 40, "50");
 }
 
 TEST_F(Damage, OfTheRowsStopsAStartAndACopyOfTheDiskHelps) {

@@ -2,6 +2,7 @@
 // serves: changes are refused, everything else goes on, and it heals by itself. Method: a small tmpfs, which
 // root may mount, and in a namespace of its own nearly everybody.
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 #include <sched.h>
 #include <sys/mount.h>
@@ -15,8 +16,10 @@
 
 #include "real/disk/log_store.h"
 #include "real/disk/row_store.h"
+#include "real/disk/store.h"
 #include "tests/real/pawld_process.h"
 #include "tests/real/raw_client.h"
+#include "tests/real/some_rows.h"
 #include "tests/real/temporary_folder.h"
 
 namespace pawl::real {
@@ -72,6 +75,31 @@ class SmallDisk {
 std::vector<std::string> flags(const std::string& data, std::uint16_t resp_port) {
   return {"--data", data,  "--peer", "127.0.0.1:0",
           "--grpc", "off", "--resp", "127.0.0.1:" + std::to_string(resp_port)};
+}
+
+TEST(DiskFull, AFolderOfAnEarlierVersionStaysOneUntilThereIsRoomForItsRows) {
+  const TemporaryFolder folder;
+  SmallDisk disk(folder / "disk");
+  ASSERT_TRUE(disk.is_mounted()) << kMayNotMount;
+  const std::string path = folder / "disk/d";
+  const auto open = [&] { return Folder::open(path, {ClusterId{1}, NodeId{1}}).value(); };
+  const std::string text = "pawl data folder\nformat 3\ncluster 1\nnode 1\nstate ready\n";
+  {
+    Folder made = open();
+    ASSERT_TRUE(Store::open(made, no_failure).has_value());
+    ASSERT_TRUE(made.write("identity", fmt::format("{}check {:016x}\n", text,
+                                                   Hasher{}.add(std::string_view(text)).finish().low)));
+  }
+  Folder old = open();
+  Store store = Store::open(old, no_failure).value();
+  ASSERT_TRUE(store.boot().has_value());
+  disk.fill();
+  EXPECT_TRUE(
+      store.make_current(old).error().what.contains("make room and start again, or go on with that version"));
+  EXPECT_TRUE(old.read("identity")->starts_with(text));
+  disk.make_room();
+  EXPECT_TRUE(store.make_current(old).has_value());
+  EXPECT_FALSE(old.read("identity")->starts_with(text));
 }
 
 TEST(DiskFull, AtTheFirstStartNothingIsLeftHalfDone) {

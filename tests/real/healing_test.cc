@@ -2,8 +2,10 @@
 // takes a vote away that its cluster needs. Method: bits flipped in the files of real nodes while clients
 // work.
 
+#include "real/disk/row_store.h"
 #include "real/healing/sparing.h"
 #include "tests/real/operating.h"
+#include "tests/real/some_rows.h"
 
 namespace pawl::real {
 namespace {
@@ -99,6 +101,36 @@ TEST_F(Healing, WhoBeganAloneAndHasDamagedRowsDoesNotBeginAloneAgain) {
   start(1, {"--alone"});
   expect_healed(1);
   take_numbers();
+  expect_each_number_once();
+}
+
+TEST_F(Healing, WhoseRowsAreWrongUnderRightChecksumsIsOutvotedAndDoesAsItIsTold) {
+  start_three("0");
+  stop(2);
+  {
+    // As bad memory would have left them.
+    auto rows = RowStore::open(folder_of(2) + "/rows", OpenMode::MustExist, no_failure).value();
+    machine::StoredState state;
+    const wire::AppliedMark mark = rows.read(state).value();
+    const machine::Row stray = machine::Sequence{.name = "stray"};
+    rows.add(
+        {.changes = {{machine::key_of(stray), stray}}, .applied = mark.index, .applied_time = mark.time});
+  }
+  start_clients(2);
+  for (const char* time : {"at first", "and once more"}) {
+    start(2, {});
+    EXPECT_TRUE(comes_true([&] { return !nodes_[2]->is_running(); }, std::chrono::seconds(180)))
+        << time << logs();
+    EXPECT_EQ(nodes_[2]->wait(), 74) << time << logs();
+  }
+  EXPECT_TRUE(nodes_[2]->log().contains("move its data folder away and start it with --join")) << logs();
+  std::filesystem::rename(folder_of(2), folder_of(2) + ".wrong");
+  start(2, {"--join", peer(1) + "," + peer(3)});
+  ASSERT_TRUE(nodes_[2]->log_comes_to_hold("is a member of its cluster now")) << logs();
+  expect(1, "member promote 2", 0, "votes");
+  stop(1);
+  wait_for_more();
+  stop_clients();
   expect_each_number_once();
 }
 

@@ -6,25 +6,25 @@
 #include "real/disk/store.h"
 
 #include <gtest/gtest.h>
-#include <rocksdb/db.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <future>
 #include <iterator>
 #include <map>
 
 #include "core/node/command.h"
 #include "core/wire/members.h"
 #include "core/wire/row.h"
-#include "real/disk/store_options.h"
+#include "real/disk/row_writer.h"
+#include "tests/real/some_rows.h"
 #include "tests/real/temporary_folder.h"
 
 namespace pawl::real {
 namespace {
 
 constexpr Identity kSelf{ClusterId{7}, NodeId{2}};
-
-void no_failure(const Failure& failure) { ADD_FAILURE() << failure.what; }
 
 raft::Entry entry(std::uint64_t index, std::uint64_t term, const std::string& name = "orders") {
   auto command = std::make_shared<Command>();
@@ -103,6 +103,13 @@ std::expected<node::Boot, Failure> boot(const std::string& path) {
   return store->boot();
 }
 
+std::vector<std::string> names_in(const machine::StoredState& state) {
+  std::vector<std::string> names;
+  for (const machine::Sequence& sequence : state.sequences) names.push_back(sequence.name);
+  std::ranges::sort(names);
+  return names;
+}
+
 void expect_refused(const std::string& path, const std::string& part) {
   const auto read = boot(path);
   ASSERT_FALSE(read.has_value());
@@ -170,14 +177,6 @@ TEST(Store, ReadsBackWhatItWrote) {
   EXPECT_EQ(read->state.sequences[0].name, "b");
 }
 
-machine::RememberedRequest remembered(std::uint64_t order) {
-  return {.order = order,
-          .key = machine::TimedKey{0x7000U + (order << 16U), order, 1},
-          .fingerprint = 9,
-          .at = {},
-          .answer = machine::Reserved{.first = 1, .last = 1}};
-}
-
 TEST(Store, ForgottenRequestsLeaveTheirPages) {
   const TemporaryFolder temporary;
   const std::string path = temporary / "rows";
@@ -207,42 +206,6 @@ TEST(Store, ForgottenRequestsLeaveTheirPages) {
   ASSERT_TRUE(rows->read(state).has_value());
   EXPECT_EQ(state.requests.count(), 110U);
   EXPECT_EQ(state.requests.first_timed()->order, 100U);
-}
-
-TEST(Store, RequestsOfEarlierVersionsArePutOnPages) {
-  const TemporaryFolder temporary;
-  const std::string path = temporary / "rows";
-  ASSERT_TRUE(RowStore::open(path, OpenMode::Create, no_failure).has_value());
-  machine::StoredState expected;
-  {
-    rocksdb::DB* opened = nullptr;
-    ASSERT_TRUE(rocksdb::DB::Open(store_options(no_failure), path, &opened).ok());
-    const std::unique_ptr<rocksdb::DB> database(opened);
-    for (std::uint64_t order = 1; order <= 20'050; ++order) {
-      const machine::Row row = remembered(order);
-      ASSERT_TRUE(database
-                      ->Put(rocksdb::WriteOptions(), "r" + wire::encode_row_key(machine::key_of(row)),
-                            wire::encode_row(row))
-                      .ok());
-      expected.add(row);
-    }
-  }
-  for (const char* start : {"the first", "the next"}) {
-    auto rows = RowStore::open(path, OpenMode::MustExist, no_failure);
-    ASSERT_TRUE(rows.has_value()) << start;
-    machine::StoredState state;
-    ASSERT_TRUE(rows->read(state).has_value()) << start;
-    EXPECT_TRUE(state == expected) << start;
-    ASSERT_TRUE(rows->give_pages().has_value());
-    ASSERT_TRUE(rows->flush().has_value());
-  }
-  rocksdb::DB* opened = nullptr;
-  ASSERT_TRUE(rocksdb::DB::OpenForReadOnly(store_options(no_failure), path, &opened).ok());
-  const std::unique_ptr<rocksdb::DB> database(opened);
-  const std::unique_ptr<rocksdb::Iterator> row(database->NewIterator(rocksdb::ReadOptions()));
-  int count = 0;
-  for (row->SeekToFirst(); row->Valid(); row->Next()) ++count;
-  EXPECT_EQ(count, 20'050 / 32 + 1) << "they are all on pages";
 }
 
 /// Every file, and its bytes.
@@ -320,6 +283,24 @@ TEST(Store, RowsOfAKilledProcessAreThoseOfTheLastFlush) {
   EXPECT_EQ(read->state.sequences[0].current, 2);
 }
 
+TEST(Store, FewRowsAreFlushedWhenTheyAreOld) {
+  const TemporaryFolder temporary;
+  use_and_be_killed(temporary / "d", [&](Store& store) {
+    if (!write(store, write_of(1, {entry(1, 1)}))) return false;
+    std::promise<LogIndex> flushed;
+    auto applied_at = flushed.get_future();
+    Room room(temporary / "d-alive", [](std::uint64_t) {});
+    RowWriter writer(
+        store.rows(), room, [&](LogIndex applied) { flushed.set_value(applied); }, no_failure,
+        std::chrono::milliseconds(20));
+    writer.write(
+        {.changes = {sequence_row("a", 5)}, .applied = LogIndex{1}, .applied_time = {}, .entry_bytes = 64},
+        0);
+    return applied_at.get() == LogIndex{1};
+  });
+  EXPECT_EQ(names_in(boot(temporary / "d").value().state), std::vector<std::string>{"a"});
+}
+
 TEST(Store, RefusesADamagedLogAndLeavesItAsItIs) {
   const TemporaryFolder temporary;
   make_killed(temporary / "d", 20);
@@ -385,8 +366,7 @@ TEST(Store, AStateThatIsNotWholeIsNotThere) {
   const auto read = boot(temporary / "d");
   ASSERT_TRUE(read.has_value()) << read.error().what;
   EXPECT_EQ(read->raft.applied, LogIndex{2});
-  ASSERT_EQ(read->state.sequences.size(), 2U);
-  EXPECT_EQ(read->state.sequences[0].name, "old");
+  EXPECT_EQ(names_in(read->state), (std::vector<std::string>{"old", "older"}));
 }
 
 TEST(Store, AStartFinishesWhatAKillLeftBetweenRowsAndLog) {
@@ -409,8 +389,7 @@ TEST(Store, AStartFinishesWhatAKillLeftBetweenRowsAndLog) {
     EXPECT_EQ(read->raft.log.size(), more);
     EXPECT_EQ(read->raft.applied, kStateLast.index);
     EXPECT_EQ(read->applied_time, ClusterTime{70});
-    ASSERT_EQ(read->state.sequences.size(), 2U);
-    EXPECT_EQ(read->state.sequences[0].name, "a");
+    EXPECT_EQ(names_in(read->state), (std::vector<std::string>{"a", "b"}));
     ASSERT_TRUE(write(*store, write_of(9 + more, {entry(101 + more, 5)})));
   }
 }

@@ -57,6 +57,22 @@ TEST(Disk, WhatNobodyWaitsForIsPutOff) {
   EXPECT_EQ(rig.finish(), 1U);
 }
 
+TEST(Disk, AWriteThatFailsMayBeThereAndWhatWaitedBehindItIsNot) {
+  std::set<std::uint64_t> kept;
+  for (std::uint64_t seed = 0; seed < 100; ++seed) {
+    DiskRig rig(seed);
+    rig.disk.set_failing(true);
+    for (std::uint64_t number = 1; number <= 3; ++number) rig.write(number);
+    EXPECT_EQ(rig.finish(), std::nullopt);
+    EXPECT_TRUE(rig.disk.has_failed());
+    EXPECT_TRUE(rig.queue.empty());
+    (void)rig.disk.crash();
+    EXPECT_FALSE(rig.disk.has_failed());
+    kept.insert(rig.durable());
+  }
+  EXPECT_EQ(kept, (std::set<std::uint64_t>{0, 1}));
+}
+
 TEST(Disk, ACrashKeepsAnyPrefixAndLosesTheRest) {
   std::set<std::uint64_t> kept;
   for (std::uint64_t seed = 0; seed < 100; ++seed) {

@@ -269,8 +269,10 @@ inline raft::Entry any_entry(Term term, LogIndex index) {
   raft::Entry entry{
       .term = term, .index = index, .bytes = *rc::gen::arbitrary<std::uint32_t>(), .command = nullptr};
   if (any_bool()) {
-    entry.command = std::make_shared<const Command>(
-        Command{.now = {any_signed()}, .wall = {any_signed()}, .requests = some(any_valid_request)});
+    entry.command = std::make_shared<const Command>(Command{.now = {any_signed()},
+                                                            .wall = {any_signed()},
+                                                            .logical = any_unsigned(),
+                                                            .requests = some(any_valid_request)});
   } else if (any_bool()) {
     entry.members = std::make_shared<const raft::Configuration>(any_members());
   }

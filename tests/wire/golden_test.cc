@@ -219,6 +219,14 @@ TEST(Golden, Rows) {
   expect_golden("applied", encode_applied({.index = {300}, .time = {5'000'000'000}}));
 }
 
+TEST(Golden, KeysOfRows) {
+  expect_golden("row_key_under_a_root", encode_row_key(machine::SequenceRowKey{"shop/orders"}));
+  EXPECT_EQ(decode_row_key(golden("row_sequence_key_without_slot")).value(),
+            decode_row_key(golden("row_sequence_key")).value());
+  EXPECT_EQ(decode_row_key(golden("row_lock_key_without_slot")).value(),
+            decode_row_key(golden("row_lock_key")).value());
+}
+
 /// Until 2026-12 the row held the texts of name and key.
 TEST(Golden, ARememberedRequestOfAnEarlierVersionIsRead) {
   const auto row =

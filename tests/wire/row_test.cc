@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include "core/machine/slot.h"
 #include "core/wire/row.pb.h"
 #include "tests/wire/arbitrary.h"
 
@@ -41,8 +42,24 @@ RC_GTEST_PROP(RowProperty, KeysAreOrderedAsTheirRows, (std::uint64_t a, std::uin
 RC_GTEST_PROP(RowProperty, RandomBytesNeverCrash, (const std::string& key, const std::string& value)) {
   static_cast<void>(decode_row(key, value));
   static_cast<void>(decode_row("s" + key, value));
+  static_cast<void>(decode_row(encode_slot(0) + key, value));
   static_cast<void>(decode_row("h", value));
   static_cast<void>(decode_applied(value));
+}
+
+TEST(Row, WhatHasOneRootLiesTogetherInItsSlot) {
+  // CLUSTER KEYSLOT of Redis says 12182 of "foo", and its specification 0x31c3 of the nine digits.
+  EXPECT_EQ(machine::slot_of_root("123456789"), 0x31c3);
+  const std::string together = encode_slot(12182) + std::string("foo\0", 4);
+  for (const std::string name : {"foo", "foo/bar", "a/{foo}", "{foo}/{bar}"}) {
+    EXPECT_TRUE(encode_row_key(machine::SequenceRowKey{name}).starts_with(together)) << name;
+    EXPECT_TRUE(encode_row_key(machine::LockRowKey{name, 1}).starts_with(together)) << name;
+  }
+  EXPECT_LT(encode_row_key(machine::RequestRowKey{UINT64_MAX}), encode_slot(0));
+  std::string misplaced = encode_row_key(machine::SequenceRowKey{"foo"});
+  misplaced.replace(0, 2, encode_slot(1));
+  EXPECT_EQ(decode_row_key(misplaced).error().detail, "row key: in another root's slot");
+  EXPECT_EQ(decode_row_key(encode_slot(1) + "foo").error().detail, "row key: its root has no end");
 }
 
 TEST(Row, KindsDoNotMix) {

@@ -36,7 +36,8 @@ inline bool same(const raft::Entry& a, const raft::Entry& b) {
   if (!a.members != !b.members || (a.members && *a.members != *b.members)) return false;
   if (!a.command || !b.command) return !a.command && !b.command;
   return a.command->now == b.command->now && a.command->wall == b.command->wall &&
-         a.command->timed_keys_max == b.command->timed_keys_max && a.command->requests == b.command->requests;
+         a.command->logical == b.command->logical && a.command->timed_keys_max == b.command->timed_keys_max &&
+         a.command->requests == b.command->requests;
 }
 
 inline bool same(const std::vector<raft::Entry>& a, const std::vector<raft::Entry>& b) {

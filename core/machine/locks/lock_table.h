@@ -31,7 +31,6 @@ class LockTable {
  public:
   /// Adds a claim that came back from the disk: its row need not leave again. There is none with that token.
   void restore(Lock claim);
-  bool is_behind_all(const LockRowKey& key) const { return claims_.empty() || claims_.rbegin()->first < key; }
 
   /// Who has held the lock for longest; null if nobody holds it.
   const Lock* first_holder(std::string_view name) const;

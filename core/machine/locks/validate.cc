@@ -5,9 +5,9 @@
 namespace pawl::machine {
 
 Valid validate_lease(Duration lease, const RequestLimits& limits, std::string_view what) {
-  if (lease >= kLeaseMin && lease <= limits.lease_max) return {};
+  if (lease >= limits.lease_min && lease <= limits.lease_max) return {};
   return invalid(std::string(what) + " is " + std::to_string(lease.ns / milliseconds(1).ns) +
-                 " ms: ask for " + std::to_string(kLeaseMin.ns / milliseconds(1).ns) + " to " +
+                 " ms: ask for " + std::to_string(limits.lease_min.ns / milliseconds(1).ns) + " to " +
                  std::to_string(limits.lease_max.ns / milliseconds(1).ns));
 }
 

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/foresee.h"
 #include "core/machine/sequences/short_text.h"
 
 namespace pawl::machine {
@@ -36,6 +37,9 @@ class NameOrder {
     const auto is_before = [&](const Entry& entry) { return name_of(entry.number) < name; };
     // It is not behind the last one; so it begins as they all do, or lies before them.
     if (!name.starts_with(block->last.view().substr(0, block->alike))) return {number, 0};
+    // One wait for the memory instead of one at each step of the search; an insertion moves half of them
+    // anyway.
+    for (std::size_t at = 0; at < entries.size(); at += kEntriesInLine) foresee(&entries[at]);
     const auto same = std::ranges::equal_range(entries, sign_of(name, block->alike), {}, &Entry::sign);
     return {number,
             static_cast<std::size_t>(std::ranges::partition_point(same, is_before) - entries.begin())};
@@ -47,14 +51,12 @@ class NameOrder {
                                                               : Place{place.block + 1, 0};
   }
   std::uint32_t operator[](Place place) const { return blocks_[place.block].entries[place.at].number; }
-  /// There is one.
-  std::uint32_t last() const { return blocks_.back().entries.back().number; }
 
   /// Before what stands at `place`, which lower_bound gave for its name.
   template <class NameOf>
   void insert(Place place, std::uint32_t number, const NameOf& name_of) {
     if (place == end()) {
-      // Names that come in their order, as from a disk, fill one block after another.
+      // Names that come in their order, as at a start, fill one block after another.
       if (blocks_.empty() || blocks_.back().entries.size() == kBlockMax) blocks_.emplace_back();
       place = {blocks_.size() - 1, blocks_.back().entries.size()};
     } else if (blocks_[place.block].entries.size() == kBlockMax) {
@@ -89,7 +91,8 @@ class NameOrder {
     std::vector<Entry> entries;
     ShortText last;
   };
-  static constexpr std::size_t kBlockMax = 512;
+  static constexpr std::size_t kBlockMax = 256;
+  static constexpr std::size_t kEntriesInLine = 64 / sizeof(Entry);
 
   /// Four bytes from there on as a number that is in their order; what is not there counts as zeros.
   static std::uint32_t sign_of(std::string_view name, std::size_t from) {

@@ -6,8 +6,15 @@
 #include "core/base/check.h"
 #include "core/base/foresee.h"
 #include "core/base/marks.h"
+#include "core/base/text_order.h"
 
 namespace pawl::machine {
+namespace {
+
+/// Of many things the memory is asked for so many before they are needed.
+constexpr std::uint32_t kAhead = 8;
+
+}  // namespace
 
 SequenceTable::Place SequenceTable::find(std::string_view name) const {
   const auto is_it = [&](std::uint32_t number) { return slots_[number].name.view() == name; };
@@ -26,11 +33,7 @@ void SequenceTable::foresee(std::span<const std::uint32_t> hashes) const {
   }
 }
 
-SequenceTable::Place SequenceTable::add(const Sequence& sequence) {
-  // From a disk they come in their order.
-  const NameOrder::Place before =
-      is_behind_all(sequence.name) ? order_.end() : order_.lower_bound(sequence.name, name_of());
-  PAWL_CHECK(before == order_.end() || slots_[order_[before]].name.view() != sequence.name);
+std::uint32_t SequenceTable::fill_slot(const Sequence& sequence) {
   const std::uint32_t hash = NameIndex::hash_of(sequence.name);
   const std::uint32_t number = slots_.insert({.name = ShortText(sequence.name),
                                               .parameters = {},
@@ -40,16 +43,29 @@ SequenceTable::Place SequenceTable::add(const Sequence& sequence) {
                                               .digest = {},
                                               .hash = hash});
   set_parameters(slots_[number], sequence.parameters);
-  order_.insert(before, number, name_of());
   name_bytes_ += sequence.name.size();
+  return number;
+}
+
+SequenceTable::Place SequenceTable::add(const Sequence& sequence) {
+  const NameOrder::Place before = order_.lower_bound(sequence.name, name_of());
+  PAWL_CHECK(before == order_.end() || slots_[order_[before]].name.view() != sequence.name);
+  const std::uint32_t number = fill_slot(sequence);
+  order_.insert(before, number, name_of());
   if (index_.has_room()) {
-    index_.insert(hash, number);
+    index_.insert(slots_[number].hash, number);
     return Place{number};
   }
-  index_.clear(slots_.count());
-  for (std::uint32_t each = 0; each < slots_.end(); ++each)
-    if (!slots_[each].name.view().empty()) index_.insert(slots_[each].hash, each);
+  index_anew();
   return Place{number};
+}
+
+void SequenceTable::index_anew() {
+  index_.clear(slots_.count());
+  for (std::uint32_t each = 0; each < slots_.end(); ++each) {
+    if (each + kAhead < slots_.end()) index_.foresee(slots_[each + kAhead].hash);
+    if (!slots_[each].name.view().empty()) index_.insert(slots_[each].hash, each);
+  }
 }
 
 void SequenceTable::set_parameters(Slot& slot, const SequenceParameters& parameters) {
@@ -59,10 +75,36 @@ void SequenceTable::set_parameters(Slot& slot, const SequenceParameters& paramet
   if (!is_usual) ++own_parameters_;
 }
 
-void SequenceTable::restore(const Sequence& sequence) {
-  Slot& restored = slot(add(sequence));
+void SequenceTable::count_in(Slot& restored) {
   restored.digest = digest_of(view_of(restored));
   digest_ = digest_.plus(restored.digest);
+}
+
+void SequenceTable::restore(const Sequence& sequence) { count_in(slot(add(sequence))); }
+
+void SequenceTable::restore(std::deque<Sequence> all) {
+  PAWL_CHECK(count() == 0);
+  if (all.empty()) return;
+  struct Named {
+    std::uint64_t sign;
+    std::uint32_t number;
+  };
+  std::vector<Named> names;
+  names.reserve(all.size());
+  for (; !all.empty(); all.pop_front()) {
+    names.push_back({0, fill_slot(all.front())});
+    count_in(slots_[names.back().number]);
+  }
+  const auto name = [&](const Named& it) { return slots_[it.number].name.view(); };
+  sort_by_texts(std::span(names), name, [](const Named& a, const Named& b) { return a.number < b.number; });
+  for (std::size_t at = 0; at < names.size(); ++at) {
+    if (at + kAhead < names.size()) pawl::foresee(&slots_[names[at + kAhead].number]);
+    PAWL_CHECK(at == 0 || name(names[at - 1]) != name(names[at]));
+    order_.insert(order_.end(), names[at].number, name_of());
+  }
+  // The index gets their memory.
+  names = std::vector<Named>();
+  index_anew();
 }
 
 SequenceTable::Place SequenceTable::create(const Sequence& sequence) {
@@ -86,7 +128,7 @@ void SequenceTable::erase(Place place) {
   const Slot& erased = slot(place);
   if (const std::uint32_t at = erased.changed_at; at != 0) {
     changed_[at - 1] = changed_.back();
-    slot(changed_[at - 1]).changed_at = at;
+    slot(changed_[at - 1]).changed_at = at & kChangedMax;
     changed_.pop_back();
   }
   deleted_.emplace_back(erased.name.view());
@@ -134,7 +176,7 @@ void SequenceTable::settle() {
     digest_ = digest_.plus(settled.digest);
     if (settled.changed_at != 0) continue;
     changed_.push_back(place);
-    settled.changed_at = static_cast<std::uint32_t>(changed_.size());
+    settled.changed_at = changed_.size() & kChangedMax;
   }
   touched_.clear();
 }
@@ -148,11 +190,10 @@ void SequenceTable::take_changes(RowChanges& changes) {
     // A name that was made again leaves as what it is now.
     if (find(name) == Place::None) changes.remove(SequenceRowKey{std::move(name)});
   }
-  constexpr std::size_t kAhead = 8;
   for (std::size_t at = 0; at < changed_.size(); ++at) {
     if (at + kAhead < changed_.size()) {
       pawl::foresee(&slot(changed_[at + kAhead]));
-      pawl::foresee(&slot(changed_[at + kAhead]).changed_at);
+      pawl::foresee(&slot(changed_[at + kAhead]).hash);
     }
     Slot& changed = slot(changed_[at]);
     changes.add(view_of(changed));

@@ -4,6 +4,7 @@
 // bytes, all that a change looks at in one place.
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <span>
@@ -29,10 +30,8 @@ class SequenceTable {
 
   /// Adds a sequence that came back from the disk: its row need not leave again.
   void restore(const Sequence& sequence);
-  /// Whether every name here comes before this one.
-  bool is_behind_all(std::string_view name) const {
-    return count() == 0 || slots_[order_.last()].name.view() < name;
-  }
+  /// The same of all that a start finds, in any order, each name once. The table is empty.
+  void restore(std::deque<Sequence> all);
 
   Place find(std::string_view name) const;
   /// Asks the memory for what will be looked at when these are found, one after another. Of many sequences
@@ -88,10 +87,12 @@ class SequenceTable {
     /// Of the name, for the index.
     std::uint32_t hash = 0;
     /// Where it stands in changed_, from 1; 0: nowhere.
-    std::uint32_t changed_at = 0;
+    std::uint32_t changed_at : 31 = 0;
     /// Changed since the last settle(): the sum does not hold this row.
-    bool is_touched = false;
+    bool is_touched : 1 = false;
   };
+
+  static constexpr std::uint32_t kChangedMax = UINT32_MAX / 2;
 
   static SequenceView view_of(const Slot& slot) {
     return {slot.name.view(), *slot.parameters, slot.current, slot.revision, slot.incarnation};
@@ -104,7 +105,11 @@ class SequenceTable {
 
   /// The slot counts so from now on.
   void set_parameters(Slot& slot, const SequenceParameters& parameters);
+  /// Neither index nor order know of it yet.
+  std::uint32_t fill_slot(const Sequence& sequence);
+  void count_in(Slot& restored);
   Place add(const Sequence& sequence);
+  void index_anew();
   void touch(Place place);
 
   Slab<Slot> slots_;

@@ -57,6 +57,7 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   to.set_sequences(from.node.sequences);
   to.set_waiting_requests(from.node.waiting_requests);
   to.set_waiting_bytes(from.node.waiting_bytes);
+  to.set_write_us(static_cast<std::uint64_t>(from.write_time.ns / 1000));
   to.set_digest(fmt::format("{:016x}{:016x}", from.node.digest.high, from.node.digest.low));
   to.set_retiring(from.node.is_retiring);
   for (const MemberStatus& member : from.members) write_member(member, *to.add_members());

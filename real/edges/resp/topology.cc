@@ -180,12 +180,7 @@ std::uint16_t slot_of(std::string_view name) {
   const std::size_t close = open == std::string_view::npos ? open : name.find('}', open + 1);
   // An empty tag is none.
   if (close != std::string_view::npos && close > open + 1) name = name.substr(open + 1, close - open - 1);
-  std::uint32_t crc = 0;  // CRC-16/XMODEM
-  for (const char c : name) {
-    crc ^= static_cast<std::uint32_t>(static_cast<unsigned char>(c)) << 8U;
-    for (int bit = 0; bit < 8; ++bit) crc = (crc & 0x8000U) != 0 ? (crc << 1U) ^ 0x1021U : crc << 1U;
-  }
-  return static_cast<std::uint16_t>(crc % kSlots);
+  return machine::slot_of_root(name);
 }
 
 std::string topology_id(ClusterId cluster, NodeId node) {

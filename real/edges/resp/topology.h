@@ -6,13 +6,14 @@
 #include <string>
 #include <string_view>
 
+#include "core/machine/slot.h"
 #include "real/edges/resp/parser.h"
 #include "real/edges/resp/reply.h"
 #include "real/host/edge.h"
 
 namespace pawl::real::resp {
 
-inline constexpr std::uint16_t kSlots = 16'384;
+using machine::kSlots;
 
 /// The slot of a name by Redis's formula: CRC16 of what stands between its first { and the next }, else of
 /// all of it, modulo 16,384.

@@ -94,8 +94,8 @@ void hold(PawlSession& me, Holding holding) {
     if (me.choices().chance("client.renews", 500'000) && !renew(me, holding)) return;
     if (me.choices().chance("client.guarded", 250'000) && !change_under(me, holding)) return;
     // What was taken so carries nothing itself.
-    const bool is_deep = !taken.empty() && me.choices().chance("client.too_deep", 200'000);
-    if (me.choices().chance("client.takes_more", 150'000))
+    const bool is_deep = !taken.empty() && me.choices().chance("client.too_deep", 300'000);
+    if (is_deep || me.choices().chance("client.takes_more", 150'000))
       take_under(me, is_deep ? Holding(taken.back()) : holding, taken);
   }
   if (me.choices().chance("client.forgets", 250'000)) return;

@@ -12,10 +12,8 @@ namespace {
 
 using machine::Outcome;
 
-/// From 100 milliseconds on.
 bool is_lease(Duration lease, const machine::RequestLimits& limits) {
-  constexpr std::int64_t kMillisecond = 1'000'000;
-  return lease.ns >= 100 * kMillisecond && lease <= limits.lease_max;
+  return limits.lease_min <= lease && lease <= limits.lease_max;
 }
 
 /// A sixteenth longer than is told: the clocks of holders may run slower than those of leaders. Without a

@@ -28,6 +28,13 @@ std::uint64_t asked_between(const NodeStep& step, LogIndex before, LogIndex last
   return count;
 }
 
+/// How many claims can have begun and ended within this step, of which `stayed` new ones are left.
+std::uint64_t unseen_max(const NodeStep& step, LogIndex before, std::uint64_t stayed) {
+  const LogIndex last = step.status.applied;
+  const std::uint64_t asked = asked_between(step, before, last.next());
+  return std::min(asked_between(step, before, last), asked - std::min(asked, stayed));
+}
+
 }  // namespace
 
 void ClaimsKept::stepped(const NodeStep& step) {
@@ -77,7 +84,8 @@ void ClaimsKept::count(const NodeStep& step, Leader& leader, bool is_first) {
   const auto ended = static_cast<std::uint64_t>(std::ranges::count_if(leader.tokens, is_gone));
   if (ended > 0) leader.ended.emplace_back(step.now, ended);
   // What began and ended within this step was never seen here, and counts towards an entry's share, too.
-  if (late != nullptr && !is_first && ended + asked_between(step, before, leader.applied) < kEndedAtOnce)
+  const std::uint64_t stayed = tokens.size() + ended - leader.tokens.size();
+  if (late != nullptr && !is_first && ended + unseen_max(step, before, stayed) < kEndedAtOnce)
     findings_->violated(oracle::kBounds, fmt::format("node {}: claim {} on {} is over and stays",
                                                      step.node.value, late->token, late->name));
   leader.tokens = std::move(tokens);

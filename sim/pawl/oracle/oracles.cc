@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/member_id.h"
+#include "core/node/command.h"
 #include "core/raft/invariants.h"
 #include "sim/pawl/oracle/rules.h"
 
@@ -75,6 +76,7 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
     if (write.reset_to) promises_.truncated(step.node, write.reset_to->index.next());
     if (write.truncate_from) promises_.truncated(step.node, *write.truncate_from);
     logs_.wrote(step.node, write);
+    check_hybrid_times(step);
   }
   if (disks[step.node.value - 1]->is_old()) old_in_[step.node.value] = step.status.raft.term;
   for (const node::Event& event : step.events) {
@@ -102,6 +104,23 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
                         fmt::format("node {} goes by other members than its log names", step.node.value));
   check_applied(step);
   answers_.committed(logs_);
+}
+
+/// Of what a leader has just made: the entry in front of it is in its log, or was dropped.
+void Oracles::check_hybrid_times(const NodeStep& step) {
+  if (step.status.raft.role != raft::Role::Leader) return;
+  const auto time_of = [](const Command& it) { return it.wall.ns + static_cast<std::int64_t>(it.logical); };
+  for (const raft::Entry& entry : step.persist->log.append) {
+    if (entry.command == nullptr || entry.term != step.status.raft.term) continue;
+    const raft::Entry* before = step.machine.raft().entry_at(entry.index.previous());
+    while (before != nullptr && before->command == nullptr)
+      before = step.machine.raft().entry_at(before->index.previous());
+    if (before == nullptr) continue;
+    if (time_of(*entry.command) != std::max(entry.command->wall.ns, time_of(*before->command) + 1))
+      findings_->violated(oracle::kLogMatching,
+                          fmt::format("node {}: the hybrid time of entry {} does not follow that of entry {}",
+                                      step.node.value, entry.index.value, before->index.value));
+  }
 }
 
 /// What an operator must act upon. The simulated disks keep what they took, so there is nothing to tell, but

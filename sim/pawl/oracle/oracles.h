@@ -64,6 +64,7 @@ class Oracles {
   void check_alarm(const NodeStep& step, const raft::Event& event, std::span<const DiskImage* const> disks);
   bool has_changed(const NodeStep& step);
   void check_change(const NodeStep& step, std::span<const DiskImage* const> disks);
+  void check_hybrid_times(const NodeStep& step);
   void check_invariants(const NodeStep& step);
 
   Findings* findings_;

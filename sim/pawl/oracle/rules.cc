@@ -15,7 +15,7 @@ std::span<const OracleRule> rules_of_pawl() {
        "6.2)."},
       {kLogMatching,
        "Entries of the same index and term are the same, and so is all before them (Raft thesis 3.5); logs "
-       "have no holes, and terms never decrease along them."},
+       "have no holes, terms never decrease along them, and hybrid times grow."},
       {kCommitted,
        "What was committed once stays, at its place and with its term, and every later leader has it (Raft "
        "thesis 3.6.3)."},

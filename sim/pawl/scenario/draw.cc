@@ -31,12 +31,19 @@ class Knobs {
   void draw_limit(const char* label, bool is_given, const proto::Range& range, Duration& limit) {
     if (is_given) limit = milliseconds(draw_limit(label, range));
   }
+  /// Of a lower limit the least is the widest.
+  void draw_floor(const char* label, bool is_given, const proto::Range& range, Duration& floor) {
+    if (is_given)
+      floor = milliseconds(is_drawn() ? choices_.extreme(label, range_of(range), Quiet::Least) : range.min());
+  }
 
  private:
-  std::int64_t draw_limit(const char* label, const proto::Range& range) {
+  bool is_drawn() {
     const std::uint32_t percent = cluster_.limits_percent();
-    if (percent < 100 && !has("has_limit", percent, choices_)) return range.max();
-    return choices_.extreme(label, range_of(range), Quiet::Most);
+    return percent >= 100 || has("has_limit", percent, choices_);
+  }
+  std::int64_t draw_limit(const char* label, const proto::Range& range) {
+    return is_drawn() ? choices_.extreme(label, range_of(range), Quiet::Most) : range.max();
   }
 
   const proto::Cluster& cluster_;
@@ -108,6 +115,20 @@ void draw_request_limits(const proto::Cluster& cluster, Stream& choices, machine
   knobs.draw_limit("lock_holders", cluster.has_lock_holders_max(), cluster.lock_holders_max(),
                    limits.lock_holders_max);
   knobs.draw_limit("lease_max", cluster.has_lease_max_ms(), cluster.lease_max_ms(), limits.lease_max);
+}
+
+void draw_outer_limits(const proto::Cluster& cluster, Stream& choices, Plan& plan) {
+  Knobs knobs(cluster, choices);
+  knobs.draw_floor("lease_min", cluster.has_lease_min_ms(), cluster.lease_min_ms(),
+                   plan.options.request_limits.lease_min);
+  knobs.draw_limit("await_max", cluster.has_await_max_ms(), cluster.await_max_ms(), plan.options.await_max);
+  knobs.draw_limit("rows_age", cluster.has_rows_age_ms(), cluster.rows_age_ms(), plan.options.rows_age);
+  knobs.draw_limit("terms_ahead", cluster.has_terms_ahead_max(), cluster.terms_ahead_max(),
+                   plan.options.raft.terms_ahead_max);
+  knobs.draw_limit("frame_bytes", cluster.has_frame_bytes_max(), cluster.frame_bytes_max(),
+                   plan.frame_bytes_max);
+  knobs.draw_limit("nodes_max", cluster.has_nodes_max(), cluster.nodes_max(), plan.nodes_max);
+  plan.nodes_max = std::max<std::uint64_t>(plan.nodes_max, plan.hosts);
 }
 
 // One draw a statement: compilers differ in the order in which they evaluate what stands in one.
@@ -219,6 +240,7 @@ Plan Scenario::draw(Stream& choices) const {
   Knobs(cluster, choices)
       .draw_limit("steps_per_change", cluster.has_steps_per_change(), cluster.steps_per_change(),
                   plan.steps_per_change);
+  draw_outer_limits(cluster, choices, plan);
   plan.lies_ppm = std::uint64_t{cluster.lies_permille()} * 1'000;
   plan.lost_view_ppm = std::uint64_t{cluster.lost_view_permille()} * 1'000;
   plan.turn_us = one_of("turn", cluster.turn_us(), plan.turn_us, choices);
@@ -237,7 +259,8 @@ Plan Scenario::draw(Stream& choices) const {
   };
   // Of two nodes none can.
   if (plan.hosts < 3) std::erase_if(plan.faults, loses_folders);
-  if (std::ranges::any_of(plan.faults, loses_folders)) {
+  plan.disk.heals_damage &= plan.hosts >= 3 && plan.goes_through_bytes;
+  if (plan.disk.heals_damage || std::ranges::any_of(plan.faults, loses_folders)) {
     // Who comes back without its folder needs most of the others to be taken in, and with an old one all of
     // them.
     plan.demotes = false;

@@ -15,9 +15,9 @@ namespace {
 
 namespace pb = google::protobuf;
 
-constexpr std::array<std::string_view, 6> kFrom1{"election_timeout_ms", "heartbeat_ms",
-                                                 "forward_timeout_ms",  "retention_ms",
-                                                 "retention_count",     "sequences"};
+constexpr std::array<std::string_view, 7> kFrom1{
+    "await_max_ms", "election_timeout_ms", "heartbeat_ms", "forward_timeout_ms",
+    "retention_ms", "retention_count",     "sequences"};
 
 Complaint check_cluster(const proto::Scenario& scenario, const Spot& top) {
   const proto::Cluster& cluster = scenario.cluster();
@@ -27,9 +27,11 @@ Complaint check_cluster(const proto::Scenario& scenario, const Spot& top) {
       cluster.keyed_steps_max().max() > static_cast<std::int64_t>(kKeyedStepsMax) ||
       cluster.lock_holders_max().max() > static_cast<std::int64_t>(kLockHoldersMax) ||
       cluster.lease_max_ms().max() > kLeaseMax.ns / milliseconds(1).ns ||
+      (cluster.has_lease_min_ms() && milliseconds(cluster.lease_min_ms().min()) < kLeaseMin) ||
+      cluster.frame_bytes_max().max() > static_cast<std::int64_t>(kFrameBytesMax) ||
       cluster.reserve_count_max().max() > kReserveCountMax)
     return complaint_at(top, "cluster", -1,
-                        "cluster: a limit of requests is above what the log may hold (core/base/limits.h)");
+                        "cluster: a limit of requests is beyond what the log may hold (core/base/limits.h)");
   const std::int64_t heartbeat = cluster.has_heartbeat_ms() ? cluster.heartbeat_ms().max() : 50;
   const std::int64_t election = cluster.has_election_timeout_ms() ? cluster.election_timeout_ms().min() : 300;
   if (heartbeat * 2 > election)

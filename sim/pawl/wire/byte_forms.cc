@@ -94,7 +94,7 @@ void ByteForms::received(const node::FromPeer& input) {
 
 void ByteForms::leave(node::Effects& effects) {
   for (node::Envelope& envelope : effects.send)
-    envelope.messages = round_trip({self_, std::move(envelope.messages)}, cache_).messages;
+    envelope.messages = round_trip({self_, std::move(envelope.messages)}, cache_, frame_bytes_max_).messages;
   if (effects.persist) write(*effects.persist);
 }
 

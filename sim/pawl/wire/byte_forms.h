@@ -12,7 +12,8 @@ namespace pawl::sim {
 
 class ByteForms {
  public:
-  ByteForms(NodeId self, std::uint64_t cached_bytes_max) : self_(self), cache_(cached_bytes_max) {}
+  ByteForms(NodeId self, std::uint64_t cached_bytes_max, std::uint64_t frame_bytes_max)
+      : self_(self), cache_(cached_bytes_max), frame_bytes_max_(frame_bytes_max) {}
 
   /// A message came: the bytes of its entries are kept, to be written as they are.
   void received(const node::FromPeer& input);
@@ -25,6 +26,7 @@ class ByteForms {
 
   NodeId self_;
   wire::EntryCache cache_;
+  std::uint64_t frame_bytes_max_;
 };
 
 }  // namespace pawl::sim

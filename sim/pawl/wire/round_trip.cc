@@ -10,10 +10,14 @@
 
 namespace pawl::sim {
 
-node::FromPeer round_trip(const node::FromPeer& message, wire::EntryCache& cache) {
+node::FromPeer round_trip(const node::FromPeer& message, wire::EntryCache& cache,
+                          std::uint64_t frame_bytes_max) {
   constexpr ClusterId kCluster{0x706177};
   node::FromPeer received{message.from, {}};
-  for (const std::string& frame : wire::encode_envelopes({kCluster, message.from}, message.messages, cache)) {
+  const auto frames =
+      wire::encode_envelopes({kCluster, message.from}, message.messages, cache, 0, frame_bytes_max);
+  PAWL_SOMETIMES("wire.messages-of-a-step-take-several-frames", frames.size() > 1);
+  for (const std::string& frame : frames) {
     const std::string_view header = std::string_view(frame).substr(0, wire::kFrameHeaderBytes);
     const std::string_view payload = std::string_view(frame).substr(wire::kFrameHeaderBytes);
     const auto decoded_header = wire::decode_header(header);

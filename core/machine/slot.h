@@ -1,0 +1,16 @@
+#pragma once
+// Names are shared out by their roots, as Redis Cluster shares out keys: what stands together has one slot,
+// and a slot is the smallest thing that can be counted or moved by itself.
+
+#include <cstdint>
+#include <string_view>
+
+namespace pawl::machine {
+
+inline constexpr std::uint16_t kSlots = 16384;
+
+/// CRC-16/XMODEM of the bytes modulo kSlots (Redis Cluster specification, "Key distribution model"). A name
+/// has the slot of its root (root_of).
+std::uint16_t slot_of_root(std::string_view root);
+
+}  // namespace pawl::machine
