@@ -41,7 +41,8 @@ OldRows old_rows() {
     rows.add(wire::encode_row_key(machine::RequestRowKey{order}), remembered(order));
   rows.add(std::string("lshop/door\0\0\0\0\0\0\0\0\x08", 19),
            machine::Lock{.name = "shop/door", .owner = "me", .token = 8, .lease = seconds(1), .ends = {9}});
-  for (const std::string name : {"orders", "shop", "shop/orders", "{shop}refunds"})
+  // "foo" lies in the second half of the slots, which another thread reads.
+  for (const std::string name : {"foo", "orders", "shop", "shop/orders", "{shop}refunds"})
     rows.add("s" + name, machine::Sequence{.name = name, .current = 5, .incarnation = 1});
   return rows;
 }
@@ -86,7 +87,7 @@ Bytes start(const Bytes& found, const machine::StoredState& expected) {
 TEST(OlderRows, GetPagesGroupsAndSlots) {
   const OldRows old = old_rows();
   const Bytes now = start(old.bytes, old.state);
-  EXPECT_EQ(now.size(), 7 + kRequests / 32 + 1) << "all requests are on pages";
+  EXPECT_EQ(now.size(), 8 + kRequests / 32 + 1) << "all requests are on pages";
   for (const auto& [key, value] : now) EXPECT_TRUE(key.starts_with(row_keys::kGroup));
 }
 
