@@ -8,6 +8,23 @@
 #include "core/base/check.h"
 
 namespace pawl::journal {
+namespace {
+
+Record hard_state(GroupId group, const Marks& marks) {
+  const auto [term, voted_for] = marks.hard;
+  return {
+      .kind = RecordKind::HardState, .group = group, .term = term, .number = voted_for.value, .content = {}};
+}
+
+/// `kind` is Base or Reset.
+Record base(RecordKind kind, GroupId group, const Marks& marks) {
+  const auto [term, index] = marks.base;
+  return {.kind = kind, .group = group, .term = term, .number = index.value, .content = marks.members};
+}
+
+std::size_t bytes_of(const Marks& marks) { return 2 * kRecordHeaderBytes + marks.members.size(); }
+
+}  // namespace
 
 Journal::Journal(std::uint64_t segment_bytes, std::vector<SegmentId> blank)
     : segment_bytes_(segment_bytes), free_(std::move(blank)), end_(segment_bytes) {
@@ -22,8 +39,7 @@ Journal::Journal(const Recovered& recovered, std::uint64_t segment_bytes)
       free_(recovered.free),
       last_(recovered.last),
       end_(recovered.end),
-      durable_{.hard = recovered.log.hard, .base = recovered.log.base, .members = recovered.log.members},
-      next_(durable_) {
+      needs_(recovered.needs) {
   PAWL_CHECK(!live_.empty());
   log_bytes_ = (live_.size() - 1) * segment_bytes_ + end_;
   note_highest_id();
@@ -52,36 +68,66 @@ bool Journal::has_room(std::size_t content_bytes) const {
 }
 
 void Journal::seal() {
-  add({.kind = RecordKind::HardState,
-       .term = next_.hard.term,
-       .number = next_.hard.voted_for.value,
-       .content = {}});
+  PAWL_CHECK(batch_.is_empty());
+  add(hard_state(kOnlyGroup, needs_.marks(kOnlyGroup)));
 }
 
 void Journal::add(const Record& record) {
   PAWL_CHECK(!is_batch_placed_);
   PAWL_CHECK(has_room(record.content.size()));
   batch_.add(record);
-  if (record.kind == RecordKind::HardState) next_.hard = {record.term, {record.number}};
-  if (record.kind == RecordKind::Base || record.kind == RecordKind::Reset) {
-    next_.base = {record.term, {record.number}};
-    next_.members = record.content;
-  }
-  if (record.kind == RecordKind::Entry) last_entry_ = std::max(last_entry_, LogIndex{record.number});
+  added_.push_back({record, std::string(record.kind == RecordKind::Entry ? "" : record.content)});
+}
+
+std::vector<GroupId> Journal::pinning(std::size_t segments_max) const {
+  if (live_.size() <= segments_max) return {};
+  return needs_.needing(live_.front().first);
+}
+
+bool Journal::carry(GroupId group, std::span<const StoredEntry> entries) {
+  PAWL_CHECK(std::ranges::none_of(added_, [&](const Added& it) { return it.record.group == group; }));
+  const Marks& marks = needs_.marks(group);
+  std::size_t bytes = bytes_of(marks);
+  for (const StoredEntry& entry : entries) bytes += kRecordHeaderBytes + entry.bytes.size();
+  if (!has_room(bytes - kRecordHeaderBytes)) return false;
+  add(hard_state(group, marks));
+  add(base(RecordKind::Reset, group, marks));
+  for (const auto& [at, content] : entries)
+    add({.kind = RecordKind::Entry,
+         .group = group,
+         .term = at.term,
+         .number = at.index.value,
+         .content = content});
+  return true;
 }
 
 std::optional<Journal::Write> Journal::next_write() {
   if (is_batch_placed_) {
     is_batch_placed_ = false;
     batch_.clear();
-    durable_ = next_;
-    last_entry_ = {};
+    for (auto& [record, members] : added_) {
+      record.content = members;
+      needs_.take(record, live_.back().first);
+    }
+    added_.clear();
   }
   if (batch_.is_empty()) return std::nullopt;
   if (end_ + batch_bytes(batch_.records_bytes()) > segment_bytes_) return begin_segment();
   is_batch_placed_ = true;
-  live_.back().last_entry = std::max(live_.back().last_entry, last_entry_);
   return place(batch_, false);
+}
+
+/// Of as many groups as one block holds. The others go on needing the segments where theirs stand.
+std::vector<GroupId> Journal::groups_for_head() const {
+  std::vector<GroupId> groups;
+  std::size_t bytes = kRecordHeaderBytes;
+  for (const GroupId group : needs_.by_age_of_marks()) {
+    const std::size_t more = bytes_of(needs_.marks(group));
+    if (batch_bytes(bytes + more) > kBlockBytes) continue;
+    bytes += more;
+    groups.push_back(group);
+  }
+  return groups;
 }
 
 /// Its head names the oldest segment that still counts. What it no longer names may be written over when the
@@ -96,22 +142,20 @@ Journal::Write Journal::begin_segment() {
     id = free_.front();
     free_.erase(free_.begin());
   }
+  const std::vector<GroupId> repeated = groups_for_head();
+  for (const GroupId group : repeated) needs_.repeat_marks(group, last_.next());
   const auto counts = std::ranges::find_if(
-      live_, [&](const LiveSegment& segment) { return segment.last_entry > durable_.base.index; });
+      live_, [&](const LiveSegment& segment) { return !needs_.needing(segment.first).empty(); });
   for (auto it = live_.begin(); it != counts; ++it) free_.push_back(it->id);
   live_.erase(live_.begin(), counts);
-  live_.push_back({.id = id, .first = last_.next(), .last_entry = {}});
+  live_.push_back({.id = id, .first = last_.next()});
 
   head_.clear();
   head_.add({.kind = RecordKind::Segment, .term = {}, .number = live_.front().first.value, .content = {}});
-  head_.add({.kind = RecordKind::HardState,
-             .term = durable_.hard.term,
-             .number = durable_.hard.voted_for.value,
-             .content = {}});
-  head_.add({.kind = RecordKind::Base,
-             .term = durable_.base.term,
-             .number = durable_.base.index.value,
-             .content = durable_.members});
+  for (const GroupId group : repeated) {
+    head_.add(hard_state(group, needs_.marks(group)));
+    head_.add(base(RecordKind::Base, group, needs_.marks(group)));
+  }
   PAWL_CHECK(batch_bytes(head_.records_bytes()) == kBlockBytes);
   end_ = 0;
   return place(head_, makes_segment);

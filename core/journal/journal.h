@@ -1,10 +1,11 @@
 #pragma once
-// The journal: where a node's term, vote and log entries become durable. It decides what is written where;
-// files are somebody else's (real/disk/segment_files.h), and one write is one sync.
+// The journal: where term, vote and log entries of all groups of a node become durable. It decides what is
+// written where; files are somebody else's (real/disk/segment_files.h), and one write is one sync.
 //
 // It is a row of segments of one size. Batches follow each other within a segment, and go on in the next.
 // Each segment begins with a batch that repeats term, vote and base, so that older segments may be dropped as
-// soon as their entries are compacted; those are used again, so a write never makes a file grow.
+// soon as their entries are compacted; those are used again, so a write never makes a file grow. A group that
+// rests would keep all of them from there on: what it still needs is carried forward.
 //
 //        free          live, oldest first                          end
 //   +-----------+  +-----------+  +-----------+  +--------------------+
@@ -13,6 +14,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,6 +42,13 @@ class Journal {
   /// Whether a record with so many bytes of content still fits into the batch.
   bool has_room(std::size_t content_bytes) const;
 
+  /// Who keeps the oldest segment from being used again, if more than `segments_max` count.
+  std::vector<GroupId> pinning(std::size_t segments_max) const;
+  /// Adds all that counts of `group` anew, so that it needs no older segment. `entries` are all behind its
+  /// base, so its owner makes a checkpoint first; nothing of the group is in the batch yet. False: they do
+  /// not fit into this batch, in which alone all or nothing becomes durable; then nothing was added.
+  [[nodiscard]] bool carry(GroupId group, std::span<const StoredEntry> entries);
+
   struct Write {
     SegmentId segment;
     std::uint64_t offset = 0;
@@ -60,13 +69,13 @@ class Journal {
   std::uint64_t log_bytes() const { return log_bytes_; }
 
  private:
-  /// What each segment repeats.
-  struct Marks {
-    raft::HardState hard;
-    raft::LogPosition base;
-    std::string members{};
+  /// A record of the batch that is being made, with what Needs looks at of its content.
+  struct Added {
+    Record record;
+    std::string members;
   };
   void note_highest_id();
+  std::vector<GroupId> groups_for_head() const;
   Write begin_segment();
   Write place(Batch& batch, bool makes_segment);
 
@@ -81,10 +90,9 @@ class Journal {
   Batch batch_;
   Batch head_;
   bool is_batch_placed_ = false;
-  /// As the batches before the one being made left them, and as that one will.
-  Marks durable_;
-  Marks next_;
-  LogIndex last_entry_;
+  std::vector<Added> added_;
+  /// As the batches before the one being made left them.
+  Needs needs_;
 };
 
 }  // namespace pawl::journal

@@ -24,16 +24,11 @@ std::expected<Record, std::string> decode_record(std::string_view bytes) {
       kind > static_cast<std::uint64_t>(RecordKind::Reset)) {
     return std::unexpected("a record is of kind " + std::to_string(kind) + ", which a later version wrote");
   }
-  Record record{.kind = static_cast<RecordKind>(kind),
+  return Record{.kind = static_cast<RecordKind>(kind),
                 .group = {wire::read_little(bytes, 8, 8)},
                 .term = {wire::read_little(bytes, 16, 8)},
                 .number = wire::read_little(bytes, 24, 8),
                 .content = bytes.substr(kRecordHeaderBytes, content)};
-  if (record.group != kOnlyGroup) {
-    return std::unexpected("a record is of group " + std::to_string(record.group.value) +
-                           ", which a later version wrote");
-  }
-  return record;
 }
 
 }  // namespace pawl::journal

@@ -59,17 +59,19 @@ class Recovery {
   std::expected<Recovered, Damage> run() {
     for (const auto step : {&Recovery::read_heads, &Recovery::choose_live, &Recovery::read_live,
                             &Recovery::judge_other_heads, &Recovery::finish}) {
-      if (auto done = (this->*step)(); !done) {
-        return std::unexpected(Damage{.what = std::move(done.error()),
-                                      .sound_to = replay_.last(),
-                                      .is_of_later_version = is_of_later_version_});
-      }
+      if (auto done = (this->*step)(); !done) return std::unexpected(damage(std::move(done.error())));
     }
     return std::move(found_);
   }
 
  private:
   using Step = std::expected<void, std::string>;
+
+  Damage damage(std::string what) const {
+    Damage damage{.what = std::move(what), .sound_to = {}, .is_of_later_version = is_of_later_version_};
+    for (const auto& [group, replay] : replays_) damage.sound_to[group] = replay.last();
+    return damage;
+  }
 
   static std::unexpected<std::string> damaged(SegmentId segment, std::uint64_t sector,
                                               std::string_view what) {
@@ -121,7 +123,7 @@ class Recovery {
     oldest_ = *newest->oldest;
     for (const Head& head : heads_) {
       if (head.oldest && head.written.most >= oldest_) {
-        found_.live.push_back({.id = head.id, .first = head.written.most, .last_entry = {}});
+        found_.live.push_back({.id = head.id, .first = head.written.most});
       } else {
         found_.free.push_back(head.id);
       }
@@ -132,7 +134,7 @@ class Recovery {
   }
 
   Step read_live() {
-    for (LiveSegment& segment : found_.live) {
+    for (const LiveSegment& segment : found_.live) {
       if (segment.first != next_) {
         return damaged(segment.id, 0,
                        "begins with batch " + std::to_string(segment.first.value) + ", but batch " +
@@ -152,7 +154,7 @@ class Recovery {
   }
 
   /// Whether a whole batch was there; then it is replayed.
-  std::expected<bool, std::string> read_batch(LiveSegment& segment, std::string_view bytes) {
+  std::expected<bool, std::string> read_batch(const LiveSegment& segment, std::string_view bytes) {
     const std::uint64_t sector = found_.end / kSectorBytes;
     const SectorPlace place{segment.id, sector};
     if (batch_of(bytes.substr(found_.end, kSectorBytes), place) != next_) return false;
@@ -168,10 +170,9 @@ class Recovery {
     while (!rest.empty()) {
       const auto record = decode_record(rest);
       if (!record) return unknown(segment.id, sector, record.error());
-      if (auto taken = replay_.take(*record); !taken) return damaged(segment.id, sector, taken.error());
-      if (record->kind == RecordKind::Entry) {
-        segment.last_entry = std::max(segment.last_entry, LogIndex{record->number});
-      }
+      const auto taken = replays_[record->group].take(*record);
+      if (!taken) return damaged(segment.id, sector, taken.error());
+      found_.needs.take(*record, segment.first);
       rest.remove_prefix(kRecordHeaderBytes + record->content.size());
     }
     found_.end += size;
@@ -237,9 +238,11 @@ class Recovery {
   }
 
   Step finish() {
-    auto log = replay_.finish();
-    if (!log) return std::unexpected(log.error());
-    found_.log = *std::move(log);
+    for (auto& [group, replay] : replays_) {
+      auto log = replay.finish();
+      if (!log) return std::unexpected(log.error());
+      found_.logs.emplace(group, *std::move(log));
+    }
     found_.last = next_.previous();
     return {};
   }
@@ -249,7 +252,7 @@ class Recovery {
   BatchNumber oldest_;
   /// The batch that comes next.
   BatchNumber next_;
-  Replay replay_;
+  std::map<GroupId, Replay> replays_{{kOnlyGroup, {}}};
   Recovered found_;
   bool is_of_later_version_ = false;
 };

@@ -10,10 +10,12 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/journal/needs.h"
 #include "core/journal/replay.h"
 #include "core/journal/sector.h"
 
@@ -33,8 +35,6 @@ struct SegmentFiles {
 struct LiveSegment {
   SegmentId id;
   BatchNumber first;
-  /// The highest index of an entry in it; 0: none.
-  LogIndex last_entry;
   bool operator==(const LiveSegment&) const = default;
 };
 
@@ -46,7 +46,9 @@ struct TornArea {
 };
 
 struct Recovered {
-  StoredLog log;
+  /// Group 0 is always there.
+  std::map<GroupId, StoredLog> logs;
+  Needs needs;
   /// In the order of their batches.
   std::vector<LiveSegment> live;
   std::vector<SegmentId> free;
@@ -59,8 +61,8 @@ struct Recovered {
 struct Damage {
   /// Names the segment and the place in it.
   std::string what;
-  /// The log is sound up to here; of later entries nobody knows.
-  LogIndex sound_to;
+  /// Each log is sound up to there; of later entries nobody knows. Group 0 is always there.
+  std::map<GroupId, LogIndex> sound_to;
   /// Every checksum is right, and this version does not know what is said there: no disk is to blame.
   bool is_of_later_version = false;
 };

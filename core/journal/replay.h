@@ -1,5 +1,6 @@
 #pragma once
-// From records in their order to what they leave behind: term and vote, and the log after its base.
+// From the records of one group in their order to what they leave behind: term and vote, and the log after
+// its base.
 
 #include <cstdint>
 #include <expected>

@@ -33,10 +33,10 @@ void Raft::restart_election_timer(Choices& choices) {
   postpone_election();
 }
 
-void Raft::hasten_election(Choices& choices) {
-  // Every follower learns at the same moment that its leader is gone. Whoever rehearses alone wins at the
+void Raft::hasten_election(Duration span, Choices& choices) {
+  // Several followers learn at the same moment that they should lead. Whoever rehearses alone wins at the
   // first try, so they spread out, over a span that is long beside a vote and short beside a timeout.
-  const Instant soon = now_ + jitter("hasten-jitter", options_.heartbeat_interval, choices);
+  const Instant soon = now_ + jitter("hasten-jitter", span, choices);
   PAWL_SOMETIMES("raft.election-is-hastened", election_at_ != kNever && soon < election_at_);
   if (election_at_ != kNever) election_at_ = std::min(election_at_, soon);
 }
@@ -128,7 +128,15 @@ void Raft::ask_again(NodeId voter) {
            .term = hard_.term, .round = Round::Vote, .urgency = Urgency::Patient, .last = log_.last()});
 }
 
-void Raft::on(NodeId from, const VoteRequest& request, Choices&) {
+/// Who rehearses with a shorter log hears no leader either, and would vote for this one, whose own timer may
+/// run for long. Not in a term that has no entry here: its election may still be under way.
+void Raft::step_in_for(const VoteRequest& rehearsal, Choices& choices) {
+  if (hears_a_leader() || rehearsal.last >= log_.last() || log_.last().term != hard_.term) return;
+  PAWL_SOMETIMES("raft.longer-log-steps-in");
+  hasten_election(nanoseconds(options_.heartbeat_interval.ns / 4), choices);
+}
+
+void Raft::on(NodeId from, const VoteRequest& request, Choices& choices) {
   const bool may_disturb = request.urgency == Urgency::LeadershipTransfer || !hears_a_leader();
   const bool has_all = is_up_to_date(request.last);
   if (request.round == Round::PreVote) {
@@ -141,6 +149,7 @@ void Raft::on(NodeId from, const VoteRequest& request, Choices&) {
         VoteCast{.round = Round::PreVote, .candidate = from, .term = request.term, .granted = granted});
     send(from,
          VoteReply{.term = granted ? request.term : hard_.term, .round = Round::PreVote, .granted = granted});
+    step_in_for(request, choices);
     return ask_again(from);
   }
   PAWL_CHECK(request.term == hard_.term);

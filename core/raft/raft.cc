@@ -103,7 +103,7 @@ void Raft::peer_gone(Instant now, NodeId peer, Choices& choices) {
   output_.events.push_back(LeaderGone{.leader = peer, .term = hard_.term});
   // Hearing no leader, it withholds no vote either. If the leader lives, its next request is followed again.
   become(Follower{});
-  hasten_election(choices);
+  hasten_election(options_.heartbeat_interval, choices);
 }
 
 std::optional<LogIndex> Raft::propose(Instant now, std::shared_ptr<const Command> command,

@@ -241,7 +241,8 @@ class Raft {
 
   // election.cc
   void restart_election_timer(Choices& choices);
-  void hasten_election(Choices& choices);
+  void hasten_election(Duration span, Choices& choices);
+  void step_in_for(const VoteRequest& rehearsal, Choices& choices);
   void postpone_election();
   void wait_for_other_disks();
   bool hears_a_leader() const;

@@ -22,7 +22,13 @@ constexpr std::size_t kFreeSegmentsMax = 4;
 Failure damaged(const std::string& path, const journal::Damage& damage) {
   return {kExitDisk,
           fmt::format("the log in {} is damaged: {}; it is sound up to entry {}; nothing was changed. {}",
-                      path, damage.what, damage.sound_to.value, kDamageAdvice)};
+                      path, damage.what, damage.sound_to.at(kOnlyGroup).value, kDamageAdvice)};
+}
+
+Failure of_later_version(const std::string& path, std::string_view what) {
+  return {
+      kExitDisk,
+      fmt::format("{}: {}; start the version that last ran on this folder; nothing was changed", path, what)};
 }
 
 }  // namespace
@@ -56,11 +62,10 @@ std::expected<LogStore, Failure> LogStore::open(const std::string& path, Access 
                           was_read = was_read && read.has_value();
                           return read;
                         }});
-  if (!found && found.error().is_of_later_version) {
-    return std::unexpected(Failure{
-        kExitDisk, fmt::format("{}: {}; start the version that last ran on this folder; nothing was changed",
-                               path, found.error().what)});
-  }
+  if (!found && found.error().is_of_later_version)
+    return std::unexpected(of_later_version(path, found.error().what));
+  if ((found ? found->logs.size() : found.error().sound_to.size()) > 1)
+    return std::unexpected(of_later_version(path, "it holds several groups, which a later version wrote"));
   if (!found) {
     Failure failure = damaged(path, found.error());
     if (was_read) failure.damage = fmt::format("{} ({})", path, found.error().what);
@@ -71,7 +76,7 @@ std::expected<LogStore, Failure> LogStore::open(const std::string& path, Access 
     if (auto blank = files->blank(torn); !blank) return std::unexpected(blank.error());
   }
   journal::Journal journal(*found, kSegmentBytes);
-  return LogStore(*std::move(files), std::move(journal), std::move(found->log));
+  return LogStore(*std::move(files), std::move(journal), std::move(found->logs.at(kOnlyGroup)));
 }
 
 std::expected<raft::Boot, Failure> LogStore::boot() {

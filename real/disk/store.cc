@@ -35,11 +35,10 @@ std::expected<void, Failure> check_room_for_new_rows(const Folder& folder, const
     if (const auto size = std::filesystem::file_size(table.path, error); !error) bytes += 3 * size;
   const std::uint64_t room = std::filesystem::space(folder.path(), error).available;
   if (error || room >= bytes) return {};
-  return std::unexpected(
-      Failure{kExitDisk, fmt::format("{} is of an earlier version, and to write its rows anew takes {} MiB, "
-                                     "of which the disk has {}; make room "
-                                     "and start again, or go on with that version",
-                                     folder.path(), (bytes >> 20U) + 1, room >> 20U)});
+  return std::unexpected(Failure{
+      kExitDisk, fmt::format("{} is of an earlier version, and to write its rows anew takes {} MiB, of which "
+                             "the disk has {}; make room and start again, or go on with that version",
+                             folder.path(), (bytes >> 20U) + 1, room >> 20U)});
 }
 
 }  // namespace

@@ -33,14 +33,26 @@ Answered has_stopped() {
   return {std::unexpected(Error{ErrorCode::ShuttingDown, "this node has stopped; try another"}), kNobody, {}};
 }
 
+/// Of a leader's voters; none while they change, for then there are two quorums.
+std::vector<Thrift::Standing> standings(const raft::Raft& raft) {
+  std::vector<Thrift::Standing> voters;
+  if (!raft.is_leader() || raft.members().is_joint()) return voters;
+  const auto add = [&](NodeId member, LogIndex match) {
+    if (raft.members().is_voter(member)) voters.push_back({member, match});
+  };
+  add(raft.options().self, raft.status().durable);
+  for (const raft::Progress& follower : raft.followers()) add(follower.node(), follower.match());
+  return voters;
+}
+
 Failure outvoted(const node::StateDiffers& differs) {
   return {
       kExitDisk,
       fmt::format(
-          "at entry {} this node's state is not that of the other members, so it answers nothing "
-          "from it; started again it makes its state anew from its disk, and is compared again. If it ends "
-          "so once more, "
-          "move its data folder away and start it with --join and the others' addresses: it gets their state",
+          "at entry {} this node's state is not that of the other members, so it answers nothing from it; "
+          "started again it makes its state anew from its disk, and is compared again. If it ends so once "
+          "more, move its data folder away and start it with --join and the others' addresses: it gets "
+          "their state",
           differs.index.value)};
 }
 
@@ -93,6 +105,7 @@ bool Host::turn() {
   const Now now = read_clocks();
   admit_asks(now.monotonic);
   if (!inputs_.empty() || now.monotonic >= wake_at_) step(now);
+  for (auto& [to, frames] : thrift_.take_due(now.monotonic)) mail_->send(to, std::move(frames));
   follow_members();
   for (TurnHook* hook : hooks_) hook->after_step(now.monotonic);
   if (can_serve_) let_clients_in();
@@ -110,6 +123,7 @@ void Host::let_clients_in() {
 
 void Host::gather() {
   Instant until = retire_until_ ? std::min(wake_at_, *retire_until_) : wake_at_;
+  until = std::min(until, thrift_.wake_at());
   for (const TurnHook* hook : hooks_) until = std::min(until, hook->wake_at());
   // Asks of the last turn's end were not looked at yet: they wait only if the pacing says so.
   const bool has_asks = next_submission_ < submissions_.size() || (!asks_.empty() && !pacing_.is_holding());
@@ -191,16 +205,22 @@ void Host::step(Now now) {
   if (inputs_.empty()) inputs_.emplace_back(node::TimerFired{});
   if (mail_ != nullptr && settings_.readmits)
     for (const NodeId guest : mail_->newcomers()) inputs_.emplace_back(node::GuestHeard{guest});
-  perform(node_.step(now, std::move(inputs_), choices_));
+  perform(node_.step(now, std::move(inputs_), choices_), now.monotonic);
 }
 
-void Host::perform(node::Effects effects) {
+void Host::send(const std::vector<node::Envelope>& envelopes, Instant now) {
   const wire::FrameOrigin origin{settings_.cluster, settings_.self};
-  const std::int64_t sent_at = effects.send.empty() ? 0 : log_.clock().tick();
-  for (const node::Envelope& envelope : effects.send) {
-    if (mail_ != nullptr)
-      mail_->send(envelope.to, wire::encode_envelopes(origin, envelope.messages, cache_, sent_at));
+  const std::int64_t sent_at = envelopes.empty() ? 0 : log_.clock().tick();
+  thrift_.rank(standings(node_.raft()));
+  for (const node::Envelope& envelope : envelopes) {
+    auto frames =
+        thrift_.pass(envelope, wire::encode_envelopes(origin, envelope.messages, cache_, sent_at), now);
+    if (!frames.empty()) mail_->send(envelope.to, std::move(frames));
   }
+}
+
+void Host::perform(node::Effects effects, Instant now) {
+  if (mail_ != nullptr) send(effects.send, now);
   if (effects.persist) persist(std::move(*effects.persist));
   for (const node::ReadRows& wanted : effects.read) {
     rows_.perform([this, wanted](RowStore& store) -> std::expected<void, Failure> {

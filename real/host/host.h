@@ -26,6 +26,7 @@
 #include "real/host/inbox.h"
 #include "real/host/meter.h"
 #include "real/host/pacing.h"
+#include "real/host/thrift.h"
 #include "real/host/waiters.h"
 
 namespace pawl::real {
@@ -151,7 +152,8 @@ class Host final : public Edge {
   bool is_alone() const;
   Ordered obey(const Order& order);
   void step(Now now);
-  void perform(node::Effects effects);
+  void perform(node::Effects effects, Instant now);
+  void send(const std::vector<node::Envelope>& envelopes, Instant now);
   void persist(node::Persist persist);
   bool pays_to_write_here(const DiskWrite& write);
   bool is_retired(Instant now) const;
@@ -182,6 +184,7 @@ class Host final : public Edge {
   /// What clients asked and the node has not been given yet.
   std::vector<node::FromClient> asks_;
   Pacing pacing_;
+  Thrift thrift_;
   /// What this turn wants written is not handed to the disk thread (stand_in.h).
   bool writes_here_ = false;
   bool has_left_ = false;

@@ -54,9 +54,11 @@ Verb minimize_verb(const Subject& subject, const std::string& program) {
                      .about = "writes a scenario that makes exactly the small run into this file, to be kept",
                      .place = &asked->save});
   if (subject.blame_core)
-    options.push_back({.name = "--test",
-                       .about = "writes a test of the core into this file, if the core alone is to blame",
-                       .place = &asked->test});
+    options.push_back(
+        {.name = "--test",
+         .about =
+             "searches the core alone, too; a rule that it breaks there is written into this file as a test",
+         .place = &asked->test});
   return {"minimize", "makes a failing run small: the fewest choices that fail in the same way",
           std::move(options), [&subject, asked] { return minimize_run(subject, *asked); }};
 }

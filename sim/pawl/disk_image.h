@@ -26,6 +26,8 @@ class DiskImage {
   DiskImage() = default;
   /// What a node has where the cluster begins. `folder`: 0, or the number of a later one.
   DiskImage(const Beginning& beginning, Form form, std::uint64_t folder = 0);
+  /// Where the log is held as bytes (LogFiles::take_in_idle_groups).
+  void take_in_idle_groups(std::uint64_t count) { files_->take_in_idle_groups(count); }
   /// Which member the node is with this folder (core/base/member_id.h).
   NodeId member_of(NodeId node) const { return folder_ == 0 ? node : later_member(node, folder_); }
 

@@ -18,6 +18,8 @@ using journal::kSectorBytes;
 using journal::RecordKind;
 
 constexpr std::size_t kWritesRemembered = 16;
+/// With more than these an idle group is carried forward.
+constexpr std::size_t kSegmentsMax = 1;
 
 /// What is left of a write that did not end.
 enum class Tear : std::uint8_t { AnySectors, AnyBlocks, Short };
@@ -50,12 +52,40 @@ LogFiles::LogFiles(const raft::HardState& hard, raft::LogPosition base, std::uin
   write(first);
 }
 
+void LogFiles::take_in_idle_groups(std::uint64_t count) {
+  for (GroupId group{1}; group.value <= count; group = group.next()) {
+    const Term term{group.value};
+    journal::StoredLog& log = idle_[group];
+    log = {.hard = {term, {1}},
+           .base = {term, {7}},
+           .members = "its members",
+           .entries = {{{term, {8}}, "its entry"}}};
+    add({.kind = RecordKind::HardState, .group = group, .term = term, .number = 1, .content = {}});
+    add({.kind = RecordKind::Base, .group = group, .term = term, .number = 7, .content = log.members});
+    add({.kind = RecordKind::Entry,
+         .group = group,
+         .term = term,
+         .number = 8,
+         .content = log.entries[0].bytes});
+  }
+  finish_batch();
+}
+
+void LogFiles::carry_idle_groups() {
+  for (const GroupId group : journal_.pinning(kSegmentsMax)) {
+    if (group == kOnlyGroup) continue;
+    PAWL_SOMETIMES("disk.idle-group-is-carried-forward");
+    PAWL_CHECK(journal_.carry(group, idle_.at(group).entries));
+  }
+}
+
 void LogFiles::write(const raft::LogWrite& log) {
   add(log);
   finish_batch();
 }
 
 void LogFiles::add(const raft::LogWrite& log) {
+  carry_idle_groups();
   const std::string members = log.members ? wire::encode_members(*log.members) : std::string();
   if (log.hard) {
     add({.kind = RecordKind::HardState,
@@ -161,7 +191,11 @@ journal::StoredLog LogFiles::recover() {
   found_last_ = found->last;
   journal_.seal();
   finish_batch();
-  return std::move(found->log);
+  auto own = found->logs.extract(kOnlyGroup);
+  PAWL_CHECK(found->logs == idle_);
+  PAWL_SOMETIMES("disk.idle-group-outlives-its-first-segment",
+                 !idle_.empty() && found->live.front().first > journal::BatchNumber{1});
+  return std::move(own.mapped());
 }
 
 bool LogFiles::is_there(const Made& made) const {
@@ -175,7 +209,7 @@ bool LogFiles::is_noticed(const Files& damaged) const {
   // Nothing that counts was damaged, or the node would go on with less than it promised.
   const auto sound = read(files_, segment_bytes_);
   PAWL_CHECK(sound.has_value());
-  PAWL_CHECK(found->log == sound->log);
+  PAWL_CHECK(found->logs == sound->logs);
   PAWL_CHECK(found->last == sound->last);
   PAWL_CHECK(found->end == sound->end);
   return false;

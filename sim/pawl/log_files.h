@@ -24,6 +24,10 @@ class LogFiles {
   /// A log that holds no entry yet.
   LogFiles(const raft::HardState& hard, raft::LogPosition base, std::uint64_t segment_bytes = kSegmentBytes);
 
+  /// So many further groups have their logs here from now on, and never write again. Every start must find
+  /// them, and they must keep no segment.
+  void take_in_idle_groups(std::uint64_t count);
+
   /// All of it becomes durable.
   void write(const raft::LogWrite& log);
   /// The host dies while this is being written. What of it is there follows from `torn`; of 0 nothing is.
@@ -54,6 +58,7 @@ class LogFiles {
   };
   enum class Harm : std::uint8_t { Rot, Zeros, LostWrite, MisplacedWrite };
 
+  void carry_idle_groups();
   void add(const raft::LogWrite& log);
   void add(const journal::Record& record);
   void finish_batch();
@@ -69,6 +74,7 @@ class LogFiles {
   /// The newest writes.
   std::deque<Made> made_;
   journal::BatchNumber found_last_;
+  std::map<GroupId, journal::StoredLog> idle_;
 };
 
 }  // namespace pawl::sim

@@ -53,6 +53,19 @@ struct ClientPlan : ClientPlanBase {
   std::uint64_t death_ppm = 0;
 };
 
+/// As Expect of scenario.proto says them; 0: not judged.
+struct ServiceLevels {
+  std::int64_t first_ack_timeouts = 0;
+  std::int64_t quickest_ack_percent = 0;
+  std::int64_t hand_over_percent = 0;
+  std::int64_t quiet_p99_percent = 0;
+  std::int64_t longest_silence_timeouts = 0;
+  std::int64_t reads_p99_percent = 0;
+  std::int64_t lock_turn_percent = 0;
+  std::int64_t lock_news_percent = 0;
+  std::int64_t bad_disk_percent = 0;
+};
+
 struct Plan : RunPlan {
   /// `self` and `life` are set for each host and life.
   node::Options options;
@@ -61,6 +74,8 @@ struct Plan : RunPlan {
   bool goes_through_bytes = false;
   std::uint64_t cached_bytes_max = 1U << 20U;
   std::uint64_t frame_bytes_max = kFrameBytesMax;
+  /// Only then: so many further groups rest in the journal of each first folder.
+  std::uint64_t idle_groups = 0;
   /// Operators' orders for more are refused.
   std::uint64_t nodes_max = kNodesMax;
   /// One of so many steps of a leader has an operator's order; 0: none.
@@ -73,6 +88,7 @@ struct Plan : RunPlan {
   std::uint64_t lost_view_ppm = 0;
   std::vector<ClientPlan> clients;
   Beginning beginning;
+  ServiceLevels service;
 };
 
 }  // namespace pawl::sim

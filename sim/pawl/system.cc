@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/base/marks.h"
 #include "core/base/overloaded.h"
 #include "core/node/command.h"
 #include "core/wire/entry_cache.h"
@@ -174,7 +175,30 @@ void PawlOracles::died(HostId host) { phases_.died(node_of(host)); }
 void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked) {
   oracles_.asked(node_of(host), {ClientRef{request.value}, asked.content, asked.when_not_leader});
 }
-void PawlOracles::answered(HostId, const Answer<Pawl>&) {}
+
+/// A code that no node ever gives to a client is judged by no oracle. Without a default, so that none is left
+/// out.
+void PawlOracles::answered(HostId, const Answer<Pawl>& answer) {
+  if (answer.reply.outcome) return;
+  switch (answer.reply.outcome.error().code) {
+    case ErrorCode::InvalidArgument: PAWL_SOMETIMES("answer.invalid-argument"); break;
+    case ErrorCode::NotFound: PAWL_SOMETIMES("answer.not-found"); break;
+    case ErrorCode::AlreadyExists: PAWL_SOMETIMES("answer.already-exists"); break;
+    case ErrorCode::Exhausted: PAWL_SOMETIMES("answer.exhausted"); break;
+    case ErrorCode::KeyReused: PAWL_SOMETIMES("answer.key-reused"); break;
+    case ErrorCode::KeyExpired: PAWL_SOMETIMES("answer.key-expired"); break;
+    case ErrorCode::KeyFromFuture: PAWL_SOMETIMES("answer.key-from-future"); break;
+    case ErrorCode::KeysFull: PAWL_SOMETIMES("answer.keys-full"); break;
+    case ErrorCode::NotLeader: PAWL_SOMETIMES("answer.not-leader"); break;
+    case ErrorCode::Overloaded: PAWL_SOMETIMES("answer.overloaded"); break;
+    case ErrorCode::ShuttingDown: PAWL_SOMETIMES("answer.shutting-down"); break;
+    case ErrorCode::LeadershipLost: PAWL_SOMETIMES("answer.leadership-lost"); break;
+    case ErrorCode::TimedOut: PAWL_SOMETIMES("answer.timed-out"); break;
+    case ErrorCode::Conflict: PAWL_SOMETIMES("answer.conflict"); break;
+    case ErrorCode::LockHeld: PAWL_SOMETIMES("answer.lock-held"); break;
+    case ErrorCode::Fenced: PAWL_SOMETIMES("answer.fenced"); break;
+  }
+}
 
 PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
   node::Options options = boot.plan.options;

@@ -75,7 +75,10 @@ struct Pawl {
 
   /// What the hosts of the plan find where the run begins.
   static DiskImage first_folder(const Plan& plan) {
-    return {plan.beginning, plan.goes_through_bytes ? DiskImage::Form::Bytes : DiskImage::Form::Values};
+    DiskImage folder(plan.beginning,
+                     plan.goes_through_bytes ? DiskImage::Form::Bytes : DiskImage::Form::Values);
+    if (plan.idle_groups > 0) folder.take_in_idle_groups(plan.idle_groups);
+    return folder;
   }
   /// What a node finds that lost its folder at the end of life `life`.
   static DiskImage empty_folder(const Plan& plan, HostId, std::uint64_t life) {

@@ -134,16 +134,6 @@ struct ExpectPlan {
   std::string judges;
   /// Nobody but the first leader led: for runs without faults.
   bool one_leader_only = false;
-  /// Service levels (see sim/pawl/scenario.proto); 0: not judged.
-  std::int64_t first_ack_timeouts = 0;
-  std::int64_t quickest_ack_percent = 0;
-  std::int64_t hand_over_percent = 0;
-  std::int64_t quiet_p99_percent = 0;
-  std::int64_t longest_silence_timeouts = 0;
-  std::int64_t reads_p99_percent = 0;
-  std::int64_t lock_turn_percent = 0;
-  std::int64_t lock_news_percent = 0;
-  std::int64_t bad_disk_percent = 0;
 };
 
 struct RunPlan {

@@ -78,7 +78,7 @@ TEST(Damage, IsToldAtEveryBit) {
       } else {
         ASSERT_TRUE(found.has_value())
             << "segment " << id.value << ", byte " << bit / 8 << ": " << found.error().what;
-        ASSERT_EQ(found->log, sound->log);
+        ASSERT_EQ(found->logs, sound->logs);
         ++harmless;
       }
       file[bit / 8] = static_cast<char>(file[bit / 8] ^ mask);
@@ -200,7 +200,7 @@ void expect_torn(Story& told, std::size_t which) {
     const auto found = told.files.recover();
     ASSERT_TRUE(found.has_value()) << "subset " << kept << ": " << found.error().what;
     const bool is_whole = kept + 1 == 1U << sectors;
-    ASSERT_EQ(found->log, is_whole ? after->log : before->log) << "subset " << kept;
+    ASSERT_EQ(found->logs, is_whole ? after->logs : before->logs) << "subset " << kept;
     ASSERT_EQ(found->torn.empty(), is_whole || kept == 0) << "subset " << kept;
   }
 }
@@ -212,7 +212,7 @@ TEST(Damage, IsWhatAStartFoundInACacheAndTheDiskNeverGot) {
   told.journal = Journal(*found, kSegmentBytes);
   told.journal.seal();
   told.write();
-  EXPECT_EQ(told.files.recover()->log, found->log) << "a seal changes nothing";
+  EXPECT_EQ(told.files.recover()->logs, found->logs) << "a seal changes nothing";
   told.files.files.at(failed.segment).replace(failed.offset, failed.before.size(), failed.before);
   EXPECT_FALSE(told.files.recover().has_value());
 }

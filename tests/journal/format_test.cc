@@ -41,9 +41,6 @@ TEST(Format, OfALaterVersionIsRefused) {
   std::string kind = sound;
   kind[4] = 7;
   EXPECT_EQ(decode_record(kind).error(), "a record is of kind 7, which a later version wrote");
-  std::string group = sound;
-  group[8] = 1;
-  EXPECT_EQ(decode_record(group).error(), "a record is of group 1, which a later version wrote");
 }
 
 TEST(Format, OfALaterVersionIsNotTakenForWhatADiskDid) {

@@ -10,6 +10,7 @@
 #include <iterator>
 #include <map>
 
+#include "real/disk/members_file.h"
 #include "tests/real/temporary_folder.h"
 
 namespace pawl::real {
@@ -50,6 +51,16 @@ void expect_refused(const std::string& path, Identity identity, int exit_code, c
   EXPECT_EQ(folder.error().exit_code, exit_code) << folder.error().what;
   EXPECT_NE(folder.error().what.find(part), std::string::npos) << folder.error().what;
   EXPECT_EQ(picture(path), before);
+}
+
+/// With each bit flipped, and cut at each byte.
+std::vector<std::string> every_damage_of(const std::string& sound) {
+  std::vector<std::string> all;
+  for (std::size_t at = 0; at < sound.size(); ++at) {
+    all.push_back(sound.substr(0, at));
+    for (int bit = 0; bit < 8; ++bit) all.emplace_back(sound)[at] = static_cast<char>(sound[at] ^ (1 << bit));
+  }
+  return all;
 }
 
 TEST(Folder, IsNewUntilItsLogStands) {
@@ -104,20 +115,28 @@ TEST(Folder, AnotherFormatIsRefused) {
   expect_refused(temporary / "d", kSelf, kExitData, "go on with the pawld that wrote it");
 }
 
-TEST(Folder, ADamagedIdentityIsRefusedAtEveryByte) {
+TEST(Folder, ADamagedIdentityIsRefusedAtEveryBit) {
   const TemporaryFolder temporary;
   make_used(temporary / "d");
   const std::string sound = read_file(temporary / "d/identity");
-  for (std::size_t at = 0; at < sound.size(); ++at) {
-    std::string damaged = sound;
-    damaged[at] = static_cast<char>(damaged[at] ^ 1);
+  for (const std::string& damaged : every_damage_of(sound)) {
     write_file(temporary / "d/identity", damaged);
     const auto folder = Folder::open(temporary / "d", kSelf);
-    ASSERT_FALSE(folder.has_value()) << at;
+    ASSERT_FALSE(folder.has_value()) << damaged;
     EXPECT_EQ(folder.error().exit_code, kExitData);
   }
   write_file(temporary / "d/identity", "");
   expect_refused(temporary / "d", kSelf, kExitData, "nothing was touched");
+}
+
+TEST(Folder, DamagedMembersAreRefusedAtEveryBit) {
+  KnownCluster known;
+  known.self = {.node = kSelf.node, .number = 8412};
+  known.addresses[kSelf.node] = parse_address("127.0.0.1:7002").value();
+  const std::string sound = write_members_file(known);
+  ASSERT_EQ(read_members_file(sound), known);
+  for (const std::string& damaged : every_damage_of(sound))
+    ASSERT_FALSE(read_members_file(damaged).has_value()) << damaged;
 }
 
 TEST(Folder, AFolderOfSomethingElseIsRefused) {

@@ -314,6 +314,27 @@ TEST(Store, RefusesADamagedLogAndLeavesItAsItIs) {
   EXPECT_TRUE(boot(temporary / "d").has_value());
 }
 
+TEST(Store, TakesALogOfSeveralGroupsForALaterVersionsAlsoIfItIsDamaged) {
+  const TemporaryFolder temporary;
+  const std::string path = temporary.path();
+  {
+    auto files = SegmentFiles::open(path, kSegmentBytes).value();
+    ASSERT_TRUE(files.make({1}).has_value());
+    journal::Journal journal(kSegmentBytes, files.ids());
+    for (const std::uint64_t group : {1U, 2U}) {
+      journal.add({.kind = journal::RecordKind::HardState, .group = {group}, .term = {1}, .content = {}});
+      while (const auto write = journal.next_write())
+        ASSERT_TRUE(files.write(write->segment, write->offset, write->bytes).has_value());
+    }
+  }
+  for (int time = 0; time < 2; ++time) {
+    const Failure refusal = LogStore::open(path).error();
+    EXPECT_TRUE(refusal.what.contains("start the version that last ran")) << refusal.what;
+    EXPECT_EQ(refusal.damage, "") << "nothing is healed";
+    flip(path + "/000001.segment", 2 * 4096 + 40);
+  }
+}
+
 TEST(Store, RefusesALogThatLacksItsNewestSegment) {
   const TemporaryFolder temporary;
   make_killed(temporary / "d", 20);

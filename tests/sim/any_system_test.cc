@@ -8,6 +8,7 @@
 #include <set>
 
 #include "sim/cli/plain_program.h"
+#include "sim/run/marks.h"
 
 namespace pawl::sim {
 namespace {
@@ -16,6 +17,7 @@ namespace {
 struct Diary {
   /// Who started with the folder that which host began.
   std::set<std::pair<HostId, HostId>> starts;
+  MarkSum marks;
   bool had_twins = false;
   bool are_apart = false;
   std::map<HostId, Stay> steps;
@@ -139,8 +141,16 @@ Recording tell(const std::string& story) {
     const RunResult result = run(settings);
     EXPECT_FALSE(result.violation.has_value()) << result.violation->detail;
     EXPECT_EQ(result.unknown, "");
+    diary.marks.add(result.marks, result.strikes);
   }
   return recording;
+}
+
+/// In how many of those runs.
+std::uint64_t runs_with(std::string_view mark) {
+  for (const MarkSum::Line& line : diary.marks.lines())
+    if (line.name == mark) return line.runs;
+  return 0;
 }
 
 TEST(AnySystem, AHostComesLateAndGoesForGoodWhateverRestartsTheOthers) {
@@ -155,12 +165,14 @@ TEST(AnySystem, AHostComesLateAndGoesForGoodWhateverRestartsTheOthers) {
 TEST(AnySystem, TwoHostsRunCopiesOfOneFolder) {
   tell("nodes: 2 fault { kind: CLONED_FOLDER }");
   EXPECT_TRUE(diary.had_twins);
+  EXPECT_EQ(runs_with("fault.folder-is-there-twice"), 10U);
 }
 
 TEST(AnySystem, SwappedFoldersAreEachThereOnce) {
   tell("nodes: 2 fault { kind: SWAPPED_FOLDERS }");
   EXPECT_EQ(diary.starts.size(), 4U);
   EXPECT_FALSE(diary.had_twins);
+  EXPECT_EQ(runs_with("fault.folders-have-changed-places"), 10U);
 }
 
 TEST(AnySystem, ManyAnswersComeInOrderAndTheirClientLearnsHowTheyEnded) {

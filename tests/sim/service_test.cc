@@ -47,19 +47,19 @@ TEST(Service, WithoutAWordNothingIsJudged) {
 
 TEST(Service, AfterAFaultSomebodyIsServedSoon) {
   ServiceRig rig;
-  rig.plan.expect.first_ack_timeouts = 2;
+  rig.plan.service.first_ack_timeouts = 2;
   rig.fault(FaultKind::Pause, 1000, 2000);
   rig.call(900, 200);
   rig.call(1100, 500);
   EXPECT_EQ(rig.verdict(), "");
   ServiceRig late;
-  late.plan.expect.first_ack_timeouts = 2;
+  late.plan.service.first_ack_timeouts = 2;
   late.fault(FaultKind::Pause, 1000, 2000);
   late.call(900, 200);
   late.call(1100, 501);
   EXPECT_EQ(late.verdict(), oracle::kService);
   ServiceRig all;
-  all.plan.expect.first_ack_timeouts = 2;
+  all.plan.service.first_ack_timeouts = 2;
   all.fault(FaultKind::CrashAll, 1000, 2000);
   all.call(2300, 600);
   EXPECT_EQ(all.verdict(), "");
@@ -68,7 +68,7 @@ TEST(Service, AfterAFaultSomebodyIsServedSoon) {
 TEST(Service, OfSeveralDeathsOneIsHealedBeforeAnElectionTimeout) {
   for (const std::int64_t took : {240, 241}) {
     ServiceRig rig;
-    rig.plan.expect.quickest_ack_percent = 80;
+    rig.plan.service.quickest_ack_percent = 80;
     for (std::int64_t i = 1; i <= 4; ++i) {
       rig.fault(FaultKind::KillLeader, i * 3000, i * 3000 + 100);
       rig.call(i * 3000, i == 3 ? took : 700);
@@ -80,7 +80,7 @@ TEST(Service, OfSeveralDeathsOneIsHealedBeforeAnElectionTimeout) {
 TEST(Service, WhoIsAskedToLeaveHandsOver) {
   const auto verdict = [](std::int64_t next_ms, std::uint64_t asked) {
     ServiceRig rig;
-    rig.plan.expect.hand_over_percent = 50;
+    rig.plan.service.hand_over_percent = 50;
     rig.elections = {{at_ms(500), NodeId{1}}, {at_ms(next_ms), NodeId{2}}};
     rig.fault(FaultKind::Retire, 1000, 2000, asked);
     return rig.verdict();
@@ -94,7 +94,7 @@ TEST(Service, QuietCallsDoNotWaitForHeartbeats) {
   for (const bool reads : {false, true}) {
     const auto verdict = [&](int slow) {
       ServiceRig rig;
-      rig.plan.expect.quiet_p99_percent = 60;
+      rig.plan.service.quiet_p99_percent = 60;
       rig.fault(FaultKind::Pause, 30'000, 31'000);
       for (int i = 0; i < 200; ++i) rig.call(2000 + i * 10, i < slow ? 31 : 30, reads);
       // Near a fault everything may be slow.
@@ -109,7 +109,7 @@ TEST(Service, QuietCallsDoNotWaitForHeartbeats) {
 TEST(Service, ReadsDoNotWaitForDisks) {
   const auto verdict = [](int slow) {
     ServiceRig rig;
-    rig.plan.expect.reads_p99_percent = 60;
+    rig.plan.service.reads_p99_percent = 60;
     rig.fault(FaultKind::SlowDisk, 1000, 50'000);
     for (int i = 0; i < 200; ++i) rig.call(2000 + i * 10, i < slow ? 31 : 30, true);
     for (int i = 0; i < 50; ++i) rig.call(2000 + i, 1000);
@@ -122,7 +122,7 @@ TEST(Service, ReadsDoNotWaitForDisks) {
 TEST(Service, WhileAFaultStandsSomebodyIsServed) {
   for (const bool is_silent : {false, true}) {
     ServiceRig rig;
-    rig.plan.expect.longest_silence_timeouts = 4;
+    rig.plan.service.longest_silence_timeouts = 4;
     rig.fault(FaultKind::Crash, 1000, 50'000);
     for (std::int64_t at = 1000; at < 60'000; at += 1000)
       if (!is_silent || at != 30'000) rig.call(at, 0);
@@ -133,7 +133,7 @@ TEST(Service, WhileAFaultStandsSomebodyIsServed) {
 TEST(Service, OneBadDiskStopsNoChanges) {
   const auto verdict = [](FaultKind kind, std::uint64_t host, std::int64_t longest_ms) {
     ServiceRig rig;
-    rig.plan.expect.bad_disk_percent = 100;
+    rig.plan.service.bad_disk_percent = 100;
     rig.fault(kind, 5000, 8000, host);
     // Reads need no disk: they show nothing.
     for (std::int64_t at = 5000; at < 8000; at += 10) rig.call(at, 0, true);
@@ -160,8 +160,8 @@ machine::Outcome lock_refused(ErrorCode code) { return std::unexpected(Error{cod
 /// Somebody takes the lock at 2 s, and somebody else stands in line for it from 3 s on.
 struct LockRig : ServiceRig {
   explicit LockRig(Duration lease) {
-    plan.expect.lock_turn_percent = 50;
-    plan.expect.lock_news_percent = 50;
+    plan.service.lock_turn_percent = 50;
+    plan.service.lock_news_percent = 50;
     ask(1999, 1, take(lease, {}), locked(1));
     ask(2999, 1, take(seconds(1), seconds(50)), machine::InLine{2});
   }

@@ -60,8 +60,8 @@ class Judge {
   Judge(const ServiceSeen& seen, Findings& findings)
       : findings_(&findings), locks_(claims_told(seen.chronicle)) {
     const Duration heartbeat = seen.plan.options.raft.heartbeat_interval;
-    turn_max_ = nanoseconds(heartbeat.ns / 100 * seen.plan.expect.lock_turn_percent);
-    news_max_ = nanoseconds(heartbeat.ns / 100 * seen.plan.expect.lock_news_percent);
+    turn_max_ = nanoseconds(heartbeat.ns / 100 * seen.plan.service.lock_turn_percent);
+    news_max_ = nanoseconds(heartbeat.ns / 100 * seen.plan.service.lock_news_percent);
   }
 
   void look_at(const CallRecord& call) const {

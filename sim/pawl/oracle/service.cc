@@ -31,7 +31,7 @@ std::optional<Duration> first_ack_after(const Chronicle& chronicle, SimTime begi
 
 void judge_first_acks(const ServiceSeen& seen, Findings& findings) {
   constexpr std::uint64_t kSeveral = 4;
-  const ExpectPlan& expect = seen.plan.expect;
+  const ServiceLevels& expect = seen.plan.service;
   const Duration timeout = seen.plan.options.raft.election_timeout;
   std::uint64_t kills = 0;
   Duration quickest{INT64_MAX};
@@ -61,7 +61,7 @@ void judge_first_acks(const ServiceSeen& seen, Findings& findings) {
 
 void judge_hand_overs(const ServiceSeen& seen, Findings& findings) {
   const Duration timeout = seen.plan.options.raft.election_timeout;
-  const Duration most = nanoseconds(timeout.ns / 100 * seen.plan.expect.hand_over_percent);
+  const Duration most = nanoseconds(timeout.ns / 100 * seen.plan.service.hand_over_percent);
   for (const Occurrence& fault : seen.faults) {
     if (fault.kind != FaultKind::Retire || fault.ended >= seen.faults_ended) continue;
     const auto next = std::find_if(seen.elections.begin(), seen.elections.end(),
@@ -107,8 +107,8 @@ void judge_quiet(const ServiceSeen& seen, Findings& findings) {
   for (const CallRecord& call : seen.chronicle.calls())
     if (call.is_ok() && is_quiet(seen, call))
       (call.request() != nullptr ? requests : reads).push_back(call.ended - call.started);
-  judge_p99(seen, "requests in quiet", requests, seen.plan.expect.quiet_p99_percent, findings);
-  judge_p99(seen, "reads in quiet", reads, seen.plan.expect.quiet_p99_percent, findings);
+  judge_p99(seen, "requests in quiet", requests, seen.plan.service.quiet_p99_percent, findings);
+  judge_p99(seen, "reads in quiet", reads, seen.plan.service.quiet_p99_percent, findings);
 }
 
 /// The calls that were acknowledged between the first fault and the last.
@@ -124,11 +124,11 @@ void judge_reads(const ServiceSeen& seen, Findings& findings) {
   std::vector<Duration> reads;
   for (const CallRecord* call : served_under_faults(seen))
     if (call->request() == nullptr) reads.push_back(call->ended - call->started);
-  judge_p99(seen, "reads", reads, seen.plan.expect.reads_p99_percent, findings);
+  judge_p99(seen, "reads", reads, seen.plan.service.reads_p99_percent, findings);
 }
 
 void judge_silence(const ServiceSeen& seen, Findings& findings) {
-  const Duration most = seen.plan.options.raft.election_timeout * seen.plan.expect.longest_silence_timeouts;
+  const Duration most = seen.plan.options.raft.election_timeout * seen.plan.service.longest_silence_timeouts;
   std::vector<SimTime> ends;
   for (const CallRecord* call : served_under_faults(seen)) ends.push_back(call->ended);
   ends.push_back(seen.faults_ended);
@@ -151,7 +151,7 @@ bool is_of_a_disk(FaultKind kind) {
 /// Reads need no disk, so changes alone show what a bad one costs.
 void judge_bad_disks(const ServiceSeen& seen, Findings& findings) {
   const Duration timeout = seen.plan.options.raft.election_timeout;
-  const Duration most = nanoseconds(timeout.ns / 100 * seen.plan.expect.bad_disk_percent);
+  const Duration most = nanoseconds(timeout.ns / 100 * seen.plan.service.bad_disk_percent);
   std::vector<SimTime> changes;
   for (const CallRecord& call : seen.chronicle.calls())
     if (call.is_ok() && call.request() != nullptr) changes.push_back(call.ended);
@@ -177,7 +177,7 @@ void judge_bad_disks(const ServiceSeen& seen, Findings& findings) {
 }  // namespace
 
 void judge_service(const ServiceSeen& seen, Findings& findings) {
-  const ExpectPlan& expect = seen.plan.expect;
+  const ServiceLevels& expect = seen.plan.service;
   if (!findings.is_clean()) return;
   if (expect.first_ack_timeouts != 0 || expect.quickest_ack_percent != 0) judge_first_acks(seen, findings);
   if (expect.hand_over_percent != 0) judge_hand_overs(seen, findings);

@@ -123,6 +123,8 @@ void draw_outer_limits(const proto::Cluster& cluster, Stream& choices, Plan& pla
                    plan.options.request_limits.lease_min);
   knobs.draw_limit("await_max", cluster.has_await_max_ms(), cluster.await_max_ms(), plan.options.await_max);
   knobs.draw_limit("rows_age", cluster.has_rows_age_ms(), cluster.rows_age_ms(), plan.options.rows_age);
+  knobs.draw_limit("disk_hangs", cluster.has_disk_hangs_ms(), cluster.disk_hangs_ms(),
+                   plan.options.disk.hangs);
   knobs.draw_limit("terms_ahead", cluster.has_terms_ahead_max(), cluster.terms_ahead_max(),
                    plan.options.raft.terms_ahead_max);
   knobs.draw_limit("frame_bytes", cluster.has_frame_bytes_max(), cluster.frame_bytes_max(),
@@ -164,8 +166,11 @@ ExpectPlan expect_of(const proto::Expect& expect) {
                      {"changes", expect.changes_min()}},
           .faults_min = expect.faults_min(),
           .judges = expect.judges(),
-          .one_leader_only = expect.one_leader_only(),
-          .first_ack_timeouts = expect.first_ack_timeouts(),
+          .one_leader_only = expect.one_leader_only()};
+}
+
+ServiceLevels service_of(const proto::Expect& expect) {
+  return {.first_ack_timeouts = expect.first_ack_timeouts(),
           .quickest_ack_percent = expect.quickest_ack_percent(),
           .hand_over_percent = expect.hand_over_percent() + std::int64_t{100} * expect.hand_over_timeouts(),
           .quiet_p99_percent = expect.quiet_p99_percent(),
@@ -234,6 +239,7 @@ Plan Scenario::draw(Stream& choices) const {
   draw_node(cluster, choices, plan.options);
   draw_request_limits(cluster, choices, plan.options.request_limits);
   plan.goes_through_bytes = choices.chance("bytes", std::uint64_t{cluster.bytes_percent()} * 10'000);
+  if (plan.goes_through_bytes) plan.idle_groups = choices.choose("idle_groups", 3, 0);
   Knobs(cluster, choices)
       .draw_limit("cached_bytes", cluster.has_cached_bytes_max(), cluster.cached_bytes_max(),
                   plan.cached_bytes_max);
@@ -269,6 +275,7 @@ Plan Scenario::draw(Stream& choices) const {
     if (plan.beginning.index == LogIndex{}) plan.beginning = {};
   }
   plan.expect = expect_of(scenario.expect());
+  plan.service = service_of(scenario.expect());
   return plan;
 }
 

@@ -1,0 +1,61 @@
+#include "real/host/thrift.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+namespace pawl::real {
+namespace {
+
+/// Anything else is somebody's answer, a question for readers, or rare.
+bool brings_entries(const node::PeerMessage& message) {
+  const auto* inner = std::get_if<raft::Message>(&message);
+  const auto* append = inner == nullptr ? nullptr : std::get_if<raft::AppendRequest>(inner);
+  return append != nullptr && !append->entries.empty();
+}
+
+}  // namespace
+
+void Thrift::rank(std::span<const Standing> voters) {
+  for (Voter& it : voters_) it.votes = false;
+  for (const auto& [node, match] : voters) {
+    auto voter = std::ranges::find(voters_, node, &Voter::node);
+    if (voter == voters_.end()) voter = voters_.insert(voter, {.node = node});
+    voter->match = match;
+    voter->votes = true;
+  }
+  std::erase_if(voters_, [](const Voter& it) { return !it.votes && it.waiting.empty(); });
+  std::ranges::stable_sort(voters_, std::greater{}, &Voter::match);
+  const std::size_t quorum = voters.size() / 2 + 1;
+  std::size_t ahead = 0;
+  for (Voter& it : voters_) it.is_spare = it.votes && ahead++ >= quorum;
+}
+
+Thrift::Frames Thrift::pass(const node::Envelope& envelope, Frames frames, Instant now) {
+  const auto voter = std::ranges::find(voters_, envelope.to, &Voter::node);
+  if (voter == voters_.end()) return frames;
+  std::ranges::move(frames, std::back_inserter(voter->waiting));
+  const bool may_wait = voter->is_spare && std::ranges::all_of(envelope.messages, brings_entries);
+  if (may_wait && now < voter->sent_at + kPeriod) return {};
+  voter->sent_at = now;
+  return std::exchange(voter->waiting, {});
+}
+
+std::vector<Thrift::Leaving> Thrift::take_due(Instant now) {
+  std::vector<Leaving> due;
+  for (Voter& it : voters_) {
+    if (it.waiting.empty() || (it.is_spare && now < it.sent_at + kWaitMax)) continue;
+    it.sent_at = now;
+    due.push_back({it.node, std::exchange(it.waiting, {})});
+  }
+  return due;
+}
+
+Instant Thrift::wake_at() const {
+  Instant at = kNever;
+  for (const Voter& it : voters_)
+    if (!it.waiting.empty()) at = std::min(at, it.sent_at + kWaitMax);
+  return at;
+}
+
+}  // namespace pawl::real

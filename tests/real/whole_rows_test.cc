@@ -1,0 +1,114 @@
+// Goal: whatever a disk does to a bit of the rows' files, or to the length of one, a start has the rows of a
+// checkpoint that there was, with its mark, or refuses. From an earlier one it goes on by the log, or refuses
+// if that no longer reaches there (store_test.cc). Method: the rows of a history of three nodes, in two
+// flushes; each file is changed in one place, and opened as pawld does. The log has a test of its own
+// (tests/sim/whole_files_test.cc).
+//
+// Some places are tried; with PAWL_EVERY_BIT=1 all of them, which takes minutes (TMPDIR=/dev/shm spares the
+// syncs).
+
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+#include <iostream>
+#include <map>
+#include <string>
+
+#include "real/disk/folder.h"
+#include "real/disk/row_store.h"
+#include "tests/node/cluster.h"
+#include "tests/real/some_rows.h"
+#include "tests/real/temporary_folder.h"
+
+namespace pawl::real {
+namespace {
+
+class WholeRows : public testing::Test {
+ protected:
+  void SetUp() override {
+    node::Cluster cluster(3);
+    const std::uint64_t leader = cluster.elect();
+    auto rows = RowStore::open(path_, OpenMode::Create, no_failure).value();
+    checkpoints_[{}] = machine::StateMachine({}, {}).digest();
+    std::size_t written = 0;
+    for (const char* name : {"orders", "shop/refunds"}) {
+      (void)cluster.ask(
+          leader, machine::Request{"a key", machine::SequenceReserve{name, 1, machine::OnMissing::Create}});
+      cluster.settle();
+      for (; written < cluster.written(leader).size(); ++written)
+        if (const auto& changed = cluster.written(leader)[written].rows) rows.add(*changed);
+      ASSERT_TRUE(rows.flush().has_value());
+      newest_ = cluster.node(leader).status().applied;
+      checkpoints_[newest_] = cluster.node(leader).status().digest;
+    }
+    ASSERT_EQ(rows.tables().size(), 2U);
+    for (const auto& file : std::filesystem::directory_iterator(path_))
+      files_[file.path().filename()] = read_file(file.path()).value().value();
+  }
+
+  /// One of so many places is tried; a prime, so that it is every bit of a byte in turn.
+  static std::size_t stride(std::size_t usual) {
+    return std::getenv("PAWL_EVERY_BIT") != nullptr ? 1 : usual;
+  }
+
+  /// With the file `name` as `bytes`, and all others sound.
+  void try_start(const std::string& name, const std::string& bytes) {
+    const std::string path = folder_ / "copy";
+    std::filesystem::remove_all(path);
+    std::filesystem::create_directory(path);
+    for (const auto& [each, sound] : files_)
+      std::ofstream(path + "/" + each, std::ios::binary) << (each == name ? bytes : sound);
+    machine::StoredState state;
+    auto rows = RowStore::open(path, OpenMode::MustExist, [](const Failure&) {});
+    const auto mark = rows ? rows->read(state) : std::unexpected(rows.error());
+    ++starts_[name][!mark ? "refused" : mark->index == newest_ ? "whole" : "earlier"];
+    if (!mark) return;
+    ASSERT_TRUE(checkpoints_.contains(mark->index));
+    ASSERT_EQ(machine::StateMachine({}, std::move(state)).digest(), checkpoints_.at(mark->index));
+  }
+
+  void expect_tables_are_refused() {
+    for (const auto& [name, outcomes] : starts_) {
+      for (const auto& [outcome, count] : outcomes) {
+        std::cout << name << ": " << count << ' ' << outcome << '\n';
+        EXPECT_TRUE(outcome == "refused" || !name.ends_with(".sst")) << name;
+      }
+    }
+  }
+
+  TemporaryFolder folder_;
+  const std::string path_ = folder_ / "rows";
+  std::map<std::string, std::string> files_;
+  std::map<LogIndex, Digest> checkpoints_;
+  LogIndex newest_;
+  std::map<std::string, std::map<std::string, int>> starts_;
+};
+
+TEST_F(WholeRows, AreThereIfNothingIsDamaged) {
+  try_start("none", "");
+  EXPECT_EQ(starts_["none"]["whole"], 1);
+}
+
+TEST_F(WholeRows, NoFlippedBitMakesOtherRows) {
+  for (const auto& [name, sound] : files_) {
+    for (std::size_t bit = 0; bit < 8 * sound.size(); bit += stride(503)) {
+      std::string bytes = sound;
+      bytes[bit / 8] = static_cast<char>(bytes[bit / 8] ^ (1 << (bit % 8)));
+      ASSERT_NO_FATAL_FAILURE(try_start(name, bytes)) << name << ", bit " << bit;
+    }
+  }
+  expect_tables_are_refused();
+}
+
+TEST_F(WholeRows, NoShorterFileMakesOtherRows) {
+  for (const auto& [name, sound] : files_) {
+    for (std::size_t bytes = 0; bytes < sound.size(); bytes += stride(101))
+      ASSERT_NO_FATAL_FAILURE(try_start(name, sound.substr(0, bytes))) << name << " of " << bytes << " bytes";
+  }
+  expect_tables_are_refused();
+}
+
+}  // namespace
+}  // namespace pawl::real
