@@ -33,7 +33,7 @@ pawl_library(pawl_real_disk disk/disk_writer.cc disk/durable_file.cc disk/folder
 pawl_library(pawl_real_host net/acceptor.cc net/descriptors.cc host/event_text.cc offline/folder_text.cc
              offline/folder_view.cc host/host.cc net/listener.cc disk/members_file.cc peers/membership.cc base/memory.cc
              host/meter.cc offline/offline.cc host/orders.cc host/stand_in.cc host/thrift.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc
-             offline/recovery.cc base/seldom.cc healing/healer.cc healing/renewal.cc
+             offline/recovery.cc base/seldom.cc healing/healer.cc healing/outvoted.cc healing/renewal.cc
              LIBS pawl_real_disk pawl_real_config pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
 # What of the Redis edge is pure: parsing, and how answers look.
 pawl_library(pawl_real_resp_text edges/resp/commands.cc edges/resp/lease_command.cc edges/resp/lock_command.cc

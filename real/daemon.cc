@@ -24,6 +24,7 @@
 #include "real/edges/http/server.h"
 #include "real/edges/resp/server.h"
 #include "real/healing/healer.h"
+#include "real/healing/outvoted.h"
 #include "real/healing/renewal.h"
 #include "real/host/host.h"
 #include "real/net/descriptors.h"
@@ -180,6 +181,7 @@ std::string healable(const std::string& damage, const Folder& folder, const Conf
 std::expected<Folder, Failure> open_folder(const Config& config, const Log& log) {
   auto folder = Folder::open(config.data, {.cluster = config.cluster, .node = config.id});
   if (!folder) return folder;
+  if (const auto trusted = refuse_if_outvoted(*folder); !trusted) return std::unexpected(trusted.error());
   const int without_room = folder->is_new() ? kExitCannotCreate : kExitDisk;
   if (const auto room = Room::prepare(folder->path(), without_room); !room)
     return std::unexpected(room.error());
@@ -189,6 +191,24 @@ std::expected<Folder, Failure> open_folder(const Config& config, const Log& log)
     log.warn("what was damaged lies in {}: look after the disk, and remove that when this node votes again",
              folder->path_of("damaged"));
   return folder;
+}
+
+/// They are written by whoever turns the loop.
+std::vector<Scrubber::Text> texts_of(Folder& folder, Membership& membership, boost::asio::io_context& loop,
+                                     const Log& log) {
+  const auto in_loop = [&loop, log](auto write) {
+    return [&loop, log, write] {
+      boost::asio::post(loop, [log, write] {
+        if (const auto written = write(); !written) log.warn("{}", written.error().what);
+      });
+    };
+  };
+  return {{.path = folder.path_of("identity"),
+           .is_sound = [&folder](const std::string& text) { return folder.is_its_identity(text); },
+           .write_anew = in_loop([&folder] { return folder.mark_ready(); })},
+          {.path = folder.path_of("members"),
+           .is_sound = [](const std::string& text) { return read_members_file(text).has_value(); },
+           .write_anew = in_loop([&membership] { return membership.write(); })}};
 }
 
 std::expected<End, Failure> live(const Config& config, const ReadAgain& read_again, const Log& log) {
@@ -231,8 +251,7 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
   if (auto current = store->make_current(*folder); !current) return std::unexpected(current.error());
   log.info(
       "data in {}: term {}, log {} to {}, rows at {}, {} sequences, {} keys remembered; opened in {} ms, "
-      "read in "
-      "{} ms",
+      "read in {} ms",
       config.data, boot->raft.hard.term.value, boot->raft.base.index.value + 1,
       boot->raft.base.index.value + boot->raft.log.size(), boot->raft.applied.value,
       boot->state.sequences.size(), boot->state.requests.count(), in_ms(opened - began),
@@ -270,6 +289,7 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
       .life = options.life,
       .data_folder = folder->path(),
       .folder_is_current = mark,
+      .outvoted = [&folder](LogIndex index) { return mark_outvoted(*folder, index); },
       .readmits = config.readmit == Readmit::Auto};
   const auto failed = [log](const Failure& failure) { stop_at_once(log, failure); };
   // Rows were read by other threads, and are in memory in another form from here on.
@@ -320,7 +340,7 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
     found.what = healable(found.what, *folder, config, log);
     boost::asio::post(loop, [&healer, found] { healer.take(found); });
   };
-  const Scrubber scrubber(folder->log_path(), store->rows(), log,
+  const Scrubber scrubber(folder->log_path(), store->rows(), texts_of(*folder, *membership, loop, log), log,
                           std::chrono::seconds(config.numbers.scrub_seconds), tell_healer);
   serving = &host;
   host.run();

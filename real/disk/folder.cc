@@ -25,7 +25,8 @@ namespace {
 /// folders there.
 constexpr std::uint64_t kFormat = 4;
 constexpr std::uint64_t kOldestFormat = 2;
-constexpr std::size_t kTextBytesMax = 4096;
+/// Far more than the members of the largest cluster take, or the marks of the longest log.
+constexpr std::size_t kTextBytesMax = 16U << 20U;
 
 enum class State : std::uint8_t { New, Ready };
 
@@ -129,12 +130,15 @@ std::expected<std::optional<std::string>, Failure> read_file(const std::string& 
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0 && errno == ENOENT) return std::optional<std::string>{};
   if (file < 0) return std::unexpected(cannot("open", path));
-  std::array<char, kTextBytesMax> bytes;
-  const ssize_t count = ::read(file, bytes.data(), bytes.size());
+  std::string text;
+  std::array<char, 4096> bytes;
+  ssize_t count = 0;
+  while (text.size() < kTextBytesMax && (count = ::read(file, bytes.data(), bytes.size())) > 0)
+    text.append(bytes.data(), static_cast<std::size_t>(count));
   const Failure failure = cannot("read", path);
   ::close(file);
   if (count < 0) return std::unexpected(failure);
-  return std::string(bytes.data(), static_cast<std::size_t>(count));
+  return text;
 }
 
 std::expected<Folder, Failure> Folder::open(const std::string& path, Identity identity) {
@@ -240,6 +244,10 @@ std::expected<void, Failure> Folder::make_current() {
   auto written = write_durably(path_, path_ + "/identity", identity_text(identity_, State::Ready));
   if (written) is_current_ = true;
   return written;
+}
+
+bool Folder::is_its_identity(std::string_view text) const {
+  return text == identity_text(identity_, State::Ready);
 }
 
 std::expected<void, Failure> Folder::mark_ready() {

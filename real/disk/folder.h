@@ -8,6 +8,7 @@
 //   DIR/log/       the log (core/journal)
 //   DIR/rows/      the rows, in RocksDB
 //   DIR/reserve    room that is put by (room.h)
+//   DIR/outvoted   text: its rows were not those of the others (real/healing/outvoted.h)
 //   DIR/damaged/   what was here when the disk damaged it (real/healing/renewal.h)
 //
 // docs/FORMATS.md says what is in them. A folder of another cluster, another node or another format is
@@ -17,6 +18,7 @@
 #include <expected>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "core/base/ids.h"
 #include "real/base/failure.h"
@@ -69,6 +71,8 @@ class Folder {
 
   /// Log and rows stand, durably: from now on a folder without them is damaged and not new.
   std::expected<void, Failure> mark_ready();
+  /// Whether that is what the file `identity` of a current and ready folder holds. Any thread.
+  bool is_its_identity(std::string_view text) const;
 
  private:
   Folder(std::string path, Identity identity, int lock)

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/journal/batch.h"
+#include "real/disk/folder.h"
 #include "real/disk/log_store.h"
 #include "real/disk/segment_files.h"
 
@@ -33,6 +34,18 @@ constexpr std::chrono::microseconds kRestBetweenLooks(20'000);
 
 std::string unreadable_from(std::uint64_t offset) {
   return fmt::format("it cannot be read from byte {} on", offset);
+}
+
+/// What is read next of the files whose names begin so comes from the disk.
+void forget_cached(const std::string& folder, std::string_view beginning) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(folder, error), end; !error && it != end; it.increment(error)) {
+    if (!it->path().filename().string().starts_with(beginning)) continue;
+    const int file = ::open(it->path().c_str(), O_RDONLY | O_CLOEXEC);
+    if (file < 0) continue;
+    ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
+    ::close(file);
+  }
 }
 
 }  // namespace
@@ -64,10 +77,11 @@ class Scrubber::File {
 
 void Scrubber::FreeMemory::operator()(char* memory) const { std::free(memory); }
 
-Scrubber::Scrubber(std::string log_folder, const RowStore& rows, const Log& log, std::chrono::seconds every,
-                   Tell tell)
+Scrubber::Scrubber(std::string log_folder, const RowStore& rows, std::vector<Text> texts, const Log& log,
+                   std::chrono::seconds every, Tell tell)
     : log_folder_(std::move(log_folder)),
       rows_(rows),
+      texts_(std::move(texts)),
       log_(log),
       every_(every),
       tell_(std::move(tell)),
@@ -91,6 +105,7 @@ bool Scrubber::rest(std::chrono::microseconds time) {
 void Scrubber::run() {
   if (every_ == std::chrono::seconds(0)) return;
   while (rest(every_)) {
+    look_at_texts();
     look_at_log();
     look_at_rows();
     tell_(sum_up());
@@ -147,6 +162,27 @@ void Scrubber::look_at_rows() {
     // One read that fails says little.
     const bool is_suspect = damage_in(table).has_value();
     note(table.path, is_suspect ? damage_in(table) : std::nullopt, kRowsAdvice);
+  }
+  std::string wrong;
+  // The database may be replacing it just now.
+  for (int looks = 0; looks < kLooks; ++looks) {
+    forget_cached(rows_.path(), "MANIFEST");
+    forget_cached(rows_.path(), "CURRENT");
+    wrong = rows_.damage_in_manifest();
+    if (wrong.empty() || !rest(kRestBetweenLooks)) break;
+  }
+  note(rows_.path(), wrong.empty() ? std::nullopt : std::optional(Damage{wrong}), kRowsAdvice);
+}
+
+void Scrubber::look_at_texts() {
+  for (const Text& text : texts_) {
+    const std::filesystem::path path(text.path);
+    forget_cached(path.parent_path(), path.filename().string());
+    const auto found = read_file(text.path);
+    // Who removes files of a running node does not want them back.
+    if (found && (!*found || text.is_sound(**found))) continue;
+    log_.error("the disk damaged {}; this node has in memory what was there, and writes it anew", text.path);
+    text.write_anew();
   }
 }
 

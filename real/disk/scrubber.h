@@ -1,6 +1,6 @@
 #pragma once
-// Reads all that lies on the disk again and again, at a bounded rate, on a thread of its own: damage is found
-// while this node still has in memory what was damaged, and not by the start that needs it.
+// Reads all that a start needs of the disk again and again, at a bounded rate, on a thread of its own: damage
+// is found while this node still has in memory what was damaged, and not by the start that needs it.
 
 #include <chrono>
 #include <condition_variable>
@@ -13,6 +13,7 @@
 #include <string>
 #include <string_view>
 #include <thread>
+#include <vector>
 
 #include "real/base/log.h"
 #include "real/disk/row_store.h"
@@ -29,9 +30,15 @@ class Scrubber {
   };
   /// Hears after each pass, on the scrubber's thread.
   using Tell = std::function<void(Found)>;
+  /// A small file that the node can write anew from its memory. Both are called on the scrubber's thread.
+  struct Text {
+    std::string path;
+    std::function<bool(const std::string&)> is_sound;
+    std::function<void()> write_anew;
+  };
   /// A pass begins `every` so often; zero: never. `rows` must live longer.
-  Scrubber(std::string log_folder, const RowStore& rows, const Log& log, std::chrono::seconds every,
-           Tell tell);
+  Scrubber(std::string log_folder, const RowStore& rows, std::vector<Text> texts, const Log& log,
+           std::chrono::seconds every, Tell tell);
   ~Scrubber();
   Scrubber(const Scrubber&) = delete;
   Scrubber& operator=(const Scrubber&) = delete;
@@ -51,6 +58,7 @@ class Scrubber {
   Found sum_up();
   void look_at_log();
   void look_at_rows();
+  void look_at_texts();
   /// None: the file is sound.
   std::optional<Damage> damage_in(const std::string& path, std::uint64_t segment);
   std::optional<Damage> damage_in(const RowStore::Table& table);
@@ -61,6 +69,7 @@ class Scrubber {
 
   std::string log_folder_;
   const RowStore& rows_;
+  std::vector<Text> texts_;
   Log log_;
   std::chrono::seconds every_;
   Tell tell_;

@@ -1,7 +1,5 @@
 #include "real/host/host.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
@@ -43,17 +41,6 @@ std::vector<Thrift::Standing> standings(const raft::Raft& raft) {
   add(raft.options().self, raft.status().durable);
   for (const raft::Progress& follower : raft.followers()) add(follower.node(), follower.match());
   return voters;
-}
-
-Failure outvoted(const node::StateDiffers& differs) {
-  return {
-      kExitDisk,
-      fmt::format(
-          "at entry {} this node's state is not that of the other members, so it answers nothing from it; "
-          "started again it makes its state anew from its disk, and is compared again. If it ends so once "
-          "more, move its data folder away and start it with --join and the others' addresses: it gets "
-          "their state",
-          differs.index.value)};
 }
 
 }  // namespace
@@ -246,7 +233,7 @@ void Host::tell(const std::vector<node::Event>& events) {
     meter_.happened(event, now);
     const auto* inner = std::get_if<raft::Event>(&event);
     const auto* differs = std::get_if<node::StateDiffers>(&event);
-    if (differs != nullptr && differs->is_outvoted) take_failure(outvoted(*differs));
+    if (differs != nullptr && differs->is_outvoted) take_failure(settings_.outvoted(differs->index));
     const auto* lie = inner == nullptr ? nullptr : std::get_if<raft::Disbelieved>(inner);
     if (lie != nullptr && mail_ != nullptr) mail_->hang_up(lie->node, lie->what);
     const auto line = render(event, settings_.self, log_.least());

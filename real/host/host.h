@@ -76,6 +76,8 @@ struct HostSettings {
   std::string data_folder;
   /// Called once, when a folder that may have been an old copy holds all that its node has promised.
   std::function<void()> folder_is_current = nullptr;
+  /// Its state after this entry was not that of the others. Returns why the node ends.
+  std::function<Failure(LogIndex)> outvoted;
   /// Whether as leader it takes in by itself a member that has lost its folder.
   bool readmits = true;
 };

@@ -54,7 +54,7 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"disk-patience-ms", &Numbers::disk_patience_ms, 1000, 600'000,
      "a leader whose disk hangs so long hands over"},
     {"scrub-seconds", &Numbers::scrub_seconds, 0, 31'536'000,
-     "how often all that lies on the disk is read again; 0: never"},
+     "how often all that a start needs of the disk is read again; 0: never"},
 });
 
 }  // namespace pawl::real

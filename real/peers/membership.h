@@ -73,12 +73,14 @@ class Membership {
   /// Another node of the cluster says who belongs to it for certain.
   std::expected<void, Failure> hear_members(const raft::MembersSince& told);
 
+  /// Makes the file say what is known, whatever it says now. Error: kExitCannotCreate.
+  std::expected<void, Failure> write();
+
  private:
   Membership(const Folder& folder, birth::Birth birth, KnownCluster known)
       : folder_(&folder), birth_(std::move(birth)), known_(std::move(known)) {}
 
   std::expected<bool, Failure> settle();
-  std::expected<void, Failure> write();
   std::expected<void, Failure> adopt(KnownCluster next);
   std::optional<AddressBook> addresses_with_self(const raft::MembersSince& told) const;
   void look_for_removal(const raft::MembersSince& settled, KnownCluster& next) const;

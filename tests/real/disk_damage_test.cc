@@ -27,6 +27,11 @@ void flip(const std::string& path, std::streamoff at) {
   file.seekp(at).put(static_cast<char>(byte ^ 4));
 }
 
+std::string text_of(const std::string& path) {
+  std::ifstream file(path);
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
 /// The first file of the database that holds rows.
 std::string table_in(const std::string& rows) {
   for (const auto& file : std::filesystem::directory_iterator(rows))
@@ -99,6 +104,28 @@ TEST_F(Damage, WhatCannotBeReadIsNotTakenForTheEndOfItsFile) {
     std::filesystem::resize_file(data_ + "/log/000004.segment", 65536);
     EXPECT_TRUE(node.log_comes_to_hold("000004.segment (it cannot be read from byte 65536 on)"))
         << node.log();
+  });
+}
+
+TEST_F(Damage, OfWhoANodeIsIsMendedWhileItRuns) {
+  with_node(SIGTERM, [&](PawldProcess& node, RawClient& client) {
+    EXPECT_EQ(client.ask({"INCR", "a"}), ":1");
+    for (const std::string& file : {data_ + "/identity", data_ + "/members"}) {
+      const std::string sound = text_of(file);
+      flip(file, 20);
+      EXPECT_TRUE(comes_true([&] { return text_of(file) == sound; }, std::chrono::seconds(120)))
+          << node.log();
+      EXPECT_TRUE(node.log().contains("the disk damaged " + file)) << node.log();
+    }
+  });
+  with_node(SIGTERM, [](PawldProcess&, RawClient& client) { EXPECT_EQ(client.ask({"GET", "a"}), "1"); });
+}
+
+TEST_F(Damage, OfTheListOfTablesIsFoundByARunningNode) {
+  with_node(SIGKILL, [&](PawldProcess& node, RawClient&) {
+    for (const auto& file : std::filesystem::directory_iterator(data_ + "/rows"))
+      if (file.path().filename().string().starts_with("MANIFEST")) flip(file.path(), 10);
+    EXPECT_TRUE(node.log_comes_to_hold("the disk damaged " + data_ + "/rows (Corruption")) << node.log();
   });
 }
 

@@ -139,6 +139,14 @@ TEST(Folder, DamagedMembersAreRefusedAtEveryBit) {
     ASSERT_FALSE(read_members_file(damaged).has_value()) << damaged;
 }
 
+TEST(Folder, ReadsAllOfALongFile) {
+  const TemporaryFolder temporary;
+  const auto folder = Folder::open(temporary / "d", kSelf);
+  const std::string many_members(50'000, 'm');
+  ASSERT_TRUE(folder->write("members", many_members).has_value());
+  EXPECT_EQ(folder->read("members").value(), many_members);
+}
+
 TEST(Folder, AFolderOfSomethingElseIsRefused) {
   const TemporaryFolder temporary;
   write_file(temporary / "thesis.tex", "a year of work");

@@ -117,11 +117,18 @@ TEST_F(Healing, WhoseRowsAreWrongUnderRightChecksumsIsOutvotedAndDoesAsItIsTold)
         {.changes = {{machine::key_of(stray), stray}}, .applied = mark.index, .applied_time = mark.time});
   }
   start_clients(2);
-  for (const char* time : {"at first", "and once more"}) {
+  const std::string mark = folder_of(2) + "/outvoted";
+  for (const std::string time : {"at first", "without serving", "and once more"}) {
+    const auto marked_at =
+        std::filesystem::exists(mark) ? std::optional(std::filesystem::last_write_time(mark)) : std::nullopt;
+    ASSERT_EQ(marked_at.has_value(), time != "at first");
+    if (time == "and once more") std::filesystem::remove(mark);
     start(2, {});
     EXPECT_TRUE(comes_true([&] { return !nodes_[2]->is_running(); }, std::chrono::seconds(180)))
         << time << logs();
     EXPECT_EQ(nodes_[2]->wait(), 74) << time << logs();
+    EXPECT_EQ(std::filesystem::last_write_time(mark) == marked_at, time == "without serving")
+        << "compared anew";
   }
   EXPECT_TRUE(nodes_[2]->log().contains("move its data folder away and start it with --join")) << logs();
   std::filesystem::rename(folder_of(2), folder_of(2) + ".wrong");

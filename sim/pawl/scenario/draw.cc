@@ -239,7 +239,9 @@ Plan Scenario::draw(Stream& choices) const {
   draw_node(cluster, choices, plan.options);
   draw_request_limits(cluster, choices, plan.options.request_limits);
   plan.goes_through_bytes = choices.chance("bytes", std::uint64_t{cluster.bytes_percent()} * 10'000);
-  if (plan.goes_through_bytes) plan.idle_groups = choices.choose("idle_groups", 3, 0);
+  // Asked in either form, so that a run is the same in both.
+  const std::uint64_t idle_groups = choices.choose("idle_groups", 3, 0);
+  if (plan.goes_through_bytes) plan.idle_groups = idle_groups;
   Knobs(cluster, choices)
       .draw_limit("cached_bytes", cluster.has_cached_bytes_max(), cluster.cached_bytes_max(),
                   plan.cached_bytes_max);
