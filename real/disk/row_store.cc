@@ -289,11 +289,10 @@ std::vector<RowStore::Table> RowStore::tables() const {
   return tables;
 }
 
-std::string RowStore::damage_in_manifest() const {
+rocksdb::Status RowStore::read_manifest() const {
   // The one question that reads all of it and nothing else.
   std::vector<std::string> families;
-  const rocksdb::Status status = rocksdb::DB::ListColumnFamilies(store_options({}), path(), &families);
-  return status.IsCorruption() ? status.ToString() : std::string();
+  return rocksdb::DB::ListColumnFamilies(store_options({}), path(), &families);
 }
 
 std::expected<void, Failure> RowStore::write(const node::StateWrite& state) {

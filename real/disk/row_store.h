@@ -69,8 +69,8 @@ class RowStore {
   };
   /// The files that count now. Any thread.
   std::vector<Table> tables() const;
-  /// What is wrong with the files that name those; empty: nothing, or they do not answer. Any thread.
-  std::string damage_in_manifest() const;
+  /// Reads the files that name those. Any thread.
+  rocksdb::Status read_manifest() const;
   const std::string& path() const { return database_->GetName(); }
 
   /// What was written is durable. Errors as with write().

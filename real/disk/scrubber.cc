@@ -163,24 +163,32 @@ void Scrubber::look_at_rows() {
     const bool is_suspect = damage_in(table).has_value();
     note(table.path, is_suspect ? damage_in(table) : std::nullopt, kRowsAdvice);
   }
-  std::string wrong;
+  note(rows_.path(), damage_in_manifest(), kRowsAdvice);
+}
+
+std::optional<Scrubber::Damage> Scrubber::damage_in_manifest() {
+  rocksdb::Status status;
   // The database may be replacing it just now.
-  for (int looks = 0; looks < kLooks; ++looks) {
+  for (int looks = 0; looks < kLooks && rest(kRestBetweenLooks); ++looks) {
     forget_cached(rows_.path(), "MANIFEST");
     forget_cached(rows_.path(), "CURRENT");
-    wrong = rows_.damage_in_manifest();
-    if (wrong.empty() || !rest(kRestBetweenLooks)) break;
+    status = rows_.read_manifest();
+    if (status.ok()) return std::nullopt;
   }
-  note(rows_.path(), wrong.empty() ? std::nullopt : std::optional(Damage{wrong}), kRowsAdvice);
+  return Damage{.where = status.ToString(), .was_read = status.IsCorruption()};
 }
 
 void Scrubber::look_at_texts() {
   for (const Text& text : texts_) {
     const std::filesystem::path path(text.path);
-    forget_cached(path.parent_path(), path.filename().string());
-    const auto found = read_file(text.path);
-    // Who removes files of a running node does not want them back.
-    if (found && (!*found || text.is_sound(**found))) continue;
+    const auto is_sound = [&] {
+      forget_cached(path.parent_path(), path.filename().string());
+      const auto found = read_file(text.path);
+      // Who removes files of a running node does not want them back.
+      return found && (!*found || text.is_sound(**found));
+    };
+    // One read that fails says little.
+    if (is_sound() || !rest(kRestBetweenLooks) || is_sound()) continue;
     log_.error("the disk damaged {}; this node has in memory what was there, and writes it anew", text.path);
     text.write_anew();
   }

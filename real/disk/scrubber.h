@@ -62,6 +62,7 @@ class Scrubber {
   /// None: the file is sound.
   std::optional<Damage> damage_in(const std::string& path, std::uint64_t segment);
   std::optional<Damage> damage_in(const RowStore::Table& table);
+  std::optional<Damage> damage_in_manifest();
   /// Says that a file is damaged, with what to do, or that it no longer is.
   void note(const std::string& path, const std::optional<Damage>& damage, std::string_view advice);
   /// False if it is to stop.

@@ -8,12 +8,13 @@ namespace {
 constexpr const char* kFile = "outvoted";
 
 Failure with_advice(const Folder& folder, std::string_view what) {
-  return {
-      kExitDisk,
-      fmt::format("{}, so it answers nothing from it; move its data folder away and start it with --join and "
-                  "the others' addresses: it gets their state. If its memory or another version was to "
-                  "blame, remove {} instead: it makes its state anew from its disk, and is compared again",
-                  what, folder.path_of(kFile))};
+  return {kExitDisk,
+          fmt::format("{}, so it answers nothing from it; move its data folder away and start it with --join "
+                      "and the others' addresses: it gets their state. If its memory or another version was "
+                      "to blame, remove {} instead: it makes its state anew from its disk, and is compared "
+                      "again. If all members ended so, nobody knows who is right: remove that file of the "
+                      "one that you trust, and go on from its folder with pawld recover",
+                      what, folder.path_of(kFile))};
 }
 
 }  // namespace

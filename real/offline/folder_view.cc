@@ -9,6 +9,7 @@
 #include "core/base/member_id.h"
 #include "core/node/command.h"
 #include "real/disk/store.h"
+#include "real/healing/outvoted.h"
 
 namespace pawl::real {
 namespace {
@@ -37,6 +38,7 @@ std::expected<FolderView, Failure> look_into(const std::string& path) {
   if (folder->is_new())
     return no_data(fmt::format(
         "{} is new: its node has not finished its first start, and nothing is lost with it", path));
+  if (const auto trusted = refuse_if_outvoted(*folder); !trusted) return std::unexpected(trusted.error());
   const auto text = folder->read("members");
   if (!text) return std::unexpected(text.error());
   auto known = read_members_file(*text);

@@ -28,7 +28,7 @@ struct FolderView {
 };
 
 /// Reads and checks everything. Errors: kExitData if it is no data folder or nothing began in it, kExitDisk
-/// if something is damaged, kExitTryLater if its node runs.
+/// if something is damaged or its node was outvoted, kExitTryLater if its node runs.
 std::expected<FolderView, Failure> look_into(const std::string& path);
 
 /// The state after the last entry of the log, whether or not that was ever committed, and its cluster time.

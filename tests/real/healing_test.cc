@@ -131,7 +131,12 @@ TEST_F(Healing, WhoseRowsAreWrongUnderRightChecksumsIsOutvotedAndDoesAsItIsTold)
         << "compared anew";
   }
   EXPECT_TRUE(nodes_[2]->log().contains("move its data folder away and start it with --join")) << logs();
-  std::filesystem::rename(folder_of(2), folder_of(2) + ".wrong");
+  const std::string wrong = folder_of(2) + ".wrong";
+  std::filesystem::rename(folder_of(2), wrong);
+  // Nor does a new cluster begin with it, unless a person says so.
+  expect_recovery("--into " + wrong + "-new " + wrong, 74, "remove that file of the one that you trust");
+  std::filesystem::remove(wrong + "/outvoted");
+  expect_recovery("--into " + wrong + "-new " + wrong, 0, "may be missing");
   start(2, {"--join", peer(1) + "," + peer(3)});
   ASSERT_TRUE(nodes_[2]->log_comes_to_hold("is a member of its cluster now")) << logs();
   expect(1, "member promote 2", 0, "votes");
