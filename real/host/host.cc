@@ -90,8 +90,11 @@ bool Host::turn() {
   if (has_left_) return false;
   gather();
   const Now now = read_clocks();
-  admit_asks(now.monotonic);
+  const bool has_asks = admit_asks(now.monotonic);
   if (!inputs_.empty() || now.monotonic >= wake_at_) step(now);
+  const raft::Status status = node_.raft().status();
+  if (has_asks) pacing_.proposed(status.last);
+  pacing_.committed(status.commit, node_.raft().is_leader());
   for (auto& [to, frames] : thrift_.take_due(now.monotonic)) mail_->send(to, std::move(frames));
   follow_members();
   for (TurnHook* hook : hooks_) hook->after_step(now.monotonic);
@@ -124,10 +127,11 @@ void Host::gather() {
   for (TurnHook* hook : hooks_) hook->before_step();
 }
 
-void Host::admit_asks(Instant now) {
-  if (asks_.empty() || pacing_.should_hold(now)) return;
+bool Host::admit_asks(Instant now) {
+  if (asks_.empty() || pacing_.should_hold(now)) return false;
   for (node::FromClient& each : asks_) inputs_.emplace_back(std::move(each));
   asks_.clear();
+  return true;
 }
 
 void Host::empty_inbox() {

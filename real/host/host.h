@@ -146,7 +146,7 @@ class Host final : public Edge {
 
   bool turn();
   void gather();
-  void admit_asks(Instant now);
+  bool admit_asks(Instant now);
   void empty_inbox();
   void tell(const std::vector<node::Event>& events);
   void let_clients_in();

@@ -1,8 +1,8 @@
 #pragma once
-// When the node is given what clients ask. While one batch is being synced and another waits behind it, a
-// third would not be durable any sooner than if it joined the one that comes next: asks wait for the disk,
-// and one entry, one message and one sync serve them all. A disk that hangs holds nobody for longer than
-// kHoldMax.
+// When the node is given what clients ask. While a leader's last batch is on its way to a quorum, or one
+// write is being synced and another waits behind it, a further one would be durable little sooner than if it
+// joined the one that comes next: asks wait, and one entry, one message and one sync serve them all. A disk
+// that hangs, or members that are far away, hold nobody for longer than kHoldMax.
 
 #include <deque>
 
@@ -13,20 +13,25 @@ namespace pawl::real {
 
 class Pacing {
  public:
+  static constexpr Duration kHoldMax = milliseconds(2);
+
   /// A write that somebody waits for went to the disk, or came back from it.
   void writes(PersistSeq seq) { under_way_.push_back(seq); }
   void persisted(PersistSeq seq) {
     while (!under_way_.empty() && under_way_.front() <= seq) under_way_.pop_front();
   }
+  /// The node was given asks, and now its log ends at `last`.
+  void proposed(LogIndex last) { proposed_ = last; }
+  /// After each step.
+  void committed(LogIndex commit, bool leads) {
+    if (commit >= proposed_ || !leads) proposed_ = {};
+    if (!is_busy()) hold_until_ = kNever;
+  }
 
   /// Whether what clients ask now should wait. Asked while there is something that could wait.
   bool should_hold(Instant now) {
-    if (under_way_.size() < kWritesAhead) {
-      hold_until_ = kNever;
-      return false;
-    }
     if (hold_until_ == kNever) hold_until_ = now + kHoldMax;
-    if (now < hold_until_) return true;
+    if (is_busy() && now < hold_until_) return true;
     hold_until_ = kNever;
     return false;
   }
@@ -36,9 +41,12 @@ class Pacing {
 
  private:
   static constexpr std::size_t kWritesAhead = 2;
-  static constexpr Duration kHoldMax = milliseconds(2);
+
+  bool is_busy() const { return under_way_.size() >= kWritesAhead || proposed_ > LogIndex{}; }
 
   std::deque<PersistSeq> under_way_;
+  /// 0: all is committed.
+  LogIndex proposed_;
   Instant hold_until_ = kNever;
 };
 
