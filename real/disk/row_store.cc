@@ -14,6 +14,7 @@
 #include "core/machine/slot.h"
 #include "real/disk/row_keys.h"
 #include "real/disk/store_options.h"
+#include "real/disk/table_check.h"
 
 namespace pawl::real {
 namespace {
@@ -77,6 +78,9 @@ std::expected<RowStore, Failure> RowStore::open(const std::string& path, OpenMod
   rocksdb::Options options = store_options(std::move(background_failure));
   options.create_if_missing = mode == OpenMode::Create;
   options.error_if_exists = mode == OpenMode::Create;
+  if (mode != OpenMode::Create) {
+    if (auto sound = check_tables(path); !sound) return std::unexpected(sound.error());
+  }
   if (mode == OpenMode::MustExist) drop_empty_logs(path);
   // A start has something better to do with the disk and the processor, until read() is done.
   options.disable_auto_compactions = mode == OpenMode::MustExist;
@@ -111,9 +115,6 @@ std::expected<wire::AppliedMark, Failure> RowStore::read(machine::StoredState& s
   const auto applied = read_mark();
   if (!applied) return applied;
   is_second_range_ = applied->is_second_range;
-  // Every byte of its files, those that no row needs included: a later compaction would read them.
-  auto files =
-      std::async(std::launch::async, [&] { return database_->VerifyFileChecksums(rocksdb::ReadOptions()); });
   // There may be millions of rows. Two threads read half of them each.
   const std::string middle = middle_of_rows();
   machine::StoredState second_half;
@@ -123,7 +124,6 @@ std::expected<wire::AppliedMark, Failure> RowStore::read(machine::StoredState& s
   const auto first = read_rows({}, middle, state);
   const auto second = other.get();
   if (!first || !second) return std::unexpected(first ? second.error() : first.error());
-  if (const rocksdb::Status sound = files.get(); !sound.ok()) return std::unexpected(damaged(sound));
   state.add(std::move(second_half));
   // That changes files, even of a database which was opened to be read.
   if (!only_looks_)

@@ -102,6 +102,19 @@ TEST_F(WholeRows, NoFlippedBitMakesOtherRows) {
   expect_tables_are_refused();
 }
 
+/// RocksDB takes the properties apart unchecked, and the highest bit of their last word says how.
+TEST_F(WholeRows, NoHighBitAtTheEndOfATableAbortsAStart) {
+  for (const auto& [name, sound] : files_) {
+    if (!name.ends_with(".sst")) continue;
+    for (std::size_t at = sound.size() - 200; at < sound.size(); ++at) {
+      std::string bytes = sound;
+      bytes[at] = static_cast<char>(bytes[at] ^ 0x80);
+      ASSERT_NO_FATAL_FAILURE(try_start(name, bytes)) << name << ", byte " << at;
+    }
+  }
+  expect_tables_are_refused();
+}
+
 TEST_F(WholeRows, NoShorterFileMakesOtherRows) {
   for (const auto& [name, sound] : files_) {
     for (std::size_t bytes = 0; bytes < sound.size(); bytes += stride(101))

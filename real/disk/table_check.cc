@@ -1,0 +1,70 @@
+#include "real/disk/table_check.h"
+
+#include <rocksdb/db.h>
+#include <rocksdb/env.h>
+#include <rocksdb/file_checksum.h>
+
+#include <algorithm>
+#include <atomic>
+#include <future>
+#include <memory>
+#include <vector>
+
+#include "real/disk/row_keys.h"
+#include "real/disk/store_options.h"
+
+namespace pawl::real {
+namespace {
+
+using Table = rocksdb::LiveFileMetaData;
+
+/// As the manifest has them. The database is made to look for them where none is, and not to mind.
+std::vector<Table> tables_named_in(const std::string& path) {
+  rocksdb::Options options = store_options([](const Failure&) {});
+  options.db_paths.emplace_back(path + "/nowhere", UINT64_MAX);
+  options.paranoid_checks = false;
+  options.skip_stats_update_on_db_open = true;
+  rocksdb::DB* opened = nullptr;
+  if (!rocksdb::DB::OpenForReadOnly(options, path, &opened).ok()) return {};
+  const std::unique_ptr<rocksdb::DB> database(opened);
+  std::vector<Table> tables;
+  database->GetLiveFilesMetaData(&tables);
+  return tables;
+}
+
+rocksdb::Status check_table(const std::string& file, const std::string& wanted) {
+  std::unique_ptr<rocksdb::SequentialFile> bytes;
+  if (rocksdb::Env::Default()->FileExists(file).IsNotFound()) return {};
+  if (auto opened = rocksdb::Env::Default()->NewSequentialFile(file, &bytes, {}); !opened.ok()) return opened;
+  const auto checksum = rocksdb::GetFileChecksumGenCrc32cFactory()->CreateFileChecksumGenerator({});
+  std::string buffer(256U << 10U, '\0');
+  rocksdb::Slice piece;
+  do {
+    if (auto read = bytes->Read(buffer.size(), &piece, buffer.data()); !read.ok()) return read;
+    checksum->Update(piece.data(), piece.size());
+  } while (!piece.empty());
+  checksum->Finalize();
+  if (checksum->GetChecksum() == wanted) return {};
+  return rocksdb::Status::Corruption(file, "its checksum does not fit");
+}
+
+}  // namespace
+
+std::expected<void, Failure> check_tables(const std::string& path) {
+  std::vector<Table> tables = tables_named_in(path);
+  // Two threads take them in turn, and end at about the same time.
+  std::ranges::sort(tables, std::greater{}, &Table::size);
+  std::atomic<std::size_t> next = 0;
+  const auto check_some = [&] {
+    rocksdb::Status status;
+    for (std::size_t i = next++; status.ok() && i < tables.size(); i = next++)
+      status = check_table(path + tables[i].name, tables[i].file_checksum);
+    return status;
+  };
+  auto other = std::async(std::launch::async, check_some);
+  for (const rocksdb::Status& status : {check_some(), other.get()})
+    if (!status.ok()) return std::unexpected(row_keys::damaged(status));
+  return {};
+}
+
+}  // namespace pawl::real
