@@ -244,6 +244,8 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
   });
   if (!store) return heal_or_refuse(store.error(), *folder, config, log);
   const Instant opened = read_monotonic();
+  // Rows are read by two threads, put together, and then take another form in the node.
+  std::jthread giving_back = keep_giving_back_free_memory();
   auto boot = store->boot();
   if (!boot) return heal_or_refuse(boot.error(), *folder, config, log);
   if (!folder->is_current())
@@ -292,10 +294,8 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
       .outvoted = [&folder](LogIndex index) { return mark_outvoted(*folder, index); },
       .readmits = config.readmit == Readmit::Auto};
   const auto failed = [log](const Failure& failure) { stop_at_once(log, failure); };
-  // Rows were read by other threads, and are in memory in another form from here on.
-  give_back_free_memory();
   Host host(loop, settings, options, *std::move(boot), *store, log, failed);
-  give_back_free_memory();
+  giving_back.request_stop();
   log.info("listens for peers on {}", text_of(local_address(*peer_acceptor)));
   Peers peers(loop, settings, *std::move(peer_acceptor), log, *membership, host, failed);
   host.connect(peers);

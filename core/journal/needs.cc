@@ -1,6 +1,7 @@
 #include "core/journal/needs.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace pawl::journal {
 
@@ -36,7 +37,7 @@ std::vector<GroupId> Needs::by_age_of_marks() const {
   std::vector<GroupId> all;
   all.reserve(groups_.size());
   for (const auto& [id, group] : groups_) all.push_back(id);
-  std::ranges::stable_sort(all, {}, [&](GroupId id) { return groups_.at(id).marks_in(); });
+  std::ranges::sort(all, {}, [&](GroupId id) { return std::pair(groups_.at(id).marks_in(), id); });
   return all;
 }
 

@@ -3,6 +3,7 @@
 #include <malloc.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <cstddef>
 #include <fstream>
 
@@ -26,6 +27,14 @@ void give_back_free_memory() {
   }
   // 4096: all arenas.
   mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
+}
+
+std::jthread keep_giving_back_free_memory() {
+  return std::jthread([](const std::stop_token& stop) {
+    for (; !stop.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(5)))
+      give_back_free_memory();
+    give_back_free_memory();
+  });
 }
 
 }  // namespace pawl::real

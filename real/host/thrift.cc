@@ -25,7 +25,10 @@ void Thrift::rank(std::span<const Standing> voters) {
     voter->votes = true;
   }
   std::erase_if(voters_, [](const Voter& it) { return !it.votes && it.waiting.empty(); });
-  std::ranges::stable_sort(voters_, std::greater{}, &Voter::match);
+  // By insertion: they are few and mostly in order, and equal ones keep theirs.
+  for (auto it = voters_.begin(); it != voters_.end(); ++it)
+    std::rotate(std::ranges::upper_bound(voters_.begin(), it, it->match, std::greater{}, &Voter::match), it,
+                it + 1);
   const std::size_t quorum = voters.size() / 2 + 1;
   std::size_t ahead = 0;
   for (Voter& it : voters_) it.is_spare = it.votes && ahead++ >= quorum;
