@@ -1,7 +1,7 @@
 #pragma once
 // The client API (pawl.proto) and core types, both ways: the server reads calls and writes answers, clients
 // the other way round. Names and texts of the API are UTF-8; what is not comes to a client with U+FFFD in the
-// place of each wrong byte.
+// place of each wrong byte. Each kind of object has its part in a folder of its own.
 
 #include <expected>
 #include <string>
@@ -12,31 +12,13 @@
 #include "core/machine/operation.h"
 #include "core/node/ask.h"
 #include "core/node/effects.h"
+#include "core/wire/locks/api.h"
 #include "core/wire/pawl.pb.h"
+#include "core/wire/sequences/api.h"
 #include "core/wire/wire_error.h"
 
 namespace pawl::wire {
 
-/// A call as the node takes it. What the request leaves out has its default; limits are not looked at (the
-/// node's validate does).
-struct ApiAsk {
-  node::Ask content;
-  node::WhenNotLeader when_not_leader = node::WhenNotLeader::Refuse;
-};
-
-ApiAsk read_call(v1::CreateRequest&& request);
-ApiAsk read_call(v1::NextRequest&& request);
-ApiAsk read_call(v1::ReserveRequest&& request);
-ApiAsk read_call(v1::GetRequest&& request);
-ApiAsk read_call(v1::DeleteRequest&& request);
-ApiAsk read_call(v1::ListRequest&& request);
-ApiAsk read_call(v1::AlterRequest&& request);
-ApiAsk read_call(v1::AcquireRequest&& request);
-ApiAsk read_call(v1::RenewRequest&& request);
-ApiAsk read_call(v1::ReleaseRequest&& request);
-ApiAsk read_call(v1::GetLockRequest&& request);
-ApiAsk read_call(v1::AwaitRequest&& request);
-ApiAsk read_call(v1::ListLocksRequest&& request);
 /// Errors: a call inside that cannot stand there.
 std::expected<ApiAsk, WireError> read_call(v1::TransactRequest&& request);
 /// Errors: a call without a request, or of a later version.
@@ -63,18 +45,7 @@ enum class ApiCall : std::uint8_t {
 /// Which call it is. Errors: none, or of a later version.
 std::expected<ApiCall, WireError> kind_of(const v1::Call& call);
 
-void write_answer(const machine::Created& answer, v1::CreateReply& reply);
-void write_answer(const machine::Reserved& answer, v1::NextReply& reply);
-void write_answer(const machine::Reserved& answer, v1::ReserveReply& reply);
-void write_answer(const machine::Found& answer, v1::GetReply& reply);
-void write_answer(const machine::Deleted& answer, v1::DeleteReply& reply);
-void write_answer(const machine::Listed& answer, v1::ListReply& reply);
-void write_answer(const machine::Found& answer, v1::AlterReply& reply);
 void write_answer(const machine::Transacted& answer, v1::TransactReply& reply);
-/// Whether it is held, or its caller stands in line.
-void write_answer(const machine::Answer& answer, v1::LockReply& reply);
-void write_answer(const machine::Released& answer, v1::ReleaseReply& reply);
-void write_answer(const machine::LocksListed& answer, v1::ListLocksReply& reply);
 /// The answer to a call of kind `call`; the answer's type must fit it.
 void write_answer(ApiCall call, const machine::Answer& answer, v1::Answer& reply);
 

@@ -18,35 +18,6 @@ static_assert(static_cast<int>(ErrorCode::NotLeader) + 1 == v1::NOT_LEADER);
 static_assert(static_cast<int>(ErrorCode::Fenced) + 1 == v1::FENCED);
 static_assert(v1::ErrorCode_MAX == kErrorCodeCount);
 
-void write_sequence(const machine::Sequence& from, v1::Sequence& to) {
-  to.set_name(to_utf8(from.name));
-  to.set_initial(from.parameters.initial);
-  to.set_increment(from.parameters.increment);
-  if (from.parameters.min) to.set_min(*from.parameters.min);
-  if (from.parameters.max) to.set_max(*from.parameters.max);
-  to.set_cycle(from.parameters.cycle);
-  to.set_current(from.current);
-  to.set_revision(from.revision);
-  to.set_incarnation(from.incarnation);
-  to.set_follows_clock(from.parameters.follows_clock);
-}
-
-machine::Sequence read_sequence(const v1::Sequence& from) {
-  machine::Sequence sequence{.name = from.name(),
-                             .parameters = {.initial = from.initial(),
-                                            .increment = from.increment(),
-                                            .min = std::nullopt,
-                                            .max = std::nullopt,
-                                            .cycle = from.cycle(),
-                                            .follows_clock = from.follows_clock()},
-                             .current = from.current(),
-                             .revision = from.revision(),
-                             .incarnation = from.incarnation()};
-  if (from.has_min()) sequence.parameters.min = from.min();
-  if (from.has_max()) sequence.parameters.max = from.max();
-  return sequence;
-}
-
 v1::Certainty write_certainty(Certainty from) {
   switch (from) {
     case Certainty::DidNotHappen: return v1::DID_NOT_HAPPEN;
@@ -63,91 +34,7 @@ const Part& part_of(const machine::Answer& answer) {
   return *part;
 }
 
-machine::Answer read_next(const v1::NextReply& next) {
-  return machine::Reserved{.first = next.value(),
-                           .last = next.value(),
-                           .count = 1,
-                           .increment = 1,
-                           .revision = next.revision(),
-                           .incarnation = next.incarnation()};
-}
-
-machine::Answer read_reserve(const v1::ReserveReply& reserve) {
-  return machine::Reserved{.first = reserve.first(),
-                           .last = reserve.last(),
-                           .count = reserve.count(),
-                           .increment = reserve.increment(),
-                           .revision = reserve.revision(),
-                           .incarnation = reserve.incarnation()};
-}
-
-machine::Lock read_lock(const v1::Lock& from) {
-  machine::Lock lock{.name = from.name(),
-                     .owner = from.owner(),
-                     .token = from.token(),
-                     .lease = milliseconds(from.lease_ms()),
-                     .ends = {},
-                     .holders_max = std::max(from.holders_max(), 1U)};
-  if (from.has_session())
-    lock.session = machine::Guard{.lock = from.session().lock(), .token = from.session().token()};
-  return lock;
-}
-
-void write_lock(const machine::Lock& lock, v1::Lock& to) {
-  to.set_name(to_utf8(lock.name));
-  to.set_owner(to_utf8(lock.owner));
-  to.set_token(lock.token);
-  to.set_lease_ms(lock.lease.ns / milliseconds(1).ns);
-  to.set_holders_max(static_cast<std::uint32_t>(lock.holders_max));
-  if (!lock.session) return;
-  to.mutable_session()->set_lock(to_utf8(lock.session->lock));
-  to.mutable_session()->set_token(lock.session->token);
-}
-
-machine::Answer read_locks(const v1::ListLocksReply& from) {
-  machine::LocksListed listed{.claims = {}, .more = from.more()};
-  for (const v1::Claim& claim : from.claims())
-    listed.claims.push_back({.lock = read_lock(claim.lock()), .holds = !claim.in_line()});
-  return listed;
-}
-
-machine::Answer read_list(const v1::ListReply& list) {
-  machine::Listed listed{.sequences = {}, .more = list.more()};
-  for (const v1::Sequence& sequence : list.sequences()) {
-    listed.sequences.push_back(read_sequence(sequence));
-  }
-  return listed;
-}
-
 }  // namespace
-
-void write_answer(const machine::Created& answer, v1::CreateReply& reply) {
-  write_sequence(answer.sequence, *reply.mutable_sequence());
-  reply.set_is_new(answer.is_new);
-}
-
-void write_answer(const machine::Reserved& answer, v1::NextReply& reply) {
-  reply.set_value(answer.last);
-  reply.set_revision(answer.revision);
-  reply.set_incarnation(answer.incarnation);
-}
-
-void write_answer(const machine::Reserved& answer, v1::ReserveReply& reply) {
-  reply.set_first(answer.first);
-  reply.set_last(answer.last);
-  reply.set_count(answer.count);
-  reply.set_increment(answer.increment);
-  reply.set_revision(answer.revision);
-  reply.set_incarnation(answer.incarnation);
-}
-
-void write_answer(const machine::Found& answer, v1::GetReply& reply) {
-  write_sequence(answer.sequence, *reply.mutable_sequence());
-}
-
-void write_answer(const machine::Found& answer, v1::AlterReply& reply) {
-  write_sequence(answer.sequence, *reply.mutable_sequence());
-}
 
 void write_answer(const machine::Transacted& answer, v1::TransactReply& reply) {
   for (const machine::StepAnswer& each : answer.answers) {
@@ -165,40 +52,6 @@ void write_answer(const machine::Transacted& answer, v1::TransactReply& reply) {
                each);
   }
 }
-
-void write_answer(const machine::Deleted& answer, v1::DeleteReply& reply) {
-  reply.set_incarnation(answer.incarnation);
-}
-
-void write_answer(const machine::Listed& answer, v1::ListReply& reply) {
-  for (const machine::Sequence& sequence : answer.sequences) {
-    write_sequence(sequence, *reply.add_sequences());
-  }
-  reply.set_more(answer.more);
-}
-
-void write_answer(const machine::Answer& answer, v1::LockReply& reply) {
-  v1::Lock& to = *reply.mutable_lock();
-  if (const auto* in_line = std::get_if<machine::InLine>(&answer)) {
-    to.set_token(in_line->token);
-    reply.set_in_line(true);
-    return;
-  }
-  const auto& locked = part_of<machine::Locked>(answer);
-  write_lock(locked.lock, to);
-  to.set_left_ms(locked.left.ns / milliseconds(1).ns);
-}
-
-void write_answer(const machine::LocksListed& answer, v1::ListLocksReply& reply) {
-  for (const machine::ListedClaim& claim : answer.claims) {
-    v1::Claim& one = *reply.add_claims();
-    write_lock(claim.lock, *one.mutable_lock());
-    one.set_in_line(!claim.holds);
-  }
-  reply.set_more(answer.more);
-}
-
-void write_answer(const machine::Released& answer, v1::ReleaseReply& reply) { reply.set_token(answer.token); }
 
 void write_answer(ApiCall call, const machine::Answer& answer, v1::Answer& reply) {
   switch (call) {

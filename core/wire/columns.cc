@@ -12,8 +12,9 @@
 #include "core/base/limits.h"
 #include "core/base/overloaded.h"
 #include "core/wire/entry.h"
-#include "core/wire/locks.h"
+#include "core/wire/locks/operations.h"
 #include "core/wire/operations.h"
+#include "core/wire/sequences/operations.h"
 
 namespace pawl::wire {
 namespace {

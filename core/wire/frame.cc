@@ -101,6 +101,7 @@ std::string encode_greeting(FrameOrigin origin, const Greeting& greeting) {
   to.set_peer_address(greeting.peer_address);
   to.set_is_joining(greeting.is_joining);
   to.set_was_member(greeting.was_member);
+  to.set_receiver(greeting.receiver.value);
   to.set_hears_receiver(greeting.hears_receiver);
   to.set_is_damaged(greeting.health.is_damaged);
   to.set_spared(greeting.health.spared.value);
@@ -195,7 +196,8 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
                     .hears_receiver = from.hears_receiver(),
                     .health = {.is_damaged = from.is_damaged(),
                                .has_damaged_rows = from.has_damaged_rows(),
-                               .spared = {from.spared()}}};
+                               .spared = {from.spared()}},
+                    .receiver = {from.receiver()}};
   if (from.has_members()) {
     auto members = read_members(from.members());
     if (!members) return std::unexpected(members.error());

@@ -78,6 +78,8 @@ struct Greeting {
   /// What the receiver sends to this node arrives at this very process.
   bool hears_receiver = false;
   Health health{};
+  /// The node that it takes the receiver for; kNobody: it does not know.
+  NodeId receiver{};
   bool operator==(const Greeting&) const = default;
 };
 

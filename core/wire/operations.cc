@@ -3,7 +3,8 @@
 #include <utility>
 
 #include "core/base/overloaded.h"
-#include "core/wire/locks.h"
+#include "core/wire/locks/operations.h"
+#include "core/wire/sequences/operations.h"
 
 namespace pawl::wire {
 namespace {
@@ -12,17 +13,8 @@ namespace {
 template <class Out>
 struct OperationWriter {
   Out& to;
-  void operator()(const machine::SequenceCreate& create) const {
-    proto::SequenceCreate& out = *to.mutable_create();
-    out.set_name(create.name);
-    write_parameters(create.parameters, *out.mutable_parameters());
-  }
-  void operator()(const machine::SequenceReserve& reserve) const {
-    proto::SequenceReserve& out = *to.mutable_reserve();
-    out.set_name(reserve.name);
-    out.set_count(reserve.count);
-    out.set_on_missing(write_on_missing(reserve.on_missing));
-  }
+  void operator()(const machine::SequenceCreate& it) const { write_create(it, *to.mutable_create()); }
+  void operator()(const machine::SequenceReserve& it) const { write_reserve(it, *to.mutable_reserve()); }
   void operator()(const machine::SequenceDelete& gone) const { to.mutable_delete_()->set_name(gone.name); }
   void operator()(const machine::SequenceAlter& alter) const {
     write_alter(alter, *to.mutable_alter());
@@ -44,19 +36,6 @@ void write_request(const machine::Request& from, proto::Request& to) {
   if (from.key) to.set_key(*from.key);
   if (from.guard) write_guard(*from.guard, *to.mutable_guard());
   std::visit(OperationWriter{to}, from.operation);
-}
-
-std::expected<machine::SequenceCreate, WireError> read_create(proto::SequenceCreate& from) {
-  if (!from.has_parameters()) return wrong("SequenceCreate.parameters is missing");
-  return machine::SequenceCreate{.name = std::move(*from.mutable_name()),
-                                 .parameters = read_parameters(from.parameters())};
-}
-
-std::expected<machine::SequenceReserve, WireError> read_reserve(proto::SequenceReserve& from) {
-  const auto on_missing = read_on_missing(from.on_missing());
-  if (!on_missing) return std::unexpected(on_missing.error());
-  return machine::SequenceReserve{
-      .name = std::move(*from.mutable_name()), .count = from.count(), .on_missing = *on_missing};
 }
 
 machine::SequenceAlter read_named_alter(proto::SequenceAlter& from) {
@@ -104,107 +83,30 @@ std::expected<machine::Request, WireError> read_request(proto::Request& from) {
   return request;
 }
 
-void write_query(const machine::Query& from, proto::Query& to) {
+void write_any_query(const machine::Query& from, proto::Query& to) {
   std::visit(Overloaded{
                  [&](const machine::SequenceGet& get) { to.mutable_get()->set_name(get.name); },
-                 [&](const machine::SequenceList& list) {
-                   proto::SequenceList& out = *to.mutable_list();
-                   out.set_prefix(list.prefix);
-                   if (list.after) out.set_after(*list.after);
-                   out.set_limit(list.limit);
-                 },
-                 [&](const machine::LockGet& get) {
-                   to.mutable_lock()->set_name(get.name);
-                   if (!get.seen) return;
-                   to.mutable_lock()->mutable_seen()->set_token(get.seen->token);
-                   to.mutable_lock()->mutable_seen()->set_owner(get.seen->owner);
-                 },
-                 [&](const machine::LockAwait& await) {
-                   to.mutable_await()->set_name(await.name);
-                   to.mutable_await()->set_token(await.token);
-                 },
-                 [&](const machine::LockList& list) {
-                   proto::LockList& out = *to.mutable_locks();
-                   out.set_prefix(list.prefix);
-                   out.set_after(list.after);
-                   out.set_after_token(list.after_token);
-                   out.set_limit(list.limit);
-                 },
+                 [&](const machine::SequenceList& it) { write_query(it, *to.mutable_list()); },
+                 [&](const machine::LockGet& it) { write_query(it, *to.mutable_lock()); },
+                 [&](const machine::LockAwait& it) { write_query(it, *to.mutable_await()); },
+                 [&](const machine::LockList& it) { write_query(it, *to.mutable_locks()); },
              },
              from);
 }
 
-std::expected<machine::Query, WireError> read_query(proto::Query& from) {
+std::expected<machine::Query, WireError> read_any_query(proto::Query& from) {
   switch (from.query_case()) {
     case proto::Query::kGet: return machine::SequenceGet{std::move(*from.mutable_get()->mutable_name())};
-    case proto::Query::kList: {
-      proto::SequenceList& list = *from.mutable_list();
-      machine::SequenceList query{
-          .prefix = std::move(*list.mutable_prefix()), .after = std::nullopt, .limit = list.limit()};
-      if (list.has_after()) query.after = std::move(*list.mutable_after());
-      return query;
-    }
-    case proto::Query::kLock: {
-      machine::LockGet get{std::move(*from.mutable_lock()->mutable_name())};
-      if (from.lock().has_seen())
-        get.seen = {.token = from.lock().seen().token(),
-                    .owner = std::move(*from.mutable_lock()->mutable_seen()->mutable_owner())};
-      return get;
-    }
-    case proto::Query::kAwait:
-      return machine::LockAwait{std::move(*from.mutable_await()->mutable_name()), from.await().token()};
-    case proto::Query::kLocks: {
-      proto::LockList& list = *from.mutable_locks();
-      return machine::LockList{.prefix = std::move(*list.mutable_prefix()),
-                               .after = std::move(*list.mutable_after()),
-                               .after_token = list.after_token(),
-                               .limit = list.limit()};
-    }
+    case proto::Query::kList: return read_query(*from.mutable_list());
+    case proto::Query::kLock: return read_query(*from.mutable_lock());
+    case proto::Query::kAwait: return read_query(*from.mutable_await());
+    case proto::Query::kLocks: return read_query(*from.mutable_locks());
     case proto::Query::QUERY_NOT_SET: break;
   }
   return wrong("Query.query is missing or of a later version");
 }
 
 }  // namespace
-
-void write_parameters(const machine::SequenceParameters& from, proto::SequenceParameters& to) {
-  to.set_initial(from.initial);
-  to.set_increment(from.increment);
-  if (from.min) to.set_min(*from.min);
-  if (from.max) to.set_max(*from.max);
-  to.set_cycle(from.cycle);
-  to.set_follows_clock(from.follows_clock);
-}
-
-machine::SequenceParameters read_parameters(const proto::SequenceParameters& from) {
-  machine::SequenceParameters parameters{.initial = from.initial(),
-                                         .increment = from.increment(),
-                                         .min = std::nullopt,
-                                         .max = std::nullopt,
-                                         .cycle = from.cycle(),
-                                         .follows_clock = from.follows_clock()};
-  if (from.has_min()) parameters.min = from.min();
-  if (from.has_max()) parameters.max = from.max();
-  return parameters;
-}
-
-void write_alter(const machine::SequenceAlter& from, proto::SequenceAlter& to) {
-  if (from.restart) to.set_restart(*from.restart);
-  if (from.increment) to.set_increment(*from.increment);
-  if (from.min) to.set_min(*from.min);
-  if (from.max) to.set_max(*from.max);
-  if (from.cycle) to.set_cycle(*from.cycle);
-}
-
-machine::SequenceAlter read_alter(const proto::SequenceAlter& from) {
-  machine::SequenceAlter alter;
-  if (from.has_restart()) alter.restart = from.restart();
-  if (from.has_increment()) alter.increment = from.increment();
-  if (from.has_min()) alter.min = from.min();
-  if (from.has_max()) alter.max = from.max();
-  if (from.has_cycle()) alter.cycle = from.cycle();
-  return alter;
-}
 
 void write_transaction(const machine::Transaction& from, proto::Transaction& to) {
   for (const machine::SequenceStands& condition : from.conditions) {
@@ -233,43 +135,10 @@ std::expected<machine::Transaction, WireError> read_transaction(proto::Transacti
   return transaction;
 }
 
-void write_sequence(const machine::Sequence& from, proto::Sequence& to) {
-  to.set_name(from.name);
-  write_parameters(from.parameters, *to.mutable_parameters());
-  to.set_current(from.current);
-  to.set_revision(from.revision);
-  to.set_incarnation(from.incarnation);
-}
-
-std::expected<machine::Sequence, WireError> read_sequence(proto::Sequence& from) {
-  if (!from.has_parameters()) return wrong("Sequence.parameters is missing");
-  return machine::Sequence{.name = std::move(*from.mutable_name()),
-                           .parameters = read_parameters(from.parameters()),
-                           .current = from.current(),
-                           .revision = from.revision(),
-                           .incarnation = from.incarnation()};
-}
-
-proto::OnMissing write_on_missing(machine::OnMissing from) {
-  switch (from) {
-    case machine::OnMissing::Refuse: return proto::ON_MISSING_REFUSE;
-    case machine::OnMissing::Create: return proto::ON_MISSING_CREATE;
-    case machine::OnMissing::CreateFollowingClock: return proto::ON_MISSING_CREATE_FOLLOWING_CLOCK;
-  }
-  std::unreachable();
-}
-
-std::expected<machine::OnMissing, WireError> read_on_missing(proto::OnMissing from) {
-  if (from == proto::ON_MISSING_REFUSE) return machine::OnMissing::Refuse;
-  if (from == proto::ON_MISSING_CREATE) return machine::OnMissing::Create;
-  if (from == proto::ON_MISSING_CREATE_FOLLOWING_CLOCK) return machine::OnMissing::CreateFollowingClock;
-  return wrong("on_missing is missing or of a later version");
-}
-
 void write_ask(const node::Ask& from, proto::Ask& to) {
   std::visit(Overloaded{
                  [&](const machine::Request& request) { write_request(request, *to.mutable_request()); },
-                 [&](const machine::Query& query) { write_query(query, *to.mutable_query()); },
+                 [&](const machine::Query& query) { write_any_query(query, *to.mutable_query()); },
              },
              from);
 }
@@ -277,7 +146,7 @@ void write_ask(const node::Ask& from, proto::Ask& to) {
 std::expected<node::Ask, WireError> read_ask(proto::Ask& from) {
   switch (from.ask_case()) {
     case proto::Ask::kRequest: return read_request(*from.mutable_request());
-    case proto::Ask::kQuery: return read_query(*from.mutable_query());
+    case proto::Ask::kQuery: return read_any_query(*from.mutable_query());
     case proto::Ask::ASK_NOT_SET: break;
   }
   return wrong("Ask.ask is missing or of a later version");

@@ -10,19 +10,6 @@
 
 namespace pawl::wire {
 
-void write_parameters(const machine::SequenceParameters& from, proto::SequenceParameters& to);
-machine::SequenceParameters read_parameters(const proto::SequenceParameters& from);
-
-void write_sequence(const machine::Sequence& from, proto::Sequence& to);
-std::expected<machine::Sequence, WireError> read_sequence(proto::Sequence& from);
-
-proto::OnMissing write_on_missing(machine::OnMissing from);
-std::expected<machine::OnMissing, WireError> read_on_missing(proto::OnMissing from);
-
-/// Without the name.
-void write_alter(const machine::SequenceAlter& from, proto::SequenceAlter& to);
-machine::SequenceAlter read_alter(const proto::SequenceAlter& from);
-
 void write_transaction(const machine::Transaction& from, proto::Transaction& to);
 std::expected<machine::Transaction, WireError> read_transaction(proto::Transaction& from);
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "core/wire/locks.h"
-#include "core/wire/operations.h"
+#include "core/wire/locks/operations.h"
+#include "core/wire/sequences/operations.h"
 
 namespace pawl::wire {
 namespace {
@@ -17,77 +17,28 @@ static_assert(proto::ErrorCode_MAX == kErrorCodeCount);
 template <class Out>
 struct AnswerWriter {
   Out& to;
-  void operator()(const machine::Created& created) const {
-    write_sequence(created.sequence, *to.mutable_created()->mutable_sequence());
-    to.mutable_created()->set_is_new(created.is_new);
-  }
-  void operator()(const machine::Reserved& reserved) const {
-    proto::Reserved& out = *to.mutable_reserved();
-    out.set_first(reserved.first);
-    out.set_last(reserved.last);
-    out.set_count(reserved.count);
-    out.set_increment(reserved.increment);
-    out.set_revision(reserved.revision);
-    out.set_incarnation(reserved.incarnation);
-  }
+  void operator()(const machine::Created& it) const { write_answer(it, *to.mutable_created()); }
+  void operator()(const machine::Reserved& it) const { write_answer(it, *to.mutable_reserved()); }
   void operator()(const machine::Deleted& deleted) const {
     to.mutable_deleted()->set_incarnation(deleted.incarnation);
   }
   void operator()(const machine::Found& found) const {
     write_sequence(found.sequence, *to.mutable_found()->mutable_sequence());
   }
-  void operator()(const machine::Locked& locked) const {
-    write_lock(locked.lock, *to.mutable_locked()->mutable_lock());
-    to.mutable_locked()->set_left_ns(locked.left.ns);
-  }
+  void operator()(const machine::Locked& it) const { write_answer(it, *to.mutable_locked()); }
   void operator()(const machine::InLine& in_line) const { to.mutable_in_line()->set_token(in_line.token); }
   void operator()(const machine::Released& released) const {
     to.mutable_released()->set_token(released.token);
   }
-  void operator()(const machine::LocksListed& listed) const {
-    proto::LocksListed& out = *to.mutable_locks();
-    for (const machine::ListedClaim& claim : listed.claims) {
-      proto::ListedClaim& one = *out.add_claims();
-      write_lock(claim.lock, *one.mutable_lock());
-      one.set_holds(claim.holds);
-    }
-    out.set_more(listed.more);
-  }
+  void operator()(const machine::LocksListed& it) const { write_answer(it, *to.mutable_locks()); }
   void operator()(const machine::Missing&) const { to.mutable_missing(); }
-  void operator()(const machine::Listed& listed) const {
-    proto::Listed& out = *to.mutable_listed();
-    for (const machine::Sequence& sequence : listed.sequences) write_sequence(sequence, *out.add_sequences());
-    out.set_more(listed.more);
-  }
+  void operator()(const machine::Listed& it) const { write_answer(it, *to.mutable_listed()); }
   void operator()(const machine::Transacted& transacted) const {
     proto::Transacted& out = *to.mutable_transacted();
     for (const machine::StepAnswer& each : transacted.answers)
       std::visit(AnswerWriter<proto::StepAnswer>{*out.add_answers()}, each);
   }
 };
-
-std::expected<machine::Created, WireError> read_created(proto::Created& from) {
-  if (!from.has_sequence()) return wrong("Created.sequence is missing");
-  auto sequence = read_sequence(*from.mutable_sequence());
-  if (!sequence) return std::unexpected(sequence.error());
-  return machine::Created{.sequence = std::move(*sequence), .is_new = from.is_new()};
-}
-
-machine::Reserved read_reserved(const proto::Reserved& from) {
-  return {.first = from.first(),
-          .last = from.last(),
-          .count = from.count(),
-          .increment = from.increment(),
-          .revision = from.revision(),
-          .incarnation = from.incarnation()};
-}
-
-std::expected<machine::Found, WireError> read_found(proto::Found& from) {
-  if (!from.has_sequence()) return wrong("Found.sequence is missing");
-  auto sequence = read_sequence(*from.mutable_sequence());
-  if (!sequence) return std::unexpected(sequence.error());
-  return machine::Found{std::move(*sequence)};
-}
 
 std::expected<machine::StepAnswer, WireError> read_step_answer(proto::StepAnswer& from) {
   switch (from.answer_case()) {
@@ -119,27 +70,6 @@ std::expected<machine::Outcome, WireError> outcome_of(std::expected<Part, WireEr
   return machine::Outcome{*std::move(part)};
 }
 
-std::expected<machine::Outcome, WireError> read_listed(proto::Listed& from) {
-  machine::Listed listed{.sequences = {}, .more = from.more()};
-  listed.sequences.reserve(static_cast<std::size_t>(from.sequences_size()));
-  for (proto::Sequence& one : *from.mutable_sequences()) {
-    auto sequence = read_sequence(one);
-    if (!sequence) return std::unexpected(sequence.error());
-    listed.sequences.push_back(std::move(*sequence));
-  }
-  return machine::Outcome{std::move(listed)};
-}
-
-std::expected<machine::Outcome, WireError> read_locks(proto::LocksListed& from) {
-  machine::LocksListed listed{.claims = {}, .more = from.more()};
-  listed.claims.reserve(static_cast<std::size_t>(from.claims_size()));
-  for (proto::ListedClaim& one : *from.mutable_claims()) {
-    if (!one.has_lock()) return wrong("ListedClaim.lock is missing");
-    listed.claims.push_back({.lock = read_lock(*one.mutable_lock()), .holds = one.holds()});
-  }
-  return machine::Outcome{std::move(listed)};
-}
-
 std::expected<machine::Outcome, WireError> read_error_of(proto::Error& from) {
   const int code = from.code();
   if (code < 1 || code > kErrorCodeCount) return wrong("Error.code is missing or of a later version");
@@ -164,15 +94,12 @@ std::expected<machine::Outcome, WireError> read_outcome(proto::Outcome& from) {
     case proto::Outcome::kDeleted:
       return machine::Outcome{machine::Deleted{.incarnation = from.deleted().incarnation()}};
     case proto::Outcome::kFound: return outcome_of(read_found(*from.mutable_found()));
-    case proto::Outcome::kListed: return read_listed(*from.mutable_listed());
+    case proto::Outcome::kListed: return outcome_of(read_listed(*from.mutable_listed()));
     case proto::Outcome::kTransacted: return read_transacted(*from.mutable_transacted());
-    case proto::Outcome::kLocked:
-      if (!from.locked().has_lock()) return wrong("Locked.lock is missing");
-      return machine::Outcome{machine::Locked{.lock = read_lock(*from.mutable_locked()->mutable_lock()),
-                                              .left = {from.locked().left_ns()}}};
+    case proto::Outcome::kLocked: return outcome_of(read_locked(*from.mutable_locked()));
     case proto::Outcome::kInLine: return machine::Outcome{machine::InLine{from.in_line().token()}};
     case proto::Outcome::kReleased: return machine::Outcome{machine::Released{from.released().token()}};
-    case proto::Outcome::kLocks: return read_locks(*from.mutable_locks());
+    case proto::Outcome::kLocks: return outcome_of(read_locks(*from.mutable_locks()));
     case proto::Outcome::kError: return read_error_of(*from.mutable_error());
     case proto::Outcome::OUTCOME_NOT_SET: break;
   }

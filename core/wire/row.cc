@@ -7,11 +7,11 @@
 #include "core/machine/slot.h"
 #include "core/wire/field_writer.h"
 #include "core/wire/fixed_width.h"
-#include "core/wire/locks.h"
-#include "core/wire/operations.h"
+#include "core/wire/locks/operations.h"
 #include "core/wire/outcomes.h"
 #include "core/wire/row.pb.h"
 #include "core/wire/rows.h"
+#include "core/wire/sequences/operations.h"
 
 namespace pawl::wire {
 namespace {

@@ -1,4 +1,4 @@
-#include "core/wire/locks.h"
+#include "core/wire/locks/operations.h"
 
 #include <utility>
 
@@ -85,6 +85,72 @@ void write_guard(const machine::Guard& from, proto::Guard& to) {
 
 machine::Guard read_guard(proto::Guard& from) {
   return {.lock = std::move(*from.mutable_lock()), .token = from.token()};
+}
+
+void write_query(const machine::LockGet& from, proto::LockGet& to) {
+  to.set_name(from.name);
+  if (!from.seen) return;
+  to.mutable_seen()->set_token(from.seen->token);
+  to.mutable_seen()->set_owner(from.seen->owner);
+}
+
+machine::LockGet read_query(proto::LockGet& from) {
+  machine::LockGet get{std::move(*from.mutable_name())};
+  if (from.has_seen())
+    get.seen = {.token = from.seen().token(), .owner = std::move(*from.mutable_seen()->mutable_owner())};
+  return get;
+}
+
+void write_query(const machine::LockAwait& from, proto::LockAwait& to) {
+  to.set_name(from.name);
+  to.set_token(from.token);
+}
+
+machine::LockAwait read_query(proto::LockAwait& from) {
+  return {std::move(*from.mutable_name()), from.token()};
+}
+
+void write_query(const machine::LockList& from, proto::LockList& to) {
+  to.set_prefix(from.prefix);
+  to.set_after(from.after);
+  to.set_after_token(from.after_token);
+  to.set_limit(from.limit);
+}
+
+machine::LockList read_query(proto::LockList& from) {
+  return {.prefix = std::move(*from.mutable_prefix()),
+          .after = std::move(*from.mutable_after()),
+          .after_token = from.after_token(),
+          .limit = from.limit()};
+}
+
+void write_answer(const machine::Locked& from, proto::Locked& to) {
+  write_lock(from.lock, *to.mutable_lock());
+  to.set_left_ns(from.left.ns);
+}
+
+std::expected<machine::Locked, WireError> read_locked(proto::Locked& from) {
+  if (!from.has_lock()) return wrong("Locked.lock is missing");
+  return machine::Locked{.lock = read_lock(*from.mutable_lock()), .left = {from.left_ns()}};
+}
+
+void write_answer(const machine::LocksListed& from, proto::LocksListed& to) {
+  for (const machine::ListedClaim& claim : from.claims) {
+    proto::ListedClaim& one = *to.add_claims();
+    write_lock(claim.lock, *one.mutable_lock());
+    one.set_holds(claim.holds);
+  }
+  to.set_more(from.more);
+}
+
+std::expected<machine::LocksListed, WireError> read_locks(proto::LocksListed& from) {
+  machine::LocksListed listed{.claims = {}, .more = from.more()};
+  listed.claims.reserve(static_cast<std::size_t>(from.claims_size()));
+  for (proto::ListedClaim& one : *from.mutable_claims()) {
+    if (!one.has_lock()) return wrong("ListedClaim.lock is missing");
+    listed.claims.push_back({.lock = read_lock(*one.mutable_lock()), .holds = one.holds()});
+  }
+  return listed;
 }
 
 }  // namespace pawl::wire
