@@ -87,6 +87,8 @@ std::vector<GroupId> Journal::pinning(std::size_t segments_max) const {
 bool Journal::carry(GroupId group, std::span<const StoredEntry> entries) {
   PAWL_CHECK(std::ranges::none_of(added_, [&](const Added& it) { return it.record.group == group; }));
   const Marks& marks = needs_.marks(group);
+  // What is left out here is gone for good.
+  PAWL_CHECK(marks.base.index.plus(entries.size()) == needs_.last_index(group));
   std::size_t bytes = bytes_of(marks);
   for (const StoredEntry& entry : entries) bytes += kRecordHeaderBytes + entry.bytes.size();
   if (!has_room(bytes - kRecordHeaderBytes)) return false;

@@ -14,6 +14,9 @@ void Needs::take(const Record& record, BatchNumber segment) {
     group.hard_in = segment;
   }
   if (record.kind == RecordKind::Reset) entries.clear();
+  if (record.kind == RecordKind::Reset || record.kind == RecordKind::Entry) group.last = index;
+  if (record.kind == RecordKind::Truncate) group.last = LogIndex{index.value - 1};
+  if (record.kind == RecordKind::Base) group.last = std::max(group.last, index);
   if (record.kind == RecordKind::Base || record.kind == RecordKind::Reset) {
     group.marks.base = {record.term, index};
     group.marks.members = record.content;

@@ -31,6 +31,8 @@ class Needs {
 
   /// Of a group that has said anything, or of group 0.
   const Marks& marks(GroupId group) const { return groups_.at(group).marks; }
+  /// Of its last entry; of its base if there is none behind that.
+  LogIndex last_index(GroupId group) const { return groups_.at(group).last; }
   /// All groups; first those whose marks lie furthest back.
   std::vector<GroupId> by_age_of_marks() const;
   /// Who needs this segment, or an older one.
@@ -46,6 +48,7 @@ class Needs {
   };
   struct Group {
     Marks marks;
+    LogIndex last;
     BatchNumber hard_in = kNowhere;
     BatchNumber base_in = kNowhere;
     /// The first one reaches beyond the base.

@@ -12,6 +12,7 @@
 #include <system_error>
 
 #include "core/machine/slot.h"
+#include "real/disk/manifest_seal.h"
 #include "real/disk/row_keys.h"
 #include "real/disk/store_options.h"
 #include "real/disk/table_check.h"
@@ -40,6 +41,24 @@ void drop_empty_logs(const std::string& path) {
     if (file->path().extension() == ".log" && file->file_size(ignored) == 0)
       std::filesystem::remove(file->path(), ignored);
   }
+}
+
+std::expected<std::unique_ptr<rocksdb::DB>, rocksdb::Status> open_proved(const rocksdb::Options& options,
+                                                                         const std::string& path,
+                                                                         OpenMode mode) {
+  if (mode != OpenMode::Create) {
+    for (const auto check : {check_seal, check_tables})
+      if (rocksdb::Status status = check(path); !status.ok()) return std::unexpected(status);
+  }
+  if (mode == OpenMode::MustExist) drop_empty_logs(path);
+  rocksdb::DB* opened = nullptr;
+  rocksdb::Status status = mode == OpenMode::Look ? rocksdb::DB::OpenForReadOnly(options, path, &opened)
+                                                  : rocksdb::DB::Open(options, path, &opened);
+  std::unique_ptr<rocksdb::DB> database(opened);
+  // It has begun a new manifest.
+  if (status.ok() && mode != OpenMode::Look) status = seal_manifest(*database);
+  if (!status.ok()) return std::unexpected(status);
+  return database;
 }
 
 /// They lie in the order in which they came, and are kept in that of the times in their keys: put into it
@@ -78,17 +97,11 @@ std::expected<RowStore, Failure> RowStore::open(const std::string& path, OpenMod
   rocksdb::Options options = store_options(std::move(background_failure));
   options.create_if_missing = mode == OpenMode::Create;
   options.error_if_exists = mode == OpenMode::Create;
-  if (mode != OpenMode::Create) {
-    if (auto sound = check_tables(path); !sound) return std::unexpected(sound.error());
-  }
-  if (mode == OpenMode::MustExist) drop_empty_logs(path);
   // A start has something better to do with the disk and the processor, until read() is done.
   options.disable_auto_compactions = mode == OpenMode::MustExist;
-  rocksdb::DB* database = nullptr;
-  const rocksdb::Status status = mode == OpenMode::Look
-                                     ? rocksdb::DB::OpenForReadOnly(options, path, &database)
-                                     : rocksdb::DB::Open(options, path, &database);
-  if (status.ok()) return RowStore(std::unique_ptr<rocksdb::DB>(database), mode == OpenMode::Look);
+  auto database = open_proved(options, path, mode);
+  if (database) return RowStore(*std::move(database), mode == OpenMode::Look);
+  const rocksdb::Status& status = database.error();
   if (mode == OpenMode::Create) {
     return std::unexpected(Failure{
         kExitCannotCreate,
@@ -208,8 +221,8 @@ void RowStore::go_on() {
 }
 
 RowStore::~RowStore() {
-  // The database flushes when it is closed. What cannot be written is in the log.
-  if (database_) static_cast<void>(write_pending());
+  // What cannot be written is in the log.
+  if (database_ && !only_looks_) static_cast<void>(flush());
 }
 
 void RowStore::add(const node::RowsWrite& rows) {
@@ -290,6 +303,7 @@ std::vector<RowStore::Table> RowStore::tables() const {
 }
 
 rocksdb::Status RowStore::read_manifest() const {
+  if (rocksdb::Status sealed = check_seal(path()); !sealed.ok()) return sealed;
   // The one question that reads all of it and nothing else.
   std::vector<std::string> families;
   return rocksdb::DB::ListColumnFamilies(store_options({}), path(), &families);
@@ -392,7 +406,8 @@ void RowStore::drop_idle_readings() {
 std::expected<void, Failure> RowStore::flush() {
   go_on();
   if (auto written = write_pending(); !written) return written;
-  const rocksdb::Status status = database_->Flush(rocksdb::FlushOptions());
+  rocksdb::Status status = database_->Flush(rocksdb::FlushOptions());
+  if (status.ok()) status = seal_manifest(*database_);
   if (!status.ok()) return std::unexpected(failed("flush its rows", status));
   return {};
 }

@@ -58,6 +58,8 @@ rocksdb::Options store_options(std::function<void(Failure)> background_failure) 
   options.bytes_per_sync = 1U << 20U;
   options.compression = rocksdb::kNoCompression;
   options.max_open_files = 256;
+  // Each flush adds to it, and reads it to seal it.
+  options.max_manifest_file_size = 256U << 10U;
 
   options.info_log = std::make_shared<Silence>();
   options.stats_dump_period_sec = 0;

@@ -6,11 +6,11 @@
 
 #include <algorithm>
 #include <atomic>
+#include <expected>
 #include <future>
 #include <memory>
 #include <vector>
 
-#include "real/disk/row_keys.h"
 #include "real/disk/store_options.h"
 
 namespace pawl::real {
@@ -19,13 +19,14 @@ namespace {
 using Table = rocksdb::LiveFileMetaData;
 
 /// As the manifest has them. The database is made to look for them where none is, and not to mind.
-std::vector<Table> tables_named_in(const std::string& path) {
+std::expected<std::vector<Table>, rocksdb::Status> tables_named_in(const std::string& path) {
   rocksdb::Options options = store_options([](const Failure&) {});
   options.db_paths.emplace_back(path + "/nowhere", UINT64_MAX);
   options.paranoid_checks = false;
   options.skip_stats_update_on_db_open = true;
   rocksdb::DB* opened = nullptr;
-  if (!rocksdb::DB::OpenForReadOnly(options, path, &opened).ok()) return {};
+  if (auto status = rocksdb::DB::OpenForReadOnly(options, path, &opened); !status.ok())
+    return std::unexpected(status);
   const std::unique_ptr<rocksdb::DB> database(opened);
   std::vector<Table> tables;
   database->GetLiveFilesMetaData(&tables);
@@ -50,8 +51,10 @@ rocksdb::Status check_table(const std::string& file, const std::string& wanted) 
 
 }  // namespace
 
-std::expected<void, Failure> check_tables(const std::string& path) {
-  std::vector<Table> tables = tables_named_in(path);
+rocksdb::Status check_tables(const std::string& path) {
+  auto named = tables_named_in(path);
+  if (!named) return named.error();
+  std::vector<Table>& tables = *named;
   // Two threads take them in turn, and end at about the same time.
   std::ranges::sort(tables, std::greater{}, &Table::size);
   std::atomic<std::size_t> next = 0;
@@ -63,7 +66,7 @@ std::expected<void, Failure> check_tables(const std::string& path) {
   };
   auto other = std::async(std::launch::async, check_some);
   for (const rocksdb::Status& status : {check_some(), other.get()})
-    if (!status.ok()) return std::unexpected(row_keys::damaged(status));
+    if (!status.ok()) return status;
   return {};
 }
 

@@ -3,15 +3,14 @@
 // which a later compaction would read; and a table's properties, which RocksDB takes apart before it looks at
 // their checksum: Debian's build aborts at some flipped bits there.
 
-#include <expected>
-#include <string>
+#include <rocksdb/status.h>
 
-#include "real/base/failure.h"
+#include <string>
 
 namespace pawl::real {
 
-/// Of the database in the folder `path`; changes nothing. Error kExitDisk: a table is damaged, or cannot be
-/// read. What is missing, or wrong with other files, is left to who opens it.
-std::expected<void, Failure> check_tables(const std::string& path);
+/// Of the database in the folder `path`; changes nothing. Errors: a table or the list of them is damaged, or
+/// cannot be read. A table that is missing is left to who opens the database.
+rocksdb::Status check_tables(const std::string& path);
 
 }  // namespace pawl::real

@@ -1,8 +1,7 @@
-// Goal: whatever a disk does to a bit of the rows' files, or to the length of one, a start has the rows of a
-// checkpoint that there was, with its mark, or refuses. From an earlier one it goes on by the log, or refuses
-// if that no longer reaches there (store_test.cc). Method: the rows of a history of three nodes, in two
-// flushes; each file is changed in one place, and opened as pawld does. The log has a test of its own
-// (tests/sim/whole_files_test.cc).
+// Goal: whatever a disk does to a bit of the rows' files, or to the length of one, a start calls it damage,
+// unless it is in a file that decides nothing. What a crash tore behind the last flush is none. Method: the
+// rows of a history of three nodes, in two flushes; each file is changed in one place, and opened as pawld
+// does. The log has a test of its own (tests/sim/whole_files_test.cc).
 //
 // Some places are tried; with PAWL_EVERY_BIT=1 all of them, which takes minutes (TMPDIR=/dev/shm spares the
 // syncs).
@@ -34,6 +33,7 @@ class WholeRows : public testing::Test {
     checkpoints_[{}] = machine::StateMachine({}, {}).digest();
     std::size_t written = 0;
     for (const char* name : {"orders", "shop/refunds"}) {
+      before_last_flush_ = files_in(path_);
       (void)cluster.ask(
           leader, machine::Request{"a key", machine::SequenceReserve{name, 1, machine::OnMissing::Create}});
       cluster.settle();
@@ -44,8 +44,18 @@ class WholeRows : public testing::Test {
       checkpoints_[newest_] = cluster.node(leader).status().digest;
     }
     ASSERT_EQ(rows.tables().size(), 2U);
-    for (const auto& file : std::filesystem::directory_iterator(path_))
-      files_[file.path().filename()] = read_file(file.path()).value().value();
+    files_ = files_in(path_);
+  }
+
+  using Files = std::map<std::string, std::string>;
+  static Files files_in(const std::string& path) {
+    Files files;
+    for (const auto& file : std::filesystem::directory_iterator(path))
+      files[file.path().filename()] = read_file(file.path()).value().value();
+    return files;
+  }
+  std::string name_beginning(std::string_view beginning) const {
+    return files_.lower_bound(std::string(beginning))->first;
   }
 
   /// One of so many places is tried; a prime, so that it is every bit of a byte in turn.
@@ -63,24 +73,28 @@ class WholeRows : public testing::Test {
     machine::StoredState state;
     auto rows = RowStore::open(path, OpenMode::MustExist, [](const Failure&) {});
     const auto mark = rows ? rows->read(state) : std::unexpected(rows.error());
-    ++starts_[name][!mark ? "refused" : mark->index == newest_ ? "whole" : "earlier"];
+    ++starts_[name][!mark ? (mark.error().what.starts_with("the rows are damaged") ? "damaged" : "refused")
+                    : mark->index == newest_ ? "whole"
+                                             : "earlier"];
     if (!mark) return;
     ASSERT_TRUE(checkpoints_.contains(mark->index));
     ASSERT_EQ(machine::StateMachine({}, std::move(state)).digest(), checkpoints_.at(mark->index));
   }
 
-  void expect_tables_are_refused() {
+  void expect_damage_is_called_so() {
     for (const auto& [name, outcomes] : starts_) {
       for (const auto& [outcome, count] : outcomes) {
         std::cout << name << ": " << count << ' ' << outcome << '\n';
-        EXPECT_TRUE(outcome == "refused" || !name.ends_with(".sst")) << name;
+        const bool decides_nothing = name == "IDENTITY" || name.starts_with("OPTIONS");
+        EXPECT_EQ(outcome, decides_nothing ? "whole" : "damaged") << name;
       }
     }
   }
 
   TemporaryFolder folder_;
   const std::string path_ = folder_ / "rows";
-  std::map<std::string, std::string> files_;
+  Files files_;
+  Files before_last_flush_;
   std::map<LogIndex, Digest> checkpoints_;
   LogIndex newest_;
   std::map<std::string, std::map<std::string, int>> starts_;
@@ -99,7 +113,7 @@ TEST_F(WholeRows, NoFlippedBitMakesOtherRows) {
       ASSERT_NO_FATAL_FAILURE(try_start(name, bytes)) << name << ", bit " << bit;
     }
   }
-  expect_tables_are_refused();
+  expect_damage_is_called_so();
 }
 
 /// RocksDB takes the properties apart unchecked, and the highest bit of their last word says how.
@@ -112,7 +126,46 @@ TEST_F(WholeRows, NoHighBitAtTheEndOfATableAbortsAStart) {
       ASSERT_NO_FATAL_FAILURE(try_start(name, bytes)) << name << ", byte " << at;
     }
   }
-  expect_tables_are_refused();
+  expect_damage_is_called_so();
+}
+
+TEST_F(WholeRows, AManifestOfAnEarlierFlushIsDamage) {
+  const std::string manifest = name_beginning("MANIFEST");
+  try_start(manifest, before_last_flush_.at(manifest));
+  expect_damage_is_called_so();
+}
+
+TEST_F(WholeRows, AFlushThatACrashToreIsNoDamage) {
+  const std::string manifest = name_beginning("MANIFEST");
+  const std::string whole = files_.at(manifest);
+  files_.erase(name_beginning("SEAL"));
+  files_.insert(*before_last_flush_.lower_bound("SEAL"));
+  for (std::size_t bytes = before_last_flush_.at(manifest).size(); bytes < whole.size(); bytes += stride(7))
+    ASSERT_NO_FATAL_FAILURE(try_start(manifest, whole.substr(0, bytes)));
+  EXPECT_EQ(starts_[manifest]["damaged"] + starts_[manifest]["refused"], 0);
+  EXPECT_GT(starts_[manifest]["earlier"], 0);
+}
+
+TEST_F(WholeRows, OfAVersionWithoutSealsAreThere) {
+  files_.erase(name_beginning("SEAL"));
+  try_start("none", "");
+  EXPECT_EQ(starts_["none"]["whole"], 1);
+}
+
+TEST_F(WholeRows, NoLaterFlushSealsDamageIn) {
+  {
+    auto rows = RowStore::open(path_, OpenMode::MustExist, no_failure).value();
+    files_ = files_in(path_);
+    EXPECT_TRUE(rows.read_manifest().ok());
+    // The length of the first record.
+    std::fstream(path_ + "/" + name_beginning("MANIFEST")).seekp(5).put('\x40');
+    rows.add({.changes = {}, .applied = newest_, .applied_time = {}, .entry_bytes = 0});
+    ASSERT_TRUE(rows.flush().has_value());
+    EXPECT_TRUE(rows.read_manifest().IsCorruption());
+  }
+  const auto again = RowStore::open(path_, OpenMode::MustExist, no_failure);
+  ASSERT_FALSE(again.has_value());
+  EXPECT_TRUE(again.error().damage.contains("MANIFEST")) << again.error().what;
 }
 
 TEST_F(WholeRows, NoShorterFileMakesOtherRows) {
@@ -120,7 +173,7 @@ TEST_F(WholeRows, NoShorterFileMakesOtherRows) {
     for (std::size_t bytes = 0; bytes < sound.size(); bytes += stride(101))
       ASSERT_NO_FATAL_FAILURE(try_start(name, sound.substr(0, bytes))) << name << " of " << bytes << " bytes";
   }
-  expect_tables_are_refused();
+  expect_damage_is_called_so();
 }
 
 }  // namespace
