@@ -35,6 +35,8 @@
 namespace pawl::real {
 namespace {
 
+constexpr std::uint64_t kMegabyte = 1U << 20U;
+
 /// The disk failed: nothing that this process believes of it may be acted on, not even by destructors.
 void stop_at_once(const Log& log, const Failure& failure) {
   log.error("{}; the node stops", failure.what);
@@ -44,7 +46,6 @@ void stop_at_once(const Log& log, const Failure& failure) {
 std::int64_t in_ms(Duration duration) { return duration.ns / milliseconds(1).ns; }
 
 node::Options node_options(const Membership& membership, const Numbers& numbers) {
-  constexpr std::uint64_t kMegabyte = 1U << 20U;
   node::Options options;
   options.raft.self = membership.own_member();
   options.raft.members = membership.configuration();
@@ -69,11 +70,25 @@ node::Options node_options(const Membership& membership, const Numbers& numbers)
 }
 
 /// The gRPC edge, unless it is switched off.
-std::expected<std::unique_ptr<api::Server>, Failure> listen_grpc_if(const std::optional<Address>& address,
+std::expected<std::unique_ptr<api::Server>, Failure> listen_grpc_if(const Config& config,
                                                                     std::size_t connections_max,
                                                                     const Log& log) {
-  if (!address) return std::unique_ptr<api::Server>{};
-  return api::Server::listen({.address = *address, .connections_max = connections_max}, log);
+  if (!config.grpc) return std::unique_ptr<api::Server>{};
+  return api::Server::listen({.address = *config.grpc,
+                              .connections_max = connections_max,
+                              .held_bytes_max = config.numbers.clients_mb * kMegabyte,
+                              .unread_max = seconds(config.numbers.unread_seconds),
+                              .idle_max = seconds(config.numbers.idle_seconds)},
+                             log);
+}
+
+resp::Server::Settings resp_settings(const Config& config, std::size_t connections_max) {
+  const Numbers& numbers = config.numbers;
+  return {.connections_max = connections_max,
+          .budget = resp::Budget(numbers.client_mb * kMegabyte, numbers.clients_mb * kMegabyte),
+          .patience = {.unread = seconds(numbers.unread_seconds), .idle = seconds(numbers.idle_seconds)},
+          .redirects = config.resp_mode == RespMode::Cluster,
+          .creates = config.resp_create};
 }
 
 /// What others are told of a port: what was said, else where it listens. An address that means "all of this
@@ -216,7 +231,8 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
   boost::asio::signal_set signals(loop, SIGTERM, SIGINT);
   boost::asio::signal_set hangups(loop, SIGHUP);
   follow_hangups(hangups, config, read_again, log);
-  const ConnectionLimits limits = share_descriptors();
+  const ConnectionLimits limits =
+      share_descriptors({.resp = config.numbers.resp_connections, .grpc = config.numbers.grpc_connections});
 
   // Listening comes first: a port that is taken is found before a folder is made.
   const Address peer =
@@ -227,7 +243,7 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
   if (!resp_acceptor) return std::unexpected(resp_acceptor.error());
   auto http_acceptor = listen_if(loop, config.http, {.clients = "HTTP clients", .flag = "--http"});
   if (!http_acceptor) return std::unexpected(http_acceptor.error());
-  auto grpc_server = listen_grpc_if(config.grpc, limits.grpc, log);
+  auto grpc_server = listen_grpc_if(config, limits.grpc, log);
   if (!grpc_server) return std::unexpected(grpc_server.error());
 
   auto folder = open_folder(config, log);
@@ -262,8 +278,9 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
   node::Options options = node_options(*membership, config.numbers);
   options.raft.may_be_old =
       config.confirm == Confirm::Always || (is_moved && config.confirm == Confirm::Moved);
-  const auto mark = [&folder, log] {
-    if (const auto marked = mark_place(*folder); !marked) log.warn("{}", marked.error().what);
+  const auto mark = [&folder, log, was_doubted = options.raft.may_be_old] {
+    if (const auto marked = mark_place(*folder); !marked) return log.warn("{}", marked.error().what);
+    if (was_doubted) log.info("its folder holds all that this node has promised, and belongs where it is");
   };
   if (!options.raft.may_be_old) {
     mark();
@@ -302,11 +319,7 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
   std::optional<resp::Server> resp_server;
   if (*resp_acceptor) {
     log.info("listens for Redis clients on {}", text_of(local_address(**resp_acceptor)));
-    resp_server.emplace(host, std::move(**resp_acceptor),
-                        resp::Server::Settings{.connections_max = limits.resp,
-                                               .redirects = config.resp_mode == RespMode::Cluster,
-                                               .creates = config.resp_create},
-                        log);
+    resp_server.emplace(host, std::move(**resp_acceptor), resp_settings(config, limits.resp), log);
     host.add(*resp_server);
   }
   std::optional<http::Server> http_server;

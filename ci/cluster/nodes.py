@@ -179,4 +179,6 @@ def leader_in(status_text):
     except json.JSONDecodeError:
         return None
     leader = status.get("leader") if isinstance(status, dict) else None
-    return leader if isinstance(leader, int) and leader > 0 else None
+    # Followers may name one that has just died.
+    says_so = leader and any(node.get("id") == leader and node.get("role") == "leader" for node in status.get("nodes", []))
+    return leader if says_so else None

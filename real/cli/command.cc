@@ -18,7 +18,7 @@ constexpr std::string_view kElect = "elect";
 constexpr Duration kForYears = seconds(std::int64_t{10} * 365 * 24 * 3600);
 constexpr const char* kTimestamps = "timestamps";
 
-constexpr std::array<Usage, 22> kUsages{{
+constexpr std::array<Usage, 23> kUsages{{
     {Verb::Create, "create-sequence",
      "NAME [INITIAL [INCREMENT [MAX]]] [--min N] [--max N] [--cycle] [--clock] [--guard LOCK:TOKEN] "
      "[--key KEY]",
@@ -28,6 +28,8 @@ constexpr std::array<Usage, 22> kUsages{{
      "hands out the next value; with --guard only while that lock is held under that token"},
     {Verb::Reserve, "reserve-sequence", "NAME COUNT [KEY] [--guard LOCK:TOKEN]",
      "hands out a range of values"},
+    {Verb::Batch, "batch-sequences", "NAME COUNT [NAME COUNT ...] [--guard LOCK:TOKEN] [--key KEY]",
+     "hands out values of several sequences in one step: all, or none"},
     {Verb::Timestamp, "timestamp", "[NAME [KEY]] [--guard LOCK:TOKEN]",
      "hands out a time, in microseconds since 1970, larger than every earlier one of that sequence; without "
      "a "
@@ -202,6 +204,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Next:
     case Verb::Delete: return {1, 2};
     case Verb::Reserve: return {2, 3};
+    case Verb::Batch: return {2, 2 * kKeyedStepsMax};
     case Verb::Lock: return {1, 2};
     case Verb::ExtendLock: return {2, 2};
     case Verb::Timestamp: return {0, 2};
@@ -286,6 +289,12 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
   }
   if (usage->verb == Verb::Alter) {
     if (auto read = read_alter(*arguments, command.alter); !read) return std::unexpected(read.error());
+  }
+  for (std::size_t at = 0; usage->verb == Verb::Batch && at < plain.size(); at += 2) {
+    if (at + 1 == plain.size()) return wrong("a count is missing; " + how_to(*usage));
+    const auto count = parse_number("a count", plain[at + 1]);
+    if (!count) return std::unexpected(count.error());
+    command.batch.push_back({.name = plain[at], .count = *count, .on_missing = machine::OnMissing::Refuse});
   }
   if (usage->verb == Verb::Reserve) {
     const auto count = parse_number("the count", plain[1]);

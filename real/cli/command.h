@@ -19,6 +19,7 @@ enum class Verb : std::uint8_t {
   Create,
   Next,
   Reserve,
+  Batch,
   Get,
   Delete,
   Alter,
@@ -56,6 +57,8 @@ struct Command {
   MemberCommand member{};
   /// Lock, ExtendLock, Unlock.
   LockCommand lock{};
+  /// Batch.
+  std::vector<machine::SequenceReserve> batch{};
 };
 
 /// How a command is called, with which arguments, and what it does: for help and completion.

@@ -191,6 +191,17 @@ std::string_view certainty_text(Certainty certainty) {
 }  // namespace
 
 std::string render_answer(Format format, const Command& command, const machine::Answer& answer) {
+  if (const auto* batch = std::get_if<machine::Transacted>(&answer);
+      batch != nullptr && batch->answers.size() == command.batch.size()) {
+    std::string text;
+    Command one = command;
+    for (std::size_t i = 0; i < batch->answers.size(); ++i) {
+      one.name = command.batch[i].name;
+      if (const auto* numbers = std::get_if<machine::Reserved>(&batch->answers[i]))
+        text += render_answer(format, one, *numbers);
+    }
+    return text;
+  }
   return format == Format::Json ? answer_json(command, answer) : answer_text(command, answer);
 }
 
@@ -200,10 +211,13 @@ std::string render_free(Format format, const std::string& lock) {
 }
 
 std::string render_error(Format format, const Command& command, const Error& error,
-                         const std::string& troubles) {
+                         const std::string& troubles, bool was_answered) {
+  // To who asks it is the same: try another. Whoever reads this has to look elsewhere.
+  const std::string_view code =
+      error.code == ErrorCode::NotLeader && !was_answered ? "unreachable" : name(error.code);
   if (format == Format::Json) {
     Json json;
-    json["error"]["code"] = name(error.code);
+    json["error"]["code"] = code;
     json["error"]["certainty"] = certainty_text(certainty(error.code));
     json["error"]["detail"] = error.detail;
     if (!troubles.empty()) json["error"]["troubles"] = troubles;
@@ -212,7 +226,7 @@ std::string render_error(Format format, const Command& command, const Error& err
   const bool asks_for_one =
       command.verb == Verb::Delete || command.verb == Verb::Get || command.verb == Verb::GetLock;
   if (error.code == ErrorCode::NotFound && asks_for_one) return "not found\n";
-  std::string text = fmt::format("{}: {}\n", name(error.code), error.detail);
+  std::string text = fmt::format("{}: {}\n", code, error.detail);
   if (!troubles.empty()) text += fmt::format("  on the way: {}\n", troubles);
   return text;
 }

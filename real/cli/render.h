@@ -16,8 +16,9 @@ std::string render_answer(Format format, const Command& command, const machine::
 std::string render_free(Format format, const std::string& lock);
 
 /// The error, with a line end. `troubles` says what went wrong on the way to nodes; it may be empty.
+/// `was_answered`: some node was reached.
 std::string render_error(Format format, const Command& command, const Error& error,
-                         const std::string& troubles);
+                         const std::string& troubles, bool was_answered = true);
 
 /// 0 done, 1 refused, 2 nobody knows whether it had effect, 69 no node serves.
 int exit_code_of(const machine::Outcome& outcome);

@@ -104,6 +104,9 @@ client::Content content_of(const Command& command, api::Session& session) {
     request.operation = machine::SequenceReserve{
         .name = command.name, .count = command.count, .on_missing = machine::OnMissing::Refuse};
   }
+  if (command.verb == Verb::Batch)
+    request.operation =
+        machine::Transaction{.conditions = {}, .steps = {command.batch.begin(), command.batch.end()}};
   if (command.verb == Verb::Timestamp) {
     request.operation = machine::SequenceReserve{
         .name = command.name, .count = 1, .on_missing = machine::OnMissing::CreateFollowingClock};
@@ -276,7 +279,8 @@ int Runner::print(const Command& command, const machine::Outcome& outcome) {
   if (outcome) return write_out(render_answer(flags_.format, command, *outcome), 0, is_change);
   const int code = exit_code_of(outcome);
   const std::string troubles = code == 1 ? "" : session_.troubles();
-  const std::string text = render_error(flags_.format, command, outcome.error(), troubles);
+  const std::string text =
+      render_error(flags_.format, command, outcome.error(), troubles, session_.was_answered());
   if (flags_.format == Format::Json) return write_out(text, code);
   fmt::print(stderr, "{}", text);
   return code;

@@ -1,10 +1,13 @@
 #include "real/cli/status.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <grpcpp/client_context.h>
 #include <grpcpp/completion_queue.h>
 
+#include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <nlohmann/json.hpp>
 
@@ -34,7 +37,37 @@ std::string_view role_text(v1::Role role) {
   }
 }
 
-Json node_json(const NodeAnswer& answer) {
+/// Who says that it leads; else whom those follow that are furthest. 0: nobody.
+std::uint64_t known_leader(const std::vector<NodeAnswer>& answers) {
+  if (const std::uint64_t leader = leader_of(answers)) return leader;
+  const auto newest = std::ranges::max_element(
+      answers, {}, [](const NodeAnswer& it) { return std::pair(it.status.term(), it.status.leader_id()); });
+  return newest == answers.end() ? 0 : newest->status.leader_id();
+}
+
+/// How many committed entries, as far as any of `all` knows, the node has not applied.
+std::uint64_t lag_of(const v1::StatusReply& node, const std::vector<NodeAnswer>& all) {
+  std::uint64_t commit = node.applied_index();
+  for (const NodeAnswer& other : all)
+    if (other.status.cluster_name() == node.cluster_name())
+      commit = std::max(commit, other.status.commit_index());
+  return commit - node.applied_index();
+}
+
+std::string hexadecimal(std::uint64_t number) { return fmt::format("{:016x}", number); }
+
+/// The limit that is nearest to being reached.
+std::string fullest_text(const v1::StatusReply& status) {
+  const auto percent = [](const v1::Fill& it) {
+    return 100 * it.used() / std::max<std::uint64_t>(it.max(), 1);
+  };
+  const auto fullest = std::ranges::max_element(status.fills(), {}, percent);
+  return fullest == status.fills().end() || percent(*fullest) == 0
+             ? "-"
+             : fmt::format("{} {} %", fullest->name(), percent(*fullest));
+}
+
+Json node_json(const NodeAnswer& answer, const std::vector<NodeAnswer>& all) {
   Json json;
   json["endpoint"] = answer.endpoint;
   json["answers"] = answer.has_answered;
@@ -45,6 +78,10 @@ Json node_json(const NodeAnswer& answer) {
   const v1::StatusReply& status = answer.status;
   json["id"] = status.node_id();
   json["cluster"] = status.cluster_id();
+  json["cluster_name"] = status.cluster_name();
+  json["incarnation"] = hexadecimal(status.incarnation());
+  json["life"] = hexadecimal(status.life());
+  if (!status.waiting().empty()) json["waiting"] = status.waiting();
   json["role"] = role_text(status.role());
   json["term"] = status.term();
   json["leader"] = status.leader_id();
@@ -52,12 +89,15 @@ Json node_json(const NodeAnswer& answer) {
   json["durable"] = status.durable_index();
   json["commit"] = status.commit_index();
   json["applied"] = status.applied_index();
+  json["lag"] = lag_of(status, all);
   json["sequences"] = status.sequences();
   json["waiting_requests"] = status.waiting_requests();
   json["waiting_bytes"] = status.waiting_bytes();
   json["write_us"] = status.write_us();
   json["digest"] = status.digest();
   json["retiring"] = status.retiring();
+  for (const v1::Fill& fill : status.fills())
+    json["limits"][fill.name()] = {{"used", fill.used()}, {"max", fill.max()}};
   json["members"] = Json::array();
   for (const v1::Member& member : status.members()) {
     json["members"].push_back({{"id", member.id()},
@@ -71,30 +111,51 @@ Json node_json(const NodeAnswer& answer) {
 
 std::string status_json(const std::vector<NodeAnswer>& answers) {
   Json json;
-  const std::uint64_t leader = leader_of(answers);
+  const std::uint64_t leader = known_leader(answers);
   json["leader"] = leader == 0 ? Json(nullptr) : Json(leader);
   json["nodes"] = Json::array();
-  for (const NodeAnswer& answer : answers) json["nodes"].push_back(node_json(answer));
+  for (const NodeAnswer& answer : answers) json["nodes"].push_back(node_json(answer, answers));
   return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
+/// A line for each cluster that answered: more than one is what somebody must know.
+std::string clusters_text(const std::vector<NodeAnswer>& answers) {
+  std::map<std::string, std::vector<std::string>> endpoints;
+  for (const NodeAnswer& answer : answers)
+    if (!answer.status.cluster_name().empty())
+      endpoints[answer.status.cluster_name()].push_back(answer.endpoint);
+  std::string text =
+      endpoints.size() > 1 ? "these are different clusters, which hand out the same numbers:\n" : "";
+  for (const auto& [name, those] : endpoints)
+    text += fmt::format("cluster: {}{}\n", name,
+                        endpoints.size() > 1 ? fmt::format(" at {}", fmt::join(those, ", ")) : "");
+  return text;
+}
+
 std::string status_text(const std::vector<NodeAnswer>& answers) {
-  std::string text = fmt::format("{:<24}{:<6}{:<15}{:>6}{:>12}{:>12}{:>12}{:>12}{:>10}\n", "endpoint", "node",
-                                 "role", "term", "last", "commit", "applied", "sequences", "write ms");
+  std::string text = fmt::format("{:<24}{:<6}{:<15}{:>6}{:>12}{:>8}{:>12}{:>10}{:>7}  {:<10}{:<10}{}\n",
+                                 "endpoint", "node", "role", "term", "applied", "lag", "sequences",
+                                 "write ms", "peers", "folder", "life", "fullest limit");
+  std::string waiting;
   for (const NodeAnswer& answer : answers) {
     if (!answer.has_answered) {
       text += fmt::format("{:<24}does not answer: {}\n", answer.endpoint, answer.trouble);
       continue;
     }
     const v1::StatusReply& status = answer.status;
-    text += fmt::format("{:<24}{:<6}{:<15}{:>6}{:>12}{:>12}{:>12}{:>12}{:>10.1f}\n", answer.endpoint,
-                        status.node_id(), role_text(status.role()), status.term(), status.last_index(),
-                        status.commit_index(), status.applied_index(), status.sequences(),
-                        static_cast<double>(status.write_us()) / 1000);
+    const std::string peers = fmt::format(
+        "{}/{}", std::ranges::count_if(status.members(), &v1::Member::connected), status.members_size());
+    text += fmt::format("{:<24}{:<6}{:<15}{:>6}{:>12}{:>8}{:>12}{:>10.1f}{:>7}  {:<10.8}{:<10.8}{}\n",
+                        answer.endpoint, status.node_id(), role_text(status.role()), status.term(),
+                        status.applied_index(), lag_of(status, answers), status.sequences(),
+                        static_cast<double>(status.write_us()) / 1000, peers,
+                        hexadecimal(status.incarnation()), hexadecimal(status.life()), fullest_text(status));
+    if (!status.waiting().empty())
+      waiting += fmt::format("node {}: {}\n", status.node_id(), status.waiting());
   }
-  const std::uint64_t leader = leader_of(answers);
-  text += leader == 0 ? "no leader\n" : fmt::format("leader: node {}\n", leader);
-  return text;
+  const std::uint64_t leader = known_leader(answers);
+  return text + waiting + clusters_text(answers) +
+         (leader == 0 ? "no leader\n" : fmt::format("leader: node {}\n", leader));
 }
 
 }  // namespace

@@ -73,8 +73,9 @@ std::expected<Found, Failure> read_identity(const std::string& path, std::string
     return std::unexpected(Failure{
         kExitData,
         fmt::format(
-            "{} has format {}, this pawld knows none before {}; go on with the pawld that wrote it, or "
-            "begin a new cluster in other folders; nothing was touched",
+            "{} has format {}, this pawld knows none before {}; go on with the pawld that wrote it; or stop "
+            "all its clients, note what `pawl list-sequences` says there, begin a new cluster in other "
+            "folders, and create each sequence with its current value as INITIAL; nothing was touched",
             path, *format, kOldestFormat)});
   }
   const auto cluster = field(text, "cluster");
@@ -229,8 +230,7 @@ std::expected<std::string, Failure> Folder::read(const std::string& name) const 
   if (!text) return std::unexpected(text.error());
   if (!*text) {
     return std::unexpected(Failure{
-        kExitData,
-        fmt::format("{} is missing; put back this file from before; nothing was touched", path_of(name))});
+        kExitData, fmt::format("{} is missing; nothing was touched. {}", path_of(name), kDamageAdvice)});
   }
   return **std::move(text);
 }

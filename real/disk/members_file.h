@@ -36,6 +36,10 @@ struct KnownCluster {
   bool operator==(const KnownCluster&) const = default;
 };
 
+/// 32 hexadecimal digits made of the random numbers of a cluster's first folders, so that no two clusters
+/// have the same. Empty while the birth is not settled.
+std::string cluster_name(const birth::Record& record);
+
 std::string write_members_file(const KnownCluster& known);
 /// None if the text is not what write_members_file made.
 std::optional<KnownCluster> read_members_file(const std::string& text);

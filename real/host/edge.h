@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -44,6 +45,24 @@ struct MemberStatus {
   LogIndex match{};
 };
 
+/// How much of a limit is used.
+struct Fill {
+  std::string_view name;
+  std::uint64_t used = 0;
+  std::uint64_t max = 0;
+};
+
+/// What tells a node from every other one that goes by its number.
+struct Lineage {
+  /// Of its cluster (cluster_name); empty until that has begun.
+  std::string cluster;
+  /// The random numbers of its folder and of its process.
+  std::uint64_t incarnation = 0;
+  std::uint64_t life = 0;
+  /// What it waits for before it is a member, for people; empty: it is one.
+  std::string waiting;
+};
+
 struct NodeStatus {
   ClusterId cluster;
   NodeId self;
@@ -56,6 +75,10 @@ struct NodeStatus {
   bool is_changing = false;
   /// As Meter::write_time.
   Duration write_time{};
+  Lineage lineage{};
+  std::vector<Fill> fills{};
+  /// Connections of other nodes that were ended for what they said.
+  std::uint64_t peers_refused = 0;
 };
 
 /// What became of an order.

@@ -119,7 +119,8 @@ void Host::gather() {
   const bool has_asks = next_submission_ < submissions_.size() || (!asks_.empty() && !pacing_.is_holding());
   if (!asks_.empty()) until = std::min(until, pacing_.hold_until());
   if (inputs_.empty() && !has_asks) loop_.run_one_until(timer_point(until));
-  const Instant enough = read_monotonic() + kHandlersMax;
+  woke_at_ = read_monotonic();
+  const Instant enough = woke_at_ + kHandlersMax;
   for (int i = 1; i < kHandlersPerTurn && loop_.poll_one() > 0; ++i) {
     if (i % kHandlersPerLook == 0 && read_monotonic() >= enough) break;
   }
@@ -196,7 +197,10 @@ void Host::step(Now now) {
   if (inputs_.empty()) inputs_.emplace_back(node::TimerFired{});
   if (mail_ != nullptr && settings_.readmits)
     for (const NodeId guest : mail_->newcomers()) inputs_.emplace_back(node::GuestHeard{guest});
-  perform(node_.step(now, std::move(inputs_), choices_), now.monotonic);
+  node::Effects effects = node_.step(now, std::move(inputs_), choices_);
+  const Instant stepped = read_monotonic();
+  meter_.stepped(stepped - now.monotonic);
+  perform(std::move(effects), stepped);
 }
 
 void Host::send(const std::vector<node::Envelope>& envelopes, Instant now) {
@@ -224,6 +228,7 @@ void Host::perform(node::Effects effects, Instant now) {
   for (node::ClientReply& reply : effects.reply) {
     meter_.answered(reply.outcome);
     if (const auto waiter = waiters_.take(reply.client)) {
+      meter_.waited(now - waiter->since);
       waiter->asker->answered(waiter->token, std::move(reply.outcome), node_of(reply.leader));
     }
   }
@@ -331,6 +336,7 @@ void Host::leave() {
   }
   for (; next_submission_ < submissions_.size(); ++next_submission_)
     submissions_[next_submission_].done(has_stopped());
+  last_status_ = status();
   InboxContent late = inbox_.close();
   for (const Submission& submission : late.submissions) submission.done(has_stopped());
   for (const auto& done : late.status_questions) done(status());
@@ -342,6 +348,20 @@ ClientAddresses Host::client_addresses(NodeId member) const {
   if (member == settings_.self) return settings_.own_addresses;
   if (mail_ == nullptr || member == kNobody) return {};
   return mail_->client_addresses(member);
+}
+
+std::vector<Fill> Host::fills(const node::Status& node) const {
+  const machine::StateMachine& machine = node_.machine();
+  std::vector<Fill> fills{
+      {"waiting_requests", node.waiting_requests, options_.waiting_count_max},
+      {"waiting_bytes", node.waiting_bytes, options_.waiting_bytes_max},
+      {"log_entries", node.raft.last.value - node.raft.base.index.value, options_.raft.log_entries_max},
+      {"sequence_bytes", machine.sequence_bytes(), options_.quota.sequence_bytes},
+      {"lock_bytes", machine.locks().bytes(), options_.quota.lock_bytes},
+      {"remembered_keys", node.timed_keys, node.timed_keys_max},
+      {"free_form_keys", node.free_form_keys, options_.retention.count}};
+  for (const TurnHook* hook : hooks_) hook->add_fills(fills);
+  return fills;
 }
 
 NodeStatus Host::status() const {
@@ -359,7 +379,10 @@ NodeStatus Host::status() const {
          .standing = standing_of(node_.raft().members(), id),
          .match = match_of(node_.raft(), id)});
   }
+  status.fills = fills(status.node);
   if (mail_ != nullptr) {
+    status.lineage = mail_->lineage();
+    status.peers_refused = mail_->refused_count();
     for (const Guest& guest : mail_->guests()) {
       status.guests.push_back({.id = guest.node,
                                .peer_address = text_of(guest.address),
@@ -380,8 +403,7 @@ void Host::submit(node::Ask content, node::WhenNotLeader when_not_leader,
 }
 
 void Host::status(std::function<void(NodeStatus)> done) {
-  // A node that has stopped no longer changes, so any thread may look at it.
-  if (!inbox_.add(done)) done(status());
+  if (!inbox_.add(done)) done(last_status_);
 }
 
 void Host::order(Order order, std::function<void(Ordered)> done) {

@@ -49,6 +49,8 @@ class Mail {
   virtual std::vector<Guest> guests() const = 0;
   /// Folders that the cluster does not know, of nodes that are connected now (node::GuestHeard).
   virtual const std::vector<NodeId>& newcomers() const = 0;
+  virtual Lineage lineage() const = 0;
+  virtual std::uint64_t refused_count() const = 0;
 };
 
 /// An edge that lives in the loop.
@@ -63,6 +65,8 @@ class TurnHook {
   virtual Instant wake_at() const { return kNever; }
   /// Asked while the node retires: whether answers are still on their way to clients.
   virtual bool is_drained() const = 0;
+  /// Of its own limits.
+  virtual void add_fills(std::vector<Fill>& /*fills*/) const {}
 };
 
 struct HostSettings {
@@ -106,6 +110,8 @@ class Host final : public Edge {
 
   /// Asks the node in this turn, or in the next one that pays (Pacing).
   void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader) {
+    meter_.asked(content);
+    waiter.since = woke_at_;
     asks_.emplace_back(waiters_.add(waiter), std::move(content), when_not_leader);
   }
   /// Whether so much was asked in this turn that clients should wait for the next.
@@ -152,6 +158,7 @@ class Host final : public Edge {
   void let_clients_in();
   void follow_members();
   bool is_alone() const;
+  std::vector<Fill> fills(const node::Status& node) const;
   Ordered obey(const Order& order);
   void step(Now now);
   void perform(node::Effects effects, Instant now);
@@ -191,6 +198,8 @@ class Host final : public Edge {
   bool writes_here_ = false;
   bool has_left_ = false;
   Instant wake_at_;
+  /// When this turn began.
+  Instant woke_at_;
   /// The members that are followed, and those of them that were committed; none voted: not yet.
   raft::Configuration followed_;
   raft::Configuration followed_settled_;
@@ -200,6 +209,8 @@ class Host final : public Edge {
   PersistSeq current_with_;
   Seldom seldom_;
   Meter meter_;
+  /// As it was when the node left; from then on any thread may look at it.
+  NodeStatus last_status_;
 };
 
 }  // namespace pawl::real

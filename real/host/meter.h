@@ -7,7 +7,9 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <string_view>
 #include <utility>
+#include <variant>
 
 #include "core/base/error.h"
 #include "core/base/time.h"
@@ -46,6 +48,20 @@ class Meter {
   /// Every node has waited so long for a leader when it says that it cannot serve: an election is shorter.
   static constexpr Duration kPatience = seconds(2);
 
+  /// As the alternatives of machine::Operation and then of machine::Query.
+  static constexpr auto kKinds = std::to_array<std::string_view>(
+      {"create", "reserve", "delete", "alter", "transaction", "lock_acquire", "lock_renew", "lock_release",
+       "get", "list", "lock_get", "lock_await", "lock_list"});
+  static constexpr std::size_t kOperations = std::variant_size_v<machine::Operation>;
+  static_assert(kKinds.size() == kOperations + std::variant_size_v<machine::Query>);
+
+  void asked(const node::Ask& ask) {
+    const auto* request = std::get_if<machine::Request>(&ask);
+    ++asked_[request != nullptr ? request->operation.index()
+                                : kOperations + std::get<machine::Query>(ask).index()];
+  }
+  void waited(Duration time) { waits_.add(time); }
+  void stepped(Duration time) { steps_.add(time); }
   void answered(const machine::Outcome& outcome) {
     ++answers_[outcome ? 0 : 1 + static_cast<std::size_t>(outcome.error().code)];
   }
@@ -63,6 +79,9 @@ class Meter {
   std::uint64_t refused(ErrorCode code) const { return answers_[1 + static_cast<std::size_t>(code)]; }
   std::uint64_t leaders() const { return leaders_; }
   std::uint64_t applied() const { return applied_; }
+  std::uint64_t asked(std::size_t kind) const { return asked_[kind]; }
+  const Histogram& waits() const { return waits_; }
+  const Histogram& steps() const { return steps_; }
   const Histogram& writes() const { return writes_; }
   /// What the last write took, or the one under way has taken, if that is longer.
   Duration write_time(Instant now) const {
@@ -76,6 +95,9 @@ class Meter {
   std::uint64_t leaders_ = 0;
   std::uint64_t applied_ = 0;
   std::deque<std::pair<PersistSeq, Instant>> under_way_;
+  std::array<std::uint64_t, kKinds.size()> asked_{};
+  Histogram waits_;
+  Histogram steps_;
   Histogram writes_;
   Duration last_write_;
   bool has_leader_ = false;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/ids.h"
+#include "core/base/time.h"
 #include "core/machine/operation.h"
 
 namespace pawl::real {
@@ -24,6 +25,8 @@ class Asker {
 struct Waiter {
   Asker* asker = nullptr;
   std::uint64_t token = 0;
+  /// The host's to say.
+  Instant since{};
 };
 
 class Waiters {

@@ -3,6 +3,9 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <filesystem>
+
+#include "real/base/clock.h"
 
 namespace pawl::real {
 namespace {
@@ -10,29 +13,43 @@ namespace {
 /// The store's files (256 at most), the members' connections (64), gRPC's own, logs and terminals.
 constexpr std::size_t kReserved = 448;
 constexpr std::size_t kEachMin = 16;
-constexpr std::size_t kRespMax = 10'000;
-/// Each takes two descriptors.
-constexpr std::size_t kGrpcMax = 2'000;
+
+ConnectionLimits connection_limits(std::size_t descriptors, ConnectionLimits wanted) {
+  const std::size_t shared = descriptors > kReserved ? descriptors - kReserved : 0;
+  // Each of gRPC's takes two.
+  return {.resp = std::clamp(shared / 4 * 3, kEachMin, wanted.resp),
+          .grpc = std::clamp(shared / 8, kEachMin, wanted.grpc)};
+}
 
 }  // namespace
 
-ConnectionLimits connection_limits(std::size_t descriptors) {
-  const std::size_t shared = descriptors > kReserved ? descriptors - kReserved : 0;
-  return {.resp = std::clamp(shared / 4 * 3, kEachMin, kRespMax),
-          .grpc = std::clamp(shared / 8, kEachMin, kGrpcMax)};
-}
-
-ConnectionLimits share_descriptors() {
+ConnectionLimits share_descriptors(ConnectionLimits wanted) {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
   // More than anybody needs is a burden for some libraries, which close every number at a start.
-  const rlim_t wanted = std::min<rlim_t>(limit.rlim_max, 1U << 16U);
-  if (limit.rlim_cur < wanted) {
-    limit.rlim_cur = wanted;
+  const rlim_t enough = std::min<rlim_t>(limit.rlim_max, 1U << 16U);
+  if (limit.rlim_cur < enough) {
+    limit.rlim_cur = enough;
     ::setrlimit(RLIMIT_NOFILE, &limit);
     ::getrlimit(RLIMIT_NOFILE, &limit);
   }
-  return connection_limits(static_cast<std::size_t>(std::min<rlim_t>(limit.rlim_cur, 1U << 20U)));
+  return connection_limits(static_cast<std::size_t>(std::min<rlim_t>(limit.rlim_cur, 1U << 20U)), wanted);
+}
+
+Descriptors count_descriptors() {
+  thread_local Descriptors counted;
+  thread_local Instant holds_until;
+  const Instant now = read_monotonic();
+  if (now < holds_until) return counted;
+  holds_until = now + seconds(1);
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  counted = {.open = 0, .max = static_cast<std::size_t>(limit.rlim_cur)};
+  std::error_code error;
+  for (std::filesystem::directory_iterator it("/proc/self/fd", error), end; !error && it != end;
+       it.increment(error))
+    ++counted.open;
+  return counted;
 }
 
 }  // namespace pawl::real

@@ -11,10 +11,15 @@ struct ConnectionLimits {
   std::size_t grpc = 0;
 };
 
-/// Raises the soft limit of open files to the hard one, and shares out what the node itself does not need.
-ConnectionLimits share_descriptors();
+/// Raises the soft limit of open files to the hard one, and shares out what the node itself does not need, no
+/// more than is `wanted`.
+ConnectionLimits share_descriptors(ConnectionLimits wanted);
 
-/// The shares for `descriptors` open files.
-ConnectionLimits connection_limits(std::size_t descriptors);
+struct Descriptors {
+  std::size_t open = 0;
+  std::size_t max = 0;
+};
+/// Of this process, as they were at most a second ago: to count them takes a microsecond each.
+Descriptors count_descriptors();
 
 }  // namespace pawl::real

@@ -43,6 +43,7 @@ std::string folder_json(const FolderView& view) {
   Json json;
   json["node"] = identity.node.value;
   json["cluster"] = identity.cluster.value;
+  json["cluster_name"] = cluster_name(known.record);
   json["folder"] = known.self.number;
   json["removed"] = known.is_removed;
   for (const auto& [node, address] : known.addresses)
@@ -69,6 +70,8 @@ std::string folder_text(const FolderView& view) {
   std::string text = fmt::format("node {} of cluster {}; its folder {} {}{}\n", identity.node.value,
                                  identity.cluster.value, known.self.number, stage_text(known.record.stage),
                                  known.is_removed ? ", and was removed from it" : "");
+  if (const std::string name = cluster_name(known.record); !name.empty())
+    text += fmt::format("cluster: {}\n", name);
   for (const auto& [node, address] : known.addresses)
     text += fmt::format("member {} at {} {}\n", node.value, text_of(address), standing_text(members, node));
   const NodeId vote = node_of(boot.raft.hard.voted_for);

@@ -42,8 +42,7 @@ std::expected<FolderView, Failure> look_into(const std::string& path) {
   const auto text = folder->read("members");
   if (!text) return std::unexpected(text.error());
   auto known = read_members_file(*text);
-  if (!known)
-    return no_data(fmt::format("{} is damaged; put back this file from before", folder->path_of("members")));
+  if (!known) return no_data(fmt::format("{} is damaged. {}", folder->path_of("members"), kDamageAdvice));
   auto boot = Store::look(*folder);
   if (!boot) return std::unexpected(boot.error());
   const auto& founders = known->record.members;

@@ -80,7 +80,8 @@ std::vector<std::uint64_t> missed(const std::vector<Source>& sources, const raft
 std::string advice(const Source& best, const Recovery& recovery, const std::vector<std::uint64_t>& missed) {
   const std::string certainty =
       missed.empty()
-          ? "Nothing that was acknowledged is missing: most of the old cluster's voters are here."
+          ? "Nothing that was acknowledged is missing: most of the old cluster's voters are here. That holds "
+            "if each folder is as its node left it last; of a backup from earlier nobody knows what it lacks."
           : fmt::format(
                 "Something that was acknowledged may be missing: of the old cluster's voters {} {} not "
                 "here, and without them nobody knows. Numbers may be handed out again. So before "

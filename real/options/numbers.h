@@ -21,6 +21,12 @@ struct Numbers {
   std::uint32_t disk_warning_mb = 1024;
   std::uint32_t disk_patience_ms = 5000;
   std::uint32_t scrub_seconds = 3600;
+  std::uint32_t resp_connections = 10'000;
+  std::uint32_t grpc_connections = 2'000;
+  std::uint32_t client_mb = 32;
+  std::uint32_t clients_mb = 256;
+  std::uint32_t unread_seconds = 60;
+  std::uint32_t idle_seconds = 86'400;
   bool operator==(const Numbers&) const = default;
 };
 
@@ -55,6 +61,16 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
      "a leader whose disk hangs so long hands over"},
     {"scrub-seconds", &Numbers::scrub_seconds, 0, 31'536'000,
      "how often all that a start needs of the disk is read again; 0: never"},
+    {"resp-connections", &Numbers::resp_connections, 16, 40000,
+     "Redis clients at a time, if the limit of open files allows; then the longest idle gives way"},
+    {"grpc-connections", &Numbers::grpc_connections, 16, 8000, "the same of gRPC clients"},
+    {"client-mb", &Numbers::client_mb, 4, 4096,
+     "what one Redis client may make the node hold: unread answers, a transaction"},
+    {"clients-mb", &Numbers::clients_mb, 4, 65536,
+     "the same of all of them together, and as much of all gRPC streams"},
+    {"unread-seconds", &Numbers::unread_seconds, 1, 86400,
+     "a client that takes no answer so long is closed, and a large MULTI that stands still is dropped"},
+    {"idle-seconds", &Numbers::idle_seconds, 1, 2000000, "a client that asks nothing so long is closed"},
 });
 
 }  // namespace pawl::real

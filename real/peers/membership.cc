@@ -158,9 +158,8 @@ std::expected<Membership, Failure> Membership::open(const Folder& folder, const 
     auto read = read_members_file(*text);
     if (!read || read->self.node != config.id) {
       return std::unexpected(
-          Failure{kExitData, fmt::format("{} is damaged or another folder's; put back this file from before; "
-                                         "nothing was touched",
-                                         folder.path_of(kFile))});
+          Failure{kExitData, fmt::format("{} is damaged or another folder's; nothing was touched. {}",
+                                         folder.path_of(kFile), kDamageAdvice)});
     }
     known = *read;
     if (auto taken = take_flags(folder.path_of(kFile), config, known); !taken)
@@ -254,6 +253,10 @@ std::expected<bool, Failure> Membership::join(const birth::Record& record,
 
 bool Membership::is_kin(const birth::Record& record) const {
   return has_begun() && is_settled(record.stage) && record.members == birth_.record().members;
+}
+
+bool Membership::is_foreign(const birth::Record& record) const {
+  return has_begun() && is_settled(record.stage) && record.members != birth_.record().members;
 }
 
 bool Membership::was_member() const {

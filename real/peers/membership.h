@@ -58,6 +58,14 @@ class Membership {
   std::expected<bool, Failure> join(const birth::Record& record, const raft::MembersSince& members);
   /// Whether `record` is of this very cluster.
   bool is_kin(const birth::Record& record) const;
+  /// Whether it is of another one for certain. Of a new folder neither is true.
+  bool is_foreign(const birth::Record& record) const;
+  /// Whether this node began alone and still is.
+  bool is_alone() const {
+    return birth_.record().members == std::vector{known_.self} && addresses().size() == 1;
+  }
+  const birth::Record& record() const { return birth_.record(); }
+  birth::Incarnation own_folder() const { return known_.self; }
 
   /// Whether the cluster has counted this folder among its members; it may have removed it since.
   bool was_member() const;

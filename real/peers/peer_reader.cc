@@ -107,10 +107,8 @@ void PeerReader::take(const wire::FrameHeader& header, std::string_view payload)
       problem_ = greeting.error().detail;
     } else if (sender_ && sender_ != header.origin.sender) {
       problem_ = "it introduces itself again as another";
-    } else if (!sink_.greeted(header.origin.sender, *std::move(greeting))) {
-      problem_ =
-          fmt::format("it says to be node {}, which is no other member; a new one is started with --join",
-                      header.origin.sender.value);
+    } else if (auto taken = sink_.greeted(header.origin.sender, *std::move(greeting)); !taken) {
+      problem_ = std::move(taken.error());
     } else {
       sender_ = header.origin.sender;
       timer_.cancel();

@@ -5,6 +5,7 @@
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <expected>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -18,8 +19,8 @@ namespace pawl::real {
 
 /// What a reader does with what it read.
 struct PeerReaderSink {
-  /// A member introduced itself. False: it is a stranger; the connection is closed.
-  std::function<bool(NodeId from, wire::Greeting greeting)> greeted;
+  /// A member introduced itself. The error says why it is not listened to; the connection is closed.
+  std::function<std::expected<void, std::string>(NodeId from, wire::Greeting greeting)> greeted;
   std::function<void(wire::ReceivedEnvelope)> received;
   /// The connection is over; `why` is empty if the other side just ended it.
   std::function<void(const std::string& remote, const std::string& why)> ended;
@@ -33,6 +34,7 @@ class PeerReader : public std::enable_shared_from_this<PeerReader> {
   void stop();
   /// Closes the connection and says why.
   void end(const std::string& why);
+  bool has_said_nonsense() const { return !problem_.empty(); }
 
  private:
   void read();

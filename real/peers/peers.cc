@@ -83,15 +83,22 @@ void Peers::update_links() {
     if (!links_.contains(node)) links_.emplace(node, open_link(node, address));
 }
 
+/// Nobody keeps the members out by holding connections open: who says nothing goes first, and then the oldest
+/// connection of the node that has most.
+void Peers::make_way() {
+  std::map<NodeId, std::size_t> counts;
+  for (const auto& [number, reader] : readers_) ++counts[reader.folder.node];
+  const auto going = std::ranges::max_element(readers_, {}, [&](const auto& each) {
+    return std::pair(each.second.folder.number == 0, counts[each.second.folder.node]);
+  });
+  const auto connection = going->second.connection;
+  connection->end(going->second.folder.number == 0
+                      ? "it said nothing, and others want to be heard"
+                      : "its node has many connections, and others want to be heard");
+}
+
 void Peers::on_accepted(boost::asio::ip::tcp::socket socket) {
-  // Who says nothing gives way, so that nobody keeps the members out by holding connections open.
-  if (readers_.size() >= kReadersMax) {
-    const auto silent =
-        std::ranges::find_if(readers_, [](const auto& each) { return each.second.folder.number == 0; });
-    if (silent == readers_.end()) return;
-    const auto connection = silent->second.connection;
-    connection->end("it said nothing, and others want to be heard");
-  }
+  if (readers_.size() >= kReadersMax) make_way();
   end_when_silent(socket);
   const std::uint64_t number = next_reader_++;
   boost::system::error_code ignored;
@@ -113,7 +120,8 @@ void Peers::on_accepted(boost::asio::ip::tcp::socket socket) {
 void Peers::received(std::uint64_t reader, wire::ReceivedEnvelope envelope) {
   look_for_twins(reader);
   const Reader& speaker = readers_.at(reader);
-  if (!membership_.has_begun() || overtaken_.contains(speaker.life)) return;
+  // It may have greeted before this node knew its own cluster.
+  if (!membership_.is_kin(speaker.record) || overtaken_.contains(speaker.life)) return;
   if (node::asks_how_far(envelope.input)) {
     // A copy that runs elsewhere gets no answer and can take nobody's place: it must not shut the original
     // out.
@@ -153,7 +161,30 @@ void Peers::overtake_others(std::uint64_t reader) {
     connection->end("another process of that node has come with a copy of its folder, and takes its place");
 }
 
-bool Peers::greeted(std::uint64_t reader, NodeId from, wire::Greeting greeting) {
+std::expected<void, std::string> Peers::greeted(std::uint64_t reader, NodeId from, wire::Greeting greeting) {
+  if (membership_.is_foreign(greeting.birth.record))
+    return std::unexpected(meet_other_cluster(from, greeting));
+  if (take_greeting(reader, from, std::move(greeting))) return {};
+  return std::unexpected(fmt::format(
+      "it says to be node {}, which is no other member; a new one is started with --join", from.value));
+}
+
+/// Its nodes have the same numbers as ours, and its terms and entries mean nothing here. Returns what to say.
+std::string Peers::meet_other_cluster(NodeId from, const wire::Greeting& greeting) {
+  const std::string other = cluster_name(greeting.birth.record);
+  if (membership_.is_alone() && greeting.receiver == self_) {
+    failed_({kExitData, fmt::format("this node began alone, but node {} of cluster {} takes it for a member: "
+                                    "clients would get the same numbers "
+                                    "from both. If it has lost its folder, give it a new one and --join; if "
+                                    "that cluster is to be no more, stop "
+                                    "its nodes and start this one again",
+                                    from.value, other)});
+  }
+  return fmt::format("it is node {} of another cluster, {}, whose --members lead here; this one is {}",
+                     from.value, other, cluster_name(membership_.record()));
+}
+
+bool Peers::take_greeting(std::uint64_t reader, NodeId from, wire::Greeting greeting) {
   if (from == self_ || overtaken_.contains(greeting.life)) return false;
   const bool had_begun = membership_.has_begun();
   Reader& speaker = readers_.at(reader);
@@ -165,6 +196,7 @@ bool Peers::greeted(std::uint64_t reader, NodeId from, wire::Greeting greeting) 
   }
   look_for_stranger(from, greeting, speaker.host);
   speaker.folder = greeting.birth.from;
+  speaker.record = greeting.birth.record;
   speaker.hears_this_node = greeting.hears_receiver;
   speaker.health = greeting.health;
   // A member greets again on the same connection when it has news.
@@ -336,7 +368,8 @@ wire::Greeting Peers::greeting_now(NodeId member) const {
                           .is_joining = membership_.is_joining(),
                           .was_member = membership_.was_member(),
                           .hears_receiver = member != kNobody && speaks(member),
-                          .health = health_};
+                          .health = health_,
+                          .receiver = member};
   if (membership_.has_begun()) greeting.members = membership_.told_to_others();
   return greeting;
 }
@@ -363,6 +396,7 @@ void Peers::ended(std::uint64_t reader, const std::string& remote, const std::st
   const auto speaker = readers_.find(reader);
   if (speaker == readers_.end()) return;
   const NodeId node = speaker->second.folder.node;
+  if (speaker->second.connection->has_said_nonsense()) ++refused_count_;
   readers_.erase(speaker);
   count_newcomers();
   if (!speaks(node) && callers_.erase(node) > 0) update_links();
@@ -374,6 +408,13 @@ void Peers::ended(std::uint64_t reader, const std::string& remote, const std::st
   const std::string who = remote.substr(0, remote.rfind(':'));
   if (complaints_.size() >= kComplaintsMax || !complaints_.insert(who + why).second) return;
   log_.warn("closed the peer connection of {}: {} (said once)", remote, why);
+}
+
+Lineage Peers::lineage() const {
+  return {.cluster = cluster_name(membership_.record()),
+          .incarnation = membership_.own_folder().number,
+          .life = life_,
+          .waiting = logged_birth_};
 }
 
 NodeId Peers::member_now(NodeId node) const {
@@ -396,6 +437,7 @@ void Peers::hang_up(NodeId member, std::string_view what) {
   std::vector<std::shared_ptr<PeerReader>> its;
   for (const auto& [number, reader] : readers_)
     if (reader.folder.node == node_of(member)) its.push_back(reader.connection);
+  refused_count_ += its.size();
   for (const auto& connection : its) connection->end(fmt::format("it said what cannot be true: {}", what));
 }
 

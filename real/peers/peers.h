@@ -44,6 +44,8 @@ class Peers final : public Mail {
   AddressBook follow(const raft::Configuration& newest, const raft::MembersSince& settled) override;
   std::vector<Guest> guests() const override;
   const std::vector<NodeId>& newcomers() const override { return newcomers_; }
+  Lineage lineage() const override;
+  std::uint64_t refused_count() const override { return refused_count_; }
 
   /// Tells all others, if it is news.
   void tell_of(const wire::Health& health);
@@ -70,7 +72,11 @@ class Peers final : public Mail {
 
   void on_accepted(boost::asio::ip::tcp::socket socket);
   void received(std::uint64_t reader, wire::ReceivedEnvelope envelope);
-  bool greeted(std::uint64_t reader, NodeId from, wire::Greeting greeting);
+  std::expected<void, std::string> greeted(std::uint64_t reader, NodeId from, wire::Greeting greeting);
+  std::string meet_other_cluster(NodeId from, const wire::Greeting& greeting);
+  /// False: it is no member, and does not ask to become one.
+  bool take_greeting(std::uint64_t reader, NodeId from, wire::Greeting greeting);
+  void make_way();
   /// An earlier process of a member is silent when a later one has come; if not, there are two.
   void look_for_twins(std::uint64_t reader);
   void warn_of_twins(NodeId member, const std::string& one, const std::string& other);
@@ -117,6 +123,8 @@ class Peers final : public Mail {
     std::shared_ptr<PeerReader> connection;
     /// Which folder of its node speaks there.
     birth::Incarnation folder;
+    /// What that knows of its cluster's birth.
+    birth::Record record{};
     /// Which process of its node speaks there, and from where: for people, and the host alone.
     std::uint64_t life = 0;
     std::string address;
@@ -129,6 +137,7 @@ class Peers final : public Mail {
   std::map<std::uint64_t, Reader> readers_;
   std::vector<NodeId> newcomers_;
   std::uint64_t next_reader_ = 1;
+  std::uint64_t refused_count_ = 0;
   std::uint64_t life_;
   std::map<NodeId, Newest> newest_;
   /// All processes of others, in the order in which they were first heard.

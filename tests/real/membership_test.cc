@@ -64,8 +64,9 @@ class Membership : public ::testing::Test {
     return answer;
   }
   std::string ask(int id, const std::vector<std::string>& words) {
-    RawClient client(resp_port(id));
-    return client.is_connected() ? client.ask(words) : "";
+    // Another node's log may tell of it before it listens.
+    EXPECT_TRUE(comes_true([&] { return RawClient(resp_port(id)).is_connected(); })) << logs();
+    return RawClient(resp_port(id)).ask(words);
   }
   std::string logs() const {
     std::string all;
@@ -219,8 +220,8 @@ TEST_F(Membership, AnOldCopyOfAFolderNeverMakesThoseForgetWhoStillKnow) {
   start(1, {});
   EXPECT_EQ(next(3), ":21");
   EXPECT_EQ(next(2), ":22");
-  // By now it belongs where it is.
-  EXPECT_TRUE(comes_true([&] { return std::filesystem::exists(folder(2) + "/marks"); }));
+  // An answer through it may come before its own log is durable.
+  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("belongs where it is")) << logs();
   kill(2);
   start(2, {});
   kill(1);

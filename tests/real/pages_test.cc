@@ -46,12 +46,23 @@ TEST(Pages, FiguresAreWhatHappened) {
   meter.writes(PersistSeq{2}, kStart);
   meter.persisted(PersistSeq{1}, kStart + microseconds(100));
   meter.persisted(PersistSeq{2}, kStart + seconds(3600));
-  const std::string text = page_at("/metrics", three_nodes(), meter, kStart).body;
+  meter.asked(machine::Request{.key = {}, .operation = machine::LockRelease{}});
+  meter.asked(machine::Query{machine::SequenceList{}});
+  meter.waited(milliseconds(1));
+  NodeStatus status = three_nodes();
+  status.node.raft.role = raft::Role::Leader;
+  status.node.raft.last = LogIndex{9};
+  status.members[1].match = LogIndex{5};
+  status.fills = {{"waiting_bytes", 3, 4}};
+  const std::string text = page_at("/metrics", status, meter, kStart).body;
   for (const char* line :
        {"pawl_answers_total{outcome=\"done\"} 1\n", "pawl_answers_total{outcome=\"overloaded\"} 2\n",
         "pawl_member_connected{member=\"3\"} 0\n", "pawl_log_write_seconds_bucket{le=\"6.4e-05\"} 0\n",
         "pawl_log_write_seconds_bucket{le=\"0.000128\"} 1\n",
         "pawl_log_write_seconds_bucket{le=\"+Inf\"} 2\n", "pawl_log_write_seconds_count 2\n",
+        "pawl_requests_total{kind=\"lock_release\"} 1\n", "pawl_requests_total{kind=\"list\"} 1\n",
+        "pawl_request_seconds_count 1\n", "pawl_member_lag_entries{member=\"2\"} 4\n",
+        "pawl_limit_used{limit=\"waiting_bytes\"} 3\n", "pawl_limit_max{limit=\"waiting_bytes\"} 4\n",
         "# TYPE pawl_log_write_seconds histogram\n"}) {
     EXPECT_NE(text.find(line), std::string::npos) << line << text;
   }

@@ -38,6 +38,8 @@ bool RawClient::send(const std::string& bytes) {
   return true;
 }
 
+void RawClient::shut_down_sending() { ::shutdown(socket_, SHUT_WR); }
+
 std::string RawClient::receive(std::size_t count) {
   std::string bytes;
   std::array<char, 65536> piece;

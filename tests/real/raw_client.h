@@ -19,6 +19,8 @@ class RawClient {
   bool is_connected() const { return socket_ >= 0; }
   /// False if the other side has closed.
   bool send(const std::string& bytes);
+  /// Says that nothing more will be sent.
+  void shut_down_sending();
   /// Exactly so many bytes, or fewer if the other side closes or says nothing for a minute.
   std::string receive(std::size_t count);
   /// Up to and without the next line end.

@@ -289,6 +289,7 @@ TEST_F(SingleNode, AHalfSentCommandTimesOut) {
 }
 
 TEST_F(SingleNode, AClientThatReadsNothingIsClosed) {
+  start_anew({"--unread-seconds", "2"});
   RawClient client(resp_port_);
   const std::string bulk = command_bytes({"ECHO", std::string(60000, 'x')});
   // Backpressure stops reading our commands long before this is sent; the unread answers end the connection.

@@ -63,6 +63,16 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   for (const MemberStatus& member : from.members) write_member(member, *to.add_members());
   for (const MemberStatus& guest : from.guests) write_member(guest, *to.add_guests());
   to.set_changing(from.is_changing);
+  to.set_cluster_name(from.lineage.cluster);
+  to.set_incarnation(from.lineage.incarnation);
+  to.set_life(from.lineage.life);
+  to.set_waiting(from.lineage.waiting);
+  for (const Fill& fill : from.fills) {
+    v1::Fill& out = *to.add_fills();
+    out.set_name(std::string(fill.name));
+    out.set_used(fill.used);
+    out.set_max(fill.max);
+  }
 }
 
 std::expected<Order, Error> read_change(const v1::ChangeMembersRequest& from) {

@@ -69,6 +69,7 @@ void Door::on_accepted(tcp::socket socket) {
 
 void Door::sweep() {
   forget_closed();
+  count_ = entries_.size();
   timer_.expires_after(kSweepInterval);
   timer_.async_wait([this](const boost::system::error_code& cancelled) {
     if (!cancelled) sweep();

@@ -2,6 +2,7 @@
 // The connections of the gRPC edge: accepts them on a thread of its own and hands them to gRPC, which itself
 // knows no limit. Where there are too many, the longest idle gives way.
 
+#include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cstddef>
@@ -33,6 +34,10 @@ class Door {
   /// No more connections; those that are there stay.
   void close();
 
+  /// As the last sweep found them. Any thread.
+  std::size_t count() const { return count_; }
+  std::size_t connections_max() const { return connections_max_; }
+
  private:
   /// A connection that gRPC has; the descriptor here is a second one of the same socket.
   struct Entry {
@@ -54,6 +59,7 @@ class Door {
   boost::asio::steady_timer timer_{loop_};
   std::function<void(int)> take_;
   std::vector<Entry> entries_;
+  std::atomic<std::size_t> count_ = 0;
   std::uint64_t gave_way_ = 0;
   std::chrono::steady_clock::time_point tell_at_;
   std::thread thread_;

@@ -1,5 +1,6 @@
 #include "real/edges/grpc/exchange.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "real/edges/grpc/status.h"
@@ -17,13 +18,25 @@ constexpr std::uint64_t kCrowdedBytesMax = 64U << 10U;
 /// clients take four.
 constexpr std::uint64_t kReplyBytes = 2U << 20U;
 
+/// What a call takes in memory beside its bytes.
+constexpr std::uint64_t kCallBytes = 128;
+/// Of one message in memory; with as much unanswered, reading waits.
+constexpr std::uint64_t kAskedBytesMax = 32U << 20U;
+
+/// A message that is cleared keeps all its memory for the next one, which pays for those that are small.
+template <class Message>
+void give_back(Message& message, std::uint64_t bytes) {
+  if (bytes > kCrowdedBytesMax) Message().Swap(&message);
+}
+
 bool lists(const v1::Call& call) { return call.has_list() || call.has_list_locks(); }
 
 }  // namespace
 
-Exchange* Exchange::start(Entrance& entrance, Exchanges& exchanges) {
+Exchange* Exchange::start(grpc::CallbackServerContext& context, Entrance& entrance, Exchanges& exchanges) {
   std::shared_ptr<Exchange> exchange(new Exchange(entrance, exchanges));
   exchange->self_ = exchange;
+  exchange->context_ = &context;
   exchanges.add(exchange);
   const std::lock_guard lock(exchange->mutex_);
   exchange->is_reading_ = true;
@@ -36,8 +49,8 @@ void Exchange::OnReadDone(bool ok) {
     const std::lock_guard lock(mutex_);
     is_reading_ = false;
     has_ended_ = has_ended_ || !ok;
-    call_count_ = ok ? request_.calls_size() : 0;
-    next_call_ = 0;
+    call_count_ = next_call_ = 0;
+    if (!has_ended_) admit_message();
   }
   take_on();
   const std::lock_guard lock(mutex_);
@@ -46,6 +59,31 @@ void Exchange::OnReadDone(bool ok) {
   if (outstanding_ == 0) start_write();
   read_on();
   finish_if_over();
+}
+
+void Exchange::admit_message() {
+  request_bytes_ = request_.ByteSizeLong() + kCallBytes * static_cast<std::uint64_t>(request_.calls_size());
+  const std::uint64_t bytes_max = exchanges_.has_room() ? kAskedBytesMax : kCrowdedBytesMax;
+  if (request_bytes_ > bytes_max || exchanges_.is_exhausted()) {
+    // What was taken up before is answered first.
+    has_ended_ = true;
+    end_status_ = status_of(
+        {ErrorCode::Overloaded,
+         "a message is too large, or this node holds too much for others: send fewer calls at a time"},
+        {});
+    return give_back(request_, request_bytes_);
+  }
+  call_count_ = request_.calls_size();
+  if (call_count_ == 0) return give_back(request_, request_bytes_);
+  asked_bytes_ += request_bytes_;
+  exchanges_.hold(request_bytes_);
+}
+
+void Exchange::settle_call() {
+  const std::uint64_t share =
+      asked_bytes_ / (outstanding_-- + static_cast<std::uint64_t>(call_count_ - next_call_));
+  asked_bytes_ -= share;
+  exchanges_.let_go(share);
 }
 
 bool Exchange::must_wait() const {
@@ -74,6 +112,7 @@ void Exchange::take_calls() {
         return;
       }
       call = std::move(*request_.mutable_calls(next_call_++));
+      if (next_call_ == call_count_) give_back(request_, request_bytes_);
       ++outstanding_;
       is_listing_ = is_listing_ || lists(call);
     }
@@ -83,18 +122,19 @@ void Exchange::take_calls() {
 
 void Exchange::submit(v1::Call call) {
   const std::uint64_t id = call.id();
+  const bool is_page = lists(call);
   const auto kind = wire::kind_of(call);
   auto ask = wire::read_call(std::move(call));
-  if (!kind || !ask) {
+  const bool is_crowded_out = is_page && !exchanges_.has_room();
+  if (!kind || !ask || is_crowded_out) {
     v1::Answer answer;
     answer.set_id(id);
-    wire::write_error({ErrorCode::InvalidArgument, ask ? kind.error().detail : ask.error().detail}, {},
-                      *answer.mutable_error());
-    {
-      const std::lock_guard lock(mutex_);
-      --outstanding_;
-    }
-    return gather(std::move(answer));
+    const Error error =
+        is_crowded_out ? Error{ErrorCode::Overloaded, "this node holds too much for its clients: list later"}
+                       : Error{ErrorCode::InvalidArgument, ask ? kind.error().detail : ask.error().detail};
+    wire::write_error(error, {}, *answer.mutable_error());
+    gather(std::move(answer), is_page);
+    return;
   }
   entrance_.submit(std::move(ask->content), ask->when_not_leader,
                    [self = shared_from_this(), id, kind = *kind](const Answered& done) {
@@ -110,29 +150,27 @@ void Exchange::answered(std::uint64_t id, wire::ApiCall kind, const Answered& an
   } else {
     wire::write_error(answered.outcome.error(), hint_of(answered), *answer.mutable_error());
   }
-  bool goes_on = false;
-  {
-    const std::lock_guard lock(mutex_);
-    --outstanding_;
-    if (kind == wire::ApiCall::List || kind == wire::ApiCall::ListLocks) is_listing_ = false;
-    goes_on = next_call_ < call_count_;
-  }
-  gather(std::move(answer));
-  if (goes_on) take_on();
+  if (gather(std::move(answer), kind == wire::ApiCall::List || kind == wire::ApiCall::ListLocks)) take_on();
 }
 
-void Exchange::gather(v1::Answer answer) {
+bool Exchange::gather(v1::Answer answer, bool is_page) {
   bool is_first = false;
+  bool has_more = false;
   {
+    // In one piece: a stream that ended between the two would have done a call and not answered it.
     const std::lock_guard lock(mutex_);
-    if (is_finished_ || is_cancelled_) return;
+    settle_call();
+    if (is_page) is_listing_ = false;
+    if (is_finished_ || is_cancelled_) return false;
     const std::uint64_t bytes = answer.ByteSizeLong();
     gathered_bytes_ += bytes;
     exchanges_.hold(bytes);
     *gathered_.add_answers() = std::move(answer);
     is_first = !std::exchange(is_touched_, true);
+    has_more = next_call_ < call_count_;
   }
   if (is_first) exchanges_.touch(shared_from_this());
+  return has_more;
 }
 
 void Exchange::flush() {
@@ -147,7 +185,7 @@ void Exchange::start_write() {
   writing_.Clear();
   if (gathered_bytes_ <= kReplyBytes) {
     writing_.Swap(&gathered_);
-    exchanges_.let_go(std::exchange(gathered_bytes_, 0));
+    writing_bytes_ = std::exchange(gathered_bytes_, 0);
   } else {
     std::uint64_t bytes = 0;
     int count = 0;
@@ -157,13 +195,19 @@ void Exchange::start_write() {
     }
     gathered_.mutable_answers()->DeleteSubrange(0, count);
     gathered_bytes_ -= bytes;
-    exchanges_.let_go(bytes);
+    writing_bytes_ = bytes;
   }
   is_writing_ = true;
+  unread_since_ = kNever;
   StartWrite(&writing_);
 }
 
 void Exchange::OnWriteDone(bool ok) {
+  {
+    const std::lock_guard lock(mutex_);
+    give_back(writing_, writing_bytes_);
+    exchanges_.let_go(std::exchange(writing_bytes_, 0));
+  }
   if (ok) take_on();
   const std::lock_guard lock(mutex_);
   is_writing_ = false;
@@ -176,7 +220,9 @@ void Exchange::OnWriteDone(bool ok) {
 /// Reads the next message, unless too much waits already.
 void Exchange::read_on() {
   if (is_reading_ || has_ended_ || is_finished_ || next_call_ < call_count_) return;
-  if (outstanding_ >= kOutstandingMax || gathered_bytes_ >= kGatheredBytesMax) return;
+  if (outstanding_ >= kOutstandingMax || gathered_bytes_ >= kGatheredBytesMax ||
+      asked_bytes_ >= kAskedBytesMax)
+    return;
   is_reading_ = true;
   StartRead(&request_);
 }
@@ -186,6 +232,17 @@ void Exchange::finish_if_over() {
   if (!is_cancelled_ && (outstanding_ > 0 || gathered_.answers_size() > 0)) return;
   is_finished_ = true;
   Finish(end_status_);
+}
+
+void Exchange::cancel_if_unread(Instant now, Duration patience) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (!is_writing_) return;
+    unread_since_ = std::min(unread_since_, now);
+    if (now - unread_since_ < patience) return;
+  }
+  const std::lock_guard lock(context_mutex_);
+  if (context_ != nullptr) context_->TryCancel();
 }
 
 bool Exchange::is_drained() {
@@ -213,7 +270,14 @@ void Exchange::OnCancel() {
 
 void Exchange::OnDone() {
   const std::shared_ptr<Exchange> last = std::move(self_);
-  exchanges_.let_go(std::exchange(gathered_bytes_, 0));
+  {
+    const std::lock_guard lock(context_mutex_);
+    context_ = nullptr;
+  }
+  {
+    const std::lock_guard lock(mutex_);
+    exchanges_.let_go(std::exchange(gathered_bytes_, 0) + std::exchange(asked_bytes_, 0));
+  }
   exchanges_.remove(last);
 }
 

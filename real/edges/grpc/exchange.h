@@ -3,6 +3,7 @@
 // the loop turns and while a write is under way; then they leave together. Called by gRPC's threads and by
 // the loop's.
 
+#include <grpcpp/server_context.h>
 #include <grpcpp/support/server_callback.h>
 
 #include <cstdint>
@@ -21,10 +22,12 @@ class Exchange final : public grpc::ServerBidiReactor<v1::ExchangeRequest, v1::E
                        public std::enable_shared_from_this<Exchange> {
  public:
   /// Begins to read. It lives until gRPC is done with it and no answer is outstanding.
-  static Exchange* start(Entrance& entrance, Exchanges& exchanges);
+  static Exchange* start(grpc::CallbackServerContext& context, Entrance& entrance, Exchanges& exchanges);
 
   /// Writes the answers that gathered, unless a write is under way: then they follow it.
   void flush();
+  /// Ends a stream whose client has not taken a message since a call of this that lies `patience` back.
+  void cancel_if_unread(Instant now, Duration patience);
   /// Whether no answer waits to be written.
   bool is_drained();
   /// No more calls: writes what is there and ends the stream, saying that nothing else was taken up. The node
@@ -42,10 +45,13 @@ class Exchange final : public grpc::ServerBidiReactor<v1::ExchangeRequest, v1::E
   /// Brings the message's calls before the node, as far as may be under way; the rest follows their answers.
   void take_calls();
   void take_on();
+  void admit_message();
+  void settle_call();
   bool must_wait() const;
   void submit(v1::Call call);
   void answered(std::uint64_t id, wire::ApiCall kind, const Answered& answered);
-  void gather(v1::Answer answer);
+  /// True: calls wait to be taken.
+  bool gather(v1::Answer answer, bool is_page);
   void start_write();
   void read_on();
   void finish_if_over();
@@ -56,9 +62,19 @@ class Exchange final : public grpc::ServerBidiReactor<v1::ExchangeRequest, v1::E
   v1::ExchangeRequest request_;
   v1::ExchangeReply writing_;
 
+  /// gRPC may be done with the stream within the call that cancels it.
+  std::recursive_mutex context_mutex_;
+  grpc::CallbackServerContext* context_ = nullptr;  // until OnDone
+
   std::mutex mutex_;  // all below
+  Instant unread_since_ = kNever;
   v1::ExchangeReply gathered_;
   std::uint64_t gathered_bytes_ = 0;
+  std::uint64_t writing_bytes_ = 0;
+  std::uint64_t request_bytes_ = 0;
+  /// Of the calls that were read and are not answered, as far as one can tell: each is taken for an average
+  /// one.
+  std::uint64_t asked_bytes_ = 0;
   std::uint64_t outstanding_ = 0;
   /// Of request_: how many calls it brought, and which is to be submitted next. While gRPC reads they are
   /// equal, and request_ is gRPC's.

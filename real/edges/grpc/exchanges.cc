@@ -36,13 +36,22 @@ bool Exchanges::are_drained() const {
   return std::ranges::all_of(all_, [](const auto& exchange) { return exchange->is_drained(); });
 }
 
+std::set<std::shared_ptr<Exchange>> Exchanges::all() const {
+  const std::lock_guard lock(mutex_);
+  return all_;
+}
+
+void Exchanges::sweep(Instant now) {
+  constexpr Duration kInterval = milliseconds(500);
+  constexpr Duration kUnreadInACrowd = seconds(1);
+  if (now < sweep_at()) return;
+  next_sweep_ = now + kInterval;
+  for (const auto& exchange : all())
+    exchange->cancel_if_unread(now, has_room() ? unread_max_ : kUnreadInACrowd);
+}
+
 void Exchanges::end_all() {
-  std::set<std::shared_ptr<Exchange>> all;
-  {
-    const std::lock_guard lock(mutex_);
-    all = all_;
-  }
-  for (const auto& exchange : all) exchange->end();
+  for (const auto& exchange : all()) exchange->end();
 }
 
 }  // namespace pawl::real::api

@@ -8,30 +8,47 @@
 #include <set>
 #include <vector>
 
+#include "core/base/time.h"
+
 namespace pawl::real::api {
 
 class Exchange;
 
 class Exchanges {
  public:
+  /// `unread_max`: how long a client may leave a message where it is, as long as there is room.
+  Exchanges(std::uint64_t held_bytes_max, Duration unread_max)
+      : held_bytes_max_(held_bytes_max), unread_max_(unread_max) {}
+
   void add(std::shared_ptr<Exchange> exchange);
   void remove(const std::shared_ptr<Exchange>& exchange);
   /// The stream has answers; they leave with the next flush().
   void touch(std::shared_ptr<Exchange> exchange);
   /// Writes what the touched streams have gathered.
   void flush();
+  /// Ends the streams that nobody reads, if it is time to look: else a few could keep all the room for ever.
+  /// This and sweep_at() belong to one thread.
+  void sweep(Instant now);
+  Instant sweep_at() const { return held_bytes() > 0 ? next_sweep_ : kNever; }
   /// Whether no stream has answers that did not leave yet.
   bool are_drained() const;
-  /// So many bytes of answers more, or less, wait for their streams.
+  /// The streams hold so many bytes more, or less: of calls that are not answered, and answers not sent.
   void hold(std::uint64_t bytes) { held_bytes_.fetch_add(bytes, std::memory_order_relaxed); }
   void let_go(std::uint64_t bytes) { held_bytes_.fetch_sub(bytes, std::memory_order_relaxed); }
-  bool has_room() const { return held_bytes_.load(std::memory_order_relaxed) < kHeldBytesMax; }
+  std::uint64_t held_bytes() const { return held_bytes_.load(std::memory_order_relaxed); }
+  std::uint64_t held_bytes_max() const { return held_bytes_max_; }
+  bool has_room() const { return held_bytes() < held_bytes_max_; }
+  /// Not even for what is small.
+  bool is_exhausted() const { return held_bytes() >= 2 * held_bytes_max_; }
   /// Asks every stream to write what it has and to end.
   void end_all();
 
  private:
-  static constexpr std::uint64_t kHeldBytesMax = 256U << 20U;
+  std::set<std::shared_ptr<Exchange>> all() const;
 
+  std::uint64_t held_bytes_max_;
+  Duration unread_max_;
+  Instant next_sweep_;
   std::atomic<std::uint64_t> held_bytes_ = 0;
   mutable std::mutex mutex_;
   std::set<std::shared_ptr<Exchange>> all_;

@@ -11,8 +11,8 @@ grpc::ServerUnaryReactor* LeasesService::Grant(grpc::CallbackServerContext* cont
 }
 
 grpc::ServerBidiReactor<v1::ExchangeRequest, v1::ExchangeReply>* LeasesService::KeepAlive(
-    grpc::CallbackServerContext* /*context*/) {
-  return Exchange::start(entrance_, exchanges_);
+    grpc::CallbackServerContext* context) {
+  return Exchange::start(*context, entrance_, exchanges_);
 }
 
 grpc::ServerUnaryReactor* LeasesService::Revoke(grpc::CallbackServerContext* context,

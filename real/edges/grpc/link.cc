@@ -21,7 +21,8 @@ constexpr int kCallsPerMessage = 1000;
 /// that broke, and a proxy between, know nothing of the kind.
 bool ended_in_peace(const grpc::Status& status) {
   const auto details = wire::decode_status_details(status.error_details());
-  return details && details->error.code == ErrorCode::ShuttingDown;
+  return details &&
+         (details->error.code == ErrorCode::ShuttingDown || details->error.code == ErrorCode::Overloaded);
 }
 
 }  // namespace

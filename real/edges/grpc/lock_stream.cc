@@ -57,7 +57,8 @@ Campaign::Campaign(Entrance& entrance, machine::Request request)
     : LockStream(entrance),
       request_(std::move(request)),
       wanted_(std::get<machine::LockAcquire>(request_.operation)),
-      place_until_(read_monotonic() + kPlace) {
+      // Under a key the place may be an old one, of which little is left.
+      place_until_(request_.key ? Instant{} : read_monotonic() + kPlace) {
   std::get<machine::LockAcquire>(request_.operation).wait = kPlace;
 }
 
@@ -73,13 +74,14 @@ void Campaign::go_on() {
   }
   if (now + nanoseconds(kPlace.ns / 2) < place_until_)
     return ask(machine::Query{machine::LockAwait{.name = wanted_.name, .token = token_}});
-  place_until_ = now + kPlace;
+  renewed_at_ = now;
   ask(machine::Request{
       .key = {}, .operation = machine::LockRenew{.name = wanted_.name, .token = token_, .lease = kPlace}});
 }
 
 void Campaign::answered(const Answered& told) {
   if (stage_ == Stage::Leaves) return end();
+  const std::optional<Instant> renewed_at = std::exchange(renewed_at_, std::nullopt);
   if (!told.outcome) {
     // A first request that may have been taken must not be made again: a key is what its client needs for
     // that.
@@ -90,6 +92,7 @@ void Campaign::answered(const Answered& told) {
   const bool is_first = token_ == 0;
   if (const auto* in_line = std::get_if<machine::InLine>(&*told.outcome)) {
     token_ = in_line->token;
+    if (renewed_at) place_until_ = *renewed_at + kPlace;
     return is_first ? tell(*told.outcome) : go_on();
   }
   const auto& locked = std::get<machine::Locked>(*told.outcome);

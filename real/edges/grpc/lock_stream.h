@@ -66,6 +66,8 @@ class Campaign final : public LockStream {
   const machine::LockAcquire& wanted_;
   std::uint64_t token_ = 0;
   Instant place_until_;
+  /// When the renewal of the place was asked for that is under way.
+  std::optional<Instant> renewed_at_;
   Stage stage_ = Stage::InLine;
 };
 

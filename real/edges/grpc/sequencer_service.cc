@@ -48,8 +48,8 @@ grpc::ServerUnaryReactor* SequencerService::Transact(grpc::CallbackServerContext
 }
 
 grpc::ServerBidiReactor<v1::ExchangeRequest, v1::ExchangeReply>* SequencerService::Exchange(
-    grpc::CallbackServerContext* /*context*/) {
-  return api::Exchange::start(entrance_, exchanges_);
+    grpc::CallbackServerContext* context) {
+  return api::Exchange::start(*context, entrance_, exchanges_);
 }
 
 }  // namespace pawl::real::api

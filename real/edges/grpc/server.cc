@@ -36,14 +36,15 @@ void install_plugins() {
 
 }  // namespace
 
-Server::Server(std::size_t connections_max, const Log& log) : door_(connections_max, log) {}
+Server::Server(const Settings& settings, const Log& log)
+    : exchanges_(settings.held_bytes_max, settings.unread_max), door_(settings.connections_max, log) {}
 
 Server::~Server() { stop(); }
 
 std::expected<std::unique_ptr<Server>, Failure> Server::listen(const Settings& settings, const Log& log) {
   install_plugins();
   bring_grpc_log_to(log);
-  std::unique_ptr<Server> server(new Server(settings.connections_max, log));
+  std::unique_ptr<Server> server(new Server(settings, log));
   auto address = server->door_.listen(settings.address);
   if (!address) return std::unexpected(address.error());
   server->address_ = *std::move(address);
@@ -52,6 +53,8 @@ std::expected<std::unique_ptr<Server>, Failure> Server::listen(const Settings& s
   builder.SetMaxReceiveMessageSize(kRequestBytesMax);
   builder.SetResourceQuota(grpc::ResourceQuota("pawl").Resize(kMemoryMax));
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsMax);
+  builder.AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS,
+                             static_cast<int>(settings.idle_max.ns / milliseconds(1).ns));
   // A client whose machine is gone is noticed; a careful one may ask as often itself.
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 60'000);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 20'000);

@@ -32,6 +32,12 @@ class Server final : public TurnHook {
     Address address;
     /// With more connections the longest idle gives way.
     std::size_t connections_max = 1000;
+    /// What all Exchange streams together may hold.
+    std::uint64_t held_bytes_max = 256U << 20U;
+    /// A stream whose client takes no message for so long is cancelled.
+    Duration unread_max = seconds(60);
+    /// A connection without a call for so long is closed.
+    Duration idle_max = seconds(86'400);
   };
   /// Listens. Calls are refused as Overloaded until serve(). Errors: the port is taken, or no such address.
   static std::expected<std::unique_ptr<Server>, Failure> listen(const Settings& settings, const Log& log);
@@ -48,9 +54,15 @@ class Server final : public TurnHook {
   /// The loop has given the answers of a turn: they leave now.
   void after_step(Instant now) override {
     exchanges_.flush();
+    exchanges_.sweep(now);
     if (meter_ != nullptr) set_serving(meter_->can_serve(now));
   }
+  Instant wake_at() const override { return exchanges_.sweep_at(); }
   bool is_drained() const override { return exchanges_.are_drained(); }
+  void add_fills(std::vector<Fill>& fills) const override {
+    fills.push_back({"grpc_connections", door_.count(), door_.connections_max()});
+    fills.push_back({"grpc_bytes", exchanges_.held_bytes(), exchanges_.held_bytes_max()});
+  }
 
   /// The node is going to leave: the health service says NOT_SERVING.
   void retire();
@@ -61,7 +73,7 @@ class Server final : public TurnHook {
   void stop();
 
  private:
-  Server(std::size_t connections_max, const Log& log);
+  Server(const Settings& settings, const Log& log);
   void set_serving(bool is_serving);
 
   Address address_;

@@ -44,6 +44,7 @@ Session::~Session() {
 }
 
 void Session::begin(client::Call call, std::function<void(client::Done)> done) {
+  if (waiting_.empty()) was_answered_ = false;
   const client::CallId id = client_.begin(read_clocks(), std::move(call), choices_);
   waiting_.emplace(id, std::move(done));
 }
@@ -114,6 +115,7 @@ NodeId Session::endpoint_of(const std::string& address) {
 }
 
 void Session::answered(NodeId endpoint, const v1::Answer& answer) {
+  was_answered_ = true;
   auto read = wire::read_answer(answer);
   // An answer that cannot be read says nothing about the request.
   if (!read) return failed(endpoint, answer.id(), client::Sent::Maybe);

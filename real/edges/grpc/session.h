@@ -39,6 +39,9 @@ class Session final : LinkEvents {
   /// Calls that have not ended.
   std::uint64_t call_count() const { return client_.call_count(); }
 
+  /// Whether any node has said anything since a call began while none was under way.
+  bool was_answered() const { return was_answered_; }
+
   /// What went wrong on the way to nodes, one sentence a node; empty: nothing.
   std::string troubles() const;
 
@@ -56,6 +59,7 @@ class Session final : LinkEvents {
   grpc::CompletionQueue queue_;
   std::map<NodeId, std::unique_ptr<Link>> links_;
   std::map<client::CallId, std::function<void(client::Done)>> waiting_;
+  bool was_answered_ = false;
 };
 
 /// The outcome of one call, waited for.

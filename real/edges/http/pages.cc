@@ -6,6 +6,7 @@
 #include <array>
 
 #include "real/base/memory.h"
+#include "real/net/descriptors.h"
 
 namespace pawl::real::http {
 namespace {
@@ -61,6 +62,13 @@ constexpr std::array kFigures = std::to_array<Figure>({
      [](const NodeStatus& it, const Meter&) { return it.node.free_form_keys; }},
     {"pawl_resident_memory_bytes", "gauge", "What the process holds in memory.",
      [](const NodeStatus&, const Meter&) { return resident_bytes(); }},
+    {"pawl_open_files", "gauge", "Files and connections that the process has open.",
+     [](const NodeStatus&, const Meter&) -> std::uint64_t { return count_descriptors().open; }},
+    {"pawl_open_files_max", "gauge", "How many it may have.",
+     [](const NodeStatus&, const Meter&) -> std::uint64_t { return count_descriptors().max; }},
+    {"pawl_peers_refused_total", "counter",
+     "Connections on the members' port that were ended for what they said.",
+     [](const NodeStatus& it, const Meter&) { return it.peers_refused; }},
 });
 
 void add_head(std::string& text, std::string_view name, std::string_view type, std::string_view help) {
@@ -75,6 +83,31 @@ void add_answers(std::string& text, const Meter& meter) {
     const auto code = static_cast<ErrorCode>(i);
     text += fmt::format("{}{{outcome=\"{}\"}} {}\n", kName, name(code), meter.refused(code));
   }
+}
+
+void add_asks(std::string& text, const Meter& meter) {
+  constexpr std::string_view kName = "pawl_requests_total";
+  add_head(text, kName, "counter",
+           "What this node's clients asked; INCRs or GETs of one name that come together are one.");
+  for (std::size_t kind = 0; kind < Meter::kKinds.size(); ++kind)
+    text += fmt::format("{}{{kind=\"{}\"}} {}\n", kName, Meter::kKinds[kind], meter.asked(kind));
+}
+
+void add_fills(std::string& text, const NodeStatus& status, std::string_view name, std::string_view help,
+               std::uint64_t Fill::* figure) {
+  add_head(text, name, "gauge", help);
+  for (const Fill& fill : status.fills)
+    text += fmt::format("{}{{limit=\"{}\"}} {}\n", name, fill.name, fill.*figure);
+}
+
+void add_lags(std::string& text, const NodeStatus& status) {
+  constexpr std::string_view kName = "pawl_member_lag_entries";
+  add_head(text, kName, "gauge",
+           "Entries of the log that a member is not known to have; only a leader says it.");
+  if (status.node.raft.role != raft::Role::Leader) return;
+  for (const MemberStatus& member : status.members)
+    text += fmt::format("{}{{member=\"{}\"}} {}\n", kName, member.id.value,
+                        status.node.raft.last.value - member.match.value);
 }
 
 void add_members(std::string& text, const NodeStatus& status) {
@@ -105,8 +138,16 @@ std::string metrics_text(const NodeStatus& status, const Meter& meter) {
     add_head(text, figure.name, figure.type, figure.help);
     text += fmt::format("{} {}\n", figure.name, figure.value(status, meter));
   }
+  add_asks(text, meter);
   add_answers(text, meter);
   add_members(text, status);
+  add_lags(text, status);
+  add_fills(text, status, "pawl_limit_used", "How much of each limit is used.", &Fill::used);
+  add_fills(text, status, "pawl_limit_max", "The limits.", &Fill::max);
+  add_histogram(text, "pawl_request_seconds",
+                "From a request to its answer: for a change to append, commit and apply it.", meter.waits());
+  add_histogram(text, "pawl_step_seconds",
+                "How long the node took for what came in one turn: mostly to apply entries.", meter.steps());
   add_histogram(text, "pawl_log_write_seconds", "How long writes to the log took to become durable.",
                 meter.writes());
   return text;
@@ -115,6 +156,7 @@ std::string metrics_text(const NodeStatus& status, const Meter& meter) {
 Page readiness(const NodeStatus& status, const Meter& meter, Instant now) {
   if (status.node.is_retiring) return {.status = 503, .body = "this node is leaving\n"};
   if (meter.can_serve(now)) return {.body = "ready\n"};
+  if (!status.lineage.waiting.empty()) return {.status = 503, .body = status.lineage.waiting + "\n"};
   const auto is_there = [](const MemberStatus& member) { return member.is_connected; };
   return {.status = 503,
           .body = fmt::format("no leader: this node hears {} of {} members, itself included\n",

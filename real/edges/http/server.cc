@@ -1,5 +1,6 @@
 #include "real/edges/http/server.h"
 
+#include <algorithm>
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 #include <chrono>
@@ -23,10 +24,14 @@ constexpr std::chrono::seconds kPatience{10};
 
 class Server::Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(Server& server, boost::asio::ip::tcp::socket socket)
-      : host_(server.host_), presence_(server.presence_), stream_(std::move(socket)) {}
+  Connection(const Host& host, boost::asio::ip::tcp::socket socket)
+      : host_(host), stream_(std::move(socket)) {}
+
+  Instant idle_since() const { return idle_since_; }
+  void close() { stream_.close(); }
 
   void read() {
+    idle_since_ = read_monotonic();
     parser_.emplace();
     parser_->header_limit(kHeaderBytesMax);
     stream_.expires_after(kPatience);
@@ -62,7 +67,7 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
   }
 
   const Host& host_;
-  std::shared_ptr<Presence> presence_;
+  Instant idle_since_;
   beast::tcp_stream stream_;
   beast::flat_buffer buffer_{kHeaderBytesMax};
   std::optional<Request> parser_;
@@ -70,9 +75,26 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
 };
 
 Server::Server(const Host& host, boost::asio::ip::tcp::acceptor acceptor, const Log& log)
-    : host_(host), acceptor_(std::move(acceptor), "HTTP clients", log, [this](auto socket) {
-        if (presence_.use_count() <= kConnectionsMax)
-          std::make_shared<Connection>(*this, std::move(socket))->read();
+    : host_(host), log_(log), acceptor_(std::move(acceptor), "HTTP clients", log, [this](auto socket) {
+        on_accepted(std::move(socket));
       }) {}
+
+void Server::on_accepted(boost::asio::ip::tcp::socket socket) {
+  std::erase_if(connections_, [](const auto& each) { return each.expired(); });
+  if (connections_.size() >= kConnectionsMax) {
+    const auto idlest =
+        std::ranges::min_element(connections_, {}, [](const auto& it) { return it.lock()->idle_since(); });
+    idlest->lock()->close();
+    connections_.erase(idlest);
+    const auto line = seldom_.pass(
+        fmt::format("{} HTTP clients are connected, which is the limit: the longest idle gives way",
+                    kConnectionsMax),
+        read_monotonic());
+    if (line) log_.warn("{}", *line);
+  }
+  const auto connection = std::make_shared<Connection>(host_, std::move(socket));
+  connections_.push_back(connection);
+  connection->read();
+}
 
 }  // namespace pawl::real::http

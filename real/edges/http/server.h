@@ -4,6 +4,7 @@
 
 #include <boost/asio/ip/tcp.hpp>
 #include <memory>
+#include <vector>
 
 #include "real/base/log.h"
 #include "real/host/host.h"
@@ -13,19 +14,22 @@ namespace pawl::real::http {
 
 class Server {
  public:
-  /// Serves connections of `acceptor` from start() on, at most kConnectionsMax at a time; others are closed.
+  /// Serves connections of `acceptor` from start() on, at most kConnectionsMax at a time: the longest idle
+  /// gives way.
   Server(const Host& host, boost::asio::ip::tcp::acceptor acceptor, const Log& log);
 
   void start() { acceptor_.start(); }
 
  private:
-  static constexpr long kConnectionsMax = 64;
-  struct Presence {};
+  static constexpr std::size_t kConnectionsMax = 64;
   class Connection;
 
+  void on_accepted(boost::asio::ip::tcp::socket socket);
+
   const Host& host_;
-  /// Every connection holds it, too; some outlive the server by the loop's last moments.
-  std::shared_ptr<Presence> presence_ = std::make_shared<Presence>();
+  Log log_;
+  Seldom seldom_;
+  std::vector<std::weak_ptr<Connection>> connections_;
   Acceptor acceptor_;
 };
 

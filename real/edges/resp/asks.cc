@@ -40,13 +40,6 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
   host_.ask({this, singles_.add(std::move(single)) << 1U}, std::move(content), when_not_leader);
 }
 
-void Asks::leave_line(const std::shared_ptr<Session>& session, std::string lock, std::uint64_t token) {
-  const machine::LockRelease release{.name = std::move(lock), .token = token, .only_in_line = true};
-  // Nobody hears the answer.
-  ask({.session = session, .shape = Shape::Gone}, machine::Request{.key = {}, .operation = release},
-      node::WhenNotLeader::Forward);
-}
-
 bool Asks::may_list(const std::shared_ptr<Session>& session) {
   if (listing_count_ < kListingsMax) return true;
   waiting_to_list_.push_back(session);

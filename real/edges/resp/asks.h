@@ -12,6 +12,7 @@
 #include "real/edges/resp/clients.h"
 #include "real/edges/resp/combiner.h"
 #include "real/edges/resp/continuation.h"
+#include "real/edges/resp/left_lines.h"
 #include "real/edges/resp/listing.h"
 #include "real/edges/resp/parser.h"
 #include "real/edges/resp/shape.h"
@@ -40,8 +41,8 @@ class Asks final : public Asker {
  public:
   /// `redirects`: what clients get that do not say otherwise. `on_missing`: what INCR does with a name that
   /// is not there.
-  Asks(Host& host, Clients& clients, bool redirects, machine::OnMissing on_missing)
-      : host_(host), clients_(clients), redirects_(redirects), on_missing_(on_missing) {}
+  Asks(Host& host, Clients& clients, Budget budget, bool redirects, machine::OnMissing on_missing)
+      : host_(host), clients_(clients), redirects_(redirects), on_missing_(on_missing), budget_(budget) {}
 
   /// To be answered behind all that was asked before it.
   void ask(Single single, node::Ask content, node::WhenNotLeader when_not_leader);
@@ -57,8 +58,9 @@ class Asks final : public Asker {
   /// Gives the node what was combined until now.
   void seal();
 
-  /// The session's connection is gone, and its place in line for the lock with it.
-  void leave_line(const std::shared_ptr<Session>& session, std::string lock, std::uint64_t token);
+  /// Places in line whose connections are gone.
+  LeftLines& left_lines() { return left_lines_; }
+  const LeftLines& left_lines() const { return left_lines_; }
 
   /// Whether another listing may be asked for now; if not, the session is touched when it may. A page is
   /// long, so that few at a time bound what all clients together can make the node hold.
@@ -71,6 +73,7 @@ class Asks final : public Asker {
   bool can_serve() const { return host_.meter().can_serve(read_monotonic()); }
   Clients& clients() { return clients_; }
   Budget& budget() { return budget_; }
+  const Budget& budget() const { return budget_; }
   Instant began() const { return began_; }
   Cursors& cursors() { return cursors_; }
   void count_commands(std::uint64_t count) { command_count_ += count; }
@@ -125,6 +128,7 @@ class Asks final : public Asker {
   std::uint64_t command_count_ = 0;
   std::size_t listing_count_ = 0;
   std::deque<std::shared_ptr<Session>> waiting_to_list_;
+  LeftLines left_lines_{host_};
   Combiner combiner_;
   Combiner looks_;
   Slots<Group> groups_;

@@ -13,6 +13,10 @@ namespace pawl::real::resp {
 namespace {
 
 constexpr std::size_t kClientNameBytesMax = 256;
+/// To look at so many takes no longer than other commands do.
+constexpr std::size_t kFewClients = 256;
+/// Of CLIENT KILL: each is held against every client.
+constexpr std::size_t kFiltersMax = 16;
 
 std::string line_of(const ClientFacts& client) {
   return fmt::format(
@@ -91,7 +95,7 @@ bool Session::client(const Command& command) {
   constexpr std::array kKnown = std::to_array<Known>({{"client|setname", 3, &Session::set_client_name},
                                                       {"client|getname", 2, &Session::tell_client_name},
                                                       {"client|id", 2, &Session::tell_client_id},
-                                                      {"client|info", 2, &Session::list_clients},
+                                                      {"client|info", 2, &Session::tell_own_facts},
                                                       {"client|list", -2, &Session::list_clients},
                                                       {"client|kill", -3, &Session::kill_clients},
                                                       {"client|setinfo", 4, &Session::agree},
@@ -141,7 +145,24 @@ bool Session::agree_to_switch(const Command& command) {
   return say_ok();
 }
 
-/// CLIENT INFO, CLIENT LIST [TYPE type|ID id ...]: those that one of the values fits.
+bool Session::may_look_at_all_clients() {
+  return std::exchange(has_turn_, false) || asks_.clients().client_count() <= kFewClients;
+}
+
+bool Session::say_clients(const std::vector<ClientFacts>& clients) {
+  std::string text;
+  for (const ClientFacts& client : clients) text += line_of(client);
+  if (!asks_.budget().has_room(text.size()))
+    return say_error("ERR this node holds too much for its clients: ask for some by their ID, or try later");
+  say([&](std::string& out) { add_bulk(out, text); });
+  return true;
+}
+
+bool Session::tell_own_facts(const Command& /*command*/) {
+  return say_clients({asks_.clients().client(id_).value_or(facts())});
+}
+
+/// CLIENT LIST [TYPE type|ID id ...]: those that one of the values fits.
 bool Session::list_clients(const Command& command) {
   const Filter* filter = command.size() > 3 ? find_filter(command[2]) : nullptr;
   const bool is_sound =
@@ -151,16 +172,19 @@ bool Session::list_clients(const Command& command) {
   const auto values = command.arguments().subspan(std::min<std::size_t>(3, command.size()));
   for (const std::string_view value : values)
     if (!filter->can_be(value)) return say_error(problem_of(*filter, value));
-  std::string text;
-  for (const ClientFacts& client : asks_.clients().clients()) {
-    const bool is_asked_for =
-        filter == nullptr
-            ? is_word(command[1], "LIST") || client.id == id_
-            : std::ranges::any_of(values, [&](auto value) { return filter->fits(client, value); });
-    if (is_asked_for) text += line_of(client);
+  const bool is_by_id = filter != nullptr && filter->word == "ID";
+  if ((!is_by_id || values.size() > kFewClients) && !may_look_at_all_clients()) return wait_for_turn();
+  std::vector<ClientFacts> clients;
+  if (is_by_id) {
+    for (const std::string_view id : values)
+      if (auto client = asks_.clients().client(static_cast<std::uint64_t>(*read_integer(id))))
+        clients.push_back(*std::move(client));
+  } else {
+    clients = asks_.clients().clients();
+    if (filter != nullptr)
+      std::erase_if(clients, [&](const ClientFacts& it) { return !filter->fits(it, values[0]); });
   }
-  say([&](std::string& out) { add_bulk(out, text); });
-  return true;
+  return say_clients(clients);
 }
 
 /// CLIENT KILL address, or filters with their values, of which all must fit.
@@ -181,6 +205,8 @@ bool Session::kill_clients(const Command& command) {
     if (!filter->can_be(value)) return say_error(problem_of(*filter, value));
     wanted.emplace_back(filter, value);
   }
+  if (wanted.size() > kFiltersMax) return say_error("ERR syntax error");
+  if (!may_look_at_all_clients()) return wait_for_turn();
   std::int64_t killed = 0;
   for (const ClientFacts& client : asks_.clients().clients()) {
     const auto fits = [&](const auto& one) { return one.first->fits(client, one.second); };

@@ -3,6 +3,7 @@
 // thread.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,6 +44,7 @@ class Clients {
  public:
   /// Those that may still ask something.
   virtual std::vector<ClientFacts> clients() const = 0;
+  virtual std::optional<ClientFacts> client(std::uint64_t id) const = 0;
   virtual std::size_t client_count() const = 0;
   virtual const ClientCounts& counts() const = 0;
   /// Ends the connection once its answers have gone out. False: there is none of that number.

@@ -14,11 +14,14 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
     {"get", 2, "readonly fast", 1, 1, 1, "string", "name", "The last number handed out, or nil"},
     {"incrby", 3, "write denyoom fast", 1, 1, 1, "string", "name n",
      "Reserves n numbers and answers the last"},
-    {"seq.next", -2, "write denyoom fast", 1, 1, 1, "sequence", "name [CREATE] [GUARD lock token] [KEY key]",
-     "The next number"},
+    {"seq.next", -2, "write denyoom fast", 1, 1, 1, "sequence",
+     "name [CREATE [INITIAL n]] [GUARD lock token] [KEY key]", "The next number"},
     {"seq.reserve", -3, "write denyoom fast", 1, 1, 1, "sequence",
-     "name count [CREATE] [GUARD lock token] [KEY key]",
+     "name count [CREATE [INITIAL n]] [GUARD lock token] [KEY key]",
      "A range of numbers: first, last, count, increment, revision"},
+    {"seq.batch", -4, "write denyoom", 2, 2, 1, "sequence",
+     "n name count [name count ...] [CREATE] [GUARD lock token] [KEY key]",
+     "Numbers of n sequences in one entry, all or nothing: of each the last one"},
     {"seq.create", -2, "write denyoom fast", 1, 1, 1, "sequence",
      "name [INITIAL n] [INCREMENT n] [MIN n] [MAX n] [CYCLE] [CLOCK] [GUARD lock token] [KEY key]",
      "Makes a sequence whose first number is INITIAL (0) + INCREMENT (1): 1 if it is new, 0 if it was there "
@@ -32,12 +35,13 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
     {"seq.alter", -3, "write denyoom fast", 1, 1, 1, "sequence",
      "name [RESTART n] [INCREMENT n] [MIN n] [MAX n] [CYCLE|NOCYCLE] [GUARD lock token] [KEY key]",
      "Gives a sequence other parameters; after RESTART n the next number is n"},
-    {"seq.list", -1, "readonly", 0, 0, 0, "sequence", "[PREFIX prefix] [AFTER name] [LIMIT n]",
-     "Where to go on (empty: nowhere), and the names in byte order"},
+    {"seq.list", -1, "readonly", 0, 0, 0, "sequence", "[PREFIX prefix] [AFTER name] [LIMIT n] [WITHVALUES]",
+     "Where to go on (empty: nowhere), and the names in byte order; WITHVALUES each with its last number"},
     {"lock.acquire", -3, "write denyoom fast", 1, 1, 1, "lock",
      "name lease-ms [WAIT ms] [SHARED|SLOTS n] [OWNER name] [GUARD lock token] [KEY key]",
      "Takes a lock that nobody holds: its token, larger than every earlier one. With WAIT: its token at "
-     "once, and a place in line, which it leaves when the connection ends unless KEY is there. With GUARD it "
+     "once, and a place in line, which it leaves when the connection ends unless KEY or GUARD is there. With "
+     "GUARD it "
      "ends with that one, its session, and its lease may be 0"},
     {"lock.await", 3, "readonly blocking", 1, 1, 1, "lock", "name token",
      "1: it is held under that token; 0: still in line, told after a second at most"},
@@ -47,6 +51,7 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
      "Gives it back, or leaves the line: OK"},
     {"lock.get", -2, "readonly blocking", 1, 1, 1, "lock", "name [SEEN token owner]",
      "Who holds it, or nil. With SEEN when that is another one, or after a second at most; token 0: nobody"},
+    {"lock.info", 2, "readonly fast", 1, 1, 1, "lock", "name", "The same as LOCK.GET"},
     {"lock.list", -1, "readonly", 0, 0, 0, "lock", "[PREFIX prefix] [AFTER name token] [LIMIT n]",
      "Where to go on (empty: nowhere), and who holds locks and who waits for them"},
     {"lease.grant", -3, "write denyoom fast", 1, 1, 1, "lock", "name lease-ms [OWNER name] [KEY key]",

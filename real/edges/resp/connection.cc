@@ -15,8 +15,8 @@ constexpr std::size_t kBufferBytesMax = kCommandBytesMax + 4096;
 /// Of a long pipeline so much is taken before it is the next one's turn: some four hundred commands.
 constexpr std::size_t kBiteBytes = 16U << 10U;
 constexpr Duration kHalfSentMax = seconds(5);
-/// Who writes for long before it reads its first answer takes none in all that time.
-constexpr Duration kUnreadMax = seconds(60);
+/// Who says nothing so long gives back a buffer that has grown.
+constexpr Duration kBusyMax = seconds(2);
 constexpr Duration kLingerMax = seconds(2);
 
 /// Whether something stands still for longer than `max`. `is_pending`: there is something that could move.
@@ -60,7 +60,9 @@ void Connection::account() {
   asks_.budget().change(std::exchange(held_bytes_, held), held);
 }
 
-bool Connection::is_greedy() const { return is_waiting_for_room_ || end_ - begin_ >= kFirstBufferBytes; }
+bool Connection::is_greedy() const {
+  return is_waiting_for_room_ || session_->wants_turn() || end_ - begin_ >= kFirstBufferBytes;
+}
 
 void Connection::touched() {
   if (std::exchange(is_touched_, true)) return;
@@ -73,8 +75,12 @@ ClientFacts Connection::facts() const {
   const auto text = [](const boost::asio::ip::tcp::endpoint& endpoint) {
     return fmt::format("{}:{}", endpoint.address().to_string(), endpoint.port());
   };
-  facts.address = text(socket_.remote_endpoint(ignored));
-  facts.local_address = text(socket_.local_endpoint(ignored));
+  if (address_.empty()) {
+    address_ = text(socket_.remote_endpoint(ignored));
+    local_address_ = text(socket_.local_endpoint(ignored));
+  }
+  facts.address = address_;
+  facts.local_address = local_address_;
   facts.age = surroundings_.now - began_;
   facts.idle = surroundings_.now - heard_at_;
   facts.received_bytes = end_ - begin_;
@@ -91,9 +97,16 @@ void Connection::read() {
       [self = shared_from_this()](const boost::system::error_code& error, std::size_t bytes) {
         self->is_reading_ = false;
         if (self->phase_ == Phase::Closed) return;
-        if (error) {
+        const bool is_open = self->phase_ == Phase::Open;
+        if (is_open && error == boost::asio::error::eof) {
+          self->on_end_of_input();
+        } else if (is_open && error == boost::asio::error::operation_aborted) {
+          if (self->begin_ == self->end_) std::string(kFirstBufferBytes, '\0').swap(self->buffer_);
+          self->read();
+          self->account();
+        } else if (error) {
           self->close();
-        } else if (self->phase_ == Phase::Lingering) {
+        } else if (!is_open) {
           self->discard();
         } else {
           self->on_read(bytes);
@@ -132,6 +145,13 @@ void Connection::on_read(std::size_t bytes) {
   touched();
 }
 
+/// A client that has shut down its half still reads: what it asked for is answered.
+void Connection::on_end_of_input() {
+  if (is_idle()) return close();
+  session_->leave_lines();
+  session_->end();
+}
+
 void Connection::consume() {
   const std::string_view received = std::string_view(buffer_).substr(begin_, end_ - begin_);
   Consumed consumed = session_->consume(received.substr(0, kBiteBytes));
@@ -146,9 +166,11 @@ void Connection::consume() {
   touched();
 }
 
-void Connection::work() {
+void Connection::work(const Line& line) {
   is_touched_ = false;
   if (phase_ != Phase::Open) return;
+  if (&line == &surroundings_.greedy) session_->give_turn();
+  if (session_->wants_turn()) touched();
   if (session_->is_closing()) progress_ = Progress::Closing;
   flush();
   if (phase_ != Phase::Open) return;
@@ -206,6 +228,19 @@ void Connection::discard() {
                           });
 }
 
+/// Else some idle clients could keep the budget of all used up for ever.
+void Connection::look_after_idle(Duration idle) {
+  if (idle > surroundings_.patience.idle) return close();
+  if (idle > surroundings_.patience.unread) {
+    session_->drop_large_transaction();
+    account();
+  }
+  // The read that is under way ends, and begins again with a small buffer.
+  boost::system::error_code ignored;
+  const bool only_reads = is_reading_ && !is_waiting_for_room_ && begin_ == end_;
+  if (idle > kBusyMax && only_reads && buffer_.size() > kFirstBufferBytes) socket_.cancel(ignored);
+}
+
 void Connection::check_deadlines(Instant now) {
   if (phase_ == Phase::Lingering) {
     if (linger_until_ == kNever) linger_until_ = now + kLingerMax;
@@ -213,10 +248,12 @@ void Connection::check_deadlines(Instant now) {
     return;
   }
   if (phase_ != Phase::Open) return;
-  if (is_overdue(unread_, outbox_.pending_bytes() > 0, answers_moved_, now, kUnreadMax)) {
+  if (is_overdue(unread_, outbox_.pending_bytes() > 0, answers_moved_, now, surroundings_.patience.unread)) {
     close();
     return;
   }
+  if (is_idle()) look_after_idle(now - heard_at_);
+  if (phase_ != Phase::Open) return;
   const bool is_half_sent = progress_ == Progress::NeedsBytes && begin_ < end_;
   if (is_overdue(half_sent_, is_half_sent, commands_moved_, now, kHalfSentMax)) {
     session_->refuse("Protocol error: the rest of the command did not come in time");

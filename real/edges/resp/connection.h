@@ -20,8 +20,15 @@ class Connection final : public Touched, public std::enable_shared_from_this<Con
  public:
   using Line = std::deque<std::shared_ptr<Connection>>;
 
+  /// How long a client may take no byte of its answers, and how long it may ask nothing.
+  struct Patience {
+    Duration unread;
+    Duration idle;
+  };
+
   /// What the connections of one edge share.
   struct Surroundings {
+    Patience patience;
     /// Who is to be worked on; each stands in one of them, once.
     Line waiting;
     /// Behind them: whoever has sent much more than it was answered, or does not read its answers.
@@ -45,9 +52,10 @@ class Connection final : public Touched, public std::enable_shared_from_this<Con
   void end() { session_->end(); }
 
   /// Takes commands from what was received, as far as they can be taken now, and writes the answers that have
-  /// come.
-  void work();
-  /// Looks at the deadlines: half-sent commands, unread answers, clients that do not take their leave.
+  /// come. `line` is where it stood.
+  void work(const Line& line);
+  /// Looks at the deadlines: half-sent commands, unread answers, clients that do not take their leave;
+  /// and takes back what an idle one holds.
   void check_deadlines(Instant now);
 
   void touched() override;
@@ -67,6 +75,8 @@ class Connection final : public Touched, public std::enable_shared_from_this<Con
   bool is_greedy() const;
   void read();
   void on_read(std::size_t bytes);
+  void on_end_of_input();
+  void look_after_idle(Duration idle);
   void consume();
   void flush();
   void linger();
@@ -94,6 +104,9 @@ class Connection final : public Touched, public std::enable_shared_from_this<Con
   bool was_filled_ = false;  // by the last read: there may be more
   /// As the budget counts it.
   std::size_t held_bytes_ = 0;
+  /// Where it comes from and where it came to, once somebody has asked.
+  mutable std::string address_;
+  mutable std::string local_address_;
   Instant began_;
   Instant heard_at_;
   /// Counts what moved, so that deadlines see whether something did.

@@ -44,7 +44,7 @@ bool NamePages::answer(const machine::Outcome& outcome, const Single& single, As
     add_array(out, 2);
     add_bulk(out, goes_on ? std::to_string(asks.cursors().add(page.sequences.back().name)) : "0");
   } else if (goes_on) {
-    if (found_.size() < Budget::kEachMax) {
+    if (found_.size() < asks.budget().each_max()) {
       asks.ask(single, query(page.sequences.back().name), node::WhenNotLeader::Forward);
       return false;
     }
@@ -72,7 +72,7 @@ bool SlotNames::answer(const machine::Outcome& outcome, const Single& single, As
     if (tell_ == Tell::Names) add_bulk(found_, sequence.name);
     ++count_;
   }
-  if (found_.size() >= Budget::kEachMax) {
+  if (found_.size() >= asks.budget().each_max()) {
     add_error(out, "ERR the names are more than one answer may hold: ask for fewer");
     return true;
   }

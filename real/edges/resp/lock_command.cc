@@ -61,7 +61,7 @@ std::optional<machine::Guard> read_guard(const Command& command, std::size_t at)
 Read read_lock_command(const Command& command) {
   const auto usage = [&] { return std::unexpected(wrong_words(command)); };
   std::string name(command[1]);
-  if (is_word(command[0], "LOCK.GET")) {
+  if (is_word(command[0], "LOCK.GET") || is_word(command[0], "LOCK.INFO")) {
     machine::LockGet get{std::move(name)};
     if (command.size() == 2) return one(machine::Query{std::move(get)}, Shape::LockOrNil);
     const auto seen = command.size() == 5 ? read_integer(command[3]) : std::nullopt;

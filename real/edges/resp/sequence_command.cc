@@ -30,6 +30,7 @@ struct Options {
   std::optional<bool> cycle;
   bool create = false;
   bool clock = false;
+  bool with_values = false;
 };
 
 bool set_once(std::optional<std::int64_t>& option, std::string_view text) {
@@ -78,6 +79,8 @@ std::optional<Options> read_options(const Command& command, std::size_t at,
       if (std::exchange(options.create, true)) return std::nullopt;
     } else if (is_word(word, "CLOCK")) {
       if (std::exchange(options.clock, true)) return std::nullopt;
+    } else if (is_word(word, "WITHVALUES")) {
+      if (std::exchange(options.with_values, true)) return std::nullopt;
     } else if (is_word(word, "GUARD")) {
       if (options.guard) return std::nullopt;
       options.guard = read_guard(command, at);
@@ -112,16 +115,46 @@ Read read_create(const Command& command) {
       Shape::IsNew);
 }
 
+Request reserve(std::string_view name, std::int64_t count, const Options& options) {
+  const auto on_missing = options.create ? machine::OnMissing::Create : machine::OnMissing::Refuse;
+  return {options.key, machine::SequenceReserve{std::string(name), count, on_missing}, options.guard};
+}
+
 Read read_reserve(const Command& command) {
   const bool is_next = is_word(command[0], "SEQ.NEXT");
   const auto count = is_next ? std::optional<std::int64_t>(1) : read_integer(command[2]);
   if (!count) return no_integer();
-  const auto options = read_options(command, is_next ? 2 : 3, {"CREATE", "KEY", "GUARD"});
+  const auto options = read_options(command, is_next ? 2 : 3, {"CREATE", "INITIAL", "KEY", "GUARD"});
+  if (!options || (options->initial && !options->create)) return std::unexpected(wrong_words(command));
+  const std::string name(command[1]);
+  SequenceCommand read = one(reserve(name, *count, *options), is_next ? Shape::LastNumber : Shape::Range);
+  if (!options->initial) return read;
+  read.more.push_back(std::move(read.content));
+  read.content = Request{{}, machine::SequenceCreate{name, {.initial = *options->initial}}};
+  read.join = Join::Last;
+  return read;
+}
+
+/// How many there are stands first, as in Redis's own commands: a name may be any word.
+Read read_batch(const Command& command) {
+  const auto names = read_integer(command[1]);
+  if (!names) return no_integer();
+  if (*names < 1 || std::cmp_greater(*names, (command.size() - 2) / 2))
+    return std::unexpected(wrong_words(command));
+  const std::size_t end = 2 + 2 * static_cast<std::size_t>(*names);
+  const auto options = read_options(command, end, {"CREATE", "KEY", "GUARD"});
   if (!options) return std::unexpected(wrong_words(command));
-  const auto on_missing = options->create ? machine::OnMissing::Create : machine::OnMissing::Refuse;
-  return one(Request{options->key, machine::SequenceReserve{std::string(command[1]), *count, on_missing},
-                     options->guard},
-             is_next ? Shape::LastNumber : Shape::Range);
+  SequenceCommand read{.content = {}, .shape = Shape::LastNumber, .join = Join::Array, .more = {}};
+  // Key and guard of one are those of all.
+  Options of_others;
+  of_others.create = options->create;
+  for (std::size_t at = 2; at < end; at += 2) {
+    const auto count = read_integer(command[at + 1]);
+    if (!count) return no_integer();
+    (at == 2 ? read.content : read.more.emplace_back()) =
+        reserve(command[at], *count, at == 2 ? *options : of_others);
+  }
+  return read;
 }
 
 Read read_time(const Command& command) {
@@ -157,13 +190,13 @@ Read read_alter(const Command& command) {
 }
 
 Read read_list(const Command& command) {
-  const auto options = read_options(command, 1, {"PREFIX", "AFTER", "LIMIT"});
+  const auto options = read_options(command, 1, {"PREFIX", "AFTER", "LIMIT", "WITHVALUES"});
   if (!options || options->limit.value_or(1) < 1) return std::unexpected(wrong_words(command));
   return one(machine::Query{machine::SequenceList{
                  .prefix = options->prefix.value_or(""),
                  .after = options->after,
                  .limit = static_cast<std::uint64_t>(options->limit.value_or(100))}},
-             Shape::Page);
+             options->with_values ? Shape::PageOfValues : Shape::Page);
 }
 
 /// One look or one delete for each name.
@@ -202,6 +235,7 @@ constexpr std::array kKnown =
                           {"INCRBY", read_increment},
                           {"SEQ.NEXT", plain<read_reserve>},
                           {"SEQ.RESERVE", plain<read_reserve>},
+                          {"SEQ.BATCH", plain<read_batch>},
                           {"SEQ.CREATE", plain<read_create>},
                           {"TS.NEXT", plain<read_time>},
                           {"SEQ.GET", plain<read_looks<Shape::Details>>},
@@ -213,6 +247,7 @@ constexpr std::array kKnown =
                           {"LOCK.RENEW", plain<read_lock_command>},
                           {"LOCK.RELEASE", plain<read_lock_command>},
                           {"LOCK.GET", plain<read_lock_command>},
+                          {"LOCK.INFO", plain<read_lock_command>},
                           {"LOCK.LIST", plain<read_lock_list>},
                           {"LEASE.GRANT", plain<read_lease_command>},
                           {"LEASE.KEEPALIVE", plain<read_lease_command>},

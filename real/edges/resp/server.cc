@@ -26,8 +26,10 @@ Server::Server(Host& host, boost::asio::ip::tcp::acceptor acceptor, const Settin
       acceptor_(std::move(acceptor), "Redis clients", log,
                 [this](boost::asio::ip::tcp::socket socket) { on_accepted(std::move(socket)); }),
       connections_max_(settings.connections_max),
-      asks_(host, *this, settings.redirects,
-            settings.creates ? machine::OnMissing::Create : machine::OnMissing::Refuse) {}
+      asks_(host, *this, settings.budget, settings.redirects,
+            settings.creates ? machine::OnMissing::Create : machine::OnMissing::Refuse) {
+  surroundings_.patience = settings.patience;
+}
 
 Server::~Server() {
   for (const auto& [id, connection] : std::exchange(connections_, {})) connection->close();
@@ -63,18 +65,24 @@ void Server::work(Connection::Line& line, Instant until) {
   for (std::size_t i = line.size(); i > 0 && !host_.is_full(); --i) {
     const std::shared_ptr<Connection> connection = std::move(line.front());
     line.pop_front();
-    connection->work();
+    connection->work(line);
     if (read_monotonic() >= until) return;
   }
+}
+
+void Server::work_on_greedy() {
+  const bool are_alone = surroundings_.now - surroundings_.modest_at > kAlone;
+  const Instant began = read_monotonic();
+  work(surroundings_.greedy, began + (are_alone ? kWorkMax : kGreedyWorkMax));
+  const Instant ended = read_monotonic();
+  if (!are_alone && ended - began > kWorkMax * 2)
+    greedy_from_ = ended + std::min((ended - began) * 4, kAlone * 5);
 }
 
 void Server::before_step() {
   if (!surroundings_.waiting.empty() || !surroundings_.greedy.empty()) surroundings_.now = read_monotonic();
   if (!surroundings_.waiting.empty()) work(surroundings_.waiting, surroundings_.now + kWorkMax);
-  if (!surroundings_.greedy.empty()) {
-    const bool are_alone = surroundings_.now - surroundings_.modest_at > kAlone;
-    work(surroundings_.greedy, read_monotonic() + (are_alone ? kWorkMax : kGreedyWorkMax));
-  }
+  if (!surroundings_.greedy.empty() && surroundings_.now >= greedy_from_) work_on_greedy();
   asks_.seal();
 }
 
@@ -91,13 +99,15 @@ void Server::after_step(Instant now) {
 }
 
 Instant Server::wake_at() const {
-  const bool is_there_work = !surroundings_.waiting.empty() || !surroundings_.greedy.empty();
-  if (is_there_work && !host_.is_full()) return Instant{};
-  return connections_.empty() ? kNever : next_check_;
+  const Instant check_at = connections_.empty() && asks_.left_lines().is_done() ? kNever : next_check_;
+  if (host_.is_full()) return check_at;
+  if (!surroundings_.waiting.empty()) return Instant{};
+  return surroundings_.greedy.empty() ? check_at : std::min(check_at, greedy_from_);
 }
 
 void Server::check_deadlines(Instant now) {
   next_check_ = now + kCheckInterval;
+  asks_.left_lines().ask_again();
   // A connection that is closed leaves the map.
   std::vector<std::shared_ptr<Connection>> all;
   all.reserve(connections_.size());
@@ -115,6 +125,17 @@ std::vector<ClientFacts> Server::clients() const {
   for (const auto& [id, connection] : connections_)
     if (connection->is_open()) all.push_back(connection->facts());
   return all;
+}
+
+void Server::add_fills(std::vector<Fill>& fills) const {
+  fills.push_back({"resp_connections", connections_.size(), connections_max_});
+  fills.push_back({"resp_bytes", asks_.budget().held(), asks_.budget().all_max()});
+}
+
+std::optional<ClientFacts> Server::client(std::uint64_t id) const {
+  const auto found = connections_.find(id);
+  if (found == connections_.end() || !found->second->is_open()) return std::nullopt;
+  return found->second->facts();
 }
 
 std::size_t Server::client_count() const {

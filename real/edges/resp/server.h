@@ -22,6 +22,8 @@ class Server final : public TurnHook, public Clients {
   struct Settings {
     /// With more connections the longest idle gives way.
     std::size_t connections_max = 0;
+    Budget budget;
+    Connection::Patience patience;
     /// Whether clients that do not say otherwise (SEQ.REDIRECT) are told where the leader is.
     bool redirects = false;
     /// Whether INCR makes a name that is not there.
@@ -37,8 +39,10 @@ class Server final : public TurnHook, public Clients {
   void after_step(Instant now) override;
   Instant wake_at() const override;
   bool is_drained() const override;
+  void add_fills(std::vector<Fill>& fills) const override;
 
   std::vector<ClientFacts> clients() const override;
+  std::optional<ClientFacts> client(std::uint64_t id) const override;
   std::size_t client_count() const override;
   const ClientCounts& counts() const override { return counts_; }
   bool end(std::uint64_t id) override;
@@ -48,6 +52,7 @@ class Server final : public TurnHook, public Clients {
   void make_way();
   /// Works on those who wait now, as long as the turn lasts.
   void work(Connection::Line& line, Instant until);
+  void work_on_greedy();
   void check_deadlines(Instant now);
 
   Host& host_;
@@ -62,6 +67,8 @@ class Server final : public TurnHook, public Clients {
   std::uint64_t told_gave_way_ = 0;
   Instant tell_at_;
   Instant next_check_;
+  /// A greedy one has taken far more than its share: until then the others have the node for themselves.
+  Instant greedy_from_;
 };
 
 }  // namespace pawl::real::resp

@@ -190,9 +190,11 @@ bool Session::command_table(const Command& command) {
     if (facts->first_key == 0) return say_error("ERR The command has no key arguments");
     const std::size_t last =
         facts->last_key < 0 ? command.size() - 3 : static_cast<std::size_t>(facts->last_key);
+    const auto first = static_cast<std::size_t>(facts->first_key);
+    const auto step = static_cast<std::size_t>(facts->key_step);
     say([&](std::string& out) {
-      add_array(out, last);
-      for (std::size_t i = 1; i <= last; ++i) add_bulk(out, command[2 + i]);
+      add_array(out, (last - first) / step + 1);
+      for (std::size_t i = first; i <= last; i += step) add_bulk(out, command[2 + i]);
     });
     return true;
   }
@@ -258,15 +260,13 @@ bool Session::role(const Command& /*command*/) {
     return true;
   }
   const auto member = std::ranges::find(status.members, leader, &MemberStatus::id);
-  const std::string address = member == status.members.end() ? "" : member->client_addresses.resp;
-  const std::size_t colon = std::min(address.rfind(':'), address.size());
-  const auto port =
-      colon < address.size() ? read_integer(std::string_view(address).substr(colon + 1)) : std::nullopt;
+  const Address address =
+      parse_address(member == status.members.end() ? "" : member->client_addresses.resp).value_or(Address{});
   say([&](std::string& out) {
     add_array(out, 5);
     add_bulk(out, "slave");
-    add_bulk(out, address.substr(0, colon));
-    add_integer(out, port.value_or(0));
+    add_bulk(out, address.host);
+    add_integer(out, address.port);
     add_bulk(out, leader == kNobody ? "connect" : "connected");
     add_integer(out, index);
   });

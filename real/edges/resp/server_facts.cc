@@ -51,11 +51,8 @@ std::string replication_text(const ServerFacts& facts) {
   if (leader == status.self) return text + fmt::format("connected_slaves:{}\r\n", status.members.size() - 1);
   for (const MemberStatus& member : status.members) {
     if (member.id != leader) continue;
-    const std::string& address = member.client_addresses.resp;
-    const std::size_t colon = address.rfind(':');
-    if (colon == std::string::npos) continue;
-    text += fmt::format("master_host:{}\r\nmaster_port:{}\r\n", address.substr(0, colon),
-                        address.substr(colon + 1));
+    if (const auto address = parse_address(member.client_addresses.resp))
+      text += fmt::format("master_host:{}\r\nmaster_port:{}\r\n", address->host, address->port);
   }
   return text + fmt::format("master_link_status:{}\r\n", leader == kNobody ? "down" : "up");
 }

@@ -12,12 +12,16 @@ namespace {
 
 /// Commands of one connection that may be under way.
 constexpr std::size_t kAskedMax = 8192;
+/// What the commands that it answers itself may take at a time.
+constexpr Duration kOwnWorkMax = microseconds(500);
 
 /// The lock that is waited for, if the place in line is to end with the connection: who names a key comes
-/// back.
+/// back, and who has a session is alive for as long as that.
 std::string line_of(const machine::Request& request) {
   const auto* acquire = std::get_if<machine::LockAcquire>(&request.operation);
-  return acquire != nullptr && acquire->wait > Duration{} && !request.key ? acquire->name : std::string();
+  const bool is_the_connections =
+      acquire != nullptr && acquire->wait > Duration{} && !request.key && !request.guard;
+  return is_the_connections ? acquire->name : std::string();
 }
 
 }  // namespace
@@ -29,8 +33,10 @@ Consumed Session::consume(std::string_view bytes) {
   Consumed consumed;
   Command& command = asks_.command();
   std::uint64_t count = 0;
+  own_work_ = {};
   while (!is_closing_) {
-    if (!asks_.budget().has_room(out_->size() + answers_.waiting_bytes())) {
+    if (own_work_ > kOwnWorkMax && consumed.bytes < bytes.size()) wait_for_turn();
+    if (wants_turn_ || !asks_.budget().has_room(out_->size() + answers_.waiting_bytes())) {
       consumed.progress = Progress::NeedsAnswers;
       break;
     }
@@ -95,7 +101,16 @@ bool Session::run(const Command& command) {
     return true;
   }
   if (is_sequence_command(name)) return run_sequence_command(command);
-  return (this->*local_command(facts->name))(command);
+  const Instant began = read_monotonic();
+  const bool is_taken = (this->*local_command(facts->name))(command);
+  own_work_ = own_work_ + (read_monotonic() - began);
+  return is_taken;
+}
+
+bool Session::wait_for_turn() {
+  wants_turn_ = true;
+  touch();
+  return false;
 }
 
 bool Session::run_increment(std::string_view name, std::int64_t by) {
@@ -138,14 +153,18 @@ bool Session::run_sequence_command(const Command& command) {
 
 void Session::close() {
   is_closed_ = true;
-  for (auto& [token, lock] : std::exchange(in_line_, {})) asks_.leave_line(shared_from_this(), lock, token);
+  leave_lines();
+}
+
+void Session::leave_lines() {
+  for (auto& [token, lock] : std::exchange(in_line_, {})) asks_.left_lines().leave(lock, token);
 }
 
 void Session::stands(const std::string& line, const machine::Answer& answer) {
   // Of more at once the oldest end by themselves, if they have not already.
   constexpr std::size_t kInLineMax = 1000;
   if (const auto* place = std::get_if<machine::InLine>(&answer); place != nullptr && !line.empty()) {
-    if (is_closed_) return asks_.leave_line(shared_from_this(), line, place->token);
+    if (is_closed_) return asks_.left_lines().leave(line, place->token);
     in_line_.emplace(place->token, line);
     if (in_line_.size() > kInLineMax) in_line_.erase(in_line_.begin());
   }
@@ -203,12 +222,10 @@ bool Session::ask_parts(SequenceCommand command) {
 /// As one request that goes through the log, looks as well.
 bool Session::ask_together(SequenceCommand command) {
   if (asked_count_ > 0 && asked_kind_ != Kind::Change) return false;
-  machine::Transaction transaction;
-  PlannedAnswer plan{
-      .shape = command.shape, .join = command.join, .steps = 1 + command.more.size(), .text = {}};
-  transaction.steps.push_back(*step_of(std::move(command.content)));
-  for (node::Ask& more : command.more) transaction.steps.push_back(*step_of(std::move(more)));
-  return ask_transaction({{}, std::move(transaction)}, std::make_shared<StepsAnswer>(std::move(plan)));
+  TransactionQueue steps;
+  if (const auto added = steps.add(std::move(command)); !added) return say_error(added.error());
+  return ask_transaction({steps.take_key(), steps.take_transaction(), steps.take_guard()},
+                         std::make_shared<StepsAnswer>(std::move(steps.take_plan().front())));
 }
 
 bool Session::ask_transaction(machine::Request whole, std::shared_ptr<Continuation> then) {

@@ -14,6 +14,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/node/effects.h"
@@ -64,6 +65,13 @@ class Session : public std::enable_shared_from_this<Session> {
   }
   /// The connection is gone: answers that still come are dropped, and places in line are left.
   void close();
+  /// The client will say no more, so it will not come for its places in line.
+  void leave_lines();
+  /// Forgets what a MULTI has queued, if that is much; its EXEC will say so.
+  void drop_large_transaction();
+  /// Whether it takes no more commands before give_turn(): they cost so much that others come first.
+  bool wants_turn() const { return wants_turn_; }
+  void give_turn() { has_turn_ = std::exchange(wants_turn_, false) || has_turn_; }
   /// An answer about a lock came; `line` as Single has it.
   void stands(const std::string& line, const machine::Answer& answer);
 
@@ -111,6 +119,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   /// False, here and below: not now; the command is to be looked at again.
   bool run(const Command& command);
+  bool wait_for_turn();
   bool run_increment(std::string_view name, std::int64_t by);
   bool looks_alone(std::string_view name) const;
   bool run_look(std::string_view name);
@@ -164,6 +173,9 @@ class Session : public std::enable_shared_from_this<Session> {
   bool tell_client_id(const Command& command);
   bool tell_no_redirection(const Command& command);
   bool agree_to_switch(const Command& command);
+  bool may_look_at_all_clients();
+  bool say_clients(const std::vector<ClientFacts>& clients);
+  bool tell_own_facts(const Command& command);
   bool list_clients(const Command& command);
   bool kill_clients(const Command& command);
   bool help_with_client(const Command& command);
@@ -201,6 +213,10 @@ class Session : public std::enable_shared_from_this<Session> {
   std::size_t name_bytes_ = 0;
   /// Places in line that end with the connection, by their tokens.
   std::map<std::uint64_t, std::string> in_line_;
+  /// What the commands took that it has answered itself, in this call of consume().
+  Duration own_work_;
+  bool wants_turn_ = false;
+  bool has_turn_ = false;
   bool is_watching_ = false;  // since nothing was under way
   bool wants_redirect_;
   bool is_closing_ = false;

@@ -80,11 +80,14 @@ void add_claims(std::string& out, const machine::LocksListed& page, Protocol pro
   }
 }
 
-void add_page(std::string& out, const machine::Listed& page) {
+void add_page(std::string& out, const machine::Listed& page, bool has_values) {
   add_array(out, 2);
   add_bulk(out, page.more && !page.sequences.empty() ? page.sequences.back().name : "");
-  add_array(out, page.sequences.size());
-  for (const machine::Sequence& sequence : page.sequences) add_bulk(out, sequence.name);
+  add_array(out, page.sequences.size() * (has_values ? 2 : 1));
+  for (const machine::Sequence& sequence : page.sequences) {
+    add_bulk(out, sequence.name);
+    if (has_values) add_integer(out, sequence.current);
+  }
 }
 
 /// The answer as the alternative that its shape promises: the node answers each ask with its own kind.
@@ -136,7 +139,10 @@ void add_outcome(std::string& out, Shape shape, const machine::Outcome& outcome,
       add_bulk(out, std::to_string(as<machine::Found>(*outcome).sequence.current));
       break;
     case Shape::Details: add_details(out, as<machine::Found>(*outcome).sequence, protocol); break;
-    case Shape::Page: add_page(out, as<machine::Listed>(*outcome)); break;
+    case Shape::Page:
+    case Shape::PageOfValues:
+      add_page(out, as<machine::Listed>(*outcome), shape == Shape::PageOfValues);
+      break;
     case Shape::Claims: add_claims(out, as<machine::LocksListed>(*outcome), protocol); break;
     case Shape::IsThere: add_integer(out, 1); break;
     case Shape::TypeName: add_simple(out, "string"); break;

@@ -18,6 +18,7 @@ enum class Shape : std::uint8_t {
   CurrentOrNil,  ///< GET: the last number as a string; nil if there is no such sequence
   Details,       ///< SEQ.GET: every field
   Page,          ///< SEQ.LIST: where to go on (empty: nowhere), and the names
+  PageOfValues,  ///< the same WITHVALUES: behind each name its last number
   IsThere,       ///< EXISTS, DEL: 1 if there is such a sequence, or was; else 0
   TypeName,      ///< TYPE: string or none
   Token,         ///< LOCK.ACQUIRE, LOCK.RENEW: the token, of the holding or the place in line
@@ -34,6 +35,7 @@ enum class Join : std::uint8_t {
   Each,   ///< one behind the other: a command each
   Array,  ///< an array of them
   Sum,    ///< the sum of their numbers
+  Last,   ///< of the steps of a transaction: that of the last one
 };
 
 /// Appends the outcome. Whatever the shape, an error is an error.

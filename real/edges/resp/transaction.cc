@@ -12,6 +12,9 @@
 namespace pawl::real::resp {
 namespace {
 
+/// Of a step with its strings and what it is answered.
+constexpr std::size_t kStepBytes = 256;
+
 machine::Outcome outcome_of(const machine::StepAnswer& answer) {
   return std::visit(
       Overloaded{[](const machine::Missing&) -> machine::Outcome {
@@ -50,12 +53,10 @@ bool TransactionQueue::take_options(node::Ask& ask) {
 }
 
 std::expected<void, std::string> TransactionQueue::add(SequenceCommand command) {
-  // Of a step with its strings and what it is answered.
-  constexpr std::size_t kStepBytes = 256;
   std::vector<node::Ask> asks;
   asks.push_back(std::move(command.content));
   for (node::Ask& more : command.more) asks.push_back(std::move(more));
-  if (is_spoilt_) return {};
+  if (is_spoilt()) return {};
   for (node::Ask& ask : asks) {
     if (!take_options(ask))
       return std::unexpected("ERR a MULTI has one KEY and one GUARD: name the same, or only one");
@@ -68,10 +69,16 @@ std::expected<void, std::string> TransactionQueue::add(SequenceCommand command) 
   return {};
 }
 
-void TransactionQueue::spoil() {
-  is_spoilt_ = true;
+void TransactionQueue::add(std::string text) {
+  if (is_spoilt()) return;
+  held_bytes_ += kStepBytes + text.size();
+  plan_.push_back({.shape = {}, .join = {}, .steps = 0, .text = std::move(text)});
+}
+
+void TransactionQueue::spoil(std::string_view why) {
+  why_spoilt_ = why;
   transaction_ = {};
-  plan_.clear();
+  plan_ = std::vector<PlannedAnswer>();
   held_bytes_ = 0;
 }
 
@@ -80,7 +87,8 @@ void add_planned(std::string& out, const std::vector<PlannedAnswer>& plan, const
   std::size_t at = 0;
   for (const PlannedAnswer& one : plan) {
     out += one.text;
-    if (one.steps == 1 && one.join == Join::Each) {
+    if (one.join == Join::Last) at += one.steps - 1;
+    if (one.join == Join::Last || (one.steps == 1 && one.join == Join::Each)) {
       add_outcome(out, one.shape, outcome_of(done.answers[at++]), protocol);
       continue;
     }

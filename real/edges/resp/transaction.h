@@ -27,13 +27,12 @@ class TransactionQueue {
   /// Queues the command, unless it cannot stand in a transaction. The error is a whole error answer.
   std::expected<void, std::string> add(SequenceCommand command);
   /// Queues a command whose answer is known.
-  void add(std::string text) {
-    plan_.push_back({.shape = {}, .join = {}, .steps = 0, .text = std::move(text)});
-  }
+  void add(std::string text);
   /// Something could not be queued: nothing of it may be done.
-  void spoil();
+  void spoil(std::string_view why = "previous errors");
 
-  bool is_spoilt() const { return is_spoilt_; }
+  bool is_spoilt() const { return !why_spoilt_.empty(); }
+  std::string_view why_spoilt() const { return why_spoilt_; }
   std::size_t size() const { return plan_.size(); }
   std::size_t held_bytes() const { return held_bytes_; }
 
@@ -51,7 +50,7 @@ class TransactionQueue {
   std::optional<machine::Guard> guard_;
   std::vector<PlannedAnswer> plan_;
   std::size_t held_bytes_ = 0;
-  bool is_spoilt_ = false;
+  std::string_view why_spoilt_;
 };
 
 /// Appends the answers of `plan` in order, each behind the other.

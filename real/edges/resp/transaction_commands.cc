@@ -72,6 +72,11 @@ void Session::queue(const Command& command) {
   say([](std::string& out) { add_simple(out, "QUEUED"); });
 }
 
+void Session::drop_large_transaction() {
+  if (transaction_ && transaction_->held_bytes() > Budget::kAlways)
+    transaction_->spoil("the time that it stood still: send a large one without a pause");
+}
+
 bool Session::exec() {
   if (asked_count_ > 0 && (asked_kind_ != Kind::Change || is_watching_)) return false;
   is_watching_ = false;
@@ -82,7 +87,8 @@ bool Session::exec() {
   if (watches_too_much_) watched.push_back({.name = "watched", .incarnation = kUnseen, .revision = 0});
   forget_watched();
   if (transaction->is_spoilt())
-    return say_error("EXECABORT Transaction discarded because of previous errors.");
+    return say_error(
+        fmt::format("EXECABORT Transaction discarded because of {}.", transaction->why_spoilt()));
   machine::Transaction whole = transaction->take_transaction();
   std::vector<PlannedAnswer> plan = transaction->take_plan();
   if (whole.steps.empty() && !watched.empty()) {

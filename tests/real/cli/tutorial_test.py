@@ -40,6 +40,9 @@ SINGLE = (
     ("--next-sequence " + "n" * 1025, 1, None),
     ("--next-sequence", 64, None),
     ("--bogus", 64, None),
+    ("batch-sequences invoices 1 nobody 1", 1, None),
+    ("batch-sequences invoices 1 invoices", 64, None),
+    ("batch-sequences invoices 1 invoices 2", 0, "r2 reserved invoices 1002..1002 count 1\nr3 reserved invoices 1003..1004 count 2"),
     ("--delete-sequence invoices", 0, "deleted"),
     ("--delete-sequence invoices", 1, None),
 )
@@ -153,6 +156,13 @@ def refusals(folder):
             expect(f"a name of {mebibytes} MiB: {err[:200]}", (1, True), (code, "1024" in err))
         code, out, err = pawl(endpoint, [], "delete-sequence a\n")
         expect("delete what is not there", (1, "", "not found\n"), (code, out, err))
+        script = "create-sequence s\nnext-sequence nobody\nnext-sequence s\n"
+        expect("a script stops", (1, "r0 created s current 0 increment 1 max -\n"), pawl(endpoint, [], script)[:2])
+        code, out, _ = pawl(endpoint, ["--keep-going"], script)
+        expect("unless it is told not to", (1, True), (code, out.endswith("r1 next s 1\n")))
+        with open("/dev/full", "w") as full:
+            done = subprocess.run([BIN / "pawl", "--endpoints", endpoint, "next-sequence", "s"], stdout=full, stderr=subprocess.PIPE, text=True)
+        expect("a number that cannot be written is said all the same", (74, True), (done.returncode, "r2 next s 2" in done.stderr))
 
 
 def terminal(folder):
@@ -337,6 +347,11 @@ def leader_dies(folder):
         leader = cluster.leader(60)
         expect("create", 0, pawl(cluster.endpoints, ["create-sequence", "orders"])[0])
         expect("first", "r1 next orders 1\n", pawl(cluster.endpoints, ["next-sequence", "orders", "k1"])[1])
+        for endpoint in cluster.endpoints.split(","):
+            while not (told := json.loads(pawl(endpoint, ["--format", "json", "status"])[1]))["nodes"][0]["leader"]:
+                time.sleep(0.01)
+            expect("the leader, as one node knows it", told["nodes"][0]["leader"], told["leader"])
+            expect("digits of the cluster's name", 32, len(told["nodes"][0]["cluster_name"]))
         leader.kill()
         expect("after the leader died", "r2 next orders 2\n", pawl(cluster.endpoints, ["--timeout", "50", "next-sequence", "orders"])[1])
         expect("a repetition", "r1 next orders 1\n", pawl(cluster.endpoints, ["next-sequence", "orders", "k1"])[1])
@@ -349,7 +364,7 @@ def leader_dies(folder):
             code, _, err = pawl(cluster.endpoints, ["--timeout", "1", "next-sequence", "orders"])
             if code != 2:
                 break
-        expect(f"nobody serves: {err}", 69, code)
+        expect(f"nobody serves: {err}", (69, True), (code, err.startswith("unreachable:")))
     finally:
         cluster.kill()
 

@@ -8,6 +8,7 @@
 #include <grpcpp/security/credentials.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 #include <thread>
 
@@ -239,6 +240,111 @@ TEST_F(GrpcServer, StatusTellsWhatTheNodeKnows) {
   EXPECT_EQ(reply.digest().size(), 32U);
   ASSERT_EQ(reply.members_size(), 1);
   EXPECT_EQ(reply.members(0).grpc_address(), "a:2");
+}
+
+/// What all Exchange streams hold.
+std::uint64_t held_by(const Server& server) {
+  std::vector<Fill> fills;
+  server.add_fills(fills);
+  return std::ranges::find(fills, "grpc_bytes", &Fill::name)->used;
+}
+
+v1::ExchangeRequest many_calls(int count) {
+  v1::ExchangeRequest request;
+  for (int i = 0; i < count; ++i) request.add_calls()->mutable_next()->set_name("a");
+  return request;
+}
+
+TEST_F(GrpcServer, StreamsThatStandStillHoldOnlySoMuchAndGiveItBack) {
+  server_ = Server::listen({.address = {.host = "127.0.0.1", .port = 0}, .held_bytes_max = 1U << 20U},
+                           Log(LogLevel::Error, NodeId{1}))
+                .value();
+  stub_ = v1::Sequencer::NewStub(channel());
+  edge_.is_silent = true;
+  server_->serve(edge_);
+  grpc::ClientContext greedy_context;
+  const auto greedy = stub_->Exchange(&greedy_context);
+  ASSERT_TRUE(greedy->Write(many_calls(10'000)));
+  while (edge_.unanswered_count() < 10'000) std::this_thread::yield();
+  EXPECT_GT(held_by(*server_), 1U << 20U);
+
+  v1::ExchangeReply reply;
+  grpc::ClientContext second_context;
+  const auto second = stub_->Exchange(&second_context);
+  second->Write(many_calls(10'000));
+  EXPECT_FALSE(second->Read(&reply));
+  EXPECT_EQ(second->Finish().error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
+  EXPECT_EQ(edge_.unanswered_count(), 10'000U);
+
+  edge_.is_silent = false;
+  grpc::ClientContext modest_context;
+  const auto modest = stub_->Exchange(&modest_context);
+  ASSERT_TRUE(modest->Write(many_calls(10)));
+  ASSERT_TRUE(modest->Read(&reply));
+  EXPECT_TRUE(reply.answers(0).has_next());
+
+  edge_.answer_all(answer_of(kReserved));
+  server_->after_step({});
+  ASSERT_TRUE(greedy->Read(&reply));
+  while (held_by(*server_) > 0) std::this_thread::yield();
+}
+
+TEST_F(GrpcServer, AStreamThatNobodyReadsIsCancelled) {
+  server_->serve(edge_);
+  grpc::ClientContext context;
+  const auto stream = stub_->Exchange(&context);
+  std::atomic<bool> is_over = false;
+  std::thread writer([&] {
+    // Until all buffers between the two are full.
+    const v1::ExchangeRequest damaged = [] {
+      v1::ExchangeRequest request;
+      for (int i = 0; i < 1000; ++i) request.add_calls();
+      return request;
+    }();
+    while (stream->Write(damaged)) continue;
+    is_over = true;
+  });
+  for (Instant now; !is_over; now = now + seconds(10)) {
+    server_->after_step(now);
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
+  writer.join();
+  while (held_by(*server_) > 0) std::this_thread::yield();
+}
+
+TEST_F(GrpcServer, AMessageOfTooManyCallsIsRefusedWhole) {
+  edge_.is_silent = true;
+  server_->serve(edge_);
+  grpc::ClientContext context;
+  const auto stream = stub_->Exchange(&context);
+  stream->Write(many_calls(260'000));
+  v1::ExchangeReply reply;
+  EXPECT_FALSE(stream->Read(&reply));
+  EXPECT_EQ(stream->Finish().error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
+  EXPECT_EQ(edge_.unanswered_count(), 0U);
+}
+
+TEST_F(GrpcServer, ACampaignRenewsItsPlaceUntilThatIsDone) {
+  // An old place under its key; then an election; then all is well.
+  std::string asked;
+  FakeEdge edge([&](const node::Ask& ask, node::WhenNotLeader) {
+    const auto* request = std::get_if<machine::Request>(&ask);
+    asked += request == nullptr                                               ? "await "
+             : std::holds_alternative<machine::LockRenew>(request->operation) ? "renew "
+                                                                              : "acquire ";
+    if (asked == "acquire renew ") return refusal_of(ErrorCode::NotLeader);
+    return request == nullptr ? refusal_of(ErrorCode::Fenced) : answer_of(machine::InLine{7});
+  });
+  server_->serve(edge);
+  v1::AcquireRequest request;
+  request.set_idempotency_key("k");
+  grpc::ClientContext context;
+  const auto elections = v1::Elections::NewStub(channel());
+  const auto stream = elections->Campaign(&context, request);
+  for (v1::LockReply reply; stream->Read(&reply);) continue;
+  EXPECT_FALSE(stream->Finish().ok());
+  server_->stop();
+  EXPECT_EQ(asked, "acquire renew renew await ");
 }
 
 }  // namespace
