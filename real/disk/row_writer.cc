@@ -6,9 +6,9 @@
 namespace pawl::real {
 namespace {
 
-/// A start applies the entries behind the last flush again: some 100,000 requests. Until then the log keeps
+/// A start applies the entries behind the last flush again: some 200,000 requests. Until then the log keeps
 /// them in memory, where they take several times as much.
-constexpr std::uint64_t kEntryBytesMax = 8U << 20U;
+constexpr std::uint64_t kEntryBytesMax = 16U << 20U;
 /// It reads the log's files; a request that came alone takes a block of its own there.
 constexpr std::uint64_t kLogBytesMax = 16U << 20U;
 

@@ -129,7 +129,7 @@ void Host::gather() {
 }
 
 bool Host::admit_asks(Instant now) {
-  if (asks_.empty() || pacing_.should_hold(now)) return false;
+  if (asks_.empty() || pacing_.should_hold(now, asks_.size())) return false;
   for (node::FromClient& each : asks_) inputs_.emplace_back(std::move(each));
   asks_.clear();
   return true;

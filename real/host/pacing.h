@@ -14,6 +14,8 @@ namespace pawl::real {
 class Pacing {
  public:
   static constexpr Duration kHoldMax = milliseconds(2);
+  /// The work on so many outweighs a sync and its messages, and is better done while the last ones are away.
+  static constexpr std::size_t kManyAsks = 192;
 
   /// A write that somebody waits for went to the disk, or came back from it.
   void writes(PersistSeq seq) { under_way_.push_back(seq); }
@@ -28,10 +30,11 @@ class Pacing {
     if (!is_busy()) hold_until_ = kNever;
   }
 
-  /// Whether what clients ask now should wait. Asked while there is something that could wait.
-  bool should_hold(Instant now) {
+  /// Whether what clients ask now should wait. Asked while there is something that could wait: `asks`.
+  bool should_hold(Instant now, std::size_t asks) {
     if (hold_until_ == kNever) hold_until_ = now + kHoldMax;
-    if (is_busy() && now < hold_until_) return true;
+    const bool pays = is_disk_behind() || (is_busy() && asks < kManyAsks);
+    if (pays && now < hold_until_) return true;
     hold_until_ = kNever;
     return false;
   }
@@ -42,7 +45,8 @@ class Pacing {
  private:
   static constexpr std::size_t kWritesAhead = 2;
 
-  bool is_busy() const { return under_way_.size() >= kWritesAhead || proposed_ > LogIndex{}; }
+  bool is_disk_behind() const { return under_way_.size() >= kWritesAhead; }
+  bool is_busy() const { return is_disk_behind() || proposed_ > LogIndex{}; }
 
   std::deque<PersistSeq> under_way_;
   /// 0: all is committed.

@@ -11,30 +11,39 @@ constexpr Instant kNow = Instant{} + seconds(1);
 
 TEST(Pacing, AsksWaitUntilTheLastBatchIsCommitted) {
   Pacing pacing;
-  EXPECT_FALSE(pacing.should_hold(kNow));
+  EXPECT_FALSE(pacing.should_hold(kNow, 1));
   pacing.proposed({5});
   pacing.committed({4}, true);
-  EXPECT_TRUE(pacing.should_hold(kNow));
+  EXPECT_TRUE(pacing.should_hold(kNow, 1));
   pacing.committed({5}, true);
   EXPECT_FALSE(pacing.is_holding()) << "the loop does not sleep";
-  EXPECT_FALSE(pacing.should_hold(kNow));
+  EXPECT_FALSE(pacing.should_hold(kNow, 1));
+}
+
+TEST(Pacing, ManyWaitForTheDiskAlone) {
+  Pacing pacing;
+  pacing.proposed({5});
+  EXPECT_FALSE(pacing.should_hold(kNow, Pacing::kManyAsks));
+  pacing.writes({1});
+  pacing.writes({2});
+  EXPECT_TRUE(pacing.should_hold(kNow, Pacing::kManyAsks));
 }
 
 TEST(Pacing, NotForWhatWillNeverBe) {
   Pacing pacing;
   pacing.proposed({5});
   pacing.committed({4}, false);
-  EXPECT_FALSE(pacing.should_hold(kNow));
+  EXPECT_FALSE(pacing.should_hold(kNow, 1));
 }
 
 TEST(Pacing, NorLongForADiskThatHangs) {
   Pacing pacing;
   pacing.writes({1});
-  EXPECT_FALSE(pacing.should_hold(kNow));
+  EXPECT_FALSE(pacing.should_hold(kNow, 1));
   pacing.writes({2});
-  EXPECT_TRUE(pacing.should_hold(kNow));
+  EXPECT_TRUE(pacing.should_hold(kNow, 1));
   EXPECT_EQ(pacing.hold_until(), kNow + Pacing::kHoldMax);
-  EXPECT_FALSE(pacing.should_hold(kNow + Pacing::kHoldMax));
+  EXPECT_FALSE(pacing.should_hold(kNow + Pacing::kHoldMax, 1));
 }
 
 }  // namespace
