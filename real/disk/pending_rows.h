@@ -25,6 +25,8 @@ class PendingRows {
 
   /// Of keys and values, old ones of the same keys included.
   std::size_t bytes() const { return bytes_.size(); }
+  /// Whether a quarter of the changes, or more, were overtaken by later ones. Known after for_each().
+  bool were_many_overtaken() const { return 4 * keys_ < 3 * changes_.size(); }
   /// Its memory is given back.
   void clear() {
     std::string().swap(bytes_);
@@ -36,6 +38,7 @@ class PendingRows {
   template <class Visit>
   void for_each(const Visit& visit) {
     sort_by_heads();
+    keys_ = 0;
     for (auto run = changes_.begin(); run != changes_.end();) {
       const auto end =
           std::find_if(run, changes_.end(), [&](const Change& it) { return it.head != run->head; });
@@ -44,6 +47,7 @@ class PendingRows {
       for (std::string_view before; run != end; ++run) {
         const std::string_view key = key_of(*run);
         if (key == std::exchange(before, key)) continue;
+        ++keys_;
         const std::string_view value{bytes_.data() + run->at + run->key_size, run->value_size};
         visit(key, run->is_there ? std::optional(value) : std::nullopt);
       }
@@ -70,6 +74,7 @@ class PendingRows {
 
   std::string bytes_;
   std::vector<Change> changes_;
+  std::size_t keys_ = 0;
 };
 
 }  // namespace pawl::real

@@ -279,6 +279,7 @@ std::expected<void, Failure> RowStore::write_pending() {
   batch.Put(in_group(kMark), wire::encode_applied(*pending_mark_)).PermitUncheckedError();
   if (auto added = put(pending_, prefix_of(is_second_range_), batch); !added) return added;
   if (auto written = write(batch); !written) return written;
+  does_gathering_pay_ = pending_.were_many_overtaken();
   pending_.clear();
   pending_mark_.reset();
   return {};

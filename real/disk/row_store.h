@@ -75,6 +75,8 @@ class RowStore {
 
   /// What was written is durable. Errors as with write().
   std::expected<void, Failure> flush();
+  /// Whether gathering spared the last flush much of its work.
+  bool does_gathering_pay() const { return does_gathering_pay_; }
 
  private:
   RowStore(std::unique_ptr<rocksdb::DB> database, bool only_looks)
@@ -111,6 +113,7 @@ class RowStore {
   PendingRows pending_;
   /// Where the rows stand with those; none: nothing waits.
   std::optional<wire::AppliedMark> pending_mark_;
+  bool does_gathering_pay_ = false;
   bool lacks_room_ = false;
   bool is_second_range_ = false;
   bool only_looks_ = false;

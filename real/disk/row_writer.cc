@@ -6,9 +6,10 @@
 namespace pawl::real {
 namespace {
 
-/// A start applies the entries behind the last flush again: some 200,000 requests. Until then the log keeps
-/// them in memory, where they take several times as much.
-constexpr std::uint64_t kEntryBytesMax = 16U << 20U;
+/// A start applies the entries behind the last flush again: some 100,000 requests. Until then the log keeps
+/// them in memory, where they take several times as much. Twice as many where the same rows change again and
+/// again: then that halves what is written.
+constexpr std::uint64_t kEntryBytesMax = 8U << 20U;
 /// It reads the log's files; a request that came alone takes a block of its own there.
 constexpr std::uint64_t kLogBytesMax = 16U << 20U;
 
@@ -127,7 +128,8 @@ std::expected<void, Failure> RowWriter::write(const std::vector<Queued>& queued)
   }
   if (!unflushed_) return {};
   const auto [due, applied, entry_bytes, log_bytes] = *unflushed_;
-  if (entry_bytes < kEntryBytesMax && log_bytes < flushed_log_bytes_ + kLogBytesMax && now < due) return {};
+  const std::uint64_t entry_bytes_max = kEntryBytesMax * (store_.does_gathering_pay() ? 2 : 1);
+  if (entry_bytes < entry_bytes_max && log_bytes < flushed_log_bytes_ + kLogBytesMax && now < due) return {};
   if (auto flushed = insist([&] { return store_.flush(); }); !flushed) return flushed;
   unflushed_.reset();
   flushed_log_bytes_ = log_bytes;

@@ -43,5 +43,17 @@ TEST(PendingRows, EachKeyIsWrittenOnceAsItBecameLast) {
   }));
 }
 
+TEST(PendingRows, KnowWhetherGatheringPays) {
+  PendingRows rows;
+  const auto pays_after = [&](std::string_view keys) {
+    for (const char key : keys) rows.put({&key, 1}, "value");
+    rows.for_each([](auto, auto) {});
+    return rows.were_many_overtaken();
+  };
+  EXPECT_FALSE(pays_after(""));
+  EXPECT_FALSE(pays_after("abcda"));
+  EXPECT_TRUE(pays_after("a"));
+}
+
 }  // namespace
 }  // namespace pawl::real
