@@ -104,9 +104,9 @@ TEST_F(GreedyClients, ListsThatNobodyReadsStayWithinTheBudget) {
   const auto clients = connect(300);
   std::string commands;
   for (int i = 0; i < 100; ++i) commands += "CLIENT LIST\r\n";
-  for (int i = 0; i < 4; ++i) ASSERT_TRUE(clients[i]->send(commands + commands + commands));
+  for (std::size_t i = 0; i < 4; ++i) ASSERT_TRUE(clients[i]->send(commands + commands + commands));
   EXPECT_TRUE(comes_true([&] { return held_bytes() >= 4U << 20U; }));
-  for (int i = 4; i < 100; ++i) ASSERT_TRUE(clients[i]->send(commands));
+  for (std::size_t i = 4; i < 100; ++i) ASSERT_TRUE(clients[i]->send(commands));
   EXPECT_EQ(clients.back()->ask({"INCR", "a"}), ":1");
   EXPECT_LT(held_bytes(), 7U << 20U);
 }
