@@ -3,14 +3,6 @@
 namespace pawl {
 namespace {
 
-std::uint64_t scramble(std::uint64_t x) {
-  x ^= x >> 32;
-  x *= 0xd6e8feb86659fd93U;
-  x ^= x >> 32;
-  x *= 0xd6e8feb86659fd93U;
-  return x ^ (x >> 32);
-}
-
 /// The bytes as a number, the first one least, on every machine. Compilers make one load of it.
 std::uint64_t word_at(const char* bytes) {
   const auto byte = [&](int i) {
@@ -34,7 +26,5 @@ Hasher& Hasher::add(std::string_view bytes) {
     word = word << 8U | static_cast<unsigned char>(bytes[i - 1]);
   return add(word);
 }
-
-Digest Hasher::finish() const { return {scramble(a_ + rotate(b_, 17)), scramble(b_ ^ rotate(a_, 41))}; }
 
 }  // namespace pawl

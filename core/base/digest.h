@@ -42,11 +42,18 @@ class Hasher {
   Hasher& add(const std::optional<std::int64_t>& field) {
     return add(std::uint64_t{field.has_value()}).add(field.value_or(0));
   }
-  Digest finish() const;
+  Digest finish() const { return {scramble(a_ + rotate(b_, 17)), scramble(b_ ^ rotate(a_, 41))}; }
 
  private:
   static constexpr std::uint64_t rotate(std::uint64_t x, int bits) {
     return (x << bits) | (x >> (64 - bits));
+  }
+  static constexpr std::uint64_t scramble(std::uint64_t x) {
+    x ^= x >> 32;
+    x *= 0xd6e8feb86659fd93U;
+    x ^= x >> 32;
+    x *= 0xd6e8feb86659fd93U;
+    return x ^ (x >> 32);
   }
 
   std::uint64_t a_ = 0x9e3779b97f4a7c15U;

@@ -11,6 +11,7 @@
 #include "core/base/ids.h"
 #include "core/base/time.h"
 #include "core/machine/row_changes.h"
+#include "core/machine/state_machine.h"
 #include "core/node/agreement.h"
 #include "core/node/ask.h"
 #include "core/node/calendar.h"
@@ -188,6 +189,9 @@ struct Effects {
   /// To be answered by RowsRead.
   std::vector<ReadRows> read;
   std::vector<Event> events;
+  /// States that are needed no more. One may be millions of values: the host lets go of them where no turn
+  /// waits for it.
+  std::vector<std::shared_ptr<const machine::StateMachine>> discard;
   /// Feed TimerFired (or anything) at the latest then.
   Instant wake_at = kNever;
 };

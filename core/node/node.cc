@@ -190,7 +190,7 @@ void Node::finish(Work& work) {
     work.effects.read.push_back(
         {.reader = wanted.reader, .part = wanted.part, .bytes = options_.state_part_bytes});
   // Another leader sends another state, or the log.
-  if (arriving_ && !raft_.is_receiving_state()) arriving_.reset();
+  if (arriving_ && !raft_.is_receiving_state()) discard_arriving(work);
 
   if (!output.committed.empty()) apply_committed(output.committed, work);
   // Who asks in this step knows its news already.

@@ -195,6 +195,7 @@ class Node {
   void take_state(NodeId from, Work& work);
   std::string_view add_to_state(const raft::SnapshotRequest& part);
   void install(const raft::SnapshotRequest& part);
+  void discard_arriving(Work& work);
 
   // readmission.cc
   void readmit(const Work& work);

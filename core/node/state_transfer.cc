@@ -26,6 +26,7 @@ void Node::take(RowsRead& input, Work& work) {
 void Node::take_state(NodeId from, Work& work) {
   for (const raft::SnapshotRequest& part : raft_.take_arrived()) {
     if (part.part == 0) {
+      if (arriving_) discard_arriving(work);
       arriving_.emplace(machine::StateMachine(options_.retention, {}, options_.locks_under_one_max),
                         Digest{});
       work.state = StateWrite{.is_new = true, .parts = {}};
@@ -33,13 +34,20 @@ void Node::take_state(NodeId from, Work& work) {
     if (const std::string_view wrong = add_to_state(part); !wrong.empty()) {
       work.effects.events.emplace_back(raft::Disbelieved{.node = from, .what = wrong});
       raft_.refuse_state();
-      arriving_.reset();
-      return;
+      return discard_arriving(work);
     }
     if (!work.state) work.state.emplace();
     work.state->parts.push_back(part.content);
-    if (part.is_final) install(part);
+    if (!part.is_final) continue;
+    install(part);
+    discard_arriving(work);
   }
+}
+
+void Node::discard_arriving(Work& work) {
+  work.effects.discard.push_back(
+      std::make_shared<const machine::StateMachine>(std::move(arriving_->machine)));
+  arriving_.reset();
 }
 
 std::string_view Node::add_to_state(const raft::SnapshotRequest& part) {
@@ -60,8 +68,7 @@ void Node::install(const raft::SnapshotRequest& part) {
   PAWL_SOMETIMES("node.installs-a-state");
   PAWL_SOMETIMES("node.installs-a-state-with-remembered-keys", arriving_->machine.remembered_count() > 0);
   raft_.install(part);
-  machine_ = std::move(arriving_->machine);
-  arriving_.reset();
+  std::swap(machine_, arriving_->machine);
   applied_ = part.last.index;
   applied_time_ = part.content->time;
   applied_stamp_ = part.last;

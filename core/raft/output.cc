@@ -66,7 +66,16 @@ LogIndex Raft::shared_by_all(LogIndex needless_here) const {
                    std::min(everywhere_, commit_).value > log_.base().index.value + kept + kept / 4);
     return log_.base().index;
   }
-  return LogIndex{safe.value - kept};
+  return std::min(LogIndex{safe.value - kept}, held_by_newcomers());
+}
+
+/// Who came later lacks what all had before, and the state that it gets may be older than that. Without the
+/// entries that follow, it would have to get another.
+LogIndex Raft::held_by_newcomers() const {
+  LogIndex least = everywhere_;
+  for (const Progress& follower : followers())
+    if (follower.mode() != Progress::Mode::Probe) least = std::min(least, follower.match());
+  return least;
 }
 
 /// A log that has grown too long goes on with three quarters of what it may hold, whoever lacks the rest.

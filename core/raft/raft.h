@@ -312,6 +312,7 @@ class Raft {
   void take_committed();
   void compact();
   LogIndex shared_by_all(LogIndex needless_here) const;
+  LogIndex held_by_newcomers() const;
   LogIndex beyond_limit(LogIndex needless_here) const;
   void release_messages();
 

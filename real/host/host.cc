@@ -225,6 +225,11 @@ void Host::perform(node::Effects effects, Instant now) {
       return {};
     });
   }
+  if (!effects.discard.empty())
+    rows_.perform([states = std::move(effects.discard)](RowStore&) mutable -> std::expected<void, Failure> {
+      states.clear();
+      return {};
+    });
   for (node::ClientReply& reply : effects.reply) {
     meter_.answered(reply.outcome);
     if (const auto waiter = waiters_.take(reply.client)) {

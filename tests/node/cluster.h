@@ -50,6 +50,9 @@ class Cluster {
   Node& node(std::uint64_t id) { return places_.at(NodeId{id}).node; }
   const std::vector<Event>& events(std::uint64_t id) { return places_.at(NodeId{id}).events; }
 
+  /// Of the states that nodes have handed to their hosts to let go of.
+  const std::vector<Digest>& discarded() const { return discarded_; }
+
   /// Gives the node inputs; its effects wait.
   void step(std::uint64_t id, std::vector<Input> inputs) {
     Place& place = places_.at(NodeId{id});
@@ -64,6 +67,7 @@ class Cluster {
       place.written.push_back(*std::move(effects.persist));
     }
     for (const ReadRows& wanted : effects.read) place.wanted.push_back(wanted);
+    for (const auto& state : effects.discard) discarded_.push_back(state->digest());
     for (Envelope& envelope : effects.send) mail_.push_back({NodeId{id}, std::move(envelope)});
     for (ClientReply& reply : effects.reply) answers_.emplace(reply.client, std::move(reply));
     for (Event& event : effects.events) place.events.push_back(std::move(event));
@@ -247,6 +251,7 @@ class Cluster {
     Rows rows{};
   };
   Options options_;
+  std::vector<Digest> discarded_;
   std::vector<NodeId> members_;
   std::map<NodeId, Place> places_;
   std::deque<std::pair<NodeId, Envelope>> mail_;

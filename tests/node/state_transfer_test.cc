@@ -58,6 +58,22 @@ TEST(StateTransfer, AMemberThatWasAwayForLongHoldsWhatTheOthersHold) {
   }
 }
 
+TEST(StateTransfer, TheFormerStateIsLeftToTheHost) {
+  Cluster cluster(3, short_logs());
+  const std::uint64_t leader = cluster.elect();
+  const std::uint64_t away = leader % 3 + 1;
+  for (int i = 0; i < 30; ++i) {
+    if (i == 3) cluster.cut(away);
+    cluster.ask(leader, next_of("orders-" + std::to_string(i)));
+    cluster.settle();
+  }
+  const Digest former = cluster.node(away).status().digest;
+  cluster.heal();
+  cluster.tick(milliseconds(50));
+  cluster.settle();
+  EXPECT_EQ(cluster.discarded(), std::vector{former});
+}
+
 machine::Sequence sequence_of(const std::string& name, std::uint64_t incarnation) {
   return {.name = name, .parameters = {}, .current = 5, .revision = 5, .incarnation = incarnation};
 }
