@@ -28,5 +28,6 @@ elseif(PAWL_LTO AND PAWL_MARKS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   endif()
   # The objects hold their machine code as well: that is what tests link, and all that is installed (package.cmake).
   set_property(TARGET ${stepping} pawl-sim APPEND PROPERTY COMPILE_OPTIONS ${flags} -ffat-lto-objects)
-  target_link_options(pawl-sim PRIVATE ${flags} -w)
+  # At a fixed address a variant's table of jumps is one instruction. The simulator opens no port that would want it moved.
+  target_link_options(pawl-sim PRIVATE ${flags} -w -no-pie)
 endif()

@@ -27,8 +27,8 @@ std::uint64_t hash_of(std::string_view text) {
   return mix(hash);
 }
 
-std::uint64_t origin(std::uint64_t seed, std::uint64_t stream, std::string_view label) {
-  return mix(mix(mix(seed + kGolden) + stream) + hash_of(label));
+std::uint64_t origin(std::uint64_t seed, std::uint64_t stream, std::uint64_t label) {
+  return mix(mix(mix(seed + kGolden) + stream) + label);
 }
 
 std::uint64_t width_of(Range range) {
@@ -72,7 +72,7 @@ std::size_t Stream::place_of(const char* label) {
   Line& made = lines_.emplace_back();
   made.label = label;
   made.about = hash_of(label);
-  made.drawn_from = origin(seed_, name_, label);
+  made.drawn_from = origin(seed_, name_, made.about);
   hush(made);
   return lines_.size() - 1;
 }
@@ -141,7 +141,7 @@ std::uint64_t Stream::listed(const Line& line, std::uint64_t count, std::uint64_
 void Stream::draw_from(std::uint64_t seed) {
   seed_ = seed;
   has_list_ = false;
-  for (Line& line : lines_) line.drawn_from = origin(seed, name_, line.label);
+  for (Line& line : lines_) line.drawn_from = origin(seed, name_, line.about);
 }
 
 bool Stream::draw_chance(const char* label, std::uint64_t per_million) {
@@ -184,8 +184,7 @@ Duration Stream::millis(const char* label, Range range_ms, Quiet quiet) {
   return microseconds(within(label, {range_ms.min * 1000, range_ms.max * 1000}, quiet));
 }
 
-Choices& Stream::of_group(GroupId group) {
-  if (group == GroupId{} || book_ == nullptr) return *this;
+Stream& Stream::of_later_group(GroupId group) {
   Stream& its = book_->stream(std::string(title_) + '.' + std::to_string(group.value));
   its.spread_quiet(part_, parts_);
   return its;
@@ -196,7 +195,10 @@ void Stream::spread_quiet(std::uint64_t part, std::uint64_t parts) {
   parts_ = parts;
 }
 
-void Stream::vary_quiet(const char* label) { line(label).varies_from = origin(kQuietSeed, name_, label); }
+void Stream::vary_quiet(const char* label) {
+  Line& varied = line(label);
+  varied.varies_from = origin(kQuietSeed, name_, varied.about);
+}
 
 Stream& ChoiceBook::stream(const std::string& name) {
   const auto [place, is_new] = streams_.try_emplace(name, seed_, name);

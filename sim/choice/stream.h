@@ -47,7 +47,9 @@ class Stream final : public Choices {
   }
   std::uint64_t choose(const char* label, std::uint64_t count, std::uint64_t quiet);
   /// Of `node.2`, group 3 is the stream `node.2.3` of the same book; group 0 is this one.
-  Choices& of_group(GroupId group) override;
+  Choices& of_group(GroupId group) override {
+    return group == GroupId{} || book_ == nullptr ? *this : of_later_group(group);
+  }
 
   /// True in `per_million` of a million cases; quiet is false, unless that cannot be.
   bool chance(const char* label, std::uint64_t per_million) override {
@@ -99,6 +101,7 @@ class Stream final : public Choices {
   };
   static constexpr int kKnownBits = 5;
 
+  [[gnu::noinline]] Stream& of_later_group(GroupId group);
   bool draw_chance(const char* label, std::uint64_t per_million);
   Line& line(const char* label);
   /// The place of its line, which is made if there is none.

@@ -185,7 +185,7 @@ bool cut_slab(std::size_t kind, Chain& chain) {
 
 }  // namespace
 
-[[gnu::noinline]] void* operator new(std::size_t bytes) {
+void* operator new(std::size_t bytes) {
   if (bytes > kSmallMax) return allocate_large(bytes);
   const std::size_t kind = kind_of(bytes);
   Chain& chain = t_chains[kind];
@@ -198,7 +198,7 @@ bool cut_slab(std::size_t kind, Chain& chain) {
   give_back(region.kinds[offset / kSlabBytes], memory);
 }
 
-[[gnu::noinline]] void operator delete(void* memory, std::size_t bytes) noexcept {
+void operator delete(void* memory, std::size_t bytes) noexcept {
   if (offset_of(memory) >= kRegionBytes) return std::free(memory);
   give_back(kind_of(bytes), memory);
 }

@@ -15,7 +15,8 @@ MarkSum::MarkSum() {
 void MarkSum::add(const marks::Counts& counts_of_a_run, const Strikes::Counts& strikes_of_a_run) {
   PAWL_CHECK(counts_of_a_run.size() == sums_.size());
   for (std::size_t i = 0; i < sums_.size(); ++i) {
-    sums_[i].runs += counts_of_a_run[i] == 0 ? 0 : 1;
+    if (counts_of_a_run[i] == 0) continue;
+    ++sums_[i].runs;
     sums_[i].hits += counts_of_a_run[i];
     for (std::size_t phase = 0; phase < kPhasesMax; ++phase)
       sums_[i].runs_in_phase[phase] += strikes_of_a_run[i * kPhasesMax + phase] == 0 ? 0 : 1;
