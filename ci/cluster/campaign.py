@@ -34,6 +34,19 @@ def copy_folder(data, to):
     shutil.copytree(data, to, ignore=shutil.ignore_patterns("reserve"))
 
 
+def on_three_nodes(story, programs):
+    """`story(programs, cluster)` as a story that takes a folder; it starts the nodes itself."""
+
+    def told(folder):
+        cluster = nodes.Cluster(programs / "pawld", programs / "pawl", folder, 3)
+        try:
+            return story(programs, cluster)
+        finally:
+            cluster.kill()
+
+    return told
+
+
 def tell(story, home):
     """Whether all held, and a word about it. The folder of a story that failed is kept."""
     folder = pathlib.Path(tempfile.mkdtemp(dir=home))

@@ -40,7 +40,9 @@ endforeach()
 
 # Sanitizers want to come before the C library themselves.
 if(NOT PAWL_SANITIZE)
-  add_library(failing_calls MODULE failing_calls.cc)
-  target_link_libraries(failing_calls PRIVATE pawl_warnings)
-  set_target_properties(failing_calls PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+  foreach(preloaded failing_calls wrong_clock)
+    add_library(${preloaded} MODULE ${preloaded}.cc)
+    target_link_libraries(${preloaded} PRIVATE pawl_warnings)
+    set_target_properties(${preloaded} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+  endforeach()
 endif()
