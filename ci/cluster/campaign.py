@@ -54,6 +54,8 @@ def tell(story, home):
         seen = story(folder)
     except (nodes.ClusterError, subprocess.TimeoutExpired) as error:
         return False, f"FAILED: {error}\n  logs and data: {folder}"
+    finally:
+        nodes.give_back_ports()
     shutil.rmtree(folder)
     return True, seen or "good"
 
@@ -75,7 +77,7 @@ def main(program, description, make_stories):
             parser.error(f"{asked.bin / 'pawld'} is not there: build it first, or give --bin")
     except SystemExit as end:
         return 64 if end.code else 0
-    # Every port that a story was given stays reserved, by a socket.
+    # Every port that a story is given is reserved, by a socket.
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
     home = pathlib.Path(tempfile.mkdtemp(prefix=f"pawl-{program}-"))
     try:

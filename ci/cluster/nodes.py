@@ -1,11 +1,13 @@
 """Three pawld processes on loopback: their ports, their command lines, their logs."""
 
+import collections
 import ctypes
 import json
 import random
 import signal
 import socket
 import subprocess
+import threading
 import time
 
 LOOPBACK = "127.0.0.1"
@@ -19,8 +21,8 @@ class ClusterError(Exception):
 
 
 # Datagram sockets with the numbers that were given: they tell every other test that these ports are taken, also
-# while no node listens on them (tests/real/pawld_process.cc does the same).
-reservations = []
+# while no node listens on them (tests/real/pawld_process.cc does the same). By the thread that asked.
+reservations = collections.defaultdict(list)
 
 
 def reserve(port):
@@ -33,12 +35,18 @@ def reserve(port):
     except OSError:
         reservation.close()
         return False
-    reservations.append(reservation)
+    reservations[threading.get_ident()].append(reservation)
     return True
 
 
+def give_back_ports():
+    """Those that this thread was given: a campaign has more stories than there are ports for."""
+    for reservation in reservations.pop(threading.get_ident(), []):
+        reservation.close()
+
+
 def free_ports(count):
-    """`count` ports of loopback that are this process's until it ends."""
+    """`count` ports of loopback that are this process's until it ends or gives them back."""
     found = []
     for port in random.sample(PORTS, len(PORTS)):
         if reserve(port):

@@ -27,7 +27,6 @@ Node::Node(const Options& options, Boot boot, Now now, Choices& choices)
       applied_time_(boot.applied_time),
       clock_(now.monotonic, {.entry = {}, .time = boot.applied_time}),
       calendar_(options.raft.self),
-      led_before_(boot.raft.hard.voted_for == options.raft.self ? boot.raft.hard.term : Term{}),
       forwarded_out_(options.life, options.forward_timeout),
       forwarded_in_(options.forwarded_ids_max),
       disk_(options.disk),
@@ -121,8 +120,9 @@ void Node::take(ForwardedRequest& request, NodeId from, Work& work) {
   if (!forwarded_in_.accept(raft_.term(), from, request)) return;
   const Waiter waiter{.client = {}, .peer = from, .forwarded_id = request.id, .forwarded_life = request.life};
   const bool is_query = std::holds_alternative<machine::Query>(request.content);
-  if (request.term == led_before_ && !is_query) {
-    // An earlier life may have taken up another copy; only this life's own leadership could deny it.
+  if (followed_ != std::pair{options_.raft.self, request.term} && !is_query) {
+    // An earlier life led that term, of which an old folder knows nothing, and may have taken up another
+    // copy.
     PAWL_SOMETIMES("node.forwarded-request-finds-a-later-life");
     return refuse(waiter, ErrorCode::LeadershipLost,
                   "the leader has started again; the request may have taken effect", work);
@@ -203,6 +203,7 @@ void Node::finish(Work& work) {
 
   tell_clock(work);
   persist(std::move(output.write), work);
+  raft_.reuse(output);
   if (work.refused > 0) work.effects.events.push_back(Refused{work.refused});
   const Instant now = work.now.monotonic;
   // What this step applied may have ended more than one entry may end.

@@ -252,9 +252,7 @@ class Node {
   Instant tell_clock_at_;
   Waiting waiting_;
   Term waiting_term_;
-  /// The term in which an earlier life of this node may have led.
-  Term led_before_;
-  /// Whom requests are forwarded to, and the term that it leads.
+  /// The last leader that this life has known, itself included, and its term. Requests are forwarded there.
   std::pair<NodeId, Term> followed_;
   ForwardedOut forwarded_out_;
   ForwardedIn forwarded_in_;

@@ -26,6 +26,16 @@ Output Raft::take_output(PersistSeq seq) {
   return output;
 }
 
+void Raft::reuse(Output& done) {
+  const auto take_room = [](auto& mine, auto& used) {
+    used.clear();
+    if (mine.empty()) mine.swap(used);
+  };
+  take_room(output_.send, done.send);
+  take_room(output_.committed, done.committed);
+  take_room(output_.events, done.events);
+}
+
 void Raft::advance_commit(LogIndex to) {
   if (to <= commit_) return;
   PAWL_CHECK(to <= log_.last_index());

@@ -202,6 +202,8 @@ class Raft {
   /// persisted(seq) is to be called when it is durable. Numbers increase from call to call; the caller
   /// chooses them.
   [[nodiscard]] Output take_output(PersistSeq seq);
+  /// Takes the memory of an output that is done with, for the next one. Nobody has to.
+  void reuse(Output& done);
 
   Status status() const;
   // Of that, what is asked for several times in every step.

@@ -57,10 +57,12 @@ Stream::Stream(std::uint64_t seed, std::string_view name) : seed_(seed), name_(h
 
 inline Stream::Line& Stream::line(const char* label) {
   // Where it lies decides only how soon it is found.
-  Known& known = known_[(reinterpret_cast<std::uintptr_t>(label) * kGolden) >> (64 - kKnownBits)];
-  if (known.label != label) [[unlikely]]
-    known = {label, place_of(label)};
-  return lines_[known.place];
+  std::uint8_t& likely = likely_[(reinterpret_cast<std::uintptr_t>(label) * kGolden) >> (64 - kLikelyBits)];
+  if (!lines_.empty() && lines_[likely].label == label) [[likely]]
+    return lines_[likely];
+  const std::size_t place = place_of(label);
+  likely = static_cast<std::uint8_t>(place);
+  return lines_[place];
 }
 
 std::size_t Stream::place_of(const char* label) {

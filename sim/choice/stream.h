@@ -94,12 +94,7 @@ class Stream final : public Choices {
     std::uint64_t drawn_one_in = 0;
   };
 
-  /// Labels were asked for before, and nearly always by the same place of the program.
-  struct Known {
-    const char* label = nullptr;
-    std::size_t place = 0;
-  };
-  static constexpr int kKnownBits = 5;
+  static constexpr int kLikelyBits = 5;
 
   [[gnu::noinline]] Stream& of_later_group(GroupId group);
   bool draw_chance(const char* label, std::uint64_t per_million);
@@ -119,13 +114,17 @@ class Stream final : public Choices {
   /// What is drawn from now on comes from another seed.
   void draw_from(std::uint64_t seed);
 
+  // What every choice looks at comes first, and lies together.
+  std::vector<Line> lines_;
+  std::vector<Choice>* record_ = nullptr;
+  bool has_list_ = false;
+  /// Labels were asked for before, and nearly always by the same place of the program: by the address of its
+  /// words, where a label's line is likely to be.
+  std::array<std::uint8_t, std::size_t{1} << kLikelyBits> likely_{};
   std::uint64_t seed_;
   std::uint64_t name_;
   std::uint64_t part_ = 0;
   std::uint64_t parts_ = 1;
-  std::vector<Line> lines_;
-  std::vector<Choice>* record_ = nullptr;
-  bool has_list_ = false;
   bool is_strict_ = false;
   bool is_partial_ = false;
   /// What the list hushes in this stream.
@@ -134,7 +133,6 @@ class Stream final : public Choices {
   const ChoiceList::Stream* steady_ = nullptr;
   std::uint64_t asked_ = 0;
   std::uint64_t unknown_ = 0;
-  std::array<Known, std::size_t{1} << kKnownBits> known_{};
   /// Where it stands, and under which name; null: in no book.
   ChoiceBook* book_ = nullptr;
   std::string_view title_;
