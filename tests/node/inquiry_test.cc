@@ -53,6 +53,23 @@ TEST(Inquiry, TwoWhoForgotElectNobody) {
   EXPECT_TRUE(last_question(cluster, 2)->awaited.empty());
 }
 
+TEST(Inquiry, WhoKnowsNothingOfHavingLedDoesNotSayThatNothingHappened) {
+  Cluster cluster(3);
+  const std::uint64_t leader = cluster.elect();
+  const std::uint64_t follower = leader == 1 ? 2 : 1;
+  const Term term = cluster.node(leader).raft().term();
+  // It took up a forwarded request and died. A copy of its folder learns the term from the others.
+  cluster.put_back(leader);
+  cluster.step(leader, TimerFired{});
+  for (int round = 0; round < 20 && cluster.node(leader).raft().is_silent(); ++round) cluster.settle();
+  ASSERT_EQ(cluster.node(leader).raft().term(), term);
+  const Ask content = machine::Request{std::nullopt, machine::SequenceReserve{"orders"}};
+  const ForwardedRequest again{.id = 1, .life = 9, .term = term, .content = content};
+  cluster.step(leader, FromPeer{{follower}, {again}});
+  const auto& told = std::get<ForwardedOutcome>(cluster.mail().back().second.messages.at(0));
+  EXPECT_EQ(told.outcome.error().code, ErrorCode::LeadershipLost);
+}
+
 TEST(Inquiry, WhoHasAskedGivesNoVoteToALogThatLacksWhatItMayHaveAcknowledged) {
   Cluster cluster(3);
   count_without_node_3(cluster);

@@ -236,22 +236,6 @@ TEST(Node, OnlyTheLifeThatLedCanSayThatNothingHappened) {
   EXPECT_EQ(answer_to(2, get("orders")), ErrorCode::NotLeader);
 }
 
-TEST(Node, NorCanAnOldFolderThatKnowsNothingOfHavingLed) {
-  Cluster cluster(3);
-  const std::uint64_t leader = cluster.elect();
-  const std::uint64_t follower = leader == 1 ? 2 : 1;
-  const Term term = cluster.node(leader).raft().term();
-  // It took up a forwarded request and died. A copy of its folder learns the term from the others.
-  cluster.put_back(leader);
-  cluster.step(leader, TimerFired{});
-  for (int round = 0; round < 20 && cluster.node(leader).raft().is_silent(); ++round) cluster.settle();
-  ASSERT_EQ(cluster.node(leader).raft().term(), term);
-  const ForwardedRequest again{.id = 1, .life = 9, .term = term, .content = next("orders")};
-  cluster.step(leader, FromPeer{{follower}, {again}});
-  const auto& told = std::get<ForwardedOutcome>(cluster.mail().back().second.messages.at(0));
-  EXPECT_EQ(told.outcome.error().code, ErrorCode::LeadershipLost);
-}
-
 TEST(Node, WhoeverWaitsForALeaderThatIsGoneIsToldAtOnce) {
   Cluster cluster(3);
   const std::uint64_t leader = cluster.elect();
