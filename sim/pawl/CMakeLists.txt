@@ -25,3 +25,4 @@ set_source_files_properties(
   PROPERTIES UNITY_GROUP step)
 pawl_together(pawl_under_test "^client/" "^oracle/" "^scenario/" "^(wire/|log_files|render|tell|model/(answered|model))")
 set_target_properties(pawl_under_test PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+include(whole_program)
