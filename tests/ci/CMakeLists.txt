@@ -10,6 +10,14 @@ set_tests_properties(ci_marks_test PROPERTIES LABELS ci TIMEOUT 60)
 add_test(NAME ci_fold_mutants_test COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/fold_mutants_test.py)
 set_tests_properties(ci_fold_mutants_test PROPERTIES LABELS ci TIMEOUT 60)
 
+add_test(NAME ci_lay_out_test COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/lay_out_test.py)
+set_tests_properties(ci_lay_out_test PROPERTIES LABELS ci TIMEOUT 60)
+if(BOLT AND PAWL_LTO)
+  # The build goes on when it could not be done: here it is noticed.
+  add_test(NAME pawl_sim_is_laid_out COMMAND ${CMAKE_READELF} --sections $<TARGET_FILE:pawl-sim>)
+  set_tests_properties(pawl_sim_is_laid_out PROPERTIES LABELS ci TIMEOUT 60 PASS_REGULAR_EXPRESSION "note.bolt_info")
+endif()
+
 add_test(NAME ci_verdict_test
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/verdict_test.py $<TARGET_FILE:pawl-check>)
 set_tests_properties(ci_verdict_test PROPERTIES LABELS ci TIMEOUT 120)
