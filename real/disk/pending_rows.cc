@@ -12,30 +12,49 @@
 namespace pawl::real {
 
 void PendingRows::add(const machine::Row& row) {
+  const machine::RowKey key = machine::key_of(row);
+  overtake(key);
   const auto* request = std::get_if<machine::RememberedRequest>(&row);
-  put(wire::encode_row_key(machine::key_of(row)),
-      request == nullptr ? wire::encode_row(row) : wire::encode_request(*request));
+  put(wire::encode_row_key(key), request == nullptr ? wire::encode_row(row) : wire::encode_request(*request));
 }
 
 void PendingRows::add(const machine::RowChanges& changes) {
-  std::string key;
-  std::string value;
-  changes.for_each(Overloaded{[&](const machine::SequenceView& sequence) {
-                                key.clear();
-                                wire::append_row_key(sequence, key);
-                                value.clear();
-                                wire::append_row(sequence, value);
-                                put(key, value);
-                              },
-                              [&](const machine::RememberedNumbers& request) {
-                                value.clear();
-                                wire::append_request(request, value);
-                                put(wire::encode_row_key(machine::RequestRowKey{request.order}), value);
-                              },
-                              [&](const machine::RowChange& change) {
-                                if (change.row) return add(*change.row);
-                                remove(wire::encode_row_key(change.key));
-                              }});
+  std::vector<machine::SequenceView> sequences;
+  sequences.reserve(changes.size());
+  changes.for_each(Overloaded{
+      [&](const machine::SequenceView& sequence) { sequences.push_back(sequence); },
+      [&](const machine::RememberedNumbers& request) {
+        value_.clear();
+        wire::append_request(request, value_);
+        put(wire::encode_row_key(machine::RequestRowKey{request.order}), value_);
+      },
+      [&](const machine::RowChange& change) { change.row ? add(*change.row) : remove(change.key); }});
+  for (const machine::SequenceView& left : sequences_.keep(sequences)) put(left);
+}
+
+void PendingRows::put(const machine::SequenceView& sequence) {
+  key_.clear();
+  wire::append_row_key(sequence, key_);
+  value_.clear();
+  wire::append_row(sequence, value_);
+  put(key_, value_);
+}
+
+void PendingRows::remove(const machine::RowKey& key) {
+  overtake(key);
+  gather(wire::encode_row_key(key), {}, false);
+}
+
+void PendingRows::overtake(const machine::RowKey& key) {
+  if (const auto* sequence = std::get_if<machine::SequenceRowKey>(&key)) sequences_.forget(sequence->name);
+}
+
+void PendingRows::encode_sequences() {
+  bytes_.reserve(bytes());
+  changes_.reserve(changes_.size() + sequences_.size());
+  const NewestSequences newest = std::exchange(sequences_, {});
+  newest.for_each([&](const machine::SequenceView& sequence) { put(sequence); });
+  overtaken_ += newest.overtaken();
 }
 
 void PendingRows::gather(std::string_view key, std::string_view value, bool is_there) {

@@ -12,31 +12,34 @@
 #include <vector>
 
 #include "core/machine/row_changes.h"
+#include "real/disk/newest_sequences.h"
 
 namespace pawl::real {
 
 class PendingRows {
  public:
-  void put(std::string_view key, std::string_view value) { gather(key, value, true); }
-  void remove(std::string_view key) { gather(key, {}, false); }
-  /// Rows as bytes.
   void add(const machine::Row& row);
   void add(const machine::RowChanges& changes);
 
-  /// Of keys and values, old ones of the same keys included.
-  std::size_t bytes() const { return bytes_.size(); }
+  /// About those of keys and values, some old ones of the same keys included.
+  std::size_t bytes() const {
+    return bytes_.size() + 2 * sequences_.name_bytes() + kSequenceBytes * sequences_.size();
+  }
   /// Whether a quarter of the changes, or more, were overtaken by later ones. Known after for_each().
-  bool were_many_overtaken() const { return 4 * keys_ < 3 * changes_.size(); }
+  bool were_many_overtaken() const { return 4 * keys_ < 3 * (changes_.size() + overtaken_); }
   /// Its memory is given back.
   void clear() {
     std::string().swap(bytes_);
     std::vector<Change>().swap(changes_);
+    std::exchange(sequences_, {});
+    overtaken_ = 0;
   }
 
   /// `visit(key, value)` for each key once, in their order: the database puts it behind the one before, where
   /// any other had to be looked for its place. No value: it goes away. They wait on until clear().
   template <class Visit>
   void for_each(const Visit& visit) {
+    encode_sequences();
     sort_by_heads();
     keys_ = 0;
     for (auto run = changes_.begin(); run != changes_.end();) {
@@ -55,6 +58,9 @@ class PendingRows {
   }
 
  private:
+  /// Of a sequence's row and its place in a batch, beside its name in key and value.
+  static constexpr std::size_t kSequenceBytes = 40;
+
   struct Change {
     /// Eight bytes of the key, as a number: the first ones in which keys with its head differ.
     std::uint64_t sign;
@@ -67,11 +73,23 @@ class PendingRows {
     bool is_there;
   };
 
+  void put(std::string_view key, std::string_view value) { gather(key, value, true); }
+  void put(const machine::SequenceView& sequence);
+  void remove(const machine::RowKey& key);
+  void overtake(const machine::RowKey& key);
+  void encode_sequences();
   void gather(std::string_view key, std::string_view value, bool is_there);
   std::string_view key_of(const Change& change) const { return {bytes_.data() + change.at, change.key_size}; }
   void sort_by_heads();
   void sort(std::span<Change> run) const;
 
+  /// Newer than all that the others say of the same names.
+  NewestSequences sequences_;
+  /// Changes that never became bytes.
+  std::size_t overtaken_ = 0;
+  /// Kept for their memory.
+  std::string key_;
+  std::string value_;
   std::string bytes_;
   std::vector<Change> changes_;
   std::size_t keys_ = 0;

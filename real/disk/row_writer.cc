@@ -1,17 +1,35 @@
 #include "real/disk/row_writer.h"
 
+#include <future>
 #include <memory>
+#include <system_error>
 #include <utility>
+
+#include "real/base/give_way.h"
 
 namespace pawl::real {
 namespace {
 
 /// A start applies the entries behind the last flush again: some 100,000 requests. Until then the log keeps
-/// them in memory, where they take several times as much. Twice as many where the same rows change again and
-/// again: then that halves what is written.
+/// them in memory, where they take several times as much. Three times as many where the same rows change
+/// again and again: then that halves what is written.
 constexpr std::uint64_t kEntryBytesMax = 8U << 20U;
 /// It reads the log's files; a request that came alone takes a block of its own there.
 constexpr std::uint64_t kLogBytesMax = 16U << 20U;
+
+/// On a thread of its own, for this one must be able to hurry again.
+std::expected<void, Failure> flush_in_the_pauses(RowStore& store) {
+  const auto flush = [&] {
+    give_way(Nice::Very);
+    return store.flush();
+  };
+  try {
+    return std::async(std::launch::async, flush).get();
+  } catch (const std::system_error& error) {
+    if (error.code() != std::errc::resource_unavailable_try_again) throw;
+    return store.flush();
+  }
+}
 
 }  // namespace
 
@@ -128,9 +146,13 @@ std::expected<void, Failure> RowWriter::write(const std::vector<Queued>& queued)
   }
   if (!unflushed_) return {};
   const auto [due, applied, entry_bytes, log_bytes] = *unflushed_;
-  const std::uint64_t entry_bytes_max = kEntryBytesMax * (store_.does_gathering_pay() ? 2 : 1);
+  const std::uint64_t entry_bytes_max = kEntryBytesMax * (store_.does_gathering_pay() ? 3 : 1);
   if (entry_bytes < entry_bytes_max && log_bytes < flushed_log_bytes_ + kLogBytesMax && now < due) return {};
-  if (auto flushed = insist([&] { return store_.flush(); }); !flushed) return flushed;
+  // What comes meanwhile is gathered, so lateness costs no work; and after one that was late the next
+  // hurries.
+  const bool has_time = store_.does_gathering_pay() && entry_bytes < entry_bytes_max + kEntryBytesMax;
+  const auto flush = [&] { return has_time ? flush_in_the_pauses(store_) : store_.flush(); };
+  if (auto flushed = insist(flush); !flushed) return flushed;
   unflushed_.reset();
   flushed_log_bytes_ = log_bytes;
   persisted_(applied);

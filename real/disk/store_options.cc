@@ -10,6 +10,8 @@
 #include <memory>
 #include <utility>
 
+#include "real/base/give_way.h"
+
 namespace pawl::real {
 namespace {
 
@@ -24,6 +26,15 @@ class StopOnError : public rocksdb::EventListener {
 
  private:
   std::function<void(Failure)> failed_;
+};
+
+/// A merge that is late finds more files, and so has less to do for each.
+class MergesGiveWay : public rocksdb::EventListener {
+ public:
+  /// Called on the thread that merges.
+  void OnCompactionBegin(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
+    give_way(Nice::Somewhat);
+  }
 };
 
 /// The database would keep a diary beside its files, and Debian's aborts when a write of it fails, as on a
@@ -52,6 +63,7 @@ rocksdb::Options store_options(std::function<void(Failure)> background_failure) 
   options.write_buffer_size = 64U << 20U;
   options.max_write_buffer_number = 4;
   options.max_background_jobs = 2;
+  options.listeners.push_back(std::make_shared<MergesGiveWay>());
   // A start reads all files, in whatever number they are; to put them together costs as much as to write
   // them.
   options.level0_file_num_compaction_trigger = 8;

@@ -5,7 +5,6 @@
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <map>
 #include <optional>
 #include <random>
@@ -13,41 +12,87 @@
 #include <utility>
 #include <vector>
 
+#include "core/wire/row.h"
+
 namespace pawl::real {
 namespace {
 
-TEST(PendingRows, EachKeyIsWrittenOnceAsItBecameLast) {
-  std::mt19937_64 random(5);
-  std::map<std::string, std::optional<std::string>> newest;
-  PendingRows pending;
-  for (int i = 0; i < 20'000; ++i) {
-    const char* kind = random() % 10 == 0 ? "rh" : "rs";
-    const std::string tail(random() % 3 * 7, 'x');
-    const std::string key = kind + std::string("invoices/2026/") + std::to_string(random() % 2'000) + tail;
-    if (random() % 5 == 0) {
-      pending.remove(key);
-      newest[key] = std::nullopt;
-    } else {
-      const std::string value = std::to_string(i);
-      pending.put(key, value);
-      newest[key] = value;
-    }
-  }
-  pending.put("m", "mark");
-  newest["m"] = "mark";
-  std::vector<std::pair<std::string, std::optional<std::string>>> said;
+using Rows = std::vector<std::pair<std::string, std::optional<std::string>>>;
+
+Rows rows_of(PendingRows& pending) {
+  Rows said;
   pending.for_each(
       [&](std::string_view key, std::optional<std::string_view> value) { said.emplace_back(key, value); });
-  EXPECT_TRUE(std::ranges::equal(said, newest, [](const auto& one, const auto& other) {
-    return one.first == other.first && one.second == other.second;
-  }));
+  return said;
+}
+
+class Changes {
+ public:
+  /// In each of the ways in which a sequence's row can change.
+  void make(int count, std::uint64_t names) {
+    for (int i = 0; i < count; ++i) {
+      const std::uint64_t number = random_() % names;
+      const std::string name = (number % 10 == 0 ? "invoices/2026/" : "") + std::to_string(number) +
+                               std::string(number % 3 * 7, 'x');
+      machine::Sequence sequence{.name = name, .current = i, .revision = random_(), .incarnation = random_()};
+      sequence.parameters.increment = random_() % 50 == 0 ? 2 : 1;
+      std::optional<std::string>& newest = newest_[wire::encode_row_key(machine::SequenceRowKey{name})];
+      newest = wire::encode_row(sequence);
+      machine::RowChanges changes;
+      switch (random_() % 10) {
+        case 0:
+          changes.remove(machine::SequenceRowKey{name});
+          newest.reset();
+          break;
+        case 1: pending.add(machine::Row{sequence}); break;
+        default:
+          changes.add(machine::SequenceView{name, sequence.parameters, sequence.current, sequence.revision,
+                                            sequence.incarnation});
+      }
+      pending.add(changes);
+    }
+  }
+  bool are_written_as_they_became_last() { return rows_of(pending) == Rows(newest_.begin(), newest_.end()); }
+
+  PendingRows pending;
+
+ private:
+  std::mt19937_64 random_{5};
+  std::map<std::string, std::optional<std::string>> newest_;
+};
+
+TEST(PendingRows, EachKeyIsWrittenOnceAsItBecameLast) {
+  Changes changes;
+  changes.make(20'000, 3'000);
+  EXPECT_TRUE(changes.are_written_as_they_became_last());
+}
+
+TEST(PendingRows, AlsoOfMoreNamesThanAreKeptAsNumbers) {
+  Changes changes;
+  changes.make(320'000, 250'000);
+  EXPECT_TRUE(changes.are_written_as_they_became_last());
+}
+
+TEST(PendingRows, AndAfterAWriteThatFoundNoRoom) {
+  Changes changes;
+  for (int attempt = 0; attempt < 3; ++attempt) {
+    changes.make(2'000, 3'000);
+    EXPECT_TRUE(changes.are_written_as_they_became_last());
+  }
+  changes.make(10, 3'000);
+  changes.pending.clear();
+  EXPECT_TRUE(rows_of(changes.pending).empty());
 }
 
 TEST(PendingRows, KnowWhetherGatheringPays) {
   PendingRows rows;
-  const auto pays_after = [&](std::string_view keys) {
-    for (const char key : keys) rows.put({&key, 1}, "value");
-    rows.for_each([](auto, auto) {});
+  const auto pays_after = [&](std::string_view names) {
+    for (const char name : names) {
+      machine::RowChanges changes;
+      changes.add(machine::SequenceView{{&name, 1}, {}, 0, 0, 0});
+      rows.add(changes);
+    }
+    rows_of(rows);
     return rows.were_many_overtaken();
   };
   EXPECT_FALSE(pays_after(""));
