@@ -60,7 +60,7 @@ def tell(story, home):
     return True, seen or "good"
 
 
-def main(program, description, make_stories):
+def main(program, description, make_stories, jobs=4):
     """`make_stories(programs, a folder)` gives {name: story}; a story takes a folder, and says what it saw or
     raises ClusterError."""
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
@@ -68,7 +68,7 @@ def main(program, description, make_stories):
     parser.add_argument("--only", default="", help="stories whose names hold this text")
     parser.add_argument("--draw", type=int, help="so many of them (all)")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="by which they are drawn (any)")
-    parser.add_argument("--jobs", type=int, default=4, help="stories at the same time (4)")
+    parser.add_argument("--jobs", type=int, default=jobs, help=f"stories at the same time ({jobs})")
     try:
         asked = parser.parse_args()
         if asked.jobs < 1 or (asked.draw is not None and asked.draw < 1):
