@@ -27,12 +27,12 @@ pawl_library(pawl_real_config base/address.cc options/config.cc
              LIBS pawl_real_log pawl_real_proto pawl_base fmt::fmt CLI11::CLI11)
 pawl_knows_version(options/config.cc)
 pawl_library(pawl_real_disk disk/disk_writer.cc disk/durable_file.cc disk/folder.cc disk/folder_marks.cc
-             disk/log_store.cc disk/room.cc disk/newest_sequences.cc disk/pending_rows.cc disk/older_rows.cc disk/row_store.cc disk/row_writer.cc disk/scrubber.cc
+             disk/log_store.cc disk/room.cc disk/newest_sequences.cc disk/pending_rows.cc disk/older_rows.cc disk/row_reading.cc disk/row_store.cc disk/row_writer.cc disk/scrubber.cc
              disk/manifest_seal.cc disk/segment_files.cc disk/store.cc disk/store_options.cc disk/table_check.cc
              LIBS pawl_real_log pawl_journal pawl_wire pawl_node pawl_base RocksDB::rocksdb-shared fmt::fmt Threads::Threads)
 pawl_library(pawl_real_host net/acceptor.cc net/descriptors.cc host/event_text.cc offline/folder_text.cc
              offline/folder_view.cc host/host.cc net/listener.cc disk/members_file.cc peers/membership.cc base/memory.cc
-             host/meter.cc offline/offline.cc host/orders.cc host/stand_in.cc host/thrift.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc
+             host/meter.cc offline/offline.cc host/orders.cc host/stand_in.cc host/status.cc host/thrift.cc peers/mail.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc
              offline/recovery.cc base/seldom.cc healing/healer.cc healing/outvoted.cc healing/renewal.cc
              LIBS pawl_real_disk pawl_real_config pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
 # What of the Redis edge is pure: parsing, and how answers look.

@@ -69,6 +69,22 @@ node::Options node_options(const Membership& membership, const Numbers& numbers)
   return options;
 }
 
+std::string what_is_in(const std::vector<node::Boot>& boots) {
+  std::uint64_t sequences = 0;
+  std::uint64_t keys = 0;
+  for (const node::Boot& boot : boots) {
+    sequences += boot.state.sequences.size();
+    keys += boot.state.requests.count();
+  }
+  const raft::Boot& first = boots.front().raft;
+  const std::string logs = boots.size() > 1
+                               ? fmt::format("{} groups", boots.size())
+                               : fmt::format("term {}, log {} to {}, rows at {}", first.hard.term.value,
+                                             first.base.index.value + 1,
+                                             first.base.index.value + first.log.size(), first.applied.value);
+  return fmt::format("{}, {} sequences, {} keys remembered", logs, sequences, keys);
+}
+
 /// The gRPC edge, unless it is switched off.
 std::expected<std::unique_ptr<api::Server>, Failure> listen_grpc_if(const Config& config,
                                                                     std::size_t connections_max,
@@ -262,18 +278,13 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
   const Instant opened = read_monotonic();
   // Rows are read by two threads, put together, and then take another form in the node.
   std::jthread giving_back = keep_giving_back_free_memory();
-  auto boot = store->boot();
+  auto boot = store->boot(membership->groups());
   if (!boot) return heal_or_refuse(boot.error(), *folder, config, log);
   if (!folder->is_current())
     log.info("{} is of an earlier version: its rows are written anew, which may take a while", config.data);
   if (auto current = store->make_current(*folder); !current) return std::unexpected(current.error());
-  log.info(
-      "data in {}: term {}, log {} to {}, rows at {}, {} sequences, {} keys remembered; opened in {} ms, "
-      "read in {} ms",
-      config.data, boot->raft.hard.term.value, boot->raft.base.index.value + 1,
-      boot->raft.base.index.value + boot->raft.log.size(), boot->raft.applied.value,
-      boot->state.sequences.size(), boot->state.requests.count(), in_ms(opened - began),
-      in_ms(read_monotonic() - opened));
+  log.info("data in {}: {}; opened in {} ms, read in {} ms", config.data, what_is_in(*boot),
+           in_ms(opened - began), in_ms(read_monotonic() - opened));
 
   node::Options options = node_options(*membership, config.numbers);
   options.raft.may_be_old =

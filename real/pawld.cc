@@ -31,7 +31,9 @@ void raise_file_limit() {
 
 int end_with(const pawl::real::Failure& failure) {
   std::FILE* stream = failure.exit_code == 0 ? stdout : stderr;
-  fmt::print(stream, "{}{}\n", failure.exit_code == 0 ? "" : "pawld: ", failure.what);
+  // Whoever reads it may have had enough, as `head` has.
+  const std::string text = fmt::format("{}{}\n", failure.exit_code == 0 ? "" : "pawld: ", failure.what);
+  std::fwrite(text.data(), 1, text.size(), stream);
   return failure.exit_code;
 }
 

@@ -15,6 +15,8 @@ from . import nodes
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 PATIENCE_S = 60
+# Of the clusters that stories are told on (--groups).
+groups = 1
 
 
 def require(holds, otherwise):
@@ -38,7 +40,7 @@ def on_three_nodes(story, programs):
     """`story(programs, cluster)` as a story that takes a folder; it starts the nodes itself."""
 
     def told(folder):
-        cluster = nodes.Cluster(programs / "pawld", programs / "pawl", folder, 3)
+        cluster = nodes.Cluster(programs / "pawld", programs / "pawl", folder, 3, groups)
         try:
             return story(programs, cluster)
         finally:
@@ -69,8 +71,11 @@ def main(program, description, make_stories, jobs=4):
     parser.add_argument("--draw", type=int, help="so many of them (all)")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="by which they are drawn (any)")
     parser.add_argument("--jobs", type=int, default=jobs, help=f"stories at the same time ({jobs})")
+    parser.add_argument("--groups", type=int, default=1, help="of each cluster (1)")
+    global groups
     try:
         asked = parser.parse_args()
+        groups = asked.groups
         if asked.jobs < 1 or (asked.draw is not None and asked.draw < 1):
             parser.error("--jobs and --draw are numbers from 1")
         if not (asked.bin / "pawld").is_file():

@@ -110,7 +110,7 @@ class Node:
 class Cluster:
     """Nodes 1..count, each with its data and its log in `folder`."""
 
-    def __init__(self, pawld, pawl, folder, count):
+    def __init__(self, pawld, pawl, folder, count, groups=1):
         self.pawl = pawl
         self.folder = folder
         ports = free_ports(3 * count)
@@ -120,6 +120,9 @@ class Cluster:
             Node(pawld, i + 1, folder, (peers[i], ports[count + i], ports[2 * count + i]), members)
             for i in range(count)
         ]
+        # Earlier versions, which some compare with, do not know the flag.
+        for node in self.nodes if groups > 1 else []:
+            node.command[1:1] = ["--groups", str(groups)]
         self.endpoints = ",".join(node.grpc for node in self.nodes)
 
     def start(self):

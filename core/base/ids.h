@@ -9,7 +9,7 @@ namespace pawl {
 using NodeId = StrongId<struct NodeIdTag>;
 /// One cluster: every frame and every data folder carries it, so that two clusters can never mix.
 using ClusterId = StrongId<struct ClusterIdTag>;
-/// One log with its own replicated objects. A cluster has one group, number 0.
+/// One log with its own replicated objects; a cluster's are counted from 0 (core/base/groups.h).
 using GroupId = StrongId<struct GroupIdTag>;
 /// Raft's logical time: at most one leader per term (Raft thesis 3.3).
 using Term = StrongId<struct TermTag>;
@@ -23,6 +23,7 @@ using ReadSeq = StrongId<struct ReadSeqTag>;
 using ClientRef = StrongId<struct ClientRefTag>;
 
 inline constexpr NodeId kNobody{0};
-inline constexpr GroupId kOnlyGroup{0};
+/// Every cluster has it. Its members are the cluster's.
+inline constexpr GroupId kFirstGroup{0};
 
 }  // namespace pawl

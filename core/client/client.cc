@@ -6,6 +6,8 @@
 #include "core/base/check.h"
 #include "core/base/marks.h"
 #include "core/client/verdict.h"
+#include "core/machine/roots.h"
+#include "core/machine/slot.h"
 
 namespace pawl::client {
 namespace {
@@ -21,6 +23,11 @@ std::expected<void, Error> validate(const Call& call) {
     return std::unexpected(Error{ErrorCode::InvalidArgument, "the deadline must be more than zero"});
   }
   return std::visit([](const auto& content) { return machine::validate(content); }, call.content);
+}
+
+std::uint16_t slot_of(const Content& content) {
+  const auto root = std::visit([](const auto& it) { return machine::common_root(it); }, content);
+  return machine::slot_of_root(root.value_or(""));
 }
 
 std::string endpoint_text(NodeId endpoint) { return "endpoint " + std::to_string(endpoint.value); }
@@ -46,6 +53,7 @@ CallId Client::begin(Now now, Call call, Choices& choices) {
   }
   if (!position_) position_ = choices.choose("client-endpoint", options_.endpoints.size());
   CallState state;
+  state.slot = slot_of(call.content);
   state.content = std::move(call.content);
   state.deadline = later(now.monotonic, call.deadline);
   state.next_step = state.deadline;
@@ -55,7 +63,8 @@ CallId Client::begin(Now now, Call call, Choices& choices) {
 }
 
 void Client::received(Now now, Reply reply, Choices& choices) {
-  learn_leader(reply.leader);
+  if (look_out_ && look_out_->id == reply.attempt) return hear_look_out(now, reply, choices);
+  learn_from(reply);
   const auto ended = end_attempt(reply.attempt);
   PAWL_SOMETIMES("client.answer-comes-after-the-call", !ended);
   if (!ended) return;
@@ -63,7 +72,7 @@ void Client::received(Now now, Reply reply, Choices& choices) {
     PAWL_SOMETIMES("client.is-answered-at-the-first-attempt", ended->call->second.attempt_count == 1);
     PAWL_SOMETIMES("client.is-answered-at-a-later-attempt", ended->call->second.attempt_count > 1);
     PAWL_SOMETIMES("client.attempt-that-was-given-up-is-answered", !ended->was_current);
-    if (!leader_) leader_ = ended->endpoint;
+    leaders_.try_emplace(group_of(ended->call->second), ended->endpoint);
     finish(ended->call, std::move(reply.outcome));
   } else {
     failed(now, *ended, std::move(reply.outcome).error(), choices);
@@ -76,7 +85,8 @@ void Client::transport_failed(Now now, AttemptId attempt, Sent sent, Choices& ch
   if (!ended) return;
   PAWL_SOMETIMES("client.cannot-reach-a-node", sent == Sent::No);
   PAWL_SOMETIMES("client.connection-breaks", sent == Sent::Maybe);
-  doubt_leader(ended->endpoint);
+  // Whatever it led.
+  std::erase_if(leaders_, [&](const auto& it) { return it.second == ended->endpoint; });
   const std::string endpoint = endpoint_text(ended->endpoint);
   if (sent == Sent::No) {
     failed(now, *ended, {ErrorCode::NotLeader, endpoint + " cannot be reached: is it running?"}, choices);
@@ -123,15 +133,16 @@ void Client::failed(Now now, const Ended& ended, Error error, Choices& choices) 
 /// Asks another node at once, and pauses when that has brought nothing at as many nodes as there are.
 void Client::go_on(Now now, const Ended& ended, Choices& choices) {
   CallState& call = ended.call->second;
-  doubt_leader(ended.endpoint);
+  const GroupId group = group_of(call);
+  doubt_leader(group, ended.endpoint);
   ++call.moved_count;
   PAWL_SOMETIMES("client.asks-another-node-at-once", call.moved_count < options_.endpoints.size());
   PAWL_SOMETIMES("client.follows-a-hint",
-                 call.moved_count < options_.endpoints.size() && leader_.has_value());
+                 call.moved_count < options_.endpoints.size() && leaders_.contains(group));
   if (call.moved_count < options_.endpoints.size()) return send(now, ended.call, ended.endpoint);
-  PAWL_SOMETIMES("client.hints-lead-in-a-circle", leader_.has_value());
+  PAWL_SOMETIMES("client.hints-lead-in-a-circle", leaders_.contains(group));
   // The hints led in a circle or nowhere: after the pause the nodes are asked in turn.
-  leader_.reset();
+  leaders_.erase(group);
   pause(now, call, choices);
 }
 
@@ -165,6 +176,7 @@ void Client::wake(Now now, Choices& choices) {
       }
     }
   }
+  look_out(now);
 }
 
 /// Its answer is still welcome, but another node is asked.
@@ -184,7 +196,7 @@ void Client::send(Now now, Place place, std::optional<NodeId> avoid) {
   PAWL_SOMETIMES("client.has-no-time-left-to-ask-again", is_over);
   if (is_over) return finish_at_deadline(place);
   last_attempt_ = last_attempt_.next();
-  call.current = Attempt{last_attempt_, next_endpoint(avoid)};
+  call.current = Attempt{last_attempt_, next_endpoint(group_of(call), avoid), now.monotonic};
   // What cannot be repeated gains nothing from giving up early.
   call.next_step = call.deadline;
   if (is_repeatable(call.content)) {
@@ -245,7 +257,7 @@ std::vector<Action> Client::take_actions() { return std::exchange(actions_, {});
 
 Instant Client::wake_at() const {
   Instant earliest = kNever;
-  for (const auto& [id, call] : calls_) earliest = std::min(earliest, call.next_step);
+  for (const auto& [id, call] : calls_) earliest = std::min({earliest, call.next_step, look_out_at(call)});
   return earliest;
 }
 
@@ -255,8 +267,17 @@ void Client::add_endpoint(NodeId endpoint) {
   }
 }
 
-NodeId Client::next_endpoint(std::optional<NodeId> avoid) {
-  if (leader_) return *leader_;
+std::optional<NodeId> Client::leader(GroupId group) const {
+  const auto known = leaders_.find(group);
+  return known == leaders_.end() ? std::nullopt : std::optional(known->second);
+}
+
+NodeId Client::next_endpoint(GroupId group, std::optional<NodeId> avoid) {
+  if (const auto known = leader(group)) return *known;
+  return next_in_turn(avoid);
+}
+
+NodeId Client::next_in_turn(std::optional<NodeId> avoid) {
   const std::uint64_t count = options_.endpoints.size();
   NodeId endpoint = options_.endpoints[*position_ % count];
   *position_ = (*position_ + 1) % count;
@@ -267,13 +288,23 @@ NodeId Client::next_endpoint(std::optional<NodeId> avoid) {
   return endpoint;
 }
 
-void Client::learn_leader(std::optional<NodeId> leader) {
-  if (leader && std::ranges::find(options_.endpoints, *leader) != options_.endpoints.end()) leader_ = leader;
+void Client::learn_from(const Reply& reply) {
+  const std::uint64_t groups = std::clamp<std::uint64_t>(reply.groups.value_or(groups_), 1, kGroupsMax);
+  PAWL_SOMETIMES("client.learns-of-several-groups", groups != groups_);
+  if (std::exchange(groups_, groups) != groups) leaders_.clear();
+  if (!reply.leader || std::ranges::find(options_.endpoints, *reply.leader) == options_.endpoints.end())
+    return;
+  const auto attempt = attempts_.find(reply.attempt);
+  if (attempt != attempts_.end()) {
+    leaders_[group_of(calls_.at(attempt->second))] = *reply.leader;
+  } else if (groups_ == 1) {
+    leaders_[kFirstGroup] = *reply.leader;
+  }
 }
 
-void Client::doubt_leader(NodeId endpoint) {
-  PAWL_SOMETIMES("client.doubts-who-it-took-for-the-leader", leader_ == endpoint);
-  if (leader_ == endpoint) leader_.reset();
+void Client::doubt_leader(GroupId group, NodeId endpoint) {
+  PAWL_SOMETIMES("client.doubts-who-it-took-for-the-leader", leader(group) == endpoint);
+  if (leader(group) == endpoint) leaders_.erase(group);
 }
 
 }  // namespace pawl::client

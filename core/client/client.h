@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/choices.h"
+#include "core/base/groups.h"
 #include "core/base/ids.h"
 #include "core/base/strong_id.h"
 #include "core/base/time.h"
@@ -35,6 +36,10 @@ struct Options {
   /// pause is drawn between half of it and all of it (choice "client-backoff").
   Duration backoff_min = milliseconds(10);
   Duration backoff_max = milliseconds(1000);
+  /// When an answer is so late, and again after as long, another node is asked who leads; if that is not the
+  /// silent one any more, its attempts are given up. 0: never. Such a Send has a query of its own for
+  /// content.
+  Duration look_out_after{};
 };
 
 using Content = std::variant<machine::Request, machine::Query>;
@@ -72,6 +77,8 @@ struct Reply {
   machine::Outcome outcome;
   /// The leader as the answering node knows it, if it does.
   std::optional<NodeId> leader;
+  /// How many groups the cluster has, if the node says so: the leader is that of the call's group.
+  std::optional<std::uint64_t> groups{};
 };
 
 /// How far an attempt got whose connection failed.
@@ -88,7 +95,8 @@ class Client {
   /// Takes up a call. A malformed one ends at once, without being sent.
   CallId begin(Now now, Call call, Choices& choices);
 
-  /// An answer came. Answers to attempts of calls that are over change only what is known of the leader.
+  /// An answer came. Answers to attempts of calls that are over change only what is known of the leader,
+  /// where there is one group.
   void received(Now now, Reply reply, Choices& choices);
 
   /// The connection failed before an answer came.
@@ -107,16 +115,27 @@ class Client {
   void add_endpoint(NodeId endpoint);
 
   /// The node believed to lead.
-  std::optional<NodeId> leader() const { return leader_; }
+  std::optional<NodeId> leader(GroupId group = kFirstGroup) const;
   std::uint64_t call_count() const { return calls_.size(); }
 
  private:
   struct Attempt {
     AttemptId id;
     NodeId endpoint;
+    Instant sent_at;
+  };
+  /// The newest question for the leader.
+  struct LookOut {
+    AttemptId id;
+    NodeId asked;
+    NodeId silent;
+    std::uint16_t slot = 0;
+    Instant sent_at;
   };
   struct CallState {
     Content content;
+    /// Of its names; any if they have several.
+    std::uint16_t slot = 0;
     Instant deadline;
     /// The attempt that is being waited for; none: pausing.
     std::optional<Attempt> current;
@@ -152,18 +171,28 @@ class Client {
   void finish_at_deadline(Place place);
   bool may_have_happened(const CallState& call) const;
 
-  NodeId next_endpoint(std::optional<NodeId> avoid);
-  void learn_leader(std::optional<NodeId> leader);
-  void doubt_leader(NodeId endpoint);
+  // look_out.cc
+  Instant look_out_at(const CallState& call) const;
+  void look_out(Now now);
+  void hear_look_out(Now now, const Reply& reply, Choices& choices);
+
+  GroupId group_of(const CallState& call) const { return group_of_slot(call.slot, groups_); }
+  NodeId next_endpoint(GroupId group, std::optional<NodeId> avoid);
+  NodeId next_in_turn(std::optional<NodeId> avoid);
+  void learn_from(const Reply& reply);
+  void doubt_leader(GroupId group, NodeId endpoint);
 
   Options options_;
-  std::optional<NodeId> leader_;
+  /// One, until a node says otherwise.
+  std::uint64_t groups_ = 1;
+  std::map<GroupId, NodeId> leaders_;
   /// Position in options_.endpoints of the node to ask next while no leader is known; none
   /// until the first call draws it (choice "client-endpoint").
   std::optional<std::uint64_t> position_;
   std::map<CallId, CallState> calls_;
   /// Which call an attempt belongs to, while its answer can still matter.
   std::map<AttemptId, CallId> attempts_;
+  std::optional<LookOut> look_out_;
   CallId last_call_{0};
   AttemptId last_attempt_{0};
   std::vector<Action> actions_;

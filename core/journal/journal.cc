@@ -69,7 +69,7 @@ bool Journal::has_room(std::size_t content_bytes) const {
 
 void Journal::seal() {
   PAWL_CHECK(batch_.is_empty());
-  add(hard_state(kOnlyGroup, needs_.marks(kOnlyGroup)));
+  add(hard_state(kFirstGroup, needs_.marks(kFirstGroup)));
 }
 
 void Journal::add(const Record& record) {

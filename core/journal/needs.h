@@ -57,7 +57,7 @@ class Needs {
     BatchNumber marks_in() const;
   };
 
-  std::map<GroupId, Group> groups_{{kOnlyGroup, {}}};
+  std::map<GroupId, Group> groups_{{kFirstGroup, {}}};
 };
 
 }  // namespace pawl::journal

@@ -29,7 +29,7 @@ enum class RecordKind : std::uint32_t {
 
 struct Record {
   RecordKind kind = RecordKind::HardState;
-  GroupId group = kOnlyGroup;
+  GroupId group = kFirstGroup;
   Term term;
   std::uint64_t number = 0;
   /// Borrowed.

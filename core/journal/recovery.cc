@@ -252,7 +252,7 @@ class Recovery {
   BatchNumber oldest_;
   /// The batch that comes next.
   BatchNumber next_;
-  std::map<GroupId, Replay> replays_{{kOnlyGroup, {}}};
+  std::map<GroupId, Replay> replays_{{kFirstGroup, {}}};
   Recovered found_;
   bool is_of_later_version_ = false;
 };

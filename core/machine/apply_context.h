@@ -12,7 +12,7 @@ struct ApplyContext {
   LogIndex index;
   /// Decides how long requests are remembered.
   ClusterTime now;
-  /// The cluster's calendar when the entry was made (core/node/calendar.h).
+  /// The cluster's calendar when the entry was made (core/node/group/calendar.h).
   WallTime wall;
   /// So many places there are from this entry on for requests under keys that carry their time
   /// (requests/request_table.h); 0: Retention::count, and each takes one.

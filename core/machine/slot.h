@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <string_view>
 
-namespace pawl::machine {
+#include "core/base/groups.h"
 
-inline constexpr std::uint16_t kSlots = 16384;
+namespace pawl::machine {
 
 /// CRC-16/XMODEM of the bytes modulo kSlots (Redis Cluster specification, "Key distribution model"). A name
 /// has the slot of its root (root_of).

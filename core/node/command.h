@@ -15,7 +15,7 @@ namespace pawl {
 struct Command {
   /// Never less than that of an earlier entry.
   ClusterTime now;
-  /// The cluster's calendar when the leader made the entry (core/node/calendar.h).
+  /// The cluster's calendar when the leader made the entry (core/node/group/calendar.h).
   WallTime wall;
   /// With `wall` the entry's hybrid time (hybrid_time_of): nanoseconds by which that lies ahead, because the
   /// calendar stood still or went back. Nothing is decided by it.

@@ -1,6 +1,6 @@
 #pragma once
-// What can happen to a node, and what it can want done. Plain values: a host makes the first and performs the
-// second.
+// What can happen to a node or to one of its groups, and what a group can want done. Plain values: a host
+// makes the first and performs the second. Which group something is of, its node fills in and looks at.
 
 #include <cstdint>
 #include <memory>
@@ -12,26 +12,36 @@
 #include "core/base/time.h"
 #include "core/machine/row_changes.h"
 #include "core/machine/state_machine.h"
-#include "core/node/agreement.h"
 #include "core/node/ask.h"
-#include "core/node/calendar.h"
-#include "core/node/disk_watch.h"
-#include "core/node/forwarding.h"
-#include "core/node/inquiry.h"
+#include "core/node/group/agreement.h"
+#include "core/node/group/calendar.h"
+#include "core/node/group/disk_watch.h"
+#include "core/node/group/forwarding.h"
+#include "core/node/group/inquiry.h"
+#include "core/node/group/rest.h"
+#include "core/node/liveness.h"
 #include "core/node/state_part.h"
 #include "core/raft/event.h"
 #include "core/raft/message.h"
 
 namespace pawl::node {
 
-using PeerMessage =
-    std::variant<raft::Message, ForwardedRequest, ForwardedOutcome, StateDigest, ClockReading, HowFar>;
+/// The messages that follow in an envelope are this group's; those before the first of these, group 0's.
+struct About {
+  GroupId group;
+};
+
+using PeerMessage = std::variant<raft::Message, ForwardedRequest, ForwardedOutcome, StateDigest, ClockReading,
+                                 HowFar, Rest, Pulse, About>;
 
 /// Everything for one peer from one step.
 struct Envelope {
   NodeId to;
   std::vector<PeerMessage> messages;
 };
+
+/// What goes to that peer; all envelopes stand in the order of their peers.
+std::vector<PeerMessage>& mail_to(NodeId peer, std::vector<Envelope>& mail);
 
 // -- inputs --
 
@@ -60,6 +70,7 @@ struct Persisted {
 /// The rows as they stood at `applied` are durable, so that no start needs the log up to there any more.
 struct RowsPersisted {
   LogIndex applied;
+  GroupId group{};
 };
 
 /// The connection to a peer ended from its side (reset, closed, refused): a hint that its process is gone. A
@@ -83,6 +94,7 @@ struct RowsRead {
   std::vector<machine::Row> rows;
   /// No more rows follow.
   bool is_final = false;
+  GroupId group{};
 };
 
 /// A node is there with a data folder that the cluster does not know (core/base/member_id.h): its former one
@@ -102,6 +114,12 @@ struct HandOver {
   NodeId to;
 };
 
+/// From a node to its group 0: the others have followed its joint configuration (core/node/steward.h).
+struct EndChange {};
+
+/// From a node to the groups that it leads: a member is there that was not.
+struct PeerBack {};
+
 struct TimerFired {};
 
 /// Leave in peace: hand leadership over and refuse new requests from now on. Whose disk failed does so, too:
@@ -109,7 +127,7 @@ struct TimerFired {};
 struct Retire {};
 
 using Input = std::variant<FromPeer, FromClient, Persisted, RowsPersisted, PeerGone, DiskRoom, RowsRead,
-                           GuestHeard, ChangeMembers, HandOver, TimerFired, Retire>;
+                           GuestHeard, ChangeMembers, HandOver, EndChange, PeerBack, TimerFired, Retire>;
 
 // -- effects --
 
@@ -148,6 +166,7 @@ struct Persist {
   /// Of a folder that may have been an old copy (raft::Options::may_be_old): once this is durable it holds
   /// all that its member may have promised, and the next start need not ask anybody.
   bool is_current = false;
+  GroupId group{};
 };
 
 /// Rows for a member that is behind the log. Part 0 is the beginning of the state as it is durable at this
@@ -158,12 +177,16 @@ struct ReadRows {
   std::uint64_t part = 0;
   /// About so many; at least one row.
   std::uint64_t bytes = 0;
+  GroupId group{};
 };
+
+/// What a request is answered whose names may lie in several groups (machine::common_root).
+Error several_roots();
 
 struct ClientReply {
   ClientRef client;
   machine::Outcome outcome;
-  /// With NotLeader: who leads, as far as is known; kNobody if not.
+  /// With NotLeader: who leads the group of its name, as far as is known; kNobody if not.
   NodeId leader;
 };
 

@@ -1,268 +1,217 @@
 #include "core/node/node.h"
 
 #include <algorithm>
-#include <utility>
+#include <iterator>
 
+#include "core/base/check.h"
+#include "core/base/groups.h"
 #include "core/base/marks.h"
-#include "core/base/overloaded.h"
 
 namespace pawl::node {
 namespace {
-constexpr std::size_t kFewPeers = 4;
-constexpr std::size_t kFewMessages = 2;
-/// More than these in one step are mostly clients'.
-constexpr std::size_t kFewInputs = 8;
-/// Clocks that jump do so rarely.
-constexpr Duration kTellClockInterval = seconds(1);
+
+/// What an election costs the nodes together, at most.
+constexpr Duration kElectionWork = microseconds(100);
+
+/// Groups neither change their members nor end a change by themselves, but as the steward says.
+Options options_of(GroupId id, Options options) {
+  options.raft.promotes_learners = id == kFirstGroup;
+  options.raft.ends_changes = id != kFirstGroup || options.groups == 1;
+  options.raft.wakes_late = id != kFirstGroup;
+  return options;
+}
+
+/// `count` is of those of which it is true.
+void recount(bool& was, bool is, std::uint64_t& count) {
+  if (std::exchange(was, is) != is) is ? ++count : --count;
+}
+
+template <class Item>
+void move_to(std::vector<Item>& to, std::vector<Item>& from) {
+  if (to.empty()) return to.swap(from);
+  std::ranges::move(from, std::back_inserter(to));
+}
+
 }  // namespace
 
-Node::Node(const Options& options, Boot boot, Now now, Choices& choices)
+Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& choices)
     : options_(options),
-      raft_(options.raft,
-            {boot.raft.hard, boot.raft.base, std::move(boot.raft.log), boot.raft.applied,
-             std::move(boot.raft.members)},
-            now.monotonic, choices),
-      machine_(options.retention, std::move(boot.state), options.locks_under_one_max),
-      applied_(boot.raft.applied),
-      applied_time_(boot.applied_time),
-      clock_(now.monotonic, {.entry = {}, .time = boot.applied_time}),
-      calendar_(options.raft.self),
-      forwarded_out_(options.life, options.forward_timeout),
-      forwarded_in_(options.forwarded_ids_max),
+      liveness_(options.raft.election_timeout),
       disk_(options.disk),
-      leaderless_until_(raft_.members().is_member(options.raft.self)
-                            ? now.monotonic + options.raft.election_timeout * 2
-                            : now.monotonic),
-      agreement_(options.raft.self, options.digest_every),
-      inquiry_(options.life) {}
-
-Effects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices) {
-  Effects effects;
-  Work work{.now = now, .effects = effects};
-  if (inputs.size() > kFewInputs) work.arrivals.reserve(inputs.size());
-  for (Input& input : inputs) {
-    std::visit(
-        Overloaded{[&](FromPeer& it) { take(it, work, choices); }, [&](FromClient& it) { take(it, work); },
-                   [&](Persisted it) {
-                     raft_.persisted(work.now.monotonic, it.seq, choices);
-                     tell(disk_.persisted(work.now.monotonic, it.seq), work);
-                   },
-                   [&](RowsPersisted it) { raft_.applied_durably(it.applied); },
-                   [&](PeerGone it) { take(it, work, choices); },
-                   [&](DiskRoom it) { tell(disk_.has_room(it.bytes), work); },
-                   [&](RowsRead& it) { take(it, work); },
-                   [&](GuestHeard it) { work.guests.push_back(it.guest); },
-                   [&](ChangeMembers& it) { raft_.change_members(work.now.monotonic, std::move(it.target)); },
-                   [&](HandOver it) { hand_over(work.now.monotonic, it.to); }, [](TimerFired) {},
-                   [&](Retire) {
-                     PAWL_SOMETIMES("node.retires-as-leader", raft_.is_leader());
-                     PAWL_SOMETIMES("node.retires-as-follower", !raft_.is_leader());
-                     is_retiring_ = true;
-                   }},
-        input);
+      round_at_(now.monotonic) {
+  PAWL_CHECK(options.groups >= 1 && options.groups <= kGroupsMax);
+  PAWL_CHECK(boots.size() <= options.groups);
+  places_.reserve(options.groups);
+  for (GroupId id; id.value < options.groups; id = id.next()) {
+    Boot boot = id.value < boots.size() ? std::move(boots[id.value]) : Boot{};
+    places_.push_back({.group = Group(options_of(id, options), std::move(boot), now, choices.of_group(id)),
+                       .keep_until = now.monotonic});
   }
-  inputs.clear();
-  // After the inputs: a heartbeat that waited while this node was paused counts before the election timer
-  // does.
-  raft_.wake(now.monotonic, choices);
-  if (raft_.is_silent()) inquire(work, choices);
-  clock_.heard(now.monotonic, newest_stamp());
-  if (!work.guests.empty()) readmit(work);
-  drop_lost_waiters(work);
-  notice_new_leader(work.now.monotonic);
-  for (const NodeId peer : work.gone) give_up_on(peer, work);
-  mind_the_disk(work);
-  if (raft_.is_leader()) lease_book_.lead(raft_.term(), applied_, raft_.last_index());
-  if (lease_book_.count() > 0) lease_book_.tidy(machine_.locks());
-  if (!work.arrivals.empty() || !held_.empty()) admit(work);
-  end_leases(work);
-  PAWL_SOMETIMES("node.leaving-waits-for-its-last-answers", is_retiring_ && waiting_.has_entries());
-  if (is_retiring_ && !waiting_.has_entries()) raft_.transfer_leadership(now.monotonic);
-  finish(work);
+  // Who would be handed a group anyway has time to win it first.
+  const Duration head_start =
+      options.raft.election_timeout + kElectionWork * static_cast<std::int64_t>(options.groups);
+  const Steward steward(raft_of(kFirstGroup), liveness_, now.monotonic);
+  for (GroupId id; id.value < options.groups; id = id.next()) {
+    const Instant election_at = raft_of(id).status().election_at;
+    const bool gives_way =
+        id != kFirstGroup && steward.first_choice(id) != options.raft.self && election_at != kNever;
+    set_timer(id, gives_way ? election_at + head_start : now.monotonic);
+  }
+}
+
+NodeEffects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices, Witness* witness) {
+  NodeEffects effects;
+  Work work{.now = now, .choices = choices, .witness = witness, .effects = effects};
+  if (places_.size() == 1) {
+    // All is meant for it, and its heartbeats say who is alive.
+    step_group(kFirstGroup, std::move(inputs), work);
+    effects.wake_at = places_.front().wake_at;
+  } else {
+    for (Input& input : inputs) route(input, work);
+    inputs.clear();
+    // After the inputs: a pulse that waited while this node was paused counts before its sender is missed.
+    make_rounds(work);
+    find_due(now.monotonic);
+    step_due(work);
+    effects.wake_at = std::min(round_at_, liveness_.next_expiry());
+    if (!timers_.empty()) effects.wake_at = std::min(effects.wake_at, timers_.top().first);
+    if (!due_.empty() || !later_.empty()) effects.wake_at = now.monotonic;
+    effects.wake_at = std::max(effects.wake_at, now.monotonic);
+  }
+  if (!effects.write.parts.empty()) finish_write(work);
   return effects;
 }
 
-void Node::take(FromPeer& input, Work& work, Choices& choices) {
-  if (raft_.is_silent()) inquiry_.notice(input.from);
-  if (input.messages.size() > kFewInputs && work.arrivals.empty() && raft_.is_leader())
-    work.arrivals.reserve(input.messages.size());
-  for (PeerMessage& message : input.messages) {
-    std::visit(Overloaded{[&](const raft::Message& it) { take(it, input.from, work, choices); },
-                          [&](ForwardedRequest& it) { take(it, input.from, work); },
-                          [&](ForwardedOutcome& it) {
-                            const auto client = forwarded_out_.finish(it);
-                            if (client) answer(Waiter{.client = *client}, std::move(it.outcome), work);
-                          },
-                          [&](const StateDigest& it) { compare_state(input.from, it, work); },
-                          [&](ClockReading it) { calendar_.heard(input.from, work.now.monotonic, it); },
-                          [&](const HowFar& it) { take(it, input.from, work); }},
-               message);
+void Node::give(GroupId id, Input&& input) {
+  places_[id.value].inputs.push_back(std::move(input));
+  make_due(id);
+}
+
+void Node::make_due(GroupId id) {
+  if (!std::exchange(places_[id.value].is_due, true)) due_.push_back(id);
+}
+
+/// News for thousands of groups must not make one step long. Group 0 never waits.
+void Node::leave_for_later(GroupId id) {
+  if (id == kFirstGroup) return make_due(id);
+  if (!std::exchange(places_[id.value].is_for_later, true)) later_.push_back(id);
+}
+
+void Node::set_timer(GroupId id, Instant wake_at) {
+  Place& place = places_[id.value];
+  place.wake_at = wake_at;
+  if (wake_at >= place.timer_at) return;
+  place.timer_at = wake_at;
+  timers_.emplace(wake_at, id);
+}
+
+void Node::take_timers(Instant now) {
+  while (!timers_.empty() && timers_.top().first <= now) {
+    const auto [at, id] = timers_.top();
+    timers_.pop();
+    Place& place = places_[id.value];
+    if (at != place.timer_at) continue;
+    place.timer_at = kNever;
+    if (place.wake_at > now) {
+      set_timer(id, place.wake_at);
+    } else if (id == kFirstGroup || place.waiting_count > 0 || raft_of(id).status().election_at > now) {
+      leave_for_later(id);
+    } else {
+      recount(place.campaigns, false, campaign_count_);
+      restless_.push_back(id);
+    }
   }
 }
 
-void Node::take(const raft::Message& message, NodeId from, Work& work, Choices& choices) {
-  if (std::holds_alternative<raft::CampaignNow>(message) && (disk_.is_full() || disk_.hangs())) {
-    PAWL_SOMETIMES("node.declines-to-lead-for-its-disk");
-    return;
+void Node::find_due(Instant now) {
+  take_timers(now);
+  // Thousands of elections at once would each take longer than anybody waits for one.
+  for (std::uint64_t count = campaign_count_; count < options_.elections_max && !restless_.empty();
+       restless_.pop_front()) {
+    if (places_[restless_.front().value].wake_at > now) continue;
+    make_due(restless_.front());
+    ++count;
   }
-  expect_next_leader(message, work.now.monotonic);
-  const auto* request = std::get_if<raft::AppendRequest>(&message);
-  const std::string_view wrong = request == nullptr ? std::string_view{} : impossible(*request);
-  if (wrong.empty()) {
-    raft_.receive(work.now.monotonic, from, message, choices);
-    if (std::holds_alternative<raft::SnapshotRequest>(message)) take_state(from, work);
-    return;
+  for (std::uint64_t count = 0; count < options_.groups_per_step && !later_.empty(); later_.pop_front()) {
+    if (!places_[later_.front().value].is_for_later) continue;
+    make_due(later_.front());
+    ++count;
   }
-  work.effects.events.emplace_back(raft::Disbelieved{.node = from, .what = wrong});
+  PAWL_SOMETIMES("node.groups-wait-for-a-later-step", !later_.empty());
 }
 
-void Node::take(ForwardedRequest& request, NodeId from, Work& work) {
-  if (!forwarded_in_.accept(raft_.term(), from, request)) return;
-  const Waiter waiter{.client = {}, .peer = from, .forwarded_id = request.id, .forwarded_life = request.life};
-  const bool is_query = std::holds_alternative<machine::Query>(request.content);
-  if (followed_ != std::pair{options_.raft.self, request.term} && !is_query) {
-    // An earlier life led that term, of which an old folder knows nothing, and may have taken up another
-    // copy.
-    PAWL_SOMETIMES("node.forwarded-request-finds-a-later-life");
-    return refuse(waiter, ErrorCode::LeadershipLost,
-                  "the leader has started again; the request may have taken effect", work);
+void Node::step_due(Work& work) {
+  // Who is given something meanwhile is due in the next step.
+  std::vector<GroupId> due = std::exchange(due_, {});
+  std::ranges::sort(due);
+  PAWL_SOMETIMES("node.groups-share-a-step", due.size() > 1);
+  for (const GroupId id : due) {
+    Place& place = places_[id.value];
+    place.is_due = place.is_for_later = false;
+    // That wakes nobody.
+    if (std::exchange(place.room_bytes, room_bytes_) != room_bytes_)
+      place.inputs.emplace(place.inputs.begin(), DiskRoom{room_bytes_});
+    step_group(id, std::move(place.inputs), work);
+    set_timer(id, place.wake_at);
+    if (place.group.rests()) place.inputs.shrink_to_fit();
   }
-  work.arrivals.emplace_back(waiter, std::move(request.content), WhenNotLeader::Refuse);
 }
 
-void Node::take(FromClient& input, Work& work) {
-  work.arrivals.emplace_back(Waiter{.client = input.client}, std::move(input.content), input.when_not_leader);
+void Node::step_group(GroupId id, std::vector<Input>&& inputs, Work& work) {
+  Place& place = places_[id.value];
+  if (work.witness != nullptr) work.witness->before_step(id, inputs);
+  const Shared shared{.seq = next_seq_, .liveness = id == kFirstGroup ? nullptr : &liveness_};
+  Effects did = place.group.step(work.now, std::move(inputs), work.choices.of_group(id), shared);
+  if (work.witness != nullptr) work.witness->after_step(id, did);
+  place.wake_at = did.wake_at;
+  waiting_count_ -= std::exchange(place.waiting_count, place.group.count_waiting());
+  waiting_count_ += place.waiting_count;
+  const raft::Role role = place.group.raft().role();
+  recount(place.leads, role == raft::Role::Leader, led_count_);
+  recount(place.campaigns, role == raft::Role::PreCandidate || role == raft::Role::Candidate,
+          campaign_count_);
+  gather(id, std::move(did), work);
 }
 
-void Node::take(PeerGone input, Work& work, Choices& choices) {
-  raft_.peer_gone(work.now.monotonic, input.peer, choices);
-  work.gone.push_back(input.peer);
-}
-
-std::vector<PeerMessage>& Node::Work::mail_to(NodeId peer) {
-  std::vector<Envelope>& mail = effects.send;
-  const auto place = std::ranges::lower_bound(mail, peer, {}, &Envelope::to);
-  if (place != mail.end() && place->to == peer) return place->messages;
-  const bool is_last = place == mail.end();
-  // A leader mostly writes to all others.
-  if (mail.empty()) mail.reserve(kFewPeers);
-  Envelope& envelope =
-      is_last ? mail.emplace_back(Envelope{peer, {}}) : *mail.insert(place, Envelope{peer, {}});
-  envelope.messages.reserve(kFewMessages);
-  return envelope.messages;
-}
-
-/// Who forwarded to a leader that died silently need not wait longer than its last answers may be under way.
-/// And what is to be forwarded now may wait for the next one.
-void Node::notice_new_leader(Instant now) {
-  const std::pair follows{raft_.leader(), raft_.term()};
-  const bool is_led = follows.first != kNobody;
-  if (std::exchange(is_led_, is_led) && !is_led) leaderless_until_ = now + options_.raft.election_timeout * 2;
-  if (!is_led || follows == followed_) return;
-  followed_ = follows;
-  forwarded_out_.hasten(now + options_.raft.heartbeat_interval);
-  tell_clock_at_ = now;
-}
-
-/// With what goes to the leader anyway: its first answer brings it to a new one.
-void Node::tell_clock(Work& work) {
-  if (work.now.monotonic < tell_clock_at_) return;
-  const auto mail = std::ranges::find(work.effects.send, followed_.first, &Envelope::to);
-  if (mail == work.effects.send.end()) return;
-  mail->messages.emplace_back(ClockReading{work.now.wall});
-  tell_clock_at_ = work.now.monotonic + kTellClockInterval;
-}
-
-void Node::finish(Work& work) {
-  raft::Output output = raft_.take_output(next_seq_);
-  for (raft::Addressed& message : output.send) {
-    const auto* vote = std::get_if<raft::VoteReply>(&message.message);
-    const bool elects = vote != nullptr && vote->granted && vote->round == raft::Round::Vote;
-    std::vector<PeerMessage>& mail = work.mail_to(message.to);
-    mail.emplace_back(std::move(message.message));
-    // A new leader's first entry may hold requests: it must not be dated by its own clock alone.
-    if (elects) mail.emplace_back(ClockReading{work.now.wall});
+void Node::gather(GroupId id, Effects&& did, Work& work) {
+  NodeEffects& effects = work.effects;
+  if (did.persist) effects.write.parts.emplace_back(*std::move(did.persist)).group = id;
+  if (id == kFirstGroup && effects.send.empty()) effects.send.swap(did.send);
+  for (Envelope& envelope : did.send) {
+    std::vector<PeerMessage>& mail = mail_to(envelope.to, effects.send);
+    if (id != kFirstGroup) mail.emplace_back(About{id});
+    move_to(mail, envelope.messages);
   }
-  work.effects.events.reserve(work.effects.events.size() + output.events.size() + output.committed.size());
-  for (raft::Event& event : output.events) work.effects.events.emplace_back(std::move(event));
-
-  for (const raft::StateWanted& wanted : output.read_state)
-    work.effects.read.push_back(
-        {.reader = wanted.reader, .part = wanted.part, .bytes = options_.state_part_bytes});
-  // Another leader sends another state, or the log.
-  if (arriving_ && !raft_.is_receiving_state()) discard_arriving(work);
-
-  if (!output.committed.empty()) apply_committed(output.committed, work);
-  // Who asks in this step knows its news already.
-  if (!output.committed.empty() || awaiting_.count() > 0) answer_awaiting(work);
-  if (!output.reads.empty()) answer_reads(output.reads, work);
-  drop_lost_waiters(work);
-  // What this step proposed was made now.
-  if (!output.write.append.empty()) clock_.heard(work.now.monotonic, newest_stamp());
-  if (forwarded_out_.next_deadline() <= work.now.monotonic) time_out_forwarded(work);
-
-  tell_clock(work);
-  persist(std::move(output.write), work);
-  raft_.reuse(output);
-  if (work.refused > 0) work.effects.events.push_back(Refused{work.refused});
-  const Instant now = work.now.monotonic;
-  // What this step applied may have ended more than one entry may end.
-  const Instant lease_end = std::max(next_lease_end(now), now + milliseconds(1));
-  work.effects.wake_at = std::min({output.wake_at, forwarded_out_.next_deadline(), wake_for_the_disk(now),
-                                   wake_for_the_held(now), lease_end, awaiting_.next_deadline()});
-  if (raft_.is_silent()) work.effects.wake_at = std::min(work.effects.wake_at, ask_at_);
+  for (ReadRows& wanted : did.read) effects.read.emplace_back(wanted).group = id;
+  if (!did.events.empty()) effects.events.push_back({id, std::move(did.events)});
+  move_to(effects.discard, did.discard);
+  if (listings_.empty()) return move_to(effects.reply, did.reply);
+  for (ClientReply& reply : did.reply) {
+    if (listings_.contains(reply.client)) {
+      take_part_of_listing(std::move(reply), work);
+    } else {
+      effects.reply.push_back(std::move(reply));
+    }
+  }
 }
 
-void Node::persist(raft::LogWrite&& write, Work& work) {
-  const bool has_rows = are_rows_due(work.now.monotonic);
-  if (write.empty() && !has_rows && !work.state) return;
-  // Parts of a state are many: they leave as they come.
-  const bool must_sync = write.must_sync() || work.state.has_value();
-  PAWL_SOMETIMES("node.write-need-not-be-durable", !must_sync);
+void Node::finish_write(Work& work) {
+  NodeWrite& write = work.effects.write;
+  write.seq = std::exchange(next_seq_, next_seq_.next());
+  write.must_sync = std::ranges::any_of(write.parts, &Persist::must_sync);
+  if (options_.raft.may_be_old) {
+    while (first_in_doubt_.value < places_.size() && raft_of(first_in_doubt_).holds_its_promises())
+      first_in_doubt_ = first_in_doubt_.next();
+    write.is_current = first_in_doubt_.value == places_.size();
+  }
+  if (places_.size() == 1) return;
+  PAWL_SOMETIMES("node.groups-share-a-write", write.parts.size() > 1);
   std::uint64_t bytes = 0;
-  for (const raft::Entry& entry : write.append) bytes += entry.bytes;
-  if (must_sync) disk_.writes(work.now.monotonic, next_seq_, bytes);
-  Persist& wanted = work.effects.persist.emplace(next_seq_, std::move(write));
-  if (has_rows)
-    wanted.rows.emplace(machine_.take_row_changes(), applied_, applied_time_,
-                        std::exchange(unwritten_bytes_, 0));
-  wanted.state.swap(work.state);
-  wanted.must_sync = must_sync;
-  wanted.is_current = options_.raft.may_be_old && raft_.holds_its_promises();
-  next_seq_ = next_seq_.next();
-}
-
-/// A row that changes often leaves once for many changes. All entries up to the applied one are in this
-/// step's Persist or in an earlier one, so rows never get ahead of the log that they come from.
-bool Node::are_rows_due(Instant now) const {
-  if (unwritten_bytes_ == 0) return false;
-  if (unwritten_bytes_ >= options_.rows_bytes) return true;
-  const bool are_old = now - unwritten_since_ >= options_.rows_age;
-  PAWL_SOMETIMES("node.rows-wait-for-more-changes", !are_old);
-  PAWL_SOMETIMES("node.rows-leave-for-their-age", are_old);
-  return are_old;
-}
-
-Status Node::status() const {
-  return Status{.raft = raft_.status(),
-                .applied = applied_,
-                .applied_time = applied_time_,
-                .digest = machine_.digest(),
-                .waiting_requests =
-                    waiting_.count() + awaiting_.count() + held_.size() + forwarded_out_.waiting_count(),
-                .waiting_bytes = waiting_.bytes() + held_bytes_,
-                .forwarded_waiting = forwarded_out_.waiting_count(),
-                .forwarded_ids = forwarded_in_.most_ids(),
-                .sequences = machine_.sequence_count(),
-                .timed_keys = machine_.answered().timed_count(),
-                .timed_keys_max = options_.timed_keys_max,
-                .oldest_key = applied_time_ - machine_.answered().oldest().value_or(applied_time_),
-                .free_form_keys = machine_.answered().free_form_count(),
-                .booked_leases = lease_book_.count(),
-                .is_retiring = is_retiring_,
-                .disk_hangs = disk_.hangs(),
-                .disk_is_full = disk_.is_full(),
-                .disk_is_behind = disk_.is_behind()};
+  for (const Persist& part : write.parts) {
+    writers_.emplace_back(write.seq, part.group);
+    for (const raft::Entry& entry : part.log.append) bytes += entry.bytes;
+  }
+  if (write.must_sync) disk_.writes(work.now.monotonic, write.seq, bytes);
 }
 
 }  // namespace pawl::node

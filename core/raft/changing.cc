@@ -40,7 +40,7 @@ std::string_view Raft::why_not(const Leader& leader, const Configuration& target
   if (commit_ < leader.no_op) return "no entry of this term is committed yet";
   if (target == members()) return "they are the members already";
   for (const NodeId voter : target.voters)
-    if (!members().is_voter(voter) && !is_caught_up(leader, voter))
+    if (options_.promotes_learners && !members().is_voter(voter) && !is_caught_up(leader, voter))
       return "a new voter does not have the log yet: make it a learner first";
   const std::uint64_t heard = committed_position(target, [&](NodeId node) -> std::uint64_t {
     const Progress* follower = leader.find(node);
@@ -59,10 +59,16 @@ bool Raft::is_caught_up(const Leader& leader, NodeId node) const {
          follower->match() >= everywhere_ && follower->match().value + kNearlyAll >= log_.last_index().value;
 }
 
+bool Raft::has_log(NodeId member) const {
+  const auto* leader = std::get_if<Leader>(&role_);
+  return leader != nullptr && is_caught_up(*leader, member);
+}
+
 void Raft::append_members(Configuration configuration) {
   std::size_t bytes = 16 * configuration.members().size();
   for (const MemberAddress& it : configuration.addresses) bytes += 16 + it.address.size();
   const LogIndex index = log_.last_index().next();
+  if (!options_.ends_changes) configuration.as_of = configuration.is_joint() ? index : LogIndex{};
   log_.append({.term = hard_.term,
                .index = index,
                .bytes = static_cast<std::uint32_t>(bytes),
@@ -95,18 +101,33 @@ void Raft::follow_members() {
   if (leader->transfer && leader->find(leader->transfer->target) == nullptr) leader->transfer.reset();
 }
 
-/// The next step of a change, if the last one is committed.
+/// Whether this node leads, and the last step of a change is committed.
+bool Raft::can_go_on_changing() const {
+  const auto* leader = std::get_if<Leader>(&role_);
+  return leader != nullptr && memberships_.newest_index() <= commit_ && commit_ >= leader->no_op;
+}
+
 void Raft::go_on_changing() {
-  auto* leader = std::get_if<Leader>(&role_);
-  if (leader == nullptr || memberships_.newest_index() > commit_ || commit_ < leader->no_op) return;
+  if (!can_go_on_changing()) return;
+  const Leader& leader = std::get<Leader>(role_);
   const Configuration& now = members();
   if (now.is_joint()) {
-    Configuration next = now;
-    next.outgoing.clear();
-    return append_members(std::move(next));
+    if (options_.ends_changes) leave_joint();
+    return;
   }
-  if (!now.is_voter(options_.self)) return leave(*leader);
-  if (!now.learners.empty() && !leader->transfer) promote_learners(*leader);
+  if (!now.is_voter(options_.self)) return leave(leader);
+  if (!now.learners.empty() && !leader.transfer && options_.promotes_learners) promote_learners(leader);
+}
+
+void Raft::end_change(Instant now) {
+  advance_now(now);
+  if (can_go_on_changing() && members().is_joint()) leave_joint();
+}
+
+void Raft::leave_joint() {
+  Configuration next = members();
+  next.outgoing.clear();
+  append_members(std::move(next));
 }
 
 /// Of two nodes the second stays a learner: as a voter it would only be one more that can stop the other.

@@ -26,6 +26,10 @@ struct Configuration {
   /// Of nodes, ascending: whoever comes with a later folder is found where the one before it was. May lack
   /// some, and decides nothing.
   std::vector<MemberAddress> addresses{};
+  /// Where they were made after the members of another log: how far that was known. Like the addresses, Raft
+  /// only carries it. A joint configuration that others must follow (Options::ends_changes) has its own index
+  /// here, which is then known also when its entry was dropped.
+  LogIndex as_of{};
 
   bool operator==(const Configuration&) const = default;
   bool is_joint() const { return !outgoing.empty(); }

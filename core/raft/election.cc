@@ -149,6 +149,7 @@ void Raft::on(NodeId from, const VoteRequest& request, Choices& choices) {
         VoteCast{.round = Round::PreVote, .candidate = from, .term = request.term, .granted = granted});
     send(from,
          VoteReply{.term = granted ? request.term : hard_.term, .round = Round::PreVote, .granted = granted});
+    if (granted && options_.wakes_late && now_ >= election_at_) postpone_election();
     step_in_for(request, choices);
     return ask_again(from);
   }

@@ -64,6 +64,8 @@ void Raft::on(NodeId from, const AppendRefusal& refusal) {
 void Raft::doubt(Leader& leader, Progress& follower, const AppendRefusal& refusal) {
   // Who is sent the state was doubted before.
   if (follower.mode() == Progress::Mode::Snapshot) return;
+  // Where others say who votes, a voter may never have had the log.
+  if (!options_.promotes_learners && refusal.hint.index >= follower.match()) return;
   if (!follower.may_be_late(refusal.read, refusal.hint.index)) {
     follower.lost_entries();
     output_.events.push_back(FollowerLostEntries{.follower = follower.node(), .held = surely_held()});

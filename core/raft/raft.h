@@ -56,6 +56,14 @@ struct Options {
   /// What this disk holds may be older than what this member has promised since: it says nothing before
   /// take_part().
   bool may_be_old = false;
+  /// Whether a leader takes these steps of a change by itself: learners that have the log become voters, and
+  /// a joint configuration that is committed ends. If not, change_members() and end_change() say when, and a
+  /// new voter need not have the log.
+  bool promotes_learners = true;
+  bool ends_changes = true;
+  /// It may be woken long after its time to campaign, as all others are. Then it leaves the election to a
+  /// member whose pre-vote wakes it: else all would begin at that moment.
+  bool wakes_late = false;
 };
 
 /// What a node finds on its disk when it starts.
@@ -163,12 +171,22 @@ class Raft {
   std::string_view change_members(Instant now, Configuration target);
   /// What change_members would answer now.
   std::string_view refusal_of_members(const Configuration& target) const;
+  /// Leaves a joint configuration for its new half, if this node leads and that is committed.
+  void end_change(Instant now);
+  /// Whether this node leads, and `member` has its log or is about to.
+  bool has_log(NodeId member) const;
   /// Who belongs to it by this node's log, committed or not.
   const Configuration& members() const { return memberships_.newest(); }
   /// Where in the log they came to belong to it, or its base.
   LogIndex members_since() const { return memberships_.newest_index(); }
   /// Who belongs to it for certain: the newest ones that are committed here.
   const MembersSince& settled_members() const { return memberships_.since(commit_); }
+
+  /// A leader sends all followers a request. Who has answered it has a Progress::read_acked of that number.
+  ReadSeq call_roll();
+  /// `member`, a follower of this node or its leader, was there at `heard_at` and had nothing to say, and it
+  /// knows the same of this node: as if heartbeats had been sent and answered until then.
+  void heard_otherwise(Instant now, NodeId member, Instant heard_at);
 
   /// The state machine's durable applied index: entries up to it may be compacted.
   void applied_durably(LogIndex index);
@@ -207,6 +225,7 @@ class Raft {
 
   Status status() const;
   // Of that, what is asked for several times in every step.
+  Role role() const { return static_cast<Role>(role_.index()); }
   bool is_leader() const { return role() == Role::Leader; }
   Term term() const { return hard_.term; }
   /// Whom this node follows; itself if it leads; kNobody if it knows of none.
@@ -236,7 +255,6 @@ class Raft {
   void adopt_term(Term term, NodeId leader, Choices& choices);
   void set_term(Term term, NodeId voted_for);
   void become(RoleState role);
-  Role role() const { return static_cast<Role>(role_.index()); }
   void advance_now(Instant now);
   bool hard_is_durable() const { return !hard_changed_ && hard_seq_ <= persisted_; }
   void send(NodeId to, Message message);
@@ -294,7 +312,9 @@ class Raft {
   void append_members(Configuration configuration);
   void adopt_members(LogIndex index, Configuration configuration);
   void follow_members();
+  bool can_go_on_changing() const;
   void go_on_changing();
+  void leave_joint();
   void promote_learners(const Leader& leader);
   void leave(const Leader& leader);
 

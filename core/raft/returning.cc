@@ -1,6 +1,7 @@
 // A member that comes back with an old copy of its folder. Its votes and acknowledgements since then are
-// forgotten here, and were counted elsewhere. So it asks all others how far they are (core/node/inquiry.h),
-// and behaves as if it had promised all that they know of: what it did promise is among that.
+// forgotten here, and were counted elsewhere. So it asks all others how far they are
+// (core/node/group/inquiry.h), and behaves as if it had promised all that they know of: what it did promise
+// is among that.
 
 #include "core/base/check.h"
 #include "core/base/marks.h"

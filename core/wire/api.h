@@ -54,6 +54,8 @@ struct LeaderHint {
   NodeId node;
   /// Of its gRPC API, "host:port"; empty: not known.
   std::string address;
+  /// Of the cluster; it leads that of the call's name.
+  std::uint64_t groups = 1;
   bool operator==(const LeaderHint&) const = default;
 };
 

@@ -1,6 +1,7 @@
 // Answers and errors of the client API: from core types to the wire on the server, the other way on the
 // client.
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/check.h"
@@ -82,6 +83,7 @@ void write_error(const Error& error, const LeaderHint& leader, v1::Error& out) {
   if (leader.node == kNobody) return;
   out.mutable_leader()->set_id(leader.node.value);
   out.mutable_leader()->set_address(leader.address);
+  if (leader.groups > 1) out.mutable_leader()->set_groups(leader.groups);
 }
 
 std::expected<ApiError, WireError> read_error(const v1::Error& error) {
@@ -92,7 +94,9 @@ std::expected<ApiError, WireError> read_error(const v1::Error& error) {
     return wrong("Error.certainty is not that of its code");
   }
   return ApiError{.error = {.code = code, .detail = error.detail()},
-                  .leader = {.node = {error.leader().id()}, .address = error.leader().address()}};
+                  .leader = {.node = {error.leader().id()},
+                             .address = error.leader().address(),
+                             .groups = std::max<std::uint64_t>(error.leader().groups(), 1)}};
 }
 
 namespace {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <utility>
 
 #include "core/base/ids.h"
 #include "core/wire/entry.h"
@@ -20,11 +21,16 @@ class EntryCache {
   explicit EntryCache(std::uint64_t bytes_max) : bytes_max_(bytes_max) {}
 
   /// The entry's bytes; encodes and remembers them if they are not here.
-  EncodedEntry get(const raft::Entry& entry);
+  EncodedEntry get(const raft::Entry& entry, GroupId group = kFirstGroup);
 
   /// Remembers the bytes from which `entry` was read, in the place of what was kept for its index. They are
   /// given for this entry and its copies alone: who sent it may have lied about its term and index.
-  void put(const raft::Entry& entry, EncodedEntry encoded);
+  void put(const raft::Entry& entry, EncodedEntry encoded, GroupId group = kFirstGroup);
+
+  void clear() {
+    kept_.clear();
+    bytes_ = 0;
+  }
 
   std::uint64_t bytes() const { return bytes_; }
 
@@ -39,7 +45,7 @@ class EntryCache {
 
   std::uint64_t bytes_max_;
   std::uint64_t bytes_ = 0;
-  std::map<LogIndex, Kept> kept_;
+  std::map<std::pair<LogIndex, GroupId>, Kept> kept_;
 };
 
 }  // namespace pawl::wire

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/groups.h"
 #include "core/base/limits.h"
 #include "core/wire/birth.h"
 #include "core/wire/crc32c.h"
@@ -51,13 +52,24 @@ std::string make_frame(FrameOrigin origin, FrameKind kind, const google::protobu
 
 std::expected<void, WireError> read_into(proto::PeerMessage& from, ReceivedEnvelope& to,
                                          std::uint64_t& request_bytes) {
-  if (from.group() != 0) return wrong("PeerMessage.group: of a later version, which has more than one");
   if (from.has_forwarded_requests()) return read_batch(*from.mutable_forwarded_requests(), to.input.messages);
   if (from.has_forwarded_numbers()) return read_batch(from.forwarded_numbers(), to.input.messages);
+  const std::size_t before = to.entries.size();
   auto message = read_message(from, to.entries, request_bytes);
   if (!message) return std::unexpected(message.error());
+  for (auto& entry : std::span(to.entries).subspan(before)) entry.group = {from.group()};
   to.input.messages.push_back(std::move(*message));
   return {};
+}
+
+/// What the requests of its entries count for at most (machine::size_bytes), however few bytes they take.
+std::uint64_t request_bytes_of(const node::PeerMessage& message) {
+  const auto* inner = std::get_if<raft::Message>(&message);
+  const auto* append = inner == nullptr ? nullptr : std::get_if<raft::AppendRequest>(inner);
+  if (append == nullptr) return 0;
+  std::uint64_t bytes = 0;
+  for (const raft::Entry& entry : append->entries) bytes += entry.bytes;
+  return bytes;
 }
 
 }  // namespace
@@ -69,23 +81,36 @@ std::vector<std::string> encode_envelopes(FrameOrigin origin, std::span<const no
   std::vector<std::string> frames;
   proto::Envelope envelope;
   std::size_t envelope_bytes = 0;
+  std::uint64_t request_bytes = 0;
   const auto flush = [&] {
     if (envelope.messages_size() == 0) return;
     envelope.set_sent_at(sent_at);
     frames.push_back(make_frame(origin, FrameKind::Envelope, envelope));
     envelope.Clear();
     envelope_bytes = 0;
+    request_bytes = 0;
   };
+  GroupId group;
   while (!messages.empty()) {
+    if (const auto* about = std::get_if<node::About>(&messages.front())) {
+      group = about->group;
+      // One group has less under way than a reader takes of one frame, by a quarter; many together have not.
+      if (request_bytes > kFrameBytesMax / 4) flush();
+      messages = messages.subspan(1);
+      continue;
+    }
     proto::PeerMessage written;
+    written.set_group(group.value);
     const std::size_t batched = write_batch(messages, written);
     if (batched == 0) write_message(messages.front(), cache, written);
     const std::size_t bytes = std::max<std::size_t>(written.ByteSizeLong() + kAroundMessage,
                                                     forwarded_bytes(messages.first(batched)));
+    const std::uint64_t its_request_bytes = request_bytes_of(messages.front());
     messages = messages.subspan(std::max<std::size_t>(batched, 1));
     if (bytes > kFrameBytesMax) continue;
     if (envelope_bytes + bytes > bytes_max) flush();
     envelope_bytes += bytes;
+    request_bytes += its_request_bytes;
     *envelope.add_messages() = std::move(written);
   }
   flush();
@@ -102,6 +127,7 @@ std::string encode_greeting(FrameOrigin origin, const Greeting& greeting) {
   to.set_is_joining(greeting.is_joining);
   to.set_was_member(greeting.was_member);
   to.set_receiver(greeting.receiver.value);
+  to.set_further_groups(greeting.groups - 1);
   to.set_hears_receiver(greeting.hears_receiver);
   to.set_is_damaged(greeting.health.is_damaged);
   to.set_spared(greeting.health.spared.value);
@@ -163,7 +189,11 @@ std::expected<ReceivedEnvelope, WireError> decode_envelope(const FrameHeader& he
   received.input.messages.reserve(static_cast<std::size_t>(from.messages_size()));
   std::uint64_t batched_bytes = 0;
   std::uint64_t request_bytes = 0;
+  std::uint64_t group = 0;
   for (proto::PeerMessage& one : *from.mutable_messages()) {
+    if (one.group() >= kGroupsMax) return wrong("PeerMessage.group: no cluster has so many");
+    if (std::exchange(group, one.group()) != one.group())
+      received.input.messages.emplace_back(node::About{{group}});
     const std::size_t before = received.input.messages.size();
     if (auto read = read_into(one, received, request_bytes); !read) return std::unexpected(read.error());
     if (one.has_forwarded_requests())
@@ -183,6 +213,7 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
       from.peer_address().size() > kAddressBytesMax) {
     return wrong("Greeting: an address is too long");
   }
+  if (from.further_groups() >= kGroupsMax) return wrong("Greeting: no cluster has so many groups");
   auto word = read_word(from.birth());
   if (!word) return std::unexpected(word.error());
   if (word->from.node != header.origin.sender) return wrong("Greeting: of another node than its sender");
@@ -197,7 +228,8 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
                     .health = {.is_damaged = from.is_damaged(),
                                .has_damaged_rows = from.has_damaged_rows(),
                                .spared = {from.spared()}},
-                    .receiver = {from.receiver()}};
+                    .receiver = {from.receiver()},
+                    .groups = from.further_groups() + 1};
   if (from.has_members()) {
     auto members = read_members(from.members());
     if (!members) return std::unexpected(members.error());

@@ -80,6 +80,8 @@ struct Greeting {
   Health health{};
   /// The node that it takes the receiver for; kNobody: it does not know.
   NodeId receiver{};
+  /// How many its cluster has, or is to have.
+  std::uint64_t groups = 1;
   bool operator==(const Greeting&) const = default;
 };
 
@@ -92,6 +94,7 @@ struct ReceivedEnvelope {
   struct ReceivedEntry {
     raft::Entry entry;
     EncodedEntry encoded;
+    GroupId group{};
   };
   std::vector<ReceivedEntry> entries;
 };

@@ -31,6 +31,7 @@ void write_members(const raft::Configuration& from, proto::Configuration& to) {
   write_nodes(from.voters, *to.mutable_voters());
   write_nodes(from.outgoing, *to.mutable_outgoing());
   write_nodes(from.learners, *to.mutable_learners());
+  to.set_as_of(from.as_of.value);
   for (const raft::MemberAddress& it : from.addresses) {
     proto::MemberAddress& address = *to.add_addresses();
     address.set_node(it.node.value);
@@ -41,7 +42,8 @@ void write_members(const raft::Configuration& from, proto::Configuration& to) {
 std::expected<raft::Configuration, WireError> read_members(const proto::Configuration& from) {
   raft::Configuration members{.voters = read_nodes(from.voters()),
                               .outgoing = read_nodes(from.outgoing()),
-                              .learners = read_nodes(from.learners())};
+                              .learners = read_nodes(from.learners()),
+                              .as_of = {from.as_of()}};
   if (members.voters.size() + members.outgoing.size() + members.learners.size() > kGroupMembersMax)
     return wrong("Configuration: too many members");
   if (members.voters.empty()) return wrong("Configuration.voters: nobody votes");

@@ -51,10 +51,11 @@ std::expected<raft::Urgency, WireError> read_urgency(proto::Urgency from) {
   return wrong("urgency is missing or of a later version");
 }
 
-void write_append(const raft::AppendRequest& from, EntryCache& cache, proto::AppendRequest& to) {
+void write_append(const raft::AppendRequest& from, GroupId group, EntryCache& cache,
+                  proto::AppendRequest& to) {
   to.set_term(from.term.value);
   write_position(from.previous, *to.mutable_previous());
-  for (const raft::Entry& entry : from.entries) to.add_entries(*cache.get(entry));
+  for (const raft::Entry& entry : from.entries) to.add_entries(*cache.get(entry, group));
   to.set_commit(from.commit.value);
   to.set_read(from.read.value);
   to.set_everywhere(from.everywhere.value);
@@ -77,7 +78,7 @@ void write_raft(const raft::Message& from, EntryCache& cache, proto::PeerMessage
             out.set_granted(message.granted);
           },
           [&](const raft::AppendRequest& message) {
-            write_append(message, cache, *to.mutable_append_request());
+            write_append(message, {to.group()}, cache, *to.mutable_append_request());
           },
           [&](const raft::AppendReply& message) {
             proto::AppendReply& out = *to.mutable_append_reply();
@@ -270,6 +271,17 @@ void write_message(const node::PeerMessage& from, EntryCache& cache, proto::Peer
           },
           [&](node::ClockReading reading) { to.mutable_clock_reading()->set_wall_ns(reading.wall.ns); },
           [&](const node::HowFar& word) { write_how_far(word, *to.mutable_how_far()); },
+          [&](const node::Rest& rest) {
+            proto::Rest& out = *to.mutable_rest();
+            out.set_term(rest.term.value);
+            out.set_last(rest.last.value);
+            out.set_life(rest.life);
+          },
+          [&](node::Pulse pulse) {
+            to.mutable_pulse()->set_life(pulse.life);
+            to.mutable_pulse()->set_can_lead(pulse.can_lead);
+          },
+          [](node::About) {},
       },
       from);
 }
@@ -299,6 +311,11 @@ std::expected<node::PeerMessage, WireError> read_message(proto::PeerMessage& fro
     case proto::PeerMessage::kClockReading:
       return node::ClockReading{.wall = {from.clock_reading().wall_ns()}};
     case proto::PeerMessage::kHowFar: return read_how_far(from.how_far());
+    case proto::PeerMessage::kRest:
+      return node::Rest{
+          .term = {from.rest().term()}, .last = {from.rest().last()}, .life = from.rest().life()};
+    case proto::PeerMessage::kPulse:
+      return node::Pulse{.life = from.pulse().life(), .can_lead = from.pulse().can_lead()};
     // Batches are no single messages (forwarded.h).
     case proto::PeerMessage::kForwardedRequests:
     case proto::PeerMessage::kForwardedNumbers:

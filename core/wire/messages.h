@@ -14,6 +14,7 @@
 
 namespace pawl::wire {
 
+/// `to` names its group already; so node::About is no message of its own.
 void write_message(const node::PeerMessage& from, EntryCache& cache, proto::PeerMessage& to);
 
 /// The message; the bytes of its entries are added to `entries`, and what their requests count for

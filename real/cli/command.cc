@@ -18,7 +18,7 @@ constexpr std::string_view kElect = "elect";
 constexpr Duration kForYears = seconds(std::int64_t{10} * 365 * 24 * 3600);
 constexpr const char* kTimestamps = "timestamps";
 
-constexpr std::array<Usage, 23> kUsages{{
+constexpr std::array<Usage, 24> kUsages{{
     {Verb::Create, "create-sequence",
      "NAME [INITIAL [INCREMENT [MAX]]] [--min N] [--max N] [--cycle] [--clock] [--guard LOCK:TOKEN] "
      "[--key KEY]",
@@ -63,6 +63,7 @@ constexpr std::array<Usage, 23> kUsages{{
      "list | add ID | remove ID | promote ID | replace ID NEW-ID | set-address ID HOST:PORT",
      "shows who belongs to the cluster, or changes it; a new node is started with --join first"},
     {Verb::Leader, "leader", "transfer [--to ID]", "lets another node lead"},
+    {Verb::Group, "group", "list", "shows each group with its slots and its leader"},
     {Verb::Inspect, "inspect", "FOLDER",
      "reads and checks the data folder of a node that does not run; changes nothing"},
     {Verb::Help, "help", "", "shows this"},
@@ -217,6 +218,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::List:
     case Verb::ListLocks: return {0, 1};
     case Verb::Member: return {1, 3};
+    case Verb::Group:
     case Verb::Leader: return {1, 1};
     case Verb::Status:
     case Verb::Help:
@@ -276,6 +278,10 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
 
   Command command{
       .verb = usage->verb, .name = "", .parameters = {}, .alter = {}, .count = 1, .key = arguments->key};
+  if (usage->verb == Verb::Group) {
+    if (plain.front() != "list") return std::unexpected("write: group list");
+    return command;
+  }
   if (usage->verb == Verb::Member || usage->verb == Verb::Leader) {
     auto read =
         usage->verb == Verb::Member ? read_member_words(plain) : read_leader_words(plain, arguments->to);

@@ -34,6 +34,7 @@ enum class Verb : std::uint8_t {
   Status,
   Member,
   Leader,
+  Group,
   Inspect,
   Help,
   Quit

@@ -18,6 +18,7 @@
 #include "core/base/check.h"
 #include "real/base/clock.h"
 #include "real/base/failure.h"
+#include "real/cli/groups.h"
 #include "real/cli/members.h"
 #include "real/cli/render.h"
 #include "real/cli/status.h"
@@ -123,6 +124,7 @@ int Runner::run(const Command& command) {
     case Verb::Help: return write_out(help_text(), 0);
     case Verb::Quit: return 0;
     case Verb::Status: return run_status();
+    case Verb::Group: return run_groups();
     case Verb::Member:
     case Verb::Leader: return run_members(command);
     case Verb::List: return run_list(command);
@@ -142,6 +144,16 @@ int Runner::run_status() {
   const auto answers = ask_status(flags_.endpoints, std::min(flags_.timeout, seconds(2)));
   return write_out(render_status(flags_.format, answers),
                    std::ranges::any_of(answers, &NodeAnswer::has_answered) ? 0 : kExitUnavailable);
+}
+
+int Runner::run_groups() {
+  v1::StatusRequest request;
+  request.set_with_groups(true);
+  const std::string text =
+      render_groups(flags_.format, ask_status(flags_.endpoints, flags_.timeout, request));
+  if (!text.empty()) return write_out(text, 0);
+  fmt::print(stderr, "no node of a cluster that has begun answers: pawl status shows why\n");
+  return kExitUnavailable;
 }
 
 int Runner::run_members(const Command& command) {

@@ -85,6 +85,8 @@ Json node_json(const NodeAnswer& answer, const std::vector<NodeAnswer>& all) {
   json["role"] = role_text(status.role());
   json["term"] = status.term();
   json["leader"] = status.leader_id();
+  json["groups"] = status.group_count();
+  json["groups_led"] = status.groups_led();
   json["last"] = status.last_index();
   json["durable"] = status.durable_index();
   json["commit"] = status.commit_index();
@@ -150,6 +152,9 @@ std::string status_text(const std::vector<NodeAnswer>& answers) {
                         status.applied_index(), lag_of(status, answers), status.sequences(),
                         static_cast<double>(status.write_us()) / 1000, peers,
                         hexadecimal(status.incarnation()), hexadecimal(status.life()), fullest_text(status));
+    if (status.group_count() > 1)
+      waiting += fmt::format("node {} leads {} of {} groups\n", status.node_id(), status.groups_led(),
+                             status.group_count());
     if (!status.waiting().empty())
       waiting += fmt::format("node {}: {}\n", status.node_id(), status.waiting());
   }
@@ -160,7 +165,8 @@ std::string status_text(const std::vector<NodeAnswer>& answers) {
 
 }  // namespace
 
-std::vector<NodeAnswer> ask_status(const std::vector<std::string>& endpoints, Duration timeout) {
+std::vector<NodeAnswer> ask_status(const std::vector<std::string>& endpoints, Duration timeout,
+                                   const v1::StatusRequest& request) {
   grpc::CompletionQueue queue;
   std::vector<NodeAnswer> answers(endpoints.size());
   std::vector<std::unique_ptr<Question>> questions;
@@ -169,7 +175,7 @@ std::vector<NodeAnswer> ask_status(const std::vector<std::string>& endpoints, Du
     auto question = std::make_unique<Question>();
     question->stub = v1::Cluster::NewStub(api::make_channel(endpoints[i]));
     question->context.set_deadline(deadline);
-    question->reader = question->stub->AsyncStatus(&question->context, v1::StatusRequest{}, &queue);
+    question->reader = question->stub->AsyncStatus(&question->context, request, &queue);
     answers[i].endpoint = endpoints[i];
     question->reader->Finish(&answers[i].status, &question->status, question.get());
     questions.push_back(std::move(question));

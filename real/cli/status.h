@@ -19,7 +19,8 @@ struct NodeAnswer {
 };
 
 /// Asks all at once and waits at most `timeout`.
-std::vector<NodeAnswer> ask_status(const std::vector<std::string>& endpoints, Duration timeout);
+std::vector<NodeAnswer> ask_status(const std::vector<std::string>& endpoints, Duration timeout,
+                                   const v1::StatusRequest& request = {});
 
 /// Who leads: the node that says so of itself in the highest term; 0 if none does.
 std::uint64_t leader_of(const std::vector<NodeAnswer>& answers);

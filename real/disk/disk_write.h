@@ -12,6 +12,7 @@
 namespace pawl::real {
 
 struct DiskWrite {
+  /// The same for the writes of all groups in one step.
   PersistSeq seq;
   /// Whether somebody waits for it.
   bool must_sync = false;
@@ -27,6 +28,7 @@ struct DiskWrite {
   std::optional<raft::Configuration> members;
   std::optional<node::RowsWrite> rows;
   std::optional<node::StateWrite> state;
+  GroupId group{};
 };
 
 }  // namespace pawl::real

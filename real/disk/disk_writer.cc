@@ -7,6 +7,18 @@
 #include "real/base/clock.h"
 
 namespace pawl::real {
+namespace {
+
+/// Rows go on in the order of their writes: those of a group before its new state must not come behind it. So
+/// many can have all their states installed first.
+std::size_t count_until_second_state(std::span<const DiskWrite> writes) {
+  for (auto it = writes.begin(); it != writes.end(); ++it)
+    if (it->reset_to && std::ranges::find(writes.begin(), it, it->group, &DiskWrite::group) != it)
+      return static_cast<std::size_t>(it - writes.begin());
+  return writes.size();
+}
+
+}  // namespace
 
 DiskWriter::DiskWriter(LogStore& log, RowWriter& rows, Room& room, std::function<void(PersistSeq)> persisted,
                        std::function<void(Failure)> failed)
@@ -21,10 +33,12 @@ DiskWriter::DiskWriter(LogStore& log, RowWriter& rows, Room& room, std::function
 
 DiskWriter::~DiskWriter() { stop(Phase::Stopped); }
 
-void DiskWriter::add(DiskWrite write) {
+void DiskWriter::add(std::span<DiskWrite> writes) {
   const std::lock_guard lock(mutex_);
-  must_sync_ = must_sync_ || write.must_sync;
-  waiting_.push_back(std::move(write));
+  for (DiskWrite& write : writes) {
+    must_sync_ = must_sync_ || write.must_sync;
+    waiting_.push_back(std::move(write));
+  }
 }
 
 bool DiskWriter::is_idle_and_quick() {
@@ -83,47 +97,56 @@ void DiskWriter::write_waiting(std::unique_lock<std::mutex>& lock) {
 }
 
 bool DiskWriter::write_all(std::vector<DiskWrite> writes) {
-  // Rows go on in the order of their writes: those before a new state must not come behind it.
-  for (auto begin = writes.begin(); begin != writes.end();) {
-    const auto end = std::find_if(begin + 1, writes.end(),
-                                  [](const DiskWrite& later) { return later.reset_to.has_value(); });
-    if (begin->reset_to && !install(*begin)) return false;
-    if (!write(std::span(begin, end))) return false;
-    begin = end;
+  for (std::span<DiskWrite> rest = writes; !rest.empty();) {
+    const std::span<DiskWrite> run = rest.first(count_until_second_state(rest));
+    rest = rest.subspan(run.size());
+    // A step may have left something for the next run.
+    const PersistSeq whole = rest.empty() ? run.back().seq : rest.front().seq.previous();
+    if (!install(run) || !write(run, whole)) return false;
   }
   return true;
 }
 
-bool DiskWriter::write(std::span<DiskWrite> writes) {
+bool DiskWriter::write(std::span<DiskWrite> writes, PersistSeq whole) {
   if (auto written = log_.write(writes); !written) {
     failed_(std::move(written.error()));
     return false;
   }
-  persisted_(writes.back().seq);
+  persisted_(whole);
   for (DiskWrite& write : writes) {
-    if (write.state) keep(*std::move(write.state));
-    if (write.rows) rows_.write(*std::move(write.rows), log_.log_bytes());
+    if (write.state) keep(*std::move(write.state), write.group);
+    if (write.rows) rows_.write(*std::move(write.rows), log_.log_bytes(), write.group);
   }
   return true;
 }
 
-void DiskWriter::keep(node::StateWrite state) {
-  rows_.perform([state = std::move(state)](RowStore& store) { return store.write(state); });
+void DiskWriter::keep(node::StateWrite state, GroupId group) {
+  rows_.perform([state = std::move(state), group](RowStore& store) { return store.write(state, group); });
 }
 
-/// The state is durable before the log begins behind it: what a crash leaves between the two, the next start
+/// A state is durable before the log begins behind it: what a crash leaves between the two, the next start
 /// finishes. Its term comes first, since no log is newer than the node's term.
-bool DiskWriter::install(DiskWrite& write) {
-  const raft::LogPosition last = *write.reset_to;
-  const ClusterTime time = write.state->parts.back()->time;
-  DiskWrite term;
-  term.hard = std::exchange(write.hard, std::nullopt);
-  if (auto written = log_.write(std::span(&term, 1)); !written) {
+bool DiskWriter::install(std::span<DiskWrite> writes) {
+  std::vector<DiskWrite> terms;
+  std::vector<RowWriter::Whole> states;
+  for (DiskWrite& write : writes) {
+    if (!write.reset_to) continue;
+    DiskWrite& term = terms.emplace_back();
+    term.hard = std::exchange(write.hard, std::nullopt);
+    term.group = write.group;
+    states.push_back({.group = write.group,
+                      .last = *write.reset_to,
+                      .time = write.state->parts.back()->time,
+                      .members = write.members ? wire::encode_members(*write.members) : std::string()});
+  }
+  if (states.empty()) return true;
+  if (auto written = log_.write(terms); !written) {
     failed_(std::move(written.error()));
     return false;
   }
-  keep(*std::exchange(write.state, std::nullopt));
-  return rows_.install(last, time, write.members ? wire::encode_members(*write.members) : std::string());
+  for (DiskWrite& write : writes)
+    if (write.reset_to) keep(*std::exchange(write.state, std::nullopt), write.group);
+  return rows_.install(states);
 }
 
 }  // namespace pawl::real

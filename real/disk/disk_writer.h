@@ -28,9 +28,9 @@ class DiskWriter {
   /// Stops without writing what waits.
   ~DiskWriter();
 
-  /// Queues a write, in the order of `seq`. A write for which nobody waits rides with the next one that must
-  /// be synced; one that must is followed by wake() or write_here().
-  void add(DiskWrite write);
+  /// Queues the writes of one step, in the order of `seq`. A write for which nobody waits rides with the next
+  /// one that must be synced; one that must is followed by wake() or write_here().
+  void add(std::span<DiskWrite> writes);
   /// The disk thread writes what waits.
   void wake() { changed_.notify_all(); }
   /// Whether nothing is being written, and the last write took no longer than some wake-ups of a thread do.
@@ -48,9 +48,9 @@ class DiskWriter {
   void write_waiting(std::unique_lock<std::mutex>& lock);
   bool write_all(std::vector<DiskWrite> writes);
   bool wait_for_room();
-  bool write(std::span<DiskWrite> writes);
-  void keep(node::StateWrite state);
-  bool install(DiskWrite& write);
+  bool write(std::span<DiskWrite> writes, PersistSeq whole);
+  void keep(node::StateWrite state, GroupId group);
+  bool install(std::span<DiskWrite> writes);
   void stop(Phase phase);
 
   LogStore& log_;

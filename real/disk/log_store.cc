@@ -18,17 +18,50 @@ static_assert(journal::batch_bytes(kEntryBytesMax + journal::kRecordHeaderBytes)
 constexpr std::uint64_t kSegmentsAtFirst = 4;
 /// Segments that stay to be written again when a member that was away for long has caught up.
 constexpr std::size_t kFreeSegmentsMax = 4;
+/// Groups that write nothing may keep so many from being used again.
+constexpr std::size_t kSegmentsAtRest = 6;
+constexpr std::size_t kCarriedAtOnce = 1024;
 
-Failure damaged(const std::string& path, const journal::Damage& damage) {
+Failure damaged_log(const std::string& path, const journal::Damage& damage) {
   return {kExitDisk,
-          fmt::format("the log in {} is damaged: {}; it is sound up to entry {}; nothing was changed. {}",
-                      path, damage.what, damage.sound_to.at(kOnlyGroup).value, kDamageAdvice)};
+          fmt::format("the log in {} is damaged: {}; it is sound up to entry {}{}; nothing was changed. {}",
+                      path, damage.what, damage.sound_to.at(kFirstGroup).value,
+                      damage.sound_to.size() > 1 ? " of group 0" : "", kDamageAdvice)};
 }
 
 Failure of_later_version(const std::string& path, std::string_view what) {
   return {
       kExitDisk,
       fmt::format("{}: {}; start the version that last ran on this folder; nothing was changed", path, what)};
+}
+
+std::expected<raft::Boot, Failure> boot_of(const journal::StoredLog& log) {
+  raft::Boot boot{.hard = log.hard, .base = log.base, .log = {}, .applied = log.base.index};
+  if (!log.members.empty()) {
+    auto members = wire::decode_members(log.members);
+    if (!members) {
+      return std::unexpected(Failure{
+          kExitDisk, fmt::format("the log says wrongly who belongs to the cluster: {}; nothing was changed",
+                                 members.error().detail)});
+    }
+    boot.members = *std::move(members);
+  }
+  boot.log.reserve(log.entries.size());
+  for (const auto& [position, bytes] : log.entries) {
+    auto entry = wire::decode_entry(bytes);
+    std::string wrong;
+    if (!entry) wrong = entry.error().detail;
+    if (entry && raft::LogPosition{entry->term, entry->index} != position) wrong = "it is another entry";
+    if (!wrong.empty()) {
+      return std::unexpected(Failure{
+          kExitDisk,
+          fmt::format("log entry {} was written by another version of pawld, or wrongly: {}; nothing was "
+                      "changed",
+                      position.index.value, wrong)});
+    }
+    boot.log.push_back(*std::move(entry));
+  }
+  return boot;
 }
 
 }  // namespace
@@ -64,10 +97,8 @@ std::expected<LogStore, Failure> LogStore::open(const std::string& path, Access 
                         }});
   if (!found && found.error().is_of_later_version)
     return std::unexpected(of_later_version(path, found.error().what));
-  if ((found ? found->logs.size() : found.error().sound_to.size()) > 1)
-    return std::unexpected(of_later_version(path, "it holds several groups, which a later version wrote"));
   if (!found) {
-    Failure failure = damaged(path, found.error());
+    Failure failure = damaged_log(path, found.error());
     if (was_read) failure.damage = fmt::format("{} ({})", path, found.error().what);
     return std::unexpected(std::move(failure));
   }
@@ -76,37 +107,33 @@ std::expected<LogStore, Failure> LogStore::open(const std::string& path, Access 
     if (auto blank = files->blank(torn); !blank) return std::unexpected(blank.error());
   }
   journal::Journal journal(*found, kSegmentBytes);
-  return LogStore(*std::move(files), std::move(journal), std::move(found->logs.at(kOnlyGroup)));
+  return LogStore(*std::move(files), std::move(journal), std::move(found->logs));
 }
 
-std::expected<raft::Boot, Failure> LogStore::boot() {
-  const journal::StoredLog log = std::exchange(found_, {});
-  raft::Boot boot{.hard = log.hard, .base = log.base, .log = {}, .applied = log.base.index};
-  if (!log.members.empty()) {
-    auto members = wire::decode_members(log.members);
-    if (!members) {
-      return std::unexpected(Failure{
-          kExitDisk, fmt::format("the log says wrongly who belongs to the cluster: {}; nothing was changed",
-                                 members.error().detail)});
-    }
-    boot.members = *std::move(members);
-  }
-  boot.log.reserve(log.entries.size());
-  for (const auto& [position, bytes] : log.entries) {
-    auto entry = wire::decode_entry(bytes);
-    std::string wrong;
-    if (!entry) wrong = entry.error().detail;
-    if (entry && raft::LogPosition{entry->term, entry->index} != position) wrong = "it is another entry";
-    if (!wrong.empty()) {
+std::expected<std::vector<raft::Boot>, Failure> LogStore::boot(std::uint64_t groups) {
+  expect_groups(groups);
+  std::vector<raft::Boot> boots(groups);
+  for (auto& [group, log] : std::exchange(found_, {})) {
+    if (group.value >= groups) {
       return std::unexpected(Failure{
           kExitDisk,
-          fmt::format("log entry {} was written by another version of pawld, or wrongly: {}; nothing was "
-                      "changed",
-                      position.index.value, wrong)});
+          fmt::format("the log has a group {}, and the file `members` says that there are {}: they are "
+                      "not of one folder; nothing was changed",
+                      group.value, groups)});
     }
-    boot.log.push_back(*std::move(entry));
+    auto boot = boot_of(log);
+    if (!boot) return std::unexpected(boot.error());
+    boots[group.value] = *std::move(boot);
+    if (!kept_) continue;
+    for (auto& [position, bytes] : log.entries)
+      kept_->add(group, {position, std::make_shared<const std::string>(std::move(bytes))});
   }
-  return boot;
+  return boots;
+}
+
+void LogStore::expect_groups(std::uint64_t groups) {
+  kept_.reset();
+  if (groups > 1) kept_.emplace(groups);
 }
 
 std::expected<void, Failure> LogStore::seal() {
@@ -117,37 +144,41 @@ std::expected<void, Failure> LogStore::seal() {
 std::expected<void, Failure> LogStore::write(std::span<const DiskWrite> writes) {
   for (const DiskWrite& write : writes) {
     if (auto added = add(write); !added) return added;
+    if (kept_) kept_->take(write);
+  }
+  if (auto written = write_batch(); !written) return written;
+  return kept_ && log_bytes() >= carry_at_ ? carry_forward() : std::expected<void, Failure>();
+}
+
+/// Only when most of what lies in the journal counts no more, so that little is written twice.
+std::expected<void, Failure> LogStore::carry_forward() {
+  carry_at_ = log_bytes() + kSegmentBytes / 2;
+  std::size_t count = 0;
+  for (const GroupId group : journal_.pinning(kSegmentsAtRest + 2 * kept_->bytes() / kSegmentBytes)) {
+    const std::vector<journal::StoredEntry> entries = kept_->of(group);
+    if (++count % kCarriedAtOnce != 0 && journal_.carry(group, entries)) continue;
+    if (auto written = write_batch(); !written) return written;
+    // What does not fit into a batch of its own is more than a group may keep: it will drop some.
+    static_cast<void>(journal_.carry(group, entries));
   }
   return write_batch();
 }
 
 std::expected<void, Failure> LogStore::add(const DiskWrite& write) {
   const std::string members = write.members ? wire::encode_members(*write.members) : std::string();
-  // In this order any beginning of it is a state that this node may have been in.
   std::expected<void, Failure> added;
-  if (write.hard) {
-    const auto [term, voted_for] = *write.hard;
-    added = add({.kind = RecordKind::HardState, .term = term, .number = voted_for.value, .content = {}});
-  }
-  if (added && write.reset_to) {
-    const auto [term, index] = *write.reset_to;
-    added = add({.kind = RecordKind::Reset, .term = term, .number = index.value, .content = members});
-  }
-  if (added && write.truncate_from) {
-    added =
-        add({.kind = RecordKind::Truncate, .term = {}, .number = write.truncate_from->value, .content = {}});
-  }
-  for (const auto& [position, bytes] : write.append) {
-    if (!added) return added;
-    added = add({.kind = RecordKind::Entry,
-                 .term = position.term,
-                 .number = position.index.value,
-                 .content = *bytes});
-  }
-  if (added && write.compact_to) {
-    const auto [term, index] = *write.compact_to;
-    added = add({.kind = RecordKind::Base, .term = term, .number = index.value, .content = members});
-  }
+  const auto add_one = [&](RecordKind kind, Term term, std::uint64_t number, std::string_view content) {
+    if (added)
+      added = add({.kind = kind, .group = write.group, .term = term, .number = number, .content = content});
+  };
+  // In this order any beginning of it is a state that this node may have been in.
+  if (write.hard) add_one(RecordKind::HardState, write.hard->term, write.hard->voted_for.value, {});
+  if (write.reset_to) add_one(RecordKind::Reset, write.reset_to->term, write.reset_to->index.value, members);
+  if (write.truncate_from) add_one(RecordKind::Truncate, {}, write.truncate_from->value, {});
+  for (const auto& [position, bytes] : write.append)
+    add_one(RecordKind::Entry, position.term, position.index.value, *bytes);
+  if (write.compact_to)
+    add_one(RecordKind::Base, write.compact_to->term, write.compact_to->index.value, members);
   return added;
 }
 

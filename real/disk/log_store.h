@@ -1,18 +1,22 @@
 #pragma once
-// Term, vote and log of a node, durable in the journal (core/journal). It belongs to one thread at a time:
-// the one that boots, then the disk thread.
+// Term, vote and log of all groups of a node, durable in the journal (core/journal). It belongs to one thread
+// at a time: the one that boots, then the disk thread.
 
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/journal/journal.h"
 #include "core/raft/raft.h"
 #include "real/base/failure.h"
 #include "real/disk/disk_write.h"
+#include "real/disk/kept_entries.h"
 #include "real/disk/segment_files.h"
 
 namespace pawl::real {
@@ -27,8 +31,11 @@ class LogStore {
   /// then nothing was changed.
   static std::expected<LogStore, Failure> open(const std::string& path, Access access = Access::Own);
 
-  /// What was found, once: term, vote, base and entries. Error kExitDisk.
-  std::expected<raft::Boot, Failure> boot();
+  /// What was found, once, by groups, of which there are so many: term, vote, base and entries. Error
+  /// kExitDisk.
+  std::expected<std::vector<raft::Boot>, Failure> boot(std::uint64_t groups);
+  /// So many groups will write, and none has entries yet; boot() says so, too.
+  void expect_groups(std::uint64_t groups);
 
   /// Before anybody is told what was found (journal::Journal::seal). Errors as with write().
   std::expected<void, Failure> seal();
@@ -45,17 +52,22 @@ class LogStore {
   std::uint64_t log_bytes() const { return journal_.log_bytes(); }
 
  private:
-  LogStore(SegmentFiles files, journal::Journal journal, journal::StoredLog found)
+  LogStore(SegmentFiles files, journal::Journal journal, std::map<GroupId, journal::StoredLog> found)
       : files_(std::move(files)), journal_(std::move(journal)), found_(std::move(found)) {}
 
   std::expected<void, Failure> add(const DiskWrite& write);
   std::expected<void, Failure> add(const journal::Record& record);
   std::expected<void, Failure> write_batch();
+  std::expected<void, Failure> carry_forward();
   std::expected<void, Failure> perform(const journal::Journal::Write& write);
 
   SegmentFiles files_;
   journal::Journal journal_;
-  journal::StoredLog found_;
+  std::map<GroupId, journal::StoredLog> found_;
+  /// None: there is one group, which needs old segments only for what it will drop.
+  std::optional<KeptEntries> kept_;
+  /// The log's bytes from which on it is looked again who keeps old segments.
+  std::uint64_t carry_at_ = 0;
   std::function<bool()> wait_for_room_;
 };
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/digest.h"
+#include "core/base/groups.h"
 #include "core/wire/birth.h"
 
 namespace pawl::real {
@@ -60,6 +61,7 @@ std::string write_members_file(const KnownCluster& known) {
   for (const Address& address : known.join) file.add_join(text_of(address));
   if (known.named_at > LogIndex{}) file.set_named_at(known.named_at.value);
   if (known.is_removed) file.set_is_removed(true);
+  file.set_further_groups(known.groups - 1);
   std::string text;
   google::protobuf::TextFormat::PrintToString(file, &text);
   return text + check_line(text);
@@ -75,7 +77,8 @@ std::optional<KnownCluster> read_members_file(const std::string& text) {
   auto addresses = read_book(file.members());
   auto given = read_book(file.given());
   auto told = read_book(file.told());
-  if (!self || !record || !addresses || !given || !told || !addresses->contains(self->node))
+  if (!self || !record || !addresses || !given || !told || !addresses->contains(self->node) ||
+      file.further_groups() >= kGroupsMax)
     return std::nullopt;
   KnownCluster known{.self = *self,
                      .record = *std::move(record),
@@ -84,7 +87,8 @@ std::optional<KnownCluster> read_members_file(const std::string& text) {
                      .told = *std::move(told),
                      .join = {},
                      .named_at = {file.named_at()},
-                     .is_removed = file.is_removed()};
+                     .is_removed = file.is_removed(),
+                     .groups = file.further_groups() + 1};
   for (const std::string& one : file.join()) {
     auto address = parse_address(one);
     if (!address) return std::nullopt;

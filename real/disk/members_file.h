@@ -33,6 +33,8 @@ struct KnownCluster {
   /// The newest entry as of which this folder is known to be a member; 0: by the founding, or not yet.
   LogIndex named_at;
   bool is_removed = false;
+  /// Of the cluster; before that is born, of the one that this folder would found.
+  std::uint64_t groups = 1;
   bool operator==(const KnownCluster&) const = default;
 };
 

@@ -18,8 +18,8 @@ std::optional<std::uint32_t> NewestSequences::find(std::uint32_t hash, std::stri
 
 std::vector<machine::SequenceView> NewestSequences::keep(std::span<const machine::SequenceView> sequences) {
   if (kept_.empty() && !sequences.empty()) {
-    index_.clear(kNamesMax);
-    kept_.reserve(kNamesMax);
+    index_.clear(names_max_);
+    kept_.reserve(names_max_);
   }
   std::vector<machine::SequenceView> left;
   // A name is three looks into cold memory, each found by the one before: many take them together.
@@ -42,7 +42,7 @@ std::vector<machine::SequenceView> NewestSequences::keep(std::span<const machine
 
 bool NewestSequences::keep(std::uint32_t hash, const machine::SequenceView& sequence) {
   std::optional<std::uint32_t> place = find(hash, sequence.name);
-  if (!place || (*place == NameIndex::kNone && kept_.size() == kNamesMax)) return false;
+  if (!place || (*place == NameIndex::kNone && kept_.size() == names_max_)) return false;
   if (*place == NameIndex::kNone) {
     place = static_cast<std::uint32_t>(kept_.size());
     index_.insert(hash, *place);

@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/machine/row.h"
@@ -17,10 +18,16 @@ namespace pawl::real {
 
 class NewestSequences {
  public:
+  /// For one of so many groups.
+  explicit NewestSequences(std::size_t groups = 1) : names_max_(kNamesMax / groups) {}
+
   /// Returns those for whose names there is no room; nothing of these names is kept.
   std::vector<machine::SequenceView> keep(std::span<const machine::SequenceView> sequences);
   /// What was kept of this name is overtaken by a change that is kept elsewhere.
   void forget(std::string_view name);
+
+  /// All that was kept; nothing is here any more, and its memory is given back.
+  NewestSequences take() { return std::exchange(*this, NewestSequences(kNamesMax / names_max_)); }
 
   std::size_t size() const { return kept_.size(); }
   std::size_t name_bytes() const { return names_.size(); }
@@ -56,6 +63,7 @@ class NewestSequences {
   /// As NameIndex::find.
   std::optional<std::uint32_t> find(std::uint32_t hash, std::string_view name) const;
 
+  std::size_t names_max_;
   /// It never grows and nothing leaves it: so a name that it has taken is always found.
   machine::NameIndex index_;
   std::vector<Kept> kept_;

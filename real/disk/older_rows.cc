@@ -16,10 +16,10 @@ constexpr int kAtOnce = 10'000;
 
 /// The key under which that lies now which lay under this one.
 std::expected<std::string, wire::WireError> current_key(std::string_view old) {
-  if (old == kMark || wire::decode_page_key(old.substr(1))) return in_group(old);
+  if (old == kMark || wire::decode_page_key(old.substr(1))) return in_group(kFirstGroup, old);
   const auto key = wire::decode_row_key(old.substr(1));
   if (!key) return std::unexpected(key.error());
-  return in_group(old.substr(0, 1)) + wire::encode_row_key(*key);
+  return in_group(kFirstGroup, old.substr(0, 1)) + wire::encode_row_key(*key);
 }
 
 }  // namespace
@@ -50,7 +50,7 @@ std::expected<void, Failure> RowStore::give_groups_and_slots() {
 
 /// In format 2 each remembered request was a row of its own.
 std::expected<void, Failure> RowStore::give_pages() {
-  const std::string prefix = prefix_of(is_second_range_);
+  const std::string prefix = prefix_of(kFirstGroup, is_second_range(kFirstGroup));
   const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(careful()));
   const auto key = [&] { return view(it->key()).substr(prefix.size()); };
   const auto is_loose = [&] {

@@ -52,7 +52,7 @@ void PendingRows::overtake(const machine::RowKey& key) {
 void PendingRows::encode_sequences() {
   bytes_.reserve(bytes());
   changes_.reserve(changes_.size() + sequences_.size());
-  const NewestSequences newest = std::exchange(sequences_, {});
+  const NewestSequences newest = sequences_.take();
   newest.for_each([&](const machine::SequenceView& sequence) { put(sequence); });
   overtaken_ += newest.overtaken();
 }
@@ -67,8 +67,12 @@ void PendingRows::gather(std::string_view key, std::string_view value, bool is_t
   bytes_.append(key).append(value);
 }
 
-/// A counting sort: there may be a million.
+/// A counting sort where there are many: there may be a million.
 void PendingRows::sort_by_heads() {
+  if (changes_.size() < 2048) {
+    std::ranges::sort(changes_, {}, &Change::head);
+    return;
+  }
   std::vector<std::size_t> places(std::size_t{UINT16_MAX} + 1);
   for (const Change& change : changes_) ++places[change.head];
   std::exclusive_scan(places.begin(), places.end(), places.begin(), std::size_t{0});

@@ -18,6 +18,9 @@ namespace pawl::real {
 
 class PendingRows {
  public:
+  /// For one of so many groups.
+  explicit PendingRows(std::size_t groups = 1) : sequences_(groups) {}
+
   void add(const machine::Row& row);
   void add(const machine::RowChanges& changes);
 
@@ -31,7 +34,7 @@ class PendingRows {
   void clear() {
     std::string().swap(bytes_);
     std::vector<Change>().swap(changes_);
-    std::exchange(sequences_, {});
+    sequences_.take();
     overtaken_ = 0;
   }
 

@@ -10,24 +10,31 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 
+#include "core/base/ids.h"
 #include "real/base/failure.h"
 
 namespace pawl::real::row_keys {
 
-/// There is one so far.
-inline constexpr std::string_view kGroup{"\0\0\0\0", 4};
+inline constexpr std::size_t kGroupBytes = 4;
 inline constexpr std::string_view kMark = "m";
 inline constexpr char kFirstRange = 'r';
 inline constexpr char kSecondRange = 's';
 
-inline std::string in_group(std::string_view key) { return std::string(kGroup).append(key); }
-/// Up to format 3 of the folder no key said its group.
-inline std::string_view without_group(std::string_view key) {
-  return key.starts_with(kGroup) ? key.substr(kGroup.size()) : key;
+inline std::string in_group(GroupId group, std::string_view key) {
+  return std::string{0, 0, static_cast<char>(group.value >> 8U), static_cast<char>(group.value)}.append(key);
 }
-inline std::string prefix_of(bool is_second_range) {
-  return in_group({is_second_range ? &kSecondRange : &kFirstRange, 1});
+/// The group and the rest. Up to format 3 of the folder there was one group, and no key said so.
+inline std::pair<GroupId, std::string_view> split_key(std::string_view key) {
+  if (key.size() < kGroupBytes || key.front() != 0) return {kFirstGroup, key};
+  GroupId group;
+  for (const char byte : key.substr(0, kGroupBytes))
+    group.value = group.value << 8U | static_cast<unsigned char>(byte);
+  return {group, key.substr(kGroupBytes)};
+}
+inline std::string prefix_of(GroupId group, bool is_second_range) {
+  return in_group(group, {is_second_range ? &kSecondRange : &kFirstRange, 1});
 }
 
 inline std::string_view view(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }

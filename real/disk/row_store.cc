@@ -5,13 +5,11 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <future>
 #include <memory>
 #include <optional>
 #include <string_view>
 #include <system_error>
 
-#include "core/machine/slot.h"
 #include "real/disk/manifest_seal.h"
 #include "real/disk/row_keys.h"
 #include "real/disk/store_options.h"
@@ -61,35 +59,6 @@ std::expected<std::unique_ptr<rocksdb::DB>, rocksdb::Status> open_proved(const r
   return database;
 }
 
-/// They lie in the order in which they came, and are kept in that of the times in their keys: put into it
-/// many at a time, nearly each stands behind the one before.
-class ByTheirTimes {
- public:
-  explicit ByTheirTimes(machine::StoredState& state) : state_(state) { numbers_.reserve(kAtOnce); }
-
-  void add(const machine::RememberedNumbers& numbers) {
-    numbers_.push_back(numbers);
-    if (numbers_.size() == kAtOnce) flush();
-  }
-  void flush() {
-    places_.clear();
-    for (const machine::RememberedNumbers& each : numbers_) places_.push_back({each.key, &each});
-    std::ranges::sort(places_, {}, &Place::key);
-    for (const Place& place : places_) state_.add(*place.numbers);
-    numbers_.clear();
-  }
-
- private:
-  static constexpr std::size_t kAtOnce = 1U << 15U;
-  struct Place {
-    machine::TimedKey key;
-    const machine::RememberedNumbers* numbers;
-  };
-  machine::StoredState& state_;
-  std::vector<machine::RememberedNumbers> numbers_;
-  std::vector<Place> places_;
-};
-
 }  // namespace
 
 std::expected<RowStore, Failure> RowStore::open(const std::string& path, OpenMode mode,
@@ -124,90 +93,6 @@ std::expected<RowStore, Failure> RowStore::open(const std::string& path, OpenMod
   return std::unexpected(damaged(status));
 }
 
-std::expected<wire::AppliedMark, Failure> RowStore::read(machine::StoredState& state) {
-  const auto applied = read_mark();
-  if (!applied) return applied;
-  is_second_range_ = applied->is_second_range;
-  // There may be millions of rows. Two threads read half of them each.
-  const std::string middle = middle_of_rows();
-  machine::StoredState second_half;
-  auto other = std::async(std::launch::async, [&] {
-    return middle.empty() ? std::expected<void, Failure>() : read_rows(middle, {}, second_half);
-  });
-  const auto first = read_rows({}, middle, state);
-  const auto second = other.get();
-  if (!first || !second) return std::unexpected(first ? second.error() : first.error());
-  state.add(std::move(second_half));
-  // That changes files, even of a database which was opened to be read.
-  if (!only_looks_)
-    database_->EnableAutoCompaction({database_->DefaultColumnFamily()}).PermitUncheckedError();
-  return applied;
-}
-
-std::expected<wire::AppliedMark, Failure> RowStore::read_mark() const {
-  std::string bytes;
-  rocksdb::Status status = database_->Get(careful(), in_group(kMark), &bytes);
-  if (status.IsNotFound()) status = database_->Get(careful(), kMark, &bytes);
-  if (status.IsNotFound()) return wire::AppliedMark{};
-  if (!status.ok()) return std::unexpected(damaged(status));
-  const auto mark = wire::decode_applied(bytes);
-  if (!mark) return std::unexpected(damaged(mark.error().detail));
-  return *mark;
-}
-
-/// A key behind the head with about as many rows before it as behind it; empty: there is none.
-std::string RowStore::middle_of_rows() const {
-  const std::string prefix = prefix_of(is_second_range_);
-  std::string bytes;
-  const std::string head_key = wire::encode_row_key(machine::HeadRowKey{});
-  if (!database_->Get(careful(), prefix + head_key, &bytes).ok()) return {};
-  const auto row = wire::decode_row(head_key, bytes);
-  const auto* head = row ? std::get_if<machine::MachineHead>(&*row) : nullptr;
-  if (head == nullptr) return {};
-  constexpr std::uint64_t kMany = 100'000;
-  if (head->remembered.value_or(0) < kMany || head->next_order < *head->remembered)
-    return prefix + wire::encode_slot(machine::kSlots / 2);
-  // The newest are all there; before them one may be left here and there.
-  return prefix + wire::encode_page_key(head->next_order - *head->remembered / 2);
-}
-
-/// All rows whose keys lie before `end` and not before `begin`; an empty one is no bound.
-std::expected<void, Failure> RowStore::read_rows(std::string_view begin, std::string_view end,
-                                                 machine::StoredState& state) const {
-  const char range = prefix_of(is_second_range_).back();
-  ByTheirTimes numbers(state);
-  const rocksdb::Slice bound(end.data(), end.size());
-  rocksdb::ReadOptions options = careful();
-  if (!end.empty()) options.iterate_upper_bound = &bound;
-  options.readahead_size = 2U << 20U;
-  const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(options));
-  for (it->Seek(rocksdb::Slice(begin.data(), begin.size())); it->Valid(); it->Next()) {
-    const std::string_view key = without_group(view(it->key()));
-    if (key == kMark) continue;
-    const bool is_row = !key.empty() && (key.front() == kFirstRange || key.front() == kSecondRange);
-    if (!is_row) return std::unexpected(damaged("a key of no kind"));
-    // Left of a state that never became whole, or of the one before it.
-    if (key.front() != range) continue;
-    if (const auto first = wire::decode_page_key(key.substr(1))) {
-      for (wire::PageReader page(*first, view(it->value())); !page.is_at_end();) {
-        if (auto next = page.next(); !next) return std::unexpected(damaged(next.error().detail));
-        if (page.numbers()) {
-          numbers.add(*page.numbers());
-        } else {
-          state.add(page.request());
-        }
-      }
-      continue;
-    }
-    auto row = wire::decode_row(key.substr(1), view(it->value()));
-    if (!row) return std::unexpected(damaged(row.error().detail));
-    state.add(*std::move(row));
-  }
-  if (!it->status().ok()) return std::unexpected(damaged(it->status()));
-  numbers.flush();
-  return {};
-}
-
 Failure RowStore::failed(std::string_view verb, const rocksdb::Status& status) {
   lacks_room_ = status.IsNoSpace();
   return {kExitDisk,
@@ -225,9 +110,11 @@ RowStore::~RowStore() {
   if (database_ && !only_looks_) static_cast<void>(flush());
 }
 
-void RowStore::add(const node::RowsWrite& rows) {
-  pending_.add(rows.changes);
-  pending_mark_ = {.index = rows.applied, .time = rows.applied_time, .is_second_range = is_second_range_};
+void RowStore::add(const node::RowsWrite& rows, GroupId group) {
+  Pending& pending = pending_.try_emplace(group, PendingRows(group_count_)).first->second;
+  pending.rows.add(rows.changes);
+  pending.mark = {
+      .index = rows.applied, .time = rows.applied_time, .is_second_range = is_second_range(group)};
   drop_idle_readings();
 }
 
@@ -274,14 +161,20 @@ std::expected<void, Failure> RowStore::change_page(const std::string& prefix,
 
 /// One batch: rows and mark reach the disk together, whenever the database makes a file of what it holds.
 std::expected<void, Failure> RowStore::write_pending() {
-  if (!pending_mark_) return {};
-  rocksdb::WriteBatch batch(pending_.bytes());
-  batch.Put(in_group(kMark), wire::encode_applied(*pending_mark_)).PermitUncheckedError();
-  if (auto added = put(pending_, prefix_of(is_second_range_), batch); !added) return added;
+  if (pending_.empty()) return {};
+  std::size_t bytes = 0;
+  for (const auto& [group, pending] : pending_) bytes += pending.rows.bytes();
+  rocksdb::WriteBatch batch(bytes);
+  std::size_t spared_bytes = 0;
+  for (auto& [group, pending] : pending_) {
+    const std::size_t own_bytes = pending.rows.bytes();
+    batch.Put(in_group(group, kMark), wire::encode_applied(pending.mark)).PermitUncheckedError();
+    if (auto added = put(pending.rows, prefix_of(group, is_second_range(group)), batch); !added) return added;
+    if (pending.rows.were_many_overtaken()) spared_bytes += own_bytes;
+  }
   if (auto written = write(batch); !written) return written;
-  does_gathering_pay_ = pending_.were_many_overtaken();
+  does_gathering_pay_ = 2 * spared_bytes > bytes;
   pending_.clear();
-  pending_mark_.reset();
   return {};
 }
 
@@ -310,8 +203,8 @@ rocksdb::Status RowStore::read_manifest() const {
   return rocksdb::DB::ListColumnFamilies(store_options({}), path(), &families);
 }
 
-std::expected<void, Failure> RowStore::write(const node::StateWrite& state) {
-  const std::string prefix = prefix_of(!is_second_range_);
+std::expected<void, Failure> RowStore::write(const node::StateWrite& state, GroupId group) {
+  const std::string prefix = prefix_of(group, !is_second_range(group));
   if (state.is_new) {
     rocksdb::WriteBatch batch;
     drop_range(prefix, batch);
@@ -325,21 +218,20 @@ std::expected<void, Failure> RowStore::write(const node::StateWrite& state) {
   return write(batch);
 }
 
-std::expected<void, Failure> RowStore::install(raft::LogPosition last, ClusterTime time,
-                                               std::string members) {
+std::expected<void, Failure> RowStore::install(raft::LogPosition last, ClusterTime time, std::string members,
+                                               GroupId group) {
   rocksdb::WriteBatch batch;
   const wire::AppliedMark applied{.index = last.index,
                                   .time = time,
                                   .installed = last.term,
-                                  .is_second_range = !is_second_range_,
+                                  .is_second_range = !is_second_range(group),
                                   .members = std::move(members)};
-  batch.Put(in_group(kMark), wire::encode_applied(applied)).PermitUncheckedError();
-  drop_range(prefix_of(is_second_range_), batch);
+  batch.Put(in_group(group, kMark), wire::encode_applied(applied)).PermitUncheckedError();
+  drop_range(prefix_of(group, is_second_range(group)), batch);
   if (auto written = write(batch); !written) return written;
   // They are of the state that was dropped.
-  pending_.clear();
-  pending_mark_.reset();
-  is_second_range_ = !is_second_range_;
+  pending_.erase(group);
+  if (in_second_range_.erase(group) == 0) in_second_range_.insert(group);
   return {};
 }
 
@@ -352,28 +244,29 @@ std::expected<node::RowsRead, Failure> RowStore::read(const node::ReadRows& want
                     .mark = {},
                     .part = 0,
                     .used_at = {}};
-    reading.rows->Seek(in_group(kMark));
-    if (reading.rows->Valid() && reading.rows->key() == in_group(kMark)) {
+    reading.rows->Seek(in_group(wanted.group, kMark));
+    if (reading.rows->Valid() && reading.rows->key() == in_group(wanted.group, kMark)) {
       const auto mark = wire::decode_applied(view(reading.rows->value()));
       if (!mark) return std::unexpected(damaged(mark.error().detail));
       reading.mark = *mark;
     }
-    reading.rows->Seek(prefix_of(reading.mark.is_second_range));
-    readings_.insert_or_assign(wanted.reader, std::move(reading));
+    reading.rows->Seek(prefix_of(wanted.group, reading.mark.is_second_range));
+    readings_.insert_or_assign({wanted.group, wanted.reader}, std::move(reading));
   }
   node::RowsRead read{.reader = wanted.reader,
                       .part = wanted.part,
                       .applied = {},
                       .applied_time = {},
                       .rows = {},
-                      .is_final = false};
-  const auto found = readings_.find(wanted.reader);
+                      .is_final = false,
+                      .group = wanted.group};
+  const auto found = readings_.find({wanted.group, wanted.reader});
   // Of a state that is read no more nothing is given: whoever asks begins anew.
   if (found == readings_.end() || found->second.part != wanted.part) return read;
   Reading& reading = found->second;
   read.applied = reading.mark.index;
   read.applied_time = reading.mark.time;
-  const std::string prefix = prefix_of(reading.mark.is_second_range);
+  const std::string prefix = prefix_of(wanted.group, reading.mark.is_second_range);
   std::uint64_t bytes = 0;
   rocksdb::Iterator& it = *reading.rows;
   const auto has_more = [&] { return it.Valid() && it.key().starts_with(prefix); };

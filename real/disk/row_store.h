@@ -1,8 +1,8 @@
 #pragma once
-// The rows of the replicated state in RocksDB, with the mark where they stand. They are a checkpoint of the
-// log: what changes is gathered, and becomes durable as a whole when it is flushed. After a crash the rows
-// are those of some earlier flush(). It belongs to one thread at a time: the one that boots, then the row
-// writer's.
+// The rows of all groups in RocksDB, each group's with the mark where they stand. They are a checkpoint of
+// the log: what changes is gathered, and becomes durable as a whole when it is flushed. After a crash the
+// rows are those of some earlier flush(). It belongs to one thread at a time: the one that boots, then the
+// row writer's.
 
 #include <rocksdb/db.h>
 #include <rocksdb/write_batch.h>
@@ -14,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -31,6 +32,12 @@ namespace pawl::real {
 
 enum class OpenMode : std::uint8_t { Create, MustExist, Look };
 
+/// Of one group.
+struct StoredRows {
+  machine::StoredState state;
+  wire::AppliedMark mark;
+};
+
 class RowStore {
  public:
   /// Opens the database in the folder `path`. `background_failure` is called, from a thread of the database's
@@ -38,8 +45,13 @@ class RowStore {
   static std::expected<RowStore, Failure> open(const std::string& path, OpenMode mode,
                                                std::function<void(Failure)> background_failure);
 
-  /// All rows, added to `state`, and where they stand. Error kExitDisk: something is damaged.
+  /// All rows by their groups, of which there are so many. Error kExitDisk: something is damaged.
+  std::expected<std::vector<StoredRows>, Failure> read_all(std::uint64_t groups);
+  /// The same where there is one: its rows into `state`, and where they stand.
   std::expected<wire::AppliedMark, Failure> read(machine::StoredState& state);
+
+  /// Rows of so many groups will be written; read_all() says so, too.
+  void expect_groups(std::uint64_t groups) { group_count_ = groups; }
 
   /// Brings what earlier versions wrote into the form that this one writes; after read(), before all else.
   /// Errors as with write().
@@ -50,14 +62,15 @@ class RowStore {
   ~RowStore();
 
   /// They are durable and can be read when they are flushed.
-  void add(const node::RowsWrite& rows);
+  void add(const node::RowsWrite& rows, GroupId group = kFirstGroup);
   /// Keeps rows of a state that is not whole yet beside the present ones. Error kExitDisk: this process must
   /// not write again, unless it was room that lacked.
-  std::expected<void, Failure> write(const node::StateWrite& state);
+  std::expected<void, Failure> write(const node::StateWrite& state, GroupId group = kFirstGroup);
   /// They are all of the state after entry `last`, where `members` (wire::AppliedMark) belonged to the group,
   /// and the rows from now on; the others are dropped. At a crash both have happened or neither. Errors as
   /// with write().
-  std::expected<void, Failure> install(raft::LogPosition last, ClusterTime time, std::string members);
+  std::expected<void, Failure> install(raft::LogPosition last, ClusterTime time, std::string members,
+                                       GroupId group = kFirstGroup);
 
   /// Rows for another member, as node::ReadRows says. Error kExitDisk: something is damaged.
   std::expected<node::RowsRead, Failure> read(const node::ReadRows& wanted);
@@ -92,10 +105,17 @@ class RowStore {
     std::uint64_t part = 0;
     std::chrono::steady_clock::time_point used_at;
   };
-  std::expected<wire::AppliedMark, Failure> read_mark() const;
-  std::string middle_of_rows() const;
+  /// What waits to be written of a group, and where its rows stand with that.
+  struct Pending {
+    PendingRows rows;
+    wire::AppliedMark mark{};
+  };
+  bool is_second_range(GroupId group) const { return in_second_range_.contains(group); }
+  // row_reading.cc
+  std::expected<wire::AppliedMark, Failure> read_first_mark() const;
+  std::string middle_of_rows(const wire::AppliedMark& mark) const;
   std::expected<void, Failure> read_rows(std::string_view begin, std::string_view end,
-                                         machine::StoredState& state) const;
+                                         std::span<StoredRows> groups) const;
   // older_rows.cc
   std::expected<void, Failure> give_groups_and_slots();
   std::expected<void, Failure> give_pages();
@@ -110,14 +130,13 @@ class RowStore {
   std::expected<void, Failure> write_pending();
 
   std::unique_ptr<rocksdb::DB> database_;
-  PendingRows pending_;
-  /// Where the rows stand with those; none: nothing waits.
-  std::optional<wire::AppliedMark> pending_mark_;
+  std::uint64_t group_count_ = 1;
+  std::map<GroupId, Pending> pending_;
+  std::set<GroupId> in_second_range_;
   bool does_gathering_pay_ = false;
   bool lacks_room_ = false;
-  bool is_second_range_ = false;
   bool only_looks_ = false;
-  std::map<NodeId, Reading> readings_;
+  std::map<std::pair<GroupId, NodeId>, Reading> readings_;
 };
 
 }  // namespace pawl::real

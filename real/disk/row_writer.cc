@@ -33,7 +33,7 @@ std::expected<void, Failure> flush_in_the_pauses(RowStore& store) {
 
 }  // namespace
 
-RowWriter::RowWriter(RowStore& store, Room& room, std::function<void(LogIndex)> persisted,
+RowWriter::RowWriter(RowStore& store, Room& room, std::function<void(node::RowsPersisted)> persisted,
                      std::function<void(Failure)> failed, std::chrono::milliseconds age_max)
     : store_(store),
       room_(room),
@@ -51,10 +51,10 @@ RowWriter::~RowWriter() {
   thread_.join();
 }
 
-void RowWriter::write(node::RowsWrite rows, std::uint64_t log_bytes) {
+void RowWriter::write(node::RowsWrite rows, std::uint64_t log_bytes, GroupId group) {
   {
     const std::lock_guard lock(mutex_);
-    waiting_.push_back({std::move(rows), log_bytes, nullptr});
+    waiting_.push_back({std::move(rows), log_bytes, nullptr, group});
   }
   changed_.notify_all();
 }
@@ -67,16 +67,18 @@ void RowWriter::perform(Task task) {
   changed_.notify_all();
 }
 
-bool RowWriter::install(raft::LogPosition last, ClusterTime time, std::string members) {
+bool RowWriter::install(const std::vector<Whole>& states) {
   const auto is_done = std::make_shared<bool>(false);
-  // Two steps, because each is tried again where it finds no room.
-  perform([last, time, members = std::move(members)](RowStore& store) {
-    return store.install(last, time, members);
-  });
-  perform([this, last, is_done](RowStore& store) -> std::expected<void, Failure> {
+  // Step by step, because each is tried again where it finds no room.
+  for (const Whole& state : states) {
+    perform([this, state](RowStore& store) {
+      applied_[state.group] = state.last.index;
+      return store.install(state.last, state.time, state.members, state.group);
+    });
+  }
+  perform([this, is_done](RowStore& store) -> std::expected<void, Failure> {
     if (auto flushed = store.flush(); !flushed) return flushed;
-    unflushed_.reset();
-    persisted_(last.index);
+    tell_of_flush();
     {
       const std::lock_guard lock(mutex_);
       *is_done = true;
@@ -138,14 +140,14 @@ std::expected<void, Failure> RowWriter::write(const std::vector<Queued>& queued)
       if (auto done = insist([&] { return each.task(store_); }); !done) return done;
       continue;
     }
-    store_.add(each.rows);
+    store_.add(each.rows, each.group);
     if (!unflushed_) unflushed_ = Unflushed{.due = now + age_max_};
-    unflushed_->applied = each.rows.applied;
+    applied_[each.group] = each.rows.applied;
     unflushed_->entry_bytes += each.rows.entry_bytes;
     unflushed_->log_bytes = each.log_bytes;
   }
   if (!unflushed_) return {};
-  const auto [due, applied, entry_bytes, log_bytes] = *unflushed_;
+  const auto [due, entry_bytes, log_bytes] = *unflushed_;
   const std::uint64_t entry_bytes_max = kEntryBytesMax * (store_.does_gathering_pay() ? 3 : 1);
   if (entry_bytes < entry_bytes_max && log_bytes < flushed_log_bytes_ + kLogBytesMax && now < due) return {};
   // What comes meanwhile is gathered, so lateness costs no work; and after one that was late the next
@@ -153,10 +155,14 @@ std::expected<void, Failure> RowWriter::write(const std::vector<Queued>& queued)
   const bool has_time = store_.does_gathering_pay() && entry_bytes < entry_bytes_max + kEntryBytesMax;
   const auto flush = [&] { return has_time ? flush_in_the_pauses(store_) : store_.flush(); };
   if (auto flushed = insist(flush); !flushed) return flushed;
-  unflushed_.reset();
   flushed_log_bytes_ = log_bytes;
-  persisted_(applied);
+  tell_of_flush();
   return {};
+}
+
+void RowWriter::tell_of_flush() {
+  unflushed_.reset();
+  for (const auto& [group, applied] : std::exchange(applied_, {})) persisted_({applied, group});
 }
 
 }  // namespace pawl::real

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <expected>
 #include <functional>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <thread>
@@ -25,20 +26,27 @@ class RowWriter {
   /// `persisted` and `failed` are called on this thread; after `failed` nothing is written any more. The
   /// store belongs to this object until it is destroyed. Rows are flushed `age_max` after they came at the
   /// latest.
-  RowWriter(RowStore& store, Room& room, std::function<void(LogIndex)> persisted,
+  RowWriter(RowStore& store, Room& room, std::function<void(node::RowsPersisted)> persisted,
             std::function<void(Failure)> failed, std::chrono::milliseconds age_max = std::chrono::minutes(4));
   /// Stops without writing what waits: the log has it.
   ~RowWriter();
 
   /// Queues rows whose log is durable. `log_bytes`: LogStore::log_bytes() at that moment.
-  void write(node::RowsWrite rows, std::uint64_t log_bytes);
+  void write(node::RowsWrite rows, std::uint64_t log_bytes, GroupId group = kFirstGroup);
 
   using Task = std::function<std::expected<void, Failure>(RowStore&)>;
   /// Does something else with the rows, behind all that was queued before.
   void perform(Task task);
-  /// The state that was written is whole: waits until it has taken the place of all rows. False if the thread
-  /// has ended.
-  bool install(raft::LogPosition last, ClusterTime time, std::string members);
+  /// As RowStore::install has it.
+  struct Whole {
+    GroupId group;
+    raft::LogPosition last;
+    ClusterTime time;
+    std::string members;
+  };
+  /// The states that were written are whole: waits until each has taken the place of all rows of its group.
+  /// False if the thread has ended.
+  bool install(const std::vector<Whole>& states);
 
  private:
   struct Queued {
@@ -46,6 +54,7 @@ class RowWriter {
     std::uint64_t log_bytes = 0;
     /// If there is one, it stands for itself.
     Task task;
+    GroupId group{};
   };
 
   void run();
@@ -55,10 +64,11 @@ class RowWriter {
   std::expected<void, Failure> write(const std::vector<Queued>& queued);
   std::expected<void, Failure> insist(const std::function<std::expected<void, Failure>()>& attempt);
   bool wait_for_room();
+  void tell_of_flush();
 
   RowStore& store_;
   Room& room_;
-  std::function<void(LogIndex)> persisted_;
+  std::function<void(node::RowsPersisted)> persisted_;
   std::function<void(Failure)> failed_;
   std::chrono::milliseconds age_max_;
   std::mutex mutex_;
@@ -69,11 +79,12 @@ class RowWriter {
   /// What came since the last flush.
   struct Unflushed {
     std::chrono::steady_clock::time_point due;
-    LogIndex applied{};
     std::uint64_t entry_bytes = 0;
     std::uint64_t log_bytes = 0;
   };
   std::optional<Unflushed> unflushed_;
+  /// Where the rows of the groups stand that have a part in it.
+  std::map<GroupId, LogIndex> applied_;
   /// The log's bytes at the last flush; all that a start found count as written since.
   std::uint64_t flushed_log_bytes_ = 0;
   std::thread thread_;

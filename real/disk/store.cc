@@ -41,6 +41,22 @@ std::expected<void, Failure> check_room_for_new_rows(const Folder& folder, const
                              folder.path(), (bytes >> 20U) + 1, room >> 20U)});
 }
 
+std::expected<void, Failure> install_rows(Store::State& state, GroupId group, RowStore& store) {
+  // Of millions of rows a few are in memory twice.
+  constexpr std::size_t kAtOnce = 10'000;
+  std::vector<machine::Row>& rows = state.rows;
+  for (std::size_t from = 0; from < rows.size(); from += kAtOnce) {
+    StatePart part;
+    const auto begin = rows.begin() + static_cast<std::ptrdiff_t>(from);
+    const auto end = rows.begin() + static_cast<std::ptrdiff_t>(std::min(from + kAtOnce, rows.size()));
+    part.rows.assign(std::move_iterator(begin), std::move_iterator(end));
+    const node::StateWrite write{.is_new = false,
+                                 .parts = {std::make_shared<const StatePart>(std::move(part))}};
+    if (auto written = store.write(write, group); !written) return written;
+  }
+  return store.install(state.last, state.time, {}, group);
+}
+
 }  // namespace
 
 std::expected<Store, Failure> Store::open(Folder& folder, std::function<void(Failure)> background_failure) {
@@ -64,15 +80,14 @@ std::expected<void, Failure> Store::make_empty(const Folder& folder) {
   return sync_folder(folder.path(), kExitCannotCreate);
 }
 
-std::expected<node::Boot, Failure> Store::boot() {
-  std::optional<DiskWrite> unfinished;
-  auto boot = read(unfinished);
-  if (!boot) return boot;
+std::expected<std::vector<node::Boot>, Failure> Store::boot(std::uint64_t groups) {
+  std::vector<DiskWrite> unfinished;
+  auto boots = read(groups, unfinished);
+  if (!boots) return boots;
   if (auto sealed = log_.seal(); !sealed) return std::unexpected(sealed.error());
-  if (!unfinished) return boot;
-  if (auto written = log_.write(std::span(&*unfinished, 1)); !written)
-    return std::unexpected(written.error());
-  return boot;
+  if (unfinished.empty()) return boots;
+  if (auto written = log_.write(unfinished); !written) return std::unexpected(written.error());
+  return boots;
 }
 
 std::expected<void, Failure> Store::make_current(Folder& folder) {
@@ -86,66 +101,64 @@ std::expected<void, Failure> Store::make_current(Folder& folder) {
   return given;
 }
 
-std::expected<node::Boot, Failure> Store::look(const Folder& folder) {
+std::expected<std::vector<node::Boot>, Failure> Store::look(const Folder& folder, std::uint64_t groups) {
   auto log = LogStore::open(folder.log_path(), Access::Look);
   if (!log) return std::unexpected(log.error());
   auto rows = RowStore::open(folder.rows_path(), OpenMode::Look, {});
   if (!rows) return std::unexpected(rows.error());
-  std::optional<DiskWrite> unfinished;
-  return Store(*std::move(log), *std::move(rows)).read(unfinished);
+  std::vector<DiskWrite> unfinished;
+  return Store(*std::move(log), *std::move(rows)).read(groups, unfinished);
 }
 
-std::expected<void, Failure> Store::fill(Folder& folder, raft::LogPosition last, ClusterTime time,
-                                         std::vector<machine::Row> rows) {
+std::expected<void, Failure> Store::fill(Folder& folder, std::vector<State> states) {
   auto log = make_log(folder);
   if (!log) return std::unexpected(log.error());
   // What fails in the background fails the flush, too.
   auto store = RowStore::open(folder.rows_path(), OpenMode::Create, [](const Failure&) {});
   if (!store) return std::unexpected(store.error());
-  // Of millions of rows a few are in memory twice.
-  constexpr std::size_t kAtOnce = 10'000;
+  std::vector<DiskWrite> beginnings;
   std::expected<void, Failure> done;
-  for (std::size_t from = 0; done && (from == 0 || from < rows.size()); from += kAtOnce) {
-    StatePart part;
-    const auto begin = rows.begin() + static_cast<std::ptrdiff_t>(from);
-    const auto end = rows.begin() + static_cast<std::ptrdiff_t>(std::min(from + kAtOnce, rows.size()));
-    part.rows.assign(std::move_iterator(begin), std::move_iterator(end));
-    done = store->write(
-        node::StateWrite{.is_new = from == 0, .parts = {std::make_shared<const StatePart>(std::move(part))}});
+  for (GroupId group; done && group.value < states.size(); group = group.next()) {
+    State& state = states[group.value];
+    done = install_rows(state, group, *store);
+    DiskWrite& begun = beginnings.emplace_back();
+    begun.hard = raft::HardState{.term = state.last.term, .voted_for = kNobody};
+    begun.reset_to = state.last;
+    begun.group = group;
   }
-  if (done) done = store->install(last, time, {});
   if (done) done = store->flush();
-  DiskWrite begun;
-  begun.hard = raft::HardState{.term = last.term, .voted_for = kNobody};
-  begun.reset_to = last;
-  if (done) done = log->write(std::span(&begun, 1));
+  if (done) done = log->write(beginnings);
   if (done) done = folder.mark_ready();
   return done;
 }
 
-std::expected<node::Boot, Failure> Store::read(std::optional<DiskWrite>& unfinished) {
-  node::Boot boot;
-  auto log = log_.boot();
-  if (!log) return std::unexpected(log.error());
-  boot.raft = *std::move(log);
-  const auto applied = rows_.read(boot.state);
-  if (!applied) return std::unexpected(applied.error());
-  auto begun = begin_behind_state(*applied, boot.raft);
-  if (!begun) return std::unexpected(begun.error());
-  unfinished = *std::move(begun);
-  boot.raft.applied = applied->index;
-  boot.applied_time = applied->time;
-  // Rows are written when the log that they come from is durable, and no entry is dropped before its rows
-  // are: a log or rows that lost their end without a trace are found here.
-  const LogIndex last = boot.raft.base.index.plus(boot.raft.log.size());
-  if (boot.raft.applied < boot.raft.base.index || boot.raft.applied > last) {
+std::expected<std::vector<node::Boot>, Failure> Store::read(std::uint64_t groups,
+                                                            std::vector<DiskWrite>& unfinished) {
+  auto logs = log_.boot(groups);
+  if (!logs) return std::unexpected(logs.error());
+  auto rows = rows_.read_all(groups);
+  if (!rows) return std::unexpected(rows.error());
+  std::vector<node::Boot> boots(groups);
+  for (GroupId group; group.value < groups; group = group.next()) {
+    auto& [state, applied] = (*rows)[group.value];
+    node::Boot& boot = boots[group.value];
+    boot = {.raft = std::move((*logs)[group.value]), .state = std::move(state), .applied_time = applied.time};
+    auto begun = begin_behind_state(applied, boot.raft);
+    if (!begun) return std::unexpected(begun.error());
+    if (*begun) unfinished.emplace_back(**std::move(begun)).group = group;
+    boot.raft.applied = applied.index;
+    // Rows are written when the log that they come from is durable, and no entry is dropped before its rows
+    // are: a log or rows that lost their end without a trace are found here.
+    const LogIndex last = boot.raft.base.index.plus(boot.raft.log.size());
+    if (boot.raft.applied >= boot.raft.base.index && boot.raft.applied <= last) continue;
     return std::unexpected(Failure{
         kExitDisk,
-        fmt::format("the data folder is damaged: its rows stand at entry {}, its log covers {} to {}; "
+        fmt::format("the data folder is damaged: its rows{} stand at entry {}, its log covers {} to {}; "
                     "nothing was changed. Log and rows belong together: put back neither alone",
-                    boot.raft.applied.value, boot.raft.base.index.value, last.value)});
+                    groups > 1 ? fmt::format(" of group {}", group.value) : "", boot.raft.applied.value,
+                    boot.raft.base.index.value, last.value)});
   }
-  return boot;
+  return boots;
 }
 
 /// A state was taken whole, and this node died before its log began behind it.

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 #include "real/base/failure.h"
 #include "real/disk/folder.h"
 #include "real/disk/log_store.h"
@@ -23,21 +23,30 @@ class Store {
   /// `background_failure` as with RowStore::open. Errors: kExitCannotCreate, kExitDisk.
   static std::expected<Store, Failure> open(Folder& folder, std::function<void(Failure)> background_failure);
 
-  /// Everything that is stored, once, checked against itself. Error kExitDisk: something is damaged or
-  /// missing.
-  std::expected<node::Boot, Failure> boot();
+  /// Everything that is stored, once, by groups, of which there are so many; checked against itself. Error
+  /// kExitDisk: something is damaged or missing.
+  std::expected<std::vector<node::Boot>, Failure> boot(std::uint64_t groups);
+  /// Of a store that holds nothing: it will be of so many groups after all.
+  void expect_groups(std::uint64_t groups) {
+    log_.expect_groups(groups);
+    rows_.expect_groups(groups);
+  }
 
   /// Brings what an earlier version wrote into the form that this one writes; after boot(). Errors as with
   /// open().
   std::expected<void, Failure> make_current(Folder& folder);
 
   /// What boot() gives of a folder whose node does not run, without changing a byte of it.
-  static std::expected<node::Boot, Failure> look(const Folder& folder);
+  static std::expected<std::vector<node::Boot>, Failure> look(const Folder& folder, std::uint64_t groups);
 
-  /// Makes a new folder ready with these rows, all of a state as it stands after entry `last`. Errors as with
-  /// open().
-  static std::expected<void, Failure> fill(Folder& folder, raft::LogPosition last, ClusterTime time,
-                                           std::vector<machine::Row> rows);
+  /// All rows of a group as it stands after entry `last`.
+  struct State {
+    raft::LogPosition last;
+    ClusterTime time;
+    std::vector<machine::Row> rows;
+  };
+  /// Makes a new folder ready with these states, by groups. Errors as with open().
+  static std::expected<void, Failure> fill(Folder& folder, std::vector<State> states);
 
   /// Log and rows that hold nothing take the place of those that are there. Error: kExitCannotCreate.
   static std::expected<void, Failure> make_empty(const Folder& folder);
@@ -49,7 +58,8 @@ class Store {
   Store(LogStore log, RowStore rows) : log_(std::move(log)), rows_(std::move(rows)) {}
 
   /// With what is left to be written of a change that a crash interrupted.
-  std::expected<node::Boot, Failure> read(std::optional<DiskWrite>& unfinished);
+  std::expected<std::vector<node::Boot>, Failure> read(std::uint64_t groups,
+                                                       std::vector<DiskWrite>& unfinished);
   static std::expected<std::optional<DiskWrite>, Failure> begin_behind_state(const wire::AppliedMark& applied,
                                                                              raft::Boot& found);
 

@@ -1,6 +1,7 @@
 #pragma once
 // A damaged folder becomes a new one, which its cluster takes in as it does any that was lost
-// (core/node/readmission.cc). Nothing is removed: what was there lies in DIR/damaged, a data folder itself.
+// (core/node/group/readmission.cc). Nothing is removed: what was there lies in DIR/damaged, a data folder
+// itself.
 //
 //   DIR/damaged.next/why        the folder is given up: each start goes on from here, and none serves from it
 //   DIR/damaged.next/identity   members, log and rows lie beside it; those in DIR are made anew

@@ -3,6 +3,7 @@
 // answers into bytes. Every function here may be called from any thread; what is submitted between two turns
 // of the loop enters the node as one batch. Callbacks run on the loop's thread and must not block it.
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -13,7 +14,7 @@
 #include "core/base/ids.h"
 #include "core/machine/operation.h"
 #include "core/node/effects.h"
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 #include "real/host/orders.h"
 
 namespace pawl::real {
@@ -32,6 +33,19 @@ struct Answered {
   NodeId leader;
   /// Of that leader.
   ClientAddresses leader_addresses;
+  /// Of the cluster; that node leads the one that was asked.
+  std::uint64_t groups = 1;
+};
+
+/// As one node knows it.
+struct GroupStatus {
+  NodeId leader;
+  Term term;
+  LogIndex applied;
+  std::uint64_t sequences = 0;
+  std::uint64_t voters = 0;
+  Digest digest;
+  bool rests = false;
 };
 
 struct MemberStatus {
@@ -66,6 +80,7 @@ struct Lineage {
 struct NodeStatus {
   ClusterId cluster;
   NodeId self;
+  /// Of group 0; what is counted (who waits, sequences, keys), of all.
   node::Status node;
   /// All members in ascending order of their ids, this node among them.
   std::vector<MemberStatus> members;
@@ -79,7 +94,13 @@ struct NodeStatus {
   std::vector<Fill> fills{};
   /// Connections of other nodes that were ended for what they said.
   std::uint64_t peers_refused = 0;
+  /// By their numbers.
+  std::vector<GroupStatus> groups{};
 };
+
+inline std::uint64_t count_led(const NodeStatus& status) {
+  return static_cast<std::uint64_t>(std::ranges::count(status.groups, status.self, &GroupStatus::leader));
+}
 
 /// What became of an order.
 struct Ordered {

@@ -10,6 +10,7 @@
 #include "core/base/member_id.h"
 #include "real/base/clock.h"
 #include "real/host/event_text.h"
+#include "real/host/shares.h"
 #include "real/host/stand_in.h"
 
 namespace pawl::real {
@@ -46,27 +47,33 @@ std::vector<Thrift::Standing> standings(const raft::Raft& raft) {
 }  // namespace
 
 Host::Host(boost::asio::io_context& loop, HostSettings settings, const node::Options& options,
-           node::Boot boot, Store& store, const Log& log, std::function<void(Failure)> failed)
+           std::vector<node::Boot> boots, Store& store, const Log& log, std::function<void(Failure)> failed)
     : loop_(loop),
       settings_(std::move(settings)),
       log_(log),
-      options_(options),
-      node_(options, std::move(boot), read_clocks(), choices_),
+      store_(store),
+      whole_options_(options),
+      options_(shared_out(options, boots.size())),
+      node_(options_, std::move(boots), read_clocks(), choices_),
       cache_(kCachedEntryBytes),
       failed_(std::move(failed)),
       inbox_([this] { boost::asio::post(loop_, [] {}); }),
       room_(settings_.data_folder, [this](std::uint64_t bytes) { inbox_.add_room(bytes); }),
       rows_(
-          store.rows(), room_, [this](LogIndex applied) { inbox_.add_rows(applied); },
+          store.rows(), room_, [this](node::RowsPersisted rows) { inbox_.add(rows); },
           [this](Failure failure) { fail(std::move(failure)); }),
       disk_(
           store.log(), rows_, room_, [this](PersistSeq seq) { inbox_.add(seq); },
-          [this](Failure failure) { fail(std::move(failure)); }) {}
+          [this](Failure failure) { fail(std::move(failure)); }),
+      pacing_(options_.groups) {}
 
-void Host::begin(NodeId self, raft::Configuration members) {
+void Host::begin(NodeId self, raft::Configuration members, std::uint64_t groups) {
+  store_.expect_groups(groups);
+  options_ = shared_out(whole_options_, groups);
+  pacing_ = Pacing(groups);
   options_.raft.self = self;
   options_.raft.members = std::move(members);
-  node_ = node::Node(options_, node::Boot{}, read_clocks(), choices_);
+  node_ = node::Node(options_, {}, read_clocks(), choices_);
   inputs_.emplace_back(node::TimerFired{});
 }
 
@@ -92,9 +99,12 @@ bool Host::turn() {
   const Now now = read_clocks();
   const bool has_asks = admit_asks(now.monotonic);
   if (!inputs_.empty() || now.monotonic >= wake_at_) step(now);
-  const raft::Status status = node_.raft().status();
-  if (has_asks) pacing_.proposed(status.last);
-  pacing_.committed(status.commit, node_.raft().is_leader());
+  const raft::Status status = raft().status();
+  const bool is_one_log = group_count() == 1;
+  if (has_asks && is_one_log) pacing_.proposed(status.last);
+  pacing_.committed(status.commit, raft().is_leader());
+  // It would keep those with the highest indices, however old.
+  if (!is_one_log) cache_.clear();
   for (auto& [to, frames] : thrift_.take_due(now.monotonic)) mail_->send(to, std::move(frames));
   follow_members();
   for (TurnHook* hook : hooks_) hook->after_step(now.monotonic);
@@ -107,7 +117,7 @@ bool Host::turn() {
 }
 
 void Host::let_clients_in() {
-  if (is_alone() && !node_.raft().is_leader()) return;
+  if (is_alone() && node_.count_led() < group_count()) return;
   std::exchange(can_serve_, nullptr)();
 }
 
@@ -130,7 +140,11 @@ void Host::gather() {
 
 bool Host::admit_asks(Instant now) {
   if (asks_.empty() || pacing_.should_hold(now, asks_.size())) return false;
-  for (node::FromClient& each : asks_) inputs_.emplace_back(std::move(each));
+  for (node::FromClient& each : asks_) {
+    if (group_count() > 1 && std::holds_alternative<machine::Request>(each.content))
+      pacing_.asked(each.client);
+    inputs_.emplace_back(std::move(each));
+  }
   asks_.clear();
   return true;
 }
@@ -144,7 +158,7 @@ void Host::empty_inbox() {
     if (current_with_ > PersistSeq{} && content.persisted >= current_with_ && settings_.folder_is_current)
       std::exchange(settings_.folder_is_current, nullptr)();
   }
-  if (content.rows_persisted.value > 0) inputs_.emplace_back(node::RowsPersisted{content.rows_persisted});
+  for (const node::RowsPersisted rows : content.rows_persisted) inputs_.emplace_back(rows);
   if (content.room) inputs_.emplace_back(node::DiskRoom{*content.room});
   if (content.failure) take_failure(*std::move(content.failure));
   for (node::RowsRead& read : content.rows_read) inputs_.emplace_back(std::move(read));
@@ -164,13 +178,13 @@ void Host::empty_inbox() {
 }
 
 Ordered Host::obey(const Order& order) {
-  const NodeId leader = node_of(node_.raft().status().leader);
+  const NodeId leader = node_of(raft().status().leader);
   Ordered ordered{.refusal = {}, .leader = leader, .leader_addresses = client_addresses(leader)};
   if (retire_until_ || mail_ == nullptr) {
     ordered.refusal = Error{ErrorCode::ShuttingDown, "this node is leaving; try another"};
     return ordered;
   }
-  Decision decision = decide(order, node_.raft(), settings_.members, mail_->guests());
+  Decision decision = decide(order, raft(), settings_.members, mail_->guests());
   if (decision.input) inputs_.push_back(*std::move(decision.input));
   ordered.refusal = std::move(decision.refusal);
   return ordered;
@@ -178,7 +192,7 @@ Ordered Host::obey(const Order& order) {
 
 /// The log says who belongs to the cluster, and the connections follow it.
 void Host::follow_members() {
-  const raft::Raft& raft = node_.raft();
+  const raft::Raft& raft = this->raft();
   if (mail_ == nullptr ||
       (raft.members() == followed_ && raft.settled_members().members == followed_settled_))
     return;
@@ -189,7 +203,7 @@ void Host::follow_members() {
 
 /// Whether nobody else votes: there is nobody to hand over to, or to wait for.
 bool Host::is_alone() const {
-  const raft::Configuration& members = node_.raft().members();
+  const raft::Configuration& members = raft().members();
   return !members.is_joint() && members.voters == std::vector{options_.raft.self};
 }
 
@@ -197,7 +211,7 @@ void Host::step(Now now) {
   if (inputs_.empty()) inputs_.emplace_back(node::TimerFired{});
   if (mail_ != nullptr && settings_.readmits)
     for (const NodeId guest : mail_->newcomers()) inputs_.emplace_back(node::GuestHeard{guest});
-  node::Effects effects = node_.step(now, std::move(inputs_), choices_);
+  node::NodeEffects effects = node_.step(now, std::move(inputs_), choices_);
   const Instant stepped = read_monotonic();
   meter_.stepped(stepped - now.monotonic);
   perform(std::move(effects), stepped);
@@ -206,7 +220,7 @@ void Host::step(Now now) {
 void Host::send(const std::vector<node::Envelope>& envelopes, Instant now) {
   const wire::FrameOrigin origin{settings_.cluster, settings_.self};
   const std::int64_t sent_at = envelopes.empty() ? 0 : log_.clock().tick();
-  thrift_.rank(standings(node_.raft()));
+  if (group_count() == 1) thrift_.rank(standings(raft()));
   for (const node::Envelope& envelope : envelopes) {
     auto frames =
         thrift_.pass(envelope, wire::encode_envelopes(origin, envelope.messages, cache_, sent_at), now);
@@ -214,9 +228,9 @@ void Host::send(const std::vector<node::Envelope>& envelopes, Instant now) {
   }
 }
 
-void Host::perform(node::Effects effects, Instant now) {
+void Host::perform(node::NodeEffects effects, Instant now) {
   if (mail_ != nullptr) send(effects.send, now);
-  if (effects.persist) persist(std::move(*effects.persist));
+  if (!effects.write.parts.empty()) persist(std::move(effects.write));
   for (const node::ReadRows& wanted : effects.read) {
     rows_.perform([this, wanted](RowStore& store) -> std::expected<void, Failure> {
       auto read = store.read(wanted);
@@ -232,37 +246,60 @@ void Host::perform(node::Effects effects, Instant now) {
     });
   for (node::ClientReply& reply : effects.reply) {
     meter_.answered(reply.outcome);
+    pacing_.answered(reply.client);
     if (const auto waiter = waiters_.take(reply.client)) {
       meter_.waited(now - waiter->since);
       waiter->asker->answered(waiter->token, std::move(reply.outcome), node_of(reply.leader));
     }
   }
-  if (!effects.events.empty()) tell(effects.events);
+  for (const node::GroupEvents& happened : effects.events) tell(happened);
   wake_at_ = effects.wake_at;
 }
 
-void Host::tell(const std::vector<node::Event>& events) {
+void Host::tell(const node::GroupEvents& happened) {
   const Instant now = read_monotonic();
-  for (const node::Event& event : events) {
-    meter_.happened(event, now);
+  for (const node::Event& event : happened.events) {
     const auto* inner = std::get_if<raft::Event>(&event);
     const auto* differs = std::get_if<node::StateDiffers>(&event);
     if (differs != nullptr && differs->is_outvoted) take_failure(settings_.outvoted(differs->index));
     const auto* lie = inner == nullptr ? nullptr : std::get_if<raft::Disbelieved>(inner);
     if (lie != nullptr && mail_ != nullptr) mail_->hang_up(lie->node, lie->what);
-    const auto line = render(event, settings_.self, log_.least());
-    if (!line) continue;
-    if (line->level == LogLevel::Debug) {
-      log_.write(line->level, line->text);
-    } else if (const auto text = seldom_.pass(line->text, read_monotonic())) {
-      log_.write(line->level, *text);
-    }
-    const auto* change = inner == nullptr ? nullptr : std::get_if<raft::RoleChanged>(inner);
-    if (change != nullptr && change->leader != kNobody) seldom_.forget();
+    // Elections and changes of members happen in all groups alike: those of the first stand for them.
+    const bool is_common = happened.group != kFirstGroup && inner != nullptr && lie == nullptr &&
+                           !std::holds_alternative<raft::FollowerLostEntries>(*inner);
+    if (!is_common) meter_.happened(event, now);
+    if (!is_common || log_.least() == LogLevel::Debug) write_line(event, happened.group);
   }
 }
 
-void Host::persist(node::Persist persist) {
+void Host::write_line(const node::Event& event, GroupId group) {
+  const auto* news = std::get_if<node::DiskNews>(&event);
+  if (news != nullptr && group != kFirstGroup && news->room_bytes > 0) return;
+  if (news != nullptr && std::exchange(disk_news_, news->what) == news->what && group_count() > 1) return;
+  const auto line = render(event, settings_.self, log_.least());
+  if (!line) return;
+  const auto text = line->level == LogLevel::Debug ? line->text : seldom_.pass(line->text, read_monotonic());
+  const bool is_of_node = group == kFirstGroup || news != nullptr;
+  if (text) log_.write(line->level, is_of_node ? *text : fmt::format("group {}: {}", group.value, *text));
+  const auto* inner = std::get_if<raft::Event>(&event);
+  const auto* change = inner == nullptr ? nullptr : std::get_if<raft::RoleChanged>(inner);
+  if (change != nullptr && change->leader != kNobody) seldom_.forget();
+}
+
+void Host::persist(node::NodeWrite wanted) {
+  if (wanted.is_current && current_with_ == PersistSeq{}) current_with_ = wanted.seq;
+  if (wanted.must_sync) {
+    pacing_.writes(wanted.seq);
+    meter_.writes(wanted.seq, read_monotonic());
+  }
+  for (node::Persist& part : wanted.parts) writes_.push_back(disk_write_of(part));
+  writes_here_ = wanted.must_sync && pays_to_write_here();
+  disk_.add(writes_);
+  writes_.clear();
+  if (wanted.must_sync && !writes_here_) disk_.wake();
+}
+
+DiskWrite Host::disk_write_of(node::Persist& persist) {
   DiskWrite write{.seq = persist.seq,
                   .must_sync = persist.must_sync,
                   .hard = persist.log.hard,
@@ -272,32 +309,29 @@ void Host::persist(node::Persist persist) {
                   .compact_to = persist.log.compact_to,
                   .members = std::move(persist.log.members),
                   .rows = std::move(persist.rows),
-                  .state = std::move(persist.state)};
-  if (persist.is_current && current_with_ == PersistSeq{}) current_with_ = persist.seq;
-  if (write.must_sync) {
-    pacing_.writes(write.seq);
-    meter_.writes(write.seq, read_monotonic());
-  }
+                  .state = std::move(persist.state),
+                  .group = persist.group};
   write.append.reserve(persist.log.append.size());
   for (const raft::Entry& entry : persist.log.append)
-    write.append.push_back({.position = {entry.term, entry.index}, .bytes = cache_.get(entry)});
-  writes_here_ = persist.must_sync && pays_to_write_here(write);
-  disk_.add(std::move(write));
-  if (persist.must_sync && !writes_here_) disk_.wake();
+    write.append.push_back(
+        {.position = {entry.term, entry.index}, .bytes = cache_.get(entry, persist.group)});
+  return write;
 }
 
 /// If the loop has nothing better to do meanwhile, and will be back at once.
-bool Host::pays_to_write_here(const DiskWrite& write) {
+bool Host::pays_to_write_here() {
   constexpr std::size_t kSmallBytes = 64U << 10U;
   std::size_t bytes = 0;
-  for (const auto& entry : write.append) bytes += entry.bytes->size();
-  return !write.state && bytes <= kSmallBytes && node_.status().waiting_requests <= 1 &&
-         disk_.is_idle_and_quick();
+  for (const DiskWrite& write : writes_) {
+    if (write.state) return false;
+    for (const auto& entry : write.append) bytes += entry.bytes->size();
+  }
+  return bytes <= kSmallBytes && node_.count_waiting() <= 1 && disk_.is_idle_and_quick();
 }
 
 void Host::receive(wire::ReceivedEnvelope envelope) {
   log_.clock().hear(envelope.sent_at);
-  for (auto& [entry, encoded] : envelope.entries) cache_.put(entry, std::move(encoded));
+  for (auto& [entry, encoded, group] : envelope.entries) cache_.put(entry, std::move(encoded), group);
   inputs_.emplace_back(std::move(envelope.input));
 }
 
@@ -325,9 +359,8 @@ bool Host::is_retired(Instant now) const {
   if (!retire_until_) return false;
   if (now >= *retire_until_ || (failure_ && is_alone())) return true;
   if (!inputs_.empty() || !asks_.empty() || next_submission_ < submissions_.size()) return false;
-  const node::Status status = node_.status();
-  const bool has_handed_over = status.raft.role != raft::Role::Leader || is_alone();
-  return has_handed_over && status.waiting_requests == 0 &&
+  const bool has_handed_over = node_.count_led() == 0 || is_alone();
+  return has_handed_over && node_.count_waiting() == 0 &&
          std::ranges::all_of(hooks_, [](const TurnHook* hook) { return hook->is_drained(); });
 }
 
@@ -347,58 +380,6 @@ void Host::leave() {
   for (const auto& done : late.status_questions) done(status());
   for (const OrderGiven& given : late.orders) given.done(obey(given.order));
   for (TurnHook* hook : hooks_) hook->after_step(read_monotonic());
-}
-
-ClientAddresses Host::client_addresses(NodeId member) const {
-  if (member == settings_.self) return settings_.own_addresses;
-  if (mail_ == nullptr || member == kNobody) return {};
-  return mail_->client_addresses(member);
-}
-
-std::vector<Fill> Host::fills(const node::Status& node) const {
-  const machine::StateMachine& machine = node_.machine();
-  std::vector<Fill> fills{
-      {"waiting_requests", node.waiting_requests, options_.waiting_count_max},
-      {"waiting_bytes", node.waiting_bytes, options_.waiting_bytes_max},
-      {"log_entries", node.raft.last.value - node.raft.base.index.value, options_.raft.log_entries_max},
-      {"sequence_bytes", machine.sequence_bytes(), options_.quota.sequence_bytes},
-      {"lock_bytes", machine.locks().bytes(), options_.quota.lock_bytes},
-      {"remembered_keys", node.timed_keys, node.timed_keys_max},
-      {"free_form_keys", node.free_form_keys, options_.retention.count}};
-  for (const TurnHook* hook : hooks_) hook->add_fills(fills);
-  return fills;
-}
-
-NodeStatus Host::status() const {
-  NodeStatus status{
-      .cluster = settings_.cluster, .self = settings_.self, .node = node_.status(), .members = {}};
-  // People know nodes, not their folders.
-  status.node.raft.leader = node_of(status.node.raft.leader);
-  status.node.raft.voted_for = node_of(status.node.raft.voted_for);
-  for (const auto& [id, address] : settings_.members) {
-    status.members.push_back(
-        {.id = id,
-         .peer_address = text_of(address),
-         .client_addresses = client_addresses(id),
-         .is_connected = id == settings_.self || (mail_ != nullptr && mail_->is_connected(id)),
-         .standing = standing_of(node_.raft().members(), id),
-         .match = match_of(node_.raft(), id)});
-  }
-  status.fills = fills(status.node);
-  if (mail_ != nullptr) {
-    status.lineage = mail_->lineage();
-    status.peers_refused = mail_->refused_count();
-    for (const Guest& guest : mail_->guests()) {
-      status.guests.push_back({.id = guest.node,
-                               .peer_address = text_of(guest.address),
-                               .client_addresses = client_addresses(guest.node),
-                               .is_connected = mail_->is_connected(guest.node),
-                               .standing = Standing::Guest});
-    }
-  }
-  status.is_changing = is_changing(node_.raft());
-  status.write_time = meter_.write_time(read_monotonic());
-  return status;
 }
 
 void Host::submit(node::Ask content, node::WhenNotLeader when_not_leader,
@@ -433,7 +414,7 @@ std::uint64_t Host::Submitted::keep(std::function<void(Answered)> done) {
 void Host::Submitted::answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) {
   const std::function<void(Answered)> done = std::exchange(slots_[token], nullptr);
   free_.push_back(token);
-  done({std::move(outcome), leader, host_.client_addresses(leader)});
+  done({std::move(outcome), leader, host_.client_addresses(leader), host_.group_count()});
 }
 
 }  // namespace pawl::real

@@ -88,15 +88,16 @@ struct HostSettings {
 
 class Host final : public Edge {
  public:
-  /// `failed` is called when the disk failed and what the node led is handed over, as far as it can be:
-  /// nothing may carry on.
-  Host(boost::asio::io_context& loop, HostSettings settings, const node::Options& options, node::Boot boot,
-       Store& store, const Log& log, std::function<void(Failure)> failed);
+  /// `options` are those of the whole node (shares.h), and `boots` those of all its groups. `failed` is
+  /// called when the disk failed and what the node led is handed over, as far as it can be: nothing may carry
+  /// on.
+  Host(boost::asio::io_context& loop, HostSettings settings, const node::Options& options,
+       std::vector<node::Boot> boots, Store& store, const Log& log, std::function<void(Failure)> failed);
 
   void connect(Mail& mail) { mail_ = &mail; }
   /// The cluster is born, by these members; from now on the node is `self`, if they take it for one. Until
   /// then it is none and refuses requests; so far nothing was written.
-  void begin(NodeId self, raft::Configuration members);
+  void begin(NodeId self, raft::Configuration members, std::uint64_t groups);
   void add(TurnHook& hook) { hooks_.push_back(&hook); }
 
   /// Turns the loop until the node has retired, then makes everything durable and answers whoever still
@@ -124,7 +125,9 @@ class Host final : public Edge {
   /// A peer's machine says that the peer's process is not there; the node learns it in this turn.
   void peer_gone(NodeId peer) { inputs_.emplace_back(node::PeerGone{peer}); }
   NodeStatus status() const;
-  const raft::Raft& raft() const { return node_.raft(); }
+  /// Of group 0, whose members are the cluster's.
+  const raft::Raft& raft() const { return node_.group(kFirstGroup).raft(); }
+  std::uint64_t group_count() const { return node_.group_count(); }
   const Meter& meter() const { return meter_; }
   ClientAddresses client_addresses(NodeId member) const;
 
@@ -154,17 +157,19 @@ class Host final : public Edge {
   void gather();
   bool admit_asks(Instant now);
   void empty_inbox();
-  void tell(const std::vector<node::Event>& events);
+  void tell(const node::GroupEvents& happened);
+  void write_line(const node::Event& event, GroupId group);
   void let_clients_in();
   void follow_members();
   bool is_alone() const;
-  std::vector<Fill> fills(const node::Status& node) const;
+  void add_groups(NodeStatus& status) const;
   Ordered obey(const Order& order);
   void step(Now now);
-  void perform(node::Effects effects, Instant now);
+  void perform(node::NodeEffects effects, Instant now);
   void send(const std::vector<node::Envelope>& envelopes, Instant now);
-  void persist(node::Persist persist);
-  bool pays_to_write_here(const DiskWrite& write);
+  void persist(node::NodeWrite wanted);
+  DiskWrite disk_write_of(node::Persist& persist);
+  bool pays_to_write_here();
   bool is_retired(Instant now) const;
   void take_failure(Failure failure);
   void leave();
@@ -173,6 +178,9 @@ class Host final : public Edge {
   HostSettings settings_;
   Log log_;
   RandomChoices choices_;
+  Store& store_;
+  /// Of the whole node, and of each group.
+  node::Options whole_options_;
   node::Options options_;
   node::Node node_;
   wire::EntryCache cache_;
@@ -192,6 +200,8 @@ class Host final : public Edge {
   std::size_t next_submission_ = 0;
   /// What clients asked and the node has not been given yet.
   std::vector<node::FromClient> asks_;
+  /// Empty between two steps; kept for its memory.
+  std::vector<DiskWrite> writes_;
   Pacing pacing_;
   Thrift thrift_;
   /// What this turn wants written is not handed to the disk thread (stand_in.h).
@@ -208,6 +218,8 @@ class Host final : public Edge {
   /// The write with which the folder is current; 0: none yet.
   PersistSeq current_with_;
   Seldom seldom_;
+  /// All groups have the same disk, and what one has said of it the others need not.
+  std::optional<node::DiskNews::What> disk_news_;
   Meter meter_;
   /// As it was when the node left; from then on any thread may look at it.
   NodeStatus last_status_;

@@ -32,8 +32,7 @@ struct InboxContent {
   std::vector<OrderGiven> orders;
   /// 0: nothing new.
   PersistSeq persisted;
-  /// 0: nothing new.
-  LogIndex rows_persisted;
+  std::vector<node::RowsPersisted> rows_persisted;
   /// Bytes that the disk has left.
   std::optional<std::uint64_t> room;
   /// Nothing is written any more, and this is why.
@@ -63,8 +62,8 @@ class Inbox {
     put([&] { content_.persisted = persisted; });
   }
   /// Without effect once the inbox is closed.
-  void add_rows(LogIndex persisted) {
-    put([&] { content_.rows_persisted = persisted; });
+  void add(node::RowsPersisted persisted) {
+    put([&] { content_.rows_persisted.push_back(persisted); });
   }
 
   /// Without effect once the inbox is closed.

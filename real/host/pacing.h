@@ -4,6 +4,7 @@
 // joined the one that comes next: asks wait, and one entry, one message and one sync serve them all. A disk
 // that hangs, or members that are far away, hold nobody for longer than kHoldMax.
 
+#include <algorithm>
 #include <deque>
 
 #include "core/base/ids.h"
@@ -17,6 +18,9 @@ class Pacing {
   /// The work on so many outweighs a sync and its messages, and is better done while the last ones are away.
   static constexpr std::size_t kManyAsks = 192;
 
+  /// Several groups make so many entries of a batch, each with work of its own.
+  explicit Pacing(std::size_t groups = 1) : many_asks_(kManyAsks * std::min<std::size_t>(groups, 4)) {}
+
   /// A write that somebody waits for went to the disk, or came back from it.
   void writes(PersistSeq seq) { under_way_.push_back(seq); }
   void persisted(PersistSeq seq) {
@@ -24,6 +28,11 @@ class Pacing {
   }
   /// The node was given asks, and now its log ends at `last`.
   void proposed(LogIndex last) { proposed_ = last; }
+  /// Where there is no one log, the last change of a batch stands for it until it is answered.
+  void asked(ClientRef last_change) { awaited_ = last_change; }
+  void answered(ClientRef client) {
+    if (client == awaited_) awaited_ = {};
+  }
   /// After each step.
   void committed(LogIndex commit, bool leads) {
     if (commit >= proposed_ || !leads) proposed_ = {};
@@ -33,7 +42,7 @@ class Pacing {
   /// Whether what clients ask now should wait. Asked while there is something that could wait: `asks`.
   bool should_hold(Instant now, std::size_t asks) {
     if (hold_until_ == kNever) hold_until_ = now + kHoldMax;
-    const bool pays = is_disk_behind() || (is_busy() && asks < kManyAsks);
+    const bool pays = is_disk_behind() || (is_busy() && asks < many_asks_);
     if (pays && now < hold_until_) return true;
     hold_until_ = kNever;
     return false;
@@ -46,9 +55,11 @@ class Pacing {
   static constexpr std::size_t kWritesAhead = 2;
 
   bool is_disk_behind() const { return under_way_.size() >= kWritesAhead; }
-  bool is_busy() const { return is_disk_behind() || proposed_ > LogIndex{}; }
+  bool is_busy() const { return is_disk_behind() || proposed_ > LogIndex{} || awaited_ != ClientRef{}; }
 
+  std::size_t many_asks_;
   std::deque<PersistSeq> under_way_;
+  ClientRef awaited_;
   /// 0: all is committed.
   LogIndex proposed_;
   Instant hold_until_ = kNever;

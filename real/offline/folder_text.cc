@@ -34,21 +34,11 @@ std::string standing_text(const raft::Configuration& members, NodeId node) {
   return "is no member";
 }
 
-}  // namespace
-
-std::string folder_json(const FolderView& view) {
-  const auto& [identity, known, boot, last, member, members] = view;
+Json group_json(const GroupView& group) {
+  const auto& [boot, last, members] = group;
   ClusterTime time;
   const machine::StateMachine state = replay(boot, time);
   Json json;
-  json["node"] = identity.node.value;
-  json["cluster"] = identity.cluster.value;
-  json["cluster_name"] = cluster_name(known.record);
-  json["folder"] = known.self.number;
-  json["removed"] = known.is_removed;
-  for (const auto& [node, address] : known.addresses)
-    json["members"].push_back(
-        {{"id", node.value}, {"address", text_of(address)}, {"standing", standing_text(members, node)}});
   json["term"] = boot.raft.hard.term.value;
   json["voted_for"] = node_of(boot.raft.hard.voted_for).value;
   json["first"] = boot.raft.base.index.value + 1;
@@ -59,32 +49,64 @@ std::string folder_json(const FolderView& view) {
   json["lock_claims"] = state.locks().count();
   json["remembered"] = state.remembered_count();
   json["digest"] = digest_text(state.digest());
+  return json;
+}
+
+std::string group_text(const GroupView& group) {
+  const auto& [boot, last, members] = group;
+  const std::uint64_t first = boot.raft.base.index.value + 1;
+  ClusterTime time;
+  const machine::StateMachine state = replay(boot, time);
+  const NodeId vote = node_of(boot.raft.hard.voted_for);
+  std::string text =
+      fmt::format("term {}, {}\n", boot.raft.hard.term.value,
+                  vote == kNobody ? "no vote in it" : fmt::format("voted for node {}", vote.value));
+  text += last.index.value < first
+              ? fmt::format("log: empty behind entry {} of term {}\n", last.index.value, last.term.value)
+              : fmt::format("log: entries {} to {}, the last of term {}\n", first, last.index.value,
+                            last.term.value);
+  text += fmt::format("rows: as after entry {}\n", boot.raft.applied.value);
+  return text +
+         fmt::format(
+             "after the last entry: {} sequences, {} claims on locks, {} remembered requests, digest {}\n",
+             state.sequence_count(), state.locks().count(), state.remembered_count(),
+             digest_text(state.digest()));
+}
+
+}  // namespace
+
+std::string folder_json(const FolderView& view) {
+  const auto& [identity, known, member, groups] = view;
+  Json json;
+  json["node"] = identity.node.value;
+  json["cluster"] = identity.cluster.value;
+  json["cluster_name"] = cluster_name(known.record);
+  json["folder"] = known.self.number;
+  json["removed"] = known.is_removed;
+  for (const auto& [node, address] : known.addresses)
+    json["members"].push_back({{"id", node.value},
+                               {"address", text_of(address)},
+                               {"standing", standing_text(groups.front().members, node)}});
+  if (groups.size() == 1) {
+    json.update(group_json(groups.front()));
+  } else {
+    for (const GroupView& group : groups) json["groups"].push_back(group_json(group));
+  }
   return json.dump();
 }
 
 std::string folder_text(const FolderView& view) {
-  const auto& [identity, known, boot, last, member, members] = view;
-  const std::uint64_t first = boot.raft.base.index.value + 1;
-  ClusterTime time;
-  const machine::StateMachine state = replay(boot, time);
+  const auto& [identity, known, member, groups] = view;
   std::string text = fmt::format("node {} of cluster {}; its folder {} {}{}\n", identity.node.value,
                                  identity.cluster.value, known.self.number, stage_text(known.record.stage),
                                  known.is_removed ? ", and was removed from it" : "");
   if (const std::string name = cluster_name(known.record); !name.empty())
     text += fmt::format("cluster: {}\n", name);
   for (const auto& [node, address] : known.addresses)
-    text += fmt::format("member {} at {} {}\n", node.value, text_of(address), standing_text(members, node));
-  const NodeId vote = node_of(boot.raft.hard.voted_for);
-  text += fmt::format("term {}, {}\n", boot.raft.hard.term.value,
-                      vote == kNobody ? "no vote in it" : fmt::format("voted for node {}", vote.value));
-  text += last.index.value < first
-              ? fmt::format("log: empty behind entry {} of term {}\n", last.index.value, last.term.value)
-              : fmt::format("log: entries {} to {}, the last of term {}\n", first, last.index.value,
-                            last.term.value);
-  text += fmt::format("rows: as after entry {}\n", boot.raft.applied.value);
-  text += fmt::format(
-      "after the last entry: {} sequences, {} claims on locks, {} remembered requests, digest {}\n",
-      state.sequence_count(), state.locks().count(), state.remembered_count(), digest_text(state.digest()));
+    text += fmt::format("member {} at {} {}\n", node.value, text_of(address),
+                        standing_text(groups.front().members, node));
+  for (std::size_t id = 0; id < groups.size(); ++id)
+    text += (groups.size() > 1 ? fmt::format("group {}: ", id) : "") + group_text(groups[id]);
   return text + "sound: all of it was read and checked";
 }
 

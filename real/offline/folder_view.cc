@@ -43,22 +43,22 @@ std::expected<FolderView, Failure> look_into(const std::string& path) {
   if (!text) return std::unexpected(text.error());
   auto known = read_members_file(*text);
   if (!known) return no_data(fmt::format("{} is damaged. {}", folder->path_of("members"), kDamageAdvice));
-  auto boot = Store::look(*folder);
-  if (!boot) return std::unexpected(boot.error());
+  auto boots = Store::look(*folder, known->groups);
+  if (!boots) return std::unexpected(boots.error());
   const auto& founders = known->record.members;
   const bool is_founder = founders.empty() || std::ranges::find(founders, known->self) != founders.end();
+  const auto [node, number] = known->self;
   FolderView view{.identity = folder->identity(),
                   .known = *std::move(known),
-                  .boot = *std::move(boot),
-                  .last = {},
-                  .member = {},
-                  .members = {}};
-  view.last = view.boot.raft.log.empty()
-                  ? view.boot.raft.base
-                  : raft::LogPosition{view.boot.raft.log.back().term, view.boot.raft.log.back().index};
-  const auto [node, number] = view.known.self;
-  view.member = is_founder ? node : later_member(node, number);
-  view.members = newest_of(view.boot.raft, view.known.record);
+                  .member = is_founder ? node : later_member(node, number),
+                  .groups = {}};
+  for (node::Boot& boot : *boots) {
+    const raft::Boot& log = boot.raft;
+    const raft::LogPosition last =
+        log.log.empty() ? log.base : raft::LogPosition{log.log.back().term, log.log.back().index};
+    raft::Configuration members = newest_of(log, view.known.record);
+    view.groups.push_back({.boot = std::move(boot), .last = last, .members = std::move(members)});
+  }
   return view;
 }
 

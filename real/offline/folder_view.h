@@ -3,9 +3,10 @@
 
 #include <expected>
 #include <string>
+#include <vector>
 
 #include "core/machine/state_machine.h"
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 #include "core/raft/configuration.h"
 #include "core/raft/entry.h"
 #include "real/base/failure.h"
@@ -14,17 +15,22 @@
 
 namespace pawl::real {
 
-struct FolderView {
-  Identity identity;
-  KnownCluster known;
+struct GroupView {
   /// Its rows, and the log behind them.
   node::Boot boot;
   /// Where the log ends.
   raft::LogPosition last;
-  /// Which member of its cluster it is (core/base/member_id.h), and who the others are by the newest entry
-  /// that says so.
-  NodeId member;
+  /// By the newest entry that says so.
   raft::Configuration members;
+};
+
+struct FolderView {
+  Identity identity;
+  KnownCluster known;
+  /// Which member of its cluster it is (core/base/member_id.h).
+  NodeId member;
+  /// By their numbers.
+  std::vector<GroupView> groups;
 };
 
 /// Reads and checks everything. Errors: kExitData if it is no data folder or nothing began in it, kExitDisk

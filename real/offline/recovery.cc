@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -54,12 +55,17 @@ std::optional<Failure> find_stranger(const std::vector<Source>& sources) {
   const Source& one = sources.front();
   for (const Source& other : sources)
     if (other.view.identity.cluster != one.view.identity.cluster ||
-        other.view.known.record.members != one.view.known.record.members)
+        other.view.known.record.members != one.view.known.record.members ||
+        other.view.groups.size() != one.view.groups.size())
       return Failure{
           kExitData,
           fmt::format("{} and {} are of different clusters: give the folders of one; nothing was made",
                       one.path, other.path)};
   return std::nullopt;
+}
+
+Source& furthest_in(std::size_t group, std::vector<Source>& sources) {
+  return *std::ranges::max_element(sources, {}, [&](const Source& it) { return it.view.groups[group].last; });
 }
 
 /// The voters whose folders are not there, if those could have agreed to something that nobody here knows.
@@ -77,7 +83,7 @@ std::vector<std::uint64_t> missed(const std::vector<Source>& sources, const raft
   return missed;
 }
 
-std::string advice(const Source& best, const Recovery& recovery, const std::vector<std::uint64_t>& missed) {
+std::string advice(const Source& best, const Recovery& recovery, const std::set<std::uint64_t>& missed) {
   const std::string certainty =
       missed.empty()
           ? "Nothing that was acknowledged is missing: most of the old cluster's voters are here. That holds "
@@ -122,7 +128,7 @@ std::expected<std::string, Failure> recover(const Recovery& recovery) {
   auto sources = look_into_all(recovery.from);
   if (!sources) return std::unexpected(sources.error());
   if (const auto stranger = find_stranger(sources->sound)) return std::unexpected(*stranger);
-  Source& best = *std::ranges::max_element(sources->sound, {}, [](const Source& it) { return it.view.last; });
+  const Source& best = furthest_in(0, sources->sound);
 
   auto folder = Folder::open(recovery.into, best.view.identity);
   if (!folder) return std::unexpected(folder.error());
@@ -134,17 +140,31 @@ std::expected<std::string, Failure> recover(const Recovery& recovery) {
   alone.id = best.view.identity.node;
   alone.cluster = best.view.identity.cluster;
   alone.peer = best.view.known.addresses.at(alone.id);
+  alone.groups = best.view.groups.size();
   if (auto founded = Membership::open(*folder, alone); !founded) return std::unexpected(founded.error());
 
-  const std::vector<std::uint64_t> absent = missed(sources->sound, best.view.members);
-  ClusterTime time;
-  const machine::StateMachine machine = replay(std::move(best.view.boot), time);
-  if (auto filled = Store::fill(*folder, best.view.last, time, machine.rows()); !filled)
-    return std::unexpected(filled.error());
-  return fmt::format(
-      "{}{} holds {} sequences and {} remembered requests, as {} had them after entry {} of term {}.\n{}",
-      sources->left_out, recovery.into, machine.sequence_count(), machine.remembered_count(), best.path,
-      best.view.last.index.value, best.view.last.term.value, advice(best, recovery, absent));
+  std::set<std::uint64_t> absent;
+  std::vector<Store::State> states;
+  std::uint64_t sequences = 0;
+  std::uint64_t remembered = 0;
+  for (std::size_t id = 0; id < best.view.groups.size(); ++id) {
+    GroupView& group = furthest_in(id, sources->sound).view.groups[id];
+    for (const std::uint64_t node : missed(sources->sound, group.members)) absent.insert(node);
+    ClusterTime time;
+    const machine::StateMachine machine = replay(std::move(group.boot), time);
+    sequences += machine.sequence_count();
+    remembered += machine.remembered_count();
+    states.push_back({.last = group.last, .time = time, .rows = machine.rows()});
+  }
+  const raft::LogPosition last = states.front().last;
+  const std::string whence =
+      states.size() > 1
+          ? fmt::format("each of its {} groups from the folder that was furthest in it", states.size())
+          : fmt::format("as {} had them after entry {} of term {}", best.path, last.index.value,
+                        last.term.value);
+  if (auto filled = Store::fill(*folder, std::move(states)); !filled) return std::unexpected(filled.error());
+  return fmt::format("{}{} holds {} sequences and {} remembered requests, {}.\n{}", sources->left_out,
+                     recovery.into, sequences, remembered, whence, advice(best, recovery, absent));
 }
 
 }  // namespace pawl::real

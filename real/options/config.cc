@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/groups.h"
 #include "core/base/limits.h"
 #include "real/base/defaults.h"
 #include "real/options/config.pb.h"
@@ -171,6 +172,10 @@ std::expected<Config, std::string> assemble(const ConfigFile& given) {
   if (!join) return std::unexpected(join.error());
   config.join = *std::move(join);
   if (auto fits = check_join(given, config); !fits) return std::unexpected(fits.error());
+  if (given.has_groups()) config.groups = given.groups();
+  if (config.groups && (*config.groups < 1 || *config.groups > kGroupsMax))
+    return std::unexpected(
+        fmt::format("groups: at least 1 and at most {}, not {}", kGroupsMax, *config.groups));
   config.may_begin_alone = given.alone() || (!given.has_id() && is_loopback(config.peer));
 
   auto grpc = parse_edge("grpc", given.has_grpc() ? given.grpc() : kDefaultGrpcAddress);
@@ -269,6 +274,11 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
   app.add_option_function<std::uint64_t>(
       "--cluster", [&to](std::uint64_t it) { to.set_cluster(it); },
       "the cluster's number; no two clusters mix [1]");
+  app.add_option_function<std::uint64_t>(
+      "--groups", [&to](std::uint64_t it) { to.set_groups(it); },
+      "into how many groups a new cluster shares out its names, each with a log and a leader of its own; the "
+      "same "
+      "for all founders, and for ever. With several, the names of one transaction need one root [1]");
   for (const NumberOption& option : kNumberOptions) {
     const auto set = [&to, name = option.name](std::uint32_t it) {
       to.GetReflection()->SetUInt32(&to, field_of(name), it);

@@ -54,6 +54,14 @@ Failure other_members(const std::string& path, const KnownCluster& known, const 
                       path, whose(known), text_of(given))};
 }
 
+Failure other_groups(const std::string& path, const KnownCluster& known, std::uint64_t given) {
+  return {kExitData,
+          fmt::format(
+              "{} belongs to a cluster of {} groups, but --groups says {}: that is settled when a cluster "
+              "begins, so start it without --groups, or begin anew with new folders; nothing is lost",
+              path, known.groups, given)};
+}
+
 Failure no_joiner(const std::string& path, const KnownCluster& known) {
   return {kExitData,
           fmt::format("{} belongs to {}, so it cannot join another: start it without --join, or give the "
@@ -91,6 +99,11 @@ AddressBook book_of(const std::vector<raft::MemberAddress>& addresses) {
 std::expected<void, Failure> take_flags(const std::string& path, const Config& config, KnownCluster& known) {
   const bool settled = is_settled(known.record.stage);
   const bool is_alone = known.addresses.size() == 1;
+  if (config.groups && *config.groups != known.groups) {
+    if (known.record.stage != birth::Stage::New)
+      return std::unexpected(other_groups(path, known, *config.groups));
+    known.groups = *config.groups;
+  }
   if (!config.join.empty()) {
     const bool is_founder =
         known.record.stage != birth::Stage::New && known.record.stage != birth::Stage::Guest;
@@ -138,7 +151,8 @@ KnownCluster begin(const Config& config) {
       .given = config.members,
       .told = {},
       .join = config.join,
-      .named_at = {}};
+      .named_at = {},
+      .groups = config.groups.value_or(1)};
   if (known.addresses.empty()) known.addresses.emplace(config.id, config.peer);
   return known;
 }
@@ -168,6 +182,7 @@ std::expected<Membership, Failure> Membership::open(const Folder& folder, const 
   }
   birth::Birth birth(known.self, nodes_in(known.addresses), known.record);
   Membership membership(folder, std::move(birth), std::move(known));
+  membership.given_groups_ = config.groups;
   if (membership.is_removed()) return std::unexpected(Failure{kExitData, membership.removed_text()});
   // Who is alone is born at once.
   const auto settled = membership.settle();
@@ -195,9 +210,25 @@ raft::Configuration Membership::configuration() const {
   return configuration;
 }
 
-std::expected<bool, Failure> Membership::hear(const birth::Word& word) {
+std::expected<bool, Failure> Membership::hear(const birth::Word& word, std::uint64_t groups) {
+  // So all founders have the same number, which none of them changes once it has promised anything.
+  if (groups != known_.groups && !is_settled(record().stage) && !is_settled(word.record.stage)) {
+    other_groups_[word.from.node] = groups;
+    return false;
+  }
+  other_groups_.erase(word.from.node);
+  told_groups_[word.from.node] = groups;
   birth_.hear(word);
   return settle();
+}
+
+/// A folder that comes late has as many as those who tell it so.
+void Membership::learn_groups() {
+  for (const auto& [node, groups] : told_groups_) {
+    const birth::Word* word = birth_.heard_from(node);
+    if (word != nullptr && is_settled(word->record.stage) && word->record.members == record().members)
+      known_.groups = groups;
+  }
 }
 
 /// Nothing is said between the records of one turn, so the last one is enough.
@@ -208,12 +239,13 @@ std::expected<bool, Failure> Membership::settle() {
     auto next = birth_.next();
     if (!next) break;
     birth_.adopt(*std::move(next));
+    if (is_guest()) learn_groups();
     has_news = true;
   }
   if (has_news) {
     if (auto written = write(); !written) return std::unexpected(written.error());
   }
-  return has_news;
+  return check_groups(has_news);
 }
 
 std::expected<void, Failure> Membership::write() {
@@ -233,13 +265,14 @@ NodeId Membership::member_of(birth::Incarnation folder) const {
   return is_founder ? folder.node : later_member(folder.node, folder.number);
 }
 
-std::expected<bool, Failure> Membership::join(const birth::Record& record,
-                                              const raft::MembersSince& members) {
+std::expected<bool, Failure> Membership::join(const birth::Record& record, const raft::MembersSince& members,
+                                              std::uint64_t groups) {
   auto addresses = addresses_with_self(members);
   const bool has_begun = record.stage == birth::Stage::Open || record.stage == birth::Stage::Guest;
   if (!has_begun || !addresses) return false;
   known_.addresses = *std::move(addresses);
   known_.join.clear();
+  known_.groups = groups;
   birth_ = birth::Birth(known_.self, nodes_in(known_.addresses),
                         {.version = birth_.record().version + 1,
                          .stage = birth::Stage::Guest,
@@ -248,7 +281,13 @@ std::expected<bool, Failure> Membership::join(const birth::Record& record,
                          .members = record.members});
   settled_ = members;
   if (auto written = write(); !written) return std::unexpected(written.error());
-  return true;
+  return check_groups(true);
+}
+
+/// Now, while somebody looks, and not at a next start with the same command line.
+std::expected<bool, Failure> Membership::check_groups(bool result) const {
+  if (given_groups_.value_or(known_.groups) == known_.groups) return result;
+  return std::unexpected(other_groups(folder_->path(), known_, *given_groups_));
 }
 
 bool Membership::is_kin(const birth::Record& record) const {
@@ -354,6 +393,11 @@ std::string Membership::waiting_text() const {
   }
   std::vector<std::string> parts;
   for (const auto& [node, reason] : birth_.awaited()) {
+    if (const auto other = other_groups_.find(node); other != other_groups_.end()) {
+      parts.push_back(fmt::format("node {} (has --groups {}, and this one {})", node.value, other->second,
+                                  known_.groups));
+      continue;
+    }
     const char* why = reason == birth::Birth::Reason::Silent      ? "not heard yet"
                       : reason == birth::Birth::Reason::OtherList ? "was given other --members"
                                                                   : "not ready yet";

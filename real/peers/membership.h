@@ -41,8 +41,12 @@ class Membership {
   NodeId member_of(birth::Incarnation folder) const;
   NodeId own_member() const { return member_of(known_.self); }
 
-  /// What another member says, with what comes of it made durable. True if this node has news to tell.
-  std::expected<bool, Failure> hear(const birth::Word& word);
+  /// How many the cluster has; until it is born, how many this folder would found it with.
+  std::uint64_t groups() const { return known_.groups; }
+
+  /// What another member says, whose cluster has or is to have so many groups, with what comes of it made
+  /// durable. True if this node has news to tell.
+  std::expected<bool, Failure> hear(const birth::Word& word, std::uint64_t groups);
   birth::Word word_to(NodeId node) const { return birth_.word_to(node); }
 
   /// Whether there is a log to speak of: the cluster has begun.
@@ -55,7 +59,8 @@ class Membership {
   bool is_joining() const { return !known_.join.empty(); }
   const std::vector<Address>& doors() const { return known_.join; }
   /// A node of a cluster with this record answers who looks for one. False if that cluster has not begun.
-  std::expected<bool, Failure> join(const birth::Record& record, const raft::MembersSince& members);
+  std::expected<bool, Failure> join(const birth::Record& record, const raft::MembersSince& members,
+                                    std::uint64_t groups);
   /// Whether `record` is of this very cluster.
   bool is_kin(const birth::Record& record) const;
   /// Whether it is of another one for certain. Of a new folder neither is true.
@@ -89,6 +94,8 @@ class Membership {
       : folder_(&folder), birth_(std::move(birth)), known_(std::move(known)) {}
 
   std::expected<bool, Failure> settle();
+  void learn_groups();
+  std::expected<bool, Failure> check_groups(bool result) const;
   std::expected<void, Failure> adopt(KnownCluster next);
   std::optional<AddressBook> addresses_with_self(const raft::MembersSince& told) const;
   void look_for_removal(const raft::MembersSince& settled, KnownCluster& next) const;
@@ -97,6 +104,11 @@ class Membership {
   birth::Birth birth_;
   KnownCluster known_;
   raft::MembersSince settled_;
+  /// With the last word of each that the birth has heard, and of those with whom it cannot be.
+  std::map<NodeId, std::uint64_t> told_groups_;
+  std::map<NodeId, std::uint64_t> other_groups_;
+  /// By the command line.
+  std::optional<std::uint64_t> given_groups_;
 };
 
 }  // namespace pawl::real

@@ -164,6 +164,9 @@ void Peers::overtake_others(std::uint64_t reader) {
 std::expected<void, std::string> Peers::greeted(std::uint64_t reader, NodeId from, wire::Greeting greeting) {
   if (membership_.is_foreign(greeting.birth.record))
     return std::unexpected(meet_other_cluster(from, greeting));
+  if (membership_.is_kin(greeting.birth.record) && greeting.groups != membership_.groups())
+    return std::unexpected(
+        "it takes this cluster for one of other groups: is its version of pawld an earlier one?");
   if (take_greeting(reader, from, std::move(greeting))) return {};
   return std::unexpected(fmt::format(
       "it says to be node {}, which is no other member; a new one is started with --join", from.value));
@@ -214,7 +217,7 @@ bool Peers::take_greeting(std::uint64_t reader, NodeId from, wire::Greeting gree
         warn_of_twins(from, other.address, speaker.address);
   }
   client_addresses_[from] = {.grpc = greeting.grpc_address, .resp = greeting.resp_address};
-  const auto has_news = membership_.hear(greeting.birth);
+  const auto has_news = membership_.hear(greeting.birth, greeting.groups);
   if (!has_news) {
     failed_(has_news.error());
     return false;
@@ -222,7 +225,7 @@ bool Peers::take_greeting(std::uint64_t reader, NodeId from, wire::Greeting gree
   for (const auto& [member, link] : links_)
     if (*has_news || member == from) tell(member);
   if (!had_begun && membership_.has_begun())
-    host_.begin(membership_.own_member(), membership_.configuration());
+    host_.begin(membership_.own_member(), membership_.configuration(), membership_.groups());
   if (membership_.has_begun()) members_[from] = membership_.member_of(speaker.folder);
   const bool is_guest = greeting.birth.record.stage == birth::Stage::Guest && !greeting.was_member;
   speaker.newcomer = is_guest && membership_.is_kin(greeting.birth.record) ? members_[from] : kNobody;
@@ -239,7 +242,7 @@ bool Peers::find_cluster(NodeId from, wire::Greeting& greeting, const std::strin
     const auto place = it.node == from ? place_of(it.address, host) : std::unexpected(std::string());
     if (place) it.address = text_of(*place);
   }
-  const auto has_joined = membership_.join(greeting.birth.record, *greeting.members);
+  const auto has_joined = membership_.join(greeting.birth.record, *greeting.members, greeting.groups);
   if (!has_joined) failed_(has_joined.error());
   if (!has_joined || !*has_joined) return false;
   for (const auto& door : doors_) door->stop();
@@ -369,7 +372,8 @@ wire::Greeting Peers::greeting_now(NodeId member) const {
                           .was_member = membership_.was_member(),
                           .hears_receiver = member != kNobody && speaks(member),
                           .health = health_,
-                          .receiver = member};
+                          .receiver = member,
+                          .groups = membership_.groups()};
   if (membership_.has_begun()) greeting.members = membership_.told_to_others();
   return greeting;
 }
@@ -408,42 +412,6 @@ void Peers::ended(std::uint64_t reader, const std::string& remote, const std::st
   const std::string who = remote.substr(0, remote.rfind(':'));
   if (complaints_.size() >= kComplaintsMax || !complaints_.insert(who + why).second) return;
   log_.warn("closed the peer connection of {}: {} (said once)", remote, why);
-}
-
-Lineage Peers::lineage() const {
-  return {.cluster = cluster_name(membership_.record()),
-          .incarnation = membership_.own_folder().number,
-          .life = life_,
-          .waiting = logged_birth_};
-}
-
-NodeId Peers::member_now(NodeId node) const {
-  const auto found = members_.find(node);
-  return found == members_.end() ? node : found->second;
-}
-
-void Peers::send(NodeId to, std::vector<std::string> frames) {
-  const auto link = links_.find(node_of(to));
-  // What was meant for an earlier folder of the node is none of the later one's.
-  if (link != links_.end() && member_now(node_of(to)) == to) link->second->send(frames);
-}
-
-bool Peers::is_connected(NodeId member) const {
-  const auto link = links_.find(node_of(member));
-  return link != links_.end() && link->second->is_connected();
-}
-
-void Peers::hang_up(NodeId member, std::string_view what) {
-  std::vector<std::shared_ptr<PeerReader>> its;
-  for (const auto& [number, reader] : readers_)
-    if (reader.folder.node == node_of(member)) its.push_back(reader.connection);
-  refused_count_ += its.size();
-  for (const auto& connection : its) connection->end(fmt::format("it said what cannot be true: {}", what));
-}
-
-ClientAddresses Peers::client_addresses(NodeId member) const {
-  const auto found = client_addresses_.find(node_of(member));
-  return found == client_addresses_.end() ? ClientAddresses{} : found->second;
 }
 
 }  // namespace pawl::real

@@ -52,6 +52,8 @@ class Findings {
   [[gnu::cold]] void violated(std::string_view oracle, std::string detail);
   /// For a detail that quotes more than the failure is about.
   [[gnu::cold]] void violated(std::string_view oracle, std::string detail, std::string about);
+  /// Puts in front of what was found which part of the system it is about.
+  void say_where(const std::string& part) { violation_->detail.insert(0, part + ": "); }
   const std::optional<Violation>& violation() const { return violation_; }
   bool is_clean() const { return !violation_.has_value(); }
   /// The oracles that the system has beside everybody's; they live as long as the program.

@@ -2,12 +2,14 @@
 pawl_schema(pawl_scenario_proto sim/pawl/scenario.proto LIBS pawl_sim_proto)
 
 pawl_library(pawl_under_test
-  disk_image.cc log_files.cc node.cc phases.cc render.cc system.cc tell.cc wire/byte_forms.cc wire/lies.cc wire/round_trip.cc
+  disk_image.cc folder.cc group_steps.cc log_files.cc node.cc phases.cc render.cc system.cc system_oracles.cc tell.cc
+  wire/byte_forms.cc wire/lies.cc wire/round_trip.cc
   client/chronicle.cc client/listings.cc client/locks.cc client/malformed.cc client/scripts.cc
   client/session.cc client/strange_keys.cc client/transactions.cc
-  model/answered.cc model/locks.cc model/model.cc model/sequences.cc
+  model/answered.cc model/locks.cc model/model.cc model/roots.cc model/sequences.cc
   oracle/answers.cc oracle/attention.cc oracle/bounds.cc oracle/claims_kept.cc oracle/claims_told.cc oracle/guarded.cc oracle/judgement.cc oracle/live_history.cc oracle/lock_service.cc
   oracle/log_book.cc oracle/oracles.cc oracle/promises.cc oracle/quotas.cc oracle/rules.cc oracle/service.cc
+  oracle/farewell.cc oracle/repose.cc oracle/routing.cc oracle/vigil.cc
   scenario/draw.cc scenario/scenario.cc scenario/validate.cc
   LIBS pawl_sim pawl_sim_scenario pawl_node_marked pawl_client_marked pawl_wire_marked pawl_journal_marked pawl_scenario_proto)
 
@@ -20,9 +22,10 @@ endif()
 pawl_each_alone(pawl-sim)
 # What every step of a node passes through is one file to the compiler, which then can join it.
 set_source_files_properties(
-  disk_image.cc node.cc phases.cc system.cc oracle/answers.cc oracle/bounds.cc oracle/claims_kept.cc oracle/log_book.cc oracle/oracles.cc
+  disk_image.cc folder.cc group_steps.cc node.cc phases.cc system.cc system_oracles.cc
+  oracle/answers.cc oracle/bounds.cc oracle/claims_kept.cc oracle/log_book.cc oracle/oracles.cc
   oracle/promises.cc oracle/quotas.cc
   PROPERTIES UNITY_GROUP step)
-pawl_together(pawl_under_test "^client/" "^oracle/" "^scenario/" "^(wire/|log_files|render|tell|model/(answered|model))")
+pawl_together(pawl_under_test "^client/" "^oracle/" "^scenario/" "^(wire/|log_files|render|tell|model/(answered|model|roots))")
 set_target_properties(pawl_under_test PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 include(whole_program)

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/member_id.h"
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 #include "sim/pawl/beginning.h"
 #include "sim/pawl/log_files.h"
 

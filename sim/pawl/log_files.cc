@@ -73,7 +73,7 @@ void LogFiles::take_in_idle_groups(std::uint64_t count) {
 
 void LogFiles::carry_idle_groups() {
   for (const GroupId group : journal_.pinning(kSegmentsMax)) {
-    if (group == kOnlyGroup) continue;
+    if (group == kFirstGroup) continue;
     PAWL_SOMETIMES("disk.idle-group-is-carried-forward");
     PAWL_CHECK(journal_.carry(group, idle_.at(group).entries));
   }
@@ -191,7 +191,7 @@ journal::StoredLog LogFiles::recover() {
   found_last_ = found->last;
   journal_.seal();
   finish_batch();
-  auto own = found->logs.extract(kOnlyGroup);
+  auto own = found->logs.extract(kFirstGroup);
   PAWL_CHECK(found->logs == idle_);
   PAWL_SOMETIMES("disk.idle-group-outlives-its-first-segment",
                  !idle_.empty() && found->live.front().first > journal::BatchNumber{1});

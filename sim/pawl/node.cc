@@ -16,36 +16,12 @@ namespace {
 /// there.
 constexpr Duration kGreetingInterval = milliseconds(200);
 constexpr Duration kGreetingLasts = milliseconds(500);
-
-void hear(const node::Input& input, std::vector<Heard>& heard) {
-  using What = Heard::What;
-  if (const auto* gone = std::get_if<node::PeerGone>(&input)) heard.push_back({gone->peer, What::HangUp, {}});
-  const auto* from_peer = std::get_if<node::FromPeer>(&input);
-  if (from_peer == nullptr) return;
-  const auto what_asks = [](const raft::VoteRequest& it) {
-    return it.urgency == raft::Urgency::Patient ? What::Candidate : What::HandOver;
-  };
-  for (const node::PeerMessage& message : from_peer->messages) {
-    const auto* said = std::get_if<raft::Message>(&message);
-    if (said == nullptr) continue;
-    const What what = std::visit(Overloaded{[&](const raft::VoteRequest& it) { return what_asks(it); },
-                                            [](const raft::VoteReply&) { return What::Vote; },
-                                            [](const raft::AppendRequest&) { return What::Leader; },
-                                            [](const raft::AppendReply&) { return What::Answer; },
-                                            [](const raft::AppendRefusal&) { return What::Answer; },
-                                            [](const raft::SnapshotRequest&) { return What::Leader; },
-                                            [](const raft::SnapshotReply&) { return What::Answer; },
-                                            [](const raft::CampaignNow&) { return What::HandOver; }},
-                                 *said);
-    heard.push_back({from_peer->from, what, raft::term_of(*said)});
-  }
-}
+constexpr Duration kOperatorStays = seconds(1);
 
 }  // namespace
 
 Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices& choices) {
   std::vector<node::Input>& taken = taken_;
-  heard_.clear();
   for (Input<Pawl>& input : inputs) {
     if (auto* received = std::get_if<Received<Pawl>>(&input); lies_ppm_ != 0 && received != nullptr)
       hear_lies(*received, choices);
@@ -54,20 +30,19 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
     take(now.monotonic, std::move(input), taken);
   }
   if (now.monotonic < guests_until_) tell_of_guests(now.monotonic, taken);
-  for (const node::Input& input : taken) {
-    hear(input, heard_);
-    const auto* message = std::get_if<node::FromPeer>(&input);
-    if (bytes_ && message != nullptr) bytes_->received(*message);
-  }
-  if (steps_per_change_ != 0 && status_.raft.role == raft::Role::Leader) change_members(taken, choices);
-  node::Effects did = node_.step(now, std::move(taken), choices.of_group(kOnlyGroup));
+  if (bytes_ || node_.group_count() > 1)
+    for (const node::Input& input : taken) note(now.monotonic, input);
+  if (steps_per_change_ != 0 && first().is_leader()) change_members(now.monotonic, taken, choices);
+  steps_.begin();
+  node::NodeEffects did = node_.step(now, std::move(taken), choices, &steps_);
+  steps_.end(node_, std::move(did.events));
   if (bytes_) bytes_->leave(did);
-  if (did.persist && did.persist->log.reset_to)
-    rows_under_way_.emplace_back(did.persist->seq, did.persist->log.reset_to->index);
-  if (did.persist && did.persist->rows)
-    rows_under_way_.emplace_back(did.persist->seq, did.persist->rows->applied);
-  status_ = node_.status();
-  events_ = std::move(did.events);
+  for (const node::Persist& part : did.write.parts) {
+    if (part.log.reset_to)
+      rows_under_way_.emplace_back(part.seq, node::RowsPersisted{part.log.reset_to->index, part.group});
+    if (part.rows)
+      rows_under_way_.emplace_back(part.seq, node::RowsPersisted{part.rows->applied, part.group});
+  }
   Effects<Pawl> effects = effects_of(std::move(did));
   greet(now, effects);
   return effects;
@@ -99,6 +74,19 @@ void PawlNode::take(Instant now, Input<Pawl>&& input, std::vector<node::Input>& 
              input);
 }
 
+void PawlNode::note(Instant now, const node::Input& input) {
+  if (std::holds_alternative<node::FromClient>(input)) operator_until_ = now + kOperatorStays;
+  const auto* message = std::get_if<node::FromPeer>(&input);
+  if (message == nullptr) return;
+  if (bytes_) bytes_->received(*message);
+  for (const node::PeerMessage& part : message->messages) {
+    const auto* pulse = std::get_if<node::Pulse>(&part);
+    if (pulse == nullptr) continue;
+    std::erase_if(pulses_, [&](const PulseHeard& it) { return it.from == message->from; });
+    pulses_.push_back({.from = message->from, .life = pulse->life, .at = now});
+  }
+}
+
 void PawlNode::tell_of_guests(Instant now, std::vector<node::Input>& inputs) const {
   for (const auto& [host, peer] : peers_)
     if (peer.greeted_at && now < *peer.greeted_at + kGreetingLasts)
@@ -108,7 +96,12 @@ void PawlNode::tell_of_guests(Instant now, std::vector<node::Input>& inputs) con
 /// As a real host does with a view that nobody has used for a minute.
 void PawlNode::lose_view(node::RowsRead& read, Choices& choices) const {
   if (read.part == 0 || !choices.chance("view.lost", lost_view_ppm_)) return;
-  read = {.reader = read.reader, .part = read.part, .applied = {}, .applied_time = {}, .rows = {}};
+  read = {.reader = read.reader,
+          .part = read.part,
+          .applied = {},
+          .applied_time = {},
+          .rows = {},
+          .group = read.group};
 }
 
 /// Node 1 has a bug, or a folder that is not its own. Nobody may end because of it.
@@ -129,7 +122,7 @@ void PawlNode::take(Instant now, Received<Pawl>&& received, std::vector<node::In
     peer.greeted_at = now;
     guests_until_ = now + kGreetingLasts;
   }
-  const bool is_for_me = message.to == node_.raft().options().self;
+  const bool is_for_me = message.to == first().options().self;
   PAWL_SOMETIMES("wire.message-is-for-a-lost-folder", !is_for_me && !message.is_guest);
   if (!is_for_me || message.parts.empty()) return;
   node::FromPeer input{message.from, std::move(message.parts)};
@@ -138,18 +131,18 @@ void PawlNode::take(Instant now, Received<Pawl>&& received, std::vector<node::In
   if (message.life >= peer.asked_in) taken.emplace_back(std::move(input));
 }
 
-Effects<Pawl> PawlNode::effects_of(node::Effects&& did) const {
+Effects<Pawl> PawlNode::effects_of(node::NodeEffects&& did) const {
   Effects<Pawl> effects;
-  if (did.persist) {
-    const std::uint64_t number = did.persist->seq.value;
-    const bool is_urgent = did.persist->must_sync;
-    effects.write.emplace(number, is_urgent, std::move(*did.persist));
+  if (!did.write.parts.empty()) {
+    const std::uint64_t number = did.write.seq.value;
+    const bool is_urgent = did.write.must_sync;
+    effects.write.emplace(number, is_urgent, std::move(did.write));
   }
   effects.send.reserve(did.send.size());
   for (node::Envelope& it : did.send)
     effects.send.push_back(
         {host_of(it.to),
-         {.from = node_.raft().options().self, .to = it.to, .life = life_, .parts = std::move(it.messages)}});
+         {.from = first().options().self, .to = it.to, .life = life_, .parts = std::move(it.messages)}});
   effects.answer.reserve(did.reply.size());
   for (const node::ReadRows& it : did.read) effects.lookup.push_back({it.part, it});
   for (node::ClientReply& it : did.reply) {
@@ -164,7 +157,7 @@ Effects<Pawl> PawlNode::effects_of(node::Effects&& did) const {
 /// A node with an empty folder tells all others that it is there, whenever a connection begins. Here
 /// connections come and go all the time, until it belongs to the cluster.
 void PawlNode::greet(Now now, Effects<Pawl>& effects) {
-  const raft::Raft& raft = node_.raft();
+  const raft::Raft& raft = first();
   const NodeId self = raft.options().self;
   if (pawl::node_of(self) == self || raft.settled_members().members.is_member(self)) return;
   if (now.monotonic >= greet_at_) {
@@ -178,10 +171,11 @@ void PawlNode::greet(Now now, Effects<Pawl>& effects) {
 }
 
 /// What an operator may want of a leader at any time.
-void PawlNode::change_members(std::vector<node::Input>& inputs, Choices& choices) const {
+void PawlNode::change_members(Instant at, std::vector<node::Input>& inputs, Choices& choices) const {
   take_in_guests(inputs);
+  if (node_.group_count() > 1 && at >= operator_until_) return;
   if (choices.choose("members.change", steps_per_change_) != 1) return;
-  const raft::Configuration& now = node_.raft().members();
+  const raft::Configuration& now = first().members();
   const std::vector<NodeId> members = now.members();
   const NodeId one = members[choices.choose("members.one", members.size())];
   switch (choices.choose("members.order", 3)) {
@@ -189,7 +183,7 @@ void PawlNode::change_members(std::vector<node::Input>& inputs, Choices& choices
     case 2: {
       const auto verb = static_cast<node::MemberVerb>(choices.choose("members.verb", 5));
       // One more than there are: people mistake numbers.
-      const NodeId node{1 + choices.choose("members.node", node_.raft().options().members.voters.size() + 1)};
+      const NodeId node{1 + choices.choose("members.node", first().options().members.voters.size() + 1)};
       // A node that is removed while it still has its folder would stay away for ever.
       const bool removes = verb == node::MemberVerb::Remove || verb == node::MemberVerb::Replace;
       // And one that nobody has started would never come.
@@ -209,7 +203,7 @@ void PawlNode::change_members(std::vector<node::Input>& inputs, Choices& choices
 }
 
 void PawlNode::order(const node::MemberOrder& wanted, std::vector<node::Input>& inputs) const {
-  const raft::Configuration& now = node_.raft().members();
+  const raft::Configuration& now = first().members();
   if (now.is_joint()) return;
   if (auto target = node::members_after(now, wanted, nodes_max_))
     inputs.emplace_back(node::ChangeMembers{*target});
@@ -217,7 +211,7 @@ void PawlNode::order(const node::MemberOrder& wanted, std::vector<node::Input>& 
 
 /// Nodes that were removed while they had no folder wait until somebody adds them.
 void PawlNode::take_in_guests(std::vector<node::Input>& inputs) const {
-  const std::vector<NodeId> nodes = node::nodes_of(node_.raft().members());
+  const std::vector<NodeId> nodes = node::nodes_of(first().members());
   for (const auto& [host, peer] : peers_)
     if (peer.member != node_of(host) && !std::ranges::binary_search(nodes, node_of(host)))
       return order(
@@ -228,7 +222,7 @@ void PawlNode::take_in_guests(std::vector<node::Input>& inputs) const {
 /// Whether the member that the node is has lost its folder, as far as this one has heard.
 bool PawlNode::is_lost(NodeId node) const {
   const auto peer = peers_.find(host_of(node));
-  return peer != peers_.end() && !node_.raft().members().is_member(peer->second.member);
+  return peer != peers_.end() && !first().members().is_member(peer->second.member);
 }
 
 /// Some voters are to be learners from now on; at least one votes on.
@@ -246,7 +240,7 @@ void PawlNode::demote(const raft::Configuration& now, std::vector<node::Input>& 
 /// The disk holds rows durably some writes after those that they came with.
 void PawlNode::tell_of_rows(std::uint64_t durable, std::vector<node::Input>& inputs) {
   while (!rows_under_way_.empty() && rows_under_way_.front().first.plus(kRowsLag).value <= durable) {
-    inputs.emplace_back(node::RowsPersisted{rows_under_way_.front().second});
+    inputs.emplace_back(rows_under_way_.front().second);
     rows_under_way_.pop_front();
   }
 }

@@ -7,12 +7,14 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
 #include "core/base/member_id.h"
 #include "core/node/member_order.h"
 #include "core/node/node.h"
+#include "sim/pawl/group_steps.h"
 #include "sim/pawl/oracle/step_seen.h"
 #include "sim/pawl/plan.h"
 #include "sim/pawl/wire/byte_forms.h"
@@ -57,28 +59,32 @@ class PawlNode {
         demotes_(plan.demotes),
         lies_ppm_(plan.lies_ppm),
         lost_view_ppm_(plan.lost_view_ppm),
-        status_(node_.status()) {}
+        steps_(node_) {}
 
   Effects<Pawl> step(Now now, std::vector<Input<Pawl>>&& inputs, Choices& choices);
 
   const node::Node& node() const { return node_; }
-  const node::Status& status() const { return status_; }
-  const std::vector<node::Event>& events() const { return events_; }
-  /// What other nodes said of who leads, as it came in.
-  const std::vector<Heard>& heard() const { return heard_; }
+  /// By group.
+  std::span<const GroupStep> groups() const { return steps_.all(); }
+  /// Of group 0.
+  const node::Status& status() const { return groups().front().status; }
+  /// The newest one of each member.
+  std::span<const PulseHeard> pulses() const { return pulses_; }
   /// What it was last told that its disk has left.
   std::uint64_t room_bytes() const { return room_bytes_; }
 
  private:
   void take(Instant now, Input<Pawl>&& input, std::vector<node::Input>& taken);
   void take(Instant now, Received<Pawl>&& received, std::vector<node::Input>& taken);
-  Effects<Pawl> effects_of(node::Effects&& did) const;
+  void note(Instant now, const node::Input& input);
+  Effects<Pawl> effects_of(node::NodeEffects&& did) const;
+  const raft::Raft& first() const { return node_.group(kFirstGroup).raft(); }
   void greet(Now now, Effects<Pawl>& effects);
   void hear_lies(Received<Pawl>& received, Choices& choices) const;
   void lose_view(node::RowsRead& read, Choices& choices) const;
   void tell_of_guests(Instant now, std::vector<node::Input>& inputs) const;
   void tell_of_rows(std::uint64_t durable, std::vector<node::Input>& inputs);
-  void change_members(std::vector<node::Input>& inputs, Choices& choices) const;
+  void change_members(Instant at, std::vector<node::Input>& inputs, Choices& choices) const;
   static void demote(const raft::Configuration& now, std::vector<node::Input>& inputs, Choices& choices);
   void order(const node::MemberOrder& wanted, std::vector<node::Input>& inputs) const;
   void take_in_guests(std::vector<node::Input>& inputs) const;
@@ -103,11 +109,12 @@ class PawlNode {
   std::uint64_t lies_ppm_ = 0;
   std::uint64_t lost_view_ppm_ = 0;
   std::uint64_t room_bytes_ = UINT64_MAX;
-  node::Status status_;
-  std::vector<node::Event> events_;
+  GroupSteps steps_;
   /// Rows that are not durable yet, by the write that they came with.
-  std::deque<std::pair<PersistSeq, LogIndex>> rows_under_way_;
-  std::vector<Heard> heard_;
+  std::deque<std::pair<PersistSeq, node::RowsPersisted>> rows_under_way_;
+  std::vector<PulseHeard> pulses_;
+  /// Where there are several groups the operator goes home soon after the clients, and lets them rest.
+  Instant operator_until_;
   /// Empty between two steps; kept for its memory.
   std::vector<node::Input> taken_;
   std::map<HostId, Peer> peers_;

@@ -34,7 +34,7 @@ void Phases::died(NodeId node) {
   tell();
 }
 
-void Phases::stepped(NodeId node, const node::Node& machine, const raft::Status& status,
+void Phases::stepped(NodeId node, const node::Group& machine, const raft::Status& status,
                      const node::Persist* persist) {
   const raft::Raft& raft = machine.raft();
   if (persist != nullptr && persist->log.compact_to) compacting_[node.value] = persist->seq;

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 
 namespace pawl::sim {
 
@@ -34,7 +34,7 @@ class Phases {
   void started(NodeId node, std::uint64_t life);
   void died(NodeId node);
   /// After every step, before its effects are performed.
-  void stepped(NodeId node, const node::Node& machine, const raft::Status& status,
+  void stepped(NodeId node, const node::Group& machine, const raft::Status& status,
                const node::Persist* persist);
   void became_durable(NodeId node, PersistSeq seq);
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 #include "sim/pawl/beginning.h"
 #include "sim/scenario/plan.h"
 
@@ -41,6 +41,9 @@ constexpr bool is_for_the_model(Script script) {
 /// The name of a group's sequence.
 std::string sequence_name(std::uint32_t group, std::uint64_t number);
 
+/// One name of each group of the cluster, for who asks after the faults.
+std::vector<std::string> probe_names(std::uint64_t groups);
+
 struct ClientPlan : ClientPlanBase {
   Script script = Script::Next;
   std::uint32_t sequences = 1;
@@ -72,9 +75,11 @@ struct Plan : RunPlan {
   /// Everything that nodes say and write goes through its bytes, as in a real host, which remembers so many
   /// bytes of entries.
   bool goes_through_bytes = false;
+  /// The journal of several groups is not simulated: their logs lie on the disks as values.
+  bool has_logs_of_bytes() const { return goes_through_bytes && options.groups == 1; }
   std::uint64_t cached_bytes_max = 1U << 20U;
   std::uint64_t frame_bytes_max = kFrameBytesMax;
-  /// Only then: so many further groups rest in the journal of each first folder.
+  /// Only where logs are bytes: so many further groups rest in the journal of each first folder.
   std::uint64_t idle_groups = 0;
   /// Operators' orders for more are refused.
   std::uint64_t nodes_max = kNodesMax;

@@ -130,6 +130,22 @@ std::string raft_message_text(const raft::Message& message) {
 
 }  // namespace
 
+std::string label_of(GroupId group) {
+  return group == kFirstGroup ? std::string() : fmt::format("group {}: ", group.value);
+}
+
+std::vector<std::string> to_lines(const std::vector<node::PeerMessage>& messages) {
+  std::vector<std::string> lines;
+  GroupId group;
+  for (const node::PeerMessage& message : messages) {
+    if (const auto* about = std::get_if<node::About>(&message))
+      group = about->group;
+    else
+      lines.push_back(label_of(group) + to_text(message));
+  }
+  return lines;
+}
+
 std::string to_text(const node::Event& event) {
   return std::visit(
       Overloaded{[](const raft::Event& e) { return raft_event_text(e); },
@@ -149,25 +165,28 @@ std::string to_text(const node::Event& event) {
 }
 
 std::string to_text(const node::PeerMessage& message) {
-  return std::visit(Overloaded{[](const raft::Message& m) { return raft_message_text(m); },
-                               [](const node::ForwardedRequest& m) {
-                                 return fmt::format("forwards #{}: {}", m.id, to_text(m.content));
-                               },
-                               [](const node::ForwardedOutcome& m) {
-                                 return fmt::format("answers #{}: {}", m.id, to_text(m.outcome));
-                               },
-                               [](const node::StateDigest& m) {
-                                 return fmt::format("holds {:08x} at {}", m.digest.low >> 32U, m.index.value);
-                               },
-                               [](node::ClockReading m) {
-                                 return fmt::format("its clock says {} ms", m.wall.ns / 1'000'000);
-                               },
-                               [](const node::HowFar& m) {
-                                 return m.reached ? fmt::format("is in term {}, its log ends at {}",
-                                                                m.reached->term.value, place(m.reached->last))
-                                                  : std::string("asks how far the other one is");
-                               }},
-                    message);
+  return std::visit(
+      Overloaded{
+          [](const raft::Message& m) { return raft_message_text(m); },
+          [](const node::ForwardedRequest& m) {
+            return fmt::format("forwards #{}: {}", m.id, to_text(m.content));
+          },
+          [](const node::ForwardedOutcome& m) {
+            return fmt::format("answers #{}: {}", m.id, to_text(m.outcome));
+          },
+          [](const node::StateDigest& m) {
+            return fmt::format("holds {:08x} at {}", m.digest.low >> 32U, m.index.value);
+          },
+          [](node::ClockReading m) { return fmt::format("its clock says {} ms", m.wall.ns / 1'000'000); },
+          [](const node::Rest& m) { return fmt::format("term {} rests at {}", m.term.value, m.last.value); },
+          [](node::Pulse m) { return std::string(m.can_lead ? "pulse" : "pulse, cannot lead"); },
+          [](node::About m) { return fmt::format("about group {}", m.group.value); },
+          [](const node::HowFar& m) {
+            return m.reached ? fmt::format("is in term {}, its log ends at {}", m.reached->term.value,
+                                           place(m.reached->last))
+                             : std::string("asks how far the other one is");
+          }},
+      message);
 }
 
 std::string to_text(const node::Persist& persist) {

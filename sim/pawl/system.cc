@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 
 #include "core/base/limits.h"
 #include "core/base/marks.h"
@@ -12,6 +13,7 @@
 #include "core/wire/frame.h"
 #include "sim/pawl/client/scripts.h"
 #include "sim/pawl/client/session.h"
+#include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/judgement.h"
 #include "sim/pawl/oracle/service.h"
 #include "sim/pawl/render.h"
@@ -47,19 +49,22 @@ bool acknowledges(const PawlNode&, const Effects<Pawl>& effects) {
 }
 
 bool writes_hard_state(const PawlNode&, const Effects<Pawl>& effects) {
-  return effects.write && effects.write->content.log.hard.has_value();
+  const auto has_it = [](const node::Persist& part) { return part.log.hard.has_value(); };
+  return effects.write && std::ranges::any_of(effects.write->content.parts, has_it);
 }
 
 bool writes_entries(const PawlNode&, const Effects<Pawl>& effects) {
-  return effects.write && !effects.write->content.log.append.empty();
+  const auto has_some = [](const node::Persist& part) { return !part.log.append.empty(); };
+  return effects.write && std::ranges::any_of(effects.write->content.parts, has_some);
 }
 
 bool is_elected(const PawlNode& node, const Effects<Pawl>&) {
-  for (const node::Event& event : node.events()) {
-    const auto* raft_event = std::get_if<raft::Event>(&event);
-    const auto* changed = raft_event == nullptr ? nullptr : std::get_if<raft::RoleChanged>(raft_event);
-    if (changed != nullptr && changed->to == raft::Role::Leader) return true;
-  }
+  for (const GroupStep& group : node.groups())
+    for (const node::Event& event : group.events) {
+      const auto* raft_event = std::get_if<raft::Event>(&event);
+      const auto* changed = raft_event == nullptr ? nullptr : std::get_if<raft::RoleChanged>(raft_event);
+      if (changed != nullptr && changed->to == raft::Role::Leader) return true;
+    }
   return false;
 }
 
@@ -104,6 +109,14 @@ void add(const node::HowFar& word, Hasher& hasher) {
   if (word.reached) hasher.add(word.reached->term.value).add(word.reached->last.index.value);
 }
 
+void add(const node::Rest& rest, Hasher& hasher) { hasher.add(rest.term.value).add(rest.last.value); }
+
+void add(const node::Pulse& pulse, Hasher& hasher) {
+  hasher.add(pulse.life).add(std::uint64_t{pulse.can_lead});
+}
+
+void add(const node::About& about, Hasher& hasher) { hasher.add(about.group.value); }
+
 bool answers_clients(const PawlNode&, const Effects<Pawl>& effects) { return !effects.answer.empty(); }
 
 /// Whether the aim fits. It was taken only if it also passes over steps that it does not fit.
@@ -115,89 +128,82 @@ bool aim(const PawlNode& node, const Effects<Pawl>& effects) {
   return fits;
 }
 
-/// A calendar that is wrong strikes whoever reads it: a leader stamps its entries with it.
-void mark_stamp(const StepSeen<Pawl>& step) {
-  if (!step.effects.write || !Pawl::standing(step.node).leads) return;
-  const std::vector<raft::Entry>& entries = step.effects.write->content.log.append;
-  PAWL_STRIKES("fault.jump-of-the-calendar-is-stamped-on-an-entry",
-               !entries.empty() && entries.back().command != nullptr &&
-                   entries.back().command->wall == step.shown.wall &&
-                   step.shown.wall != step.undisturbed.wall);
+Digest both(const Digest& one, const Digest& other) {
+  return Hasher{}.add(one.high).add(one.low).add(other.high).add(other.low).finish();
+}
+
+/// Of all groups; of one alone it is its own.
+template <class Item, class Of>
+Digest digest_of_all(std::span<const Item> groups, const Of& of) {
+  Digest all = of(groups.front());
+  for (const Item& group : groups.subspan(1)) all = both(all, of(group));
+  return all;
+}
+
+Digest what_it_holds(const GroupStep& group) {
+  const node::Status& status = group.status;
+  return Hasher{}.add(status.applied.value).add(status.digest.high).add(status.digest.low).finish();
+}
+
+Digest where_it_stands(const GroupStep& group) {
+  const node::Status& status = group.status;
+  return status.digest.plus({status.raft.term.value << 8U | static_cast<std::uint64_t>(status.raft.role),
+                             mix(status.raft.last.value) + status.raft.commit.value});
+}
+
+Digest what_lies_there(const DiskImage& image) {
+  // What is older was looked at when it was new.
+  constexpr std::size_t kNewEntries = 64;
+  Hasher hasher;
+  hasher.add(image.hard().term.value).add(image.hard().voted_for.value);
+  hasher.add(image.base().term.value).add(image.base().index.value).add(image.applied().value);
+  const std::deque<raft::Entry>& log = image.log();
+  hasher.add(std::uint64_t{log.size()});
+  for (std::size_t place = log.size() - std::min(log.size(), kNewEntries); place < log.size(); ++place) {
+    hasher.add(log[place].term.value).add(log[place].index.value);
+    if (log[place].command != nullptr) add(*log[place].command, hasher);
+  }
+  return hasher.finish();
+}
+
+/// Each folder has a vote by a configuration that is committed: then most of the others have all that is.
+bool group_bears_a_loss(GroupId group, const raft::Raft& raft, std::span<const Folder* const> folders) {
+  const raft::Configuration& members = raft.members();
+  if (members.is_joint() || members.voters.size() < 3) return false;
+  if (raft.members_since() > raft.status().commit) return false;
+  for (std::uint64_t node = 1; node <= folders.size(); ++node) {
+    const DiskImage& folder = folders[node - 1]->of(group);
+    if (folder.is_old() || !members.is_voter(folder.member_of(NodeId{node}))) return false;
+    // A leader of yesterday may be the only one who thinks so.
+    if (folder.members().value_or(raft.options().members) != members) return false;
+  }
+  return true;
+}
+
+DiskImage::Form form_of_logs(const Plan& plan) {
+  return plan.has_logs_of_bytes() ? DiskImage::Form::Bytes : DiskImage::Form::Values;
 }
 
 }  // namespace
 
-PawlOracles::PawlOracles(const Plan& plan, Findings& findings)
-    : oracles_(plan.hosts, plan.options, plan.beginning, findings, kOnlyGroup),
-      folders_(plan.hosts, &empty_),
-      phases_(plan.hosts) {}
-
-void PawlOracles::booted(HostId host, std::uint64_t life, const PawlNode& node, const DiskImage& folder) {
-  folders_[host.value - 1] = &folder;
-  oracles_.booted(node_of(host), life, node.node(), folder);
-  phases_.started(node_of(host), life);
+Beginning beginning_of(GroupId group, const Plan& plan) {
+  Beginning beginning = plan.beginning;
+  std::erase_if(beginning.sequences, [&](const machine::Sequence& it) {
+    return model::group_of_name(it.name, plan.options.groups) != group;
+  });
+  return beginning;
 }
 
-void PawlOracles::stepped(const StepSeen<Pawl>& step) {
-  const node::Persist* persist = step.effects.write ? &step.effects.write->content : nullptr;
-  if (persist != nullptr && persist->log.compact_to) ++compactions_;
-  if (persist != nullptr && persist->log.reset_to) ++snapshots_;
-  if (persist != nullptr && step.node.status().raft.role == raft::Role::Leader)
-    for (const raft::Entry& entry : persist->log.append) changes_ += entry.members != nullptr ? 1U : 0U;
-  replies_.clear();
-  for (const Answer<Pawl>& answer : step.effects.answer) replies_.push_back(&answer.reply);
-  oracles_.stepped({.node = node_of(step.host),
-                    .life = step.life,
-                    .now = step.shown.monotonic,
-                    .heard = step.node.heard(),
-                    .machine = step.node.node(),
-                    .status = step.node.status(),
-                    .persist = persist,
-                    .events = step.node.events(),
-                    .replies = replies_,
-                    .wake_at = step.effects.wake_at,
-                    .room_bytes = step.node.room_bytes()},
-                   folders_);
-  phases_.stepped(node_of(step.host), step.node.node(), step.node.status().raft, persist);
-  mark_stamp(step);
+Folder Pawl::first_folder(const Plan& plan) {
+  std::vector<DiskImage> groups;
+  for (GroupId group; group.value < plan.options.groups; group = group.next())
+    groups.emplace_back(beginning_of(group, plan), form_of_logs(plan));
+  if (plan.idle_groups > 0) groups.front().take_in_idle_groups(plan.idle_groups);
+  return Folder(std::move(groups));
 }
 
-void PawlOracles::leaving(HostId host, const Send<Pawl>& sent, const DiskImage& folder) {
-  oracles_.leaving(node_of(host), sent.message.to, sent.message.parts, folder);
-}
-
-void PawlOracles::became_durable(HostId host, std::uint64_t number) {
-  phases_.became_durable(node_of(host), PersistSeq{number});
-}
-
-void PawlOracles::died(HostId host) { phases_.died(node_of(host)); }
-
-void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked) {
-  oracles_.asked(node_of(host), {ClientRef{request.value}, asked.content, asked.when_not_leader});
-}
-
-/// A code that no node ever gives to a client is judged by no oracle. Without a default, so that none is left
-/// out.
-void PawlOracles::answered(HostId, const Answer<Pawl>& answer) {
-  if (answer.reply.outcome) return;
-  switch (answer.reply.outcome.error().code) {
-    case ErrorCode::InvalidArgument: PAWL_SOMETIMES("answer.invalid-argument"); break;
-    case ErrorCode::NotFound: PAWL_SOMETIMES("answer.not-found"); break;
-    case ErrorCode::AlreadyExists: PAWL_SOMETIMES("answer.already-exists"); break;
-    case ErrorCode::Exhausted: PAWL_SOMETIMES("answer.exhausted"); break;
-    case ErrorCode::KeyReused: PAWL_SOMETIMES("answer.key-reused"); break;
-    case ErrorCode::KeyExpired: PAWL_SOMETIMES("answer.key-expired"); break;
-    case ErrorCode::KeyFromFuture: PAWL_SOMETIMES("answer.key-from-future"); break;
-    case ErrorCode::KeysFull: PAWL_SOMETIMES("answer.keys-full"); break;
-    case ErrorCode::NotLeader: PAWL_SOMETIMES("answer.not-leader"); break;
-    case ErrorCode::Overloaded: PAWL_SOMETIMES("answer.overloaded"); break;
-    case ErrorCode::ShuttingDown: PAWL_SOMETIMES("answer.shutting-down"); break;
-    case ErrorCode::LeadershipLost: PAWL_SOMETIMES("answer.leadership-lost"); break;
-    case ErrorCode::TimedOut: PAWL_SOMETIMES("answer.timed-out"); break;
-    case ErrorCode::Conflict: PAWL_SOMETIMES("answer.conflict"); break;
-    case ErrorCode::LockHeld: PAWL_SOMETIMES("answer.lock-held"); break;
-    case ErrorCode::Fenced: PAWL_SOMETIMES("answer.fenced"); break;
-  }
+Folder Pawl::empty_folder(const Plan& plan, HostId, std::uint64_t life) {
+  return Folder(std::vector(plan.options.groups, DiskImage(Beginning{}, form_of_logs(plan), 2 * life)));
 }
 
 PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
@@ -216,18 +222,9 @@ PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
                   boot.plan);
 }
 
-/// Each folder has a vote by a configuration that is committed: then most of the others have all that is.
-bool Pawl::bears_a_loss(const PawlNode& leader, std::span<const DiskImage* const> folders) {
-  const raft::Raft& raft = leader.node().raft();
-  const raft::Configuration& members = raft.members();
-  if (members.is_joint() || members.voters.size() < 3) return false;
-  if (raft.members_since() > leader.status().raft.commit) return false;
-  for (std::uint64_t node = 1; node <= folders.size(); ++node) {
-    const DiskImage& folder = *folders[node - 1];
-    if (folder.is_old() || !members.is_voter(folder.member_of(NodeId{node}))) return false;
-    // A leader of yesterday may be the only one who thinks so.
-    if (folder.members().value_or(raft.options().members) != members) return false;
-  }
+bool Pawl::bears_a_loss(const PawlNode& leader, std::span<const Folder* const> folders) {
+  for (GroupId group; group.value < leader.node().group_count(); group = group.next())
+    if (!group_bears_a_loss(group, leader.node().group(group).raft(), folders)) return false;
   return true;
 }
 
@@ -237,16 +234,14 @@ Standing Pawl::standing(const PawlNode& node) {
 }
 
 std::optional<Digest> Pawl::settled(const PawlNode& node) {
-  const node::Status& status = node.status();
-  if (status.raft.role == raft::Role::Leader && status.applied != status.raft.last) return std::nullopt;
-  return Hasher{}.add(status.applied.value).add(status.digest.high).add(status.digest.low).finish();
+  for (const GroupStep& group : node.groups()) {
+    const node::Status& status = group.status;
+    if (status.raft.role == raft::Role::Leader && status.applied != status.raft.last) return std::nullopt;
+  }
+  return digest_of_all(node.groups(), what_it_holds);
 }
 
-Digest Pawl::fingerprint(const PawlNode& node) {
-  const node::Status& status = node.status();
-  return status.digest.plus({status.raft.term.value << 8U | static_cast<std::uint64_t>(status.raft.role),
-                             mix(status.raft.last.value) + status.raft.commit.value});
-}
+Digest Pawl::fingerprint(const PawlNode& node) { return digest_of_all(node.groups(), where_it_stands); }
 
 Digest Pawl::fingerprint(const Message& message) {
   Hasher hasher;
@@ -258,20 +253,7 @@ Digest Pawl::fingerprint(const Message& message) {
   return hasher.finish();
 }
 
-Digest Pawl::fingerprint(const DiskImage& folder) {
-  // What is older was looked at when it was new.
-  constexpr std::size_t kNewEntries = 64;
-  Hasher hasher;
-  hasher.add(folder.hard().term.value).add(folder.hard().voted_for.value);
-  hasher.add(folder.base().term.value).add(folder.base().index.value).add(folder.applied().value);
-  const std::deque<raft::Entry>& log = folder.log();
-  hasher.add(std::uint64_t{log.size()});
-  for (std::size_t place = log.size() - std::min(log.size(), kNewEntries); place < log.size(); ++place) {
-    hasher.add(log[place].term.value).add(log[place].index.value);
-    if (log[place].command != nullptr) add(*log[place].command, hasher);
-  }
-  return hasher.finish();
-}
+Digest Pawl::fingerprint(const Folder& folder) { return digest_of_all(folder.groups(), what_lies_there); }
 
 std::span<const AimRule<Pawl>> Pawl::aims() {
   // Named as the words of sim/scenario.proto's Aim.
@@ -302,28 +284,37 @@ Pawl::ClientPlan Pawl::prober() {
   return plan;
 }
 
-void Pawl::probe(PawlSession& me) { sim::probe(me, "probe"); }
+void Pawl::probe(PawlSession& me) {
+  for (const std::string& name : probe_names(me.run().options.groups)) sim::probe(me, name);
+}
+
 void Pawl::read_all(PawlSession& me) { sim::read_all(me); }
 
 std::string Pawl::judge(const History& history, const Oracles& oracles, const Plan& plan, Findings& findings,
                         std::vector<Figure>& figures) {
   const HistoryCounts counts = sim::judge(history.chronicle(), plan, findings);
-  const sim::Oracles& seen = oracles.oracles();
+  oracles.judge_end();
+  const auto sum = [&](const auto& figure_of) {
+    std::uint64_t all = 0;
+    for (const sim::Oracles& group : oracles.groups()) all += std::invoke(figure_of, group);
+    return all;
+  };
+  const std::uint64_t leaders = sum([](const sim::Oracles& it) { return it.logs().leader_count(); });
   for (const Figure& figure :
        {Figure{"calls", counts.calls}, Figure{"acknowledged", counts.acknowledged},
         Figure{"unknown", counts.unknown}, Figure{"reads", counts.reads}, Figure{"replays", counts.replays},
-        Figure{"expired", counts.expired}, Figure{"exhausted", counts.exhausted},
-        Figure{"leaders", seen.logs().leader_count()}, Figure{"compactions", oracles.compactions()},
-        Figure{"snapshots", oracles.snapshots()}, Figure{"changes", oracles.changes()},
-        Figure{"promises", seen.promise_count()}, Figure{"digests compared", seen.digests_compared()},
-        Figure{"answers judged", seen.answers_judged()}})
+        Figure{"expired", counts.expired}, Figure{"exhausted", counts.exhausted}, Figure{"leaders", leaders},
+        Figure{"compactions", oracles.compactions()}, Figure{"snapshots", oracles.snapshots()},
+        Figure{"changes", oracles.changes()}, Figure{"promises", sum(&sim::Oracles::promise_count)},
+        Figure{"digests compared", sum(&sim::Oracles::digests_compared)},
+        Figure{"answers judged", sum(&sim::Oracles::answers_judged)}})
     figures.push_back(figure);
   return counts.undecided;
 }
 
 void Pawl::judge_service(const History& history, const Oracles& oracles, const Plan& plan,
                          const std::vector<Occurrence>& faults, SimTime faults_ended, Findings& findings) {
-  sim::judge_service({history.chronicle(), faults, oracles.oracles().elections(), faults_ended, plan},
+  sim::judge_service({history.chronicle(), faults, oracles.groups().front().elections(), faults_ended, plan},
                      findings);
 }
 
@@ -331,8 +322,8 @@ Vocabulary Pawl::vocabulary() { return tell_vocabulary(); }
 
 std::uint64_t Pawl::tell_sent(Trace& trace, SimTime at, HostId from, HostId to, const Message& message) {
   if (trace.has_lines())
-    for (const node::PeerMessage& one : message.parts)
-      trace.line(at, from, fmt::format("-> n{}: {}", to.value, to_text(one)));
+    for (const std::string& line : to_lines(message.parts))
+      trace.line(at, from, fmt::format("-> n{}: {}", to.value, line));
   if (trace.story() == nullptr) return 0;
   return trace.story()->sent(at, number_of(from), number_of(to), tell_flight(message.parts));
 }
@@ -343,8 +334,12 @@ void Pawl::tell_step(Trace& trace, SimTime at, HostId host, const PawlNode& node
     const LogPart log = story->wants_log(number_of(host)) ? LogPart::Whole : LogPart::IfChanged;
     story->stepped(at, number_of(host), trace.events(), sim::tell_step(node, effects, log));
   }
-  for (const node::Event& event : node.events()) trace.tell(at, host, [&] { return to_text(event); });
-  if (effects.write && trace.has_lines()) trace.line(at, host, "writes " + to_text(effects.write->content));
+  for (GroupId group; group.value < node.groups().size(); group = group.next())
+    for (const node::Event& event : node.groups()[group.value].events)
+      trace.tell(at, host, [&] { return label_of(group) + to_text(event); });
+  if (!effects.write || !trace.has_lines()) return;
+  for (const node::Persist& part : effects.write->content.parts)
+    trace.line(at, host, label_of(part.group) + "writes " + to_text(part));
 }
 
 std::string Pawl::words_of(const Request& request) { return to_text(request.content); }

@@ -13,8 +13,9 @@
 #include "core/node/node.h"
 #include "sim/oracle/findings.h"
 #include "sim/pawl/client/history.h"
-#include "sim/pawl/disk_image.h"
+#include "sim/pawl/folder.h"
 #include "sim/pawl/node.h"
+#include "sim/pawl/oracle/between_groups.h"
 #include "sim/pawl/oracle/oracles.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/phases.h"
@@ -25,31 +26,46 @@
 
 namespace pawl::sim {
 
+/// Where one group of the run begins: with the sequences that are its own.
+Beginning beginning_of(GroupId group, const Plan& plan);
+
 /// Hands what happens to the oracles of pawl.
 class PawlOracles {
  public:
   PawlOracles(const Plan& plan, Findings& findings);
 
-  void booted(HostId host, std::uint64_t life, const PawlNode& node, const DiskImage& folder);
+  void booted(HostId host, std::uint64_t life, const PawlNode& node, const Folder& folder);
   void stepped(const StepSeen<Pawl>& step);
-  void leaving(HostId host, const Send<Pawl>& sent, const DiskImage& folder);
+  void leaving(HostId host, const Send<Pawl>& sent, const Folder& folder);
   /// A client's request reaches a host, and a host answers it.
   void became_durable(HostId host, std::uint64_t number);
   void died(HostId host);
   void asked(HostId host, RequestId request, const PawlRequest& content);
   void answered(HostId host, const Answer<Pawl>& answer);
+  /// The run is over.
+  void judge_end() const;
 
-  const Oracles& oracles() const { return oracles_; }
+  /// By group.
+  std::span<const Oracles> groups() const { return groups_; }
   std::uint64_t compactions() const { return compactions_; }
   /// States of a leader that took the place of a follower's.
   std::uint64_t snapshots() const { return snapshots_; }
   std::uint64_t changes() const { return changes_; }
 
  private:
-  Oracles oracles_;
+  template <class Look>
+  void in_group(GroupId group, const Look& look);
+  void look_at(GroupId group, const StepSeen<Pawl>& step);
+  void look_at_groups(const StepSeen<Pawl>& step);
+
+  Findings* findings_;
+  std::vector<Oracles> groups_;
+  /// None: there is one group.
+  std::optional<BetweenGroups> between_;
   DiskImage empty_;
-  /// By node: its folder.
-  std::vector<const DiskImage*> folders_;
+  /// By group and node: what its folder holds.
+  std::vector<std::vector<const DiskImage*>> disks_;
+  /// Of group 0.
   Phases phases_;
   /// Kept to spare an allocation.
   std::vector<const node::ClientReply*> replies_;
@@ -61,8 +77,8 @@ class PawlOracles {
 struct Pawl {
   using Node = PawlNode;
   using Message = PawlMessage;
-  using Write = node::Persist;
-  using Image = DiskImage;
+  using Write = node::NodeWrite;
+  using Image = Folder;
   using Lookup = node::ReadRows;
   using Found = node::RowsRead;
   using Request = PawlRequest;
@@ -74,30 +90,23 @@ struct Pawl {
   using Oracles = PawlOracles;
 
   /// What the hosts of the plan find where the run begins.
-  static DiskImage first_folder(const Plan& plan) {
-    DiskImage folder(plan.beginning,
-                     plan.goes_through_bytes ? DiskImage::Form::Bytes : DiskImage::Form::Values);
-    if (plan.idle_groups > 0) folder.take_in_idle_groups(plan.idle_groups);
-    return folder;
-  }
+  static Folder first_folder(const Plan& plan);
   /// What a node finds that lost its folder at the end of life `life`.
-  static DiskImage empty_folder(const Plan& plan, HostId, std::uint64_t life) {
-    return {Beginning{}, plan.goes_through_bytes ? DiskImage::Form::Bytes : DiskImage::Form::Values,
-            2 * life};
-  }
-  /// Whether the cluster, as its leader sees it, serves on without any one of these folders.
-  static bool bears_a_loss(const PawlNode& leader, std::span<const DiskImage* const> folders);
+  static Folder empty_folder(const Plan& plan, HostId host, std::uint64_t life);
+  /// Whether the cluster, as the leader of group 0 sees it, serves on without any one of these folders.
+  static bool bears_a_loss(const PawlNode& leader, std::span<const Folder* const> folders);
   /// Whether no harm comes of a request that arrives twice. Of a change it would, even under a key: its
   /// client takes the refusal of the one that it sent for the end of it.
   static bool may_come_twice(const PawlRequest& request) {
     return std::holds_alternative<machine::Query>(request.content);
   }
   static PawlNode boot(const Boot<Pawl>& boot, Choices& choices);
+  /// In group 0.
   static Standing standing(const PawlNode& node);
   static std::optional<Digest> settled(const PawlNode& node);
   static Digest fingerprint(const PawlNode& node);
   static Digest fingerprint(const Message& message);
-  static Digest fingerprint(const DiskImage& folder);
+  static Digest fingerprint(const Folder& folder);
   static std::span<const AimRule<Pawl>> aims();
   static std::string checker_model() { return "sequencer"; }
   static std::span<const OracleRule> rules() { return rules_of_pawl(); }

@@ -57,7 +57,11 @@ Kind kind_of(const raft::Message& message) {
 
 Kind kind_of(const node::PeerMessage& message) {
   const auto* raft_message = std::get_if<raft::Message>(&message);
-  return raft_message == nullptr ? kForward : kind_of(*raft_message);
+  if (raft_message != nullptr) return kind_of(*raft_message);
+  const bool is_sign_of_life = std::holds_alternative<node::Pulse>(message) ||
+                               std::holds_alternative<node::Rest>(message) ||
+                               std::holds_alternative<node::About>(message);
+  return is_sign_of_life ? kHeartbeat : kForward;
 }
 
 PlacesTold places_of(const std::vector<raft::Entry>& entries) {
@@ -79,6 +83,7 @@ std::optional<std::string> acknowledged(const Effects<Pawl>& effects) {
   std::optional<std::string> newest;
   for (const Send<Pawl>& sent : effects.send)
     for (const node::PeerMessage& message : sent.message.parts) {
+      if (std::holds_alternative<node::About>(message)) break;
       const auto* raft_message = std::get_if<raft::Message>(&message);
       const auto* reply = raft_message == nullptr ? nullptr : std::get_if<raft::AppendReply>(raft_message);
       if (reply != nullptr) newest = fmt::format("{} to {}", reply->match.value, node_name(node_of(sent.to)));
@@ -86,13 +91,13 @@ std::optional<std::string> acknowledged(const Effects<Pawl>& effects) {
   return newest;
 }
 
-bool changes_log(const Effects<Pawl>& effects) {
-  if (!effects.write) return false;
-  const raft::LogWrite& write = effects.write->content.log;
+bool changes_log(const node::Persist* persist) {
+  if (persist == nullptr) return false;
+  const raft::LogWrite& write = persist->log;
   return write.reset_to || write.truncate_from || !write.append.empty() || write.compact_to;
 }
 
-LogTold log_of(const node::Node& node, const raft::Status& raft) {
+LogTold log_of(const node::Group& node, const raft::Status& raft) {
   LogTold told;
   for (LogIndex index = raft.base.index.next(); index <= raft.last; index = index.next()) {
     const Term term = node.raft().term_at(index).value_or(Term{0});
@@ -152,11 +157,16 @@ StepTold tell_step(const PawlNode& node, const Effects<Pawl>& effects, LogPart l
   told.values[kApplied] = fmt::format("{}", status.applied.value);
   told.values[kState] = fmt::format("{:08x}", status.digest.high >> 32U);
   told.values[kRequestsWait] = fmt::format("{}", status.waiting_requests);
-  if (log == LogPart::Whole || changes_log(effects)) told.log = log_of(node.node(), status.raft);
+  const node::Persist* persist = effects.write ? part_of(kFirstGroup, effects.write->content) : nullptr;
+  if (log == LogPart::Whole || changes_log(persist))
+    told.log = log_of(node.node().group(kFirstGroup), status.raft);
   if (!effects.write) return told;
-  const node::Persist& persist = effects.write->content;
-  const raft::LogWrite& write = persist.log;
-  told.write = {effects.write->number, places_of(write.append), to_text(persist)};
+  told.write = {effects.write->number, {}, {}};
+  for (const node::Persist& part : effects.write->content.parts)
+    told.write->text += (told.write->text.empty() ? "" : "; ") + label_of(part.group) + to_text(part);
+  if (persist == nullptr) return told;
+  const raft::LogWrite& write = persist->log;
+  told.write->places = places_of(write.append);
   // What a follower appends was told by its leader.
   if (status.raft.role == raft::Role::Leader)
     for (const raft::Entry& entry : write.append) told.entries.push_back(tell_entry(entry));
@@ -165,12 +175,14 @@ StepTold tell_step(const PawlNode& node, const Effects<Pawl>& effects, LogPart l
 
 FlightTold tell_flight(const std::vector<node::PeerMessage>& messages) {
   FlightTold told;
+  bool is_of_first = true;
   for (const node::PeerMessage& message : messages) {
+    is_of_first = is_of_first && !std::holds_alternative<node::About>(message);
     told.kind = std::max(told.kind, static_cast<std::uint8_t>(kind_of(message)));
     const PlacesTold places = places_of(message);
-    if (places.last > told.places.last) told.places = places;
-    told.text += (told.text.empty() ? "" : "; ") + to_text(message);
+    if (is_of_first && places.last > told.places.last) told.places = places;
   }
+  for (const std::string& line : to_lines(messages)) told.text += (told.text.empty() ? "" : "; ") + line;
   return told;
 }
 

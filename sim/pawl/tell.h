@@ -1,12 +1,13 @@
 #pragma once
 // How pawl tells its story: a node after a step, its messages and its clients' calls as the values that the
-// story keeps. Decides nothing.
+// story keeps. Roles, values and logs are those of group 0; messages and writes name their groups. Decides
+// nothing.
 
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 #include "sim/pawl/client/chronicle.h"
 #include "sim/pawl/system.h"
 #include "sim/run/story.h"

@@ -28,6 +28,45 @@ TEST(Leader, AHintIsFollowedAtOnceAndRemembered) {
   EXPECT_EQ(story.begin(next()), "3->3");
 }
 
+TEST(Leader, OneThatStandsStillIsLeftWhenAnotherNodeKnowsTheNext) {
+  Story story({{1}, {2}, {3}}, milliseconds(50));
+  EXPECT_EQ(story.begin(next_with_key()), "1->1");
+  EXPECT_EQ(story.until_wake(), milliseconds(50));
+  EXPECT_EQ(story.pass(milliseconds(50)), "2->2");
+  EXPECT_TRUE(std::holds_alternative<machine::Query>(story.last.content));
+  EXPECT_EQ(story.refuse(2, NotLeader, NodeId{1}), "");
+  EXPECT_EQ(story.pass(milliseconds(50)), "3->3");
+  EXPECT_EQ(story.lose(3, Sent::Maybe), "");
+  EXPECT_EQ(story.pass(milliseconds(50)), "4->2");
+  EXPECT_EQ(story.refuse(4, NotLeader, NodeId{3}), "5->3");
+  EXPECT_EQ(story.answer(5, number(7)), "done 7");
+}
+
+TEST(Leader, WhatCannotBeRepeatedStaysWithOneThatStandsStill) {
+  Story story({{1}, {2}}, milliseconds(50));
+  EXPECT_EQ(story.begin(next()), "1->1");
+  EXPECT_EQ(story.pass(milliseconds(50)), "2->2");
+  EXPECT_EQ(story.refuse(2, NotFound), "") << "who leads answers; that is no answer to the call";
+  EXPECT_EQ(story.begin(next()), "3->2");
+  EXPECT_EQ(story.answer(1, number(7)), "done 7");
+}
+
+TEST(Leader, EachGroupHasItsOwn) {
+  // In the first and the second of two.
+  const Content bar = machine::SequenceGet{"bar"};
+  const Content foo = machine::SequenceGet{"foo/1"};
+  Story story;
+  EXPECT_EQ(story.begin(foo), "1->1");
+  story.client.received(story.now(),
+                        {.attempt = {1}, .outcome = error(NotLeader), .leader = NodeId{3}, .groups = 2},
+                        story.choices);
+  EXPECT_EQ(story.actions(), "2->3");
+  EXPECT_EQ(story.begin(bar), "3->2");
+  EXPECT_EQ(story.refuse(3, NotLeader, NodeId{1}), "4->1");
+  EXPECT_EQ(story.begin(foo), "5->3");
+  EXPECT_EQ(story.begin(bar), "6->1");
+}
+
 TEST(Leader, AFollowerThatForwardedTellsWhoLeads) {
   Story story;
   story.begin(next());

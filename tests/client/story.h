@@ -35,8 +35,8 @@ inline Content get() { return machine::SequenceGet{"s"}; }
 /// Three nodes, attempts of one second, pauses of 10 ms and doubling up to a second, each at its longest.
 class Story {
  public:
-  explicit Story(std::vector<NodeId> endpoints = {{1}, {2}, {3}})
-      : client(Options{.endpoints = std::move(endpoints)}) {}
+  explicit Story(std::vector<NodeId> endpoints = {{1}, {2}, {3}}, Duration look_out_after = {})
+      : client(Options{.endpoints = std::move(endpoints), .look_out_after = look_out_after}) {}
 
   /// "1->2 3->1" for the attempts sent, and "done 7", "done not-leader" for ends, since the last look.
   std::string actions() {

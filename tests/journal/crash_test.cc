@@ -44,7 +44,7 @@ class Crashes {
     for (int i = 0; i < batches && !testing::Test::HasFailure(); ++i) {
       carry_idle_groups();
       if (groups_ > 1 && draw(4) == 0) write_for(GroupId{1 + draw(groups_ - 1)});
-      write_for(kOnlyGroup);
+      write_for(kFirstGroup);
       if (draw(4) == 0) {
         write_and_crash();
       } else {
@@ -64,7 +64,7 @@ class Crashes {
 
   void carry_idle_groups() {
     for (const GroupId group : journal_.pinning(3))
-      if (group != kOnlyGroup && journal_.carry(group, durable_.at(group).log.entries)) ++carried_;
+      if (group != kFirstGroup && journal_.carry(group, durable_.at(group).log.entries)) ++carried_;
   }
 
   void write_for(GroupId group) {
@@ -82,7 +82,7 @@ class Crashes {
     if (draw(6) == 0 && !log.entries.empty())
       add(truncate(log.base.index.value + 1 + draw(log.entries.size())));
     // A state from elsewhere: the log begins anew, before or behind its end. A head holds two of the longer.
-    const std::string members(group == kOnlyGroup ? 10 : 1500, 'm');
+    const std::string members(group == kFirstGroup ? 10 : 1500, 'm');
     if (draw(15) == 0) add(reset(log.base.index.value + 1 + draw(12), log.hard.term.value, members));
     const std::uint64_t count = draw(4);
     for (std::uint64_t i = 0; i < count; ++i) {
@@ -143,7 +143,7 @@ class Crashes {
     journal_ = Journal(kSegmentBytes, {});
   }
 
-  static AllTold nothing() { return {{kOnlyGroup, {}}}; }
+  static AllTold nothing() { return {{kFirstGroup, {}}}; }
 
   std::mt19937_64 random_;
   std::uint64_t groups_;

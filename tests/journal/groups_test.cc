@@ -46,7 +46,7 @@ TEST_F(Groups, ShareOneWrite) {
   write({hard(1, 1)});
   EXPECT_EQ(write({entry(1, 1, "ours"), of(kIdle, hard(3, 2)), of(kIdle, entry(1, 3, "theirs"))}), 1);
   write({truncate(1)});
-  EXPECT_EQ(log_of(kOnlyGroup), (StoredLog{.hard = {{1}, {1}}, .base = {}, .entries = {}}));
+  EXPECT_EQ(log_of(kFirstGroup), (StoredLog{.hard = {{1}, {1}}, .base = {}, .entries = {}}));
   EXPECT_EQ(log_of(kIdle), (StoredLog{.hard = {{3}, {2}}, .base = {}, .entries = {{{{3}, {1}}, "theirs"}}}));
 }
 
@@ -99,7 +99,7 @@ TEST_F(Groups, DamageSaysHowFarEachIsSound) {
   write({of(kIdle, entry(2, 1, ""))});
   files_.files.at(SegmentId{1})[2 * kBlockBytes + 40] ^= 1;
   EXPECT_EQ(files_.recover().error().sound_to,
-            (std::map<GroupId, LogIndex>{{kOnlyGroup, {2}}, {kIdle, {1}}}));
+            (std::map<GroupId, LogIndex>{{kFirstGroup, {2}}, {kIdle, {1}}}));
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
 // The cluster's calendar is that of most clocks, whoever leads.
-#include "core/node/calendar.h"
+#include "core/node/group/calendar.h"
 
 #include <gtest/gtest.h>
 

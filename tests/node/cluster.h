@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "core/base/member_id.h"
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 
 namespace pawl::node {
 
@@ -38,7 +38,7 @@ class Cluster {
       mine.raft.self = id;
       mine.life = id.value;
       FixedChoices choices(id.value * 50);
-      places_.emplace(id, Place{Node(mine, Boot{}, now(), choices), {}, {}, {}, kNever});
+      places_.emplace(id, Place{Group(mine, Boot{}, now(), choices), {}, {}, {}, kNever});
     }
   }
 
@@ -47,7 +47,7 @@ class Cluster {
   void set_clock(std::uint64_t id, Duration ahead) { clocks_[NodeId{id}] = ahead; }
   /// When the node wants to be asked again.
   Instant wake_at(std::uint64_t id) { return places_.at(NodeId{id}).wake_at; }
-  Node& node(std::uint64_t id) { return places_.at(NodeId{id}).node; }
+  Group& node(std::uint64_t id) { return places_.at(NodeId{id}).node; }
   const std::vector<Event>& events(std::uint64_t id) { return places_.at(NodeId{id}).events; }
 
   /// Of the states that nodes have handed to their hosts to let go of.
@@ -136,7 +136,7 @@ class Cluster {
     mine.raft.self = guest;
     FixedChoices choices(node_of(guest).value * 50);
     members_.push_back(guest);
-    places_.emplace(guest, Place{Node(mine, Boot{}, now(), choices), {}, {}, {}, kNever});
+    places_.emplace(guest, Place{Group(mine, Boot{}, now(), choices), {}, {}, {}, kNever});
     return guest.value;
   }
   /// The node comes back with the folder that it had before it did anything, and knows that it may be old.
@@ -152,7 +152,7 @@ class Cluster {
     mine.raft.may_be_old = true;
     mine.life = ++lives_;
     FixedChoices choices(node_of(self).value * 50);
-    places_.emplace(self, Place{Node(mine, Boot{}, now(), choices), {}, {}, {}, kNever});
+    places_.emplace(self, Place{Group(mine, Boot{}, now(), choices), {}, {}, {}, kNever});
   }
   /// The node's mail is lost, both ways, from now on.
   void cut(std::uint64_t id) { cut_.insert(NodeId{id}); }
@@ -242,7 +242,7 @@ class Cluster {
     }
   };
   struct Place {
-    Node node;
+    Group node;
     std::vector<Persist> writes;
     std::vector<Persist> written;
     std::vector<Event> events;

@@ -2,7 +2,7 @@
 // retirement. Method: two or three nodes whose mail and disks the test lets through by hand; each test is a
 // story.
 
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 
 #include <gtest/gtest.h>
 
@@ -223,7 +223,7 @@ TEST(Node, OnlyTheLifeThatLedCanSayThatNothingHappened) {
   Boot boot;
   boot.raft.hard = {.term = {5}, .voted_for = {1}};
   FixedChoices choices(1);
-  Node node(options, std::move(boot), {}, choices);
+  Group node(options, std::move(boot), {}, choices);
   const auto answer_to = [&](std::uint64_t id, Ask content) {
     const Effects effects = node.step(
         {},
@@ -409,7 +409,7 @@ TEST(Node, AtTheEndOfItsLogItAnswersQueriesAndRefusesChanges) {
   options.raft.members.voters = {NodeId{1}};
   FixedChoices choices(0);
   Instant now{1};
-  Node node(options, boot, {now, WallTime{1}}, choices);
+  Group node(options, boot, {now, WallTime{1}}, choices);
   std::map<ClientRef, ClientReply> answers;
   const auto step = [&](Input input) {
     std::vector<Input> inputs{std::move(input)};

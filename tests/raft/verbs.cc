@@ -272,7 +272,7 @@ void Environment::put_back(const Command& command) {
   restart(command);
 }
 
-/// `inquire 2`: all others tell it how far they are, as core/node/inquiry.h has them do.
+/// `inquire 2`: all others tell it how far they are, as core/node/group/inquiry.h has them do.
 void Environment::inquire(const Command& command) {
   const NodeId node = first_node(command);
   Term term;

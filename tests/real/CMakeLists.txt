@@ -2,7 +2,7 @@
 pawl_test(resp_text_test commands_test.cc parser_test.cc sequence_command_test.cc answers_test.cc
           LIBS pawl_real_resp_text pawl_machine)
 pawl_test(real_folder_test folder_marks_test.cc folder_test.cc LIBS pawl_real_host LABELS threads)
-pawl_test(real_store_test older_rows_test.cc pending_rows_test.cc row_writer_test.cc store_test.cc LIBS pawl_real_disk LABELS threads)
+pawl_test(real_store_test older_rows_test.cc pending_rows_test.cc row_writer_test.cc store_groups_test.cc store_test.cc LIBS pawl_real_disk LABELS threads)
 pawl_test(real_whole_rows_test whole_rows_test.cc LIBS pawl_real_disk pawl_node)
 pawl_test(real_config_test config_test.cc shared_clock_test.cc LIBS pawl_real_config)
 pawl_test(real_host_test pacing_test.cc stand_in_test.cc thrift_test.cc LIBS pawl_real_host LABELS threads)
@@ -20,7 +20,7 @@ pawl_test(connections_test connections_test.cc LIBS pawld_process LABELS threads
 pawl_test(cluster_test cluster_test.cc LIBS pawld_process LABELS threads)
 pawl_test(membership_test membership_test.cc LIBS pawld_process LABELS threads)
 pawl_test(strangers_test strangers_test.cc LIBS pawld_process pawl_real_host LABELS threads)
-pawl_test(operating_test operating_test.cc LIBS pawld_process LABELS threads)
+pawl_test(operating_test groups_test.cc operating_test.cc LIBS pawld_process LABELS threads)
 pawl_test(healing_test healing_test.cc LIBS pawld_process pawl_real_disk pawl_raft LABELS threads)
 foreach(test operating_test healing_test)
   target_compile_definitions(${test} PRIVATE PAWL_BIN_DIR="${CMAKE_BINARY_DIR}/bin")

@@ -142,6 +142,8 @@ TEST(Config, RefusesWrongFlags) {
   expect_refused({"--quota-mb", "-1"}, kExitUsage, "--quota-mb");
   expect_refused({"--resp-create", "maybe"}, kExitUsage, "--resp-create");
   expect_refused({"--resp-create", ""}, kExitUsage, "write yes or no");
+  expect_refused({"--groups", "0"}, kExitUsage, "groups: at least 1 and at most 16384");
+  expect_refused({"--groups", "16385"}, kExitUsage, "groups: at least 1 and at most 16384");
   expect_refused({"--log", "loud"}, kExitUsage, "debug, info, warn or error");
   expect_refused({"--data", ""}, kExitUsage, "empty");
   expect_refused({"--members", "a:1"}, kExitUsage, "ID=HOST:PORT");

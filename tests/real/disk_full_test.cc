@@ -92,7 +92,7 @@ TEST(DiskFull, AFolderOfAnEarlierVersionStaysOneUntilThereIsRoomForItsRows) {
   }
   Folder old = open();
   Store store = Store::open(old, no_failure).value();
-  ASSERT_TRUE(store.boot().has_value());
+  ASSERT_TRUE(store.boot(1).has_value());
   disk.fill();
   EXPECT_TRUE(
       store.make_current(old).error().what.contains("make room and start again, or go on with that version"));

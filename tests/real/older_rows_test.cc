@@ -88,7 +88,7 @@ TEST(OlderRows, GetPagesGroupsAndSlots) {
   const OldRows old = old_rows();
   const Bytes now = start(old.bytes, old.state);
   EXPECT_EQ(now.size(), 8 + kRequests / 32 + 1) << "all requests are on pages";
-  for (const auto& [key, value] : now) EXPECT_TRUE(key.starts_with(row_keys::kGroup));
+  for (const auto& [key, value] : now) EXPECT_TRUE(key.starts_with(row_keys::in_group(kFirstGroup, {})));
 }
 
 TEST(OlderRows, AStartGoesOnWhereTheLastOneWasKilled) {
@@ -99,7 +99,7 @@ TEST(OlderRows, AStartGoesOnWhereTheLastOneWasKilled) {
     Bytes mixed = old.bytes;
     for (int count = 0; count < moved; ++count) {
       auto row = mixed.extract(mixed.lower_bound("m"));
-      row.key() = row_keys::in_group(row.key());
+      row.key() = row_keys::in_group(kFirstGroup, row.key());
       mixed.insert(std::move(row));
     }
     EXPECT_TRUE(start(mixed, old.state) == whole) << moved;
@@ -112,7 +112,7 @@ TEST(OlderRows, PagesOfFormat3StayAsTheyAre) {
   Bytes third = old.bytes;
   std::erase_if(third, [](const auto& row) { return row.first.starts_with("sk"); });
   for (const auto& [key, value] : whole)
-    if (const auto rest = row_keys::without_group(key); rest.starts_with("sj"))
+    if (const auto rest = row_keys::split_key(key).second; rest.starts_with("sj"))
       third[std::string(rest)] = value;
   EXPECT_TRUE(start(third, old.state) == whole);
 }

@@ -37,6 +37,7 @@ class Operating : public ::testing::Test {
 
   static std::string at(std::uint16_t port) { return "127.0.0.1:" + std::to_string(port); }
   std::string peer(int id) { return at(port_of("peer", id)); }
+  std::uint16_t resp_port(int id) { return port_of("resp", id); }
   /// The node gets another machine.
   void move(int id) { ports_["peer" + std::to_string(id)] = free_port(); }
 

@@ -29,6 +29,15 @@ TEST(Pacing, ManyWaitForTheDiskAlone) {
   EXPECT_TRUE(pacing.should_hold(kNow, Pacing::kManyAsks));
 }
 
+TEST(Pacing, WithSeveralGroupsUntilTheLastChangeIsAnswered) {
+  Pacing pacing(16);
+  pacing.asked({7});
+  pacing.answered({6});
+  EXPECT_TRUE(pacing.should_hold(kNow, Pacing::kManyAsks));
+  pacing.answered({7});
+  EXPECT_FALSE(pacing.should_hold(kNow, 1));
+}
+
 TEST(Pacing, NotForWhatWillNeverBe) {
   Pacing pacing;
   pacing.proposed({5});

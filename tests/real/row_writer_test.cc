@@ -36,7 +36,8 @@ TEST(RowWriter, RowsThatChangeAgainAndAgainAreFlushedAThirdAsOften) {
   auto store = RowStore::open(folder / "rows", OpenMode::Create, no_failure).value();
   Room room(folder / ".", [](std::uint64_t) {});
   std::vector<std::uint64_t> flushed;
-  RowWriter writer(store, room, [&](LogIndex applied) { flushed.push_back(applied.value); }, no_failure);
+  RowWriter writer(
+      store, room, [&](node::RowsPersisted it) { flushed.push_back(it.applied.value); }, no_failure);
   const auto niceness_of_writer = [&] {
     const auto said = std::make_shared<std::promise<int>>();
     std::future<int> heard = said->get_future();

@@ -138,6 +138,26 @@ TEST_F(SingleNode, AGroupThatDoesNotFitIsServedOneByOne) {
   EXPECT_EQ(client.line(), "+PONG");
 }
 
+TEST_F(SingleNode, AGetAmongIncrementsIsToldTheLastNumberAlsoWhereTheyRunOut) {
+  RawClient client(resp_port_);
+  const auto expect = [&](const std::string& pipeline, const std::string& answers) {
+    ASSERT_TRUE(client.send(pipeline));
+    EXPECT_EQ(client.receive(answers.size()), answers);
+  };
+  EXPECT_EQ(client.ask({"SEQ.CREATE", "a", "INCREMENT", "2", "MAX", "9"}), ":1");
+  expect("INCRBY a 2\r\nGET a\r\nGET a\r\nINCR a\r\nGET a\r\n",
+         ":4\r\n$1\r\n4\r\n$1\r\n4\r\n:6\r\n$1\r\n6\r\n");
+  expect("INCR a\r\nGET a\r\nINCR a\r\nGET a\r\n", ":8\r\n$1\r\n8\r\n-EXHAUSTED");
+  client.line();
+  EXPECT_EQ(client.receive(7), "$1\r\n8\r\n");
+  // Nothing is tried again behind what came after it.
+  expect("INCR a\r\nINCR a\r\nGET a\r\nDEL a\r\n", "-EXHAUSTED");
+  client.line();
+  EXPECT_TRUE(client.line().starts_with("-EXHAUSTED"));
+  EXPECT_EQ(client.receive(11), "$1\r\n8\r\n:1\r\n");
+  EXPECT_EQ(client.ask({"EXISTS", "a"}), ":0");
+}
+
 TEST_F(SingleNode, KeepsWhatItSaidWhenKilled) {
   RawClient client(resp_port_);
   for (int round = 1; round <= 3; ++round) {
@@ -186,6 +206,9 @@ TEST_F(SingleNode, MayBeToldThatIncrMakesNothing) {
   RawClient client(resp_port_);
   EXPECT_TRUE(client.ask({"INCR", "a"}).starts_with("-NOTFOUND"));
   EXPECT_TRUE(client.ask({"INCRBY", "a", "5"}).starts_with("-NOTFOUND"));
+  ASSERT_TRUE(client.send("INCR a\r\nGET a\r\n"));
+  EXPECT_TRUE(client.line().starts_with("-NOTFOUND"));
+  EXPECT_EQ(client.line(), "$-1");
   EXPECT_EQ(client.ask({"MULTI"}), "+OK");
   EXPECT_EQ(client.ask({"INCR", "a"}), "+QUEUED");
   EXPECT_TRUE(client.ask({"EXEC"}).starts_with("-EXECABORT"));

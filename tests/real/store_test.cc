@@ -96,11 +96,16 @@ void flip(const std::string& path, std::streamoff at) {
   file.seekp(at).put(static_cast<char>(byte ^ 4));
 }
 
+std::expected<node::Boot, Failure> first_of(std::expected<std::vector<node::Boot>, Failure> boots) {
+  if (!boots) return std::unexpected(boots.error());
+  return std::move(boots->front());
+}
+
 /// Opens and boots; the error of either.
 std::expected<node::Boot, Failure> boot(const std::string& path) {
   auto store = open(path);
   if (!store) return std::unexpected(store.error());
-  return store->boot();
+  return first_of(store->boot(1));
 }
 
 std::vector<std::string> names_in(const machine::StoredState& state) {
@@ -225,7 +230,7 @@ TEST(Store, WhoOnlyLooksChangesNothing) {
   const auto before = contents_of(temporary / "d");
   const auto folder = Folder::look(temporary / "d");
   ASSERT_TRUE(folder.has_value()) << folder.error().what;
-  ASSERT_TRUE(Store::look(*folder).has_value());
+  ASSERT_TRUE(Store::look(*folder, 1).has_value());
   EXPECT_TRUE(contents_of(temporary / "d") == before);
 }
 
@@ -250,7 +255,7 @@ TEST(Store, ItsLogIsDroppedBehindTheBase) {
   EXPECT_LE(files, 7U * (8U << 20U));
   auto store = open(temporary / "d");
   ASSERT_TRUE(store.has_value()) << store.error().what;
-  const auto read = store->log().boot();
+  const auto read = store->log().boot(1);
   // Names so long are no valid requests: what matters is which entry is the first.
   ASSERT_FALSE(read.has_value());
   EXPECT_NE(read.error().what.find("log entry 96 "), std::string::npos) << read.error().what;
@@ -291,7 +296,7 @@ TEST(Store, FewRowsAreFlushedWhenTheyAreOld) {
     auto applied_at = flushed.get_future();
     Room room(temporary / "d-alive", [](std::uint64_t) {});
     RowWriter writer(
-        store.rows(), room, [&](LogIndex applied) { flushed.set_value(applied); }, no_failure,
+        store.rows(), room, [&](node::RowsPersisted it) { flushed.set_value(it.applied); }, no_failure,
         std::chrono::milliseconds(20));
     writer.write(
         {.changes = {sequence_row("a", 5)}, .applied = LogIndex{1}, .applied_time = {}, .entry_bytes = 64},
@@ -312,27 +317,6 @@ TEST(Store, RefusesADamagedLogAndLeavesItAsItIs) {
     flip(segment, at);
   }
   EXPECT_TRUE(boot(temporary / "d").has_value());
-}
-
-TEST(Store, TakesALogOfSeveralGroupsForALaterVersionsAlsoIfItIsDamaged) {
-  const TemporaryFolder temporary;
-  const std::string path = temporary.path();
-  {
-    auto files = SegmentFiles::open(path, kSegmentBytes).value();
-    ASSERT_TRUE(files.make({1}).has_value());
-    journal::Journal journal(kSegmentBytes, files.ids());
-    for (const std::uint64_t group : {1U, 2U}) {
-      journal.add({.kind = journal::RecordKind::HardState, .group = {group}, .term = {1}, .content = {}});
-      while (const auto write = journal.next_write())
-        ASSERT_TRUE(files.write(write->segment, write->offset, write->bytes).has_value());
-    }
-  }
-  for (int time = 0; time < 2; ++time) {
-    const Failure refusal = LogStore::open(path).error();
-    EXPECT_TRUE(refusal.what.contains("start the version that last ran")) << refusal.what;
-    EXPECT_EQ(refusal.damage, "") << "nothing is healed";
-    flip(path + "/000001.segment", 2 * 4096 + 40);
-  }
 }
 
 TEST(Store, RefusesALogThatLacksItsNewestSegment) {
@@ -403,7 +387,7 @@ TEST(Store, AStartFinishesWhatAKillLeftBetweenRowsAndLog) {
   for (std::uint64_t more = 0; more < 3; ++more) {
     auto store = open(temporary / "d");
     ASSERT_TRUE(store.has_value()) << store.error().what;
-    const auto read = store->boot();
+    const auto read = first_of(store->boot(1));
     ASSERT_TRUE(read.has_value()) << read.error().what;
     EXPECT_EQ(read->raft.base, kStateLast);
     EXPECT_EQ(read->raft.members, kStateMembers);

@@ -36,7 +36,7 @@ struct AnswersRig {
     options.raft.self = NodeId{1};
     for (std::uint64_t n = 1; n <= 3; ++n) options.raft.members.voters.push_back(NodeId{n});
     machine.emplace(options, node::Boot{}, Now{}, choices);
-    answers.emplace(3, kOnlyGroup, options, Beginning{}, findings);
+    answers.emplace(3, kFirstGroup, options, Beginning{}, findings);
     status = machine->status();
     status.raft.leader = NodeId{1};
     status.raft.term = Term{1};
@@ -81,7 +81,7 @@ struct AnswersRig {
   Stream choices{1, "core.1"};
   node::Options options;
   node::Status status;
-  std::optional<node::Node> machine;
+  std::optional<node::Group> machine;
   std::optional<Answers> answers;
 };
 

@@ -36,7 +36,8 @@ struct AttentionRig {
                        .status = status,
                        .persist = nullptr,
                        .events = events,
-                       .replies = {}});
+                       .replies = {},
+                       .pulses = pulses});
   }
   std::string verdict() const { return findings.is_clean() ? "" : findings.violation()->oracle; }
 
@@ -44,8 +45,9 @@ struct AttentionRig {
   Attention attention{3, milliseconds(300), findings};
   Stream choices{1, "core.1"};
   node::Options options;
-  std::optional<node::Node> machine;
+  std::optional<node::Group> machine;
   node::Status status;
+  std::vector<PulseHeard> pulses;
 };
 
 TEST(Attention, WhoHearsAQuorumGoesOnLeading) {
@@ -55,6 +57,17 @@ TEST(Attention, WhoHearsAQuorumGoesOnLeading) {
     rig.step(1000, raft::Role::Leader, 1, {{NodeId{3}, What::Answer, Term{1}}});
     rig.step(end_ms, raft::Role::Follower, 0, {}, {raft::QuorumLost{Term{1}}});
     EXPECT_EQ(rig.verdict(), end_ms == 1299 ? oracle::kLeaderKept : "");
+  }
+}
+
+TEST(Attention, PulsesCountForAnswersWhileAGroupRests) {
+  for (const bool rests : {true, false}) {
+    AttentionRig rig;
+    rig.status.rests = rests;
+    rig.step(1, raft::Role::Leader, 1, {});
+    rig.pulses = {{.from = NodeId{3}, .life = 1, .at = Instant{} + milliseconds(1000)}};
+    rig.step(1299, raft::Role::Follower, 0, {}, {raft::QuorumLost{Term{1}}});
+    EXPECT_EQ(rig.verdict(), rests ? oracle::kLeaderKept : "");
   }
 }
 

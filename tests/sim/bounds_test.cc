@@ -63,7 +63,7 @@ struct BoundsRig {
   Findings findings;
   Stream choices{1, "core.1"};
   node::Options options;
-  std::optional<node::Node> machine;
+  std::optional<node::Group> machine;
   node::Status status;
   std::optional<node::Persist> persist;
   std::vector<node::Event> events;

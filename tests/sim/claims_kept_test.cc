@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 #include "sim/choice/stream.h"
 #include "sim/pawl/oracle/rules.h"
 
@@ -27,7 +27,7 @@ struct ClaimsRig {
     node::Boot boot;
     boot.state.head.next_incarnation = 1000;
     boot.state.locks = std::move(claims);
-    const node::Node machine(options, std::move(boot), Now{}, choices);
+    const node::Group machine(options, std::move(boot), Now{}, choices);
     node::Status status = machine.status();
     status.raft.role = raft::Role::Leader;
     status.applied = LogIndex{applied};

@@ -4,6 +4,10 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+#include <utility>
+#include <vector>
+
 #include "sim/pawl/system.h"
 
 namespace pawl::sim {
@@ -47,14 +51,51 @@ TEST(DiskImage, ACopyIsItsOwn) {
 TEST(DiskImage, ItsFingerprintSeesTheLogAndTheVote) {
   DiskImage image;
   image.apply(entry(1));
-  const Digest one = Pawl::fingerprint(image);
+  const Digest one = Pawl::fingerprint(Folder({image}));
   DiskImage longer = image;
   longer.apply(entry(2));
-  EXPECT_NE(Pawl::fingerprint(longer), one);
+  EXPECT_NE(Pawl::fingerprint(Folder({longer})), one);
   node::Persist vote;
   vote.log.hard = raft::HardState{Term{1}, NodeId{2}};
   image.apply(std::move(vote));
-  EXPECT_NE(Pawl::fingerprint(image), one);
+  EXPECT_NE(Pawl::fingerprint(Folder({image})), one);
+}
+
+node::NodeWrite write_of(std::uint64_t seq, const std::vector<std::uint64_t>& groups) {
+  node::NodeWrite write{.seq = {seq}, .parts = {}};
+  for (const std::uint64_t group : groups) {
+    node::Persist& part = write.parts.emplace_back(entry(1));
+    part.seq = write.seq;
+    part.group = {group};
+  }
+  return write;
+}
+
+TEST(Folder, RowsOfOneGroupBecomeDurableWithTheWritesOfOthers) {
+  Folder folder(std::vector<DiskImage>(3));
+  node::NodeWrite first = write_of(1, {1});
+  first.parts.front().rows = {.changes = {}, .applied = {1}, .applied_time = {}};
+  folder.apply(std::move(first));
+  folder.apply(write_of(2, {0}));
+  EXPECT_EQ(folder.of({1}).applied(), LogIndex{});
+  EXPECT_EQ(folder.of({2}).last(), LogIndex{});
+  folder.apply(write_of(3, {2}));
+  EXPECT_EQ(folder.of({1}).applied(), LogIndex{1});
+}
+
+TEST(Folder, ACrashKeepsAnyPartsOfAWriteAndAnOldFolderStaysOld) {
+  std::set<std::pair<LogIndex, LogIndex>> seen;
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    Folder folder(std::vector<DiskImage>(2));
+    ASSERT_TRUE(folder.become_old(folder));
+    node::NodeWrite write = write_of(1, {0, 1});
+    write.is_current = write.parts.front().is_current = true;
+    Stream choices(seed, "disk.1");
+    folder.crash(&write, choices);
+    seen.emplace(folder.of({0}).last(), folder.of({1}).last());
+    EXPECT_TRUE(folder.is_old());
+  }
+  EXPECT_EQ(seen.size(), 4U);
 }
 
 TEST(DiskImage, NodesThatComeOfOtherRowsHaveNotConverged) {
@@ -62,9 +103,9 @@ TEST(DiskImage, NodesThatComeOfOtherRowsHaveNotConverged) {
     Plan plan;
     plan.options.raft.members.voters = {{1}, {2}, {3}};
     plan.beginning.next_incarnation = next_incarnation;
-    const DiskImage image(plan.beginning, DiskImage::Form::Values);
+    const Folder folder = Pawl::first_folder(plan);
     Stream choices(1, "node.1");
-    return Pawl::settled(Pawl::boot({HostId{1}, 1, Now{}, image, plan}, choices));
+    return Pawl::settled(Pawl::boot({HostId{1}, 1, Now{}, folder, plan}, choices));
   };
   EXPECT_EQ(settled(5), settled(5));
   EXPECT_NE(settled(5), settled(6));

@@ -119,7 +119,7 @@ machine::Query any_query() {
 }
 
 RC_GTEST_PROP(Model, SaysWhatTheMachineSays, ()) {
-  model::Model model(kOnlyGroup, kShort, Beginning{});
+  model::Model model(kFirstGroup, kShort, Beginning{});
   machine::StateMachine machine(kShort);
   std::vector<machine::StateMachine> past;
   ClusterTime now;
@@ -142,7 +142,7 @@ RC_GTEST_PROP(Model, SaysWhatTheMachineSays, ()) {
     }
     std::vector<machine::Outcome> expected;
     machine.apply({LogIndex{index}, now, wall, room}, requests, expected);
-    const auto outcomes = model.apply({kOnlyGroup, LogIndex{index}, now, wall, room}, requests);
+    const auto outcomes = model.apply({kFirstGroup, LogIndex{index}, now, wall, room}, requests);
     RC_ASSERT(outcomes.size() == expected.size());
     for (std::size_t i = 0; i < expected.size(); ++i) RC_ASSERT(model::is_same(outcomes[i], expected[i]));
   }
@@ -206,12 +206,12 @@ TEST(Model, KnowsTheLimitsThatANodeWasGiven) {
 }
 
 TEST(Model, KeepsWhatIsStillAskedFor) {
-  model::Model model(kOnlyGroup, Retention{}, Beginning{});
+  model::Model model(kFirstGroup, Retention{}, Beginning{});
   const std::vector<Request> next{
       {std::nullopt, machine::SequenceReserve{"n", 1, machine::OnMissing::Create}}};
   for (std::uint64_t index = 1; index <= 100; ++index) {
     model.keep_from(LogIndex{index > 50 ? 50U : 0U});
-    (void)model.apply({kOnlyGroup, LogIndex{index}, {}, {}}, next);
+    (void)model.apply({kFirstGroup, LogIndex{index}, {}, {}}, next);
   }
   const auto current_at = [&](std::uint64_t index) {
     return std::get<machine::Found>(*model.query(machine::SequenceGet{"n"}, LogIndex{index}))

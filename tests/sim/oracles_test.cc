@@ -30,7 +30,7 @@ struct OraclesRig {
   Oracles oracles{3, node::Options{}, Beginning{}, findings};
   Stream choices{1, "core.1"};
   node::Options options;
-  std::optional<node::Node> machine;
+  std::optional<node::Group> machine;
   DiskImage disk;
 };
 

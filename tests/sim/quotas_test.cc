@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "core/node/command.h"
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 #include "sim/choice/stream.h"
 #include "sim/pawl/oracle/rules.h"
 
@@ -45,7 +45,7 @@ struct QuotasRig {
   Quotas quotas;
   Stream choices{1, "core.1"};
   node::Options options;
-  std::optional<node::Node> machine;
+  std::optional<node::Group> machine;
   node::Status status;
   node::Persist persist;
   std::vector<node::Event> events;

@@ -154,6 +154,11 @@ TEST(Scenario, ErrorsNameFileLineAndColumn) {
   begins(error_in(std::string(kSmallestScenario) + "cluster { nodes: 25 }"), "f.textproto:3:1: cluster");
   begins(error_in(std::string(kSmallestScenario) + "cluster { heartbeat_ms { min: 1 max: 200 } }"),
          "f.textproto:3:1: cluster");
+  begins(error_in(std::string(kSmallestScenario) + "cluster { groups { min: 0 max: 2 } }"),
+         "f.textproto:3:11: groups");
+  begins(error_in(std::string(kSmallestScenario) +
+                  "disk { damage_permille: 1 } cluster { groups { min: 1 max: 2 } }"),
+         "f.textproto:3:1: disk");
   begins(error_in(std::string(kSmallestScenario) + "fault { kind: CLOCK_JUMP }"), "f.textproto:3:1: fault");
   begins(error_in(std::string(kSmallestScenario) + "fault { kind: EARTHQUAKE }"), "f.textproto:3:");
   begins(error_in("title: \"nobody asks\""), "f.textproto:1:1: no clients");

@@ -79,7 +79,7 @@ TEST(WholeFiles, NoFlippedBitTakesAnythingAway) {
   for (const LogFiles& log : logs_of_three_nodes()) {
     const auto sound = LogFiles::read(log.files(), kSmallSegment);
     ASSERT_TRUE(sound.has_value()) << sound.error().what;
-    ASSERT_GT(sound->logs.at(kOnlyGroup).entries.size(), 1U);
+    ASSERT_GT(sound->logs.at(kFirstGroup).entries.size(), 1U);
     LogFiles::Files files = log.files();
     for (auto& [id, file] : files) {
       for (std::uint64_t bit = 0; bit < file.size() * 8; ++bit) {

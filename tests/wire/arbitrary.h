@@ -308,7 +308,7 @@ inline raft::SnapshotRequest any_snapshot() {
 
 inline node::PeerMessage any_message() {
   const raft::Round round = any_bool() ? raft::Round::PreVote : raft::Round::Vote;
-  switch (*rc::gen::inRange(0, 14)) {
+  switch (*rc::gen::inRange(0, 16)) {
     case 0:
       return raft::VoteRequest{
           .term = {any_unsigned()},
@@ -344,6 +344,8 @@ inline node::PeerMessage any_message() {
                                                    .last = any_position(),
                                                    .settled = {{any_unsigned()}, any_members()},
                                                    .newest = {{any_unsigned()}, any_members()}}};
+    case 13: return node::Rest{.term = {any_unsigned()}, .last = {any_unsigned()}, .life = any_unsigned()};
+    case 14: return node::Pulse{.life = any_unsigned(), .can_lead = any_bool()};
     default: return any_append();
   }
 }

@@ -150,6 +150,29 @@ TEST(Frame, AFewBytesOfEntriesDoNotEither) {
   }
 }
 
+TEST(Frame, ManyGroupsWithMuchUnderWayAreReadEachUnderItsNumber) {
+  Command command;
+  command.requests.assign(960, {{}, machine::SequenceReserve{std::string(kNameBytesMax, 'n')}});
+  raft::AppendRequest append;
+  append.term = Term{1};
+  append.entries.push_back(
+      {.term = {1}, .index = {1}, .bytes = 1U << 20U, .command = std::make_shared<const Command>(command)});
+  std::vector<node::PeerMessage> messages;
+  for (GroupId group{1}; group.value <= 20; group = group.next()) {
+    messages.emplace_back(node::About{group});
+    messages.emplace_back(raft::Message{append});
+  }
+  EntryCache cache(1U << 20U);
+  std::vector<node::PeerMessage> read;
+  for (const std::string& frame : encode_envelopes(kOrigin, messages, cache)) {
+    const auto received = receive(frame);
+    ASSERT_TRUE(received.has_value()) << received.error().detail;
+    EXPECT_EQ(received->entries.front().group.value, read.size() / 2 + 1);
+    std::ranges::copy(received->input.messages, std::back_inserter(read));
+  }
+  EXPECT_TRUE(same(read, messages));
+}
+
 RC_GTEST_PROP(FrameProperty, HandsBackTheBytesOfEveryEntry, ()) {
   const raft::AppendRequest append = test::any_append();
   const std::vector<node::PeerMessage> messages{append};
@@ -378,8 +401,8 @@ TEST(Message, BatchesThatDoNotFitAndOtherGroupsAreErrors) {
   requests.mutable_kinds()->Resize(4097, proto::OPERATION_KIND_RESERVE);
   EXPECT_EQ(error_of(message), "ForwardedRequests: too many");
   message.mutable_campaign_now();
-  message.set_group(1);
-  EXPECT_EQ(error_of(message), "PeerMessage.group: of a later version, which has more than one");
+  message.set_group(16384);
+  EXPECT_EQ(error_of(message), "PeerMessage.group: no cluster has so many");
 }
 
 TEST(Message, EntriesOfAnAppendAreConsecutiveAndNotOfALaterTerm) {

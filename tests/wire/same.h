@@ -107,6 +107,15 @@ inline bool same(const node::PeerMessage& a, const node::PeerMessage& b) {
             return x.index == y.index && x.digest == y.digest;
           },
           [&](const node::ClockReading& x) { return x.wall == std::get<node::ClockReading>(b).wall; },
+          [&](const node::Rest& x) {
+            const auto& y = std::get<node::Rest>(b);
+            return x.term == y.term && x.last == y.last && x.life == y.life;
+          },
+          [&](node::Pulse x) {
+            const auto& y = std::get<node::Pulse>(b);
+            return x.life == y.life && x.can_lead == y.can_lead;
+          },
+          [&](node::About x) { return x.group == std::get<node::About>(b).group; },
           [&](const node::HowFar& x) {
             const auto& y = std::get<node::HowFar>(b);
             if (x.life != y.life || x.reached.has_value() != y.reached.has_value()) return false;

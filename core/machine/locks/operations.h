@@ -108,13 +108,13 @@ struct HolderSeen {
 struct LockGet {
   std::string name;
   /// Known already: as long as nothing else can be told, a leader keeps the question for a while
-  /// (core/node/awaiting.h).
+  /// (core/node/group/awaiting.h).
   std::optional<HolderSeen> seen{};
   bool operator==(const LockGet&) const = default;
 };
 
 /// Whether the claim with this token holds the lock by now (Locked) or stands in line (InLine); Fenced if
-/// there is none. A leader keeps who stands in line waiting for a while (core/node/awaiting.h).
+/// there is none. A leader keeps who stands in line waiting for a while (core/node/group/awaiting.h).
 struct LockAwait {
   std::string name;
   std::uint64_t token = 0;

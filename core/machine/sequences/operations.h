@@ -34,7 +34,7 @@ struct Sequence {
   std::int64_t current = 0;
   /// Changes since it was created; 0 right after the create.
   std::uint64_t revision = 0;
-  /// Which creation of this name this is: never reused, larger for later ones, over all names.
+  /// Which creation of this name this is: never reused, larger for later ones, over all names of its log.
   std::uint64_t incarnation = 0;
   bool operator==(const Sequence&) const = default;
 };

@@ -43,6 +43,20 @@ void write_member(const MemberStatus& member, v1::Member& out) {
   out.set_match_index(member.match.value);
 }
 
+std::string digest_text(const Digest& digest) {
+  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
+}
+
+void write_group(const GroupStatus& from, v1::Group& to) {
+  to.set_leader_id(from.leader.value);
+  to.set_term(from.term.value);
+  to.set_applied_index(from.applied.value);
+  to.set_sequences(from.sequences);
+  to.set_voters(from.voters);
+  to.set_digest(digest_text(from.digest));
+  to.set_rests(from.rests);
+}
+
 void write_status(const NodeStatus& from, v1::StatusReply& to) {
   const raft::Status& raft = from.node.raft;
   to.set_cluster_id(from.cluster.value);
@@ -58,10 +72,12 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   to.set_waiting_requests(from.node.waiting_requests);
   to.set_waiting_bytes(from.node.waiting_bytes);
   to.set_write_us(static_cast<std::uint64_t>(from.write_time.ns / 1000));
-  to.set_digest(fmt::format("{:016x}{:016x}", from.node.digest.high, from.node.digest.low));
+  to.set_digest(digest_text(from.node.digest));
   to.set_retiring(from.node.is_retiring);
   for (const MemberStatus& member : from.members) write_member(member, *to.add_members());
   for (const MemberStatus& guest : from.guests) write_member(guest, *to.add_guests());
+  to.set_group_count(from.groups.size());
+  to.set_groups_led(count_led(from));
   to.set_changing(from.is_changing);
   to.set_cluster_name(from.lineage.cluster);
   to.set_incarnation(from.lineage.incarnation);
@@ -104,16 +120,17 @@ std::expected<Order, Error> read_change(const v1::ChangeMembersRequest& from) {
 }  // namespace
 
 grpc::ServerUnaryReactor* ClusterService::Status(grpc::CallbackServerContext* context,
-                                                 const v1::StatusRequest* /*request*/,
-                                                 v1::StatusReply* reply) {
+                                                 const v1::StatusRequest* request, v1::StatusReply* reply) {
   grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
   Edge* edge = entrance_.edge();
   if (edge == nullptr) {
     reactor->Finish({grpc::StatusCode::UNAVAILABLE, "this node is still starting; try again"});
     return reactor;
   }
-  edge->status([reactor, reply](const NodeStatus& status) {
+  edge->status([reactor, request, reply](const NodeStatus& status) {
     write_status(status, *reply);
+    if (request->with_groups())
+      for (const GroupStatus& group : status.groups) write_group(group, *reply->add_groups());
     reactor->Finish(grpc::Status::OK);
   });
   return reactor;

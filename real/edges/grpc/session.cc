@@ -14,6 +14,8 @@ namespace {
 client::Options options_of(const Session::Settings& settings) {
   client::Options options;
   options.attempt_timeout = settings.attempt_timeout;
+  // Long beside a write to a quorum, and short beside an election's timeout.
+  options.look_out_after = milliseconds(50);
   for (std::size_t i = 1; i <= settings.endpoints.size(); ++i) options.endpoints.push_back({i});
   return options;
 }
@@ -120,7 +122,10 @@ void Session::answered(NodeId endpoint, const v1::Answer& answer) {
   // An answer that cannot be read says nothing about the request.
   if (!read) return failed(endpoint, answer.id(), client::Sent::Maybe);
   client::Reply reply{.attempt = {answer.id()}, .outcome = std::move(read->outcome), .leader = std::nullopt};
-  if (!read->leader.address.empty()) reply.leader = endpoint_of(read->leader.address);
+  if (!read->leader.address.empty()) {
+    reply.leader = endpoint_of(read->leader.address);
+    reply.groups = read->leader.groups;
+  }
   client_.received(read_clocks(), std::move(reply), choices_);
 }
 

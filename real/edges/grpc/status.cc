@@ -27,7 +27,7 @@ grpc::StatusCode grpc_code(ErrorCode code) {
 }
 
 wire::LeaderHint hint_of(const Answered& answered) {
-  return {.node = answered.leader, .address = answered.leader_addresses.grpc};
+  return {.node = answered.leader, .address = answered.leader_addresses.grpc, .groups = answered.groups};
 }
 
 grpc::Status status_of(const Error& error, const wire::LeaderHint& leader) {

@@ -26,6 +26,19 @@ constexpr std::array kFigures = std::to_array<Figure>({
      [](const NodeStatus& it, const Meter&) -> std::uint64_t {
        return it.node.raft.role == raft::Role::Leader;
      }},
+    {"pawl_groups", "gauge",
+     "How many groups the cluster has. Leader, term and log here are those of group 0.",
+     [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.groups.size(); }},
+    {"pawl_groups_led", "gauge", "Of those, the ones that this node leads.",
+     [](const NodeStatus& it, const Meter&) { return count_led(it); }},
+    {"pawl_groups_leaderless", "gauge", "The ones of which it knows no leader.",
+     [](const NodeStatus& it, const Meter&) {
+       return static_cast<std::uint64_t>(std::ranges::count(it.groups, kNobody, &GroupStatus::leader));
+     }},
+    {"pawl_groups_resting", "gauge", "The ones that have no work and cost nothing.",
+     [](const NodeStatus& it, const Meter&) {
+       return static_cast<std::uint64_t>(std::ranges::count_if(it.groups, &GroupStatus::rests));
+     }},
     {"pawl_term", "gauge", "The term that the node is in.",
      [](const NodeStatus& it, const Meter&) { return it.node.raft.term.value; }},
     {"pawl_leader_changes_total", "counter", "How often the node came to follow or to be a leader.",

@@ -2,30 +2,43 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/machine/requests/request_key.h"
+#include "core/machine/roots.h"
 #include "real/edges/resp/session.h"
 #include "real/edges/resp/topology.h"
 
 namespace pawl::real::resp {
 namespace {
 
-// A token is a slot's number and what kind of slot it is.
-constexpr std::uint64_t kGroupBit = 1U;
+/// A token is a slot's number, and what is answered.
+enum class Of : std::uint8_t { Single, Group, NumbersOfMixed, LookOfMixed };
+constexpr unsigned kOfBits = 2;
+std::uint64_t token_of(Of of, std::uint64_t slot) { return slot << kOfBits | static_cast<std::uint64_t>(of); }
 
 constexpr std::size_t kListingsMax = 8;
 
 /// DidNotHappen, and less at a time may still be had.
-bool may_succeed_alone(const Error& error) { return error.code == ErrorCode::Exhausted; }
+bool may_succeed_alone(const Group& group, const Error& error) {
+  const auto is_all = [&](const Share& share) { return share.by == group.total; };
+  return error.code == ErrorCode::Exhausted && std::ranges::none_of(group.shares, is_all);
+}
 
-/// The sequence that it is about; empty for a listing or a transaction.
+/// It goes through the log, and so keeps its place among changes.
+machine::Request look_in_log(const std::string& name) {
+  return {{}, machine::Transaction{{}, {machine::SequenceGet{name}}}};
+}
+
+PlannedAnswer plan_of_look() {
+  return {.shape = Shape::CurrentOrNil, .join = Join::Each, .steps = 1, .text = {}};
+}
+
 std::string_view name_of(const node::Ask& ask) {
-  if (const auto* request = std::get_if<machine::Request>(&ask))
-    return machine::sequence_name(request->operation);
-  const auto* look = std::get_if<machine::SequenceGet>(&std::get<machine::Query>(ask));
-  return look == nullptr ? std::string_view{} : look->name;
+  return std::visit([](const auto& it) { return machine::first_name(it); }, ask);
 }
 
 }  // namespace
@@ -36,8 +49,11 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
   const auto* query = std::get_if<machine::Query>(&content);
   single.lists = query != nullptr && machine::is_listing(*query);
   listing_count_ += single.lists ? 1 : 0;
-  if (single.session->wants_redirect()) single.slot = slot_of(name_of(content));
-  host_.ask({this, singles_.add(std::move(single)) << 1U}, std::move(content), when_not_leader);
+  single.session->has_asked(single.answer);
+  if (when_not_leader == node::WhenNotLeader::Refuse) single.slot = slot_to_tell(name_of(content));
+  if (!single.slot) when_not_leader = node::WhenNotLeader::Forward;
+  host_.ask({this, token_of(Of::Single, singles_.add(std::move(single)))}, std::move(content),
+            when_not_leader);
 }
 
 bool Asks::may_list(const std::shared_ptr<Session>& session) {
@@ -49,36 +65,59 @@ bool Asks::may_list(const std::shared_ptr<Session>& session) {
 void Asks::seal() {
   for (Group& group : combiner_.take()) {
     machine::Request request{{}, machine::SequenceReserve{group.name, group.total, on_missing_}};
-    const node::WhenNotLeader when_not_leader = group.when_not_leader;
-    host_.ask({this, groups_.add(std::move(group)) << 1U | kGroupBit}, std::move(request), when_not_leader);
+    const node::WhenNotLeader when_not_leader = way_of(group.name, group.when_not_leader);
+    if (!group.has_looks) {
+      host_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(request),
+                when_not_leader);
+      continue;
+    }
+    machine::Request look = look_in_log(group.name);
+    const std::uint64_t slot = mixed_.add({.group = std::move(group)});
+    host_.ask({this, token_of(Of::NumbersOfMixed, slot)}, std::move(request), when_not_leader);
+    host_.ask({this, token_of(Of::LookOfMixed, slot)}, std::move(look), when_not_leader);
   }
   for (Group& group : looks_.take()) {
     machine::Query query = machine::SequenceGet{group.name};
-    const node::WhenNotLeader when_not_leader = group.when_not_leader;
-    host_.ask({this, groups_.add(std::move(group)) << 1U | kGroupBit}, std::move(query), when_not_leader);
+    const node::WhenNotLeader when_not_leader = way_of(group.name, group.when_not_leader);
+    host_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(query), when_not_leader);
   }
 }
 
 void Asks::answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) {
-  if ((token & kGroupBit) != 0) {
-    answer(groups_.take(token >> 1U), outcome, leader);
-  } else {
-    answer(singles_.take(token >> 1U), outcome, leader);
-  }
+  const auto of = static_cast<Of>(token & ((1U << kOfBits) - 1));
+  const std::uint64_t slot = token >> kOfBits;
+  if (of == Of::Single) return answer(singles_.take(slot), outcome, leader);
+  if (of == Of::Group) return answer(groups_.take(slot), outcome, leader, nullptr);
+  Mixed& half = mixed_.at(slot);
+  (of == Of::NumbersOfMixed ? half.numbers : half.look) = std::move(outcome);
+  if (leader != kNobody) half.leader = leader;
+  if (!half.numbers || !half.look) return;
+  const Mixed whole = mixed_.take(slot);
+  answer(whole.group, *whole.numbers, whole.leader, &*whole.look);
 }
 
-void Asks::answer(Group group, const machine::Outcome& outcome, NodeId leader) {
-  if (group.total == 0) {
-    tell(group, outcome, leader);
-  } else if (outcome) {
+/// `look`: of a group with numbers and looks, how the sequence stood behind it.
+void Asks::answer(const Group& group, const machine::Outcome& outcome, NodeId leader,
+                  const machine::Outcome* look) {
+  if (group.total == 0) return tell(group, outcome, leader);
+  if (outcome) {
     const auto* range = std::get_if<machine::Reserved>(&*outcome);
     PAWL_CHECK(range != nullptr && range->count == group.total);
-    deal_out(group, *range);
-  } else if (may_succeed_alone(outcome.error()) &&
-             (group.shares.size() > 1 || group.shares.front().count > 1)) {
-    ask_one_by_one(group);
-  } else {
-    refuse(group, outcome.error(), leader);
+    return deal_out(group, *range);
+  }
+  const bool is_tried_again = may_succeed_alone(group, outcome.error());
+  const bool is_unchanged = certainty(outcome.error().code) == Certainty::DidNotHappen;
+  for (const Share& share : group.shares) {
+    // What its connection has asked since would be overtaken.
+    if (is_tried_again && !share.session->has_asked_behind(share.answer)) {
+      ask_one_by_one(group, share);
+    } else if (share.by == 0 && is_unchanged && look->has_value()) {
+      share.session->settle(share.answer, 1, [&](std::string& out) {
+        add_planned(out, {plan_of_look()}, std::get<machine::Transacted>(**look), share.session->protocol());
+      });
+    } else {
+      refuse(group, share, outcome.error(), leader);
+    }
   }
 }
 
@@ -87,14 +126,18 @@ void Asks::deal_out(const Group& group, const machine::Reserved& range) {
     share.session->settle(share.answer, share.count, [&](std::string& out) {
       for (std::size_t i = 0; i < share.count; ++i) {
         const std::int64_t steps = share.offset + static_cast<std::int64_t>(i + 1) * share.by - 1;
-        add_integer(out, range.first + range.increment * steps);
+        const std::int64_t value = range.first + range.increment * steps;
+        share.by == 0 ? add_bulk(out, std::to_string(value)) : add_integer(out, value);
       }
     });
   }
 }
 
 void Asks::tell(const Group& group, const machine::Outcome& outcome, NodeId leader) {
-  if (!outcome && outcome.error().code == ErrorCode::NotLeader) return refuse(group, outcome.error(), leader);
+  if (!outcome && outcome.error().code == ErrorCode::NotLeader) {
+    for (const Share& share : group.shares) refuse(group, share, outcome.error(), leader);
+    return;
+  }
   std::string text;
   std::optional<Protocol> written_for;
   for (const Share& share : group.shares) {
@@ -109,25 +152,26 @@ void Asks::tell(const Group& group, const machine::Outcome& outcome, NodeId lead
   }
 }
 
-void Asks::ask_one_by_one(const Group& group) {
-  for (const Share& share : group.shares) {
-    share.session->split(share.answer, share.count, Join::Each);
-    for (std::size_t part = 0; part < share.count; ++part) {
-      machine::Request request{{}, machine::SequenceReserve{group.name, share.by, on_missing_}};
-      Single single{share.session, share.answer, part, Shape::LastNumber};
-      single.slot = slot_of(group.name);
-      host_.ask({this, singles_.add(single) << 1U}, std::move(request), group.when_not_leader);
+void Asks::ask_one_by_one(const Group& group, const Share& share) {
+  share.session->split(share.answer, share.count, Join::Each);
+  for (std::size_t part = 0; part < share.count; ++part) {
+    machine::Request request{{}, machine::SequenceReserve{group.name, share.by, on_missing_}};
+    Single single{share.session, share.answer, part, Shape::LastNumber};
+    single.slot = slot_to_tell(group.name);
+    if (share.by == 0) {
+      request = look_in_log(group.name);
+      single.then = std::make_shared<StepsAnswer>(plan_of_look());
     }
+    host_.ask({this, token_of(Of::Single, singles_.add(single))}, std::move(request),
+              way_of(group.name, group.when_not_leader));
   }
 }
 
-void Asks::refuse(const Group& group, const Error& error, NodeId leader) {
-  const std::uint16_t slot = slot_of(group.name);
-  for (const Share& share : group.shares) {
-    share.session->settle(share.answer, share.count, [&](std::string& out) {
-      for (std::size_t i = 0; i < share.count; ++i) add_refusal(out, error, leader, *share.session, slot);
-    });
-  }
+void Asks::refuse(const Group& group, const Share& share, const Error& error, NodeId leader) {
+  const auto slot = slot_to_tell(group.name);
+  share.session->settle(share.answer, share.count, [&](std::string& out) {
+    for (std::size_t i = 0; i < share.count; ++i) add_refusal(out, error, leader, *share.session, slot);
+  });
 }
 
 void Asks::answer(const Single& single, const machine::Outcome& outcome, NodeId leader) {
@@ -158,15 +202,29 @@ void Asks::answer(const Single& single, const machine::Outcome& outcome, NodeId 
   }
 }
 
+/// Redis knows tags but no slashes. A client that were sent elsewhere for a slot because of a name that lies
+/// in another group would never have its map right.
+std::optional<std::uint16_t> Asks::slot_to_tell(std::string_view name) const {
+  const std::uint16_t slot = slot_of(name);
+  if (group_count() == 1) return slot;
+  const bool is_the_same = !name.empty() && slot == machine::slot_of_root(machine::root_of(name));
+  return is_the_same ? std::optional(slot) : std::nullopt;
+}
+
+node::WhenNotLeader Asks::way_of(std::string_view name, node::WhenNotLeader wanted) const {
+  return wanted == node::WhenNotLeader::Refuse && slot_to_tell(name) ? wanted : node::WhenNotLeader::Forward;
+}
+
 void Asks::add_refusal(std::string& out, const Error& error, NodeId leader, const Session& session,
-                       std::uint16_t slot) const {
+                       std::optional<std::uint16_t> slot) const {
   if (error.code != ErrorCode::NotLeader || !session.wants_redirect()) return add_error(out, error);
   std::string address = host_.client_addresses(leader).resp;
   // Clients in cluster mode ask again by themselves after this one.
-  if (address.empty()) return add_error(out, "CLUSTERDOWN this node does not know yet who leads, ask again");
+  if (address.empty() || !slot)
+    return add_error(out, "CLUSTERDOWN this node does not know yet who leads, ask again");
   // Redis's clients look for the port behind the last colon, and take the rest as it is.
   std::erase_if(address, [](char c) { return c == '[' || c == ']'; });
-  add_error(out, fmt::format("MOVED {} {}", slot, address));
+  add_error(out, fmt::format("MOVED {} {}", *slot, address));
 }
 
 }  // namespace pawl::real::resp

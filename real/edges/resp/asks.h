@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,9 +31,9 @@ struct Single {
   /// What is made of the outcome instead.
   std::shared_ptr<Continuation> then = nullptr;
   bool lists = false;
-  /// Of the name, for clients that are told where to go.
-  std::uint16_t slot = 0;
-  /// A lock that is waited for by nobody but this connection.
+  /// Of the name, for clients that are told where to go; none: they are not.
+  std::optional<std::uint16_t> slot{};
+  /// A lock that is waited for by nobody but this connection, or given back.
   std::string line{};
 };
 inline constexpr std::size_t kWhole = SIZE_MAX;
@@ -55,6 +56,11 @@ class Asks final : public Asker {
             const std::shared_ptr<Session>& session) {
     looks_.add(name, 0, when_not_leader, session);
   }
+  /// The same behind the increments of that name that were combined until now; false: there are none.
+  bool look_behind(std::string_view name, node::WhenNotLeader when_not_leader,
+                   const std::shared_ptr<Session>& session) {
+    return combiner_.add_look_behind(name, when_not_leader, session);
+  }
   /// Gives the node what was combined until now.
   void seal();
 
@@ -67,6 +73,7 @@ class Asks final : public Asker {
   bool may_list(const std::shared_ptr<Session>& session);
 
   NodeStatus status() const { return host_.status(); }
+  std::uint64_t group_count() const { return host_.group_count(); }
   bool redirects() const { return redirects_; }
   machine::OnMissing on_missing() const { return on_missing_; }
   /// Whether somebody leads, or will soon.
@@ -98,6 +105,7 @@ class Asks final : public Asker {
       things_[slot] = std::move(thing);
       return slot;
     }
+    Thing& at(std::uint64_t slot) { return things_[slot]; }
     Thing take(std::uint64_t slot) {
       free_.push_back(slot);
       return std::exchange(things_[slot], Thing{});
@@ -108,14 +116,26 @@ class Asks final : public Asker {
     std::vector<std::uint64_t> free_;
   };
 
-  void answer(Group group, const machine::Outcome& outcome, NodeId leader);
+  /// Numbers with looks among them. Where the numbers are refused, a look behind them says what the others
+  /// see.
+  struct Mixed {
+    Group group;
+    std::optional<machine::Outcome> numbers{};
+    std::optional<machine::Outcome> look{};
+    NodeId leader{};
+  };
+
+  void answer(const Group& group, const machine::Outcome& outcome, NodeId leader,
+              const machine::Outcome* look);
   void tell(const Group& group, const machine::Outcome& outcome, NodeId leader);
   void deal_out(const Group& group, const machine::Reserved& range);
-  void ask_one_by_one(const Group& group);
-  void refuse(const Group& group, const Error& error, NodeId leader);
+  void ask_one_by_one(const Group& group, const Share& share);
+  void refuse(const Group& group, const Share& share, const Error& error, NodeId leader);
   void answer(const Single& single, const machine::Outcome& outcome, NodeId leader);
   void add_refusal(std::string& out, const Error& error, NodeId leader, const Session& session,
-                   std::uint16_t slot) const;
+                   std::optional<std::uint16_t> slot) const;
+  std::optional<std::uint16_t> slot_to_tell(std::string_view name) const;
+  node::WhenNotLeader way_of(std::string_view name, node::WhenNotLeader wanted) const;
 
   Host& host_;
   Clients& clients_;
@@ -132,6 +152,7 @@ class Asks final : public Asker {
   Combiner combiner_;
   Combiner looks_;
   Slots<Group> groups_;
+  Slots<Mixed> mixed_;
   Slots<Single> singles_;
 };
 

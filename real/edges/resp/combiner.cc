@@ -23,6 +23,21 @@ void Combiner::add(std::string_view name, std::int64_t by, node::WhenNotLeader w
   group.total += by;
 }
 
+bool Combiner::add_look_behind(std::string_view name, node::WhenNotLeader when_not_leader,
+                               const std::shared_ptr<Session>& session) {
+  if (groups_.empty()) return false;
+  const std::uint32_t found = find_open(name, machine::NameIndex::hash_of(name));
+  if (found == machine::NameIndex::kNone || groups_[found].when_not_leader != when_not_leader) return false;
+  groups_[found].shares.push_back({session, session->answers().expect(), groups_[found].total, 0, 1});
+  groups_[found].has_looks = true;
+  return true;
+}
+
+std::uint32_t Combiner::find_open(std::string_view name, std::uint32_t hash) const {
+  return open_.find(hash, [&](std::uint32_t number) { return groups_[number].name == name; })
+      .value_or(machine::NameIndex::kNone);
+}
+
 Group& Combiner::group_for(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader) {
   const auto fits = [&](const Group& group) {
     return group.name == name && group.when_not_leader == when_not_leader &&
@@ -30,9 +45,7 @@ Group& Combiner::group_for(std::string_view name, std::int64_t by, node::WhenNot
   };
   if (!groups_.empty() && fits(groups_[last_])) return groups_[last_];
   const std::uint32_t hash = machine::NameIndex::hash_of(name);
-  const std::uint32_t found =
-      open_.find(hash, [&](std::uint32_t number) { return groups_[number].name == name; })
-          .value_or(machine::NameIndex::kNone);
+  const std::uint32_t found = find_open(name, hash);
   const bool is_open = found != machine::NameIndex::kNone;
   if (is_open && fits(groups_[found])) return groups_[last_ = found];
   if (is_open) open_.erase(hash, found);

@@ -1,7 +1,8 @@
 #pragma once
 // INCR and INCRBY of one name that arrive in one turn, from however many connections, become one reserve; its
-// range is dealt out in the order of arrival. In the same way GETs become one look. Each caller gets just
-// what it would have got alone, at a fraction of the cost: a hot counter is what most callers have.
+// range is dealt out in the order of arrival. A GET behind them is told the last number before it; other GETs
+// become one look. Each caller gets just what it would have got alone, at a fraction of the cost: a hot
+// counter is what most callers have.
 
 #include <cstdint>
 #include <memory>
@@ -34,6 +35,8 @@ struct Group {
   /// 0: all of them only look.
   std::int64_t total = 0;
   std::vector<Share> shares;
+  /// Beside numbers.
+  bool has_looks = false;
 };
 
 class Combiner {
@@ -43,6 +46,10 @@ class Combiner {
   void add(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader,
            const std::shared_ptr<Session>& session);
 
+  /// Adds a look to the numbers of that name, if some are asked for.
+  bool add_look_behind(std::string_view name, node::WhenNotLeader when_not_leader,
+                       const std::shared_ptr<Session>& session);
+
   bool empty() const { return groups_.empty(); }
   /// The groups in the order in which each was begun.
   std::vector<Group> take();
@@ -50,6 +57,8 @@ class Combiner {
  private:
   Group& group_for(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader);
 
+  /// As NameIndex::kNone, or its place among the groups.
+  std::uint32_t find_open(std::string_view name, std::uint32_t hash) const;
   void open(std::uint32_t hash);
 
   std::vector<Group> groups_;

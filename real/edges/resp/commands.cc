@@ -119,7 +119,7 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
      "master, or slave with where its leader is"},
     {"cluster", -2, "loading stale", 0, 0, 0, "cluster",
      "SLOTS|SHARDS|NODES|INFO|MYID|KEYSLOT name|COUNTKEYSINSLOT slot|GETKEYSINSLOT slot count",
-     "The leader has all slots, the others are its replicas"},
+     "Who leads has the slots: with one group all, and the others are its replicas"},
     {"readonly", 1, "loading stale fast", 0, 0, 0, "cluster", "", "OK: every node answers with the newest"},
     {"readwrite", 1, "loading stale fast", 0, 0, 0, "cluster", "", "OK"},
     {"asking", 1, "fast", 0, 0, 0, "cluster", "", "OK: no slot is ever on its way"},

@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/overloaded.h"
+#include "core/machine/roots.h"
 #include "real/edges/resp/asks.h"
 #include "real/edges/resp/sequence_command.h"
 
@@ -16,8 +17,9 @@ constexpr std::size_t kAskedMax = 8192;
 constexpr Duration kOwnWorkMax = microseconds(500);
 
 /// The lock that is waited for, if the place in line is to end with the connection: who names a key comes
-/// back, and who has a session is alive for as long as that.
+/// back, and who has a session is alive for as long as that. Or the one that is given back.
 std::string line_of(const machine::Request& request) {
+  if (const auto* release = std::get_if<machine::LockRelease>(&request.operation)) return release->name;
   const auto* acquire = std::get_if<machine::LockAcquire>(&request.operation);
   const bool is_the_connections =
       acquire != nullptr && acquire->wait > Duration{} && !request.key && !request.guard;
@@ -85,7 +87,10 @@ bool Session::run(const Command& command) {
   const std::string_view name = command[0];
   if (!transaction_) {
     if (command.size() == 2 && is_word(name, "INCR")) return run_increment(command[1], 1);
-    if (command.size() == 2 && is_word(name, "GET") && looks_alone(command[1])) return run_look(command[1]);
+    if (command.size() == 2 && is_word(name, "GET")) {
+      if (looks_alone(command[1])) return run_look(command[1]);
+      if (looks_behind(command[1])) return true;
+    }
     if (command.size() == 3 && is_word(name, "INCRBY")) {
       if (const auto by = read_integer(command[2])) return run_increment(command[1], *by);
     }
@@ -136,6 +141,14 @@ bool Session::looks_alone(std::string_view name) const {
   return is_sound && (asked_count_ == 0 || asked_kind_ == Kind::Look);
 }
 
+bool Session::looks_behind(std::string_view name) {
+  if (asked_count_ >= kAskedMax || asked_kind_ != Kind::Change) return false;
+  if (!asks_.look_behind(name, when_not_leader(), shared_from_this())) return false;
+  last_command_ = "get";
+  ++asked_count_;
+  return true;
+}
+
 bool Session::run_look(std::string_view name) {
   if (asked_count_ >= kAskedMax) return false;
   asked_kind_ = Kind::Look;
@@ -157,7 +170,7 @@ void Session::close() {
 }
 
 void Session::leave_lines() {
-  for (auto& [token, lock] : std::exchange(in_line_, {})) asks_.left_lines().leave(lock, token);
+  for (const auto& [token, lock] : std::exchange(in_line_, {})) asks_.left_lines().leave(lock, token);
 }
 
 void Session::stands(const std::string& line, const machine::Answer& answer) {
@@ -169,8 +182,9 @@ void Session::stands(const std::string& line, const machine::Answer& answer) {
     if (in_line_.size() > kInLineMax) in_line_.erase(in_line_.begin());
   }
   // Its turn came, or it gave up.
-  if (const auto* locked = std::get_if<machine::Locked>(&answer)) in_line_.erase(locked->lock.token);
-  if (const auto* released = std::get_if<machine::Released>(&answer)) in_line_.erase(released->token);
+  if (const auto* locked = std::get_if<machine::Locked>(&answer))
+    in_line_.erase({locked->lock.token, locked->lock.name});
+  if (const auto* released = std::get_if<machine::Released>(&answer)) in_line_.erase({released->token, line});
 }
 
 bool Session::ask(SequenceCommand command) {
@@ -196,6 +210,7 @@ bool Session::ask_looks(SequenceCommand command) {
   if (asked_count_ > 0 && asked_kind_ == Kind::Change) {
     // Only a look at a sequence can go through the log behind them; the others wait for their answers.
     if (!std::holds_alternative<machine::SequenceGet>(query)) return false;
+    if (!command.more.empty() && asks_.group_count() > 1) return false;
     return ask_together(std::move(command));
   }
   asked_kind_ = Kind::Look;
@@ -211,11 +226,12 @@ bool Session::ask_parts(SequenceCommand command) {
   const AnswerNumber answer = answers_.expect();
   answers_.split(answer, 1 + command.more.size(), command.join);
   asked_count_ += 1 + command.more.size();
-  asks_.ask({shared_from_this(), answer, 0, command.shape}, std::move(command.content), when_not_leader());
-  for (std::size_t i = 0; i < command.more.size(); ++i) {
-    asks_.ask({shared_from_this(), answer, i + 1, command.shape}, std::move(command.more[i]),
-              when_not_leader());
-  }
+  // No one node may lead all of them, and each would send the client to another.
+  const node::WhenNotLeader way =
+      asks_.group_count() > 1 && !command.more.empty() ? node::WhenNotLeader::Forward : when_not_leader();
+  asks_.ask({shared_from_this(), answer, 0, command.shape}, std::move(command.content), way);
+  for (std::size_t i = 0; i < command.more.size(); ++i)
+    asks_.ask({shared_from_this(), answer, i + 1, command.shape}, std::move(command.more[i]), way);
   return true;
 }
 
@@ -229,6 +245,9 @@ bool Session::ask_together(SequenceCommand command) {
 }
 
 bool Session::ask_transaction(machine::Request whole, std::shared_ptr<Continuation> then) {
+  if (asks_.group_count() > 1 && !machine::common_root(whole))
+    return say_error("CROSSSLOT Keys in request don't hash to the same slot: " +
+                     node::several_roots().detail);
   asked_kind_ = Kind::Change;
   asks_.ask({shared_from_this(), answers_.expect(), kWhole, Shape::LastNumber, std::move(then)},
             std::move(whole), when_not_leader());

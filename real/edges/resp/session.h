@@ -91,6 +91,9 @@ class Session : public std::enable_shared_from_this<Session> {
 
   // For those who ask on the session's behalf.
   Answers& answers() { return answers_; }
+  /// Of what was asked by itself, not combined with others.
+  void has_asked(AnswerNumber number) { last_asked_ = number; }
+  bool has_asked_behind(AnswerNumber number) const { return last_asked_ > number; }
   void touch() {
     if (!is_closed_) owner_->touched();
   }
@@ -122,6 +125,7 @@ class Session : public std::enable_shared_from_this<Session> {
   bool wait_for_turn();
   bool run_increment(std::string_view name, std::int64_t by);
   bool looks_alone(std::string_view name) const;
+  bool looks_behind(std::string_view name);
   bool run_look(std::string_view name);
   bool run_sequence_command(const Command& command);
   bool ask(SequenceCommand command);
@@ -205,14 +209,15 @@ class Session : public std::enable_shared_from_this<Session> {
   std::size_t wanted_bytes_ = 0;
   Kind asked_kind_ = Kind::Change;
   std::size_t asked_count_ = 0;
+  AnswerNumber last_asked_ = 0;
   std::unique_ptr<TransactionQueue> transaction_;
   std::map<std::string, machine::SequenceStands, std::less<>> watched_;
   /// A WATCH was refused: the next EXEC does nothing.
   bool watches_too_much_ = false;
   /// Of watched and subscribed names.
   std::size_t name_bytes_ = 0;
-  /// Places in line that end with the connection, by their tokens.
-  std::map<std::uint64_t, std::string> in_line_;
+  /// Places in line that end with the connection: tokens and locks. Two groups may give the same token.
+  std::set<std::pair<std::uint64_t, std::string>> in_line_;
   /// What the commands took that it has answered itself, in this call of consume().
   Duration own_work_;
   bool wants_turn_ = false;

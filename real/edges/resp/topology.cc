@@ -66,19 +66,39 @@ void add_fields(std::string& out, const Fields& fields, Protocol protocol) {
 
 // -- CLUSTER --
 
+void add_address(std::string& out, const Place& place) {
+  add_array(out, 4);
+  add_bulk(out, place.host);
+  add_integer(out, place.port);
+  add_bulk(out, place.id);
+  add_array(out, 0);
+}
+
+void add_node(std::string& out, const Place& place, std::string_view role, Protocol protocol) {
+  add_map(out, 7, protocol);
+  add_bulk(out, "id");
+  add_bulk(out, place.id);
+  add_bulk(out, "port");
+  add_integer(out, place.port);
+  add_bulk(out, "ip");
+  add_bulk(out, place.host);
+  add_bulk(out, "endpoint");
+  add_bulk(out, place.host);
+  add_bulk(out, "role");
+  add_bulk(out, role);
+  add_bulk(out, "replication-offset");
+  add_integer(out, 0);
+  add_bulk(out, "health");
+  add_bulk(out, place.is_connected ? "online" : "fail");
+}
+
 void add_slots(std::string& out, const Topology& topology) {
   add_array(out, topology.leader() == nullptr ? 0 : 1);
   if (topology.leader() == nullptr) return;
   add_array(out, 2 + topology.places.size());
   add_integer(out, 0);
   add_integer(out, kSlots - 1);
-  for (const Place& place : topology.places) {
-    add_array(out, 4);
-    add_bulk(out, place.host);
-    add_integer(out, place.port);
-    add_bulk(out, place.id);
-    add_array(out, 0);
-  }
+  for (const Place& place : topology.places) add_address(out, place);
 }
 
 void add_shards(std::string& out, const Topology& topology, Protocol protocol) {
@@ -92,23 +112,73 @@ void add_shards(std::string& out, const Topology& topology, Protocol protocol) {
   }
   add_bulk(out, "nodes");
   add_array(out, topology.places.size());
-  for (const Place& place : topology.places) {
-    add_map(out, 7, protocol);
-    add_bulk(out, "id");
-    add_bulk(out, place.id);
-    add_bulk(out, "port");
-    add_integer(out, place.port);
-    add_bulk(out, "ip");
-    add_bulk(out, place.host);
-    add_bulk(out, "endpoint");
-    add_bulk(out, place.host);
-    add_bulk(out, "role");
-    add_bulk(out, place.leads ? "master" : "replica");
-    add_bulk(out, "replication-offset");
-    add_integer(out, 0);
-    add_bulk(out, "health");
-    add_bulk(out, place.is_connected ? "online" : "fail");
+  for (const Place& place : topology.places)
+    add_node(out, place, place.leads ? "master" : "replica", protocol);
+}
+
+/// Slots in a row that one node serves.
+struct SlotRange {
+  std::uint16_t first = 0;
+  std::uint16_t last = 0;
+  const Place* master = nullptr;
+};
+
+/// Of several groups. One without a leader is this node's meanwhile: clients give up on a map with holes.
+std::vector<SlotRange> ranges_of(const NodeStatus& status, const Topology& topology) {
+  const auto place_of = [&](NodeId node) { return std::ranges::find(topology.places, node, &Place::node); };
+  std::vector<SlotRange> ranges;
+  const std::uint64_t count = status.groups.size();
+  for (GroupId id; id.value < count; id = id.next()) {
+    auto master = place_of(status.groups[id.value].leader);
+    if (master == topology.places.end()) master = place_of(status.self);
+    if (master == topology.places.end()) continue;
+    const std::uint16_t first = first_slot_of(id, count);
+    if (ranges.empty() || ranges.back().master != &*master || ranges.back().last + 1 != first)
+      ranges.push_back({.first = first, .master = &*master});
+    ranges.back().last = static_cast<std::uint16_t>(first_slot_of(id.next(), count) - 1);
   }
+  return ranges;
+}
+
+void add_slots(std::string& out, std::span<const SlotRange> ranges) {
+  add_array(out, ranges.size());
+  for (const SlotRange& range : ranges) {
+    add_array(out, 3);
+    add_integer(out, range.first);
+    add_integer(out, range.last);
+    add_address(out, *range.master);
+  }
+}
+
+void add_shards(std::string& out, const Topology& topology, std::span<const SlotRange> ranges,
+                Protocol protocol) {
+  add_array(out, topology.places.size());
+  for (const Place& place : topology.places) {
+    add_map(out, 2, protocol);
+    add_bulk(out, "slots");
+    add_array(out, 2 * static_cast<std::size_t>(std::ranges::count(ranges, &place, &SlotRange::master)));
+    for (const SlotRange& range : ranges) {
+      if (range.master != &place) continue;
+      add_integer(out, range.first);
+      add_integer(out, range.last);
+    }
+    add_bulk(out, "nodes");
+    add_array(out, 1);
+    add_node(out, place, "master", protocol);
+  }
+}
+
+std::string nodes_text(const Topology& topology, std::span<const SlotRange> ranges) {
+  std::string text;
+  for (const Place& place : topology.places) {
+    text += fmt::format("{} {}@{} {}master{} - 0 0 {} {}", place.id, place.address(), place.port,
+                        place.node == topology.self ? "myself," : "", place.is_connected ? "" : ",fail",
+                        topology.term.value, place.is_connected ? "connected" : "disconnected");
+    for (const SlotRange& range : ranges)
+      if (range.master == &place) text += fmt::format(" {}-{}", range.first, range.last);
+    text += "\n";
+  }
+  return text;
 }
 
 std::string nodes_text(const Topology& topology) {
@@ -125,13 +195,13 @@ std::string nodes_text(const Topology& topology) {
   return text;
 }
 
-std::string cluster_info_text(const Topology& topology) {
+std::string cluster_info_text(const Topology& topology, std::size_t masters) {
   const std::uint16_t slots = topology.leader() == nullptr ? 0 : kSlots;
   return fmt::format(
       "cluster_state:{}\r\ncluster_slots_assigned:{}\r\ncluster_slots_ok:{}\r\ncluster_slots_pfail:0\r\n"
       "cluster_slots_fail:0\r\ncluster_known_nodes:{}\r\ncluster_size:{}\r\ncluster_current_epoch:{}\r\n"
       "cluster_my_epoch:{}\r\n",
-      slots == 0 ? "fail" : "ok", slots, slots, topology.places.size(), slots == 0 ? 0 : 1,
+      slots == 0 ? "fail" : "ok", slots, slots, topology.places.size(), slots == 0 ? 0 : masters,
       topology.term.value, topology.term.value);
 }
 
@@ -196,14 +266,16 @@ bool add_cluster_answer(std::string& out, const Command& command, const NodeStat
   }
   if (command.size() != 2) return false;
   const Topology topology = topology_of(status);
+  const bool has_one_master = status.groups.size() <= 1;
+  const std::vector<SlotRange> ranges = ranges_of(status, topology);
   if (is_word(verb, "SLOTS")) {
-    add_slots(out, topology);
+    has_one_master ? add_slots(out, topology) : add_slots(out, ranges);
   } else if (is_word(verb, "SHARDS")) {
-    add_shards(out, topology, protocol);
+    has_one_master ? add_shards(out, topology, protocol) : add_shards(out, topology, ranges, protocol);
   } else if (is_word(verb, "NODES")) {
-    add_bulk(out, nodes_text(topology));
+    add_bulk(out, has_one_master ? nodes_text(topology) : nodes_text(topology, ranges));
   } else if (is_word(verb, "INFO")) {
-    add_bulk(out, cluster_info_text(topology));
+    add_bulk(out, cluster_info_text(topology, has_one_master ? 1 : topology.places.size()));
   } else if (is_word(verb, "MYID")) {
     add_bulk(out, topology_id(status.cluster, status.self));
   } else {

@@ -1,6 +1,8 @@
 #pragma once
-// The cluster as clients of Redis look at it that follow its leader by themselves: CLUSTER and SENTINEL. All
-// names live in one log, so one node, the leader, has every slot, and the others are its replicas. Pure.
+// The cluster as clients of Redis look at it that follow its leader by themselves: CLUSTER and SENTINEL.
+// Where all names live in one group, one node, the leader, has every slot, and the others are its replicas.
+// With several groups each node is the master of the slots of those that it leads; a Sentinel's master leads
+// group 0. Pure.
 
 #include <cstdint>
 #include <string>
@@ -12,8 +14,6 @@
 #include "real/host/edge.h"
 
 namespace pawl::real::resp {
-
-using machine::kSlots;
 
 /// The slot of a name by Redis's formula: CRC16 of what stands between its first { and the next }, else of
 /// all of it, modulo 16,384.

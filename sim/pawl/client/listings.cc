@@ -13,7 +13,8 @@ constexpr std::uint64_t kNames = 12;
 
 /// Apart from the names of the plan, so that they may be deleted at any time.
 std::string own_name(PawlSession& me, std::uint64_t number) {
-  return fmt::format("l{}-{}{}", me.group(), number % 3, std::string(number / 3, 'x'));
+  const char* tag = me.has_groups() && number % 4 == 3 ? "{l}" : "";
+  return fmt::format("{}l{}-{}{}", tag, me.group(), number % 3, std::string(number / 3, 'x'));
 }
 
 machine::SequenceList any_list(PawlSession& me) {
@@ -24,6 +25,9 @@ machine::SequenceList any_list(PawlSession& me) {
     list.prefix = kPrefixes[prefix];
   else
     list.prefix = fmt::format("l{}-{}", me.group(), me.choices().choose("client.name", 3));
+  // One group has all names with this tag, and any may have those that begin it.
+  if (me.has_groups() && me.choices().chance("client.tag", 250'000))
+    list.prefix = me.choices().chance("client.half", 500'000) ? "{l" : "{l}";
   if (me.choices().choose("client.after", 3) == 2)
     list.after = own_name(me, me.choices().choose("client.name", kNames));
   list.limit = 1 + me.choices().choose("client.limit", 6);

@@ -9,6 +9,7 @@
 
 #include "core/base/marks.h"
 #include "sim/pawl/client/scripts.h"
+#include "sim/pawl/model/roots.h"
 
 namespace pawl::sim {
 namespace {
@@ -33,12 +34,19 @@ bool renew(PawlSession& me, Holding& holding) {
   return true;
 }
 
+/// Where there are several groups, what depends on a lock has its root; now and then somebody forgets that.
+bool keeps_to_the_root(PawlSession& me) {
+  return me.has_groups() && !me.choices().chance("client.strays", 100'000);
+}
+
 /// What the cluster itself does only for who holds the lock.
 machine::Outcome ask_under(PawlSession& me, const std::string& lock, std::uint64_t token) {
-  return me.ask(machine::Request{me.fresh_key(),
-                                 machine::SequenceReserve{"under-" + lock, 1, machine::OnMissing::Create},
-                                 machine::Guard{lock, token}},
-                kPatience);
+  const std::string name =
+      keeps_to_the_root(me) ? fmt::format("under-{{{}}}", model::root_of(lock)) : "under-" + lock;
+  return me.ask(
+      machine::Request{me.fresh_key(), machine::SequenceReserve{name, 1, machine::OnMissing::Create},
+                       machine::Guard{lock, token}},
+      kPatience);
 }
 
 /// False: it is no longer held.
@@ -50,13 +58,16 @@ bool change_under(PawlSession& me, const Holding& holding) {
 }
 
 std::string any_lock(PawlSession& me) {
-  return fmt::format("lock{}", me.choices().choose("client.name", me.plan().sequences));
+  const std::uint64_t number = me.choices().choose("client.name", me.plan().sequences);
+  return me.has_groups() ? fmt::format("lock{}/{}", number / 2, number % 2) : fmt::format("lock{}", number);
 }
 
 /// Takes another lock that ends with this one, and touches what that one protects. It is never given back.
 void take_under(PawlSession& me, const Holding& session, std::vector<Holding>& taken) {
   machine::LockAcquire acquire{.name = any_lock(me), .owner = "", .lease = any_lease(me), .wait = {}};
   if (me.choices().chance("client.waits", 250'000)) acquire.wait = any_lease(me);
+  if (keeps_to_the_root(me))
+    acquire.name = fmt::format("{}/{}", model::root_of(session.name), acquire.name.back());
   const std::string name = acquire.name;
   SimTime until = std::min(me.now() + acquire.lease, session.until);
   if (me.choices().chance("client.without_lease", 500'000)) {
@@ -184,8 +195,10 @@ void locks_script(PawlSession& me) {
 
 void hoarder_script(PawlSession& me) {
   const auto take = [&](std::uint64_t number, const std::optional<machine::Guard>& session) {
-    machine::LockAcquire acquire{
-        .name = fmt::format("hoard{}", number), .owner = "", .lease = milliseconds(300), .wait = {}};
+    machine::LockAcquire acquire{.name = fmt::format("hoard{}{}", me.has_groups() ? "/" : "", number),
+                                 .owner = "",
+                                 .lease = milliseconds(300),
+                                 .wait = {}};
     return machine::Request{me.fresh_key(), std::move(acquire), session};
   };
   while (me.goes_on()) {

@@ -6,6 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "sim/pawl/model/roots.h"
+#include "sim/pawl/oracle/repose.h"
+
 namespace pawl::sim {
 namespace {
 
@@ -212,6 +215,18 @@ std::string sequence_name(std::uint32_t group, std::uint64_t number) {
   return fmt::format("s{}-{}", group, number);
 }
 
+std::vector<std::string> probe_names(std::uint64_t groups) {
+  std::vector<std::string> names(groups);
+  std::string name = "probe";
+  for (std::uint64_t number = 1, found = 0; found < groups; name = fmt::format("probe{}", number++)) {
+    std::string& of_group = names[model::group_of_name(name, groups).value];
+    if (!of_group.empty()) continue;
+    of_group = name;
+    ++found;
+  }
+  return names;
+}
+
 machine::SequenceParameters parameters_of(Script script, std::uint64_t number) {
   machine::SequenceParameters parameters;
   switch (script) {
@@ -264,7 +279,8 @@ void read_all(PawlSession& me) {
   for (std::uint32_t group = 0; group < me.run().clients.size(); ++group)
     for (std::uint64_t i = 0; i < me.run().clients[group].sequences; ++i)
       (void)me.get(sequence_name(group, i));
-  (void)me.get("probe");
+  for (const std::string& name : probe_names(me.run().options.groups)) (void)me.get(name);
+  if (me.has_groups()) me.sleep(time_to_repose(me.run().options));
 }
 
 }  // namespace pawl::sim

@@ -28,7 +28,7 @@ inline constexpr std::int64_t kBlock = 5;
 
 /// After the faults: asks until something is acknowledged, and then ends.
 void probe(PawlSession& me, const std::string& name);
-/// At the end: reads every sequence of the plan once.
+/// At the end: reads every sequence of the plan once; several groups are then left alone, to rest.
 void read_all(PawlSession& me);
 
 }  // namespace pawl::sim

@@ -7,6 +7,7 @@
 #include "core/base/marks.h"
 #include "core/client/request_key.h"
 #include "sim/client/clients.h"
+#include "sim/pawl/model/roots.h"
 #include "sim/world/clock.h"
 
 namespace pawl::sim {
@@ -60,6 +61,7 @@ machine::Outcome PawlSession::ask(node::Ask ask, Duration deadline) {
   PAWL_CHECK(!call_.has_value());
   const std::size_t record = clients_->history().begin(process_, ask, now());
   begins_call(record);
+  if (has_groups()) ways_.begin(model::group_of(ask, run().options.groups));
   call_ = client_.begin(clock(), {std::move(ask), deadline}, choices());
   if (choices().chance("client.dies", goes_on() ? plan_.death_ppm : 0))
     dies_at_ = now() + choices().millis("client.dies_after", {0, 1'000}, Quiet::Most);
@@ -70,6 +72,7 @@ machine::Outcome PawlSession::ask(node::Ask ask, Duration deadline) {
   client::Done done = std::move(*done_);
   done_.reset();
   call_.reset();
+  if (done.outcome && done.attempt_count == 1) ways_.served_at_once();
   end_call(record, done.outcome, done.attempt_count);
   if (plan_.is_never_too_old && is_for_its_time(done.outcome))
     blame("its clock is right, and its new key was refused for its time: others pay for whoever is wrong");
@@ -85,6 +88,7 @@ machine::Outcome PawlSession::die(std::size_t record) {
   attempts_.clear();
   call_.reset();
   client_ = client::Client(options_of(run(), choices()));
+  ways_ = {};
   machine::Outcome outcome = std::unexpected(Error{ErrorCode::TimedOut, "the client died"});
   end_call(record, outcome, 1);
   sleep(choices().millis("client.down", {1, 2'000}, Quiet::Least));
@@ -186,10 +190,14 @@ void PawlSession::received(RequestId request, node::ClientReply&& reply, bool) {
   const auto attempt = attempts_.extract(request);
   // What was asked directly and is not waited for any more.
   if (attempt.empty()) return;
-  client_.received(clock(),
-                   {attempt.mapped(), std::move(reply.outcome),
-                    reply.leader == kNobody ? std::nullopt : std::optional(reply.leader)},
-                   choices());
+  client::Reply told{attempt.mapped(), std::move(reply.outcome), std::nullopt};
+  // As on the wire: a hint says how many groups there are.
+  if (reply.leader != kNobody) {
+    told.leader = reply.leader;
+    told.groups = run().options.groups;
+    ways_.learn_of_groups();
+  }
+  client_.received(clock(), std::move(told), choices());
   go_on_if_done();
 }
 
@@ -199,6 +207,7 @@ void PawlSession::failed(RequestId request, Reached reached) {
   if (end_unawaited(request, std::unexpected(Error{code, "the connection broke"}))) return;
   const auto attempt = attempts_.extract(request);
   if (attempt.empty()) return;
+  ways_.forget();
   client_.transport_failed(clock(), attempt.mapped(),
                            reached == Reached::No ? client::Sent::No : client::Sent::Maybe, choices());
   go_on_if_done();
@@ -235,6 +244,7 @@ void PawlSession::pump() {
 
 void PawlSession::send(client::Send&& send) {
   if (send.timeout <= Duration{}) blame("asks again for a call whose time is over");
+  if (!ways_.goes_to(send.endpoint)) blame("does not ask where it was last served for a name of this group");
   const bool forwards = choices().chance("client.forward", plan_.forward_ppm);
   const RequestId request = clients_->send(
       number(), host_of(send.endpoint),

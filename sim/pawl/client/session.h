@@ -11,6 +11,7 @@
 #include "core/client/client.h"
 #include "sim/client/session.h"
 #include "sim/pawl/oracle/guarded.h"
+#include "sim/pawl/oracle/ways.h"
 #include "sim/pawl/plan.h"
 #include "sim/pawl/system.h"
 
@@ -39,6 +40,8 @@ class PawlSession final : public Session {
   void await_all();
   const ClientPlan& plan() const { return plan_; }
   const Plan& run() const;
+  /// Then the names of one request must have one root.
+  bool has_groups() const { return run().options.groups > 1; }
   std::string fresh_key();
   /// A fresh key whose time lies ahead of the client's calendar by so much, or behind it.
   std::string key_at(Duration ahead);
@@ -70,6 +73,7 @@ class PawlSession final : public Session {
   ClientPlan plan_;
   Clients<Pawl>* clients_;
   client::Client client_;
+  Ways ways_;
   std::int64_t process_;
   /// The attempts of core/client by the requests that carry them.
   std::map<RequestId, client::AttemptId> attempts_;

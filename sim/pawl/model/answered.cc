@@ -6,6 +6,7 @@
 
 #include "core/base/digest.h"
 #include "core/base/overloaded.h"
+#include "sim/pawl/model/roots.h"
 #include "sim/pawl/model/texts.h"
 
 namespace pawl::sim::model {
@@ -46,16 +47,6 @@ std::string_view name_that_counts(const machine::Operation& operation) {
 /// Who does something else under a lock does it again under the next; a lock is another one then.
 std::optional<machine::Guard> session_of(const machine::Request& request) {
   return std::holds_alternative<machine::LockAcquire>(request.operation) ? request.guard : std::nullopt;
-}
-
-std::string_view root_of(std::string_view name) {
-  const std::size_t open = name.find('{');
-  if (open != std::string::npos) {
-    const std::size_t close = name.find('}', open + 1);
-    if (close != std::string::npos && close != open + 1) return name.substr(open + 1, close - open - 1);
-  }
-  const std::size_t slash = name.find('/');
-  return slash == 0 ? name : name.substr(0, slash);
 }
 
 /// Which number from 1 to 1023 stands for the root.

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 #include "sim/oracle/findings.h"
 #include "sim/pawl/model/model.h"
 #include "sim/pawl/oracle/log_book.h"

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/member_id.h"
 #include "sim/pawl/oracle/majority.h"
@@ -16,10 +17,12 @@ void Attention::booted(NodeId id, const raft::Status& status) {
   node.role = status.role;
   node.term = status.term;
   node.leader = status.leader;
+  node.rests = false;
 }
 
 void Attention::stepped(const NodeStep& step) {
   Node& node = nodes_[step.node.value];
+  if (std::exchange(node.rests, step.status.rests)) count_pulses(node, step);
   for (const Heard& word : step.heard) {
     if (word.what != Heard::What::Answer) continue;
     Answered& answered = node.answered[node_of(word.from).value];
@@ -34,6 +37,17 @@ void Attention::stepped(const NodeStep& step) {
       judge_vote(node, step, *vote);
   }
   note(node, step);
+}
+
+void Attention::count_pulses(Node& node, const NodeStep& step) {
+  if (node.role != raft::Role::Leader) {
+    node.leader_at = std::max(node.leader_at, pulse_of(node.leader, step.pulses).at);
+    return;
+  }
+  for (const PulseHeard& pulse : step.pulses) {
+    Answered& answered = node.answered[node_of(pulse.from).value];
+    if (pulse.at > answered.at) answered = {pulse.from, node.term, pulse.at};
+  }
 }
 
 void Attention::note(Node& node, const NodeStep& step) const {

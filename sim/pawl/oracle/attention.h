@@ -1,7 +1,7 @@
 #pragma once
 // Who hears whom, counted outside of the nodes: a leader that its quorum answers must go on leading, and
 // nobody who hears a leader may help another one into its place. Both hold while any fault stands, because
-// both speak of what this node was told.
+// both speak of what this node was told. While a group rests, the pulses of nodes count for its heartbeats.
 
 #include <vector>
 
@@ -35,10 +35,12 @@ class Attention {
     /// The newest word of `leader` as the leader of `term`.
     Instant leader_at;
     Instant leads_since;
+    bool rests = false;
     /// By node.
     std::vector<Answered> answered;
   };
 
+  static void count_pulses(Node& node, const NodeStep& step);
   void note(Node& node, const NodeStep& step) const;
   bool hears_leader(const Node& node, Instant now) const;
   void judge_end(const Node& node, const NodeStep& step, Term term) const;

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 #include "sim/oracle/findings.h"
 #include "sim/pawl/disk_image.h"
 #include "sim/pawl/oracle/step_seen.h"

@@ -1,6 +1,6 @@
 #pragma once
 // Judges that what nodes keep of claims on locks ends with them: a line that nobody stands in any more is
-// gone, and a leader's book of leases (core/node/lease_book.h) holds none that was over long ago.
+// gone, and a leader's book of leases (core/node/group/lease_book.h) holds none that was over long ago.
 
 #include <cstdint>
 #include <deque>

@@ -46,7 +46,7 @@ class Reader {
   std::map<std::string, ClaimsOnLock> result() const {
     std::map<std::string, ClaimsOnLock> told;
     // Sessions have smaller tokens than what was taken under them.
-    for (const auto& [token, claim] : claims_) told[claim.name].emplace(token, tell(claim, told));
+    for (const auto& [key, claim] : claims_) told[claim.name].emplace(key.first, tell(claim, told));
     std::erase_if(told, [&](const auto& lock) { return lost_.contains(lock.first); });
     return told;
   }
@@ -108,7 +108,7 @@ class Reader {
   }
 
   Claim& claim_of(const std::string& name, std::uint64_t token) {
-    Claim& claim = claims_[token];
+    Claim& claim = claims_[{token, name}];
     claim.name = name;
     return claim;
   }
@@ -132,8 +132,8 @@ class Reader {
             .over_by = std::min(over_by, claim.gone_by)};
   }
 
-  /// By their tokens.
-  std::map<std::uint64_t, Claim> claims_;
+  /// By their tokens, and their locks: each group counts its own.
+  std::map<std::pair<std::uint64_t, std::string>, Claim> claims_;
   std::set<std::string> lost_;
 };
 

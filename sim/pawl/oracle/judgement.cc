@@ -52,7 +52,8 @@ std::map<std::string, NameCalls> by_name(const Chronicle& chronicle, const Plan&
   }
   for (const machine::Sequence& sequence : plan.beginning.sequences)
     names[sequence.name].first_revision = sequence.revision;
-  names["probe"].limits = plan.options.request_limits;
+  for (const std::string& name : probe_names(plan.options.groups))
+    names[name].limits = plan.options.request_limits;
   for (const CallRecord& call : chronicle.calls())
     if (const auto found = names.find(call.name()); found != names.end())
       found->second.calls.push_back(&call);

@@ -106,6 +106,14 @@ std::shared_ptr<const raft::Configuration> LogBook::members_by_log(NodeId node) 
   return founders_;
 }
 
+const raft::Configuration& LogBook::committed_members() const {
+  for (auto at = changes_.rbegin(); at != changes_.rend(); ++at) {
+    const Written* entry = *at > committed_last() ? nullptr : written(*at, ghost_[place_of(*at)].term);
+    if (entry != nullptr && entry->members != nullptr) return *entry->members;
+  }
+  return *founders_;
+}
+
 void LogBook::wrote(NodeId node, const raft::LogWrite& write) {
   Log& log = logs_[node.value];
   removed_.clear();
@@ -133,12 +141,13 @@ void LogBook::wrote(NodeId node, const raft::LogWrite& write) {
 void LogBook::begin_anew(NodeId node, Log& log, raft::LogPosition behind) {
   const bool is_committed = behind.index > begin_.index && behind.index <= committed_last() &&
                             ghost_[place_of(behind.index)].term == behind.term;
-  if (!is_committed)
+  // An empty folder in an old cluster may get the very state with which that began.
+  if (!is_committed && (behind != begin_ || behind.index == LogIndex{}))
     return findings_->violated(
         oracle::kCommitted,
         fmt::format("node {} begins its log behind entry {} (term {}), which was never committed", node.value,
                     behind.index.value, behind.term.value));
-  const std::uint64_t count = place_of(behind.index) + 1;
+  const std::uint64_t count = behind.index.value - begin_.index.value;
   for (std::uint64_t place = count; place < std::min(log.terms.size(), ghost_.size()); ++place)
     if (log.terms[place] == ghost_[place].term)
       return findings_->violated(

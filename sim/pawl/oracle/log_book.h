@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 #include "sim/oracle/findings.h"
 #include "sim/pawl/disk_image.h"
 
@@ -33,6 +33,9 @@ class LogBook {
 
   /// By whom the node counted in its newest step: those who belonged to the group by its log before that.
   const raft::Configuration& members_of(NodeId node) const { return *logs_[node.value].counts_by; }
+
+  /// The newest members that anybody has committed.
+  const raft::Configuration& committed_members() const;
 
   std::uint64_t leader_count() const { return leader_count_; }
   LogIndex committed_last() const { return begin_.index.plus(ghost_.size()); }

@@ -27,7 +27,7 @@ Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginn
   states_.reserve(4096);
 }
 
-void Oracles::booted(NodeId node, std::uint64_t life, const node::Node& machine, const DiskImage& image) {
+void Oracles::booted(NodeId node, std::uint64_t life, const node::Group& machine, const DiskImage& image) {
   promises_.check_restart(node, image);
   logs_.booted(node, life, image);
   const node::Status status = machine.status();
@@ -166,7 +166,7 @@ void Oracles::check_applied(const NodeStep& step) {
   check_state(step.node, applied, state_of(step.machine, step.status));
 }
 
-Oracles::State Oracles::state_of(const node::Node& machine, const node::Status& status) {
+Oracles::State Oracles::state_of(const node::Group& machine, const node::Status& status) {
   return {status.digest, machine.machine().sequence_bytes() + machine.machine().locks().bytes()};
 }
 

@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "core/node/node.h"
+#include "core/node/group/group.h"
 #include "sim/oracle/findings.h"
 #include "sim/pawl/oracle/answers.h"
 #include "sim/pawl/oracle/attention.h"
@@ -26,10 +26,10 @@ class Oracles {
  public:
   /// All of them judge one group. `options` are those of every node.
   Oracles(std::uint32_t nodes, const node::Options& options, const Beginning& beginning, Findings& findings,
-          GroupId group = kOnlyGroup);
+          GroupId group = kFirstGroup);
 
   /// The node starts from its disk. Called before its first step.
-  void booted(NodeId node, std::uint64_t life, const node::Node& machine, const DiskImage& image);
+  void booted(NodeId node, std::uint64_t life, const node::Group& machine, const DiskImage& image);
   /// A client's request or query comes to the node, and is in its next step.
   void asked(NodeId node, const node::FromClient& input) { answers_.asked(node, input, logs_); }
   /// Called after every step, before its effects are performed.
@@ -58,7 +58,7 @@ class Oracles {
     /// What sequences and locks take of its memory, as it counts.
     std::uint64_t bytes = 0;
   };
-  static State state_of(const node::Node& machine, const node::Status& status);
+  static State state_of(const node::Group& machine, const node::Status& status);
   void check_state(NodeId node, LogIndex applied, const State& state);
   void check_applied(const NodeStep& step);
   void check_alarm(const NodeStep& step, const raft::Event& event, std::span<const DiskImage* const> disks);

@@ -6,7 +6,7 @@ namespace pawl::sim {
 
 std::span<const OracleRule> rules_of_pawl() {
   using namespace oracle;
-  static constexpr std::array<OracleRule, 17> kRules{{
+  static constexpr std::array<OracleRule, 20> kRules{{
       {kInvariant,
        "The facts about one node's consensus hold after every step, and it applies what is committed, once."},
       {kOneLeader, "A term has one leader at most, in one life of one node (Raft thesis 3.4)."},
@@ -36,6 +36,17 @@ std::span<const OracleRule> rules_of_pawl() {
       {kBounds, "What a node keeps, and what it has under way, stays within its limits."},
       {kService, "In quiet, and soon after a single fault, clients are served in good time."},
       {kAlarm, "Nobody is told of a loss that did not happen."},
+      {kRouting,
+       "A request is answered by the group of its root, and refused if it has several; a page holds the "
+       "first "
+       "names of all groups."},
+      {kRest,
+       "A group without work comes to rest; it wakes for its timers, and when its leader or its quorum falls "
+       "silent."},
+      {kSteward,
+       "All groups come to have the members of group 0, which lets voters go last, and the voters lead "
+       "equally "
+       "many."},
   }};
   return kRules;
 }

@@ -27,6 +27,9 @@ inline constexpr std::string_view kGuidance = "shows-the-way";
 inline constexpr std::string_view kBounds = "within-bounds";
 inline constexpr std::string_view kService = "in-good-time";
 inline constexpr std::string_view kAlarm = "no-false-alarm";
+inline constexpr std::string_view kRouting = "answered-by-its-group";
+inline constexpr std::string_view kRest = "groups-rest-and-wake";
+inline constexpr std::string_view kSteward = "groups-follow-the-first";
 }  // namespace oracle
 
 std::span<const OracleRule> rules_of_pawl();

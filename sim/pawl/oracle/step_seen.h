@@ -24,6 +24,21 @@ struct Heard {
   Term term;
 };
 
+/// The newest word of a member that its process is there.
+struct PulseHeard {
+  NodeId from;
+  std::uint64_t life = 0;
+  Instant at{INT64_MIN / 2};
+};
+
+/// Long ago, if there was none.
+inline PulseHeard pulse_of(NodeId member, std::span<const PulseHeard> pulses) {
+  for (const PulseHeard& pulse : pulses)
+    if (pulse.from == member) return pulse;
+  return {};
+}
+
+/// Of one group on one node.
 struct NodeStep {
   NodeId node;
   std::uint64_t life = 0;
@@ -31,7 +46,7 @@ struct NodeStep {
   Instant now{};
   /// What came in with the step, in order.
   std::span<const Heard> heard{};
-  const node::Node& machine;
+  const node::Group& machine;
   const node::Status& status;
   /// What it wants written; null: nothing.
   const node::Persist* persist = nullptr;
@@ -41,6 +56,34 @@ struct NodeStep {
   Instant wake_at = kNever;
   /// What its disk has left, as it was told.
   std::uint64_t room_bytes = 0;
+  /// What its node has heard so far.
+  std::span<const PulseHeard> pulses{};
+};
+
+/// A group as its newest step left it.
+struct GroupStep {
+  node::Status status;
+  Instant wake_at = kNever;
+  /// That step was one of its node's newest. If not, the lists are empty.
+  bool is_new = false;
+  std::vector<Heard> heard{};
+  std::vector<node::Event> events{};
+  /// Only where there are several groups: else they are the node's.
+  std::vector<node::FromClient> asked{};
+  std::vector<node::ClientReply> replies{};
+};
+
+/// Of a node with several groups.
+struct GroupsStep {
+  NodeId node;
+  Instant now{};
+  const node::Node& machine;
+  std::span<const GroupStep> groups;
+  std::span<const PulseHeard> pulses{};
+  Instant wake_at = kNever;
+  std::uint64_t room_bytes = UINT64_MAX;
+  /// Its write says that the folder is old no more.
+  bool is_current = false;
 };
 
 }  // namespace pawl::sim

@@ -133,6 +133,18 @@ void draw_outer_limits(const proto::Cluster& cluster, Stream& choices, Plan& pla
   plan.nodes_max = std::max<std::uint64_t>(plan.nodes_max, plan.hosts);
 }
 
+void draw_groups(const proto::Cluster& cluster, Stream& choices, node::Options& options) {
+  if (!cluster.has_groups()) return;
+  options.groups =
+      static_cast<std::uint64_t>(choices.extreme("groups", range_of(cluster.groups()), Quiet::Least));
+  Knobs knobs(cluster, choices);
+  knobs.draw_time("rest_after", cluster.has_rest_after_ms(), cluster.rest_after_ms(), options.rest_after);
+  knobs.draw_limit("groups_per_step", cluster.has_groups_per_step(), cluster.groups_per_step(),
+                   options.groups_per_step);
+  knobs.draw_limit("listing_width", cluster.has_listing_width(), cluster.listing_width(),
+                   options.listing_width);
+}
+
 // One draw a statement: compilers differ in the order in which they evaluate what stands in one.
 
 /// Clients that this run does without keep their group's number, and the places of the clients behind them.
@@ -221,7 +233,8 @@ Beginning draw_beginning(const Plan& plan, Stream& choices) {
     }
   }
   // Who asks after the faults must not depend on what can still be made.
-  beginning.sequences.push_back({.name = "probe", .incarnation = ++incarnation});
+  for (const std::string& name : probe_names(plan.options.groups))
+    beginning.sequences.push_back({.name = name, .incarnation = ++incarnation});
   beginning.next_incarnation = std::max(beginning.next_incarnation, incarnation + 1);
   return beginning;
 }
@@ -237,11 +250,12 @@ Plan Scenario::draw(Stream& choices) const {
   for (std::uint64_t node = 1; node <= plan.hosts; ++node)
     plan.options.raft.members.voters.push_back(NodeId{node});
   draw_node(cluster, choices, plan.options);
+  draw_groups(cluster, choices, plan.options);
   draw_request_limits(cluster, choices, plan.options.request_limits);
   plan.goes_through_bytes = choices.chance("bytes", std::uint64_t{cluster.bytes_percent()} * 10'000);
   // Asked in either form, so that a run is the same in both.
   const std::uint64_t idle_groups = choices.choose("idle_groups", 3, 0);
-  if (plan.goes_through_bytes) plan.idle_groups = idle_groups;
+  if (plan.has_logs_of_bytes()) plan.idle_groups = idle_groups;
   Knobs(cluster, choices)
       .draw_limit("cached_bytes", cluster.has_cached_bytes_max(), cluster.cached_bytes_max(),
                   plan.cached_bytes_max);
@@ -267,7 +281,7 @@ Plan Scenario::draw(Stream& choices) const {
   };
   // Of two nodes none can.
   if (plan.hosts < 3) std::erase_if(plan.faults, loses_folders);
-  plan.disk.heals_damage &= plan.hosts >= 3 && plan.goes_through_bytes;
+  plan.disk.heals_damage &= plan.hosts >= 3 && plan.has_logs_of_bytes();
   if (plan.disk.heals_damage || std::ranges::any_of(plan.faults, loses_folders)) {
     // Who comes back without its folder needs most of the others to be taken in, and with an old one all of
     // them.

@@ -15,9 +15,9 @@ namespace {
 
 namespace pb = google::protobuf;
 
-constexpr std::array<std::string_view, 7> kFrom1{
-    "await_max_ms", "election_timeout_ms", "heartbeat_ms", "forward_timeout_ms",
-    "retention_ms", "retention_count",     "sequences"};
+constexpr std::array<std::string_view, 10> kFrom1{
+    "await_max_ms",    "election_timeout_ms", "heartbeat_ms", "forward_timeout_ms", "retention_ms",
+    "retention_count", "sequences",           "groups",       "groups_per_step",    "listing_width"};
 
 Complaint check_cluster(const proto::Scenario& scenario, const Spot& top) {
   const proto::Cluster& cluster = scenario.cluster();
@@ -39,6 +39,18 @@ Complaint check_cluster(const proto::Scenario& scenario, const Spot& top) {
         top, "cluster", -1,
         fmt::format("cluster: heartbeat_ms ({}) must be at most half of election_timeout_ms ({})", heartbeat,
                     election));
+  return std::nullopt;
+}
+
+Complaint check_groups(const proto::Scenario& scenario, const Spot& top) {
+  constexpr std::int64_t kMost = 64;
+  const std::int64_t groups = scenario.cluster().groups().max();
+  if (groups > kMost)
+    return complaint_at(top, "cluster", -1, fmt::format("cluster: more than {} groups", kMost));
+  if (groups > 1 && largest_of(scenario.disk().damage_permille(), 0) > 0)
+    return complaint_at(
+        top, "disk", -1,
+        "disk: damage strikes the bytes of a log, and the logs of several groups are values here");
   return std::nullopt;
 }
 
@@ -85,6 +97,7 @@ std::expected<void, std::string> validate(const proto::Scenario& scenario,
   const Spot top{scenario, &places};
   if (Complaint it = check_numbers(top, kFrom1)) return std::unexpected(*it);
   if (Complaint it = check_cluster(scenario, top)) return std::unexpected(*it);
+  if (Complaint it = check_groups(scenario, top)) return std::unexpected(*it);
   if (Complaint it = check_clients(scenario, top)) return std::unexpected(*it);
   if (Complaint it = check_folders(scenario, top)) return std::unexpected(*it);
   if (Complaint it = check_judges(scenario, top)) return std::unexpected(*it);

@@ -82,26 +82,28 @@ machine::RowChanges as_read(const machine::RowChanges& changes) {
 }  // namespace
 
 void ByteForms::received(const node::FromPeer& input) {
+  GroupId group;
   for (const node::PeerMessage& message : input.messages) {
+    if (const auto* about = std::get_if<node::About>(&message)) group = about->group;
     const auto* raft = std::get_if<raft::Message>(&message);
     const auto* append = raft == nullptr ? nullptr : std::get_if<raft::AppendRequest>(raft);
     if (append == nullptr) continue;
     // Equal entries have equal bytes: these are the ones that came.
     for (const raft::Entry& entry : append->entries)
-      cache_.put(entry, std::make_shared<const std::string>(wire::encode_entry(entry)));
+      cache_.put(entry, std::make_shared<const std::string>(wire::encode_entry(entry)), group);
   }
 }
 
-void ByteForms::leave(node::Effects& effects) {
+void ByteForms::leave(node::NodeEffects& effects) {
   for (node::Envelope& envelope : effects.send)
     envelope.messages = round_trip({self_, std::move(envelope.messages)}, cache_, frame_bytes_max_).messages;
-  if (effects.persist) write(*effects.persist);
+  for (node::Persist& part : effects.write.parts) write(part);
 }
 
 void ByteForms::write(node::Persist& persist) {
   PAWL_SOMETIMES("wire.entries-are-written-as-bytes", !persist.log.append.empty());
   for (raft::Entry& entry : persist.log.append) {
-    auto read = wire::decode_entry(*cache_.get(entry));
+    auto read = wire::decode_entry(*cache_.get(entry, persist.group));
     PAWL_CHECK(read.has_value());
     entry = std::move(*read);
   }

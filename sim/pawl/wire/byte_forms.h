@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "core/node/effects.h"
+#include "core/node/node.h"
 #include "core/wire/entry_cache.h"
 
 namespace pawl::sim {
@@ -18,7 +18,7 @@ class ByteForms {
   /// A message came: the bytes of its entries are kept, to be written as they are.
   void received(const node::FromPeer& input);
   /// Brings what leaves into the form in which the disk and the receivers find it.
-  void leave(node::Effects& effects);
+  void leave(node::NodeEffects& effects);
 
  private:
   void write(node::Persist& persist);

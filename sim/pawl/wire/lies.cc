@@ -64,6 +64,9 @@ Numbers numbers_of(node::PeerMessage& part) {
                         [&](node::ForwardedOutcome& it) { numbers = {&it.id, &it.life}; },
                         [&](node::StateDigest& it) { numbers = {&it.index.value, &it.digest.low}; },
                         [](node::ClockReading&) {},
+                        [&](node::Rest& it) { numbers = {&it.term.value, &it.last.value, &it.life}; },
+                        [&](node::Pulse& it) { numbers = {&it.life}; },
+                        [&](node::About& it) { numbers = {&it.group.value}; },
                         [&](node::HowFar& it) {
                           if (!it.reached) return;
                           numbers = {&it.reached->term.value, &it.reached->settled.since.value};

@@ -3,6 +3,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
@@ -17,6 +18,7 @@ node::FromPeer round_trip(const node::FromPeer& message, wire::EntryCache& cache
   const auto frames =
       wire::encode_envelopes({kCluster, message.from}, message.messages, cache, 0, frame_bytes_max);
   PAWL_SOMETIMES("wire.messages-of-a-step-take-several-frames", frames.size() > 1);
+  GroupId group;
   for (const std::string& frame : frames) {
     const std::string_view header = std::string_view(frame).substr(0, wire::kFrameHeaderBytes);
     const std::string_view payload = std::string_view(frame).substr(wire::kFrameHeaderBytes);
@@ -27,7 +29,14 @@ node::FromPeer round_trip(const node::FromPeer& message, wire::EntryCache& cache
     PAWL_CHECK(envelope.has_value());
     PAWL_CHECK(envelope->input.from == message.from);
     PAWL_SOMETIMES("wire.message-travels-as-bytes");
-    for (node::PeerMessage& one : envelope->input.messages) received.messages.push_back(std::move(one));
+    // Each frame stands by itself, and says anew whose messages it goes on with.
+    std::vector<node::PeerMessage>& messages = envelope->input.messages;
+    PAWL_CHECK(group == kFirstGroup || std::holds_alternative<node::About>(messages.front()));
+    for (node::PeerMessage& one : messages) {
+      const auto* about = std::get_if<node::About>(&one);
+      if (about != nullptr && std::exchange(group, about->group) == about->group) continue;
+      received.messages.push_back(std::move(one));
+    }
   }
   PAWL_CHECK(received.messages.size() == message.messages.size());
   return received;

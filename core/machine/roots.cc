@@ -1,0 +1,48 @@
+#include "core/machine/roots.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "core/base/overloaded.h"
+#include "core/machine/requests/request_key.h"
+
+namespace pawl::machine {
+namespace {
+
+/// A slash says nothing: a tag behind it would count instead.
+std::optional<std::string_view> root_of_all_with(std::string_view prefix) {
+  const std::size_t open = prefix.find('{');
+  const std::size_t close = prefix.find('}', open);
+  if (close == std::string_view::npos || close == open + 1) return std::nullopt;
+  return root_of(prefix);
+}
+
+}  // namespace
+
+std::string_view first_name(const Query& query) {
+  return std::visit(Overloaded{[](const SequenceList&) { return std::string_view(); },
+                               [](const LockList&) { return std::string_view(); },
+                               [](const auto& it) { return std::string_view(it.name); }},
+                    query);
+}
+
+std::optional<std::string_view> common_root(const Request& request) {
+  const std::string_view root = root_of(first_name(request));
+  if (request.guard && root_of(request.guard->lock) != root) return std::nullopt;
+  const auto* transaction = std::get_if<Transaction>(&request.operation);
+  if (transaction == nullptr) return root;
+  const auto is_under = [&](const auto& it) { return root_of(it.name) == root; };
+  const auto is_step_under = [&](const Step& step) { return std::visit(is_under, step); };
+  const bool is_common = std::ranges::all_of(transaction->conditions, is_under) &&
+                         std::ranges::all_of(transaction->steps, is_step_under);
+  return is_common ? std::optional(root) : std::nullopt;
+}
+
+std::optional<std::string_view> common_root(const Query& query) {
+  return std::visit(Overloaded{[](const SequenceList& it) { return root_of_all_with(it.prefix); },
+                               [](const LockList& it) { return root_of_all_with(it.prefix); },
+                               [](const auto& it) { return std::optional(root_of(it.name)); }},
+                    query);
+}
+
+}  // namespace pawl::machine

@@ -1,0 +1,87 @@
+// Between two leaders: who asks any node during a hand-over, or wants to be brought to a leader that has just
+// died, waits for the next one instead of failing.
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "core/base/marks.h"
+#include "core/node/group/group.h"
+
+namespace pawl::node {
+namespace {
+
+/// Each step looks at all of them. More clients than this hear that nobody leads.
+constexpr std::size_t kHeldMax = 10'000;
+
+}  // namespace
+
+/// Because somebody wants it so.
+void Group::hand_over(Instant now, NodeId successor) {
+  if (successor == kNobody) {
+    raft_.transfer_leadership(now);
+  } else {
+    raft_.transfer_leadership_to(now, successor);
+  }
+  if (raft_.status().is_handing_over) held_until_ = now + options_.raft.election_timeout * 2;
+}
+
+/// A hand-over is under way, for whatever reason: the next leader speaks in some milliseconds.
+void Group::expect_next_leader(const raft::Message& message, Instant now) {
+  const auto* vote = std::get_if<raft::VoteRequest>(&message);
+  const bool is_hand_over = std::holds_alternative<raft::CampaignNow>(message) ||
+                            (vote != nullptr && vote->urgency == raft::Urgency::LeadershipTransfer);
+  if (is_hand_over) held_until_ = now + options_.raft.election_timeout * 2;
+}
+
+/// Whether leadership is just on its way from one node to another.
+bool Group::is_between_leaders(const raft::Status& status, Instant now) const {
+  if (now >= held_until_ || is_retiring_) return false;
+  return status.is_handing_over || status.leader == kNobody;
+}
+
+bool Group::has_just_lost_its_leader(const raft::Status& status, Instant now) const {
+  return now < leaderless_until_ && !is_retiring_ && status.leader == kNobody;
+}
+
+/// When those who are held are to be looked at, though nothing else happens.
+Instant Group::wake_for_the_held(Instant now) const {
+  if (held_.empty()) return kNever;
+  return held_until_ > now ? held_until_ : leaderless_until_;
+}
+
+void Group::take_held(Work& work) {
+  if (held_.empty()) return;
+  std::ranges::move(work.arrivals, std::back_inserter(held_));
+  work.arrivals = std::exchange(held_, {});
+  held_bytes_ = 0;
+}
+
+/// Queries are still answered by who leads. Who goes from node to node by itself finds the next leader sooner
+/// so; the others wait for it here.
+void Group::hold_back(const raft::Status& status, Work& work) {
+  std::vector<Arrival> arrivals = std::exchange(work.arrivals, {});
+  const bool holds_all = is_between_leaders(status, work.now.monotonic);
+  for (Arrival& arrival : arrivals) {
+    const auto* request = std::get_if<machine::Request>(&arrival.content);
+    const bool is_answered = request == nullptr && status.role == raft::Role::Leader;
+    const bool waits =
+        holds_all || (arrival.when_not_leader == WhenNotLeader::Forward && held_.size() < kHeldMax);
+    if (is_answered || !waits) {
+      work.arrivals.push_back(std::move(arrival));
+      continue;
+    }
+    const std::uint64_t bytes = request == nullptr ? 0 : machine::size_bytes(*request);
+    if (waiting_.count() + awaiting_.count() + held_.size() >= options_.waiting_count_max ||
+        waiting_.bytes() + held_bytes_ + bytes > options_.waiting_bytes_max) {
+      ++work.refused;
+      refuse(arrival.waiter, ErrorCode::Overloaded, "too many requests wait; try later", work);
+      continue;
+    }
+    PAWL_SOMETIMES("node.holds-a-request-until-another-leads");
+    held_bytes_ += bytes;
+    held_.push_back(std::move(arrival));
+  }
+}
+
+}  // namespace pawl::node

@@ -1,0 +1,135 @@
+#include "core/node/group/inquiry.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "core/base/limits.h"
+#include "core/base/marks.h"
+#include "core/base/member_id.h"
+#include "core/node/group/group.h"
+
+namespace pawl::node {
+namespace {
+
+Reached how_far_is(const raft::Raft& raft) {
+  const LogIndex durable = raft.status().durable;
+  return {.term = raft.term(),
+          .last = {raft.term_at(durable).value_or(Term{}), durable},
+          .settled = raft.settled_members(),
+          .newest = {.since = raft.members_since(), .members = raft.members()}};
+}
+
+}  // namespace
+
+bool asks_how_far(const FromPeer& input) {
+  return std::ranges::any_of(input.messages, [](const PeerMessage& message) {
+    const auto* how_far = std::get_if<HowFar>(&message);
+    return how_far != nullptr && !how_far->reached;
+  });
+}
+
+HowFar Inquiry::answer_to(const HowFar& question, const raft::Raft& raft) {
+  return {.life = question.life, .reached = how_far_is(raft)};
+}
+
+bool Inquiry::begin_second_round() {
+  if (is_second_round_) return false;
+  is_second_round_ = true;
+  ++life_;
+  answers_.clear();
+  return true;
+}
+
+void Inquiry::hear(NodeId from, const HowFar& answer) {
+  PAWL_SOMETIMES("node.answer-is-for-an-earlier-life", answer.life != life_);
+  if (answer.life == life_ && answer.reached) answers_.insert_or_assign(from, *answer.reached);
+}
+
+void Inquiry::notice(NodeId member) { speakers_.insert_or_assign(node_of(member), member); }
+
+std::vector<NodeId> Inquiry::awaited(const raft::Raft& raft) const {
+  const Reached own = how_far_is(raft);
+  const raft::MembersSince* settled = &own.settled;
+  for (const auto& [member, reached] : answers_)
+    if (reached.settled.since > settled->since) settled = &reached.settled;
+  const NodeId self = raft.options().self;
+  std::vector<NodeId> awaited;
+  const auto add = [&](const raft::MembersSince& members) {
+    // Whom an older list names may have left since.
+    if (members.since < settled->since) return;
+    std::ranges::copy_if(members.members.members(), std::back_inserter(awaited), [&](NodeId member) {
+      return member != self && members.members.is_voter(member) && !answers_.contains(member);
+    });
+  };
+  add(*settled);
+  add(own.newest);
+  for (const auto& [member, reached] : answers_) add(reached.newest);
+  std::ranges::sort(awaited);
+  awaited.erase(std::ranges::unique(awaited).begin(), awaited.end());
+  return awaited;
+}
+
+std::vector<NodeId> Inquiry::to_ask(std::vector<NodeId> awaited) const {
+  for (const auto& [node, member] : speakers_) {
+    if (answers_.contains(member) || std::ranges::binary_search(awaited, member)) continue;
+    PAWL_SOMETIMES("node.asks-a-member-that-its-old-folder-does-not-name");
+    awaited.insert(std::ranges::lower_bound(awaited, member), member);
+  }
+  return awaited;
+}
+
+std::vector<NodeId> Inquiry::to_ask_again() {
+  // Mostly who is awaited is only away for a while.
+  constexpr std::uint64_t kOnceIn = 16;
+  std::vector<NodeId> again;
+  if (++times_asked_ % kOnceIn != 0) return again;
+  for (const auto& [member, reached] : answers_) again.push_back(member);
+  return again;
+}
+
+Term Inquiry::term() const {
+  Term term;
+  for (const auto& [member, reached] : answers_) term = std::max(term, reached.term);
+  return term;
+}
+
+raft::LogPosition Inquiry::last() const {
+  raft::LogPosition last;
+  for (const auto& [member, reached] : answers_) last = std::max(last, reached.last);
+  return last;
+}
+
+void Group::take(const HowFar& word, NodeId from, Work& work) {
+  if (!word.reached) {
+    raft_.forget(work.now.monotonic, from);
+    work.mail_to(from).emplace_back(Inquiry::answer_to(word, raft_));
+    return;
+  }
+  // An old copy may be any number of terms behind.
+  const bool is_possible = word.reached->term.value <= kNumberMax &&
+                           word.reached->last.term <= word.reached->term &&
+                           word.reached->last.index.value <= kNumberMax;
+  if (is_possible) return inquiry_.hear(from, word);
+  work.effects.events.emplace_back(raft::Disbelieved{.node = from, .what = "that it has come so far"});
+}
+
+void Group::inquire(Work& work, Choices& choices) {
+  const Instant now = work.now.monotonic;
+  std::vector<NodeId> awaited = inquiry_.awaited(raft_);
+  if (awaited.empty() && inquiry_.begin_second_round()) {
+    ask_at_ = now;
+    awaited = inquiry_.awaited(raft_);
+  }
+  if (awaited != awaited_) work.effects.events.emplace_back(FolderInQuestion{awaited});
+  awaited_ = awaited;
+  if (awaited.empty()) {
+    PAWL_SOMETIMES("node.takes-part-again-with-an-old-folder");
+    return raft_.take_part(now, inquiry_.term(), inquiry_.last(), choices);
+  }
+  if (now < ask_at_) return;
+  ask_at_ = now + options_.raft.election_timeout;
+  for (const NodeId member : inquiry_.to_ask(awaited)) work.mail_to(member).emplace_back(inquiry_.question());
+  for (const NodeId member : inquiry_.to_ask_again()) work.mail_to(member).emplace_back(inquiry_.question());
+}
+
+}  // namespace pawl::node

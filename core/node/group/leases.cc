@@ -1,0 +1,129 @@
+// Leases end by entries of the log, like all that changes: when one is over by cluster time, the leader makes
+// an entry, unless one is under way that ends it. So a lock is free, or another's, on every member at the
+// same entry, also where nobody asks for anything. And who waits for it hears of it at once. Leases that go
+// on need an entry only now and then (lease_book.h).
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/base/check.h"
+#include "core/base/limits.h"
+#include "core/base/marks.h"
+#include "core/node/group/group.h"
+
+namespace pawl::node {
+
+namespace {
+/// What nobody has renewed ends so many at a time; the next entry goes on.
+constexpr std::uint64_t kEndedAtOnce = 16;
+}  // namespace
+
+/// When leases are over that no entry ends yet; none: never, as far as is known.
+std::optional<ClusterTime> Group::next_end_in_log() const {
+  const std::optional<ClusterTime> next = machine_.locks().next_end();
+  const bool ends_anyway = next && newest_stamp().time >= *next && raft_.last_index() > applied_;
+  return ends_anyway ? std::nullopt : next;
+}
+
+/// When the leader has to look after leases; kNever: it need not, as far as is known now.
+Instant Group::next_lease_end(Instant now) const {
+  if (machine_.locks().count() == 0 && lease_book_.count() == 0) return kNever;
+  // At the end of the log nothing changes any more.
+  if (!raft_.is_leader() || disk_.is_full() || raft_.last_index().value >= kRequestIndexMax) return kNever;
+  std::optional<ClusterTime> next = next_end_in_log();
+  if (lease_book_.term() == raft_.term())
+    if (const auto look = lease_book_.next_look(); look && (!next || *look < *next)) next = look;
+  return next ? now + (*next - clock_.read(now)) : kNever;
+}
+
+void Group::end_leases(const Work& work) {
+  const Instant now = work.now.monotonic;
+  // Who hands leadership over leaves it to the next leader.
+  if (next_lease_end(now) > now || raft_.status().is_handing_over) return;
+  Command ending = begin_command(work.now);
+  const std::vector<machine::LockRelease> over =
+      lease_book_.take_over(ending.now, machine_.locks(), kEndedAtOnce);
+  const std::optional<ClusterTime> next = next_end_in_log();
+  const bool is_over_in_log = next && *next <= ending.now;
+  if (over.empty() && !is_over_in_log) return;
+  PAWL_SOMETIMES("node.lease-ends-though-nobody-asks", is_over_in_log);
+  PAWL_SOMETIMES("node.lease-ends-before-the-log-would-end-it", !over.empty());
+  std::uint64_t bytes = kEntryBytesLeast;
+  for (const machine::LockRelease& claim : over) {
+    ending.requests.push_back({.key = {}, .operation = claim});
+    bytes += machine::size_bytes(ending.requests.back());
+  }
+  const auto index = raft_.propose(now, std::make_shared<const Command>(std::move(ending)),
+                                   static_cast<std::uint32_t>(bytes));
+  PAWL_CHECK(index.has_value());
+  lease_book_.end(over, *index);
+}
+
+/// The claim that is renewed, if it holds its lock by now and will go on to. Valid until the next entry is
+/// applied.
+const machine::Lock* Group::find_holder(const machine::LockRenew& renew) const {
+  const machine::LockRowKey key{.name = renew.name, .token = renew.token};
+  const machine::Lock* claim = machine_.locks().find(key);
+  if (claim == nullptr || lease_book_.is_ending(renew.token)) return nullptr;
+  if (claim->session && lease_book_.is_ending(claim->session->token)) return nullptr;
+  return machine_.locks().is_holder(key) ? claim : nullptr;
+}
+
+/// Whatever becomes of the renewal, its holder may be told that it was done. True: the log need not say so,
+/// for it says as much already.
+bool Group::renew_in_memory(const machine::Request& request, const machine::Lock& holder, Instant now) {
+  const auto& renew = std::get<machine::LockRenew>(request.operation);
+  // It goes on for as long as its session.
+  if (holder.lease == Duration{}) return false;
+  const ClusterTime read = clock_.read(now);
+  lease_book_.tell(holder, read + machine::with_drift(renew.lease));
+  const bool is_plain = !request.key && !renew.owner && renew.lease == holder.lease;
+  // Whoever leads next may have heard no later stamp than this one, and have counted since by a faster clock,
+  // as this node may have by a slower one. Without a stamp of this term nobody knows what the others count
+  // from.
+  const Duration since = machine::with_drift(read - applied_time_);
+  const ClusterTime there = applied_time_ + machine::with_drift(since + renew.lease);
+  const bool is_in_log = applied_stamp_.term == raft_.term() && there <= holder.ends;
+  PAWL_SOMETIMES("node.renewal-needs-no-entry", is_plain && is_in_log);
+  PAWL_SOMETIMES("node.renewal-needs-an-entry", is_plain && !is_in_log);
+  return is_plain && is_in_log;
+}
+
+machine::Outcome Group::look(const machine::Query& query, Instant now) const {
+  machine::Outcome outcome = machine_.query(query);
+  auto* locked = outcome ? std::get_if<machine::Locked>(&*outcome) : nullptr;
+  if (locked != nullptr && locked->lock.ends != machine::kNoEnd && lease_book_.term() == raft_.term())
+    locked->left = std::max(lease_book_.end_of(locked->lock) - clock_.read(now), milliseconds(1));
+  return outcome;
+}
+
+/// A query, unless it is better kept for a while.
+void Group::answer_query(WaitingQuery query, Work& work) {
+  machine::Outcome outcome = look(query.query, work.now.monotonic);
+  auto news = machine::StateMachine::awaited(query.query, outcome);
+  if (!news || is_retiring_) return answer(query.waiter, std::move(outcome), work);
+  awaiting_.add(work.now.monotonic + options_.await_max, *std::move(news), std::move(query));
+}
+
+/// Whatever the answer is by now, it is that of a state which was committed since they asked.
+void Group::answer_awaiting(Work& work) {
+  const auto answer_all = [&](std::vector<WaitingQuery> queries) {
+    for (const WaitingQuery& query : queries)
+      answer(query.waiter, look(query.query, work.now.monotonic), work);
+  };
+  for (const machine::LockNews& news : machine_.take_lock_news()) {
+    std::vector<WaitingQuery> queries = awaiting_.take(news);
+    PAWL_SOMETIMES("node.tells-who-waits-that-its-turn-has-come", news.token != 0 && !queries.empty());
+    PAWL_SOMETIMES("node.tells-who-watches-that-another-holds-the-lock", news.token == 0 && !queries.empty());
+    answer_all(std::move(queries));
+  }
+  while (awaiting_.next_deadline() <= work.now.monotonic) {
+    PAWL_SOMETIMES("node.tells-who-waits-that-it-still-waits");
+    answer_all(awaiting_.take_due(work.now.monotonic));
+  }
+}
+
+}  // namespace pawl::node

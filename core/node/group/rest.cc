@@ -1,0 +1,80 @@
+#include "core/node/group/rest.h"
+
+#include <algorithm>
+
+#include "core/base/marks.h"
+#include "core/node/group/group.h"
+
+namespace pawl::node {
+
+/// Before anything else in a step: the group goes on as if the heartbeats that were spared had come.
+void Group::count_pulses(Instant now, const Liveness& liveness) {
+  if (!raft_.is_leader())
+    return raft_.heard_otherwise(now, raft_.leader(), liveness.heard_at(raft_.leader()));
+  for (const raft::Progress& follower : raft_.followers())
+    raft_.heard_otherwise(now, follower.node(), liveness.heard_at(follower.node()));
+}
+
+void Group::take(const Rest& rest, NodeId from) {
+  if (raft_.is_leader() && raft_.term() == rest.term) return wake_up();
+  const bool is_followed = raft_.leader() == from && raft_.term() == rest.term && !raft_.is_leader();
+  PAWL_SOMETIMES("node.word-to-rest-is-of-another-leadership", !is_followed);
+  if (!is_followed || raft_.status().commit != rest.last || raft_.last_index() != rest.last) return;
+  rests_ = true;
+  leaders_life_ = rest.life;
+}
+
+/// Who says anything but that it has the log does not rest, or does not know that the others do.
+void Group::wake_for(const raft::Message& message, NodeId from, Work& work) {
+  if (std::holds_alternative<raft::AppendReply>(message) && raft_.is_leader()) return;
+  PAWL_SOMETIMES("node.group-is-woken-by-a-candidate",
+                 rests_ && std::holds_alternative<raft::VoteRequest>(message));
+  // Else it would wait for heartbeats in vain, and campaign against a leader that is there.
+  if (rests_ && !raft_.is_leader() && raft_.leader() != kNobody && from != raft_.leader()) {
+    PAWL_SOMETIMES("node.follower-tells-its-leader-that-it-is-awake");
+    work.mail_to(raft_.leader())
+        .emplace_back(Rest{.term = raft_.term(), .last = raft_.last_index(), .life = leaders_life_});
+  }
+  wake_up();
+}
+
+void Group::wake_up() {
+  rests_ = false;
+  roll_.reset();
+}
+
+void Group::go_to_rest(const Work& work, const Liveness& liveness) {
+  if (!raft_.is_leader()) {
+    const bool is_led = liveness.is_alive(raft_.leader(), leaders_life_);
+    PAWL_SOMETIMES("node.group-is-woken-its-leader-is-missed", rests_ && !is_led);
+    if (roll_ || !is_led) wake_up();
+    return;
+  }
+  if (!is_idle(work.now.monotonic, liveness)) {
+    PAWL_SOMETIMES("node.group-is-woken-by-work", rests_);
+    return wake_up();
+  }
+  if (!roll_) roll_ = raft_.call_roll();
+  rests_ = std::ranges::all_of(raft_.followers(), [&](const raft::Progress& follower) {
+    return follower.read_acked >= *roll_ || !liveness.is_alive(follower.node());
+  });
+  PAWL_SOMETIMES("node.group-rests", rests_);
+}
+
+/// Of a leader: nobody wants anything, and all who are there, who are enough to elect it, have all.
+bool Group::is_idle(Instant now, const Liveness& liveness) const {
+  if (now < busy_until_ || is_retiring_ || count_waiting() > 0 || machine_.locks().count() > 0) return false;
+  const raft::Status status = raft_.status();
+  if (applied_ != status.last || status.durable != status.last || status.is_handing_over) return false;
+  const auto is_there = [&](NodeId member) {
+    return member == options_.raft.self || liveness.is_alive(member) ? raft::Ballot::Granted
+                                                                     : raft::Ballot::Missing;
+  };
+  if (raft_.members().is_joint() || raft::vote_result(raft_.members(), is_there) != raft::VoteResult::Won)
+    return false;
+  return std::ranges::all_of(raft_.followers(), [&](const raft::Progress& follower) {
+    return follower.match() == status.last || !liveness.is_alive(follower.node());
+  });
+}
+
+}  // namespace pawl::node

@@ -1,0 +1,79 @@
+// How a member that is behind the log comes to the state: its leader hands on what the disk reads, part by
+// part; here a second state machine grows beside the present one, which serves until the other is whole.
+
+#include <memory>
+#include <utility>
+
+#include "core/base/marks.h"
+#include "core/node/group/group.h"
+
+namespace pawl::node {
+
+void Group::take(RowsRead& input, Work& work) {
+  Digest sum = input.part == 0 ? Digest{} : sums_read_[input.reader];
+  for (const machine::Row& row : input.rows) sum = sum.plus(machine::digest_of(row));
+  auto content = std::make_shared<const StatePart>(
+      StatePart{.time = input.applied_time, .rows = std::move(input.rows), .sum = sum});
+  raft::StateRead read{.reader = input.reader,
+                       .part = input.part,
+                       .last = input.applied,
+                       .is_final = input.is_final,
+                       .content = std::move(content)};
+  // What was read for a try that is over may come at any time.
+  if (raft_.state_read(work.now.monotonic, std::move(read))) sums_read_[input.reader] = sum;
+}
+
+void Group::take_state(NodeId from, Work& work) {
+  for (const raft::SnapshotRequest& part : raft_.take_arrived()) {
+    if (part.part == 0) {
+      if (arriving_) discard_arriving(work);
+      arriving_.emplace(machine::StateMachine(options_.retention, {}, options_.locks_under_one_max),
+                        Digest{});
+      work.state = StateWrite{.is_new = true, .parts = {}};
+    }
+    if (const std::string_view wrong = add_to_state(part); !wrong.empty()) {
+      work.effects.events.emplace_back(raft::Disbelieved{.node = from, .what = wrong});
+      raft_.refuse_state();
+      return discard_arriving(work);
+    }
+    if (!work.state) work.state.emplace();
+    work.state->parts.push_back(part.content);
+    if (!part.is_final) continue;
+    install(part);
+    discard_arriving(work);
+  }
+}
+
+void Group::discard_arriving(Work& work) {
+  work.effects.discard.push_back(
+      std::make_shared<const machine::StateMachine>(std::move(arriving_->machine)));
+  arriving_.reset();
+}
+
+std::string_view Group::add_to_state(const raft::SnapshotRequest& part) {
+  const StatePart& content = *part.content;
+  if (content.time < applied_time_) return "a state from before the present one";
+  if (content.time > kLastClusterTime) return "a state from beyond all time";
+  for (const machine::Row& row : content.rows) {
+    if (!arriving_->machine.restore(row)) return "a state that cannot be";
+    arriving_->sum = arriving_->sum.plus(machine::digest_of(row));
+  }
+  if (arriving_->sum != content.sum) return "a state of which a part is missing";
+  if (part.is_final && !arriving_->machine.is_whole()) return "a state that is not whole";
+  return {};
+}
+
+/// Who waited here for what the state holds was told when this node lost the lead.
+void Group::install(const raft::SnapshotRequest& part) {
+  PAWL_SOMETIMES("node.installs-a-state");
+  PAWL_SOMETIMES("node.installs-a-state-with-remembered-keys", arriving_->machine.remembered_count() > 0);
+  raft_.install(part);
+  std::swap(machine_, arriving_->machine);
+  applied_ = part.last.index;
+  applied_time_ = part.content->time;
+  applied_stamp_ = part.last;
+  // Its rows go to the disk as they arrived.
+  unwritten_bytes_ = 0;
+}
+
+}  // namespace pawl::node

@@ -1,0 +1,55 @@
+#include "core/node/liveness.h"
+
+#include <algorithm>
+
+#include "core/base/marks.h"
+#include "core/base/member_id.h"
+
+namespace pawl::node {
+
+bool Liveness::hear(NodeId member, Instant now, Pulse pulse) {
+  const bool is_news = !is_alive(member, pulse.life);
+  PAWL_SOMETIMES("node.peer-has-started-again-unnoticed", is_news && is_alive(member));
+  // Earlier folders of its node never come back.
+  if (!peers_.contains(member))
+    std::erase_if(
+        peers_, [&](const auto& it) { return node_of(it.first) == node_of(member) && !it.second.is_alive; });
+  Peer& peer = peers_[member];
+  const Instant since = is_news ? now : std::min(peer.can_lead_since, now);
+  peer = {.life = pulse.life,
+          .heard_at = now,
+          .can_lead_since = pulse.can_lead ? since : kNever,
+          .is_alive = true};
+  return is_news;
+}
+
+void Liveness::lose(NodeId member) {
+  const auto peer = peers_.find(member);
+  if (peer == peers_.end()) return;
+  peer->second.is_alive = false;
+  peer->second.can_lead_since = kNever;
+}
+
+NodeId Liveness::expire_one(Instant now) {
+  for (const auto& [member, peer] : peers_) {
+    if (!peer.is_alive || now < peer.heard_at + timeout_) continue;
+    PAWL_SOMETIMES("node.peer-falls-silent");
+    lose(member);
+    return member;
+  }
+  return kNobody;
+}
+
+Instant Liveness::next_expiry() const {
+  Instant at = kNever;
+  for (const auto& [member, peer] : peers_)
+    if (peer.is_alive) at = std::min(at, peer.heard_at + timeout_);
+  return at;
+}
+
+Liveness::Peer Liveness::of(NodeId member) const {
+  const auto peer = peers_.find(member);
+  return peer == peers_.end() ? Peer{} : peer->second;
+}
+
+}  // namespace pawl::node

@@ -1,0 +1,57 @@
+#pragma once
+// Who of the other members is there. Every node tells every other one so, as often as a leader sends
+// heartbeats: one pulse stands for those of all groups that rest.
+
+#include <cstdint>
+#include <map>
+
+#include "core/base/ids.h"
+#include "core/base/time.h"
+
+namespace pawl::node {
+
+struct Pulse {
+  /// Of the sender's process (Options::life).
+  std::uint64_t life = 0;
+  /// It hears most voters, its disk is sound, and it is not leaving.
+  bool can_lead = false;
+};
+
+class Liveness {
+ public:
+  /// Who has said nothing for `timeout` is taken for dead.
+  explicit Liveness(Duration timeout) : timeout_(timeout) {}
+
+  /// True if that is news: the member was taken for dead, or it is another process now.
+  bool hear(NodeId member, Instant now, Pulse pulse);
+  /// Its connection has ended.
+  void lose(NodeId member);
+  /// Takes one member for dead whose time is over, and returns it; kNobody: there is none.
+  NodeId expire_one(Instant now);
+  /// kNever: nobody is alive.
+  Instant next_expiry() const;
+
+  bool is_alive(NodeId member) const { return of(member).is_alive; }
+  /// Whether it is, and in this very life.
+  bool is_alive(NodeId member, std::uint64_t life) const {
+    return is_alive(member) && of(member).life == life;
+  }
+  /// Of its last pulse; long ago if there was none.
+  Instant heard_at(NodeId member) const { return of(member).heard_at; }
+  /// Since when it has been there and said that it can lead; kNever: it does not.
+  Instant can_lead_since(NodeId member) const { return of(member).can_lead_since; }
+
+ private:
+  struct Peer {
+    std::uint64_t life = 0;
+    Instant heard_at{INT64_MIN / 2};
+    Instant can_lead_since = kNever;
+    bool is_alive = false;
+  };
+  Peer of(NodeId member) const;
+
+  Duration timeout_;
+  std::map<NodeId, Peer> peers_;
+};
+
+}  // namespace pawl::node

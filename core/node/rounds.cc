@@ -1,0 +1,108 @@
+// What a node of several groups does of its own accord, once in a heartbeat interval: it tells the others
+// that it is there, and looks after some of the groups that it leads.
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/marks.h"
+#include "core/node/node.h"
+
+namespace pawl::node {
+namespace {
+
+/// In election timeouts. Who has just come may still be reading its disk, or go again.
+constexpr std::int64_t kSteady = 4;
+/// Nodes that do not agree on who is there would hand a group to and fro; each time its clients wait.
+constexpr std::int64_t kKept = 10;
+/// Groups that one round looks at, for each that may take a step because of it.
+constexpr std::uint64_t kLooksPerStep = 4;
+
+}  // namespace
+
+void Node::hear(NodeId member, Instant now, Pulse pulse) {
+  if (!liveness_.hear(member, now, pulse)) return;
+  // It knows nothing of what rests; and who rests under its earlier process must know that this has ended.
+  for (GroupId id{1}; id.value < places_.size(); id = id.next()) {
+    Place& place = places_[id.value];
+    if (place.leads) place.inputs.emplace_back(PeerBack{});
+    if (place.leads || raft_of(id).leader() == member) leave_for_later(id);
+  }
+}
+
+/// Those that it led must elect another, and those that this node leads may have lost their quorum.
+void Node::miss(NodeId member) {
+  for (GroupId id{1}; id.value < places_.size(); id = id.next())
+    if (group(id).rests() && (places_[id.value].leads || raft_of(id).leader() == member)) leave_for_later(id);
+}
+
+void Node::make_rounds(Work& work) {
+  const Instant now = work.now.monotonic;
+  for (NodeId silent = liveness_.expire_one(now); silent != kNobody; silent = liveness_.expire_one(now))
+    miss(silent);
+  if (now < round_at_) return;
+  round_at_ = now + options_.raft.heartbeat_interval;
+  disk_.look(now);
+  send_pulses(work);
+  if (is_retiring_) return;
+  const Steward steward(raft_of(kFirstGroup), liveness_, now - options_.raft.election_timeout * kSteady);
+  mind_the_first(steward, now);
+  const std::uint64_t others = places_.size() - 1;
+  const std::uint64_t looks = std::min(others, options_.groups_per_step * kLooksPerStep);
+  for (std::uint64_t look = 0, steps = 0; look < looks && steps < options_.groups_per_step; ++look) {
+    minded_ = {minded_.value % others + 1};
+    if (places_[minded_.value].leads && mind(minded_, steward, now)) ++steps;
+  }
+}
+
+void Node::send_pulses(Work& work) {
+  const Pulse pulse{.life = options_.life, .can_lead = can_lead(work.now.monotonic)};
+  for (const NodeId member : raft_of(kFirstGroup).members().members())
+    if (member != options_.raft.self) mail_to(member, work.effects.send).emplace_back(pulse);
+}
+
+bool Node::can_lead(Instant now) const {
+  const raft::Raft& first = raft_of(kFirstGroup);
+  if (is_retiring_ || disk_.hangs() || disk_.is_unfit(now) || first.is_silent()) return false;
+  const auto is_heard = [&](NodeId voter) {
+    return voter == options_.raft.self || liveness_.is_alive(voter) ? raft::Ballot::Granted
+                                                                    : raft::Ballot::Missing;
+  };
+  return raft::vote_result(first.members(), is_heard) == raft::VoteResult::Won;
+}
+
+void Node::mind_the_first(const Steward& steward, Instant now) {
+  const raft::Raft& first = raft_of(kFirstGroup);
+  if (!first.is_leader() || !first.members().is_joint() || first.members_since() > first.status().commit)
+    return;
+  const auto has_followed = [&](const Place& place) { return steward.has_followed(place.group.raft()); };
+  if (std::all_of(places_.begin() + 1, places_.end(), has_followed)) {
+    PAWL_SOMETIMES("node.all-groups-have-followed-a-change");
+    give(kFirstGroup, EndChange{});
+  } else if (!steward.stays()) {
+    // The others send it no more, so it would never see that they have followed.
+    hand_over(kFirstGroup, steward, now);
+  }
+}
+
+/// Of a group that this node leads. True if there was something to do.
+bool Node::mind(GroupId id, const Steward& steward, Instant now) {
+  auto next = steward.next_members(raft_of(id));
+  // Raft could do without a leader that is to go, but whoever waits for an answer would lose it.
+  if ((!next || !steward.stays()) && hand_over(id, steward, now)) return true;
+  if (!next) return false;
+  PAWL_SOMETIMES("node.group-follows-the-members-of-the-first");
+  give(id, ChangeMembers{*std::move(next)});
+  return true;
+}
+
+bool Node::hand_over(GroupId id, const Steward& steward, Instant now) {
+  Place& place = places_[id.value];
+  const NodeId successor = steward.successor(id, raft_of(id));
+  if (successor == kNobody || now < place.keep_until) return false;
+  PAWL_SOMETIMES("node.hands-a-group-over-to-share-the-lead");
+  place.keep_until = now + options_.raft.election_timeout * kKept;
+  give(id, HandOver{successor});
+  return true;
+}
+
+}  // namespace pawl::node

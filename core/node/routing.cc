@@ -1,0 +1,119 @@
+// Which group an input is meant for. Nothing else in the core or in a host decides that.
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/groups.h"
+#include "core/base/marks.h"
+#include "core/base/overloaded.h"
+#include "core/machine/roots.h"
+#include "core/machine/slot.h"
+#include "core/node/node.h"
+
+namespace pawl::node {
+
+void Node::route(Input& input, Work& work) {
+  std::visit(Overloaded{[&](FromPeer& it) { route(it, work); }, [&](FromClient& it) { route(it, work); },
+                        [&](Persisted& it) { take(it, work.now.monotonic); }, [&](DiskRoom& it) { take(it); },
+                        [&](PeerGone& it) { take(it); }, [&](Retire& it) { take(it); }, [](TimerFired&) {},
+                        [&](RowsPersisted& it) {
+                          places_[it.group.value].inputs.emplace_back(it);
+                          leave_for_later(it.group);
+                        },
+                        [&](RowsRead& it) { give(it.group, std::move(input)); },
+                        [&](auto&) { give(kFirstGroup, std::move(input)); }},
+             input);
+}
+
+void Node::route(FromPeer& input, Work& work) {
+  GroupId group;
+  FromPeer part{input.from, {}};
+  const auto hand_on = [&] {
+    if (!part.messages.empty()) give(group, std::exchange(part, FromPeer{input.from, {}}));
+  };
+  for (PeerMessage& message : input.messages) {
+    if (const auto* pulse = std::get_if<Pulse>(&message)) {
+      hear(input.from, work.now.monotonic, *pulse);
+    } else if (const auto* about = std::get_if<About>(&message)) {
+      hand_on();
+      // Of one that there is not, group 0 says what is to be said.
+      if (about->group.value >= places_.size()) return give(kFirstGroup, FromPeer{input.from, {*about}});
+      group = about->group;
+    } else {
+      part.messages.push_back(std::move(message));
+    }
+  }
+  hand_on();
+}
+
+void Node::route(FromClient& input, Work& work) {
+  const auto root = std::visit([](const auto& it) { return machine::common_root(it); }, input.content);
+  if (root) {
+    const GroupId group = group_of_slot(machine::slot_of_root(*root), places_.size());
+    places_[group.value].inputs.emplace_back(std::in_place_type<FromClient>, std::move(input));
+    return make_due(group);
+  }
+  if (auto* query = std::get_if<machine::Query>(&input.content)) {
+    // A question that comes twice is answered once.
+    const auto [listing, is_new] =
+        listings_.try_emplace(input.client, std::move(*query), places_.size(), options_.listing_width);
+    if (is_new) ask_further_groups(input.client, listing->second);
+    return;
+  }
+  // Also where they are of one group by chance: what works must not depend on that.
+  PAWL_SOMETIMES("node.refuses-names-of-several-roots");
+  work.effects.reply.emplace_back(input.client, std::unexpected(several_roots()), kNobody);
+}
+
+/// No node leads all groups, so nobody is sent elsewhere.
+void Node::ask_further_groups(ClientRef client, Listing& listing) {
+  while (const auto group = listing.take_next())
+    give(*group, FromClient{client, listing.query(), WhenNotLeader::Forward});
+}
+
+void Node::take_part_of_listing(ClientReply&& reply, Work& work) {
+  Listing& listing = listings_.at(reply.client);
+  listing.add(std::move(reply.outcome));
+  auto outcome = listing.take_outcome();
+  if (!outcome) return ask_further_groups(reply.client, listing);
+  PAWL_SOMETIMES("node.lists-over-all-groups", outcome->has_value());
+  work.effects.reply.emplace_back(reply.client, *std::move(outcome), kNobody);
+  listings_.erase(reply.client);
+}
+
+void Node::take(Persisted input, Instant now) {
+  disk_.persisted(now, input.seq);
+  for (; !writers_.empty() && writers_.front().first <= input.seq; writers_.pop_front())
+    give(writers_.front().second, Persisted{writers_.front().first});
+}
+
+/// Group 0 tells of it. The others learn it with their next step, which leaders need when the disk is full.
+void Node::take(DiskRoom input) {
+  room_bytes_ = input.bytes;
+  make_due(kFirstGroup);
+  if (!disk_.has_room(input.bytes)) return;
+  for (GroupId id; id.value < places_.size(); id = id.next())
+    if (places_[id.value].leads) leave_for_later(id);
+}
+
+void Node::take(PeerGone input) {
+  // A host says so whenever it tries to connect.
+  const bool is_news = liveness_.is_alive(input.peer);
+  liveness_.lose(input.peer);
+  for (GroupId id; id.value < places_.size(); id = id.next()) {
+    if (id != kFirstGroup && raft_of(id).leader() != input.peer) continue;
+    places_[id.value].inputs.emplace_back(input);
+    leave_for_later(id);
+  }
+  if (is_news) miss(input.peer);
+}
+
+void Node::take(Retire input) {
+  is_retiring_ = true;
+  for (GroupId id; id.value < places_.size(); id = id.next()) {
+    places_[id.value].inputs.emplace_back(input);
+    leave_for_later(id);
+  }
+}
+
+}  // namespace pawl::node

@@ -1,0 +1,160 @@
+// How a start reads all rows. There may be millions, so two threads read half of them each. The rest of
+// RowStore (real/disk/row_store.h).
+
+#include <algorithm>
+#include <future>
+#include <memory>
+
+#include "core/base/groups.h"
+#include "real/disk/row_keys.h"
+#include "real/disk/row_store.h"
+
+namespace pawl::real {
+namespace {
+
+using namespace row_keys;
+
+/// They lie in the order in which they came, and are kept in that of the times in their keys: put into it
+/// many at a time, nearly each stands behind the one before.
+class ByTheirTimes {
+ public:
+  ByTheirTimes() { numbers_.reserve(kAtOnce); }
+
+  void add(const machine::RememberedNumbers& numbers, machine::StoredState& state) {
+    if (&state != state_ || numbers_.size() == kAtOnce) flush();
+    state_ = &state;
+    numbers_.push_back(numbers);
+  }
+  void flush() {
+    places_.clear();
+    for (const machine::RememberedNumbers& each : numbers_) places_.push_back({each.key, &each});
+    std::ranges::sort(places_, {}, &Place::key);
+    for (const Place& place : places_) state_->add(*place.numbers);
+    numbers_.clear();
+  }
+
+ private:
+  static constexpr std::size_t kAtOnce = 1U << 15U;
+  struct Place {
+    machine::TimedKey key;
+    const machine::RememberedNumbers* numbers;
+  };
+  machine::StoredState* state_ = nullptr;
+  std::vector<machine::RememberedNumbers> numbers_;
+  std::vector<Place> places_;
+};
+
+/// `key` is that of a row or of a page of them, without group and range.
+std::expected<void, Failure> add_stored(std::string_view key, std::string_view value,
+                                        machine::StoredState& state, ByTheirTimes& numbers) {
+  const auto first = wire::decode_page_key(key);
+  if (!first) {
+    auto row = wire::decode_row(key, value);
+    if (!row) return std::unexpected(damaged(row.error().detail));
+    state.add(*std::move(row));
+    return {};
+  }
+  for (wire::PageReader page(*first, value); !page.is_at_end();) {
+    if (auto next = page.next(); !next) return std::unexpected(damaged(next.error().detail));
+    if (page.numbers()) {
+      numbers.add(*page.numbers(), state);
+    } else {
+      state.add(page.request());
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+std::expected<std::vector<StoredRows>, Failure> RowStore::read_all(std::uint64_t groups) {
+  expect_groups(groups);
+  const auto mark = read_first_mark();
+  if (!mark) return std::unexpected(mark.error());
+  std::vector<StoredRows> found(groups);
+  found.front().mark = *mark;
+  // Of several groups each thread has its own; one is cut in two.
+  StoredRows second_half{.state = {}, .mark = *mark};
+  const std::span<StoredRows> others = groups == 1 ? std::span(&second_half, 1) : std::span(found);
+  const std::string middle = groups == 1 ? middle_of_rows(*mark) : in_group({groups / 2}, {});
+  auto other = std::async(std::launch::async, [&] {
+    return middle.empty() ? std::expected<void, Failure>() : read_rows(middle, {}, others);
+  });
+  const auto first = read_rows({}, middle, found);
+  const auto second = other.get();
+  if (!first || !second) return std::unexpected(first ? second.error() : first.error());
+  found.front().state.add(std::move(second_half.state));
+  for (GroupId group; group.value < groups; group = group.next())
+    if (found[group.value].mark.is_second_range) in_second_range_.insert(group);
+  // That changes files, even of a database which was opened to be read.
+  if (!only_looks_)
+    database_->EnableAutoCompaction({database_->DefaultColumnFamily()}).PermitUncheckedError();
+  return found;
+}
+
+std::expected<wire::AppliedMark, Failure> RowStore::read(machine::StoredState& state) {
+  auto found = read_all(1);
+  if (!found) return std::unexpected(found.error());
+  state = std::move(found->front().state);
+  return found->front().mark;
+}
+
+/// Before its rows: an earlier version has put it behind some of them.
+std::expected<wire::AppliedMark, Failure> RowStore::read_first_mark() const {
+  std::string bytes;
+  rocksdb::Status status = database_->Get(careful(), in_group(kFirstGroup, kMark), &bytes);
+  if (status.IsNotFound()) status = database_->Get(careful(), kMark, &bytes);
+  if (status.IsNotFound()) return wire::AppliedMark{};
+  if (!status.ok()) return std::unexpected(damaged(status));
+  const auto mark = wire::decode_applied(bytes);
+  if (!mark) return std::unexpected(damaged(mark.error().detail));
+  return *mark;
+}
+
+/// A key behind the head with about as many rows before it as behind it; empty: there is none.
+std::string RowStore::middle_of_rows(const wire::AppliedMark& mark) const {
+  const std::string prefix = prefix_of(kFirstGroup, mark.is_second_range);
+  std::string bytes;
+  const std::string head_key = wire::encode_row_key(machine::HeadRowKey{});
+  if (!database_->Get(careful(), prefix + head_key, &bytes).ok()) return {};
+  const auto row = wire::decode_row(head_key, bytes);
+  const auto* head = row ? std::get_if<machine::MachineHead>(&*row) : nullptr;
+  if (head == nullptr) return {};
+  constexpr std::uint64_t kMany = 100'000;
+  if (head->remembered.value_or(0) < kMany || head->next_order < *head->remembered)
+    return prefix + wire::encode_slot(kSlots / 2);
+  // The newest are all there; before them one may be left here and there.
+  return prefix + wire::encode_page_key(head->next_order - *head->remembered / 2);
+}
+
+/// All rows whose keys lie before `end` and not before `begin`; an empty one is no bound.
+std::expected<void, Failure> RowStore::read_rows(std::string_view begin, std::string_view end,
+                                                 std::span<StoredRows> groups) const {
+  ByTheirTimes numbers;
+  const rocksdb::Slice bound(end.data(), end.size());
+  rocksdb::ReadOptions options = careful();
+  if (!end.empty()) options.iterate_upper_bound = &bound;
+  options.readahead_size = 2U << 20U;
+  const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(options));
+  for (it->Seek(rocksdb::Slice(begin.data(), begin.size())); it->Valid(); it->Next()) {
+    const auto [group, key] = split_key(view(it->key()));
+    if (group.value >= groups.size()) return std::unexpected(damaged("a key of a group that there is not"));
+    auto& [state, mark] = groups[group.value];
+    if (key == kMark) {
+      const auto read = wire::decode_applied(view(it->value()));
+      if (!read) return std::unexpected(damaged(read.error().detail));
+      if (group != kFirstGroup) mark = *read;
+      continue;
+    }
+    const bool is_row = !key.empty() && (key.front() == kFirstRange || key.front() == kSecondRange);
+    if (!is_row) return std::unexpected(damaged("a key of no kind"));
+    // Left of a state that never became whole, or of the one before it.
+    if ((key.front() == kSecondRange) != mark.is_second_range) continue;
+    if (auto added = add_stored(key.substr(1), view(it->value()), state, numbers); !added) return added;
+  }
+  if (!it->status().ok()) return std::unexpected(damaged(it->status()));
+  numbers.flush();
+  return {};
+}
+
+}  // namespace pawl::real

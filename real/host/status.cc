@@ -1,0 +1,98 @@
+// What a host says of its node to those who ask. The rest of Host (real/host/host.h).
+
+#include <algorithm>
+
+#include "core/base/member_id.h"
+#include "real/base/clock.h"
+#include "real/host/host.h"
+
+namespace pawl::real {
+namespace {
+
+void add_counts(const node::Status& group, node::Status& all) {
+  all.waiting_requests += group.waiting_requests;
+  all.waiting_bytes += group.waiting_bytes;
+  all.sequences += group.sequences;
+  all.timed_keys += group.timed_keys;
+  all.timed_keys_max += group.timed_keys_max;
+  all.free_form_keys += group.free_form_keys;
+  all.oldest_key = std::max(all.oldest_key, group.oldest_key);
+}
+
+/// Each group has its share of a limit: the one that has used most of it counts.
+void add_fills(const node::Group& group, const node::Status& status, const node::Options& options,
+               std::vector<Fill>& fills) {
+  const auto own = std::to_array<Fill>(
+      {{"waiting_requests", status.waiting_requests, options.waiting_count_max},
+       {"waiting_bytes", status.waiting_bytes, options.waiting_bytes_max},
+       {"log_entries", status.raft.last.value - status.raft.base.index.value, options.raft.log_entries_max},
+       {"sequence_bytes", group.machine().sequence_bytes(), options.quota.sequence_bytes},
+       {"lock_bytes", group.machine().locks().bytes(), options.quota.lock_bytes},
+       {"remembered_keys", status.timed_keys, status.timed_keys_max},
+       {"free_form_keys", status.free_form_keys, options.retention.count}});
+  if (fills.empty()) fills.assign(own.begin(), own.end());
+  for (std::size_t i = 0; i < own.size(); ++i) fills[i].used = std::max(fills[i].used, own[i].used);
+}
+
+}  // namespace
+
+void Host::add_groups(NodeStatus& status) const {
+  status.groups.reserve(node_.group_count());
+  for (GroupId id; id.value < node_.group_count(); id = id.next()) {
+    const node::Group& group = node_.group(id);
+    node::Status own = group.status();
+    // People know nodes, not their folders.
+    own.raft.leader = node_of(own.raft.leader);
+    own.raft.voted_for = node_of(own.raft.voted_for);
+    add_fills(group, own, options_, status.fills);
+    status.groups.push_back({.leader = own.raft.leader,
+                             .term = own.raft.term,
+                             .applied = own.applied,
+                             .sequences = own.sequences,
+                             .voters = group.raft().members().voters.size(),
+                             .digest = own.digest,
+                             .rests = own.rests});
+    if (id == kFirstGroup) {
+      status.node = own;
+    } else {
+      add_counts(own, status.node);
+    }
+  }
+}
+
+NodeStatus Host::status() const {
+  NodeStatus status{.cluster = settings_.cluster, .self = settings_.self, .node = {}, .members = {}};
+  add_groups(status);
+  for (const TurnHook* hook : hooks_) hook->add_fills(status.fills);
+  for (const auto& [id, address] : settings_.members) {
+    status.members.push_back(
+        {.id = id,
+         .peer_address = text_of(address),
+         .client_addresses = client_addresses(id),
+         .is_connected = id == settings_.self || (mail_ != nullptr && mail_->is_connected(id)),
+         .standing = standing_of(raft().members(), id),
+         .match = match_of(raft(), id)});
+  }
+  if (mail_ != nullptr) {
+    status.lineage = mail_->lineage();
+    status.peers_refused = mail_->refused_count();
+    for (const Guest& guest : mail_->guests()) {
+      status.guests.push_back({.id = guest.node,
+                               .peer_address = text_of(guest.address),
+                               .client_addresses = client_addresses(guest.node),
+                               .is_connected = mail_->is_connected(guest.node),
+                               .standing = Standing::Guest});
+    }
+  }
+  status.is_changing = is_changing(raft());
+  status.write_time = meter_.write_time(read_monotonic());
+  return status;
+}
+
+ClientAddresses Host::client_addresses(NodeId member) const {
+  if (member == settings_.self) return settings_.own_addresses;
+  if (mail_ == nullptr || member == kNobody) return {};
+  return mail_->client_addresses(member);
+}
+
+}  // namespace pawl::real

@@ -1,0 +1,48 @@
+#pragma once
+// The data folder of a node of pawl: what its disk holds of each group. One write goes to all of them.
+
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "core/node/node.h"
+#include "sim/pawl/disk_image.h"
+
+namespace pawl::sim {
+
+class Folder {
+ public:
+  Folder() : groups_(1) {}
+  /// By group. Only the log of one group alone can be held as bytes.
+  explicit Folder(std::vector<DiskImage> groups) : groups_(std::move(groups)) {}
+  Folder(const Folder&) = default;
+  Folder(Folder&&) = default;
+  /// The images stay where they are: oracles point to them, also while their host is down.
+  Folder& operator=(Folder other);
+
+  const DiskImage& of(GroupId group) const { return groups_[group.value]; }
+  std::span<const DiskImage> groups() const { return groups_; }
+
+  // As DiskImage, of all groups.
+  NodeId member_of(NodeId node) const { return groups_.front().member_of(node); }
+  bool become_old(const Folder& newest);
+  bool is_old() const { return groups_.front().is_old(); }
+  void apply(node::NodeWrite&& write);
+  /// Of the write that was under way any parts are there.
+  void crash(const node::NodeWrite* under_way, Stream& choices);
+  bool suffer(Stream& choices) const { return groups_.front().suffer(choices); }
+  bool lose_what_was_cached() const { return groups_.front().lose_what_was_cached(); }
+  std::vector<node::Boot> boot() const;
+  node::RowsRead find(const node::ReadRows& wanted);
+
+ private:
+  void keep_some_parts(const node::NodeWrite& under_way, Stream& choices);
+
+  std::vector<DiskImage> groups_;
+};
+
+/// Null: the group has no part in it.
+const node::Persist* part_of(GroupId group, const node::NodeWrite& write);
+
+}  // namespace pawl::sim

@@ -1,0 +1,80 @@
+#include "sim/pawl/oracle/repose.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+
+#include "core/base/marks.h"
+#include "core/base/member_id.h"
+#include "sim/pawl/oracle/rules.h"
+
+namespace pawl::sim {
+namespace {
+
+/// Far longer than a heartbeat.
+constexpr Duration kSilence = seconds(1);
+
+}  // namespace
+
+void Repose::stepped(const GroupsStep& step) {
+  for (GroupId id; id.value < groups_.size(); id = id.next()) {
+    const GroupStep& seen = step.groups[id.value];
+    if (!seen.is_new) continue;
+    const node::Group& machine = step.machine.group(id);
+    Member& member = groups_[id.value].nodes[step.node.value - 1];
+    member.rests = seen.status.rests;
+    member.leads = seen.status.raft.role == raft::Role::Leader;
+    member.members = machine.raft().members();
+    if (machine.machine().locks().count() > 0) groups_[id.value].had_locks_at = findings_->now();
+  }
+}
+
+void Repose::judge() const {
+  if (findings_->now() < asked_at_ + needs_) return;
+  PAWL_SOMETIMES("end.groups-were-left-alone-for-long");
+  for (GroupId id{1}; id.value < groups_.size(); id = id.next()) {
+    judge_members(id);
+    judge_rest(id);
+  }
+  judge_shares();
+}
+
+void Repose::judge_rest(GroupId id) const {
+  const Group& group = groups_[id.value];
+  const SimTime now = findings_->now();
+  if (now < group.had_locks_at + rest_after_ + kSilence * 2) return;
+  if (now < group.spoke_at + kSilence || !std::ranges::all_of(group.nodes, &Member::rests))
+    findings_->violated(
+        oracle::kRest,
+        fmt::format("group {} does not rest, though nobody has wanted anything for long", id.value));
+}
+
+void Repose::judge_members(GroupId id) const {
+  const auto who = [](const raft::Configuration& it) {
+    return std::tie(it.voters, it.outgoing, it.learners);
+  };
+  const raft::Configuration& first = groups_.front().nodes.front().members;
+  for (const Member& member : groups_[id.value].nodes)
+    if (who(member.members) != who(first) || first.is_joint())
+      return findings_->violated(
+          oracle::kSteward,
+          fmt::format("group {} has not come to the members of group 0 in the end", id.value));
+}
+
+void Repose::judge_shares() const {
+  std::vector<std::uint64_t> shares;
+  std::uint64_t all = 0;
+  for (const NodeId voter : groups_.front().nodes.front().members.voters) {
+    const auto leads = [&](const Group& group) { return group.nodes[node_of(voter).value - 1].leads; };
+    shares.push_back(static_cast<std::uint64_t>(std::count_if(groups_.begin() + 1, groups_.end(), leads)));
+    all += shares.back();
+  }
+  const auto [least, most] = std::ranges::minmax(shares);
+  if (all != groups_.size() - 1 || most > least + 1)
+    findings_->violated(oracle::kSteward,
+                        fmt::format("in the end the voters lead from {} to {} groups each, together {} of {}",
+                                    least, most, all, groups_.size() - 1));
+}
+
+}  // namespace pawl::sim

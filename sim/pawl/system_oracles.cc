@@ -1,0 +1,189 @@
+// How what happens at a host comes to the oracles of each group, and to those between them.
+
+#include <fmt/format.h>
+
+#include "core/base/check.h"
+#include "core/base/marks.h"
+#include "sim/pawl/system.h"
+#include "sim/run/strikes.h"
+
+namespace pawl::sim {
+namespace {
+
+const node::Persist* written_by(GroupId group, const Effects<Pawl>& effects) {
+  return effects.write ? part_of(group, effects.write->content) : nullptr;
+}
+
+/// A calendar that is wrong strikes whoever reads it: a leader stamps its entries with it.
+void mark_stamp(const StepSeen<Pawl>& step, const node::Persist* persist) {
+  if (persist == nullptr || !Pawl::standing(step.node).leads) return;
+  const std::vector<raft::Entry>& entries = persist->log.append;
+  PAWL_STRIKES("fault.jump-of-the-calendar-is-stamped-on-an-entry",
+               !entries.empty() && entries.back().command != nullptr &&
+                   entries.back().command->wall == step.shown.wall &&
+                   step.shown.wall != step.undisturbed.wall);
+}
+
+}  // namespace
+
+PawlOracles::PawlOracles(const Plan& plan, Findings& findings) : findings_(&findings), phases_(plan.hosts) {
+  groups_.reserve(plan.options.groups);
+  for (GroupId group; group.value < plan.options.groups; group = group.next()) {
+    groups_.emplace_back(plan.hosts, plan.options, beginning_of(group, plan), findings, group);
+    disks_.emplace_back(plan.hosts, &empty_);
+  }
+  if (groups_.size() > 1) between_.emplace(plan.hosts, plan.options, findings);
+}
+
+/// What the oracles of one of several groups find names it.
+template <class Look>
+void PawlOracles::in_group(GroupId group, const Look& look) {
+  const bool was_clean = findings_->is_clean();
+  look(groups_[group.value]);
+  if (between_ && was_clean && !findings_->is_clean())
+    findings_->say_where(fmt::format("group {}", group.value));
+}
+
+void PawlOracles::booted(HostId host, std::uint64_t life, const PawlNode& node, const Folder& folder) {
+  const NodeId id = node_of(host);
+  for (GroupId group; group.value < groups_.size(); group = group.next()) {
+    disks_[group.value][host.value - 1] = &folder.of(group);
+    in_group(group, [&](Oracles& it) { it.booted(id, life, node.node().group(group), folder.of(group)); });
+  }
+  phases_.started(id, life);
+  if (!between_) return;
+  between_->routing.booted(id);
+  between_->vigil.booted(id);
+}
+
+void PawlOracles::stepped(const StepSeen<Pawl>& step) {
+  if (between_) {
+    look_at_groups(step);
+  } else {
+    replies_.clear();
+    for (const Answer<Pawl>& answer : step.effects.answer) replies_.push_back(&answer.reply);
+    look_at(kFirstGroup, step);
+  }
+  const node::Persist* persist = written_by(kFirstGroup, step.effects);
+  phases_.stepped(node_of(step.host), step.node.node().group(kFirstGroup), step.node.status().raft, persist);
+  mark_stamp(step, persist);
+}
+
+void PawlOracles::look_at(GroupId group, const StepSeen<Pawl>& step) {
+  const GroupStep& seen = step.node.groups()[group.value];
+  const node::Persist* persist = written_by(group, step.effects);
+  if (persist != nullptr && persist->log.compact_to) ++compactions_;
+  if (persist != nullptr && persist->log.reset_to) ++snapshots_;
+  if (persist != nullptr && seen.status.raft.role == raft::Role::Leader)
+    for (const raft::Entry& entry : persist->log.append) changes_ += entry.members != nullptr ? 1U : 0U;
+  groups_[group.value].stepped({.node = node_of(step.host),
+                                .life = step.life,
+                                .now = step.shown.monotonic,
+                                .heard = seen.heard,
+                                .machine = step.node.node().group(group),
+                                .status = seen.status,
+                                .persist = persist,
+                                .events = seen.events,
+                                .replies = replies_,
+                                .wake_at = seen.wake_at,
+                                .room_bytes = step.node.room_bytes(),
+                                .pulses = step.node.pulses()},
+                               disks_[group.value]);
+}
+
+void PawlOracles::look_at_groups(const StepSeen<Pawl>& step) {
+  const NodeId id = node_of(step.host);
+  Routing& routing = between_->routing;
+  for (GroupId group; group.value < groups_.size(); group = group.next()) {
+    const GroupStep& seen = step.node.groups()[group.value];
+    if (!seen.is_new) continue;
+    for (const node::FromClient& input : seen.asked) {
+      routing.given(group, input);
+      groups_[group.value].asked(id, input);
+    }
+    replies_.clear();
+    for (const node::ClientReply& reply : seen.replies) {
+      routing.answered_by(group, reply);
+      replies_.push_back(&reply);
+    }
+    in_group(group, [&](Oracles&) { look_at(group, step); });
+  }
+  for (const Answer<Pawl>& answer : step.effects.answer) routing.answered(answer.reply);
+  routing.stepped(id);
+  const GroupsStep all{.node = id,
+                       .now = step.shown.monotonic,
+                       .machine = step.node.node(),
+                       .groups = step.node.groups(),
+                       .pulses = step.node.pulses(),
+                       .wake_at = step.effects.wake_at,
+                       .room_bytes = step.node.room_bytes(),
+                       .is_current = step.effects.write && step.effects.write->content.is_current};
+  between_->vigil.stepped(all);
+  between_->repose.stepped(all);
+  if (!step.node.groups().front().is_new) return;
+  std::vector<const raft::Configuration*> committed;
+  committed.reserve(groups_.size());
+  for (const Oracles& group : groups_) committed.push_back(&group.logs().committed_members());
+  between_->farewell.look(committed);
+}
+
+void PawlOracles::leaving(HostId host, const Send<Pawl>& sent, const Folder& folder) {
+  const std::vector<node::PeerMessage>& parts = sent.message.parts;
+  if (!between_)
+    return groups_.front().leaving(node_of(host), sent.message.to, parts, folder.of(kFirstGroup));
+  GroupId group;
+  for (const node::PeerMessage& part : parts) {
+    if (const auto* about = std::get_if<node::About>(&part)) {
+      group = about->group;
+      PAWL_CHECK(group.value < groups_.size());
+      between_->repose.spoke(group);
+    } else if (std::holds_alternative<raft::Message>(part)) {
+      in_group(group,
+               [&](Oracles& it) { it.leaving(node_of(host), sent.message.to, {part}, folder.of(group)); });
+    }
+  }
+}
+
+void PawlOracles::became_durable(HostId host, std::uint64_t number) {
+  phases_.became_durable(node_of(host), PersistSeq{number});
+}
+
+void PawlOracles::died(HostId host) { phases_.died(node_of(host)); }
+
+/// Where there are several groups, their oracles hear of it when the node has brought it to them.
+void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked) {
+  const ClientRef client{request.value};
+  if (!between_) return groups_.front().asked(node_of(host), {client, asked.content, asked.when_not_leader});
+  between_->routing.asked(node_of(host), client, asked.content);
+  between_->repose.asked();
+}
+
+void PawlOracles::judge_end() const {
+  if (between_) between_->repose.judge();
+}
+
+/// A code that no node ever gives to a client is judged by no oracle. Without a default, so that none is left
+/// out.
+void PawlOracles::answered(HostId, const Answer<Pawl>& answer) {
+  if (answer.reply.outcome) return;
+  switch (answer.reply.outcome.error().code) {
+    case ErrorCode::InvalidArgument: PAWL_SOMETIMES("answer.invalid-argument"); break;
+    case ErrorCode::NotFound: PAWL_SOMETIMES("answer.not-found"); break;
+    case ErrorCode::AlreadyExists: PAWL_SOMETIMES("answer.already-exists"); break;
+    case ErrorCode::Exhausted: PAWL_SOMETIMES("answer.exhausted"); break;
+    case ErrorCode::KeyReused: PAWL_SOMETIMES("answer.key-reused"); break;
+    case ErrorCode::KeyExpired: PAWL_SOMETIMES("answer.key-expired"); break;
+    case ErrorCode::KeyFromFuture: PAWL_SOMETIMES("answer.key-from-future"); break;
+    case ErrorCode::KeysFull: PAWL_SOMETIMES("answer.keys-full"); break;
+    case ErrorCode::NotLeader: PAWL_SOMETIMES("answer.not-leader"); break;
+    case ErrorCode::Overloaded: PAWL_SOMETIMES("answer.overloaded"); break;
+    case ErrorCode::ShuttingDown: PAWL_SOMETIMES("answer.shutting-down"); break;
+    case ErrorCode::LeadershipLost: PAWL_SOMETIMES("answer.leadership-lost"); break;
+    case ErrorCode::TimedOut: PAWL_SOMETIMES("answer.timed-out"); break;
+    case ErrorCode::Conflict: PAWL_SOMETIMES("answer.conflict"); break;
+    case ErrorCode::LockHeld: PAWL_SOMETIMES("answer.lock-held"); break;
+    case ErrorCode::Fenced: PAWL_SOMETIMES("answer.fenced"); break;
+  }
+}
+
+}  // namespace pawl::sim

@@ -1,0 +1,118 @@
+#pragma once
+// A few nodes of several groups that run by themselves, a millisecond at a time: mail and writes take one
+// each. A story only says who is there and who asks.
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "core/node/node.h"
+#include "tests/node/cluster.h"
+
+namespace pawl::node {
+
+class Nodes {
+ public:
+  /// Nodes 1 to `founders` begin the cluster.
+  Nodes(std::uint64_t founders, Options options) : options_(std::move(options)) {
+    for (NodeId id{1}; id.value <= founders; id = id.next()) options_.raft.members.voters.push_back(id);
+    for (const NodeId id : options_.raft.members.voters) start(id);
+  }
+
+  /// With an empty folder.
+  void start(NodeId id) {
+    Options own = options_;
+    own.raft.self = id;
+    own.life = id.value;
+    FixedChoices choices(id.value * 40);
+    places_.emplace(id, Place{Node(own, {}, now(), choices), {}, time_});
+  }
+  const Node& node(std::uint64_t id) const { return places_.at({id}).node; }
+  const raft::Raft& raft(std::uint64_t id, GroupId group) const { return node(id).group(group).raft(); }
+  /// Among those who are not cut off; 0: nobody.
+  std::uint64_t leader(GroupId group) const {
+    for (const auto& [id, place] : places_)
+      if (!cut_.contains(id) && raft(id.value, group).is_leader()) return id.value;
+    return 0;
+  }
+
+  /// For its next step.
+  void give(std::uint64_t id, Input input) { places_.at({id}).inputs.push_back(std::move(input)); }
+  /// Its mail is lost, both ways.
+  void cut(std::uint64_t id) { cut_.insert({id}); }
+  void heal() { cut_.clear(); }
+
+  ClientRef ask(std::uint64_t id, Ask content, WhenNotLeader when_not_leader = WhenNotLeader::Forward) {
+    last_client_ = last_client_.next();
+    give(id, FromClient{last_client_, std::move(content), when_not_leader});
+    return last_client_;
+  }
+  /// Asks, and waits for the answer.
+  ClientReply call(std::uint64_t id, Ask content, WhenNotLeader when_not_leader = WhenNotLeader::Forward) {
+    const ClientRef client = ask(id, std::move(content), when_not_leader);
+    while (!answers_.contains(client)) pass(milliseconds(1));
+    return answers_.at(client);
+  }
+
+  void pass(Duration duration) {
+    for (const Instant end = time_ + duration; time_ < end;) {
+      time_ = time_ + milliseconds(1);
+      std::vector<std::pair<NodeId, NodeEffects>> all;
+      for (auto& [id, place] : places_) {
+        if (place.inputs.empty() && time_ < place.wake_at) continue;
+        FixedChoices choices(id.value * 40);
+        all.emplace_back(id, place.node.step(now(), std::move(place.inputs), choices));
+      }
+      for (auto& [id, effects] : all) perform(id, effects);
+    }
+  }
+
+  /// Of which groups anything was said since the last call.
+  std::set<GroupId> take_spoken_of() { return std::exchange(spoken_of_, {}); }
+  /// The most groups that had a part in one write.
+  std::size_t widest_write() const { return widest_write_; }
+  std::size_t count_disbelieved() const { return disbelieved_; }
+
+ private:
+  struct Place {
+    Node node;
+    std::vector<Input> inputs;
+    Instant wake_at;
+  };
+  Now now() const { return {time_, WallTime{1'700'000'000'000'000'000 + time_.ns}}; }
+
+  void perform(NodeId id, NodeEffects& effects) {
+    places_.at(id).wake_at = effects.wake_at;
+    widest_write_ = std::max(widest_write_, effects.write.parts.size());
+    if (effects.write.must_sync) give(id.value, Persisted{effects.write.seq});
+    for (ClientReply& reply : effects.reply) answers_.emplace(reply.client, std::move(reply));
+    for (const GroupEvents& of_group : effects.events) {
+      for (const Event& event : of_group.events) {
+        const auto* inner = std::get_if<raft::Event>(&event);
+        if (inner != nullptr && std::holds_alternative<raft::Disbelieved>(*inner)) ++disbelieved_;
+      }
+    }
+    for (Envelope& envelope : effects.send) {
+      for (const PeerMessage& message : envelope.messages)
+        if (const auto* about = std::get_if<About>(&message)) spoken_of_.insert(about->group);
+      if (!cut_.contains(id) && !cut_.contains(envelope.to))
+        give(envelope.to.value, FromPeer{id, std::move(envelope.messages)});
+    }
+  }
+
+  Options options_;
+  Instant time_{1'000'000'000};
+  std::map<NodeId, Place> places_;
+  std::set<NodeId> cut_;
+  std::map<ClientRef, ClientReply> answers_;
+  ClientRef last_client_;
+  std::set<GroupId> spoken_of_;
+  std::size_t widest_write_ = 0;
+  std::size_t disbelieved_ = 0;
+};
+
+}  // namespace pawl::node

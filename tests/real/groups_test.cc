@@ -1,0 +1,153 @@
+// Goal: a cluster of several groups is born, found, changed, healed and recovered with the same commands as
+// one of a single group, and Redis's clients are told the truth about its slots. Method: as in
+// operating_test.cc.
+
+#include "tests/real/operating.h"
+
+namespace pawl::real {
+namespace {
+
+constexpr int kNames = 40;
+
+class Groups : public Operating {
+ protected:
+  std::string members() { return "1=" + peer(1) + ",2=" + peer(2) + ",3=" + peer(3); }
+  void found() {
+    for (int id = 1; id <= 3; ++id) start(id, {"--members", members(), "--groups", "7"});
+    wait_until_even();
+  }
+  /// Each of the three leads two of the groups 1 to 6, which rest.
+  void wait_until_even() {
+    const auto is_even = [&] {
+      const std::string text = pawl(1, "--format json group list").text;
+      for (int group = 1; group < 7; ++group) {
+        const std::size_t line = text.find("{\"id\":" + std::to_string(group));
+        if (line == std::string::npos) return false;
+        const std::string facts = text.substr(line, text.find('}', line) - line);
+        if (!facts.contains("\"leader\":" + std::to_string(group % 3 + 1)) ||
+            !facts.contains("\"voters\":3") || !facts.contains("\"rests\":true"))
+          return false;
+      }
+      return true;
+    };
+    ASSERT_TRUE(comes_true(is_even)) << pawl(1, "group list").text << logs();
+  }
+
+  std::string ask(int id, const std::vector<std::string>& words) {
+    return RawClient(resp_port(id)).ask(words);
+  }
+  /// Names of all groups each hand out this number next.
+  void expect_numbers(int id, int number) {
+    for (int name = 0; name < kNames; ++name) {
+      const std::vector<std::string> words{"SEQ.NEXT", "n" + std::to_string(name), "CREATE", "KEY",
+                                           std::to_string(number)};
+      std::string answer;
+      ASSERT_TRUE(comes_true([&] {
+        RawClient client(resp_port(id));
+        return client.is_connected() && (answer = client.ask(words)).starts_with(':');
+      })) << answer
+          << logs();
+      EXPECT_EQ(answer, ":" + std::to_string(number)) << name;
+    }
+  }
+};
+
+TEST_F(Groups, FoundersMustSayTheSameAndNobodyChangesItLater) {
+  start(1, {"--members", members(), "--groups", "7"});
+  start(2, {"--members", members(), "--groups", "7"});
+  start(3, {"--members", members()});
+  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("node 3 (has --groups 1, and this one 7)")) << logs();
+  stop(3);
+  start(3, {"--members", members(), "--groups", "7"});
+  expect_numbers(3, 1);
+  stop(3);
+  start(3, {"--groups", "8"});
+  EXPECT_EQ(nodes_[3]->wait(), 65);
+  EXPECT_TRUE(nodes_[3]->log().contains("a cluster of 7 groups, but --groups says 8")) << logs();
+  start(3, {});
+  expect_numbers(3, 2);
+  start(4, {"--join", peer(1), "--groups", "8"});
+  EXPECT_EQ(nodes_[4]->wait(), 65) << logs();
+  start(4, {"--join", peer(1)});
+  expect(1, "member add 4", 0, "node 4 is a member and votes");
+}
+
+TEST_F(Groups, RedisClientsAreSentOnlyWhereTheirSlotIs) {
+  found();
+  // Slot 5061, group 2, node 3.
+  RawClient client(resp_port(1));
+  EXPECT_EQ(client.ask({"INCR", "bar"}), ":1");
+  EXPECT_EQ(client.ask({"SEQ.REDIRECT", "ON"}), "+OK");
+  EXPECT_EQ(client.ask({"INCR", "bar"}), "-MOVED 5061 " + at(resp_port(3)));
+  EXPECT_EQ(client.ask({"SEQ.NEXT", "{bar}x", "CREATE"}), "-MOVED 5061 " + at(resp_port(3)));
+  EXPECT_EQ(client.ask({"INCR", "bar/x"}), ":1") << "Redis would look for it elsewhere";
+  EXPECT_EQ(client.ask({"EXISTS", "bar", "foo", "bar/x"}), ":2") << "no node leads them all";
+  const std::string nodes = ask(2, {"CLUSTER", "NODES"});
+  EXPECT_TRUE(nodes.contains(" 4682-7021") && nodes.contains("myself,master") && !nodes.contains("slave"))
+      << nodes;
+
+  EXPECT_TRUE(ask(1, {"DEL", "bar", "foo"}).starts_with("-CROSSSLOT "));
+  EXPECT_EQ(ask(1, {"DEL", "bar", "bar/x"}), ":2");
+  RawClient pipeline(resp_port(1));
+  pipeline.send("INCR foo\r\nINCR bar\r\nMGET foo bar\r\nKEYS *\r\n");
+  const std::string expected = ":1\r\n:1\r\n*2\r\n$1\r\n1\r\n$1\r\n1\r\n*2\r\n$3\r\nbar\r\n$3\r\nfoo\r\n";
+  EXPECT_EQ(pipeline.receive(expected.size()), expected);
+  expect(2, "next-sequence bar", 0, "2");
+}
+
+TEST_F(Groups, AWipedNodeGetsThemAllAndLeadsItsShareAgain) {
+  found();
+  start_clients(4);
+  expect_numbers(1, 1);
+  // Their rows are durable now and their logs gone: whoever comes needs the states.
+  for (int id = 1; id <= 3; ++id) {
+    stop(id);
+    start(id, {});
+    expect_numbers(id, 1);
+  }
+  nodes_.erase(2);
+  std::filesystem::remove_all(folder_of(2));
+  expect_numbers(1, 2);
+  start(2, {"--members", members()});
+  wait_for_more();
+  stop_clients();
+  wait_until_even();
+  nodes_.erase(3);
+  expect_numbers(2, 3);
+  expect_each_number_once();
+}
+
+TEST_F(Groups, GrowFromOneNodeAndShrinkToAnother) {
+  start(1, {"--alone", "--groups", "7"});
+  start_clients(2);
+  expect_numbers(1, 1);
+  start(2, {"--join", peer(1)});
+  expect(1, "member add 2", 0, "node 2 is a member and has the log");
+  start(3, {"--join", peer(1)});
+  expect(1, "member add 3", 0, "node 3 is a member and votes");
+  expect(3, "member remove 1", 0, "node 1 is no member any more");
+  expect(3, "member remove 2", 0, "node 2 is no member any more");
+  EXPECT_EQ(nodes_[1]->wait(), 65) << logs();
+  EXPECT_EQ(nodes_[2]->wait(), 65) << logs();
+  expect_numbers(3, 2);
+  stop_clients();
+  expect_each_number_once();
+}
+
+TEST_F(Groups, AreRecoveredEachFromTheFolderThatIsFurthest) {
+  found();
+  expect_numbers(1, 1);
+  nodes_.erase(1);
+  expect_numbers(2, 2);
+  nodes_.clear();
+  expect(1, "inspect " + folder_of(2), 0, "group 6: term ");
+  expect_recovery("--into " + folder_of(4) + " " + folder_of(1) + " " + folder_of(2), 0,
+                  "holds 40 sequences");
+  std::filesystem::remove_all(folder_of(2));
+  std::filesystem::rename(folder_of(4), folder_of(2));
+  start(2, {});
+  expect_numbers(2, 3);
+}
+
+}  // namespace
+}  // namespace pawl::real
