@@ -12,8 +12,9 @@ constexpr int kNames = 40;
 class Groups : public Operating {
  protected:
   std::string members() { return "1=" + peer(1) + ",2=" + peer(2) + ",3=" + peer(3); }
-  void found() {
-    for (int id = 1; id <= 3; ++id) start(id, {"--members", members(), "--groups", "7"});
+  void found(const std::string& election_ms = "300") {
+    for (int id = 1; id <= 3; ++id)
+      start(id, {"--members", members(), "--groups", "7", "--election-ms", election_ms});
     wait_until_even();
   }
   /// Each of the three leads two of the groups 1 to 6, which rest.
@@ -73,7 +74,8 @@ TEST_F(Groups, FoundersMustSayTheSameAndNobodyChangesItLater) {
 }
 
 TEST_F(Groups, RedisClientsAreSentOnlyWhereTheirSlotIs) {
-  found();
+  // No leader may change meanwhile, however busy the machine is.
+  found("1500");
   // Slot 5061, group 2, node 3.
   RawClient client(resp_port(1));
   EXPECT_EQ(client.ask({"INCR", "bar"}), ":1");

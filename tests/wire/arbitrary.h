@@ -260,6 +260,7 @@ inline raft::Configuration any_members() {
   std::ranges::sort(members.voters);
   std::ranges::sort(members.learners);
   if (any_bool()) members.outgoing = {{1}, {7}};
+  if (any_bool()) members.as_of = {any_unsigned()};
   for (std::uint64_t node = 1; node <= 3; ++node)
     if (any_bool()) members.addresses.push_back({.node = {node}, .address = "host:" + std::to_string(node)});
   return members;

@@ -1,6 +1,7 @@
 // Any bytes, taken for each thing that pawl reads from peers, clients and disks: nothing may crash, and what
 // is read can be written and read again.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -28,7 +29,10 @@ void read_frame(std::string_view bytes) {
   if (!envelope) return;
   EntryCache cache(1U << 20U);
   const auto again = encode_envelopes(header->origin, envelope->input.messages, cache);
-  PAWL_CHECK(again.size() <= 1 || payload.size() > 1000);
+  // Behind a group whose entries say that they stand for much, another frame begins.
+  const auto is_about = [](const auto& it) { return std::holds_alternative<node::About>(it); };
+  PAWL_CHECK(std::ssize(again) <= 1 + std::ranges::count_if(envelope->input.messages, is_about) ||
+             payload.size() > 1000);
 }
 
 void read_entry(std::string_view bytes) {
