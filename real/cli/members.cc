@@ -301,6 +301,16 @@ MemberAnswer out_of_time(Format format, const std::string& refusal, const std::s
                    "not done yet: " + state + "; it goes on, and pawl member list shows how far it is");
 }
 
+/// What was asked for may have come by itself since the look before: learners become voters so.
+MemberAnswer done_or_refused(Format format, const std::optional<View>& now, const MemberCommand& command,
+                             const Error& refusal) {
+  const bool is_voting = now && command.action == MemberAction::Promote &&
+                         now->find(command.node) != nullptr &&
+                         now->find(command.node)->standing() == v1::VOTER;
+  if (is_voting) return answer_of(format, 0, fmt::format("node {} votes", command.node));
+  return answer_of(format, 1, "refused: " + refusal.detail);
+}
+
 }  // namespace
 
 MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
@@ -322,7 +332,7 @@ MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
       if (step.change || step.transfer) {
         const std::optional<Error> error = leader.ask(*view, step);
         if (error && error->code == ErrorCode::InvalidArgument)
-          return answer_of(flags.format, 1, "refused: " + error->detail);
+          return done_or_refused(flags.format, leader.ask_leader(), command, *error);
         if (error) refusal = error->detail;
         if (!error || certainty(error->code) == Certainty::MayHaveHappened) course.has_asked = true;
       }
