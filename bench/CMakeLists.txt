@@ -23,6 +23,11 @@ if(PAWL_REAL)
                LIBS pawl_real_grpc_client pawl_checker_history fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json)
   pawl_knows_version(load/options.cc)
   pawl_program(pawl-load load/pawl_load.cc LIBS pawl_load)
+  # As pawld. With thousands of calls under way the C library's allocator took a quarter of the generator's time.
+  if(JEMALLOC AND NOT PAWL_SANITIZE)
+    target_link_options(pawl-load PRIVATE -Wl,--no-as-needed)
+    target_link_libraries(pawl-load PRIVATE jemalloc)
+  endif()
 endif()
 
 # Histories of any size for the checker.

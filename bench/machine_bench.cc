@@ -19,18 +19,19 @@ constexpr std::size_t kBatch = 800;
 /// Applies `batch` again and again as entries one nanosecond apart, rows taken each time.
 class Leader {
  public:
-  explicit Leader(const Retention& retention) : machine_(retention) {}
+  explicit Leader(const Retention& retention) : retention_(retention) {}
 
   void apply(const std::vector<Request>& batch) {
     index_ = index_.next();
     now_ = now_ + nanoseconds(1);
     outcomes_.clear();
-    machine_.apply({index_, now_, WallTime{INT64_MAX}}, batch, outcomes_);
+    machine_.apply({index_, now_, WallTime{INT64_MAX}, retention_}, batch, outcomes_);
     benchmark::DoNotOptimize(outcomes_.data());
     benchmark::DoNotOptimize(machine_.take_row_changes());
   }
 
  private:
+  Retention retention_;
   StateMachine machine_;
   LogIndex index_;
   ClusterTime now_;
@@ -77,7 +78,7 @@ BENCHMARK(many_sequences)->Arg(8'000)->Arg(80'000)->Arg(1'000'000);
 /// Every request under a fresh key of the form of a UUIDv7, the memory of keys full: each forgets another
 /// one.
 void keyed_requests(benchmark::State& state) {
-  Leader leader{Retention{.count = static_cast<std::uint64_t>(state.range(0))}};
+  Leader leader{Retention{.timed_max = static_cast<std::uint64_t>(state.range(0))}};
   std::vector<Request> batch(kBatch, increment("orders"));
   std::uint64_t serial = 0;
   const auto take_fresh_keys = [&] {

@@ -80,7 +80,7 @@ int main(int count, char** arguments) {
     require(store.read(state), "read");
     const double read = seconds_since(begin);
     begin = std::chrono::steady_clock::now();
-    const machine::StateMachine machine({.count = state.requests.count()}, std::move(state));
+    const machine::StateMachine machine(std::move(state));
     fmt::print("{} rows: open {:.2f} s, read {:.2f} s, begin {:.2f} s\n", machine.remembered_count(), opened,
                read, seconds_since(begin));
   }

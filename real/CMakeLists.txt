@@ -23,7 +23,7 @@ target_include_directories(pawl_real_proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
 target_link_libraries(pawl_real_proto PUBLIC protobuf::libprotobuf)
 
 pawl_library(pawl_real_log base/log.cc LIBS pawl_base fmt::fmt)
-pawl_library(pawl_real_config base/address.cc options/config.cc
+pawl_library(pawl_real_config base/address.cc options/changes.cc options/config.cc
              LIBS pawl_real_log pawl_real_proto pawl_base fmt::fmt CLI11::CLI11)
 pawl_knows_version(options/config.cc)
 pawl_library(pawl_real_disk disk/disk_writer.cc disk/durable_file.cc disk/folder.cc disk/folder_marks.cc
@@ -36,15 +36,17 @@ pawl_library(pawl_real_host net/acceptor.cc net/descriptors.cc host/event_text.c
              offline/recovery.cc base/seldom.cc healing/healer.cc healing/outvoted.cc healing/renewal.cc
              LIBS pawl_real_disk pawl_real_config pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
 # What of the Redis edge is pure: parsing, and how answers look.
-pawl_library(pawl_real_resp_text edges/resp/commands.cc edges/resp/lease_command.cc edges/resp/lock_command.cc
+pawl_library(pawl_real_resp_text edges/resp/command_answers.cc edges/resp/commands.cc edges/resp/lease_command.cc edges/resp/lock_command.cc
              edges/resp/parser.cc edges/resp/reply.cc edges/resp/sequence_command.cc edges/resp/shape.cc
+             edges/resp/syntax.cc edges/resp/tracking.cc
              LIBS pawl_machine pawl_base)
 pawl_parses(pawl_real_resp_text)
 pawl_library(pawl_real_resp edges/resp/asks.cc edges/resp/client_command.cc edges/resp/combiner.cc
-             edges/resp/connection.cc edges/resp/connection_commands.cc edges/resp/listing.cc edges/resp/server.cc
+             edges/resp/connection.cc edges/resp/connection_commands.cc edges/resp/listing.cc edges/resp/lock_wait.cc edges/resp/server.cc
              edges/resp/server_commands.cc edges/resp/server_facts.cc edges/resp/session.cc edges/resp/topology.cc
              edges/resp/transaction.cc edges/resp/transaction_commands.cc
              LIBS pawl_real_resp_text pawl_real_host)
+pawl_parses(pawl_real_resp)
 
 pawl_library(pawl_real_http edges/http/pages.cc edges/http/server.cc LIBS pawl_real_host)
 

@@ -1,5 +1,6 @@
 #include "real/daemon.h"
 
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <atomic>
@@ -23,12 +24,13 @@
 #include "real/edges/grpc/server.h"
 #include "real/edges/http/server.h"
 #include "real/edges/resp/server.h"
+#include "real/edges/settings.h"
 #include "real/healing/healer.h"
 #include "real/healing/outvoted.h"
 #include "real/healing/renewal.h"
 #include "real/host/host.h"
-#include "real/net/descriptors.h"
 #include "real/net/listener.h"
+#include "real/options/changes.h"
 #include "real/peers/membership.h"
 #include "real/peers/peers.h"
 
@@ -60,7 +62,10 @@ node::Options node_options(const Membership& membership, const Numbers& numbers)
   options.forward_timeout = milliseconds(numbers.forward_ms);
   options.waiting_count_max = numbers.waiting_requests;
   options.waiting_bytes_max = numbers.waiting_mb * kMegabyte;
-  options.timed_keys_max = numbers.remembered_keys;
+  options.retention = {.time = seconds(numbers.remembered_seconds),
+                       .timed_max = numbers.remembered_keys,
+                       .free_form_max = numbers.remembered_free_keys,
+                       .answer_bytes_max = numbers.remembered_answer_bytes};
   options.quota = {.sequence_bytes = numbers.quota_mb * kMegabyte,
                    .lock_bytes = numbers.quota_mb * kMegabyte / 4};
   options.disk.room_warned_bytes = numbers.disk_warning_mb * kMegabyte;
@@ -87,24 +92,10 @@ std::string what_is_in(const std::vector<node::Boot>& boots) {
 
 /// The gRPC edge, unless it is switched off.
 std::expected<std::unique_ptr<api::Server>, Failure> listen_grpc_if(const Config& config,
-                                                                    std::size_t connections_max,
+                                                                    const api::Server::Settings& settings,
                                                                     const Log& log) {
   if (!config.grpc) return std::unique_ptr<api::Server>{};
-  return api::Server::listen({.address = *config.grpc,
-                              .connections_max = connections_max,
-                              .held_bytes_max = config.numbers.clients_mb * kMegabyte,
-                              .unread_max = seconds(config.numbers.unread_seconds),
-                              .idle_max = seconds(config.numbers.idle_seconds)},
-                             log);
-}
-
-resp::Server::Settings resp_settings(const Config& config, std::size_t connections_max) {
-  const Numbers& numbers = config.numbers;
-  return {.connections_max = connections_max,
-          .budget = resp::Budget(numbers.client_mb * kMegabyte, numbers.clients_mb * kMegabyte),
-          .patience = {.unread = seconds(numbers.unread_seconds), .idle = seconds(numbers.idle_seconds)},
-          .redirects = config.resp_mode == RespMode::Cluster,
-          .creates = config.resp_create};
+  return api::Server::listen(settings, log);
 }
 
 /// What others are told of a port: what was said, else where it listens. An address that means "all of this
@@ -133,30 +124,25 @@ void warn_of_open_ports(const Config& config, const Address& peer, const Log& lo
 
 using ReadAgain = std::function<std::expected<Config, Failure>()>;
 
-/// Takes over what may change while the node runs, and says what may not.
-void take_changes(const Config& began_with, const std::expected<Config, Failure>& fresh, const Log& log) {
-  if (!fresh) {
-    log.error("SIGHUP: {}; nothing is changed", fresh.error().what);
-    return;
-  }
-  log.set_least(fresh->log);
-  Config rest = *fresh;
-  rest.log = began_with.log;
-  if (rest == began_with) {
-    log.info("SIGHUP: the configuration was read again");
-  } else {
-    log.warn(
-        "SIGHUP: of what changed in the configuration, only the log's level holds before the next start");
-  }
+/// Takes over what may change while the node runs, has it put into effect by `apply`, and says what may not.
+void reload(Config& running, const std::expected<Config, Failure>& fresh, const std::function<void()>& apply,
+            const Log& log) {
+  if (!fresh) return log.error("SIGHUP: {}; nothing is changed", fresh.error().what);
+  const Changes changes = take_changes(running, *fresh);
+  log.set_least(running.log);
+  apply();
+  log.info("SIGHUP: the configuration was read again{}{}", changes.taken.empty() ? "" : "; from now on ",
+           fmt::join(changes.taken, ", "));
+  if (!changes.left.empty())
+    log.warn("SIGHUP: this does not hold before the next start: {}", fmt::join(changes.left, ", "));
 }
 
 /// The terminal's end, or a log's rotation, ends nothing.
-void follow_hangups(boost::asio::signal_set& hangups, const Config& config, const ReadAgain& read_again,
-                    const Log& log) {
-  hangups.async_wait([&, log](const boost::system::error_code& error, int) {
+void follow_hangups(boost::asio::signal_set& hangups, const std::function<void()>& then) {
+  hangups.async_wait([&hangups, then](const boost::system::error_code& error, int) {
     if (error) return;
-    take_changes(config, read_again(), log);
-    follow_hangups(hangups, config, read_again, log);
+    then();
+    follow_hangups(hangups, then);
   });
 }
 
@@ -242,13 +228,12 @@ std::vector<Scrubber::Text> texts_of(Folder& folder, Membership& membership, boo
            .write_anew = in_loop([&membership] { return membership.write(); })}};
 }
 
-std::expected<End, Failure> live(const Config& config, const ReadAgain& read_again, const Log& log) {
+/// What a SIGHUP changes in `config` holds for the next life, too.
+std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, const Log& log) {
   boost::asio::io_context loop(1);
   boost::asio::signal_set signals(loop, SIGTERM, SIGINT);
   boost::asio::signal_set hangups(loop, SIGHUP);
-  follow_hangups(hangups, config, read_again, log);
-  const ConnectionLimits limits =
-      share_descriptors({.resp = config.numbers.resp_connections, .grpc = config.numbers.grpc_connections});
+  const EdgeSettings edges = edge_settings(config);
 
   // Listening comes first: a port that is taken is found before a folder is made.
   const Address peer =
@@ -259,7 +244,7 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
   if (!resp_acceptor) return std::unexpected(resp_acceptor.error());
   auto http_acceptor = listen_if(loop, config.http, {.clients = "HTTP clients", .flag = "--http"});
   if (!http_acceptor) return std::unexpected(http_acceptor.error());
-  auto grpc_server = listen_grpc_if(config, limits.grpc, log);
+  auto grpc_server = listen_grpc_if(config, edges.grpc, log);
   if (!grpc_server) return std::unexpected(grpc_server.error());
 
   auto folder = open_folder(config, log);
@@ -330,13 +315,13 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
   std::optional<resp::Server> resp_server;
   if (*resp_acceptor) {
     log.info("listens for Redis clients on {}", text_of(local_address(**resp_acceptor)));
-    resp_server.emplace(host, std::move(**resp_acceptor), resp_settings(config, limits.resp), log);
+    resp_server.emplace(host, std::move(**resp_acceptor), edges.resp, log);
     host.add(*resp_server);
   }
   std::optional<http::Server> http_server;
   if (*http_acceptor) {
     log.info("listens for HTTP clients on {}", text_of(local_address(**http_acceptor)));
-    http_server.emplace(host, std::move(**http_acceptor), log);
+    http_server.emplace(host, std::move(**http_acceptor), edges.http, log);
     // Who cannot serve yet must be able to say so.
     http_server->start();
   }
@@ -345,6 +330,15 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
     host.add(*server);
   }
   warn_of_open_ports(config, peer, log);
+  const auto apply_limits = [&] {
+    const EdgeSettings fresh = edge_settings(config);
+    if (*grpc_server) (*grpc_server)->change(fresh.grpc);
+    if (resp_server) resp_server->change(fresh.resp);
+    if (http_server) http_server->change(fresh.http);
+    host.wait_for_leaders(milliseconds(config.numbers.ready_ms));
+  };
+  apply_limits();
+  follow_hangups(hangups, [&] { reload(config, read_again(), apply_limits, log); });
   host.when_it_can_serve([&] {
     if (resp_server) resp_server->start();
     if (*grpc_server) (*grpc_server)->serve(host, &host.meter());
@@ -380,6 +374,8 @@ std::expected<End, Failure> live(const Config& config, const ReadAgain& read_aga
 
 std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& read_again) {
   const Log log(config.log, config.id);
+  give_back_free_memory_in_time();
+  Config running = config;
   // Signals mean the same between two lives as within one.
   boost::asio::io_context between(1);
   const boost::asio::signal_set hangups(between, SIGHUP);
@@ -387,7 +383,7 @@ std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& r
   bool is_asked_to_stop = false;
   signals.async_wait([&](const boost::system::error_code&, int) { is_asked_to_stop = true; });
   while (!is_asked_to_stop) {
-    const auto end = live(config, read_again, log);
+    const auto end = live(running, read_again, log);
     if (!end) return std::unexpected(end.error());
     if (*end == End::Left) break;
     between.poll();

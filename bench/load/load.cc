@@ -84,11 +84,12 @@ class Load {
     if (operation.kind == Kind::Reserve) operation.count = options_.reserve_count;
     if (operation.kind != Kind::Read && options_.keys == Keys::On) operation.key = session_.make_key();
     client::Call call{.content = content_of(operation), .deadline = options_.deadline};
-    recorder_.begin((real::read_monotonic() - began_).ns, operation);
-    session_.begin(std::move(call),
-                   [this, client, due_at, operation = std::move(operation)](const client::Done& done) {
-                     ended(client, due_at, operation, done);
-                   });
+    const Instant now = real::read_monotonic();
+    recorder_.begin((now - began_).ns, operation);
+    session_.begin(std::move(call), [this, client, due_at, deadline = now + options_.deadline,
+                                     operation = std::move(operation)](const client::Done& done) {
+      ended(client, due_at, deadline, operation, done);
+    });
   }
 
   client::Content content_of(const Recorded& operation) const {
@@ -101,13 +102,15 @@ class Load {
     return request;
   }
 
-  void ended(std::size_t client, Instant due_at, const Recorded& operation, const client::Done& done) {
+  void ended(std::size_t client, Instant due_at, Instant deadline, const Recorded& operation,
+             const client::Done& done) {
     const Instant now = real::read_monotonic();
     recorder_.end((now - began_).ns, operation, done.outcome);
     result_.repetitions += done.attempt_count > 0 ? done.attempt_count - 1 : 0;
     free_.push_back(client);
     if (done.outcome) {
       ++result_.ok;
+      if (now > deadline) ++result_.late;
       result_.latency.add(now - due_at);
       return;
     }
@@ -145,7 +148,7 @@ std::expected<void, std::string> create(const LoadOptions& options, Session& ses
     return std::unexpected(why);
   }
   const auto& created = std::get<machine::Created>(*outcome);
-  if (!options.history.empty() && created.sequence.revision != 0) {
+  if (!options.history.empty() && created.sequence.current != created.sequence.parameters.initial) {
     return std::unexpected("the sequence '" + options.sequence +
                            "' has handed out numbers already, so a history of this run alone says nothing: "
                            "choose another --sequence");

@@ -17,6 +17,8 @@ struct LoadResult {
   /// From the first call to the last answer.
   Duration elapsed;
   std::uint64_t ok = 0;
+  /// Of those, the ones whose answer came after their deadline, before that was noticed.
+  std::uint64_t late = 0;
   /// Had no effect.
   std::uint64_t failed = 0;
   /// May have had an effect.

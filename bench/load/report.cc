@@ -49,6 +49,7 @@ std::string json_report(const LoadOptions& options, const LoadResult& result) {
   json["rate"] = options.rate;
   json["seconds"] = milliseconds_of(result.elapsed) / 1000;
   json["ok"] = result.ok;
+  json["late"] = result.late;
   json["failed"] = result.failed;
   json["unknown"] = result.unknown;
   json["repetitions"] = result.repetitions;

@@ -28,6 +28,10 @@ func attempt(what string, ask func() ([]int64, error)) {
 		// Its end is the cause; before it stand the addresses.
 		causes := strings.Split(err.Error(), ": ")
 		said = "! " + causes[len(causes)-1]
+		// An answer begins with its code.
+		if code := strings.Fields(err.Error())[0]; code == strings.ToUpper(code) {
+			said = "! " + err.Error()
+		}
 	}
 	fmt.Printf("%s %f %f %s\n", what, began, now(), said)
 }

@@ -8,6 +8,8 @@ const nodes = addresses.split(',').map((address) => {
   return { host, port: Number(port) };
 });
 const now = () => performance.timeOrigin + performance.now();
+// With ci/clients --mended: the options that take away the library's own pauses.
+const mended = (options) => (process.env.MENDED ? options : {});
 
 // What each library needs for the three things an application does here; all else is as it comes.
 const connections = {
@@ -15,8 +17,8 @@ const connections = {
     const { Redis, Cluster } = require('ioredis');
     const client =
       mode === 'plain' ? new Redis(nodes[0])
-      : mode === 'cluster' ? new Cluster(nodes)
-      : new Redis({ sentinels: nodes, name: 'pawl' });
+      : mode === 'cluster' ? new Cluster(nodes, mended({ retryDelayOnFailover: 10, clusterRetryStrategy: () => 10 }))
+      : new Redis({ sentinels: nodes, name: 'pawl', ...mended({ retryStrategy: () => 10 }) });
     const numbers = (answers) => answers.map(([error, number]) => {
       if (error) throw error;
       return number;
@@ -31,7 +33,10 @@ const connections = {
     const { createClient, createCluster, createSentinel } = require('redis');
     const client =
       mode === 'plain' ? createClient({ socket: nodes[0] })
-      : mode === 'cluster' ? createCluster({ rootNodes: nodes.map((socket) => ({ socket })) })
+      : mode === 'cluster' ? createCluster({
+        rootNodes: nodes.map((socket) => ({ socket })),
+        ...mended({ topologyRefreshOnReconnectionAttemptStrategy: 1, defaults: { socket: { reconnectStrategy: 10 } } }),
+      })
       : createSentinel({ name: 'pawl', sentinelRootNodes: nodes });
     // Without a listener the first lost connection ends the process.
     client.on('error', () => {});

@@ -2,11 +2,13 @@
 
 Usage: holder.py FILE NAME ADDRESS[,ADDRESS...] guarded|unguarded
 
-Writes a line for each number, "TOKEN NUMBER BEGAN ENDED LEFT" (times by a clock that all processes share, in ns; LEFT more it will ask
-for under this token), and "TOKEN fenced" where it was told that its lock is another's by now.
+Writes a line for each answer, "KIND TOKEN BEGAN ENDED NUMBER LEFT" (times by a clock that all processes share, in ns). KIND is `held`, `renewed`,
+`released`, or of a write `numbered` or `fenced`; LEFT more writes it will try under this token. It believes only the fifth FENCED.
 Ends between two numbers when its standard input is closed.
 """
 
+import collections
+import contextlib
 import pathlib
 import random
 import select
@@ -17,10 +19,19 @@ import uuid
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
+import pipeline  # noqa: E402
 import probe  # noqa: E402
 
-LOCK, SEQUENCE = "held", "numbers-under-it"
+LOCK, SEQUENCE = "held/lock", "held/numbers"
 LEASE_MS = 400
+REFUSALS_MAX = 5
+
+Line = collections.namedtuple("Line", "kind token began ended number left")
+
+
+def read_line(text):
+    kind, *numbers = text.split()
+    return Line(kind, *map(int, numbers))
 
 
 class Fenced(Exception):
@@ -45,37 +56,54 @@ class Holder:
             except probe.RespError as error:
                 if str(error).startswith("FENCED"):
                     raise Fenced from error
+                if not str(error).startswith(pipeline.ASKED_AGAIN):
+                    raise
             except OSError:
                 self.connection = None
             time.sleep(0.01)
 
+    def tell(self, kind, token, began, number=0, left=0):
+        print(kind, token, began, time.monotonic_ns(), number, left, file=self.out, flush=True)
+
     def take(self):
         """The token of a lock that is held for a lease that began just now."""
-        token = self.ask("LOCK.ACQUIRE", LOCK, str(LEASE_MS), "WAIT", "5000", "OWNER", self.name, "KEY", str(uuid.uuid4()))
+        began = time.monotonic_ns()
+        token = self.ask("LOCK.ACQUIRE", LOCK, str(LEASE_MS), "QUEUE", "5000", "OWNER", self.name, "KEY", str(uuid.uuid4()))
         while self.ask("LOCK.AWAIT", LOCK, str(token)) != 1:
             pass
+        self.tell("held", token, began)
+        began = time.monotonic_ns()
         self.ask("LOCK.RENEW", LOCK, str(token), str(LEASE_MS), "KEY", str(uuid.uuid4()))
+        self.tell("renewed", token, began)
         return token
 
-    def number(self, token, left):
+    def write(self, token, left):
+        """Whether it got a number."""
         guard = ["GUARD", LOCK, str(token)] if self.is_guarded else []
         began = time.monotonic_ns()
-        number = self.ask("SEQ.NEXT", SEQUENCE, "CREATE", *guard, "KEY", str(uuid.uuid4()))
-        print(token, number, began, time.monotonic_ns(), left, file=self.out, flush=True)
+        try:
+            number = self.ask("SEQ.NEXT", SEQUENCE, "CREATE", *guard, "KEY", str(uuid.uuid4()))
+        except Fenced:
+            self.tell("fenced", token, began, left=left)
+            return False
+        self.tell("numbered", token, began, number, left)
+        return True
+
+    def work(self, token):
+        refusals = 0
+        for left in reversed(range(random.randint(1, 200))):
+            refusals += not self.write(token, left)
+            if refusals == REFUSALS_MAX or self.is_over():
+                return
+        if random.random() < 0.7:
+            began = time.monotonic_ns()
+            self.ask("LOCK.RELEASE", LOCK, str(token), "KEY", str(uuid.uuid4()))
+            self.tell("released", token, began)
 
     def run(self):
         while not self.is_over():
-            token = 0
-            try:
-                token = self.take()
-                for left in reversed(range(random.randint(1, 200))):
-                    self.number(token, left)
-                    if self.is_over():
-                        return
-                if random.random() < 0.7:
-                    self.ask("LOCK.RELEASE", LOCK, str(token), "KEY", str(uuid.uuid4()))
-            except Fenced:
-                print(token, "fenced", file=self.out, flush=True)
+            with contextlib.suppress(Fenced):
+                self.work(self.take())
 
 
 def main():

@@ -14,6 +14,15 @@ def key(ahead_s=0):
     return f"{time_part[:8]}-{time_part[8:]}-7{random_part[:3]}-8{random_part[3:6]}-{random_part[6:18]}"
 
 
+def keys(count, ahead_s=0):
+    """So many of them, made faster: the clock is read once for a hundred."""
+    made = []
+    for first in range(0, count, 100):
+        head, digits = key(ahead_s)[:15], os.urandom(9 * min(100, count - first)).hex()
+        made += [f"{head}{digits[at:at + 3]}-8{digits[at + 3:at + 6]}-{digits[at + 6:at + 18]}" for at in range(0, len(digits), 18)]
+    return made
+
+
 class Client:
     def __init__(self, number, addresses):
         self.addresses, self.at = addresses, number

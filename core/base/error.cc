@@ -31,6 +31,7 @@ constexpr std::array<CodeFacts, kErrorCodeCount> kFacts{{
     {ErrorCode::Conflict, "conflict", DidNotHappen},
     {ErrorCode::LockHeld, "lock-held", DidNotHappen},
     {ErrorCode::Fenced, "fenced", DidNotHappen},
+    {ErrorCode::AlreadyDone, "already-done", Happened},
 }};
 
 const CodeFacts& facts(ErrorCode code) {

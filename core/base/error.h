@@ -10,7 +10,7 @@ namespace pawl {
 
 /// What an error says about the request's effect. Recorders write `:fail` or `:info` by it, clients retry by
 /// it.
-enum class Certainty : std::uint8_t { DidNotHappen, MayHaveHappened };
+enum class Certainty : std::uint8_t { DidNotHappen, MayHaveHappened, Happened };
 
 enum class ErrorCode : std::uint8_t {
   InvalidArgument,  ///< the request can never succeed as it stands
@@ -26,16 +26,21 @@ enum class ErrorCode : std::uint8_t {
   ShuttingDown,     ///< this node is leaving; try another
   LeadershipLost,   ///< the leader changed while the request was under way
   TimedOut,         ///< no answer in time
-  Conflict,         ///< a sequence no longer stands as a transaction requires; nothing was done
+  Conflict,         ///< a condition of a transaction without else does not hold; nothing was done
   LockHeld,         ///< somebody else holds the lock
   Fenced,           ///< the lock is no longer held under that token; nothing was done
+  AlreadyDone,      ///< it was done under that key before, and its answer was too long to be remembered
 };
-inline constexpr int kErrorCodeCount = 16;
+inline constexpr int kErrorCodeCount = 17;
 
 struct Error {
   ErrorCode code;
   /// For people: what is wrong and what to do. Decides nothing.
   std::string detail;
+  /// With AlreadyDone: that of its root, behind it. Of a lock that was asked for it is the token.
+  std::uint64_t revision = 0;
+  /// With AlreadyDone: what was done is the else branch of a transaction.
+  bool took_else = false;
   bool operator==(const Error&) const = default;
 };
 

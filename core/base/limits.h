@@ -14,15 +14,15 @@ inline constexpr Duration kLeaseMin = milliseconds(100);
 inline constexpr Duration kLeaseMax = seconds(24 * 3600);
 /// Who may hold one lock together.
 inline constexpr std::uint64_t kLockHoldersMax = 1000;
-/// Values that one reserve may ask for.
-inline constexpr std::int64_t kReserveCountMax = 1'000'000'000;
+/// Values that one reserve may ask for: whether there are so many is the sequence's to say.
+inline constexpr std::int64_t kReserveCountMax = INT64_MAX;
 /// Locks that were taken under one, and end with it.
 inline constexpr std::uint64_t kLocksUnderOneMax = 1000;
-/// Steps and conditions of one transaction, each counted as its name and its numbers at their longest: its
-/// entry and its answer then fit into a frame.
+/// Conditions and steps of one transaction, those of both branches, each counted as its name and its numbers
+/// at their longest; and what either branch may be answered, counted likewise.
 inline constexpr std::uint64_t kTransactionBytesMax = 2U << 20U;
-/// Steps of a transaction with an idempotency key: its answer is remembered for long.
-inline constexpr std::uint64_t kKeyedStepsMax = 128;
+/// Free-form keys of which a leader may say that they are remembered (machine::Retention).
+inline constexpr std::uint64_t kRememberedMax = 1U << 30U;
 /// Names that one page of a listing may hold.
 inline constexpr std::uint64_t kListPageMax = 1000;
 /// Bytes of one frame between peers, and of one log entry inside it.

@@ -13,11 +13,9 @@
 namespace pawl::client {
 namespace {
 
-/// A leader keeps those until it has news; and a listing may be of all groups.
+/// A node keeps those until it has news; and a listing may be of all groups.
 bool may_take_long(const machine::Query& query) {
-  const auto* get = std::get_if<machine::LockGet>(&query);
-  return (get != nullptr && get->seen) || std::holds_alternative<machine::LockAwait>(query) ||
-         machine::is_listing(query);
+  return machine::may_wait(query) || machine::is_listing(query);
 }
 
 }  // namespace

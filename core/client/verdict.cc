@@ -30,6 +30,7 @@ Verdict judge(const Content& content, ErrorCode code) {
     case ErrorCode::Exhausted:
     case ErrorCode::Conflict:
     case ErrorCode::LockHeld:
+    case ErrorCode::AlreadyDone:
     case ErrorCode::Fenced: return Verdict::Final;
     case ErrorCode::InvalidArgument:
     case ErrorCode::KeyReused:

@@ -5,8 +5,20 @@
 
 #include "core/base/ids.h"
 #include "core/base/time.h"
+#include "core/machine/requests/retention.h"
 
 namespace pawl::machine {
+
+/// By which rules an entry is applied. A start applies the end of its log again, and what an earlier version
+/// has answered must come of it once more.
+enum class Edition : std::uint8_t {
+  /// Remembered requests are counted one by one, whatever their roots and answers.
+  First,
+  /// Incarnations and tokens are of one counter for the group, each sequence counts its own revisions, keys
+  /// belong to names, and answers are remembered whole.
+  Second,
+  Current,
+};
 
 struct ApplyContext {
   LogIndex index;
@@ -14,9 +26,10 @@ struct ApplyContext {
   ClusterTime now;
   /// The cluster's calendar when the entry was made (core/node/group/calendar.h).
   WallTime wall;
-  /// So many places there are from this entry on for requests under keys that carry their time
-  /// (requests/request_table.h); 0: Retention::count, and each takes one.
-  std::uint64_t timed_keys_max = 0;
+  Retention retention{};
+  Edition edition = Edition::Current;
+  /// One clock alone says `wall`: it counts for this entry, and later ones may go back behind it.
+  bool is_one_clock = false;
 };
 
 }  // namespace pawl::machine

@@ -9,15 +9,34 @@
 namespace pawl::machine {
 namespace {
 
+void add_condition(Hasher& fields, const SequenceStands& stands) {
+  fields.add(std::string_view(stands.name)).add(stands.incarnation).add(stands.revision);
+}
+
+void add_condition(Hasher& fields, const SequenceCompare& compare) {
+  fields.add(std::string_view(compare.name)).add(static_cast<std::uint64_t>(compare.what));
+  fields.add(static_cast<std::uint64_t>(compare.relation)).add(compare.number);
+}
+
+/// What a plain transaction lacks: the kind of each condition, and where the else branch begins.
+Hasher begin_with_shape(const Transaction& transaction) {
+  Hasher fields = begin_hash(RequestKind::ComparingTransaction);
+  fields.add(std::uint64_t{transaction.steps.size()}).add(std::uint64_t{transaction.else_steps.has_value()});
+  for (const Condition& condition : transaction.conditions) fields.add(std::uint64_t{condition.index()});
+  return fields;
+}
+
 Hasher fields_of(const Transaction& transaction) {
-  Hasher fields = begin_hash(RequestKind::Transaction);
+  Hasher fields =
+      is_plain(transaction) ? begin_hash(RequestKind::Transaction) : begin_with_shape(transaction);
   fields.add(std::uint64_t{transaction.conditions.size()});
-  for (const SequenceStands& condition : transaction.conditions)
-    fields.add(std::string_view(condition.name)).add(condition.incarnation).add(condition.revision);
-  for (const Step& step : transaction.steps) {
-    std::visit([&](const auto& it) { fields.add(std::string_view(it.name)).add(fields_of(it).finish().low); },
-               step);
-  }
+  for (const Condition& condition : transaction.conditions)
+    std::visit([&](const auto& it) { add_condition(fields, it); }, condition);
+  const auto add_step = [&](const auto& it) {
+    fields.add(std::string_view(it.name)).add(fields_of(it).finish().low);
+  };
+  for (const Branch branch : kBranches)
+    for (const Step& step : steps_of(transaction, branch)) std::visit(add_step, step);
   return fields;
 }
 
@@ -32,8 +51,9 @@ std::string_view sequence_name(const Operation& operation) {
 std::string_view counted_name(const Operation& operation) {
   const auto* transaction = std::get_if<Transaction>(&operation);
   if (transaction == nullptr) return sequence_name(operation);
-  if (transaction->steps.empty()) return {};
-  return std::visit([](const auto& step) { return std::string_view(step.name); }, transaction->steps.front());
+  const auto steps = steps_of(*transaction, transaction->steps.empty() ? Branch::Else : Branch::Then);
+  if (steps.empty()) return {};
+  return std::visit([](const auto& step) { return std::string_view(step.name); }, steps.front());
 }
 
 std::uint64_t fingerprint(const Request& request) {

@@ -9,7 +9,14 @@
 namespace pawl::machine {
 
 /// The first field of every row's hash, so that rows of different kinds never share one.
-enum class RowKind : std::uint64_t { Sequence = 1, Request = 2, Head = 3, Lock = 4, RootExpired = 5 };
+enum class RowKind : std::uint64_t {
+  Sequence = 1,
+  Request = 2,
+  Head = 3,
+  Lock = 4,
+  RootExpired = 5,
+  Root = 6
+};
 
 /// The same for what a request asks for.
 enum class RequestKind : std::uint64_t {
@@ -21,7 +28,8 @@ enum class RequestKind : std::uint64_t {
   Get = 6,
   LockAcquire = 7,
   LockRenew = 8,
-  LockRelease = 9
+  LockRelease = 9,
+  ComparingTransaction = 10
 };
 
 template <class Kind>

@@ -2,9 +2,11 @@
 // What clients ask for and what they are told. An Operation changes the replicated state and goes through the
 // log; a Query only looks. Answers are values; what a person reads is built at the edges.
 
+#include <array>
 #include <cstdint>
 #include <expected>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -17,7 +19,27 @@
 
 namespace pawl::machine {
 
-/// What a transaction requires of a sequence: that nothing changed since somebody saw it so.
+/// Which number of a sequence is compared. These and the relations are hashed: new ones go behind.
+enum class Compared : std::uint8_t {
+  /// `current`: the last value handed out, `initial` when none was. A sequence that is not there has none,
+  /// and no relation holds of it, NotEqual included.
+  Value,
+  Revision,     ///< 0 of a sequence that is not there.
+  Incarnation,  ///< 0 of a sequence that is not there, and of no other.
+};
+
+enum class Relation : std::uint8_t { Equal, NotEqual, Less, LessOrEqual, Greater, GreaterOrEqual };
+
+/// Reads from left to right: the value of "orders" is less than 100.
+struct SequenceCompare {
+  std::string name;
+  Compared what = Compared::Value;
+  Relation relation = Relation::Equal;
+  std::int64_t number = 0;
+  bool operator==(const SequenceCompare&) const = default;
+};
+
+/// Incarnation and revision compared at once: nothing changed since somebody saw the sequence so.
 struct SequenceStands {
   std::string name;
   /// 0: there is none of that name.
@@ -26,23 +48,39 @@ struct SequenceStands {
   bool operator==(const SequenceStands&) const = default;
 };
 
+using Condition = std::variant<SequenceStands, SequenceCompare>;
 using Step = std::variant<SequenceCreate, SequenceReserve, SequenceDelete, SequenceAlter, SequenceGet>;
 
-/// Steps on any sequences, applied together and in order, each seeing those before it: all of them or, if one
-/// would be refused, none. A get or a delete that finds nothing refuses nothing.
+/// If all conditions hold, then some steps, else others. The steps of that branch are applied together and in
+/// order, each seeing those before it: all of them or, if one would be refused, none, nor any of the other
+/// branch. A get or a delete that finds nothing refuses nothing.
 struct Transaction {
-  /// If one does not hold, nothing is done (Conflict).
-  std::vector<SequenceStands> conditions;
+  std::vector<Condition> conditions;
   std::vector<Step> steps;
+  /// None, which is not the same as no steps: a condition that does not hold is a refusal (Conflict).
+  std::optional<std::vector<Step>> else_steps = std::nullopt;
   bool operator==(const Transaction&) const = default;
 };
+
+enum class Branch : std::uint8_t { Then, Else };
+inline constexpr std::array kBranches{Branch::Then, Branch::Else};
+
+/// They live as long as the transaction.
+inline std::span<const Step> steps_of(const Transaction& transaction, Branch branch) {
+  if (branch == Branch::Then) return transaction.steps;
+  return transaction.else_steps ? *transaction.else_steps : std::span<const Step>();
+}
+
+/// Whether it has neither a SequenceCompare nor an else branch. Earlier versions knew only such ones, whose
+/// bytes and fingerprints lie on disks.
+bool is_plain(const Transaction& transaction);
 
 using Operation = std::variant<SequenceCreate, SequenceReserve, SequenceDelete, SequenceAlter, Transaction,
                                LockAcquire, LockRenew, LockRelease>;
 
 /// An operation with, if the client may repeat it, the key by which a repetition is recognised. Keys belong
-/// to the name they are used on, those of transactions to the root of the first one. A key in the form of a
-/// UUIDv7 carries its time, by which its age is known for ever.
+/// to the root of the name they are used on, those of transactions to that of the first one. A key in the
+/// form of a UUIDv7 carries its time, by which its age is known for ever.
 struct Request {
   std::optional<std::string> key;
   Operation operation;
@@ -59,9 +97,10 @@ struct Missing {
 
 using StepAnswer = std::variant<Created, Reserved, Deleted, Found, Missing>;
 
-/// One answer for each step.
+/// One answer for each step of the branch that ran.
 struct Transacted {
   std::vector<StepAnswer> answers;
+  Branch branch = Branch::Then;
   bool operator==(const Transacted&) const = default;
 };
 
@@ -79,6 +118,12 @@ inline bool is_listing(const Query& query) {
   return std::holds_alternative<SequenceList>(query) || std::holds_alternative<LockList>(query);
 }
 
+/// Whether the answer may come later, when there is news (core/node/group/awaiting.h).
+inline bool may_wait(const Query& query) {
+  const auto* get = std::get_if<LockGet>(&query);
+  return (get != nullptr && get->seen) || std::holds_alternative<LockAwait>(query);
+}
+
 /// How much one request may say and ask for. What the log may hold stands in core/base/limits.h; a node may
 /// take up less.
 struct RequestLimits {
@@ -87,7 +132,7 @@ struct RequestLimits {
   std::int64_t reserve_count_max = kReserveCountMax;
   std::uint64_t list_page_max = kListPageMax;
   std::uint64_t transaction_bytes_max = kTransactionBytesMax;
-  std::uint64_t keyed_steps_max = kKeyedStepsMax;
+  std::uint64_t transaction_answer_bytes_max = kTransactionBytesMax;
   std::uint64_t lock_holders_max = kLockHoldersMax;
   Duration lease_min = kLeaseMin;
   Duration lease_max = kLeaseMax;
@@ -107,7 +152,8 @@ std::expected<void, Error> validate(const SequenceParameters& parameters);
 /// operation.
 std::string_view sequence_name(const Operation& operation);
 
-/// The name by whose root a remembered request counts: its own, or that of a transaction's first step.
+/// The name by whose root a remembered request counts: its own, or that of a transaction's first step,
+/// in whichever branch that stands.
 std::string_view counted_name(const Operation& operation);
 
 /// A hash of the request's kind and arguments without the name, by which a repetition is told from another

@@ -10,13 +10,12 @@
 namespace pawl::machine {
 
 bool StateMachine::has_room_for(const Request& request, const Quota& quota) const {
-  const bool takes_sequences = sequences_.bytes() < quota.sequence_bytes;
+  const bool takes_sequences = sequence_bytes() < quota.sequence_bytes;
   const bool takes_locks = locks_.bytes() < quota.lock_bytes;
   if (takes_sequences && takes_locks) return true;
   const Operation& operation = request.operation;
   // Whoever lost the answer has what it told of, and would not know.
-  if (request.key && answered_.remembers(sequence_name(operation), *request.key, counted_name(operation)))
-    return true;
+  if (request.key && answered_.remembers(request)) return true;
   const auto is_there = [&](std::string_view name) {
     return takes_sequences || sequences_.find(name) != SequenceTable::Place::None;
   };
@@ -32,9 +31,12 @@ bool StateMachine::has_room_for(const Request& request, const Quota& quota) cons
       },
       [](const auto&) { return true; },
   };
-  if (const auto* transaction = std::get_if<Transaction>(&operation))
-    return std::ranges::all_of(transaction->steps, [&](const Step& step) { return std::visit(fits, step); });
-  return std::visit(fits, operation);
+  const auto* transaction = std::get_if<Transaction>(&operation);
+  if (transaction == nullptr) return std::visit(fits, operation);
+  const auto step_fits = [&](const Step& step) { return std::visit(fits, step); };
+  // Which branch will run is not known before it is applied.
+  if (!std::ranges::all_of(steps_of(*transaction, Branch::Else), step_fits)) return false;
+  return std::ranges::all_of(transaction->steps, step_fits);
 }
 
 }  // namespace pawl::machine

@@ -13,4 +13,8 @@ inline Outcome refuse(ErrorCode code, std::string detail) {
   return std::unexpected(Error{code, std::move(detail)});
 }
 
+inline Outcome refuse_to_count_on() {
+  return refuse(ErrorCode::Exhausted, "its root has changed as often as can be counted");
+}
+
 }  // namespace pawl::machine

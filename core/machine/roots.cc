@@ -32,9 +32,11 @@ std::optional<std::string_view> common_root(const Request& request) {
   const auto* transaction = std::get_if<Transaction>(&request.operation);
   if (transaction == nullptr) return root;
   const auto is_under = [&](const auto& it) { return root_of(it.name) == root; };
-  const auto is_step_under = [&](const Step& step) { return std::visit(is_under, step); };
-  const bool is_common = std::ranges::all_of(transaction->conditions, is_under) &&
-                         std::ranges::all_of(transaction->steps, is_step_under);
+  const auto are_under = [&](const auto& all) {
+    return std::ranges::all_of(all, [&](const auto& one) { return std::visit(is_under, one); });
+  };
+  if (!are_under(steps_of(*transaction, Branch::Else))) return std::nullopt;
+  const bool is_common = are_under(transaction->conditions) && are_under(transaction->steps);
   return is_common ? std::optional(root) : std::nullopt;
 }
 

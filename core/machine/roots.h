@@ -13,7 +13,7 @@ namespace pawl::machine {
 inline std::string_view first_name(const Request& request) { return counted_name(request.operation); }
 std::string_view first_name(const Query& query);
 
-/// Of its steps, its conditions and its guard. None: they have several. It lives as long as the request.
+/// Of its conditions, both branches and its guard. None: they have several. It lives as long as the request.
 std::optional<std::string_view> common_root(const Request& request);
 /// None: a listing that may find names of several.
 std::optional<std::string_view> common_root(const Query& query);

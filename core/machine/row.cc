@@ -12,14 +12,23 @@ RowKey key_of(const Row& row) {
           [](const Lock& lock) -> RowKey { return LockRowKey{.name = lock.name, .token = lock.token}; },
           [](const RememberedRequest& request) -> RowKey { return RequestRowKey{request.order}; },
           [](const MachineHead&) -> RowKey { return HeadRowKey{}; },
+          [](const Root& root) -> RowKey { return RootRowKey{root.name}; },
       },
       row);
+}
+
+Digest digest_of_root(std::string_view name, std::uint64_t counter) {
+  return begin_hash(RowKind::Root).add(name).add(counter).finish();
 }
 
 Digest digest_of(const MachineHead& head) {
   Hasher hasher = begin_hash(RowKind::Head);
   hasher.add(head.next_incarnation).add(head.next_order).add(head.keys_expired_to.ns);
-  Digest digest = hasher.add(head.remembered.value_or(0)).finish();
+  hasher.add(head.remembered.value_or(0));
+  // A head from before either counted has the digest that it had.
+  if (head.floor != 0 || head.calendar != WallTime{} || head.keys_ahead_to != WallTime{})
+    hasher.add(head.floor).add(head.calendar.ns).add(head.keys_ahead_to.ns);
+  Digest digest = hasher.finish();
   for (const MachineHead::RootExpired& root : head.roots_expired) digest = digest.plus(digest_of(root));
   return digest;
 }

@@ -1,7 +1,7 @@
 #pragma once
-// The replicated state as it leaves for the disk: one row a sequence, one a claim on a lock, one a remembered
-// request, one for the whole. Rows are written and read once at boot; memory is the authority (rule 2 in
-// docs/ARCHITECTURE.md).
+// The replicated state as it leaves for the disk: one row a sequence, one a claim on a lock, one a root, one
+// a remembered request, one for the whole. Rows are written and read once at boot; memory is the authority
+// (rule 2 in docs/ARCHITECTURE.md).
 
 #include <compare>
 #include <cstdint>
@@ -51,8 +51,16 @@ struct SequenceView {
   Sequence copy() const { return {std::string(name), parameters, current, revision, incarnation}; }
 };
 
+/// The counter of a root that has more under it than a sequence of its own name (root_table.h).
+struct Root {
+  std::string name;
+  std::uint64_t counter = 0;
+  bool operator==(const Root&) const = default;
+};
+
 /// What belongs to no single sequence.
 struct MachineHead {
+  /// Of the one counter that the group had before roots counted (Edition::Second). None of them is below it.
   std::uint64_t next_incarnation = 1;
   std::uint64_t next_order = 1;
   /// Keys that carry a time at or before this one and are not remembered are expired.
@@ -66,6 +74,12 @@ struct MachineHead {
     bool operator==(const RootExpired&) const = default;
   };
   std::vector<RootExpired> roots_expired{};
+  /// Roots that are new begin above it.
+  std::uint64_t floor = 0;
+  /// The latest time that the cluster's calendar has shown.
+  WallTime calendar{};
+  /// The latest time inside a key that came from a clock which was ahead; 0: none did.
+  WallTime keys_ahead_to{};
   bool operator==(const MachineHead&) const = default;
 };
 
@@ -83,12 +97,16 @@ struct LockRowKey {
   std::uint64_t token = 0;
   auto operator<=>(const LockRowKey&) const = default;
 };
+struct RootRowKey {
+  std::string name;
+  auto operator<=>(const RootRowKey&) const = default;
+};
 struct HeadRowKey {
   auto operator<=>(const HeadRowKey&) const = default;
 };
 
-using RowKey = std::variant<SequenceRowKey, LockRowKey, RequestRowKey, HeadRowKey>;
-using Row = std::variant<Sequence, Lock, RememberedRequest, MachineHead>;
+using RowKey = std::variant<SequenceRowKey, LockRowKey, RequestRowKey, HeadRowKey, RootRowKey>;
+using Row = std::variant<Sequence, Lock, RememberedRequest, MachineHead, Root>;
 
 RowKey key_of(const Row& row);
 
@@ -100,6 +118,8 @@ Digest digest_of(const Lock& lock);
 Digest digest_of(const RememberedRequest& request);
 /// That of the row which says the same.
 Digest digest_of(const RememberedNumbers& request);
+Digest digest_of_root(std::string_view name, std::uint64_t counter);
+inline Digest digest_of(const Root& root) { return digest_of_root(root.name, root.counter); }
 Digest digest_of(const MachineHead& head);
 /// The part of it that each of them adds.
 Digest digest_of(const MachineHead::RootExpired& root);

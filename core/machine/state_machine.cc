@@ -19,33 +19,47 @@ Outcome StateMachine::refuse_unguarded(const Guard& guard, Standing standing) {
                                        std::to_string(guard.token));
 }
 
-StateMachine::StateMachine(const Retention& retention) : StateMachine(retention, StoredState{}) {}
-
-StateMachine::StateMachine(const Retention& retention, StoredState stored, std::uint64_t locks_under_one_max)
+StateMachine::StateMachine(StoredState stored, std::uint64_t locks_under_one_max)
     : locks_under_one_max_(locks_under_one_max),
-      answered_(retention, stored.head, std::move(stored.requests)),
+      answered_(stored.head, std::move(stored.requests)),
+      roots_(stored.head.floor),
       next_incarnation_(stored.head.next_incarnation),
+      calendar_(stored.head.calendar),
       saved_head_(head()),
       head_digest_(digest_of(saved_head_)) {
   PAWL_SOMETIMES("machine.begins-again-with-sequences", !stored.sequences.empty());
-  for (const Sequence& sequence : stored.sequences) PAWL_CHECK(sequence.incarnation < next_incarnation_);
+  for (const Root& root : stored.roots) roots_.restore(root.name, {.counter = root.counter});
+  for (const Sequence& sequence : stored.sequences) {
+    PAWL_CHECK(sequence.incarnation < next_incarnation_ || sequence.incarnation <= sequence.revision);
+    restore_member(Member::Sequence, sequence.name);
+  }
   sequences_.restore(std::move(stored.sequences));
   for (Lock& lock : stored.locks) {
-    PAWL_CHECK(lock.token < next_incarnation_);
+    restore_member(Member::Claim, lock.name);
+    PAWL_CHECK(lock.token <= counter_of(root_of(lock.name)));
     locks_.restore(std::move(lock));
   }
 }
 
-void StateMachine::apply(const ApplyContext& context, std::span<const Request> requests,
+void StateMachine::apply(const ApplyContext& said, std::span<const Request> requests,
                          std::vector<Outcome>& outcomes) {
+  ApplyContext context = said;
+  if (context.edition == Edition::Current) {
+    PAWL_SOMETIMES("machine.calendar-would-go-back", context.wall < calendar_);
+    context.wall = std::max(calendar_, context.wall);
+    if (!context.is_one_clock) calendar_ = context.wall;
+  }
   // Twice as fast as records can come, so that what is due never piles up.
-  answered_.forget_due(context.now, 16 + 2 * requests.size());
+  answered_.forget_due(context, 16 + 2 * requests.size());
   locks_.end_due(context.now, 16 + 2 * requests.size());
+  drop_empty_roots();
   for (std::size_t at = 0; at < requests.size(); ++at) {
     if (at % kForeseen == 0) foresee(requests.subspan(at));
     outcomes.push_back(apply_one(context, requests[at]));
+    drop_empty_roots();
   }
   sequences_.settle();
+  roots_.settle();
   head_digest_ = digest_of(head_numbers()).plus(answered_.expired_digest());
 }
 
@@ -62,38 +76,38 @@ void StateMachine::foresee(std::span<const Request> requests) const {
 Outcome StateMachine::apply_one(const ApplyContext& context, const Request& request) {
   PAWL_CHECK(validate(request).has_value());
   if (!request.key) {
-    const Standing standing = standing_of(request.guard, context.now);
+    const Standing standing = standing_of(request.guard, context);
     return standing == Standing::Holds ? perform(context, request)
                                        : refuse_unguarded(*request.guard, standing);
   }
-  const std::string_view name = sequence_name(request.operation);
-  AnsweredRequests::Asked asked{request_key(name, *request.key), fingerprint(request)};
-  // Entries that do not say how much room there is were made before roots counted.
-  const std::uint64_t root =
-      context.timed_keys_max == 0 ? kUnknownRoot : number_of_root(counted_name(request.operation));
-  asked.fingerprint = with_root(asked.fingerprint, root);
+  if (context.edition == Edition::Current)
+    if (auto former = answered_.former_answer(request)) return *std::move(former);
+  const Asked asked = asked_by(request, context.edition);
   // What was done under a lock stays done when the lock is over. A lock that was taken under it is over, too,
   // and who repeats that is told of it, as of any holding that has ended since.
   if (auto known = answered_.recognise(context, asked)) return *std::move(known);
-  const Standing standing = standing_of(request.guard, context.now);
+  const Standing standing = standing_of(request.guard, context);
   // It will never be done, however late a copy of it comes. So the key is free for whoever holds the lock
   // next.
   if (standing == Standing::IsOver) return refuse_unguarded(*request.guard, standing);
   Outcome outcome =
       standing == Standing::Holds ? perform(context, request) : refuse_unguarded(*request.guard, standing);
-  answered_.remember(context, std::move(asked), outcome);
+  answered_.remember(context, asked, kept_of(context, request, outcome));
   return outcome;
 }
 
+/// What is remembered of the answer that the request has just had.
+Outcome StateMachine::kept_of(const ApplyContext& context, const Request& request,
+                              const Outcome& answer) const {
+  const bool is_short = RequestTable::bytes_of(answer) <= context.retention.answer_bytes_max;
+  if (is_short || context.edition != Edition::Current) return answer;
+  return shortened(answer, counter_of(root_of(counted_name(request.operation))));
+}
+
 Outcome StateMachine::perform(const ApplyContext& context, const Request& request) {
-  return std::visit(Overloaded{
-                        [&](const SequenceReserve& reserve) { return change(reserve, context.wall); },
-                        [&](const Transaction& transaction) { return change(transaction, context.wall); },
-                        [&](const LockAcquire& it) { return change(it, context.now, request.guard); },
-                        [&](const LockRenew& renew) { return change(renew, context.now); },
-                        [&](const LockRelease& release) { return change(release, context.now); },
-                        [&](const auto& it) { return change(it); },
-                    },
+  Applying applying{context};
+  return std::visit(Overloaded{[&](const LockAcquire& it) { return change(it, request.guard, applying); },
+                               [&](const auto& it) { return change(it, applying); }},
                     request.operation);
 }
 
@@ -112,6 +126,7 @@ RowChanges StateMachine::take_row_changes() {
   RowChanges changes;
   sequences_.take_changes(changes);
   locks_.take_changes(changes);
+  roots_.take_changes(changes);
   answered_.take_changes(changes);
   if (MachineHead now = head(); now != saved_head_) {
     changes.add(now);
@@ -121,11 +136,16 @@ RowChanges StateMachine::take_row_changes() {
 }
 
 Digest StateMachine::digest() const {
-  return sequences_.digest().plus(locks_.digest()).plus(answered_.digest()).plus(head_digest_);
+  return sequences_.digest()
+      .plus(locks_.digest())
+      .plus(roots_.digest())
+      .plus(answered_.digest())
+      .plus(head_digest_);
 }
 
 std::vector<Row> StateMachine::rows() const {
   std::vector<Row> rows;
+  roots_.append_rows(rows);
   sequences_.append_rows(rows);
   locks_.append_rows(rows);
   answered_.append_rows(rows);
@@ -137,7 +157,11 @@ MachineHead StateMachine::head_numbers() const {
   return {.next_incarnation = next_incarnation_,
           .next_order = answered_.next_order(),
           .keys_expired_to = answered_.keys_expired_to(),
-          .remembered = answered_.count()};
+          .remembered = answered_.count(),
+          .roots_expired = {},
+          .floor = roots_.floor(),
+          .calendar = calendar_,
+          .keys_ahead_to = answered_.keys_ahead_to()};
 }
 
 MachineHead StateMachine::head() const {

@@ -4,6 +4,7 @@
 // value: copy, compare, print.
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <vector>
@@ -14,7 +15,7 @@
 #include "core/machine/operation.h"
 #include "core/machine/quota.h"
 #include "core/machine/requests/answered_requests.h"
-#include "core/machine/requests/retention.h"
+#include "core/machine/root_table.h"
 #include "core/machine/row.h"
 #include "core/machine/row_changes.h"
 #include "core/machine/sequences/sequence_table.h"
@@ -24,13 +25,12 @@ namespace pawl::machine {
 
 class StateMachine {
  public:
-  explicit StateMachine(const Retention& retention);
   /// The state that was stored. `locks_under_one_max` decides outcomes, so all members have the same.
-  StateMachine(const Retention& retention, StoredState stored,
-               std::uint64_t locks_under_one_max = kLocksUnderOneMax);
+  explicit StateMachine(StoredState stored = {}, std::uint64_t locks_under_one_max = kLocksUnderOneMax);
 
   /// Adds a row of a state that another node sends: first the head, if there is one, then the remembered
-  /// requests by their order, then the sequences by name. False: no state holds it behind those before it.
+  /// requests by their order, then all else, each root before what stands under it. False: no state holds it
+  /// behind those before it.
   [[nodiscard]] bool restore(const Row& row);
   /// Whether the rows that were restored are all of a state.
   bool is_whole() const;
@@ -58,7 +58,9 @@ class StateMachine {
 
   std::uint64_t sequence_count() const { return sequences_.count(); }
   /// Of memory, roughly; what Quota::sequence_bytes limits.
-  std::uint64_t sequence_bytes() const { return sequences_.bytes(); }
+  std::uint64_t sequence_bytes() const { return sequences_.bytes() + roots_.bytes(); }
+  /// The latest time that the clocks have said together; it never goes back.
+  WallTime calendar() const { return calendar_; }
   const LockTable& locks() const { return locks_; }
   /// What to wait for because the query's outcome tells nothing new; none: it does.
   static std::optional<LockNews> awaited(const Query& query, const Outcome& outcome);
@@ -75,18 +77,57 @@ class StateMachine {
   void foresee(std::span<const Request> requests) const;
   Outcome apply_one(const ApplyContext& context, const Request& request);
   Outcome perform(const ApplyContext& context, const Request& request);
-  Outcome change(const SequenceCreate& create);
-  Outcome change(const SequenceReserve& reserve, WallTime wall);
-  Outcome change(const SequenceDelete& remove);
-  Outcome change(const SequenceAlter& alter);
+  Outcome kept_of(const ApplyContext& context, const Request& request, const Outcome& answer) const;
+
+  /// One request, while it is applied.
+  struct Applying {
+    const ApplyContext& context;
+    /// Of a transaction: the number that it has under each root. Null: it is none.
+    std::map<std::string_view, std::uint64_t>* numbers = nullptr;
+  };
+  // counting.cc
+  enum class What : std::uint8_t {
+    Begin,    ///< A sequence, or the next incarnation of one.
+    Advance,  ///< It hands out numbers.
+    End,      ///< It is deleted.
+    Claim,    ///< A claim on a lock begins.
+    Lock,     ///< It goes on or ends.
+  };
+  struct Change {
+    What what;
+    std::string_view name;
+    /// Of the sequence, if there is one.
+    SequenceTable::Place place = SequenceTable::Place::None;
+  };
+  /// Counts the change, which must then be made; none: the root has no more numbers.
+  std::optional<std::uint64_t> take_number(const Change& change, Applying& applying);
+  std::optional<std::uint64_t> take_former_number(What what, std::uint64_t revision);
+  /// No name under the root has had a larger number, and none will have this one or a smaller one anew.
+  std::uint64_t counter_of(std::string_view root, std::optional<SequenceTable::Place> own = {}) const;
+  SequenceTable::Place own_sequence(std::string_view root) const;
+  enum class Member : std::uint8_t { Sequence, Claim };
+  std::optional<RootTable::Standing> root_with(Member member, std::string_view name, int more) const;
+  void count_member(Member member, std::string_view name, int more);
+  void restore_member(Member member, std::string_view name);
+  void drop_empty_roots();
+  // sequences/sequencing.cc
+  Outcome change(const SequenceCreate& create, Applying& applying);
+  Outcome change(const SequenceReserve& reserve, Applying& applying);
+  Outcome change(const SequenceDelete& remove, Applying& applying);
+  Outcome change(const SequenceAlter& alter, Applying& applying);
+  /// None: the root has no more numbers.
+  SequenceTable::Place begin_sequence(const std::string& name, const SequenceParameters& parameters,
+                                      Applying& applying);
   // transaction.cc
-  Outcome change(const Transaction& transaction, WallTime wall);
-  bool stands(const SequenceStands& condition) const;
+  Outcome change(const Transaction& transaction, Applying& applying);
+  Outcome run_branch(const Transaction& transaction, Branch branch, const ApplyContext& context);
+  bool holds(const SequenceStands& condition) const;
+  bool holds(const SequenceCompare& compare) const;
   Outcome look(const SequenceGet& get) const;
   // locks/locking.cc
-  Outcome change(const LockAcquire& acquire, ClusterTime now, const std::optional<Guard>& session);
-  Outcome change(const LockRenew& renew, ClusterTime now);
-  Outcome change(const LockRelease& release, ClusterTime now);
+  Outcome change(const LockAcquire& acquire, const std::optional<Guard>& session, Applying& applying);
+  Outcome change(const LockRenew& renew, Applying& applying);
+  Outcome change(const LockRelease& release, Applying& applying);
   Outcome look(const LockGet& get) const;
   Outcome look(const LockAwait& await) const;
   /// How a guard stands; without one all is well.
@@ -95,7 +136,7 @@ class StateMachine {
     IsToCome,  ///< The token stands in line, or was not given to anybody yet.
     IsOver,    ///< For ever: tokens are never used again.
   };
-  Standing standing_of(const std::optional<Guard>& guard, ClusterTime now);
+  Standing standing_of(const std::optional<Guard>& guard, const ApplyContext& context);
   static Outcome refuse_unguarded(const Guard& guard, Standing standing);
   std::optional<Outcome> refuse_under(const std::optional<Guard>& session) const;
   void end_over(const std::string& name, ClusterTime now);
@@ -104,13 +145,17 @@ class StateMachine {
   bool restore_head(const MachineHead& head);
   bool restore_lock(const Lock& lock);
   bool restore_sequence(const Sequence& sequence);
-  SequenceTable::Place begin_sequence(const std::string& name, const SequenceParameters& parameters);
+  bool restore_root(const Root& root);
+  bool was_counted(std::string_view name, std::uint64_t number) const;
 
   SequenceTable sequences_;
   LockTable locks_;
   std::uint64_t locks_under_one_max_;
   AnsweredRequests answered_;
+  RootTable roots_;
+  /// As MachineHead has them.
   std::uint64_t next_incarnation_ = 1;
+  WallTime calendar_;
   /// The head as its row left last.
   MachineHead saved_head_;
   /// Of the head as it is after the newest entry.

@@ -18,6 +18,7 @@ void StoredState::add(Row row) {
                    PAWL_CHECK(is_new);
                  },
                  [&](const MachineHead& it) { head = it; },
+                 [&](Root& root) { roots.push_back(std::move(root)); },
              },
              row);
 }
@@ -31,6 +32,7 @@ void StoredState::add(StoredState&& part) {
   for (; !part.sequences.empty(); part.sequences.pop_front())
     sequences.push_back(std::move(part.sequences.front()));
   std::ranges::move(part.locks, std::back_inserter(locks));
+  std::ranges::move(part.roots, std::back_inserter(roots));
   const bool is_new = requests.add(std::move(part.requests));
   PAWL_CHECK(is_new);
 }

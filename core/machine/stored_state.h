@@ -17,6 +17,7 @@ struct StoredState {
   std::deque<Sequence> sequences;
   std::vector<Lock> locks{};
   RequestTable requests{};
+  std::vector<Root> roots{};
   bool operator==(const StoredState&) const = default;
 
   /// Adds one row; rows may come in any order.

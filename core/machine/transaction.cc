@@ -1,8 +1,12 @@
-// Transactions: all steps or none. Each step is applied as if it stood alone, so that the next one sees it;
-// what the names were before is kept, and put back if a step is refused.
+// Transactions: the conditions choose a branch, of which all steps are done or none. Each step is applied as
+// if it stood alone, so that the next one sees it; what the names were before is kept, and put back if a step
+// is refused.
 
+#include <algorithm>
+#include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -19,10 +23,11 @@ namespace {
 /// What the names that a transaction changes were before it.
 class Before {
  public:
-  explicit Before(SequenceTable& sequences) : sequences_(sequences) {}
+  Before(SequenceTable& sequences, RootTable& roots) : sequences_(sequences), roots_(roots) {}
 
   void note(const std::string& name) {
     if (!names_.insert(name).second) return;
+    kept_roots_.try_emplace(root_of(name), roots_.find(root_of(name)));
     const auto place = sequences_.find(name);
     kept_.emplace_back(
         name, place == SequenceTable::Place::None ? std::nullopt : std::optional(sequences_[place].copy()));
@@ -30,11 +35,14 @@ class Before {
 
   void put_back() {
     for (auto at = kept_.rbegin(); at != kept_.rend(); ++at) sequences_.put_back(at->first, at->second);
+    for (const auto& [root, standing] : kept_roots_) roots_.put_back(root, standing);
   }
 
  private:
   SequenceTable& sequences_;
+  RootTable& roots_;
   std::set<std::string_view> names_;  // inside the transaction
+  std::map<std::string_view, std::optional<RootTable::Standing>> kept_roots_;
   std::vector<std::pair<std::string, std::optional<Sequence>>> kept_;
 };
 
@@ -43,13 +51,47 @@ bool may_find_nothing(const Step& step) {
   return std::holds_alternative<SequenceGet>(step) || std::holds_alternative<SequenceDelete>(step);
 }
 
-Outcome refuse_step(std::size_t number, std::size_t count, std::string_view name, Error error) {
-  std::string detail = "step " + std::to_string(number) + " of " + std::to_string(count) + " (";
+bool is_related(std::int64_t left, Relation relation, std::int64_t right) {
+  switch (relation) {
+    case Relation::Equal: return left == right;
+    case Relation::NotEqual: return left != right;
+    case Relation::Less: return left < right;
+    case Relation::LessOrEqual: return left <= right;
+    case Relation::Greater: return left > right;
+    case Relation::GreaterOrEqual: break;
+  }
+  return left >= right;
+}
+
+/// Revisions and incarnations end at kNumberMax, so they fit.
+std::int64_t number_of(const SequenceView& sequence, Compared what) {
+  if (what == Compared::Value) return sequence.current;
+  return static_cast<std::int64_t>(what == Compared::Revision ? sequence.revision : sequence.incarnation);
+}
+
+Outcome refuse_condition(const Condition& condition) {
+  const auto* stands = std::get_if<SequenceStands>(&condition);
+  PAWL_SOMETIMES("machine.transaction-finds-a-change", stands != nullptr);
+  PAWL_SOMETIMES("machine.transaction-is-refused-by-a-compare", stands == nullptr);
+  const std::string why =
+      stands != nullptr ? stands->name + " has changed since it was looked at"
+                        : "a compare of " + std::get<SequenceCompare>(condition).name + " does not hold";
+  return std::unexpected(Error{ErrorCode::Conflict, why + "; nothing was done"});
+}
+
+Outcome refuse_step(const Transacted& done, std::size_t count, std::string_view name, Error error) {
+  std::string detail = done.branch == Branch::Else ? "else step " : "step ";
+  detail += std::to_string(done.answers.size() + 1) + " of " + std::to_string(count) + " (";
   detail.append(name).append("): ").append(error.detail).append("; nothing of the transaction was done");
   return std::unexpected(Error{error.code, std::move(detail)});
 }
 
 }  // namespace
+
+bool is_plain(const Transaction& transaction) {
+  const auto stands = [](const Condition& it) { return std::holds_alternative<SequenceStands>(it); };
+  return !transaction.else_steps && std::ranges::all_of(transaction.conditions, stands);
+}
 
 std::optional<Step> step_of(Operation&& operation) {
   return std::visit(
@@ -69,44 +111,65 @@ void add_step_answer(Answer&& answer, std::vector<StepAnswer>& to) {
       answer);
 }
 
-Outcome StateMachine::change(const Transaction& transaction, WallTime wall) {
-  for (const SequenceStands& condition : transaction.conditions) {
-    if (stands(condition)) continue;
-    PAWL_SOMETIMES("machine.transaction-finds-a-change");
-    return std::unexpected(
-        Error{ErrorCode::Conflict, condition.name + " has changed since it was looked at; nothing was done"});
+Outcome StateMachine::change(const Transaction& transaction, Applying& applying) {
+  for (const Condition& condition : transaction.conditions) {
+    if (std::visit([&](const auto& it) { return holds(it); }, condition)) continue;
+    PAWL_SOMETIMES("machine.transaction-fails-at-a-later-condition",
+                   &condition != transaction.conditions.data());
+    if (!transaction.else_steps) return refuse_condition(condition);
+    return run_branch(transaction, Branch::Else, applying.context);
   }
-  Before before(sequences_);
+  return run_branch(transaction, Branch::Then, applying.context);
+}
+
+Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, const ApplyContext& context) {
+  const std::span<const Step> steps = steps_of(transaction, branch);
+  Before before(sequences_, roots_);
+  std::map<std::string_view, std::uint64_t> numbers;
+  Applying applying{context, &numbers};
   const std::uint64_t first_incarnation = next_incarnation_;
-  Transacted done;
-  done.answers.reserve(transaction.steps.size());
-  for (const Step& step : transaction.steps) {
+  Transacted done{.answers = {}, .branch = branch};
+  done.answers.reserve(steps.size());
+  for (const Step& step : steps) {
     const std::string& name = std::visit([](const auto& it) -> const std::string& { return it.name; }, step);
     if (!std::holds_alternative<SequenceGet>(step)) before.note(name);
     Outcome outcome = std::visit(Overloaded{[&](const SequenceGet& it) { return look(it); },
-                                            [&](const SequenceReserve& it) { return change(it, wall); },
-                                            [&](const auto& it) { return change(it); }},
+                                            [&](const auto& it) { return change(it, applying); }},
                                  step);
     if (!outcome && may_find_nothing(step) && outcome.error().code == ErrorCode::NotFound) {
       done.answers.emplace_back(Missing{});
     } else if (!outcome) {
       PAWL_SOMETIMES("machine.transaction-takes-back-its-steps", !done.answers.empty());
+      PAWL_SOMETIMES("machine.transaction-takes-back-its-else-steps",
+                     branch == Branch::Else && !done.answers.empty());
       before.put_back();
       next_incarnation_ = first_incarnation;
-      return refuse_step(done.answers.size() + 1, transaction.steps.size(), name, std::move(outcome.error()));
+      return refuse_step(done, steps.size(), name, std::move(outcome.error()));
     } else {
       add_step_answer(*std::move(outcome), done.answers);
     }
   }
-  PAWL_SOMETIMES("machine.transaction-is-done", transaction.steps.size() > 1);
+  PAWL_SOMETIMES("machine.transaction-is-done", steps.size() > 1);
+  PAWL_SOMETIMES("machine.transaction-does-its-else-steps", branch == Branch::Else && !steps.empty());
+  PAWL_SOMETIMES("machine.transaction-takes-an-empty-branch", steps.empty());
   return done;
 }
 
-bool StateMachine::stands(const SequenceStands& condition) const {
+bool StateMachine::holds(const SequenceStands& condition) const {
   const auto place = sequences_.find(condition.name);
   if (place == SequenceTable::Place::None) return condition.incarnation == 0;
   const SequenceView sequence = sequences_[place];
   return sequence.incarnation == condition.incarnation && sequence.revision == condition.revision;
+}
+
+bool StateMachine::holds(const SequenceCompare& compare) const {
+  const auto place = sequences_.find(compare.name);
+  const bool is_there = place != SequenceTable::Place::None;
+  PAWL_SOMETIMES("machine.compare-finds-no-value", !is_there && compare.what == Compared::Value);
+  if (!is_there && compare.what == Compared::Value) return false;
+  const std::int64_t number = is_there ? number_of(sequences_[place], compare.what) : 0;
+  PAWL_SOMETIMES("machine.compare-meets-its-very-number", is_there && number == compare.number);
+  return is_related(number, compare.relation, compare.number);
 }
 
 }  // namespace pawl::machine

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <span>
 #include <utility>
 
 #include "core/machine/locks/validate.h"
@@ -87,29 +88,60 @@ std::size_t size_of(const Short& it) {
 }
 
 std::size_t size_of(const Transaction& transaction) {
+  const auto of_one = [](const auto& it) { return size_of(it); };
   std::size_t bytes = kShortBytes;
-  for (const SequenceStands& condition : transaction.conditions) bytes += size_of(condition);
-  for (const Step& step : transaction.steps)
-    bytes += std::visit([](const auto& it) { return size_of(it); }, step);
+  for (const Condition& condition : transaction.conditions) bytes += std::visit(of_one, condition);
+  for (const Branch branch : kBranches)
+    for (const Step& step : steps_of(transaction, branch)) bytes += std::visit(of_one, step);
   return bytes;
 }
 
-Valid validate_operation(const Transaction& transaction, const RequestLimits& limits) {
-  if (transaction.steps.empty()) return invalid("the transaction is empty: give it something to do");
-  if (const std::size_t bytes = size_of(transaction); bytes > limits.transaction_bytes_max) {
-    return invalid("the transaction counts " + std::to_string(bytes) + " bytes, at most " +
-                   std::to_string(limits.transaction_bytes_max) + " are allowed: make several of it");
-  }
-  for (const SequenceStands& condition : transaction.conditions) {
-    if (auto valid = validate_name(condition.name, limits); !valid) return valid;
-  }
-  for (std::size_t i = 0; i < transaction.steps.size(); ++i) {
-    auto valid =
-        std::visit([&](const auto& it) { return validate_operation(it, limits); }, transaction.steps[i]);
-    if (!valid) return invalid("step " + std::to_string(i + 1) + ": " + valid.error().detail);
-  }
-  return {};
+// The same of what a step is answered: numbers, or a whole sequence beside its name.
+constexpr std::size_t kNumbersAnswerBytes = 80;
+constexpr std::size_t kSequenceAnswerBytes = 112;
+
+std::size_t answer_size_of(const SequenceReserve&) { return kNumbersAnswerBytes; }
+std::size_t answer_size_of(const SequenceDelete&) { return kNumbersAnswerBytes; }
+template <class Shown>
+std::size_t answer_size_of(const Shown& it) {
+  return kSequenceAnswerBytes + it.name.size();
 }
+
+Valid validate_size(std::string_view what, std::size_t bytes, std::uint64_t bytes_max) {
+  if (bytes <= bytes_max) return {};
+  return invalid(std::string(what) + " counts " + std::to_string(bytes) + " bytes, at most " +
+                 std::to_string(bytes_max) + " are allowed: make several of it");
+}
+
+Valid validate_branch(const Transaction& transaction, Branch branch, const RequestLimits& limits) {
+  const std::span<const Step> steps = steps_of(transaction, branch);
+  std::size_t answer_bytes = kShortBytes;
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    auto valid = std::visit([&](const auto& it) { return validate_operation(it, limits); }, steps[i]);
+    if (!valid)
+      return invalid((branch == Branch::Else ? "else step " : "step ") + std::to_string(i + 1) + ": " +
+                     valid.error().detail);
+    answer_bytes += std::visit([](const auto& it) { return answer_size_of(it); }, steps[i]);
+  }
+  return validate_size("the answer to the transaction", answer_bytes, limits.transaction_answer_bytes_max);
+}
+
+Valid validate_operation(const Transaction& transaction, const RequestLimits& limits) {
+  if (transaction.steps.empty() && steps_of(transaction, Branch::Else).empty())
+    return invalid("the transaction is empty: give it something to do");
+  if (auto valid = validate_size("the transaction", size_of(transaction), limits.transaction_bytes_max);
+      !valid)
+    return valid;
+  for (const Condition& condition : transaction.conditions) {
+    auto valid = std::visit([&](const auto& it) { return validate_name(it.name, limits); }, condition);
+    if (!valid) return valid;
+  }
+  auto valid = validate_branch(transaction, Branch::Then, limits);
+  return valid ? validate_branch(transaction, Branch::Else, limits) : valid;
+}
+
+/// Logs hold transactions from before their answers had a limit, and those must still be applied.
+constexpr RequestLimits kLogLimits{.transaction_answer_bytes_max = UINT64_MAX};
 
 }  // namespace
 
@@ -129,11 +161,6 @@ Valid validate(const Request& request, const RequestLimits& limits) {
   if (acquire != nullptr && !lasts_with_session) {
     if (auto valid = validate_lease(acquire->lease, limits); !valid) return valid;
   }
-  const auto* transaction = std::get_if<Transaction>(&request.operation);
-  if (request.key && transaction != nullptr && transaction->steps.size() > limits.keyed_steps_max) {
-    return invalid("the transaction has " + std::to_string(transaction->steps.size()) + " steps, at most " +
-                   std::to_string(limits.keyed_steps_max) + " are allowed under an idempotency key");
-  }
   return std::visit([&](const auto& it) { return validate_operation(it, limits); }, request.operation);
 }
 
@@ -141,8 +168,8 @@ Valid validate(const Query& query, const RequestLimits& limits) {
   return std::visit([&](const auto& it) { return validate_operation(it, limits); }, query);
 }
 
-Valid validate(const Request& request) { return validate(request, RequestLimits{}); }
-Valid validate(const Query& query) { return validate(query, RequestLimits{}); }
+Valid validate(const Request& request) { return validate(request, kLogLimits); }
+Valid validate(const Query& query) { return validate(query, kLogLimits); }
 
 std::uint32_t size_bytes(const Request& request) {
   std::size_t more_bytes = request.key ? request.key->size() : 0;

@@ -20,8 +20,9 @@ struct Command {
   /// With `wall` the entry's hybrid time (hybrid_time_of): nanoseconds by which that lies ahead, because the
   /// calendar stood still or went back. Nothing is decided by it.
   std::uint64_t logical = 0;
-  /// As machine::ApplyContext has it. So members forget alike, whatever each was told and whoever leads.
-  std::uint64_t timed_keys_max = 0;
+  machine::Retention retention{};
+  machine::Edition edition = machine::Edition::Current;
+  bool is_one_clock = false;
   std::vector<machine::Request> requests{};
 };
 
@@ -35,7 +36,12 @@ inline std::int64_t hybrid_time_of(const Command& command) {
 
 /// What the entry says of the moment of its application.
 inline machine::ApplyContext context_of(LogIndex index, const Command& command) {
-  return {.index = index, .now = command.now, .wall = command.wall, .timed_keys_max = command.timed_keys_max};
+  return {.index = index,
+          .now = command.now,
+          .wall = command.wall,
+          .retention = command.retention,
+          .edition = command.edition,
+          .is_one_clock = command.is_one_clock};
 }
 
 }  // namespace pawl

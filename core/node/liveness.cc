@@ -5,6 +5,8 @@
 #include "core/base/marks.h"
 #include "core/base/member_id.h"
 
+#include "core/raft/quorum.h"
+
 namespace pawl::node {
 
 bool Liveness::hear(NodeId member, Instant now, Pulse pulse) {
@@ -50,6 +52,13 @@ Instant Liveness::next_expiry() const {
 Liveness::Peer Liveness::of(NodeId member) const {
   const auto peer = peers_.find(member);
   return peer == peers_.end() ? Peer{} : peer->second;
+}
+
+bool Liveness::has_quorum(const raft::Configuration& members, NodeId self) const {
+  const auto is_there = [&](NodeId member) {
+    return member == self || is_alive(member) ? raft::Ballot::Granted : raft::Ballot::Missing;
+  };
+  return raft::vote_result(members, is_there) == raft::VoteResult::Won;
 }
 
 }  // namespace pawl::node

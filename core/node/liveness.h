@@ -7,6 +7,7 @@
 
 #include "core/base/ids.h"
 #include "core/base/time.h"
+#include "core/raft/configuration.h"
 
 namespace pawl::node {
 
@@ -40,6 +41,9 @@ class Liveness {
   Instant heard_at(NodeId member) const { return of(member).heard_at; }
   /// Since when it has been there and said that it can lead; kNever: it does not.
   Instant can_lead_since(NodeId member) const { return of(member).can_lead_since; }
+
+  /// Whether those who are alive, with `self`, are a quorum of the members.
+  bool has_quorum(const raft::Configuration& members, NodeId self) const;
 
  private:
   struct Peer {

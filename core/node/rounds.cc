@@ -63,11 +63,7 @@ void Node::send_pulses(Work& work) {
 bool Node::can_lead(Instant now) const {
   const raft::Raft& first = raft_of(kFirstGroup);
   if (is_retiring_ || disk_.hangs() || disk_.is_unfit(now) || first.is_silent()) return false;
-  const auto is_heard = [&](NodeId voter) {
-    return voter == options_.raft.self || liveness_.is_alive(voter) ? raft::Ballot::Granted
-                                                                    : raft::Ballot::Missing;
-  };
-  return raft::vote_result(first.members(), is_heard) == raft::VoteResult::Won;
+  return liveness_.has_quorum(first.members(), options_.raft.self);
 }
 
 void Node::mind_the_first(const Steward& steward, Instant now) {

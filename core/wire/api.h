@@ -69,7 +69,7 @@ struct ApiError {
 /// Errors: no code, a code of a later version, or a certainty that is not the code's own.
 std::expected<ApiError, WireError> read_error(const v1::Error& error);
 
-/// A call that asks for `content`, with `forward` set if so chosen. A reserve of 1 becomes a Next.
+/// A call that asks for `content`, and says `forward` either way. A reserve of 1 becomes a Next.
 v1::Call write_call(const node::Ask& content, node::WhenNotLeader when_not_leader);
 
 /// What an answer says: an outcome, and with NotLeader the hint.

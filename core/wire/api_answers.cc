@@ -23,6 +23,7 @@ v1::Certainty write_certainty(Certainty from) {
   switch (from) {
     case Certainty::DidNotHappen: return v1::DID_NOT_HAPPEN;
     case Certainty::MayHaveHappened: return v1::MAY_HAVE_HAPPENED;
+    case Certainty::Happened: return v1::HAPPENED;
   }
   std::unreachable();
 }
@@ -38,6 +39,7 @@ const Part& part_of(const machine::Answer& answer) {
 }  // namespace
 
 void write_answer(const machine::Transacted& answer, v1::TransactReply& reply) {
+  reply.set_took_else(answer.branch == machine::Branch::Else);
   for (const machine::StepAnswer& each : answer.answers) {
     v1::Answer& out = *reply.add_answers();
     std::visit(Overloaded{
@@ -57,8 +59,8 @@ void write_answer(const machine::Transacted& answer, v1::TransactReply& reply) {
 void write_answer(ApiCall call, const machine::Answer& answer, v1::Answer& reply) {
   switch (call) {
     case ApiCall::Create: return write_answer(part_of<machine::Created>(answer), *reply.mutable_create());
-    case ApiCall::Next: return write_answer(part_of<machine::Reserved>(answer), *reply.mutable_next());
-    case ApiCall::Reserve: return write_answer(part_of<machine::Reserved>(answer), *reply.mutable_reserve());
+    case ApiCall::Next: return write_answer(numbers_in(answer), *reply.mutable_next());
+    case ApiCall::Reserve: return write_answer(numbers_in(answer), *reply.mutable_reserve());
     case ApiCall::Get: return write_answer(part_of<machine::Found>(answer), *reply.mutable_get());
     case ApiCall::Delete: return write_answer(part_of<machine::Deleted>(answer), *reply.mutable_delete_());
     case ApiCall::List: return write_answer(part_of<machine::Listed>(answer), *reply.mutable_list());
@@ -80,6 +82,8 @@ void write_error(const Error& error, const LeaderHint& leader, v1::Error& out) {
   out.set_code(static_cast<v1::ErrorCode>(static_cast<int>(error.code) + 1));
   out.set_certainty(write_certainty(certainty(error.code)));
   out.set_detail(to_utf8(error.detail));
+  out.set_revision(error.revision);
+  out.set_took_else(error.took_else);
   if (leader.node == kNobody) return;
   out.mutable_leader()->set_id(leader.node.value);
   out.mutable_leader()->set_address(leader.address);
@@ -93,7 +97,10 @@ std::expected<ApiError, WireError> read_error(const v1::Error& error) {
   if (error.certainty() != write_certainty(certainty(code))) {
     return wrong("Error.certainty is not that of its code");
   }
-  return ApiError{.error = {.code = code, .detail = error.detail()},
+  return ApiError{.error = {.code = code,
+                            .detail = error.detail(),
+                            .revision = error.revision(),
+                            .took_else = error.took_else()},
                   .leader = {.node = {error.leader().id()},
                              .address = error.leader().address(),
                              .groups = std::max<std::uint64_t>(error.leader().groups(), 1)}};
@@ -103,6 +110,7 @@ namespace {
 
 std::expected<ApiOutcome, WireError> read_transact(const v1::TransactReply& reply) {
   machine::Transacted transacted;
+  if (reply.took_else()) transacted.branch = machine::Branch::Else;
   for (const v1::Answer& each : reply.answers()) {
     if (each.result_case() == v1::Answer::kTransact) return wrong("TransactReply: a transaction inside");
     auto part = read_answer(each);

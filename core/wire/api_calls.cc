@@ -3,11 +3,18 @@
 #include <optional>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "core/wire/api.h"
+#include "core/wire/conditions.h"
 
 namespace pawl::wire {
 namespace {
+
+static_assert(static_cast<int>(machine::Compared::Incarnation) + 1 == v1::Compare::What_MAX);
+static_assert(static_cast<int>(machine::Relation::GreaterOrEqual) + 1 == v1::Compare::Relation_MAX);
+
+using Calls = google::protobuf::RepeatedPtrField<v1::Call>;
 
 /// Where in a call each kind of request stands.
 auto& place_of(const machine::SequenceCreate&, v1::Call& call) { return *call.mutable_create(); }
@@ -40,15 +47,16 @@ void write_asked(const Asked& asked, v1::Call& call, const Finish& finish) {
   write_to(place_of(asked, call));
 }
 
+void write_steps(const std::vector<machine::Step>& from, Calls& to) {
+  for (const machine::Step& step : from)
+    std::visit([&](const auto& it) { write_asked(it, *to.Add(), [](auto&) {}); }, step);
+}
+
 void write_request(const machine::Transaction& from, v1::TransactRequest& to) {
-  for (const machine::SequenceStands& condition : from.conditions) {
-    v1::Condition& one = *to.add_conditions();
-    one.set_name(condition.name);
-    one.set_incarnation(condition.incarnation);
-    one.set_revision(condition.revision);
-  }
-  for (const machine::Step& step : from.steps)
-    std::visit([&](const auto& it) { write_asked(it, *to.add_calls(), [](auto&) {}); }, step);
+  for (const machine::Condition& condition : from.conditions)
+    write_condition(condition, *to.add_conditions());
+  write_steps(from.steps, *to.mutable_calls());
+  if (from.else_steps) write_steps(*from.else_steps, *to.mutable_else_branch()->mutable_calls());
 }
 
 /// A call inside a transaction; nothing if it is none of those that may stand there.
@@ -65,24 +73,32 @@ std::optional<machine::Step> read_step(v1::Call&& call) {
   return machine::step_of(std::move(request.operation));
 }
 
-}  // namespace
-
-std::expected<ApiAsk, WireError> read_call(v1::TransactRequest&& request) {
-  machine::Transaction transaction;
-  for (v1::Condition& condition : *request.mutable_conditions()) {
-    transaction.conditions.push_back({.name = std::move(*condition.mutable_name()),
-                                      .incarnation = condition.incarnation(),
-                                      .revision = condition.revision()});
-  }
-  for (v1::Call& call : *request.mutable_calls()) {
+std::expected<void, WireError> read_steps(Calls& from, std::vector<machine::Step>& to) {
+  for (v1::Call& call : from) {
     auto step = read_step(std::move(call));
     if (!step) {
       return wrong(
           "TransactRequest.calls: only Create, Next, Reserve, Get, Delete and Alter may stand there, "
           "without keys and guards of their own");
     }
-    transaction.steps.push_back(*std::move(step));
+    to.push_back(*std::move(step));
   }
+  return {};
+}
+
+}  // namespace
+
+std::expected<ApiAsk, WireError> read_call(v1::TransactRequest&& request) {
+  machine::Transaction transaction;
+  for (v1::Condition& each : *request.mutable_conditions()) {
+    auto condition = read_condition(each);
+    if (!condition) return std::unexpected(condition.error());
+    transaction.conditions.push_back(*std::move(condition));
+  }
+  auto read = read_steps(*request.mutable_calls(), transaction.steps);
+  if (read && request.has_else_branch())
+    read = read_steps(*request.mutable_else_branch()->mutable_calls(), transaction.else_steps.emplace());
+  if (!read) return std::unexpected(read.error());
   return ask_of(request, std::move(transaction));
 }
 

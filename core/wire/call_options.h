@@ -28,7 +28,8 @@ inline std::uint32_t at_most_32_bits(std::uint64_t number) {
 }
 
 inline node::WhenNotLeader when_not_leader(const v1::CallOptions& options) {
-  return options.forward() ? node::WhenNotLeader::Forward : node::WhenNotLeader::Refuse;
+  const bool wants_to_be_told = options.has_forward() && !options.forward();
+  return wants_to_be_told ? node::WhenNotLeader::Refuse : node::WhenNotLeader::Forward;
 }
 
 /// The ask of a request that may carry an idempotency key.
@@ -50,7 +51,7 @@ ApiAsk query_of(const V1Request& from, machine::Query query) {
 
 template <class V1Request>
 void write_options(node::WhenNotLeader when, V1Request& to) {
-  if (when == node::WhenNotLeader::Forward) to.mutable_options()->set_forward(true);
+  to.mutable_options()->set_forward(when == node::WhenNotLeader::Forward);
 }
 
 template <class V1Request>

@@ -148,7 +148,7 @@ class RequestReader {
       to.emplace<machine::SequenceAlter>(read_alter(from_->alters(alter_++))).name = name;
       return {};
     }
-    if (kind == proto::OPERATION_KIND_TRANSACTION) {
+    if (kind == proto::OPERATION_KIND_TRANSACTION || kind == proto::OPERATION_KIND_COMPARING) {
       if (transaction_ >= from_->transactions_size()) return wrong("Command.transactions: not one for each");
       auto transaction = read_transaction(*from_->mutable_transactions(transaction_++));
       if (!transaction) return std::unexpected(transaction.error());
@@ -238,7 +238,8 @@ void write_columns(std::span<const machine::Request* const> from, proto::Command
                      write_alter(alter, *to.add_alters());
                    },
                    [&](const machine::Transaction& transaction) {
-                     to.add_kinds(proto::OPERATION_KIND_TRANSACTION);
+                     to.add_kinds(machine::is_plain(transaction) ? proto::OPERATION_KIND_TRANSACTION
+                                                                 : proto::OPERATION_KIND_COMPARING);
                      to.add_names(texts.add_name(""));
                      write_transaction(transaction, *to.add_transactions());
                    },

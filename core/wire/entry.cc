@@ -11,11 +11,46 @@
 namespace pawl::wire {
 namespace {
 
+/// What entries mean that say nothing. It lies on disks, whatever the defaults of later versions are.
+constexpr machine::Retention kUnsaid{.time = seconds(24 * 3600),
+                                     .timed_max = 1'000'000,
+                                     .free_form_max = 1'000'000,
+                                     .key_ahead_max = seconds(60),
+                                     .answer_bytes_max = 256};
+
+void write_rules(const Command& from, proto::Command& to) {
+  const machine::Retention& kept = from.retention;
+  to.set_is_one_clock(from.is_one_clock);
+  to.set_counts_by_root(from.edition == machine::Edition::Current);
+  if (from.edition != machine::Edition::First) to.set_timed_keys_max(kept.timed_max);
+  if (kept.time != kUnsaid.time) to.set_remembered_ns(kept.time.ns);
+  if (kept.free_form_max != kUnsaid.free_form_max) to.set_free_form_keys_max(kept.free_form_max);
+  if (kept.key_ahead_max != kUnsaid.key_ahead_max) to.set_key_ahead_ns(kept.key_ahead_max.ns);
+  if (kept.answer_bytes_max != kUnsaid.answer_bytes_max) to.set_answer_bytes_max(kept.answer_bytes_max);
+}
+
+machine::Edition read_edition(const proto::Command& from) {
+  if (from.counts_by_root()) return machine::Edition::Current;
+  return from.timed_keys_max() == 0 ? machine::Edition::First : machine::Edition::Second;
+}
+
+std::expected<machine::Retention, WireError> read_retention(const proto::Command& from) {
+  machine::Retention kept = kUnsaid;
+  if (from.timed_keys_max() != 0) kept.timed_max = from.timed_keys_max();
+  if (from.has_remembered_ns()) kept.time = {from.remembered_ns()};
+  if (from.has_free_form_keys_max()) kept.free_form_max = from.free_form_keys_max();
+  if (from.has_key_ahead_ns()) kept.key_ahead_max = {from.key_ahead_ns()};
+  if (from.has_answer_bytes_max()) kept.answer_bytes_max = from.answer_bytes_max();
+  if (kept.time < Duration{} || kept.key_ahead_max < Duration{} || kept.free_form_max > kRememberedMax)
+    return wrong("Command: nobody can remember so");
+  return kept;
+}
+
 void write_command(const Command& from, proto::Command& to) {
   to.set_now_ns(from.now.ns);
   to.set_wall_ns(from.wall.ns);
   to.set_logical(from.logical);
-  to.set_timed_keys_max(from.timed_keys_max);
+  write_rules(from, to);
   std::vector<const machine::Request*> requests;
   requests.reserve(from.requests.size());
   for (const machine::Request& request : from.requests) requests.push_back(&request);
@@ -29,10 +64,14 @@ std::expected<Command, WireError> read_command(proto::Command& from) {
     if (const auto valid = machine::validate(request); !valid)
       return wrong("Command: an invalid request: " + valid.error().detail);
   }
+  const auto retention = read_retention(from);
+  if (!retention) return std::unexpected(retention.error());
   return Command{.now = {from.now_ns()},
                  .wall = {from.wall_ns()},
                  .logical = from.logical(),
-                 .timed_keys_max = from.timed_keys_max(),
+                 .retention = *retention,
+                 .edition = read_edition(from),
+                 .is_one_clock = from.is_one_clock(),
                  .requests = *std::move(requests)};
 }
 

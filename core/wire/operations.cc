@@ -1,8 +1,10 @@
 #include "core/wire/operations.h"
 
 #include <utility>
+#include <vector>
 
 #include "core/base/overloaded.h"
+#include "core/wire/conditions.h"
 #include "core/wire/locks/operations.h"
 #include "core/wire/sequences/operations.h"
 
@@ -22,7 +24,8 @@ struct OperationWriter {
   }
   void operator()(const machine::SequenceGet& get) const { to.mutable_get()->set_name(get.name); }
   void operator()(const machine::Transaction& transaction) const {
-    write_transaction(transaction, *to.mutable_transaction());
+    write_transaction(transaction,
+                      machine::is_plain(transaction) ? *to.mutable_transaction() : *to.mutable_comparing());
   }
   template <class OfLocks>
     requires machine::kChangesLocks<OfLocks>
@@ -52,6 +55,7 @@ std::expected<machine::Operation, WireError> read_operation(proto::Request& from
       return machine::SequenceDelete{.name = std::move(*from.mutable_delete_()->mutable_name())};
     case proto::Request::kAlter: return read_named_alter(*from.mutable_alter());
     case proto::Request::kTransaction: return read_transaction(*from.mutable_transaction());
+    case proto::Request::kComparing: return read_transaction(*from.mutable_comparing());
     case proto::Request::kLock: {
       std::string name = std::move(*from.mutable_lock()->mutable_name());
       return read_lock_operation(*from.mutable_lock(), std::move(name));
@@ -72,6 +76,17 @@ std::expected<machine::Step, WireError> read_step(proto::Step& from) {
     case proto::Step::STEP_NOT_SET: break;
   }
   return wrong("Step.step is missing or of a later version");
+}
+
+std::expected<void, WireError> read_steps(google::protobuf::RepeatedPtrField<proto::Step>& from,
+                                          std::vector<machine::Step>& to) {
+  to.reserve(static_cast<std::size_t>(from.size()));
+  for (proto::Step& each : from) {
+    auto step = read_step(each);
+    if (!step) return std::unexpected(step.error());
+    to.push_back(*std::move(step));
+  }
+  return {};
 }
 
 std::expected<machine::Request, WireError> read_request(proto::Request& from) {
@@ -109,29 +124,26 @@ std::expected<machine::Query, WireError> read_any_query(proto::Query& from) {
 }  // namespace
 
 void write_transaction(const machine::Transaction& from, proto::Transaction& to) {
-  for (const machine::SequenceStands& condition : from.conditions) {
-    proto::SequenceStands& out = *to.add_conditions();
-    out.set_name(condition.name);
-    out.set_incarnation(condition.incarnation);
-    out.set_revision(condition.revision);
-  }
+  for (const machine::Condition& condition : from.conditions)
+    write_condition(condition, *to.add_conditions());
   for (const machine::Step& step : from.steps) std::visit(OperationWriter{*to.add_steps()}, step);
+  if (!from.else_steps) return;
+  proto::Steps& branch = *to.mutable_else_branch();
+  for (const machine::Step& step : *from.else_steps) std::visit(OperationWriter{*branch.add_steps()}, step);
 }
 
 std::expected<machine::Transaction, WireError> read_transaction(proto::Transaction& from) {
   machine::Transaction transaction;
   transaction.conditions.reserve(static_cast<std::size_t>(from.conditions_size()));
-  for (proto::SequenceStands& condition : *from.mutable_conditions()) {
-    transaction.conditions.push_back({.name = std::move(*condition.mutable_name()),
-                                      .incarnation = condition.incarnation(),
-                                      .revision = condition.revision()});
+  for (proto::Condition& each : *from.mutable_conditions()) {
+    auto condition = read_condition(each);
+    if (!condition) return std::unexpected(condition.error());
+    transaction.conditions.push_back(*std::move(condition));
   }
-  transaction.steps.reserve(static_cast<std::size_t>(from.steps_size()));
-  for (proto::Step& each : *from.mutable_steps()) {
-    auto step = read_step(each);
-    if (!step) return std::unexpected(step.error());
-    transaction.steps.push_back(*std::move(step));
-  }
+  auto read = read_steps(*from.mutable_steps(), transaction.steps);
+  if (read && from.has_else_branch())
+    read = read_steps(*from.mutable_else_branch()->mutable_steps(), transaction.else_steps.emplace());
+  if (!read) return std::unexpected(read.error());
   return transaction;
 }
 

@@ -34,7 +34,8 @@ struct AnswerWriter {
   void operator()(const machine::Missing&) const { to.mutable_missing(); }
   void operator()(const machine::Listed& it) const { write_answer(it, *to.mutable_listed()); }
   void operator()(const machine::Transacted& transacted) const {
-    proto::Transacted& out = *to.mutable_transacted();
+    proto::Transacted& out =
+        transacted.branch == machine::Branch::Then ? *to.mutable_transacted() : *to.mutable_transacted_else();
     for (const machine::StepAnswer& each : transacted.answers)
       std::visit(AnswerWriter<proto::StepAnswer>{*out.add_answers()}, each);
   }
@@ -52,8 +53,8 @@ std::expected<machine::StepAnswer, WireError> read_step_answer(proto::StepAnswer
   return wrong("StepAnswer.answer is missing or of a later version");
 }
 
-std::expected<machine::Outcome, WireError> read_transacted(proto::Transacted& from) {
-  machine::Transacted transacted;
+std::expected<machine::Outcome, WireError> read_transacted(proto::Transacted& from, machine::Branch branch) {
+  machine::Transacted transacted{.answers = {}, .branch = branch};
   transacted.answers.reserve(static_cast<std::size_t>(from.answers_size()));
   for (proto::StepAnswer& each : *from.mutable_answers()) {
     auto answer = read_step_answer(each);
@@ -75,7 +76,9 @@ std::expected<machine::Outcome, WireError> read_error_of(proto::Error& from) {
   if (code < 1 || code > kErrorCodeCount) return wrong("Error.code is missing or of a later version");
   // Not std::unexpected of the outer type: the outcome itself is the error.
   machine::Outcome outcome{std::unexpect, Error{.code = static_cast<ErrorCode>(code - 1),
-                                                .detail = std::move(*from.mutable_detail())}};
+                                                .detail = std::move(*from.mutable_detail()),
+                                                .revision = from.revision(),
+                                                .took_else = from.took_else()}};
   return outcome;
 }
 
@@ -85,6 +88,8 @@ void write_outcome(const machine::Outcome& from, proto::Outcome& to) {
   if (from) return std::visit(AnswerWriter<proto::Outcome>{to}, *from);
   to.mutable_error()->set_code(static_cast<proto::ErrorCode>(static_cast<int>(from.error().code) + 1));
   to.mutable_error()->set_detail(from.error().detail);
+  to.mutable_error()->set_revision(from.error().revision);
+  to.mutable_error()->set_took_else(from.error().took_else);
 }
 
 std::expected<machine::Outcome, WireError> read_outcome(proto::Outcome& from) {
@@ -95,7 +100,10 @@ std::expected<machine::Outcome, WireError> read_outcome(proto::Outcome& from) {
       return machine::Outcome{machine::Deleted{.incarnation = from.deleted().incarnation()}};
     case proto::Outcome::kFound: return outcome_of(read_found(*from.mutable_found()));
     case proto::Outcome::kListed: return outcome_of(read_listed(*from.mutable_listed()));
-    case proto::Outcome::kTransacted: return read_transacted(*from.mutable_transacted());
+    case proto::Outcome::kTransacted:
+      return read_transacted(*from.mutable_transacted(), machine::Branch::Then);
+    case proto::Outcome::kTransactedElse:
+      return read_transacted(*from.mutable_transacted_else(), machine::Branch::Else);
     case proto::Outcome::kLocked: return outcome_of(read_locked(*from.mutable_locked()));
     case proto::Outcome::kInLine: return machine::Outcome{machine::InLine{from.in_line().token()}};
     case proto::Outcome::kReleased: return machine::Outcome{machine::Released{from.released().token()}};

@@ -16,6 +16,7 @@
 namespace pawl::wire {
 namespace {
 
+constexpr char kCounter = 'c';
 constexpr char kHead = 'h';
 constexpr char kRequest = 'k';
 constexpr char kLock = 'l';
@@ -27,12 +28,16 @@ void append_slot(std::uint16_t slot, std::string& bytes) {
   bytes.push_back(static_cast<char>(slot));
 }
 
-void append_name(char kind, std::string_view name, std::string& bytes) {
-  const std::string_view root = machine::root_of(name);
+void append_root(char kind, std::string_view root, std::string& bytes) {
   append_slot(machine::slot_of_root(root), bytes);
   // No name holds such a byte.
   bytes.append(root).push_back('\0');
   bytes.push_back(kind);
+}
+
+void append_name(char kind, std::string_view name, std::string& bytes) {
+  const std::string_view root = machine::root_of(name);
+  append_root(kind, root, bytes);
   if (root.size() != name.size()) bytes.append(name);
 }
 
@@ -41,6 +46,8 @@ std::expected<machine::RowKey, WireError> decode_kind(std::string_view root, std
   if (bytes.empty()) return wrong("row key: empty");
   const std::string_view rest = bytes.substr(1);
   const auto name = [&](std::string_view written) { return std::string(written.empty() ? root : written); };
+  if (bytes.front() == kCounter && rest.empty() && !root.empty())
+    return machine::RootRowKey{std::string(root)};
   if (bytes.front() == kSequence) return machine::SequenceRowKey{name(rest)};
   const std::size_t end = rest.find('\0');
   if (bytes.front() == kLock && end != std::string_view::npos && end + 9 == rest.size())
@@ -52,6 +59,9 @@ void write_head(const machine::MachineHead& from, proto::MachineHead& to) {
   to.set_next_incarnation(from.next_incarnation);
   to.set_next_order(from.next_order);
   to.set_keys_expired_to_ns(from.keys_expired_to.ns);
+  to.set_keys_ahead_to_ns(from.keys_ahead_to.ns);
+  to.set_floor(from.floor);
+  to.set_calendar_ns(from.calendar.ns);
   if (from.remembered) to.set_remembered(*from.remembered);
   for (const machine::MachineHead::RootExpired& root : from.roots_expired) {
     to.add_roots(static_cast<std::uint32_t>(root.root));
@@ -63,15 +73,19 @@ machine::MachineHead read_head(const proto::MachineHead& from) {
   machine::MachineHead head{.next_incarnation = from.next_incarnation(),
                             .next_order = from.next_order(),
                             .keys_expired_to = {from.keys_expired_to_ns()}};
+  head.keys_ahead_to = {from.keys_ahead_to_ns()};
+  head.floor = from.floor();
+  head.calendar = {from.calendar_ns()};
   if (from.has_remembered()) head.remembered = from.remembered();
   for (int i = 0; i < std::min(from.roots_size(), from.roots_expired_to_ns_size()); ++i)
     head.roots_expired.push_back({.root = from.roots(i), .to = {from.roots_expired_to_ns(i)}});
   return head;
 }
 
-machine::RequestKey read_key(proto::RememberedRequest& from) {
+machine::RequestKey read_key(const proto::RememberedRequest& from) {
+  if (from.has_hash_high()) return machine::FreeFormKey{from.hash_high(), from.hash_low()};
   if (!from.has_scope()) return machine::request_key(from.name(), from.key());
-  if (from.key_high() == 0) return machine::FreeFormKey{std::move(*from.mutable_key()), from.scope()};
+  if (from.key_high() == 0) return machine::free_form_key(from.key(), from.scope());
   return machine::TimedKey{from.key_high(), from.key_low(), from.scope()};
 }
 
@@ -96,8 +110,8 @@ void write_remembered(const machine::RememberedRequest& from, proto::RememberedR
                           to.set_scope(key.scope);
                         },
                         [&](const machine::FreeFormKey& key) {
-                          to.set_key(key.text);
-                          to.set_scope(key.scope);
+                          to.set_hash_high(key.high);
+                          to.set_hash_low(key.low);
                         }},
              from.key);
   to.set_fingerprint(from.fingerprint);
@@ -134,6 +148,8 @@ std::expected<machine::Row, WireError> read_row(proto::Row& from) {
     case proto::Row::kRemembered: return read_remembered(*from.mutable_remembered());
     case proto::Row::kHead: return read_head(from.head());
     case proto::Row::kLock: return read_lock(*from.mutable_lock());
+    case proto::Row::kRoot:
+      return machine::Root{std::move(*from.mutable_root()->mutable_name()), from.root().counter()};
     case proto::Row::ROW_NOT_SET: break;
   }
   return wrong("Row.row is missing or of a later version");
@@ -147,6 +163,10 @@ void write_row(const machine::Row& from, proto::Row& to) {
                    write_remembered(remembered, *to.mutable_remembered());
                  },
                  [&](const machine::MachineHead& head) { write_head(head, *to.mutable_head()); },
+                 [&](const machine::Root& root) {
+                   to.mutable_root()->set_name(root.name);
+                   to.mutable_root()->set_counter(root.counter);
+                 },
              },
              from);
 }
@@ -188,6 +208,7 @@ std::string encode_row_key(const machine::RowKey& key) {
             append_ordered(bytes, request.order);
           },
           [&](const machine::HeadRowKey&) { bytes.push_back(kHead); },
+          [&](const machine::RootRowKey& root) { append_root(kCounter, root.name, bytes); },
       },
       key);
   return bytes;

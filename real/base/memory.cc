@@ -29,6 +29,13 @@ void give_back_free_memory() {
   mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0);
 }
 
+/// Without a thread of its own jemalloc looks at an arena only while somebody uses it: and those of gRPC's
+/// threads are not, once their clients have gone.
+void give_back_free_memory_in_time() {
+  bool on = true;
+  if (mallctl != nullptr) mallctl("background_thread", nullptr, nullptr, &on, sizeof on);
+}
+
 std::jthread keep_giving_back_free_memory() {
   return std::jthread([](const std::stop_token& stop) {
     for (; !stop.stop_requested(); std::this_thread::sleep_for(std::chrono::milliseconds(5)))

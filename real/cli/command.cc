@@ -7,8 +7,10 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/wire/utf8.h"
+#include "real/cli/transact_command.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -18,18 +20,25 @@ constexpr std::string_view kElect = "elect";
 constexpr Duration kForYears = seconds(std::int64_t{10} * 365 * 24 * 3600);
 constexpr const char* kTimestamps = "timestamps";
 
-constexpr std::array<Usage, 24> kUsages{{
+constexpr std::array<Usage, 25> kUsages{{
     {Verb::Create, "create-sequence",
      "NAME [INITIAL [INCREMENT [MAX]]] [--min N] [--max N] [--cycle] [--clock] [--guard LOCK:TOKEN] "
      "[--key KEY]",
      "creates a sequence; its first value is INITIAL (0) + INCREMENT (1); with --clock alone its values are "
      "times"},
-    {Verb::Next, "next-sequence", "NAME [KEY] [--guard LOCK:TOKEN]",
-     "hands out the next value; with --guard only while that lock is held under that token"},
-    {Verb::Reserve, "reserve-sequence", "NAME COUNT [KEY] [--guard LOCK:TOKEN]",
+    {Verb::Next, "next-sequence", "NAME [KEY] [--create [--initial N]] [--guard LOCK:TOKEN]",
+     "hands out the next value; with --create a missing sequence is made in the same step, and its first "
+     "value is N (0) + 1; with --guard only while that lock is held under that token"},
+    {Verb::Reserve, "reserve-sequence", "NAME COUNT [KEY] [--create [--initial N]] [--guard LOCK:TOKEN]",
      "hands out a range of values"},
     {Verb::Batch, "batch-sequences", "NAME COUNT [NAME COUNT ...] [--guard LOCK:TOKEN] [--key KEY]",
      "hands out values of several sequences in one step: all, or none"},
+    {Verb::Transact, "transact",
+     "[if NAME value|revision|incarnation RELATION N [and ...] then] STEP [and ...] [else [STEP [and ...]]] "
+     "[--guard LOCK:TOKEN] [--key KEY]",
+     "does all steps of one branch, or none; without else it is refused where a compare does not hold. A "
+     "RELATION is = != < <= > >=, or eq ne lt le gt ge; a STEP is create-, next-, reserve-, get-, delete- or "
+     "alter-sequence, or timestamp, with its NAME"},
     {Verb::Timestamp, "timestamp", "[NAME [KEY]] [--guard LOCK:TOKEN]",
      "hands out a time, in microseconds since 1970, larger than every earlier one of that sequence; without "
      "a "
@@ -83,6 +92,7 @@ std::string how_to(const Usage& usage) { return fmt::format("write: {} {}", usag
 /// The words of a command, sorted: what stands alone, and what an option names.
 struct Arguments {
   std::vector<std::string> plain;
+  std::optional<std::string> initial;
   std::optional<std::string> restart;
   std::optional<std::string> increment;
   std::optional<std::string> min;
@@ -97,6 +107,7 @@ struct Arguments {
   std::optional<std::string> times;
   std::optional<bool> cycle;
   bool clock = false;
+  bool create = false;
   /// What stands behind --.
   std::vector<std::string> program;
 };
@@ -131,6 +142,11 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
       sorted.clock = true;
       continue;
     }
+    const bool may_create = usage.verb == Verb::Next || usage.verb == Verb::Reserve;
+    if (word == "--create" && may_create) {
+      sorted.create = true;
+      continue;
+    }
     const bool locks = usage.verb == Verb::Lock && usage.word != kElect;
     if ((word == "--shared" || word == "--slots") && locks && sorted.slots)
       return wrong("how many may hold the lock together is said twice: give --slots N or --shared");
@@ -139,6 +155,7 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
       continue;
     }
     std::optional<std::string>* value = nullptr;
+    if (word == "--initial" && may_create) value = &sorted.initial;
     if (word == "--restart" && alters) value = &sorted.restart;
     if (word == "--increment" && alters) value = &sorted.increment;
     if (word == "--min" && has_parameters) value = &sorted.min;
@@ -205,7 +222,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Next:
     case Verb::Delete: return {1, 2};
     case Verb::Reserve: return {2, 3};
-    case Verb::Batch: return {2, 2 * kKeyedStepsMax};
+    case Verb::Batch: return {2, SIZE_MAX};
     case Verb::Lock: return {1, 2};
     case Verb::ExtendLock: return {2, 2};
     case Verb::Timestamp: return {0, 2};
@@ -220,6 +237,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Member: return {1, 3};
     case Verb::Group:
     case Verb::Leader: return {1, 1};
+    case Verb::Transact:  // it reads its words itself
     case Verb::Status:
     case Verb::Help:
     case Verb::Quit: return {0, 0};
@@ -269,6 +287,7 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
     return wrong(fmt::format("'{}' is not UTF-8, as all names here are; the Redis protocol takes any bytes",
                              wire::to_utf8(*odd)));
   if (usage == nullptr) return wrong(fmt::format("there is no command '{}'; help shows all", words.front()));
+  if (usage->verb == Verb::Transact) return read_transact_words(words.subspan(1));
   auto arguments = sort_arguments(*usage, words);
   if (!arguments) return std::unexpected(arguments.error());
   std::vector<std::string>& plain = arguments->plain;
@@ -300,13 +319,18 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
     if (at + 1 == plain.size()) return wrong("a count is missing; " + how_to(*usage));
     const auto count = parse_number("a count", plain[at + 1]);
     if (!count) return std::unexpected(count.error());
-    command.batch.push_back({.name = plain[at], .count = *count, .on_missing = machine::OnMissing::Refuse});
+    command.transaction.steps.emplace_back(machine::SequenceReserve{plain[at], *count});
   }
   if (usage->verb == Verb::Reserve) {
     const auto count = parse_number("the count", plain[1]);
     if (!count) return std::unexpected(count.error());
     command.count = *count;
   }
+  if (arguments->initial && !arguments->create)
+    return wrong("--initial is for a sequence that is made: say --create, too");
+  command.creates = arguments->create;
+  if (auto read = read_number("--initial", arguments->initial, command.initial); !read)
+    return std::unexpected(read.error());
   if (usage->verb == Verb::Lock || usage->verb == Verb::ExtendLock || usage->verb == Verb::Unlock) {
     auto read =
         read_lock_words(std::span(plain).subspan(1), arguments->wait, arguments->slots, arguments->token);
@@ -348,6 +372,31 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
   }
   if (!plain.empty()) command.name = plain.front();
   return command;
+}
+
+machine::Operation operation_of(const Command& command) {
+  switch (command.verb) {
+    case Verb::Create: return machine::SequenceCreate{.name = command.name, .parameters = command.parameters};
+    case Verb::Next:
+    case Verb::Reserve: {
+      const machine::SequenceReserve reserve{
+          command.name, command.count,
+          command.creates ? machine::OnMissing::Create : machine::OnMissing::Refuse};
+      if (!command.initial) return reserve;
+      return machine::Transaction{
+          {}, {machine::SequenceCreate{command.name, {.initial = *command.initial}}, reserve}};
+    }
+    case Verb::Timestamp:
+      return machine::SequenceReserve{command.name, 1, machine::OnMissing::CreateFollowingClock};
+    case Verb::Alter: {
+      machine::SequenceAlter alter = command.alter;
+      alter.name = command.name;
+      return alter;
+    }
+    case Verb::Batch:
+    case Verb::Transact: return command.transaction;
+    default: PAWL_CHECK(command.verb == Verb::Delete); return machine::SequenceDelete{command.name};
+  }
 }
 
 std::expected<std::int64_t, std::string> parse_number(std::string_view what, std::string_view text) {

@@ -20,6 +20,7 @@ enum class Verb : std::uint8_t {
   Next,
   Reserve,
   Batch,
+  Transact,
   Get,
   Delete,
   Alter,
@@ -58,8 +59,11 @@ struct Command {
   MemberCommand member{};
   /// Lock, ExtendLock, Unlock.
   LockCommand lock{};
-  /// Batch.
-  std::vector<machine::SequenceReserve> batch{};
+  /// Next, Reserve: a missing sequence is made; with `initial` so that this is the value before its first.
+  bool creates = false;
+  std::optional<std::int64_t> initial{};
+  /// Batch, Transact.
+  machine::Transaction transaction{};
 };
 
 /// How a command is called, with which arguments, and what it does: for help and completion.
@@ -76,6 +80,9 @@ std::expected<std::vector<std::string>, std::string> split_words(std::string_vie
 
 /// Reads the words of one command; there is at least one. The error says what to write instead.
 std::expected<Command, std::string> parse_command(std::span<const std::string> words);
+
+/// What a command that changes sequences asks for.
+machine::Operation operation_of(const Command& command);
 
 /// Reads a whole number in the range of int64. `what` names it in the error.
 std::expected<std::int64_t, std::string> parse_number(std::string_view what, std::string_view text);

@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 #include <span>
 #include <string_view>
@@ -61,11 +62,14 @@ std::string footer() {
     if (usage.meaning.empty()) continue;
     text += fmt::format("  {} {}\n        {}\n", usage.word, usage.arguments, usage.meaning);
   }
+  text += "Those of locks can be written as flags, too: pawl --lock deploy 30000.\n";
   text +=
-      "Exit codes: 0 done, 1 refused, 2 nobody knows whether it had effect, 64 wrong usage, 69 no node "
+      "Exit codes: 0 done, 1 refused, 2 nobody knows whether it had effect, 3 done before, with an answer "
+      "too long to be remembered, 64 wrong usage, 69 no node "
       "serves, 74 the answer could not be written.\n"
       "Of a command under a lock its own, 127 if there is none of that name, 75 if the lock was lost.\n"
-      "A script on the standard input ends at its first command that fails, with that command's code.\n";
+      "A script on the standard input ends at its first command that fails, with that command's code.\n"
+      "Nothing is written in colour, whether NO_COLOR is set or not.\n";
   return text;
 }
 
@@ -190,6 +194,13 @@ std::size_t word_count_of_free_flag(std::string_view word) {
   return equals == std::string_view::npos ? 2 : 1;
 }
 
+/// Of the verbs of locks `--lock` is `lock`: all that follows it reads as in the shell.
+std::string_view without_dashes(std::string_view word) {
+  constexpr std::array<std::string_view, 5> kVerbs{"--lock", "--extend-lock", "--unlock", "--get-lock",
+                                                   "--list-locks"};
+  return std::ranges::find(kVerbs, word) == kVerbs.end() ? word : word.substr(2);
+}
+
 /// The words of the command line, those that may stand anywhere first.
 std::vector<std::string> in_reading_order(std::span<const char* const> words) {
   std::vector<std::string> first;
@@ -200,6 +211,7 @@ std::vector<std::string> in_reading_order(std::span<const char* const> words) {
     for (const char* word : words.subspan(i, std::max<std::size_t>(free_count, 1))) to.emplace_back(word);
     i += std::max<std::size_t>(free_count, 1);
   }
+  if (!rest.empty()) rest.front() = std::string(without_dashes(rest.front()));
   first.insert(first.end(), rest.begin(), rest.end());
   return first;
 }

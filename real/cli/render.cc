@@ -11,6 +11,12 @@
 namespace pawl::real::cli {
 namespace {
 
+/// The `r` before a line: how often its root has changed since the sequence began. One that was made before
+/// roots counted began at 0.
+std::uint64_t age_of(const auto& sequence) {
+  return sequence.revision - (sequence.revision < sequence.incarnation ? 0 : sequence.incarnation);
+}
+
 using Json = nlohmann::ordered_json;
 
 std::string line_of(const Json& json) {
@@ -34,7 +40,7 @@ std::string parameters_text(const machine::Sequence& sequence) {
 }
 
 std::string sequence_text(std::string_view word, const machine::Sequence& sequence) {
-  return fmt::format("r{} {} {} {}\n", sequence.revision, word, sequence.name, parameters_text(sequence));
+  return fmt::format("r{} {} {} {}\n", age_of(sequence), word, sequence.name, parameters_text(sequence));
 }
 
 Json sequence_json(const machine::Sequence& sequence) {
@@ -85,9 +91,9 @@ std::string answer_text(const Command& command, const machine::Answer& answer) {
           },
           [&](const machine::Reserved& reserved) {
             if (command.verb == Verb::Next || command.verb == Verb::Timestamp) {
-              return fmt::format("r{} next {} {}\n", reserved.revision, command.name, reserved.last);
+              return fmt::format("r{} next {} {}\n", age_of(reserved), command.name, reserved.last);
             }
-            return fmt::format("r{} reserved {} {}..{} count {}\n", reserved.revision, command.name,
+            return fmt::format("r{} reserved {} {}..{} count {}\n", age_of(reserved), command.name,
                                reserved.first, reserved.last, reserved.count);
           },
           [](const machine::Deleted&) { return std::string("deleted\n"); },
@@ -97,7 +103,7 @@ std::string answer_text(const Command& command, const machine::Answer& answer) {
           [](const machine::Listed& listed) {
             std::string text;
             for (const machine::Sequence& sequence : listed.sequences) {
-              text += fmt::format("r{} {} {}\n", sequence.revision, sequence.name, parameters_text(sequence));
+              text += fmt::format("r{} {} {}\n", age_of(sequence), sequence.name, parameters_text(sequence));
             }
             return text;
           },
@@ -184,24 +190,45 @@ std::string_view certainty_text(Certainty certainty) {
   switch (certainty) {
     case Certainty::DidNotHappen: return "did-not-happen";
     case Certainty::MayHaveHappened: return "may-have-happened";
+    case Certainty::Happened: return "happened";
   }
   std::unreachable();
+}
+
+/// As the command alone would be answered; numbers always as a range.
+std::string render_step(Format format, const machine::Step& step, const machine::StepAnswer& answer) {
+  Command alone;
+  alone.verb = std::holds_alternative<machine::SequenceAlter>(step) ? Verb::Alter : Verb::Batch;
+  alone.name = std::visit([](const auto& it) { return it.name; }, step);
+  const auto of_missing = [&](const machine::Missing&) {
+    return format == Format::Json ? line_of({{"name", alone.name}, {"missing", true}})
+                                  : fmt::format("missing {}\n", alone.name);
+  };
+  return std::visit(Overloaded{of_missing, [&](const auto& it) { return render_answer(format, alone, it); }},
+                    answer);
+}
+
+/// There is an answer for each step. A batch has no branch to tell of.
+std::string render_steps(Format format, const Command& command, const machine::Transacted& done) {
+  const auto steps = machine::steps_of(command.transaction, done.branch);
+  std::string lines;
+  Json answers = Json::array();
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    const std::string line = render_step(format, steps[i], done.answers[i]);
+    lines += line;
+    if (format == Format::Json) answers.push_back(Json::parse(line));
+  }
+  if (command.verb == Verb::Batch) return lines;
+  const std::string branch = done.branch == machine::Branch::Then ? "then" : "else";
+  return format == Format::Json ? line_of({{"branch", branch}, {"answers", answers}}) : branch + "\n" + lines;
 }
 
 }  // namespace
 
 std::string render_answer(Format format, const Command& command, const machine::Answer& answer) {
-  if (const auto* batch = std::get_if<machine::Transacted>(&answer);
-      batch != nullptr && batch->answers.size() == command.batch.size()) {
-    std::string text;
-    Command one = command;
-    for (std::size_t i = 0; i < batch->answers.size(); ++i) {
-      one.name = command.batch[i].name;
-      if (const auto* numbers = std::get_if<machine::Reserved>(&batch->answers[i]))
-        text += render_answer(format, one, *numbers);
-    }
-    return text;
-  }
+  const auto* done = std::get_if<machine::Transacted>(&answer);
+  if (done != nullptr && done->answers.size() == machine::steps_of(command.transaction, done->branch).size())
+    return render_steps(format, command, *done);
   return format == Format::Json ? answer_json(command, answer) : answer_text(command, answer);
 }
 
@@ -220,6 +247,8 @@ std::string render_error(Format format, const Command& command, const Error& err
     json["error"]["code"] = code;
     json["error"]["certainty"] = certainty_text(certainty(error.code));
     json["error"]["detail"] = error.detail;
+    if (error.code == ErrorCode::AlreadyDone)
+      json["error"].update({{"revision", error.revision}, {"took_else", error.took_else}});
     if (!troubles.empty()) json["error"]["troubles"] = troubles;
     return line_of(json);
   }
@@ -237,7 +266,8 @@ int exit_code_of(const machine::Outcome& outcome) {
     case ErrorCode::NotLeader:
     case ErrorCode::Overloaded:
     case ErrorCode::ShuttingDown: return kExitUnavailable;
-    default: return certainty(outcome.error().code) == Certainty::MayHaveHappened ? 2 : 1;
+    case ErrorCode::AlreadyDone: return 3;
+    default: return certainty(outcome.error().code) == Certainty::DidNotHappen ? 1 : 2;
   }
 }
 

@@ -20,7 +20,8 @@ std::string render_free(Format format, const std::string& lock);
 std::string render_error(Format format, const Command& command, const Error& error,
                          const std::string& troubles, bool was_answered = true);
 
-/// 0 done, 1 refused, 2 nobody knows whether it had effect, 69 no node serves.
+/// 0 done, 1 refused, 2 nobody knows whether it had effect, 3 done before and its answer too long to be
+/// remembered, 69 no node serves.
 int exit_code_of(const machine::Outcome& outcome);
 
 }  // namespace pawl::real::cli

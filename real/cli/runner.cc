@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/wire/sequences/api.h"
 #include "real/base/clock.h"
 #include "real/base/failure.h"
 #include "real/cli/groups.h"
@@ -90,29 +91,9 @@ machine::Operation lock_operation(const Command& command) {
 client::Content content_of(const Command& command, api::Session& session) {
   if (command.verb == Verb::Get) return machine::Query{machine::SequenceGet{command.name}};
   if (command.verb == Verb::GetLock) return machine::Query{machine::LockGet{command.name}};
-  machine::Request request{.key = command.key ? *command.key : session.make_key(),
-                           .operation = machine::SequenceDelete{command.name},
-                           .guard = command.guard};
-  if (command.verb == Verb::Create) {
-    request.operation = machine::SequenceCreate{.name = command.name, .parameters = command.parameters};
-  }
-  if (command.verb == Verb::Alter) {
-    machine::SequenceAlter alter = command.alter;
-    alter.name = command.name;
-    request.operation = std::move(alter);
-  }
-  if (command.verb == Verb::Next || command.verb == Verb::Reserve) {
-    request.operation = machine::SequenceReserve{
-        .name = command.name, .count = command.count, .on_missing = machine::OnMissing::Refuse};
-  }
-  if (command.verb == Verb::Batch)
-    request.operation =
-        machine::Transaction{.conditions = {}, .steps = {command.batch.begin(), command.batch.end()}};
-  if (command.verb == Verb::Timestamp) {
-    request.operation = machine::SequenceReserve{
-        .name = command.name, .count = 1, .on_missing = machine::OnMissing::CreateFollowingClock};
-  }
-  return request;
+  return machine::Request{.key = command.key ? *command.key : session.make_key(),
+                          .operation = operation_of(command),
+                          .guard = command.guard};
 }
 
 }  // namespace
@@ -136,8 +117,10 @@ int Runner::run(const Command& command) {
     case Verb::Unlock: return run_lock(command);
     default: break;
   }
-  return print(command, api::call_and_wait(session_, {.content = content_of(command, session_),
-                                                      .deadline = flags_.timeout}));
+  const machine::Outcome outcome =
+      api::call_and_wait(session_, {.content = content_of(command, session_), .deadline = flags_.timeout});
+  if (outcome && command.initial) return print(command, wire::numbers_in(*outcome));
+  return print(command, outcome);
 }
 
 int Runner::run_status() {

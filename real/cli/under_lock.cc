@@ -10,15 +10,15 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <memory>
 #include <optional>
+#include <thread>
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/client/held_lock.h"
 #include "real/base/clock.h"
 #include "real/base/failure.h"
 #include "real/cli/supervisor.h"
+#include "real/edges/grpc/kept_lock.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -26,7 +26,7 @@ namespace {
 /// For how long its place in line is taken at a time: whoever dies there holds up nobody for longer.
 constexpr Duration kPlace = seconds(5);
 /// How soon an end of the program is seen.
-constexpr Duration kLookEvery = milliseconds(20);
+constexpr Duration kLookEvery = milliseconds(10);
 /// The newest signal that this program is to hand on; 0: none.
 volatile std::sig_atomic_t signal_to_hand_on = 0;
 
@@ -80,8 +80,14 @@ class PatientAsker {
 
   /// Under one key however often it is asked, so it has effect once.
   machine::Outcome change(machine::Operation operation, std::optional<machine::Guard> guard = {}) {
-    return ask(machine::Request{
-        .key = session_.make_key(), .operation = std::move(operation), .guard = std::move(guard)});
+    // Of a renewal twice is as good as once, and nothing need be remembered.
+    const bool renews = std::holds_alternative<machine::LockRenew>(operation);
+    auto key = renews ? std::nullopt : std::optional(session_.make_key());
+    machine::Outcome outcome = ask(machine::Request{std::move(key), std::move(operation), std::move(guard)});
+    // Of a lock with a long name a repetition learns the token alone; Await tells the rest.
+    if (!outcome && outcome.error().code == ErrorCode::AlreadyDone)
+      return machine::InLine{outcome.error().revision};
+    return outcome;
   }
   machine::Outcome ask(const client::Content& content) {
     while (true) {
@@ -168,17 +174,12 @@ int run_under(api::Session& session, const Taken& taken, const std::vector<std::
     fmt::print(stderr, "pawl: cannot start a process: {}\n", std::strerror(errno));
     return kExitUnavailable;
   }
-  // A call may end when this is over.
-  const auto kept = std::make_shared<client::HeldLock>(taken.lock, taken.asked);
-  client::HeldLock& held = *kept;
+  const api::KeptLock held(session, taken.lock, taken.asked);
   bool is_told_to_end = false;
   int status = 0;
   while (::waitpid(child, &status, WNOHANG) == 0) {
-    const Instant now = read_monotonic();
-    if (now >= held.renew_at() && !held.is_lost(now))
-      session.begin(held.renewal(now), [kept](const client::Done& done) { kept->renewed(done.outcome); });
-    const bool is_over = held.is_lost(now);
-    const bool ends_soon = is_over || now >= held.until() - nanoseconds(taken.lock.lease.ns / 6);
+    const bool is_over = held.is_lost();
+    const bool ends_soon = is_over || read_monotonic() >= held.until() - nanoseconds(taken.lock.lease.ns / 6);
     if (ends_soon && !std::exchange(is_told_to_end, true)) {
       fmt::print(stderr, "pawl: the lock {} {}\n", taken.lock.name,
                  is_over ? "is no longer held; what runs under it is killed"
@@ -187,13 +188,8 @@ int run_under(api::Session& session, const Taken& taken, const std::vector<std::
     }
     if (is_over) ::kill(child, kEndAll);
     if (const int signal = std::exchange(signal_to_hand_on, 0); signal != 0) ::kill(child, signal);
-    session.turn(now + kLookEvery);
+    std::this_thread::sleep_for(std::chrono::nanoseconds(kLookEvery.ns));
   }
-  const machine::LockRelease release{.name = taken.lock.name, .token = taken.lock.token};
-  // Whatever comes of it: a lease ends by itself.
-  (void)api::call_and_wait(
-      session,
-      {.content = machine::Request{.key = session.make_key(), .operation = release}, .deadline = seconds(2)});
   return is_told_to_end ? kExitTryLater : exit_code_of_child(status);
 }
 

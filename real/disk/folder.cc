@@ -21,9 +21,9 @@
 namespace pawl::real {
 namespace {
 
-/// 3: remembered requests lie on pages. 4: keys of rows say group, slot and root. A start brings older
-/// folders there.
-constexpr std::uint64_t kFormat = 4;
+/// 3: remembered requests lie on pages. 4: keys of rows say group, slot and root. 5: roots count. A start
+/// brings older folders there.
+constexpr std::uint64_t kFormat = 5;
 constexpr std::uint64_t kOldestFormat = 2;
 /// Far more than the members of the largest cluster take, or the marks of the longest log.
 constexpr std::size_t kTextBytesMax = 16U << 20U;

@@ -65,12 +65,15 @@ Host::Host(boost::asio::io_context& loop, HostSettings settings, const node::Opt
       disk_(
           store.log(), rows_, room_, [this](PersistSeq seq) { inbox_.add(seq); },
           [this](Failure failure) { fail(std::move(failure)); }),
-      pacing_(options_.groups) {}
+      pacing_(options_.groups) {
+  meter_.expect_groups(group_count());
+}
 
 void Host::begin(NodeId self, raft::Configuration members, std::uint64_t groups) {
   store_.expect_groups(groups);
   options_ = shared_out(whole_options_, groups);
   pacing_ = Pacing(groups);
+  meter_.expect_groups(groups);
   options_.raft.self = self;
   options_.raft.members = std::move(members);
   node_ = node::Node(options_, {}, read_clocks(), choices_);
@@ -213,7 +216,7 @@ void Host::step(Now now) {
     for (const NodeId guest : mail_->newcomers()) inputs_.emplace_back(node::GuestHeard{guest});
   node::NodeEffects effects = node_.step(now, std::move(inputs_), choices_);
   const Instant stepped = read_monotonic();
-  meter_.stepped(stepped - now.monotonic);
+  meter_.stepped(stepped - now.monotonic, effects);
   perform(std::move(effects), stepped);
 }
 
@@ -267,7 +270,7 @@ void Host::tell(const node::GroupEvents& happened) {
     // Elections and changes of members happen in all groups alike: those of the first stand for them.
     const bool is_common = happened.group != kFirstGroup && inner != nullptr && lie == nullptr &&
                            !std::holds_alternative<raft::FollowerLostEntries>(*inner);
-    if (!is_common) meter_.happened(event, now);
+    meter_.happened(event, happened.group, now);
     if (!is_common || log_.least() == LogLevel::Debug) write_line(event, happened.group);
   }
 }

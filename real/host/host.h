@@ -12,6 +12,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/member_id.h"
 #include "core/node/node.h"
 #include "core/wire/entry_cache.h"
 #include "core/wire/frame.h"
@@ -127,8 +128,11 @@ class Host final : public Edge {
   NodeStatus status() const;
   /// Of group 0, whose members are the cluster's.
   const raft::Raft& raft() const { return node_.group(kFirstGroup).raft(); }
+  /// kNobody if this node does not know.
+  NodeId leader_of(GroupId group) const { return node_of(node_.group(group).raft().leader()); }
   std::uint64_t group_count() const { return node_.group_count(); }
   const Meter& meter() const { return meter_; }
+  void wait_for_leaders(Duration patience) { meter_.wait_for_leaders(patience); }
   ClientAddresses client_addresses(NodeId member) const;
 
   // Edge; any thread.

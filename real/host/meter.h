@@ -7,13 +7,15 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "core/base/error.h"
 #include "core/base/time.h"
-#include "core/node/effects.h"
+#include "core/node/node.h"
 
 namespace pawl::real {
 
@@ -45,9 +47,6 @@ class Histogram {
 
 class Meter {
  public:
-  /// Every node has waited so long for a leader when it says that it cannot serve: an election is shorter.
-  static constexpr Duration kPatience = seconds(2);
-
   /// As the alternatives of machine::Operation and then of machine::Query.
   static constexpr auto kKinds = std::to_array<std::string_view>(
       {"create", "reserve", "delete", "alter", "transaction", "lock_acquire", "lock_renew", "lock_release",
@@ -55,17 +54,25 @@ class Meter {
   static constexpr std::size_t kOperations = std::variant_size_v<machine::Operation>;
   static_assert(kKinds.size() == kOperations + std::variant_size_v<machine::Query>);
 
+  Meter() { expect_groups(1); }
+  /// The node has so many, and knows no leader of any.
+  void expect_groups(std::uint64_t count);
+  /// A group has been without a leader so long when the node says that it cannot serve: an election is
+  /// shorter.
+  void wait_for_leaders(Duration patience) { patience_ = patience; }
+
   void asked(const node::Ask& ask) {
     const auto* request = std::get_if<machine::Request>(&ask);
     ++asked_[request != nullptr ? request->operation.index()
                                 : kOperations + std::get<machine::Query>(ask).index()];
   }
   void waited(Duration time) { waits_.add(time); }
-  void stepped(Duration time) { steps_.add(time); }
+  /// The core reads no clock, so a step counts whole for each thing that it did.
+  void stepped(Duration time, const node::NodeEffects& effects);
   void answered(const machine::Outcome& outcome) {
     ++answers_[outcome ? 0 : 1 + static_cast<std::size_t>(outcome.error().code)];
   }
-  void happened(const node::Event& event, Instant now);
+  void happened(const node::Event& event, GroupId group, Instant now);
   /// A write that somebody waits for went to the log; every one up to `seq` became durable.
   void writes(PersistSeq seq, Instant now) { under_way_.push_back({seq, now}); }
   void persisted(PersistSeq seq, Instant now) {
@@ -82,13 +89,15 @@ class Meter {
   std::uint64_t asked(std::size_t kind) const { return asked_[kind]; }
   const Histogram& waits() const { return waits_; }
   const Histogram& steps() const { return steps_; }
+  const Histogram& appends() const { return appends_; }
+  const Histogram& applies() const { return applies_; }
   const Histogram& writes() const { return writes_; }
   /// What the last write took, or the one under way has taken, if that is longer.
   Duration write_time(Instant now) const {
     return under_way_.empty() ? last_write_ : std::max(last_write_, now - under_way_.front().second);
   }
-  /// Whether a client that comes now can hope for an answer.
-  bool can_serve(Instant now) const { return has_leader_ || now < without_leader_since_ + kPatience; }
+  /// Whether a client that comes now can hope for an answer, whichever group it needs.
+  bool can_serve(Instant now) const { return leaderless_.empty() || now < *leaderless_.begin() + patience_; }
 
  private:
   std::array<std::uint64_t, 1 + kErrorCodeCount> answers_{};
@@ -98,10 +107,15 @@ class Meter {
   std::array<std::uint64_t, kKinds.size()> asked_{};
   Histogram waits_;
   Histogram steps_;
+  Histogram appends_;
+  Histogram applies_;
   Histogram writes_;
   Duration last_write_;
-  bool has_leader_ = false;
-  Instant without_leader_since_;
+  Duration patience_ = seconds(2);
+  /// By group; kNever while it has one.
+  std::vector<Instant> without_leader_since_;
+  /// The same times but for kNever.
+  std::multiset<Instant> leaderless_;
 };
 
 }  // namespace pawl::real

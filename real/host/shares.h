@@ -23,7 +23,7 @@ inline node::Options shared_out(node::Options options, std::uint64_t groups) {
   share(options.waiting_count_max, 16384);
   share(options.waiting_bytes_max, kEntryBytesMax);
   share(options.forwarded_ids_max, 4096);
-  share(options.timed_keys_max, 100'000);
+  share(options.retention.timed_max, 100'000);
   share(options.quota.sequence_bytes, kMebibyte);
   share(options.quota.lock_bytes, kMebibyte);
   share(options.rows_bytes, 16U << 10U);

@@ -17,6 +17,7 @@ void add_counts(const node::Status& group, node::Status& all) {
   all.timed_keys_max += group.timed_keys_max;
   all.free_form_keys += group.free_form_keys;
   all.oldest_key = std::max(all.oldest_key, group.oldest_key);
+  all.oldest_free_form_key = std::max(all.oldest_free_form_key, group.oldest_free_form_key);
 }
 
 /// Each group has its share of a limit: the one that has used most of it counts.
@@ -29,7 +30,7 @@ void add_fills(const node::Group& group, const node::Status& status, const node:
        {"sequence_bytes", group.machine().sequence_bytes(), options.quota.sequence_bytes},
        {"lock_bytes", group.machine().locks().bytes(), options.quota.lock_bytes},
        {"remembered_keys", status.timed_keys, status.timed_keys_max},
-       {"free_form_keys", status.free_form_keys, options.retention.count}});
+       {"free_form_keys", status.free_form_keys, options.retention.free_form_max}});
   if (fills.empty()) fills.assign(own.begin(), own.end());
   for (std::size_t i = 0; i < own.size(); ++i) fills[i].used = std::max(fills[i].used, own[i].used);
 }

@@ -72,8 +72,10 @@ void end_when_silent(boost::asio::ip::tcp::socket& socket) {
   probe(socket, {.idle_s = 2, .interval_s = 1, .count = 3, .unacknowledged_ms = 5'000});
 }
 
-void end_when_gone(boost::asio::ip::tcp::socket& socket) {
-  probe(socket, {.idle_s = 60, .interval_s = 20, .count = 3, .unacknowledged_ms = 120'000});
+void end_when_gone(boost::asio::ip::tcp::socket& socket, Duration keepalive) {
+  const auto idle_s = static_cast<int>(keepalive.ns / seconds(1).ns);
+  probe(socket,
+        {.idle_s = idle_s, .interval_s = idle_s / 3, .count = 3, .unacknowledged_ms = idle_s * 2'000});
 }
 
 }  // namespace pawl::real

@@ -7,6 +7,7 @@
 #include <functional>
 #include <string>
 
+#include "core/base/time.h"
 #include "real/base/log.h"
 
 namespace pawl::real {
@@ -36,7 +37,8 @@ class Acceptor {
 /// Lets the kernel end the connection within seconds when the other side has gone without a word.
 void end_when_silent(boost::asio::ip::tcp::socket& socket);
 
-/// The same for clients, whose networks may rest for a while: within minutes.
-void end_when_gone(boost::asio::ip::tcp::socket& socket);
+/// The same for clients, whose networks may rest for a while: the first probe leaves after `keepalive`, and
+/// after twice that the connection is over.
+void end_when_gone(boost::asio::ip::tcp::socket& socket, Duration keepalive);
 
 }  // namespace pawl::real

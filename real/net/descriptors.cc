@@ -10,15 +10,20 @@
 namespace pawl::real {
 namespace {
 
-/// The store's files (256 at most), the members' connections (64), gRPC's own, logs and terminals.
+/// The store's files (256 at most), the members' connections (64), gRPC's own, those who watch
+/// (kHttpReserved), logs and terminals.
 constexpr std::size_t kReserved = 448;
+constexpr std::size_t kHttpReserved = 64;
 constexpr std::size_t kEachMin = 16;
 
 ConnectionLimits connection_limits(std::size_t descriptors, ConnectionLimits wanted) {
-  const std::size_t shared = descriptors > kReserved ? descriptors - kReserved : 0;
+  const std::size_t left = descriptors > kReserved ? descriptors - kReserved : 0;
+  const std::size_t http = std::min(wanted.http, kHttpReserved + left / 8);
+  const std::size_t shared = left - (std::max(http, kHttpReserved) - kHttpReserved);
   // Each of gRPC's takes two.
   return {.resp = std::clamp(shared / 4 * 3, kEachMin, wanted.resp),
-          .grpc = std::clamp(shared / 8, kEachMin, wanted.grpc)};
+          .grpc = std::clamp(shared / 8, kEachMin, wanted.grpc),
+          .http = http};
 }
 
 }  // namespace

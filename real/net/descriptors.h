@@ -9,6 +9,7 @@ namespace pawl::real {
 struct ConnectionLimits {
   std::size_t resp = 0;
   std::size_t grpc = 0;
+  std::size_t http = 0;
 };
 
 /// Raises the soft limit of open files to the hard one, and shares out what the node itself does not need, no

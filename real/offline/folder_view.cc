@@ -63,7 +63,7 @@ std::expected<FolderView, Failure> look_into(const std::string& path) {
 }
 
 machine::StateMachine replay(node::Boot boot, ClusterTime& time) {
-  machine::StateMachine machine(machine::Retention{}, std::move(boot.state));
+  machine::StateMachine machine(std::move(boot.state));
   std::vector<machine::Outcome> outcomes;
   time = boot.applied_time;
   for (const raft::Entry& entry : boot.raft.log) {

@@ -7,7 +7,7 @@ pawl_library(pawl_under_test
   client/chronicle.cc client/listings.cc client/locks.cc client/malformed.cc client/scripts.cc
   client/session.cc client/strange_keys.cc client/transactions.cc
   model/answered.cc model/locks.cc model/model.cc model/roots.cc model/sequences.cc
-  oracle/answers.cc oracle/attention.cc oracle/bounds.cc oracle/claims_kept.cc oracle/claims_told.cc oracle/guarded.cc oracle/judgement.cc oracle/live_history.cc oracle/lock_service.cc
+  oracle/answers.cc oracle/attention.cc oracle/bounds.cc oracle/claims_kept.cc oracle/claims_told.cc oracle/guarded.cc oracle/judgement.cc oracle/live_history.cc oracle/lock_order.cc oracle/lock_service.cc
   oracle/log_book.cc oracle/oracles.cc oracle/promises.cc oracle/quotas.cc oracle/rules.cc oracle/service.cc
   oracle/farewell.cc oracle/repose.cc oracle/routing.cc oracle/vigil.cc
   scenario/draw.cc scenario/scenario.cc scenario/validate.cc

@@ -18,7 +18,9 @@ struct Beginning {
   Term term;
   /// The newest entry, applied by all, and compacted.
   LogIndex index;
+  /// Its sequences were made before roots counted, and have incarnations below this one.
   std::uint64_t next_incarnation = 1;
+  std::uint64_t floor = 0;
   std::uint64_t next_order = 1;
   /// Of the sequences that exist; if it is 0, none does.
   std::uint64_t revision = 0;
@@ -26,7 +28,7 @@ struct Beginning {
 
   raft::LogPosition last() const { return {index.value == 0 ? Term{} : term, index}; }
   bool is_nothing() const {
-    return term == Term{} && index == LogIndex{} && next_incarnation == 1 && next_order == 1 &&
+    return term == Term{} && index == LogIndex{} && next_incarnation == 1 && floor == 0 && next_order == 1 &&
            sequences.empty();
   }
 };

@@ -17,6 +17,7 @@ DiskImage::DiskImage(const Beginning& beginning, Form form, std::uint64_t folder
   if (form == Form::Bytes) files_.emplace(hard_, base_);
   if (beginning.is_nothing()) return;
   rows_.head.next_incarnation = beginning.next_incarnation;
+  rows_.head.floor = beginning.floor;
   rows_.head.next_order = beginning.next_order;
   for (const machine::Sequence& sequence : beginning.sequences)
     rows_.sequences.insert_or_assign(sequence.name, sequence);
@@ -158,6 +159,8 @@ void DiskImage::Rows::apply(const machine::RowChange& change) {
     apply(sequence->name, change.row, sequences);
   } else if (const auto* lock = std::get_if<machine::LockRowKey>(&change.key)) {
     apply(*lock, change.row, locks);
+  } else if (const auto* root = std::get_if<machine::RootRowKey>(&change.key)) {
+    apply(*root, change.row, roots);
   } else if (const auto* request = std::get_if<machine::RequestRowKey>(&change.key)) {
     forget_numbers(request->order);
     apply(request->order, change.row, requests);
@@ -175,6 +178,7 @@ std::vector<machine::Row> DiskImage::Rows::in_order() const {
   }
   for (; usual != numbers.end(); ++usual) rows.emplace_back(usual->whole());
   std::map<std::string, machine::Row> by_slots;
+  for (const auto& [key, root] : roots) by_slots.emplace(wire::encode_row_key(key), root);
   for (const auto& [key, lock] : locks) by_slots.emplace(wire::encode_row_key(key), lock);
   for (const auto& [name, sequence] : sequences)
     by_slots.emplace(wire::encode_row_key(machine::SequenceRowKey{name}), sequence);
@@ -216,6 +220,7 @@ node::Boot DiskImage::boot() const {
   boot.state.head = rows_.head;
   for (const auto& [name, sequence] : rows_.sequences) boot.state.sequences.push_back(sequence);
   for (const auto& [key, lock] : rows_.locks) boot.state.locks.push_back(lock);
+  for (const auto& [key, root] : rows_.roots) boot.state.roots.push_back(root);
   // As pawld does, on two threads.
   machine::StoredState later;
   const std::uint64_t middle = rows_.head.next_order - (rows_.numbers.size() + rows_.requests.size()) / 2;

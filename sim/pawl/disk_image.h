@@ -70,6 +70,7 @@ class DiskImage {
     machine::MachineHead head;
     std::map<std::string, machine::Sequence> sequences;
     std::map<machine::LockRowKey, machine::Lock> locks;
+    std::map<machine::RootRowKey, machine::Root> roots;
     /// Remembered requests by their order: the usual ones, which come at the end and go near the beginning,
     /// and the others.
     std::deque<machine::RememberedNumbers> numbers;

@@ -29,6 +29,7 @@ enum class Script : std::uint8_t {
   Transactions,  ///< several changes as one, and sequences that get other parameters
   Locks,         ///< locks taken, held too long, renewed, given back and left behind
   Hoarder,       ///< many locks at once
+  Keeper,        ///< renews and force-releases locks that others took
 };
 inline constexpr int kScriptCount = 15;
 

@@ -128,6 +128,33 @@ std::string raft_message_text(const raft::Message& message) {
       message);
 }
 
+std::string condition_text(const machine::Condition& condition) {
+  if (const auto* it = std::get_if<machine::SequenceStands>(&condition))
+    return fmt::format(" {} at r{} of {};", it->name, it->revision, it->incarnation);
+  constexpr std::array kNumbers{"value", "revision", "incarnation"};
+  constexpr std::array kRelations{"=", "!=", "<", "<=", ">", ">="};
+  const auto& it = std::get<machine::SequenceCompare>(condition);
+  return fmt::format(" {} {} {} {};", it.name, kNumbers[static_cast<std::size_t>(it.what)],
+                     kRelations[static_cast<std::size_t>(it.relation)], it.number);
+}
+
+std::string steps_text(const std::vector<machine::Step>& steps) {
+  constexpr std::array kWords{"create", "reserve", "delete", "alter", "get"};
+  std::string text;
+  for (const machine::Step& step : steps)
+    text += fmt::format(" {} {};", kWords[step.index()],
+                        std::visit([](const auto& it) { return it.name; }, step));
+  return text;
+}
+
+std::string transaction_text(const machine::Transaction& transaction) {
+  std::string text = transaction.conditions.empty() ? "transaction:" : "transaction: if";
+  for (const machine::Condition& condition : transaction.conditions) text += condition_text(condition);
+  if (!transaction.conditions.empty()) text += " then";
+  text += steps_text(transaction.steps);
+  return transaction.else_steps ? text + " else" + steps_text(*transaction.else_steps) : text;
+}
+
 }  // namespace
 
 std::string label_of(GroupId group) {
@@ -222,14 +249,7 @@ std::string to_text(const node::Ask& ask) {
             [](const machine::LockRelease& o) {
               return fmt::format("{} {} under {}", o.is_over ? "nobody renews" : "unlock", o.name, o.token);
             },
-            [](const machine::Transaction& o) {
-              std::string steps = fmt::format("transaction, {} conditions:", o.conditions.size());
-              constexpr std::array kWords{"create", "reserve", "delete", "alter", "get"};
-              for (const machine::Step& step : o.steps)
-                steps += fmt::format(" {} {};", kWords[step.index()],
-                                     std::visit([](const auto& it) { return it.name; }, step));
-              return steps;
-            }},
+            [](const machine::Transaction& o) { return transaction_text(o); }},
         request.operation);
     if (request.guard)
       text += fmt::format(" while {} is held under {}", request.guard->lock, request.guard->token);
@@ -270,7 +290,10 @@ std::string to_text(const machine::Outcome& outcome) {
                  [](const machine::Released& a) { return fmt::format("released {}", a.token); },
                  [](const machine::Listed& a) { return fmt::format("listed {}", a.sequences.size()); },
                  [](const machine::LocksListed& a) { return fmt::format("listed {}", a.claims.size()); },
-                 [](const machine::Transacted& a) { return fmt::format("did {} steps", a.answers.size()); }},
+                 [](const machine::Transacted& a) {
+                   return fmt::format("did {} {}steps", a.answers.size(),
+                                      a.branch == machine::Branch::Else ? "else " : "");
+                 }},
       *outcome);
 }
 

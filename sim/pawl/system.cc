@@ -70,7 +70,9 @@ bool is_elected(const PawlNode& node, const Effects<Pawl>&) {
 
 /// All that the command says. Not as bytes of the wire: folders are looked at often, and hold much.
 void add(const Command& command, Hasher& hasher) {
-  hasher.add(command.now.ns).add(command.wall.ns).add(command.logical).add(command.timed_keys_max);
+  hasher.add(command.now.ns).add(command.wall.ns).add(command.logical);
+  const machine::Retention& kept = command.retention;
+  hasher.add(kept.time.ns).add(kept.timed_max).add(kept.free_form_max).add(kept.answer_bytes_max);
   for (const machine::Request& request : command.requests) {
     hasher.add(std::uint64_t{request.key.has_value()}).add(request.key ? std::string_view(*request.key) : "");
     hasher.add(std::string_view(machine::sequence_name(request.operation)));
@@ -212,9 +214,12 @@ PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
   options.raft.may_be_old = boot.image.is_old();
   options.life = mix(boot.life << 8U | boot.host.value);
   // Nodes are told differently how much to remember: it is their leader that counts.
-  const std::uint64_t keys = options.retention.count;
-  const bool has_less_room = (boot.host.value + boot.life) % 3 == 0;
-  options.timed_keys_max = has_less_room ? std::max<std::uint64_t>(keys / 2, 1) : keys;
+  if (machine::Retention& kept = options.retention; (boot.host.value + boot.life) % 3 == 0) {
+    kept.timed_max = std::max<std::uint64_t>(kept.timed_max / 2, 1);
+    kept.free_form_max -= kept.free_form_max / 4;
+    kept.time = kept.time + nanoseconds(kept.time.ns / 2);
+    kept.answer_bytes_max *= 2;
+  }
   std::optional<ByteForms> bytes;
   if (boot.plan.goes_through_bytes)
     bytes.emplace(options.raft.self, boot.plan.cached_bytes_max, boot.plan.frame_bytes_max);

@@ -183,6 +183,7 @@ void PawlOracles::answered(HostId, const Answer<Pawl>& answer) {
     case ErrorCode::Conflict: PAWL_SOMETIMES("answer.conflict"); break;
     case ErrorCode::LockHeld: PAWL_SOMETIMES("answer.lock-held"); break;
     case ErrorCode::Fenced: PAWL_SOMETIMES("answer.fenced"); break;
+    case ErrorCode::AlreadyDone: PAWL_SOMETIMES("answer.already-done"); break;
   }
 }
 

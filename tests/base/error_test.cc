@@ -13,7 +13,8 @@ TEST(Error, OnlyALostLeaderAndALateAnswerLeaveTheEffectOpen) {
   for (int i = 0; i < kErrorCodeCount; ++i) {
     const auto code = static_cast<ErrorCode>(i);
     const bool is_open = code == ErrorCode::LeadershipLost || code == ErrorCode::TimedOut;
-    EXPECT_EQ(certainty(code), is_open ? Certainty::MayHaveHappened : Certainty::DidNotHappen) << name(code);
+    const Certainty known = code == ErrorCode::AlreadyDone ? Certainty::Happened : Certainty::DidNotHappen;
+    EXPECT_EQ(certainty(code), is_open ? Certainty::MayHaveHappened : known) << name(code);
   }
 }
 

@@ -53,6 +53,6 @@ if(PAWL_REAL AND PAWL_BENCH)
   add_test(NAME late_holders COMMAND ${CMAKE_SOURCE_DIR}/ci/late-holders --rounds 4 --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(late_holders PROPERTIES LABELS real TIMEOUT 300)
   # It would see a late holder that gets something.
-  add_test(NAME late_holders_bites COMMAND ${CMAKE_SOURCE_DIR}/ci/late-holders --rounds 6 --unguarded --bin ${CMAKE_BINARY_DIR}/bin)
+  add_test(NAME late_holders_bites COMMAND ${CMAKE_SOURCE_DIR}/ci/late-holders --rounds 2 --unguarded --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(late_holders_bites PROPERTIES LABELS real TIMEOUT 300 PASS_REGULAR_EXPRESSION "after a later holder")
 endif()

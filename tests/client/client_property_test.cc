@@ -122,7 +122,7 @@ class World {
     RC_ASSERT(!call.is_over);
     call.is_over = true;
     RC_ASSERT(done.attempt_count == call.may_happen.size());
-    if (done.outcome || certainty(done.outcome.error().code) == Certainty::MayHaveHappened) return;
+    if (done.outcome || certainty(done.outcome.error().code) != Certainty::DidNotHappen) return;
     for (const auto& [id, may_happen] : call.may_happen) RC_ASSERT(!may_happen);
   }
 

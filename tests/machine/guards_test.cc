@@ -17,10 +17,10 @@ class GuardStory : public LockStory {
 TEST(Guards, LetTheHolderPass) {
   GuardStory story;
   story.lock("a");
-  EXPECT_EQ(story.next(1), "r1 1..1");
+  EXPECT_EQ(story.next(1), "r0 1..1");
   story.unlock("a", 1);
   EXPECT_EQ(story.next(1), "fenced");
-  EXPECT_EQ(text(story.machine.query(SequenceGet{"s"})), "r1 current 1") << "and nothing changed";
+  EXPECT_EQ(text(story.machine.query(SequenceGet{"s"})), "r0 current 1") << "and nothing changed";
 }
 
 TEST(Guards, StopAHolderThatIsLate) {
@@ -30,7 +30,7 @@ TEST(Guards, StopAHolderThatIsLate) {
   EXPECT_EQ(story.next(1), "fenced") << "though nobody has come since";
   story.lock("a");
   EXPECT_EQ(story.next(1), "fenced");
-  EXPECT_EQ(story.next(2), "r1 1..1");
+  EXPECT_EQ(story.next(2), "r0 1..1");
 }
 
 TEST(Guards, StopWhoStandsInLine) {
@@ -39,25 +39,25 @@ TEST(Guards, StopWhoStandsInLine) {
   story.wait("a");
   EXPECT_EQ(story.next(2), "fenced");
   story.unlock("a", 1);
-  EXPECT_EQ(story.next(2), "r1 1..1");
+  EXPECT_EQ(story.next(2), "r0 1..1");
 }
 
 TEST(Guards, LetEachOfThosePassWhoShareTheLock) {
   GuardStory story;
   story.share("a", 2);
   story.share("a", 2);
-  EXPECT_EQ(story.next(1), "r1 1..1");
-  EXPECT_EQ(story.next(2), "r2 2..2");
+  EXPECT_EQ(story.next(1), "r0 1..1");
+  EXPECT_EQ(story.next(2), "r1 2..2");
 }
 
 TEST(Guards, DoNotUndoWhatIsAskedForAgain) {
   GuardStory story;
   story.lock("a");
-  EXPECT_EQ(story.next(1, "k"), "r1 1..1");
+  EXPECT_EQ(story.next(1, "k"), "r0 1..1");
   story.unlock("a", 1);
-  EXPECT_EQ(story.next(1, "k"), "r1 1..1") << "it was done while the lock was held";
+  EXPECT_EQ(story.next(1, "k"), "r0 1..1") << "it was done while the lock was held";
   story.lock("a");
-  EXPECT_EQ(story.next(3, "k"), "r1 1..1")
+  EXPECT_EQ(story.next(3, "k"), "r0 1..1")
       << "also for who holds it now, and begins anew what another one left";
 }
 
@@ -67,8 +67,8 @@ TEST(Guards, LeaveTheKeyOfWhatCanNeverBeDoneToTheNextHolder) {
   story.unlock("a", 1);
   EXPECT_EQ(story.next(1, "k"), "fenced");
   story.lock("a");
-  EXPECT_EQ(story.next(2, "k"), "r1 1..1");
-  EXPECT_EQ(story.next(1, "k"), "r1 1..1") << "a copy of the first attempt that was long under way";
+  EXPECT_EQ(story.next(3, "k"), "r0 1..1");
+  EXPECT_EQ(story.next(1, "k"), "r0 1..1") << "a copy of the first attempt that was long under way";
 }
 
 TEST(Guards, RememberARefusalThatACopyCouldUndo) {
@@ -79,7 +79,7 @@ TEST(Guards, RememberARefusalThatACopyCouldUndo) {
   EXPECT_EQ(story.next(9, "l"), "fenced") << "nobody has that token yet";
   story.unlock("a", 1);
   EXPECT_EQ(story.next(2, "k"), "fenced") << "it was said that it did not happen";
-  EXPECT_EQ(story.next(2, "m"), "r1 1..1");
+  EXPECT_EQ(story.next(2, "m"), "r0 1..1");
 }
 
 TEST(Guards, HoldForWholeTransactions) {
@@ -88,7 +88,7 @@ TEST(Guards, HoldForWholeTransactions) {
   const Transaction transaction{.conditions = {}, .steps = {SequenceCreate{"s", {}}, SequenceReserve{"s"}}};
   EXPECT_EQ(text(story.ask(transaction, {}, Guard{"a", 7})), "fenced");
   EXPECT_EQ(text(story.machine.query(SequenceGet{"s"})), "not-found");
-  EXPECT_EQ(text(story.ask(transaction, {}, Guard{"a", 1})), "created r0 current 0, r1 1..1");
+  EXPECT_EQ(text(story.ask(transaction, {}, Guard{"a", 1})), "created r0 current 0, r0 1..1");
 }
 
 TEST(Guards, NameALockAndAreForWhatIsNew) {

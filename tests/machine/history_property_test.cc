@@ -14,7 +14,8 @@
 namespace pawl::machine {
 namespace {
 
-constexpr Retention kShort{.time = nanoseconds(60), .count = 6, .key_ahead_max = milliseconds(8)};
+constexpr Retention kShort{
+    .time = nanoseconds(60), .timed_max = 6, .free_form_max = 6, .key_ahead_max = milliseconds(8)};
 
 struct Step {
   int operation = 0;
@@ -59,7 +60,7 @@ Request request_of(const Step& step) {
 
 /// A machine beside its disk.
 struct Replica {
-  StateMachine machine{kShort};
+  StateMachine machine;
   std::map<RowKey, Row> disk;
 
   void write() {
@@ -77,7 +78,7 @@ struct Replica {
   void restart() {
     StoredState stored;
     for (const auto& [key, row] : disk) stored.add(row);
-    machine = StateMachine(kShort, std::move(stored));
+    machine = StateMachine(std::move(stored));
   }
 };
 
@@ -129,7 +130,9 @@ class Judge {
       if (created->is_new) last_[name] = created->sequence;
       RC_ASSERT((last_[name] == created->sequence));
     } else if (const auto* reserved = std::get_if<Reserved>(&*outcome)) {
-      if (!last_.contains(name)) last_[name] = Sequence{.name = name, .incarnation = reserved->incarnation};
+      if (!last_.contains(name))
+        last_[name] = Sequence{
+            .name = name, .revision = reserved->incarnation - 1, .incarnation = reserved->incarnation};
       Sequence& last = last_[name];
       RC_ASSERT(reserved->incarnation == last.incarnation);
       RC_ASSERT(reserved->first == last.current + reserved->increment);
@@ -164,7 +167,7 @@ RC_GTEST_PROP(HistoryProperty, ReplicasAgreeAndEveryKeyHasOneEffect, (bool doubl
 
     index = index.next();
     now = now + nanoseconds(step.pause_ns);
-    const ApplyContext context{index, now, WallTime{milliseconds(2).ns}};
+    const ApplyContext context{index, now, WallTime{milliseconds(2).ns}, kShort};
     if (i >= steps.size() / 2 && !copied) copied = alive.machine;
     std::vector<Outcome> outcomes;
     std::vector<Outcome> others;
@@ -180,8 +183,8 @@ RC_GTEST_PROP(HistoryProperty, ReplicasAgreeAndEveryKeyHasOneEffect, (bool doubl
     }
     RC_ASSERT(outcomes.size() == entry.size());
     for (std::size_t at = 0; at < entry.size(); ++at) judge.saw(entry[at], outcomes[at], now);
-    RC_ASSERT(alive.machine.answered().timed_count() <= kShort.count);
-    RC_ASSERT(alive.machine.answered().free_form_count() <= 2 * kShort.count);
+    RC_ASSERT(alive.machine.answered().timed_count() <= 2 * kShort.timed_max);
+    RC_ASSERT(alive.machine.answered().free_form_count() <= 2 * kShort.free_form_max);
 
     // Rows of several entries may leave together; a restart comes only after they have.
     if (step.restarts) {
@@ -198,13 +201,14 @@ RC_GTEST_PROP(HistoryProperty, HowRequestsAreCutIntoEntriesChangesNoAnswer, ()) 
   auto steps = *rc::gen::container<std::vector<Step>>(any_step());
   std::vector<Request> all;
   for (const Step& step : steps) all.push_back(request_of(step));
-  const ApplyContext context{LogIndex{1}, ClusterTime{1}, WallTime{milliseconds(2).ns}};
+  const ApplyContext context{LogIndex{1}, ClusterTime{1}, WallTime{milliseconds(2).ns}, kShort};
 
-  StateMachine at_once(kShort);
+  StateMachine at_once;
   std::vector<Outcome> outcomes;
   at_once.apply(context, all, outcomes);
-  StateMachine one_by_one(kShort);
+  StateMachine one_by_one;
   std::vector<Outcome> others;
+  one_by_one.apply(context, {}, others);
   for (const Request& request : all) one_by_one.apply(context, {&request, 1}, others);
   RC_ASSERT((others == outcomes));
   RC_ASSERT(at_once.digest() == one_by_one.digest());
@@ -215,6 +219,7 @@ RC_GTEST_PROP(HistoryProperty, ARefusalChangesNothing, ()) {
   const auto steps = *rc::gen::container<std::vector<Step>>(any_step());
   Story story(kShort);
   story.wall = WallTime{milliseconds(2).ns};
+  story.create("shows the calendar");
   for (const Step& step : steps) {
     const Digest before = story.machine.digest();
     Request request = request_of(step);

@@ -8,7 +8,8 @@
 namespace pawl::machine {
 namespace {
 
-constexpr Retention kThree{.time = seconds(100), .count = 3, .key_ahead_max = seconds(10)};
+constexpr Retention kThree{
+    .time = seconds(100), .timed_max = 3, .free_form_max = 3, .key_ahead_max = seconds(10)};
 
 std::int64_t wall_ms(const Story& story) { return story.wall.ns / 1'000'000; }
 
@@ -25,12 +26,12 @@ TEST(Idempotency, ARepetitionGetsTheIdenticalAnswer) {
 }
 
 TEST(Idempotency, ARepetitionInTheSameEntryToo) {
-  StateMachine machine{Retention{}};
+  StateMachine machine;
   const std::vector<Request> requests(3, Request{"k", SequenceReserve{"s", 2, OnMissing::Create}});
   std::vector<Outcome> outcomes;
   machine.apply({}, requests, outcomes);
   ASSERT_EQ(outcomes.size(), 3U);
-  EXPECT_EQ(text(outcomes[0]), "r1 1..2");
+  EXPECT_EQ(text(outcomes[0]), "r0 1..2");
   EXPECT_EQ(outcomes[1], outcomes[0]);
   EXPECT_EQ(outcomes[2], outcomes[0]);
 }
@@ -202,17 +203,19 @@ TEST(Idempotency, AKeyFromTheFutureIsRefusedSoThatItExpiresNobody) {
 }
 
 TEST(Idempotency, ClocksAtTheirLimitsDoNotWrap) {
-  Story story({.time = seconds(100), .count = 3, .key_ahead_max = Duration{INT64_MAX}});
+  Story story(
+      {.time = seconds(100), .timed_max = 3, .free_form_max = 3, .key_ahead_max = Duration{INT64_MAX}});
   story.create("s");
   EXPECT_EQ(story.next("s", "ffffffff-ffff-7000-8000-000000000000"), "r1 1..1");
   story.wall = WallTime{INT64_MAX};
   EXPECT_EQ(story.next("s", "ffffffff-ffff-7000-8000-000000000001"), "r2 2..2");
   story.wall = WallTime{INT64_MIN};
+  story.edition = Edition::Second;  // whose calendar may go back
   EXPECT_EQ(story.next("s", "00000000-0000-7000-8000-000000000000"), "key-from-future");
 }
 
 TEST(Idempotency, WhatIsDueIsForgottenABitAtATime) {
-  Story story({.time = seconds(100), .count = 1'000});
+  Story story({.time = seconds(100), .timed_max = 1'000, .free_form_max = 1'000});
   story.create("s");
   for (int i = 0; i < 100; ++i) story.next("s", "k" + std::to_string(i));
   story.pass(seconds(200));
@@ -224,7 +227,7 @@ TEST(Idempotency, WhatIsDueIsForgottenABitAtATime) {
 }
 
 TEST(Idempotency, WhoFillsTheRoomHurtsOnlyItself) {
-  Story story(Retention{.time = seconds(60), .count = 12});
+  Story story(Retention{.time = seconds(60), .timed_max = 12, .free_form_max = 12});
   for (const char* name : {"greedy", "a", "b"}) story.create(name);
   for (int i = 0; i < 12; ++i) EXPECT_TRUE(story.next("greedy", "g" + std::to_string(i)).starts_with("r"));
   EXPECT_EQ(story.next("greedy", "more"), "keys-full");
@@ -239,17 +242,17 @@ TEST(Idempotency, WhoFillsTheRoomHurtsOnlyItself) {
 }
 
 TEST(Idempotency, NamesOfOneRootShareItsRoom) {
-  Story story(Retention{.time = seconds(60), .count = 12});
+  Story story(Retention{.time = seconds(60), .timed_max = 12, .free_form_max = 12});
   for (int i = 0; i < 14; ++i) story.create("invoices/" + std::to_string(i));
   story.create("payments");
   for (int i = 0; i < 12; ++i)
-    EXPECT_TRUE(story.next("invoices/" + std::to_string(i), "key").starts_with("r")) << i;
+    EXPECT_TRUE(story.next("invoices/" + std::to_string(i), "key" + std::to_string(i)).starts_with("r")) << i;
   EXPECT_EQ(story.next("invoices/13", "key"), "keys-full") << "another name is no other customer";
   for (int i = 0; i < 6; ++i) EXPECT_TRUE(story.next("payments", "p" + std::to_string(i)).starts_with("r"));
 }
 
 TEST(Idempotency, WhoFloodsTheClusterForgetsItsOwnKeys) {
-  Story story(Retention{.time = seconds(3600), .count = 100});
+  Story story(Retention{.time = seconds(3600), .timed_max = 100, .free_form_max = 100});
   for (const char* name : {"flood/a", "flood/b", "payments"}) story.create(name);
   const std::int64_t ms = story.wall.ns / 1'000'000;
   for (int i = 0; i < 5; ++i) story.next("payments", key_of_time(ms, i));
@@ -263,7 +266,7 @@ TEST(Idempotency, WhoFloodsTheClusterForgetsItsOwnKeys) {
 }
 
 TEST(Idempotency, AnswersTakeRoomByTheirSize) {
-  Story story(Retention{.time = seconds(3600), .count = 100});
+  Story story(Retention{.time = seconds(3600), .timed_max = 100, .free_form_max = 100});
   const std::int64_t ms = story.wall.ns / 1'000'000;
   Transaction many{.conditions = {}, .steps = {}};
   for (int i = 0; i < 9; ++i) many.steps.emplace_back(SequenceReserve{"orders", 1, OnMissing::Create});
@@ -274,17 +277,17 @@ TEST(Idempotency, AnswersTakeRoomByTheirSize) {
 }
 
 TEST(Idempotency, EntriesOfEarlierVersionsAreAppliedAsTheyWere) {
-  Story story(Retention{.time = seconds(3600), .count = 10});
-  story.timed_keys_max = 0;
+  Story story(Retention{.time = seconds(3600), .timed_max = 10, .free_form_max = 10});
+  story.edition = Edition::First;
   story.create("payments");
   story.create("flood");
   const std::int64_t ms = story.wall.ns / 1'000'000;
   story.next("payments", key_of_time(ms));
   for (int i = 1; i <= 10; ++i) story.next("flood", key_of_time(ms + i));
   EXPECT_EQ(story.next("payments", key_of_time(ms)), "key-expired");
-  EXPECT_EQ(story.next("flood", key_of_time(ms + 9)), "r9 9..9");
-  story.timed_keys_max = 10;
-  EXPECT_EQ(story.next("flood", key_of_time(ms + 9)), "r9 9..9") << "what they remembered is still known";
+  EXPECT_EQ(story.next("flood", key_of_time(ms + 9)), "r7 9..9");
+  story.edition = Edition::Current;
+  EXPECT_EQ(story.next("flood", key_of_time(ms + 9)), "r7 9..9") << "what they remembered is still known";
 }
 
 }  // namespace

@@ -66,10 +66,8 @@ TEST(Limits, Keys) {
 TEST(Limits, Counts) {
   expect_valid(reserve(1));
   expect_valid(reserve(kReserveCountMax));
-  expect_refused(reserve(kReserveCountMax + 1), "ask for 1 to 1000000000");
   expect_refused(reserve(0), "the count is 0");
   expect_refused(reserve(-1), "the count is -1");
-  expect_refused(reserve(kHighest), "ask for 1 to");
   expect_refused(reserve(kLowest), "ask for 1 to");
 }
 
@@ -108,7 +106,23 @@ TEST(Limits, APageHoldsExactlyItsLimit) {
 TEST(Limits, TheLargestReserveIsServed) {
   Story story;
   story.create("s");
-  EXPECT_EQ(story.reserve("s", kReserveCountMax), "r1 1..1000000000");
+  EXPECT_EQ(story.reserve("s", kReserveCountMax, "k"), "r1 1..9223372036854775807");
+  EXPECT_EQ(story.reserve("s", kReserveCountMax, "k"), "r1 1..9223372036854775807");
+  EXPECT_EQ(story.next("s"), "exhausted");
+  story.create("wide", {.initial = kLowest, .increment = 2, .cycle = true});
+  EXPECT_EQ(story.reserve("wide", kReserveCountMax), "r1 -9223372036854775806..9223372036854775806");
+  EXPECT_EQ(story.reserve("wide", kReserveCountMax), "r2 -9223372036854775806..9223372036854775806");
+}
+
+TEST(Limits, AReserveOfMoreThanThereIsChangesNothing) {
+  Story story;
+  story.create("s");
+  story.next("s");
+  const Digest before = story.machine.digest();
+  EXPECT_EQ(story.reserve("s", kReserveCountMax), "exhausted");
+  EXPECT_EQ(text(story.ask(SequenceReserve{"t", kReserveCountMax, OnMissing::CreateFollowingClock})),
+            "exhausted");
+  EXPECT_EQ(story.machine.digest(), before);
 }
 
 TEST(Limits, ARequestThatIsNotValidNeverEntersTheLog) {
@@ -131,22 +145,23 @@ StoredState stored(const MachineHead& head, std::uint64_t revision) {
 }
 
 TEST(Limits, TheLastIncarnationIsUsedAndThenNoneIsMade) {
-  Story story(stored({.next_incarnation = kNumberMax - 1}, 0));
+  Story story(stored({.next_incarnation = 2, .floor = kNumberMax - 2}, 0));
   EXPECT_EQ(story.create("last"), "created r0 current 0");
+  EXPECT_EQ(story.remove("last"), "deleted");
   const Digest before = story.machine.digest();
   EXPECT_EQ(story.create("beyond"), "exhausted");
   EXPECT_EQ(text(story.ask(SequenceReserve{"beyond", 1, OnMissing::Create})), "exhausted");
   EXPECT_EQ(story.machine.digest(), before) << "nothing wraps, nothing changes";
-  EXPECT_EQ(story.next("last"), "r1 1..1") << "what is there is served";
+  EXPECT_EQ(story.next("old"), "r1 1..1") << "what is there is served";
 }
 
 TEST(Limits, TheLastRevisionIsUsedAndThenNothingIsHandedOut) {
   Story story(stored({.next_incarnation = 2}, kNumberMax - 1));
-  EXPECT_EQ(story.next("old"), "r9223372036854775807 1..1");
+  EXPECT_EQ(story.next("old"), "r9223372036854775806 1..1");
   EXPECT_EQ(story.next("old"), "exhausted");
-  EXPECT_EQ(story.get("old"), "r9223372036854775807 current 1");
+  EXPECT_EQ(story.get("old"), "r9223372036854775806 current 1");
   EXPECT_EQ(story.remove("old"), "deleted");
-  EXPECT_EQ(story.create("old"), "created r0 current 0") << "it may begin anew";
+  EXPECT_EQ(story.create("old"), "exhausted") << "its numbers must not come again";
 }
 
 TEST(Limits, TheLastOrderIsUsedAndThenNoKeyIsTaken) {

@@ -31,8 +31,9 @@ TEST(RequestKey, ReadsBothEnds) {
 }
 
 TEST(RequestKey, KeepsEveryDigitInItsPlace) {
-  EXPECT_EQ(std::get<TimedKey>(request_key("s", "01234567-89ab-7def-bcba-98765432abcd")),
-            (TimedKey{0x0123456789ab7def, 0xbcba98765432abcd, std::get<1>(request_key("s", "x")).scope}));
+  EXPECT_EQ(
+      std::get<TimedKey>(request_key("s", "01234567-89ab-7def-bcba-98765432abcd")),
+      (TimedKey{0x0123456789ab7def, 0xbcba98765432abcd, Hasher{}.add(std::string_view("s")).finish().low}));
 }
 
 TEST(RequestKey, IsAnotherOneInCapitals) {
@@ -57,9 +58,7 @@ TEST(RequestKey, OnlyWhatATextCanGiveIsPossible) {
   EXPECT_TRUE(is_possible(timed));
   EXPECT_FALSE(is_possible(TimedKey{timed.high ^ 0x1000, timed.low, 0})) << "another version";
   EXPECT_FALSE(is_possible(TimedKey{timed.high, timed.low ^ 1ULL << 62U, 0})) << "another variant";
-  EXPECT_TRUE(is_possible(FreeFormKey{"order 1", 0}));
-  EXPECT_FALSE(is_possible(FreeFormKey{"017f22e2-79b0-7cc3-98c4-dc0c0c07398f", 0}));
-  EXPECT_FALSE(is_possible(FreeFormKey{std::string(1025, 'k'), 0}));
+  EXPECT_TRUE(is_possible(request_key("s", "order 1")));
 }
 
 /// Whether the byte may stand there in a UUIDv7.

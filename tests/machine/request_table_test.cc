@@ -23,7 +23,7 @@ std::vector<RememberedRequest> any_requests() {
                     .fingerprint = with_root(order * 3, order % 4),
                     .at = {static_cast<std::int64_t>(order)},
                     .answer = Reserved{.first = 5, .last = 5}};
-    if (*rc::gen::inRange(0, 10) == 0) requests[at].key = FreeFormKey{"key " + std::to_string(order), 1};
+    if (*rc::gen::inRange(0, 10) == 0) requests[at].key = free_form_key("key " + std::to_string(order), 1);
     if (*rc::gen::inRange(0, 10) == 0) requests[at].answer = Deleted{order};
   }
   return requests;

@@ -15,6 +15,7 @@ std::string text(const RowKey& key) {
           [](const LockRowKey& lock) { return "lock " + lock.name + " " + std::to_string(lock.token); },
           [](const RequestRowKey& request) { return "#" + std::to_string(request.order); },
           [](const HeadRowKey&) { return std::string("head"); },
+          [](const RootRowKey& root) { return "root " + root.name; },
       },
       key);
 }
@@ -54,7 +55,7 @@ TEST(Rows, EachChangeLeavesOnce) {
   story.next("missing");
   EXPECT_EQ(changes(story.machine), "") << "what changes nothing writes nothing";
   story.remove("b");
-  EXPECT_EQ(changes(story.machine), "b-");
+  EXPECT_EQ(changes(story.machine), "b- head") << "the floor has risen";
 }
 
 TEST(Rows, TheNewestFormLeaves) {
@@ -76,7 +77,7 @@ TEST(Rows, DeletedAndMadeAgainIsOneRow) {
   std::vector<Outcome> outcomes;
   story.machine.apply({}, requests, outcomes);
   EXPECT_EQ(changes(story.machine), "s head");
-  EXPECT_EQ(StateMachine(Retention{}, stored(story.machine.rows())).digest(), story.machine.digest());
+  EXPECT_EQ(StateMachine(stored(story.machine.rows())).digest(), story.machine.digest());
 }
 
 TEST(Rows, MadeAndDeletedInOneEntryLeavesNoTrace) {
@@ -91,7 +92,7 @@ TEST(Rows, MadeAndDeletedInOneEntryLeavesNoTrace) {
 }
 
 TEST(Rows, ForgottenRequestsGoAway) {
-  Story story({.time = seconds(100), .count = 2});
+  Story story({.time = seconds(100), .timed_max = 2, .free_form_max = 2});
   story.create("s");
   const std::int64_t ms = story.wall.ns / 1'000'000;
   for (int i = 1; i <= 2; ++i) story.next("s", key_of_time(ms + i));
@@ -104,7 +105,7 @@ TEST(Rows, ForgottenRequestsGoAway) {
 }
 
 TEST(Rows, AMachineRebuiltFromRowsInAnyOrderGoesOnAsBefore) {
-  Story story({.time = seconds(100), .count = 2});
+  Story story({.time = seconds(100), .timed_max = 2, .free_form_max = 2});
   story.create("s", {.increment = -3, .min = -100});
   story.create("t", {.max = 2, .cycle = true});
   const std::int64_t ms = story.wall.ns / 1'000'000;
@@ -112,8 +113,8 @@ TEST(Rows, AMachineRebuiltFromRowsInAnyOrderGoesOnAsBefore) {
   std::vector<Row> rows = story.machine.rows();
   std::ranges::reverse(rows);
 
-  Story rebuilt({.time = seconds(100), .count = 2});
-  rebuilt.machine = StateMachine({.time = seconds(100), .count = 2}, stored(std::move(rows)));
+  Story rebuilt({.time = seconds(100), .timed_max = 2, .free_form_max = 2});
+  rebuilt.machine = StateMachine(stored(std::move(rows)));
   EXPECT_EQ(rebuilt.machine.digest(), story.machine.digest());
   EXPECT_EQ(changes(rebuilt.machine), "") << "what came from the disk need not go there again";
   EXPECT_EQ(rebuilt.next("s", key_of_time(ms + 3)), "r3 -9..-9");
@@ -157,9 +158,7 @@ TEST(Rows, DoubtfulRowsStopTheNode) {
   const auto record = [](std::uint64_t order) {
     return RememberedRequest{.order = order, .key = request_key("s", "k"), .answer = Deleted{1}};
   };
-  const auto rebuild = [](std::vector<Row> rows) {
-    StateMachine machine(Retention{}, stored(std::move(rows)));
-  };
+  const auto rebuild = [](std::vector<Row> rows) { StateMachine machine(stored(std::move(rows))); };
   EXPECT_DEATH(rebuild({MachineHead{.next_order = 4, .remembered = 3}, record(1), record(3)}), "")
       << "a record is missing";
   EXPECT_DEATH(rebuild({record(1)}), "") << "a record that the head does not know";

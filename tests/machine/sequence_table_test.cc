@@ -16,14 +16,14 @@ Sequence named(const std::string& name) {
 TEST(SequenceTable, ACopyGoesOnByItself) {
   SequenceTable table;
   for (int i = 0; i < 1000; ++i) table.restore(named("s" + std::to_string(i)));
-  for (int i = 0; i < 10; ++i) table.advance(table.find("s" + std::to_string(i * 7)), i);
+  for (int i = 0; i < 10; ++i) table.advance(table.find("s" + std::to_string(i * 7)), i, 1);
   table.erase(table.find("s999"));
   table.settle();
   SequenceTable copy(table);
   table.erase(table.find("s7"));
   table.settle();
   EXPECT_NE(copy.find("s7"), SequenceTable::Place::None);
-  copy.advance(copy.find("s8"), 5);
+  copy.advance(copy.find("s8"), 5, 1);
   copy.settle();
   RowChanges changes;
   copy.take_changes(changes);
@@ -40,7 +40,7 @@ TEST(SequenceTable, ACopyGoesOnByItself) {
 TEST(SequenceTable, ANameThatWasDeletedAndMadeAgainLeavesOnce) {
   SequenceTable table;
   table.restore(named("a"));
-  table.advance(table.find("a"), 3);
+  table.advance(table.find("a"), 3, 1);
   table.settle();
   table.erase(table.find("a"));
   table.create(named("a"));

@@ -56,9 +56,9 @@ TEST(Sequences, AMissingSequenceIsRefusedOrBegunAsAsked) {
   EXPECT_EQ(story.ask(SequenceDelete{"s"}).error().detail,
             "there is no sequence of that name: nothing to delete");
   EXPECT_EQ(story.machine.sequence_count(), 0U);
-  EXPECT_EQ(text(story.ask(SequenceReserve{"s", 3, OnMissing::Create})), "r1 1..3");
-  EXPECT_EQ(text(story.ask(SequenceReserve{"s", 1, OnMissing::Create})), "r2 4..4");
-  EXPECT_EQ(story.create("s"), "exists r2 current 4");
+  EXPECT_EQ(text(story.ask(SequenceReserve{"s", 3, OnMissing::Create})), "r0 1..3");
+  EXPECT_EQ(text(story.ask(SequenceReserve{"s", 1, OnMissing::Create})), "r1 4..4");
+  EXPECT_EQ(story.create("s"), "exists r1 current 4");
 }
 
 TEST(Sequences, ExhaustionTellsWhatIsLeftAndTakesNothing) {
@@ -93,7 +93,7 @@ TEST(Sequences, EveryCreationOfANameIsAnotherIncarnation) {
     return std::get<Created>(*outcome).sequence.incarnation;
   };
   const auto first = incarnation(story.ask(SequenceCreate{"a", {}}));
-  const auto other = incarnation(story.ask(SequenceCreate{"b", {}}));
+  const auto other = incarnation(story.ask(SequenceCreate{"a/b", {}}));
   const Outcome deleted = story.ask(SequenceDelete{"a"});
   EXPECT_EQ(std::get<Deleted>(*deleted).incarnation, first);
   const auto second = incarnation(story.ask(SequenceCreate{"a", {}}));

@@ -17,7 +17,7 @@ TEST(SharedLocks, AreHeldByAsManyAsTheySay) {
   EXPECT_EQ(story.share("a", 2), "locked 2");
   EXPECT_EQ(story.share("a", 2), "lock-held");
   EXPECT_EQ(story.unlock("a", 1), "released");
-  EXPECT_EQ(story.share("a", 2), "locked 3");
+  EXPECT_EQ(story.share("a", 2), "locked 4");
   EXPECT_EQ(story.renew("a", 2), "locked 2");
 }
 
@@ -27,7 +27,7 @@ TEST(SharedLocks, LetNobodyInWhomOneOfThemDoesNotAllow) {
   EXPECT_EQ(story.share("a", 2), "locked 2");
   EXPECT_EQ(story.share("a", 3), "lock-held") << "the second one lives with one other";
   EXPECT_EQ(story.unlock("a", 2), "released");
-  EXPECT_EQ(story.share("a", 3), "locked 3");
+  EXPECT_EQ(story.share("a", 3), "locked 4");
 }
 
 TEST(SharedLocks, KeepTheirOrderSoThatNobodyWaitsForEver) {
@@ -64,7 +64,7 @@ TEST(SharedLocks, PassOnWhenWhoeverStandsBetweenLeavesTheLine) {
   story.wait("a", seconds(10));
   story.share("a", kAll, seconds(10));
   EXPECT_EQ(story.unlock("a", 2), "released");
-  EXPECT_EQ(story.turns(), Tokens{3});
+  EXPECT_EQ(story.turns(), (Tokens{2, 3})) << "one hears that its place is gone";
 }
 
 TEST(SharedLocks, EndEachWithItsOwnLease) {
@@ -93,11 +93,11 @@ TEST(Locks, AreListedWithThoseWhoWait) {
       text += claim.lock.name + ":" + std::to_string(claim.lock.token) + (claim.holds ? " " : "? ");
     return text + (page.more ? "..." : ".");
   };
-  EXPECT_EQ(list({}), "a/1:1 a/1:2 a/1:3? a/2:4 b:5 .");
+  EXPECT_EQ(list({}), "a/1:1 a/1:2 a/1:3? a/2:4 b:1 .");
   EXPECT_EQ(list({.prefix = "a/"}), "a/1:1 a/1:2 a/1:3? a/2:4 .");
   EXPECT_EQ(list({.prefix = "a/", .limit = 2}), "a/1:1 a/1:2 ...");
   EXPECT_EQ(list({.prefix = "a/", .after = "a/1", .after_token = 2, .limit = 2}), "a/1:3? a/2:4 .");
-  EXPECT_EQ(list({.prefix = "b", .after = "a/1", .after_token = 2}), "b:5 .");
+  EXPECT_EQ(list({.prefix = "b", .after = "a/1", .after_token = 2}), "b:1 .");
   EXPECT_EQ(list({.after = "c"}), ".");
 }
 

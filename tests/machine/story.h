@@ -11,8 +11,13 @@
 
 namespace pawl::machine {
 
+/// How often its root has changed since the sequence began, as `pawl` shows it.
+inline std::string age_text(const auto& it) {
+  return "r" + std::to_string(it.revision - (it.revision < it.incarnation ? 0 : it.incarnation));
+}
+
 inline std::string text(const Sequence& sequence) {
-  return "r" + std::to_string(sequence.revision) + " current " + std::to_string(sequence.current);
+  return age_text(sequence) + " current " + std::to_string(sequence.current);
 }
 
 /// "r2 5..6", "created r0 current 0", "exhausted", ...
@@ -24,7 +29,7 @@ inline std::string text(const Outcome& outcome) {
             return (created.is_new ? "created " : "exists ") + text(created.sequence);
           },
           [](const Reserved& reserved) {
-            return "r" + std::to_string(reserved.revision) + " " + std::to_string(reserved.first) + ".." +
+            return age_text(reserved) + " " + std::to_string(reserved.first) + ".." +
                    std::to_string(reserved.last);
           },
           [](const Deleted&) { return std::string("deleted"); },
@@ -36,7 +41,7 @@ inline std::string text(const Outcome& outcome) {
                                              [](const auto& it) { return text(Outcome(it)); }},
                                   each);
             }
-            return steps;
+            return done.branch == Branch::Else ? "else " + steps : steps;
           },
           [](const Found& found) { return text(found.sequence); },
           [](const Locked& locked) { return "locked " + std::to_string(locked.lock.token); },
@@ -60,19 +65,21 @@ inline std::string key_of_time(std::int64_t ms, int number = 0) {
   return key;
 }
 
+inline SequenceReserve draw(std::string name) { return {std::move(name), 1, OnMissing::Create}; }
+
 using Key = std::optional<std::string>;
 
 /// One state machine to which requests come one by one, a cluster's clock and a calendar beside it.
 class Story {
  public:
-  explicit Story(const Retention& retention = {}) : machine(retention), timed_keys_max(retention.count) {}
-  explicit Story(StoredState stored) : machine(Retention{}, std::move(stored)) {}
+  explicit Story(const Retention& kept = {}) : retention(kept) {}
+  explicit Story(StoredState stored) : machine(std::move(stored)) {}
 
   Outcome ask(Operation operation, Key key = {}, std::optional<Guard> guard = {}) {
     std::vector<Outcome> outcomes;
     index = index.next();
     const Request request{std::move(key), std::move(operation), std::move(guard)};
-    machine.apply({index, now, wall, timed_keys_max}, {&request, 1}, outcomes);
+    machine.apply({index, now, wall, retention, edition}, {&request, 1}, outcomes);
     return outcomes.at(0);
   }
 
@@ -98,8 +105,9 @@ class Story {
   LogIndex index;
   ClusterTime now{seconds(1).ns};
   WallTime wall{seconds(1'000'000).ns};
-  /// As entries say it; 0: those of versions that did not.
-  std::uint64_t timed_keys_max = Retention{}.count;
+  /// As entries say them.
+  Retention retention;
+  Edition edition = Edition::Current;
 };
 
 }  // namespace pawl::machine

@@ -12,17 +12,18 @@ SequenceReserve time(std::int64_t count = 1) { return {"t", count, OnMissing::Cr
 TEST(Times, AreThoseOfTheCalendarAndNeverGoBack) {
   Story story;
   story.wall = WallTime{} + microseconds(5'000);
-  EXPECT_EQ(text(story.ask(time())), "r1 5000..5000");
-  EXPECT_EQ(text(story.ask(time())), "r2 5001..5001") << "in the same microsecond";
+  EXPECT_EQ(text(story.ask(time())), "r0 5000..5000");
+  EXPECT_EQ(text(story.ask(time())), "r1 5001..5001") << "in the same microsecond";
   story.wall = WallTime{} + microseconds(4'000);
-  EXPECT_EQ(text(story.ask(time())), "r3 5002..5002") << "a calendar that goes back";
+  EXPECT_EQ(text(story.ask(time())), "r2 5002..5002") << "a calendar that goes back";
   story.wall = WallTime{} + microseconds(9'000) + nanoseconds(999);
-  EXPECT_EQ(text(story.ask(time(3))), "r4 9000..9002");
-  EXPECT_EQ(text(story.ask(SequenceReserve{"t", 1})), "r5 9003..9003") << "however it is asked";
+  EXPECT_EQ(text(story.ask(time(3))), "r3 9000..9002");
+  EXPECT_EQ(text(story.ask(SequenceReserve{"t", 1})), "r4 9003..9003") << "however it is asked";
 }
 
 TEST(Times, AreNothingThatCounts) {
   Story story;
+  story.wall = WallTime{};
   story.ask(SequenceReserve{"n", 1, OnMissing::Create});
   EXPECT_EQ(text(story.ask(SequenceReserve{"n", 1, OnMissing::CreateFollowingClock})), "already-exists");
   EXPECT_EQ(text(story.ask(SequenceCreate{"t", {.follows_clock = true}})), "created r0 current 0");

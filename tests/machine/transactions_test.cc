@@ -13,9 +13,9 @@ TEST(Transactions, StepsSeeThoseBeforeThem) {
   Story story;
   EXPECT_EQ(
       text(story.ask(Transaction{{}, {take("a"), take("a"), SequenceGet{"a"}, SequenceReserve{"a", 3}}})),
-      "r1 1..1, r2 2..2, r2 current 2, r3 3..5");
+      "r0 1..1, r0 2..2, r0 current 2, r0 3..5");
   EXPECT_EQ(text(story.ask(Transaction{{}, {SequenceDelete{"a"}, SequenceGet{"a"}, take("a")}})),
-            "deleted, missing, r1 1..1");
+            "deleted, missing, r0 1..1");
 }
 
 TEST(Transactions, ARefusedStepTakesBackAllOthers) {
@@ -42,29 +42,30 @@ TEST(Transactions, ARefusedStepTakesBackAllOthers) {
 
 TEST(Transactions, ADeleteOfNothingRefusesNothing) {
   Story story;
-  EXPECT_EQ(text(story.ask(Transaction{{}, {SequenceDelete{"a"}, take("a")}})), "missing, r1 1..1");
+  EXPECT_EQ(text(story.ask(Transaction{{}, {SequenceDelete{"a"}, take("a")}})), "missing, r0 1..1");
   EXPECT_EQ(text(story.ask(Transaction{{}, {SequenceReserve{"b", 1}}})), "not-found");
 }
 
 TEST(Transactions, ConditionsMustHold) {
   Story story;
   const SequenceStands none{"a", 0, 0};
-  EXPECT_EQ(text(story.ask(Transaction{{none}, {take("a")}})), "r1 1..1");
+  EXPECT_EQ(text(story.ask(Transaction{{none}, {take("a")}})), "r0 1..1");
   EXPECT_EQ(text(story.ask(Transaction{{none}, {take("a")}})), "conflict");
-  EXPECT_EQ(text(story.ask(Transaction{{{"a", 1, 1}}, {take("a")}})), "r2 2..2");
-  EXPECT_EQ(text(story.ask(Transaction{{{"a", 1, 1}}, {take("a")}})), "conflict");
-  EXPECT_EQ(text(story.ask(Transaction{{{"a", 2, 2}}, {take("a")}})), "conflict");
-  EXPECT_EQ(story.get("a"), "r2 current 2");
+  EXPECT_EQ(text(story.ask(Transaction{{SequenceStands{"a", 1, 1}}, {take("a")}})), "r1 2..2");
+  EXPECT_EQ(text(story.ask(Transaction{{SequenceStands{"a", 1, 1}}, {take("a")}})), "conflict");
+  EXPECT_EQ(text(story.ask(Transaction{{SequenceStands{"a", 2, 2}}, {take("a")}})), "conflict");
+  EXPECT_EQ(story.get("a"), "r1 current 2");
 }
 
-TEST(Transactions, AKeyIsTheirOwn) {
+TEST(Transactions, AKeyIsThatOfTheirFirstRoot) {
   Story story;
   const Transaction both{{}, {take("a"), take("b")}};
-  EXPECT_EQ(text(story.ask(both, "k")), "r1 1..1, r1 1..1");
-  EXPECT_EQ(text(story.ask(both, "k")), "r1 1..1, r1 1..1");
-  EXPECT_EQ(story.get("a"), "r1 current 1");
-  EXPECT_EQ(text(story.ask(Transaction{{}, {take("b"), take("a")}}, "k")), "key-reused");
-  EXPECT_EQ(story.next("a", "k"), "r2 2..2");
+  EXPECT_EQ(text(story.ask(both, "k")), "r0 1..1, r0 1..1");
+  EXPECT_EQ(text(story.ask(both, "k")), "r0 1..1, r0 1..1");
+  EXPECT_EQ(story.get("a"), "r0 current 1");
+  EXPECT_EQ(text(story.ask(Transaction{{}, {take("a"), take("c")}}, "k")), "key-reused");
+  EXPECT_EQ(story.next("a", "k"), "key-reused");
+  EXPECT_EQ(story.next("b", "k"), "r1 2..2");
 }
 
 TEST(Transactions, HaveLimits) {
@@ -78,8 +79,7 @@ TEST(Transactions, HaveLimits) {
   const std::size_t most = (kTransactionBytesMax - 32) / kEach;
   EXPECT_TRUE(validate(Request{{}, of(most, 32)}).has_value());
   EXPECT_FALSE(validate(Request{{}, of(most + 1, 32)}).has_value());
-  EXPECT_TRUE(validate(Request{"k", of(kKeyedStepsMax, 1)}).has_value());
-  EXPECT_FALSE(validate(Request{"k", of(kKeyedStepsMax + 1, 1)}).has_value());
+  EXPECT_TRUE(validate(Request{"k", of(most, 32)}).has_value());
   const auto wrong = validate(Request{{}, Transaction{{}, {take("a"), SequenceReserve{"a", 0}}}});
   ASSERT_FALSE(wrong.has_value());
   EXPECT_TRUE(wrong.error().detail.starts_with("step 2: ")) << wrong.error().detail;

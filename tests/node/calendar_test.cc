@@ -17,22 +17,35 @@ constexpr std::array kThree{NodeId{1}, NodeId{2}, NodeId{3}};
 TEST(Calendar, OneWrongClockOfThreeDoesNothing) {
   Calendar calendar(NodeId{1});
   const auto at = [](Duration off) { return Now{Instant{seconds(5).ns}, kNoon + off}; };
-  EXPECT_EQ(calendar.read(at(seconds(3600)), kThree), kNoon + seconds(3600)) << "it knows no other clock";
+  EXPECT_EQ(calendar.read(at(seconds(3600)), kThree).wall, kNoon + seconds(3600))
+      << "it knows no other clock";
   calendar.heard(NodeId{2}, Instant{seconds(5).ns}, {kNoon});
   calendar.heard(NodeId{3}, Instant{seconds(4).ns}, {kNoon});
-  EXPECT_EQ(calendar.read(at(seconds(3600)), kThree), kNoon + seconds(1));
-  EXPECT_EQ(calendar.read(at(seconds(-3600)), kThree), kNoon);
+  EXPECT_EQ(calendar.read(at(seconds(3600)), kThree).wall, kNoon + seconds(1));
+  EXPECT_EQ(calendar.read(at(seconds(-3600)), kThree).wall, kNoon);
 }
 
 TEST(Calendar, OfTwoClocksTheLaterOneHolds) {
   Calendar calendar(NodeId{1});
   const Now now{Instant{}, kNoon};
   calendar.heard(NodeId{2}, now.monotonic, {kNoon - seconds(61)});
-  EXPECT_EQ(calendar.read(now, kThree), kNoon);
+  EXPECT_EQ(calendar.read(now, kThree).wall, kNoon);
   calendar.heard(NodeId{2}, now.monotonic, {kNoon + seconds(61)});
-  EXPECT_EQ(calendar.read(now, kThree), kNoon + seconds(61));
+  EXPECT_EQ(calendar.read(now, kThree).wall, kNoon + seconds(61));
   calendar.heard(NodeId{9}, now.monotonic, {kNoon + seconds(99)});
-  EXPECT_EQ(calendar.read(now, kThree), kNoon + seconds(61)) << "who has no vote has no say";
+  EXPECT_EQ(calendar.read(now, kThree).wall, kNoon + seconds(61)) << "who has no vote has no say";
+}
+
+TEST(Calendar, OfTwoClocksTheOneThatJumpsChangesNothing) {
+  const Now now{Instant{}, kNoon};
+  const Calendar::Shown last{.wall = kNoon - seconds(10), .ago = seconds(9)};
+  for (const Duration jump : {seconds(-3600), seconds(3600)}) {
+    Calendar calendar(NodeId{1});
+    calendar.heard(NodeId{2}, now.monotonic, {kNoon + jump});
+    EXPECT_EQ(calendar.read(now, kThree, last).wall, kNoon);
+    calendar.heard(NodeId{2}, now.monotonic, {kNoon});
+    EXPECT_EQ(calendar.read({now.monotonic, kNoon + jump}, kThree, last).wall, kNoon) << "the leader's own";
+  }
 }
 
 TEST(Calendar, WhatNoClockSaysIsPassedOver) {
@@ -40,7 +53,7 @@ TEST(Calendar, WhatNoClockSaysIsPassedOver) {
   const Now now{Instant{INT64_MAX / 4}, kNoon};
   for (const std::int64_t lie : {INT64_MIN, std::int64_t{-1}, INT64_MAX})
     calendar.heard(NodeId{2}, now.monotonic, {WallTime{lie}});
-  EXPECT_EQ(calendar.read(now, kThree), kNoon);
+  EXPECT_EQ(calendar.read(now, kThree).wall, kNoon);
 }
 
 machine::Request next_under(std::int64_t ms) {
@@ -68,6 +81,23 @@ TEST(Calendar, ALeaderWhoseClockIsWrongTakesTheKeysOfWhoIsRight) {
     };
     EXPECT_TRUE(is_taken(right));
     EXPECT_FALSE(is_taken(right + 61'000)) << "too far ahead of most clocks";
+  }
+}
+
+TEST(Calendar, OneClockThatWasAheadLeavesNoTrace) {
+  for (const std::uint64_t size : {1U, 2U}) {
+    Cluster cluster(size);
+    cluster.set_clock(1, seconds(365 * 86400));
+    const std::uint64_t leader = cluster.elect();
+    const auto is_taken = [&](std::int64_t ahead_ms) {
+      const ClientRef client = cluster.ask(leader, next_under(cluster.now().wall.ns / 1'000'000 + ahead_ms));
+      cluster.settle();
+      return cluster.answer(client)->outcome.has_value();
+    };
+    EXPECT_TRUE(is_taken(0));
+    cluster.set_clock(1, {});
+    cluster.pass(seconds(2));
+    EXPECT_FALSE(is_taken(61'000)) << size;
   }
 }
 

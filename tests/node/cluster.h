@@ -228,8 +228,8 @@ class Cluster {
     RowsRead read(const ReadRows& wanted) {
       if (wanted.part == 0) {
         view.clear();
-        // Disks have the head first, then the requests, then the locks, then the sequences.
-        for (const std::size_t kind : {3U, 2U, 1U, 0U})
+        // Disks have the head first, then the requests, then roots before locks and sequences.
+        for (const std::size_t kind : {3U, 2U, 4U, 1U, 0U})
           for (const auto& [key, row] : rows)
             if (key.index() == kind) view.push_back(row);
       }

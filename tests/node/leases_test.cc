@@ -76,6 +76,19 @@ TEST(Leases, GoOnWithoutAnEntryForEachRenewal) {
   for (const std::uint64_t id : {1U, 2U, 3U}) EXPECT_EQ(held_at(cluster, id), 0U) << "and no longer";
 }
 
+TEST(Leases, OfTwoRootsAreTwoThoughTheirTokensAreEqual) {
+  Cluster cluster(3);
+  const std::uint64_t leader = elect_and_lock(cluster, seconds(2));
+  cluster.ask(leader, machine::Request{{}, machine::LockAcquire{"b", "me", seconds(2), {}}});
+  cluster.pass(seconds(1));
+  ASSERT_EQ(entries_of_renewal(cluster, leader), 1U);
+  const ClientRef other = cluster.ask(leader, machine::Request{{}, machine::LockRenew{"b", 1, seconds(2)}});
+  cluster.settle();
+  ASSERT_TRUE(cluster.answer(other)->outcome);
+  cluster.pass(milliseconds(2200));
+  EXPECT_EQ(held_at(cluster, leader), 0U) << "the log alone would keep either for four seconds";
+}
+
 TEST(Leases, OnesThatWereRenewedInMemoryOutliveTheirLeader) {
   Cluster cluster(3);
   const std::uint64_t first = elect_and_lock(cluster, seconds(2));
@@ -132,7 +145,7 @@ TEST(Leases, NobodyRenewsWhatItHasJustReleased) {
       only, machine::Request{{}, machine::LockAcquire{"b", "", seconds(60), {}}, machine::Guard{"a", 1}});
   cluster.settle();
   ASSERT_TRUE(cluster.answer(under)->outcome);
-  for (const auto& [name, token] : {std::pair("a", 1U), std::pair("b", 2U)})
+  for (const auto& [name, token] : {std::pair("a", 1U), std::pair("b", 1U)})
     cluster.ask(only, machine::Request{{}, machine::LockRenew{name, token, seconds(60)}});
   cluster.settle();
   // One pipeline: both come in one step.
@@ -141,7 +154,7 @@ TEST(Leases, NobodyRenewsWhatItHasJustReleased) {
   const ClientRef other{103};
   cluster.step(only, {FromClient{released, machine::Request{{}, machine::LockRelease{"a", 1}}},
                       FromClient{renewed, machine::Request{{}, machine::LockRenew{"a", 1, seconds(60)}}},
-                      FromClient{other, machine::Request{{}, machine::LockRenew{"b", 2, seconds(60)}}}});
+                      FromClient{other, machine::Request{{}, machine::LockRenew{"b", 1, seconds(60)}}}});
   cluster.settle();
   EXPECT_TRUE(cluster.answer(released)->outcome);
   EXPECT_FALSE(cluster.answer(renewed)->outcome);
@@ -173,15 +186,18 @@ TEST(Leases, ALeaderSaysHowLongALockGoesOn) {
   cluster.pass(seconds(5));
   const ClientRef client = cluster.ask(leader, machine::Query{machine::LockGet{"a"}});
   cluster.settle();
-  EXPECT_EQ(std::get<machine::Locked>(*cluster.answer(client)->outcome).left, seconds(12));
+  EXPECT_EQ(std::get<machine::Locked>(*cluster.answer(client)->outcome).left,
+            machine::without_drift(seconds(12)))
+      << "as much as a holder with a slow clock can count on";
 }
 
 TEST(Leases, WhatIsReleasedLeavesTheBook) {
   Cluster cluster(1);
   const std::uint64_t only = cluster.elect();
-  for (std::uint64_t token = 1; token <= 3000; ++token) {
-    cluster.ask(only, lock(seconds(3600)));
+  for (int i = 0; i < 3000; ++i) {
+    const ClientRef taken = cluster.ask(only, lock(seconds(3600)));
     cluster.settle();
+    const std::uint64_t token = std::get<machine::Locked>(*cluster.answer(taken)->outcome).lock.token;
     cluster.ask(only, machine::Request{{}, machine::LockRenew{"a", token, seconds(3600)}});
     cluster.settle();
     cluster.ask(only, machine::Request{{}, machine::LockRelease{"a", token}});

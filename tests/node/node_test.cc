@@ -167,6 +167,19 @@ TEST(Node, TheAnswerToAnotherRequestIsNone) {
   EXPECT_TRUE(std::holds_alternative<machine::Reserved>(*cluster.answer(client)->outcome));
 }
 
+TEST(Node, ATransactionThatReservesIsAnsweredWithNumbersOrNotAtAll) {
+  Cluster cluster(3);
+  const std::uint64_t leader = cluster.elect();
+  const std::uint64_t follower = leader % 3 + 1;
+  const machine::Transaction one{{}, {machine::SequenceReserve{"s", 1, machine::OnMissing::Create}}};
+  const ClientRef client = cluster.ask(follower, machine::Request{std::nullopt, one}, WhenNotLeader::Forward);
+  const machine::Answer wrong = machine::Transacted{{machine::Deleted{1}}};
+  cluster.step(follower, FromPeer{{leader}, {ForwardedOutcome{.id = 1, .life = follower, .outcome = wrong}}});
+  EXPECT_FALSE(cluster.answer(client));
+  cluster.settle();
+  EXPECT_TRUE(cluster.answer(client));
+}
+
 TEST(Node, AForwardedRequestOfAnEarlierTermIsNotTakenUp) {
   Cluster cluster(3);
   const std::uint64_t leader = cluster.elect();
@@ -325,6 +338,19 @@ TEST(Node, AStepWithMoreThanAnEntryHoldsMakesSeveral) {
   EXPECT_EQ(value(cluster.answer(ClientRef{1024})), 25);
 }
 
+TEST(Node, AFollowerBringsBackTheAnswersOfEitherBranch) {
+  Cluster cluster(3);
+  const std::uint64_t follower = cluster.elect() % 3 + 1;
+  const machine::Step step = SequenceReserve{"orders", 1, machine::OnMissing::Create};
+  const machine::Transaction once{{machine::SequenceStands{"orders"}}, {step}, std::vector{step, step}};
+  for (const std::size_t steps : {1U, 2U}) {
+    const ClientRef client = cluster.ask(follower, machine::Request{{}, once}, WhenNotLeader::Forward);
+    cluster.settle();
+    ASSERT_TRUE(cluster.answer(client));
+    EXPECT_EQ(std::get<machine::Transacted>(*cluster.answer(client)->outcome).answers.size(), steps);
+  }
+}
+
 TEST(Node, BadRequestsAreAnsweredAndNeverLogged) {
   Cluster cluster(1);
   const std::uint64_t leader = cluster.elect();
@@ -332,7 +358,7 @@ TEST(Node, BadRequestsAreAnsweredAndNeverLogged) {
   EXPECT_EQ(error(cluster.answer(cluster.ask(leader, next("")))), ErrorCode::InvalidArgument);
   EXPECT_EQ(error(cluster.answer(cluster.ask(leader, next(std::string(1 << 20, 'a'))))),
             ErrorCode::InvalidArgument);
-  for (const std::int64_t count : {std::int64_t{0}, std::int64_t{-1}, std::int64_t{INT64_MAX}}) {
+  for (const std::int64_t count : {std::int64_t{0}, std::int64_t{-1}, std::int64_t{INT64_MIN}}) {
     const Ask ask =
         machine::Request{std::nullopt, SequenceReserve{"orders", count, machine::OnMissing::Create}};
     EXPECT_EQ(error(cluster.answer(cluster.ask(leader, ask))), ErrorCode::InvalidArgument);
@@ -382,20 +408,6 @@ TEST(Node, AllReplicasHoldTheSameDigest) {
     EXPECT_EQ(cluster.node(id).status().digest, cluster.node(1).status().digest);
   }
   EXPECT_EQ(cluster.node(1).machine().remembered_count(), 7U);
-}
-
-TEST(ClusterClock, GoesOnFromWhatTheLogSays) {
-  const auto stamp = [](std::uint64_t index, std::int64_t time) {
-    return Stamp{.entry = {Term{1}, LogIndex{index}}, .time = {time}};
-  };
-  ClusterClock clock(Instant{100}, stamp(1, 0));
-  EXPECT_EQ(clock.read(Instant{150}), ClusterTime{50});
-  clock.heard(Instant{150}, stamp(1, 0));
-  EXPECT_EQ(clock.read(Instant{150}), ClusterTime{50}) << "nothing new";
-  clock.heard(Instant{160}, stamp(2, 500));
-  EXPECT_EQ(clock.read(Instant{170}), ClusterTime{510}) << "others have counted for longer";
-  clock.heard(Instant{1000}, stamp(3, 520));
-  EXPECT_EQ(clock.read(Instant{1010}), ClusterTime{530}) << "or for less, and leases go by what they said";
 }
 
 TEST(Node, AtTheEndOfItsLogItAnswersQueriesAndRefusesChanges) {

@@ -90,7 +90,7 @@ constexpr machine::MachineHead kHead{
     .next_incarnation = 4, .next_order = 3, .keys_expired_to = {0}, .remembered = 2};
 
 TEST(StateTransfer, RowsInTheirOrderMakeTheState) {
-  machine::StateMachine machine{machine::Retention{}};
+  machine::StateMachine machine;
   for (const machine::Row& row :
        {machine::Row{kHead}, machine::Row{remembered(1)}, machine::Row{remembered(2)},
         machine::Row{sequence_of("a", 3)}, machine::Row{sequence_of("b", 1)}}) {
@@ -101,7 +101,7 @@ TEST(StateTransfer, RowsInTheirOrderMakeTheState) {
   EXPECT_TRUE(machine.take_row_changes().empty());
   machine::StoredState stored{.head = kHead, .sequences = {sequence_of("a", 3), sequence_of("b", 1)}};
   for (const std::uint64_t order : {1U, 2U}) stored.add(remembered(order));
-  EXPECT_EQ(machine.digest(), machine::StateMachine(machine::Retention{}, std::move(stored)).digest());
+  EXPECT_EQ(machine.digest(), machine::StateMachine(std::move(stored)).digest());
 }
 
 TEST(StateTransfer, NoImpossibleStateComesOfRows) {
@@ -123,7 +123,8 @@ TEST(StateTransfer, NoImpossibleStateComesOfRows) {
       {"a head that is not the first row", {sequence_of("a", 0), kHead}},
       {"a head that counts from nothing", {machine::MachineHead{.next_incarnation = 0}}},
       {"a number that counts no further", {machine::MachineHead{.next_order = kNumberMax + 1}}},
-      {"an incarnation that was never given", {kHead, sequence_of("a", 4)}},
+      {"an incarnation that was never given",
+       {kHead, machine::Sequence{.name = "a", .revision = 3, .incarnation = 4}}},
       {"a sequence beyond its end", {kHead, beyond_its_end}},
       {"a sequence that does not move", {kHead, without_step}},
       {"a sequence without a name", {kHead, sequence_of("", 1)}},
@@ -135,12 +136,12 @@ TEST(StateTransfer, NoImpossibleStateComesOfRows) {
       {"a request from the future", {kHead, remembered(3)}},
       {"a request behind a sequence", {kHead, sequence_of("a", 1), remembered(2)}}};
   for (const auto& [what, rows] : lies) {
-    machine::StateMachine machine{machine::Retention{}};
+    machine::StateMachine machine;
     bool is_possible = true;
     for (const machine::Row& row : rows) is_possible = is_possible && machine.restore(row);
     EXPECT_FALSE(is_possible) << what;
   }
-  machine::StateMachine machine{machine::Retention{}};
+  machine::StateMachine machine;
   EXPECT_TRUE(machine.restore(kHead));
   EXPECT_TRUE(machine.restore(remembered(1)));
   EXPECT_FALSE(machine.is_whole()) << "the last request is missing";

@@ -24,8 +24,8 @@ TEST(Commands, AreFoundInAnyCaseAndOnce) {
 }
 
 TEST(Commands, CountTheirWordsAsRedisDoes) {
-  EXPECT_TRUE(find_command("incr")->takes(2));
-  EXPECT_FALSE(find_command("incr")->takes(3));
+  EXPECT_TRUE(find_command("get")->takes(2));
+  EXPECT_FALSE(find_command("get")->takes(3));
   EXPECT_TRUE(find_command("del")->takes(2));
   EXPECT_TRUE(find_command("del")->takes(200));
   EXPECT_FALSE(find_command("del")->takes(1));

@@ -10,6 +10,7 @@
 #include <iterator>
 #include <vector>
 
+#include "real/options/changes.h"
 #include "tests/real/temporary_folder.h"
 
 namespace pawl::real {
@@ -65,8 +66,12 @@ TEST(Config, EachNumberIsAFlagAndAFieldWithinItsRangeAndIsDocumented) {
     for (const std::uint32_t beyond : {option.min - 1, option.max + 1})
       expect_refused({flag.c_str(), std::to_string(beyond).c_str()}, kExitUsage,
                      fmt::format("at least {} and at most {}", option.min, option.max));
-    const std::string line =
-        fmt::format("| `{}` | {} | {} to {} | {} |", flag, usual, option.min, option.max, option.about);
+    Config running = read({}).value();
+    const Changes changes = take_changes(running, read({"--config", file.c_str()}).value());
+    EXPECT_EQ(running.numbers.*option.value, usual + changes.taken.size());
+    const char* at_sighup = changes.taken.empty() ? "no" : changes.left.empty() ? "yes" : "not for gRPC";
+    const std::string line = fmt::format("| `{}` | {} | {} to {} | {} | {} |", flag, usual, option.min,
+                                         option.max, at_sighup, option.about);
     EXPECT_TRUE(documented.contains(line)) << line;
   }
   expect_refused({"--heartbeat-ms", "101"}, kExitUsage, "at least three times heartbeat-ms (101)");

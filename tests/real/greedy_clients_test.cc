@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <memory>
+#include <thread>
+#include <utility>
 #include <vector>
 
 #include "tests/real/pawld_process.h"
@@ -33,6 +35,22 @@ class GreedyClients : public ::testing::Test {
     const std::string text = page("/metrics");
     const std::string name = "pawl_limit_used{limit=\"resp_bytes\"} ";
     return std::stoull(text.substr(text.find(name) + name.size()));
+  }
+  /// Until ten questions in a row were all that the node took.
+  void wait_until_nothing_is_taken() const {
+    RawClient client(port_);
+    const auto taken = [&] {
+      const std::string text = client.ask({"INFO", "stats"});
+      const std::string name = "total_commands_processed:";
+      return std::stoull(text.substr(text.find(name) + name.size()));
+    };
+    std::uint64_t before = 0;
+    int still = 0;
+    EXPECT_TRUE(comes_true([&] {
+      const std::uint64_t now = taken();
+      still = now == std::exchange(before, now) + 1 ? still + 1 : 0;
+      return still == 10;
+    }));
   }
   std::vector<std::unique_ptr<RawClient>> connect(int count) const {
     std::vector<std::unique_ptr<RawClient>> clients;
@@ -109,6 +127,96 @@ TEST_F(GreedyClients, ListsThatNobodyReadsStayWithinTheBudget) {
   for (std::size_t i = 4; i < 100; ++i) ASSERT_TRUE(clients[i]->send(commands));
   EXPECT_EQ(clients.back()->ask({"INCR", "a"}), ":1");
   EXPECT_LT(held_bytes(), 7U << 20U);
+}
+
+TEST_F(GreedyClients, PagesThatNobodyReadsStayWithinTheBudget) {
+  start({});
+  const auto clients = connect(60);
+  std::string names;
+  for (int i = 0; i < 100; ++i) names += "INCR " + std::string(1000, 'n') + std::to_string(i) + "\r\n";
+  ASSERT_TRUE(clients[0]->send(names));
+  clients[0]->receive(400);
+  // Each asks for 30 MB.
+  std::string commands;
+  for (int i = 0; i < 300; ++i) commands += "SEQ.LIST\r\n";
+  for (std::size_t i = 1; i < clients.size(); ++i) ASSERT_TRUE(clients[i]->send(commands));
+  wait_until_nothing_is_taken();
+  EXPECT_GE(held_bytes(), 4U << 20U);
+  EXPECT_LT(held_bytes(), (4U << 20U) + clients.size() * 128'000) << "beyond it one page for each";
+  EXPECT_EQ(clients[0]->ask({"INCR", "a"}), ":1");
+}
+
+TEST_F(GreedyClients, BeyondItsBufferNothingIsTakenAndNothingLost) {
+  start({});
+  constexpr int kCount = 1000;
+  RawClient late(port_);
+  const std::jthread writer([&] {
+    for (int i = 0; i < kCount; ++i) late.send(command_bytes({"ECHO", long_text_}) + "INCR a\r\n");
+  });
+  // It stops near its limit, and the kernel may take some of that afterwards.
+  EXPECT_TRUE(comes_true([&] { return held_bytes() >= 1U << 20U; }));
+  wait_until_nothing_is_taken();
+  // What the node may hold, and the kernel.
+  EXPECT_LT(std::stoi(RawClient(port_).ask({"GET", "a"})), kCount / 2);
+  for (int i = 1; i <= kCount; ++i) {
+    late.receive(long_text_.size() + 10);
+    ASSERT_EQ(late.line(), ":" + std::to_string(i));
+  }
+}
+
+TEST_F(GreedyClients, ALargeCommandThatFindsNoRoomIsRefusedAndItsConnectionGoesOn) {
+  start({});
+  RawClient client(port_);
+  std::vector<std::string> words(2000, std::string(1000, 'n'));
+  words[0] = "DEL";
+  EXPECT_EQ(client.ask(words), ":0");
+  EXPECT_TRUE(comes_true([&] { return client.ask({"PING"}) == "+PONG" && held_bytes() < 200'000; }));
+  RawClient hoarder(port_);
+  EXPECT_EQ(hoarder.ask({"MULTI"}), "+OK");
+  for (int i = 0; i < 60; ++i) EXPECT_EQ(hoarder.ask({"ECHO", long_text_}), "+QUEUED");
+  EXPECT_TRUE(client.ask(words).starts_with("-ERR this node holds too much"));
+  EXPECT_EQ(client.ask({"INCR", "a"}), ":1");
+}
+
+TEST_F(GreedyClients, WhoHasSomethingToLoseDoesNotGiveWay) {
+  start({"--resp-connections", "16"});
+  RawClient late(port_);
+  std::string commands;
+  for (int i = 0; i < 60; ++i) commands += command_bytes({"ECHO", long_text_});
+  for (int i = 0; i < 1000; ++i) commands += "INCR a\r\n";
+  ASSERT_TRUE(late.send(commands));
+  RawClient waiter(port_);
+  const std::string held = waiter.ask({"LOCK.ACQUIRE", "l", "600000"}).substr(1);
+  const std::string place = waiter.ask({"LOCK.ACQUIRE", "l", "600000", "QUEUE", "600000"}).substr(1);
+  EXPECT_TRUE(comes_true([&] { return waiter.ask({"GET", "a"}) == "1000"; }));
+  const auto others = connect(40);
+  EXPECT_EQ(others.front()->rest(), "");
+  ASSERT_TRUE(late.send("PING\r\n"));
+  late.receive(60 * (long_text_.size() + 10));
+  for (int i = 1; i <= 1000; ++i) ASSERT_EQ(late.line(), ":" + std::to_string(i));
+  EXPECT_EQ(late.line(), "+PONG");
+  EXPECT_EQ(waiter.ask({"LOCK.RELEASE", "l", held}), "+OK");
+  EXPECT_EQ(waiter.ask({"LOCK.AWAIT", "l", place}), ":1");
+}
+
+TEST_F(GreedyClients, ThoseWhoNeverReadLockNobodyOut) {
+  start({"--resp-connections", "16"});
+  RawClient honest(port_);
+  // More than the kernel takes for a client that does not read.
+  std::string echoes;
+  for (int i = 0; i < 100; ++i) echoes += command_bytes({"ECHO", std::string(3000, 'x')});
+  std::vector<std::unique_ptr<RawClient>> deaf;
+  for (int i = 1; i <= 60; ++i) {
+    deaf.push_back(std::make_unique<RawClient>(port_));
+    ASSERT_TRUE(deaf.back()->send(echoes + "INCR deaf\r\n"));
+    ASSERT_TRUE(comes_true([&] { return honest.ask({"GET", "deaf"}) == std::to_string(i); })) << i;
+  }
+  EXPECT_EQ(RawClient(port_).ask({"PING"}), "+PONG");
+  // The first are spared whatever comes, and the last have their time to read.
+  for (const std::size_t i : {0U, 57U}) {
+    deaf[i]->receive(100 * 3009);
+    EXPECT_EQ(deaf[i]->line(), ":" + std::to_string(i + 1));
+  }
 }
 
 TEST_F(GreedyClients, AProbeGetsInBesideThoseWhoOnlyConnect) {

@@ -67,7 +67,7 @@ Bytes bytes_in(const std::string& path) {
   return bytes;
 }
 
-Digest digest_of(machine::StoredState state) { return machine::StateMachine({}, std::move(state)).digest(); }
+Digest digest_of(machine::StoredState state) { return machine::StateMachine(std::move(state)).digest(); }
 
 /// Starts twice, and gives what lies there then.
 Bytes start(const Bytes& found, const machine::StoredState& expected) {

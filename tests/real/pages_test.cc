@@ -28,13 +28,50 @@ TEST(Pages, ANodeIsReadyWhileItKnowsALeaderAndThroughAnElection) {
   const NodeStatus status = three_nodes();
   EXPECT_EQ(page_at("/livez", status, meter, kStart).status, 200);
   EXPECT_EQ(page_at("/readyz", status, meter, kStart).status, 503);
-  meter.happened(leader_is(NodeId{2}), kStart);
+  meter.happened(leader_is(NodeId{2}), kFirstGroup, kStart);
   EXPECT_EQ(page_at("/readyz?verbose", status, meter, kStart + seconds(100)).status, 200);
-  meter.happened(leader_is(kNobody), kStart + seconds(100));
+  meter.happened(leader_is(kNobody), kFirstGroup, kStart + seconds(100));
   EXPECT_EQ(page_at("/readyz", status, meter, kStart + seconds(101)).status, 200);
   const Page page = page_at("/readyz", status, meter, kStart + seconds(102));
   EXPECT_EQ(page.status, 503);
   EXPECT_EQ(page.body, "no leader: this node hears 2 of 3 members, itself included\n");
+}
+
+TEST(Pages, OfSeveralGroupsEachNeedsALeaderAndEachHasItsTime) {
+  Meter meter;
+  meter.expect_groups(3);
+  meter.wait_for_leaders(seconds(5));
+  const auto hear = [&](std::uint32_t group, NodeId leader, std::int64_t second) {
+    meter.happened(leader_is(leader), GroupId{group}, kStart + seconds(second));
+  };
+  hear(0, NodeId{1}, 0);
+  hear(1, NodeId{2}, 0);
+  EXPECT_FALSE(meter.can_serve(kStart));
+  hear(2, NodeId{3}, 0);
+  hear(1, kNobody, 10);
+  hear(2, kNobody, 13);
+  hear(1, NodeId{1}, 14);
+  hear(2, kNobody, 15);
+  EXPECT_TRUE(meter.can_serve(kStart + seconds(17)));
+  NodeStatus status = three_nodes();
+  status.groups.resize(3);
+  status.groups[0].leader = status.groups[1].leader = NodeId{1};
+  EXPECT_EQ(page_at("/readyz", status, meter, kStart + seconds(18)).body,
+            "no leader in 1 of 3 groups: this node hears 2 of 3 members, itself included\n");
+}
+
+TEST(Pages, AStepCountsForWhatItDid) {
+  Meter meter;
+  node::NodeEffects effects;
+  meter.stepped(milliseconds(1), effects);
+  effects.write.parts.emplace_back().log.append.emplace_back();
+  meter.stepped(milliseconds(1), effects);
+  effects.events.push_back({.group = kFirstGroup, .events = {node::Applied{}}});
+  meter.stepped(milliseconds(1), effects);
+  const std::string text = page_at("/metrics", three_nodes(), meter, kStart).body;
+  for (const char* line : {"pawl_step_seconds_count 3\n", "pawl_append_step_seconds_count 2\n",
+                           "pawl_apply_step_seconds_count 1\n"})
+    EXPECT_TRUE(text.contains(line)) << line;
 }
 
 TEST(Pages, FiguresAreWhatHappened) {

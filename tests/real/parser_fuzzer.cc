@@ -32,6 +32,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   while (true) {
     const ParseResult result = parse(bytes, command);
     if (result.state == ParseState::Malformed && result.problem.empty()) std::abort();
+    // Who skips a command finds the end that the parser finds.
+    const ParseResult skipped = Skipper().skip(bytes);
+    if (skipped.state == ParseState::Complete && result.state == ParseState::Complete &&
+        skipped.consumed != result.consumed)
+      std::abort();
     if (result.state != ParseState::Complete) return 0;
     if (result.consumed == 0 || result.consumed > bytes.size()) std::abort();
     if (!is_possible(command, bytes.substr(0, result.consumed))) std::abort();

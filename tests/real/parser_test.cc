@@ -90,20 +90,36 @@ TEST(Parser, RefusesWhatIsNoCommand) {
 
 TEST(Parser, RefusesAboveEachLimitAndTakesTheLimit) {
   Command command;
-  EXPECT_EQ(parse(array_of(std::vector<std::string>(10'000, "a")), command).state, ParseState::Complete);
-  EXPECT_EQ(command.size(), 10'000U);
-  EXPECT_EQ(parse("*21844\r\n", command).state, ParseState::Incomplete);
-  // No bytes that may follow would fit.
-  expect_problem("*21845\r\n", "131072 bytes");
-  expect_problem("*1048576\r\n", "131072 bytes");
+  const auto state_of = [&](const std::string& bytes) { return parse(bytes, command).state; };
+  EXPECT_EQ(state_of(array_of(std::vector<std::string>(kWordsMax, "a"))), ParseState::Complete);
+  EXPECT_EQ(command.size(), kWordsMax);
+  EXPECT_EQ(state_of("*131073\r\n"), ParseState::Incomplete) << "its name is still to come";
+  EXPECT_EQ(state_of("*131073\r\n" + bulk("DEL")), ParseState::TooLarge);
   expect_problem("*1048577\r\n", "multibulk length");
-  EXPECT_EQ(parse(array_of({std::string(kArgumentBytesMax, 'a')}), command).state, ParseState::Complete);
-  expect_problem(array_of({std::string(kArgumentBytesMax + 1, 'a')}), "65536 bytes");
-  expect_problem("*2\r\n$4\r\nINCR\r\n$1048576\r\n", "65536 bytes");
-  expect_problem(array_of({std::string(kArgumentBytesMax, 'a'), std::string(kArgumentBytesMax, 'b')}),
-                 "131072 bytes");
+  EXPECT_EQ(state_of(array_of({std::string(kArgumentBytesMax, 'a')})), ParseState::Complete);
+  EXPECT_EQ(state_of("*1\r\n$65537\r\n"), ParseState::TooLarge);
+  expect_problem("*1\r\n$536870913\r\n", "bulk length");
+  std::vector<std::string> words(32, std::string(kArgumentBytesMax, 'a'));
+  words.back().resize(kArgumentBytesMax - (array_of(words).size() - kCommandBytesMax));
+  EXPECT_EQ(state_of(array_of(words)), ParseState::Complete);
+  words.back() += 'a';
+  EXPECT_EQ(state_of(array_of(words)), ParseState::TooLarge);
   EXPECT_EQ(parse(std::string(kInlineBytesMax - 1, 'a') + "\n", command).state, ParseState::Complete);
   expect_problem(std::string(kInlineBytesMax, 'a'), "too big inline");
+}
+
+TEST(Parser, SkipsACommandInAnyTwoPieces) {
+  const std::string bytes = array_of({"DEL", "", "*1\r\n$4\r\nPING\r\n"});
+  for (std::size_t cut = 0; cut < bytes.size(); ++cut) {
+    Skipper skipper;
+    const ParseResult first = skipper.skip(bytes.substr(0, cut));
+    ASSERT_EQ(first.state, ParseState::Incomplete) << cut;
+    const ParseResult second = skipper.skip(bytes.substr(first.consumed) + "PING\r\n");
+    ASSERT_EQ(second.state, ParseState::Complete) << cut;
+    EXPECT_EQ(first.consumed + second.consumed, bytes.size());
+  }
+  for (const char* wrong : {"*1\r\n$1\r\nab\r\n", "*1\r\n:1\r\n", "*1\r\n$x"})
+    EXPECT_EQ(Skipper().skip(wrong).state, ParseState::Malformed) << wrong;
 }
 
 TEST(Parser, TellsOtherProtocolsWhatThisIs) {

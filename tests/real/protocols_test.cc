@@ -5,9 +5,11 @@
 #include <google/protobuf/descriptor.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <fstream>
 #include <iterator>
 #include <string>
+#include <vector>
 
 #include "core/wire/pawl.pb.h"
 #include "real/edges/grpc/status.h"
@@ -47,8 +49,11 @@ std::string_view status_name(grpc::StatusCode code) {
 
 TEST(Protocols, TheDocumentNamesEveryCommand) {
   const std::string text = document();
-  for (const resp::CommandFacts& command : resp::commands()) {
+  std::vector<resp::CommandFacts> all(resp::commands().begin(), resp::commands().end());
+  all.insert(all.end(), resp::subcommands().begin(), resp::subcommands().end());
+  for (const resp::CommandFacts& command : all) {
     std::string words = resp::upper(command.name);
+    std::ranges::replace(words, '|', ' ');
     if (!command.arguments.empty()) words += " " + std::string(command.arguments);
     const std::string line = fmt::format("| `{}` | {} |", in_cell(words), in_cell(command.summary));
     EXPECT_NE(text.find(line), std::string::npos) << "missing: " << line;
@@ -68,8 +73,18 @@ TEST(Protocols, TheDocumentSaysWhatEveryErrorMeans) {
     const std::string line =
         fmt::format("| `{}` | `{}` | `{}` | {} |", redis.substr(1, redis.find(' ') - 1),
                     status_name(api::grpc_code(code)), v1::ErrorCode_Name(static_cast<v1::ErrorCode>(i + 1)),
-                    certainty(code) == Certainty::MayHaveHappened ? "may have happened" : "did not happen");
+                    std::array{"did not happen", "may have happened", "happened"}.at(
+                        static_cast<std::size_t>(certainty(code))));
     EXPECT_NE(text.find(line), std::string::npos) << "missing: " << line;
+  }
+}
+
+TEST(Protocols, ARedisErrorSaysByItsCodeAloneThatItMayHaveHappened) {
+  for (int i = 0; i < kErrorCodeCount; ++i) {
+    const auto code = static_cast<ErrorCode>(i);
+    std::string redis;
+    resp::add_error(redis, Error{code, "x"});
+    EXPECT_EQ(redis.contains("may have happened"), certainty(code) == Certainty::MayHaveHappened) << redis;
   }
 }
 

@@ -37,7 +37,7 @@ TEST_F(RedisCommands, ABatchIsAllOrNothingAndOnce) {
   client.shut_down_sending();
   EXPECT_EQ(client.rest(),
             "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:10\r\n*1\r\n:11\r\n*2\r\n$0\r\n\r\n*2\r\n$1\r\nb\r\n:11\r\n"
-            "*2\r\n$1\r\nx\r\n$1\r\ny\r\n$-1\r\n");
+            "*2\r\n$1\r\nx\r\n$1\r\ny\r\n*2\r\n*0\r\n*0\r\n");
 }
 
 }  // namespace

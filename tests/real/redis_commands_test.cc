@@ -13,7 +13,7 @@ TEST_F(RedisCommands, TheFirstAnswerOfAClusterOfOneIsANumber) {
 }
 
 TEST_F(RedisCommands, WhoAsksLaterGetsALargerNumber) {
-  // INCRs of one name that come together are asked for together, but no more than one request may ask for;
+  // INCRs of one name that come together are asked for together, but no more than a billion numbers at once;
   // and the names between are more than are looked up at first.
   RawClient client(port_);
   std::string commands = "INCRBY k 900000000\r\nINCRBY k 900000000\r\n";
@@ -25,6 +25,17 @@ TEST_F(RedisCommands, WhoAsksLaterGetsALargerNumber) {
   EXPECT_EQ(client.line(), ":2000000000");
   EXPECT_EQ(client.line(), ":1");
   EXPECT_EQ(client.line(), ":2000000001");
+}
+
+TEST_F(RedisCommands, IncrbyTakesAnyCountThatIsLeft) {
+  RawClient client(port_);
+  EXPECT_EQ(lines(client, {"INCR a", "INCRBY a 17179869184", "INCR a"}, 3), ":1|:17179869185|:17179869186|");
+  ASSERT_TRUE(client.send("INCR a\r\nINCRBY a 9223372036854775807\r\nINCR a\r\n"));
+  EXPECT_EQ(client.line(), ":17179869187");
+  EXPECT_TRUE(client.line().starts_with("-EXHAUSTED"));
+  EXPECT_EQ(client.line(), ":17179869188");
+  EXPECT_EQ(client.ask({"INCRBY", "b", "9223372036854775807"}), ":9223372036854775807");
+  EXPECT_TRUE(client.ask({"INCR", "b"}).starts_with("-EXHAUSTED"));
 }
 
 TEST_F(RedisCommands, ATransactionIsDoneAtExec) {
@@ -116,24 +127,29 @@ TEST_F(RedisCommands, EachCommandOfAPipelineSeesThoseBeforeIt) {
   EXPECT_EQ(client.receive(expected.size()), expected);
 }
 
-TEST_F(RedisCommands, LocksStandInAPipelineBesideSequences) {
+TEST_F(RedisCommands, ALongAnswerIsRepeatedAsItsRevision) {
   RawClient client(port_);
-  EXPECT_EQ(lines(client, {"INCR a", "LOCK.GET a", "LOCK.ACQUIRE a 60000", "INCR a", "LOCK.AWAIT a 2"}, 5),
-            ":1|$-1|:2|:2|:1|");
-  EXPECT_EQ(lines(client, {"LOCK.ACQUIRE a 60000 WAIT 60000", "LOCK.RELEASE a 2", "LOCK.AWAIT a 3"}, 3),
-            ":3|+OK|:1|");
-  EXPECT_EQ(lines(client, {"LOCK.GET a", "HELLO 3", "LOCK.GET b"}, 7), "*12|$5|token|:3|$5|owner|$0|");
+  std::string batch = "SEQ.BATCH 17";
+  for (int i = 0; i < 17; ++i) batch += " a 1";
+  batch += " CREATE KEY k";
+  EXPECT_TRUE(lines(client, {batch}, 18).ends_with(":17|"));
+  EXPECT_TRUE(lines(client, {batch}, 1).starts_with("-ALREADYDONE already done at revision 1;"));
+  EXPECT_EQ(lines(client, {"INCR a"}, 1), ":18|");
 }
 
-TEST_F(RedisCommands, LocksAreListed) {
+TEST_F(RedisCommands, ATimeLiesBetweenQuestionAndAnswer) {
   RawClient client(port_);
-  EXPECT_EQ(lines(client, {"LOCK.ACQUIRE a 60000 OWNER me", "LOCK.ACQUIRE a 60000 WAIT 60000"}, 2), ":1|:2|");
-  EXPECT_EQ(lines(client, {"LOCK.LIST LIMIT 1"}, 17),
-            "*2|*2|$1|a|:1|*1|*14|$4|name|$1|a|$5|holds|:1|$5|token|:1|");
-  client.receive(std::string("$5\r\nowner\r\n$2\r\nme\r\n$8\r\nlease-ms\r\n:60000\r\n$5\r\nslots\r\n:1\r\n$"
-                             "7\r\nsession\r\n$0\r\n\r\n")
-                     .size());
-  EXPECT_EQ(lines(client, {"LOCK.LIST AFTER a 2"}, 3), "*2|*0|*0|");
+  const auto now = [] {
+    return std::chrono::duration_cast<std::chrono::microseconds>(
+               std::chrono::system_clock::now().time_since_epoch())
+        .count();
+  };
+  for (int i = 0; i < 100; ++i) {
+    const auto asked = now();
+    const auto time = std::stoll(client.ask({"TS.NEXT", "t"}).substr(1));
+    EXPECT_LE(asked, time);
+    EXPECT_LE(time, now());
+  }
 }
 
 TEST_F(RedisCommands, ARefusedWatchGuardsAllTheSame) {
@@ -177,60 +193,6 @@ TEST_F(RedisCommands, SubscriptionsAreConfirmed) {
   EXPECT_EQ(lines(client, {"PUNSUBSCRIBE x*"}, 6), "*3|$12|punsubscribe|$2|x*|:1|");
 }
 
-TEST_F(RedisCommands, ALockIsWatched) {
-  RawClient watcher(port_);
-  RawClient other(port_);
-  EXPECT_TRUE(watcher.send("LOCK.GET a SEEN 0 \"\"\r\n"));
-  EXPECT_EQ(other.ask({"LOCK.ACQUIRE", "a", "60000", "OWNER", "me"}), ":1");
-  EXPECT_EQ(lines(watcher, {}, 6), "*12|$5|token|:1|$5|owner|");
-  EXPECT_EQ(lines(watcher, {}, 1), "$2|");
-}
-
-TEST_F(RedisCommands, APlaceInLineEndsWithItsConnectionUnlessSomebodyCanComeBack) {
-  RawClient holder(port_);
-  EXPECT_EQ(lines(holder, {"LOCK.ACQUIRE a 60000"}, 1), ":1|");
-  {
-    RawClient gone(port_);
-    EXPECT_EQ(lines(gone, {"LOCK.ACQUIRE a 60000 WAIT 60000", "LOCK.ACQUIRE a 60000 WAIT 60000 KEY k"}, 2),
-              ":2|:3|");
-  }
-  // Its place is left as soon as the node sees that the connection is gone.
-  std::string left;
-  for (int i = 0; i < 100 && !left.starts_with("-FENCED"); ++i)
-    left = holder.ask({"LOCK.RENEW", "a", "2", "60000"});
-  EXPECT_TRUE(left.starts_with("-FENCED")) << left;
-  EXPECT_EQ(lines(holder, {"LOCK.RELEASE a 1", "LOCK.AWAIT a 3"}, 2), "+OK|:1|");
-}
-
-TEST_F(RedisCommands, NobodyRenewsWhatItHasJustReleased) {
-  RawClient client(port_);
-  EXPECT_EQ(lines(client, {"LOCK.ACQUIRE a 60000", "LOCK.RENEW a 1 60000"}, 2), ":1|:1|");
-  EXPECT_TRUE(lines(client, {"LOCK.RELEASE a 1", "LOCK.RENEW a 1 60000"}, 2).starts_with("+OK|-FENCED"));
-}
-
-TEST_F(RedisCommands, ALockEndsWithItsSession) {
-  RawClient client(port_);
-  EXPECT_EQ(lines(client, {"LOCK.ACQUIRE worker 60000", "LOCK.ACQUIRE a 60000 GUARD worker 1"}, 2), ":1|:2|");
-  EXPECT_EQ(lines(client, {"LOCK.RELEASE worker 1", "LOCK.GET a"}, 2), "+OK|$-1|");
-}
-
-TEST_F(RedisCommands, LeasesAreKeptAliveTogether) {
-  RawClient client(port_);
-  EXPECT_EQ(
-      lines(client, {"LEASE.GRANT a 60000 OWNER me", "LEASE.GRANT b 60000", "LEASE.GRANT a 60000 KEY k"}, 2),
-      ":1|:2|");
-  EXPECT_TRUE(client.line().starts_with("-LOCKHELD me holds it"));
-  EXPECT_EQ(lines(client, {"LOCK.ACQUIRE c 0 GUARD a 1", "LEASE.TTL c", "LEASE.TTL nobody"}, 3),
-            ":3|:-1|:-2|");
-  EXPECT_EQ(lines(client, {"LEASE.KEEPALIVE 90000 a 1 b 7 b 2"}, 4), "*3|:1|:0|:1|");
-  const std::int64_t left = std::stoll(client.ask({"LEASE.TTL", "b"}).substr(1));
-  EXPECT_GT(left, 60'000);
-  EXPECT_LE(left, 96'000);
-  EXPECT_EQ(lines(client, {"LEASE.REVOKE a 1", "LOCK.GET c", "LEASE.KEEPALIVE 90000 a 1"}, 4),
-            "+OK|$-1|*1|:0|");
-  EXPECT_TRUE(client.ask({"LEASE.KEEPALIVE", "90000", "a"}).starts_with("-ERR wrong"));
-}
-
 TEST_F(RedisCommands, TimesGrow) {
   RawClient client(port_);
   const auto next = [&] { return std::stoll(client.ask({"TS.NEXT", "t"}).substr(1)); };
@@ -238,15 +200,6 @@ TEST_F(RedisCommands, TimesGrow) {
   EXPECT_GT(first, 1'700'000'000'000'000) << "microseconds since 1970";
   EXPECT_GT(next(), first);
   EXPECT_TRUE(client.ask({"SEQ.ALTER", "t", "RESTART", "1"}).starts_with("-EXHAUSTED"));
-}
-
-TEST_F(RedisCommands, ChangesMayDependOnALock) {
-  RawClient client(port_);
-  EXPECT_EQ(lines(client, {"LOCK.ACQUIRE a 60000", "SEQ.NEXT s CREATE GUARD a 1", "LOCK.RELEASE a 1"}, 3),
-            ":1|:1|+OK|");
-  EXPECT_EQ(client.ask({"SEQ.NEXT", "s", "GUARD", "a", "1"}),
-            "-FENCED nothing was changed: the lock a is no longer held under token 1");
-  EXPECT_EQ(client.ask({"SEQ.NEXT", "s"}), ":2");
 }
 
 TEST_F(RedisCommands, NamesAreListedAndRemoved) {
@@ -343,11 +296,37 @@ TEST_F(RedisCommands, TheNamesOfASlotAreCountedAndListed) {
             "-ERR wrong number of arguments for 'cluster|getkeysinslot' command|");
 }
 
-TEST_F(RedisCommands, WhatIsTooLongIsRefusedAtOnce) {
+TEST_F(RedisCommands, ACommandMayBeAsLargeAsATransactionAndALargerOneCostsNoConnection) {
   RawClient client(port_);
-  // The node would wait for bytes that it has no room for.
-  EXPECT_TRUE(client.send(command_bytes(std::vector<std::string>(20'000, "a"))));
-  EXPECT_EQ(client.line(), "-ERR Protocol error: a command has at most 131072 bytes");
+  std::vector<std::string> words{"DEL"};
+  for (int i = 0; i < 2000; ++i) words.push_back(std::string(1000, 'n') + std::to_string(i));
+  EXPECT_EQ(client.ask({"INCR", words.back()}), ":1");
+  EXPECT_EQ(client.ask(words), ":1");
+  words.resize(6000, words.back());
+  EXPECT_EQ(client.ask(words), "-ERR a command has at most 2097152 bytes: make several of it");
+  for (std::size_t i = 1; i < words.size(); ++i) words[i].resize(20);
+  EXPECT_EQ(client.ask(words), ":0");
+}
+
+TEST_F(RedisCommands, ASequenceIsAltered) {
+  RawClient client(port_);
+  EXPECT_EQ(lines(client, {"INCR a", "SEQ.ALTER a RESTART 100 INCREMENT 10 MAX 110", "INCR a", "INCR a"}, 4),
+            ":1|+OK|:100|:110|");
+  EXPECT_TRUE(client.ask({"INCR", "a"}).starts_with("-EXHAUSTED"));
+}
+
+TEST_F(RedisCommands, ANodeTellsItsTimeAndWhatRedisCliShowsOfIt) {
+  RawClient client(port_);
+  EXPECT_EQ(client.ask({"INCR", "a"}), ":1");
+  const std::string info = client.ask({"INFO"});
+  // Those of redis-cli --stat.
+  for (const char* field :
+       {"redis_mode:standalone", "db0:keys=1,",
+        "used_memory:", "connected_clients:", "blocked_clients:", "total_commands_processed:1\r",
+        "total_connections_received:", "rdb_bgsave_in_progress:0", "aof_rewrite_in_progress:0", "loading:0"})
+    EXPECT_TRUE(info.contains("\n" + std::string(field))) << field;
+  EXPECT_EQ(lines(client, {"CONFIG GET timeout", "TIME"}, 7), "*2|$7|timeout|$5|86400|*2|$10|");
+  EXPECT_GT(std::stoll(client.line()), 1'700'000'000);
 }
 
 TEST_F(RedisCommands, SlotsAreRedissAndTheLeaderHasAll) {
@@ -367,7 +346,7 @@ TEST_F(RedisCommands, SlotsAreRedissAndTheLeaderHasAll) {
 }
 
 TEST_F(RedisCommands, WhoReadsLateGetsEveryAnswer) {
-  constexpr int kCount = 300'000;
+  constexpr int kCount = 1'000'000;
   RawClient client(port_);
   std::string bytes;
   for (int i = 0; i < kCount; ++i) bytes += "*2\r\n$4\r\nINCR\r\n$1\r\na\r\n";

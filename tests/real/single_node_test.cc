@@ -245,7 +245,7 @@ TEST_F(SingleNode, ReadsItsConfigurationAgainAtSighup) {
 
 TEST_F(SingleNode, RefusesWrongCounts) {
   RawClient client(resp_port_);
-  for (const char* count : {"0", "-1", "1000000001", "9223372036854775807", "-9223372036854775808"}) {
+  for (const char* count : {"0", "-1", "-9223372036854775808"}) {
     EXPECT_TRUE(client.ask({"INCRBY", "a", count}).starts_with("-ERR")) << count;
     EXPECT_TRUE(client.ask({"SEQ.RESERVE", "a", count, "CREATE"}).starts_with("-ERR")) << count;
   }
@@ -260,10 +260,8 @@ TEST_F(SingleNode, RefusesNamesAboveTheLimit) {
   EXPECT_EQ(client.ask({"INCR", std::string(1024, 'n')}), ":1");
   EXPECT_NE(client.ask({"INCR", std::string(1025, 'n')}).find("1024"), std::string::npos);
   EXPECT_TRUE(client.ask({"INCR", ""}).starts_with("-ERR"));
-  client.send(command_bytes({"INCR", std::string(1U << 20U, 'n')}));
-  const auto answer = client.rest();
-  ASSERT_TRUE(answer.has_value());
-  EXPECT_TRUE(answer->starts_with("-ERR Protocol error: an argument has at most")) << *answer;
+  EXPECT_TRUE(client.ask({"INCR", std::string(1U << 20U, 'n')}).starts_with("-ERR an argument has at most"));
+  EXPECT_EQ(client.ask({"PING"}), "+PONG");
   expect_alive();
 }
 

@@ -30,7 +30,7 @@ class WholeRows : public testing::Test {
     node::Cluster cluster(3);
     const std::uint64_t leader = cluster.elect();
     auto rows = RowStore::open(path_, OpenMode::Create, no_failure).value();
-    checkpoints_[{}] = machine::StateMachine({}, {}).digest();
+    checkpoints_[{}] = machine::StateMachine().digest();
     std::size_t written = 0;
     for (const char* name : {"orders", "shop/refunds"}) {
       before_last_flush_ = files_in(path_);
@@ -78,7 +78,7 @@ class WholeRows : public testing::Test {
                                              : "earlier"];
     if (!mark) return;
     ASSERT_TRUE(checkpoints_.contains(mark->index));
-    ASSERT_EQ(machine::StateMachine({}, std::move(state)).digest(), checkpoints_.at(mark->index));
+    ASSERT_EQ(machine::StateMachine(std::move(state)).digest(), checkpoints_.at(mark->index));
   }
 
   void expect_damage_is_called_so() {

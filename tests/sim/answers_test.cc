@@ -170,7 +170,7 @@ TEST(Answers, AListingIsComparedToTheLastName) {
   rig.ask(3, machine::Query{machine::SequenceList{}});
   machine::Listed listed;
   listed.sequences.push_back({"a", {}, 1, 1, 1});
-  listed.sequences.push_back({"b", {}, 1, 1, 2});
+  listed.sequences.push_back({"b", {}, 1, 1, 1});
   rig.answer(3, listed);
   EXPECT_EQ(rig.verdict(), "");
   rig.ask(4, machine::Query{machine::SequenceList{"", std::nullopt, 1}});

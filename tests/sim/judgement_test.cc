@@ -20,8 +20,9 @@ struct Told {
     return chronicle.begin(next_process++, machine::Request{key, machine::SequenceReserve{"s0-0", count}},
                            SimTime{});
   }
+  /// `revision` counts from the sequence's beginning, which is its root's first change.
   void answer(std::size_t call, std::int64_t first, std::int64_t last, std::uint64_t revision) {
-    chronicle.end(call, machine::Reserved{first, last, last - first + 1, 1, revision, 1}, 1, SimTime{});
+    chronicle.end(call, machine::Reserved{first, last, last - first + 1, 1, 1 + revision, 1}, 1, SimTime{});
   }
   void reserve(std::int64_t first, std::int64_t last, std::uint64_t revision) {
     answer(ask(std::nullopt, last - first + 1), first, last, revision);
@@ -35,7 +36,7 @@ struct Told {
     machine::Sequence sequence;
     sequence.name = "s0-0";
     sequence.current = current;
-    sequence.revision = revision;
+    sequence.revision = 1 + revision;
     sequence.incarnation = 1;
     chronicle.end(call, machine::Found{sequence}, 1, SimTime{});
   }
@@ -119,7 +120,7 @@ TEST(Judgement, ASecondAnswerUnderOneKeyIsFound) {
 TEST(Judgement, FewerNumbersThanAskedForAreFound) {
   Told told;
   const std::size_t call = told.ask(std::nullopt, 5);
-  told.chronicle.end(call, machine::Reserved{1, 4, 5, 1, 1, 1}, 1, SimTime{});
+  told.chronicle.end(call, machine::Reserved{1, 4, 5, 1, 2, 1}, 1, SimTime{});
   EXPECT_EQ(told.verdict(), oracle::kHistory);
 }
 

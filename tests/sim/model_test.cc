@@ -16,10 +16,11 @@ namespace {
 using machine::Request;
 using machine::Retention;
 
-constexpr Retention kShort{.time = nanoseconds(60), .count = 6, .key_ahead_max = milliseconds(8)};
+constexpr Retention kShort{
+    .time = nanoseconds(60), .timed_max = 6, .free_form_max = 6, .key_ahead_max = milliseconds(8)};
 
 std::string name_of(int number) {
-  static const char* const kNames[] = {"a", "ab", "abc", "b", "\xc3\xa4"};
+  static const char* const kNames[] = {"a", "a/b", "ab{a}", "b", "\xc3\xa4"};
   return kNames[number];
 }
 
@@ -64,13 +65,48 @@ Duration any_lease() {
 
 Duration any_wait() { return *rc::gen::inRange(0, 2) == 0 ? Duration{} : any_lease(); }
 
+machine::Step any_step() {
+  const std::string name = name_of(*rc::gen::inRange(0, 5));
+  switch (*rc::gen::inRange(0, 6)) {
+    case 0: return machine::SequenceCreate{name, {.max = 3}};
+    case 1: return machine::SequenceDelete{name};
+    case 2: return machine::SequenceGet{name};
+    case 3: return machine::SequenceReserve{name, *rc::gen::inRange<std::int64_t>(0, 4)};
+    default: return machine::SequenceReserve{name, 1, machine::OnMissing::Create};
+  }
+}
+
+machine::Transaction any_transaction() {
+  machine::Transaction transaction;
+  for (int i = *rc::gen::inRange(0, 3); i > 0; --i) {
+    transaction.conditions.emplace_back(
+        machine::SequenceCompare{name_of(*rc::gen::inRange(0, 5)),
+                                 *rc::gen::element(machine::Compared::Value, machine::Compared::Revision,
+                                                   machine::Compared::Incarnation),
+                                 static_cast<machine::Relation>(*rc::gen::inRange(0, 6)), *any_value()});
+  }
+  for (int i = *rc::gen::inRange(0, 4); i > 0; --i) transaction.steps.push_back(any_step());
+  if (*rc::gen::inRange(0, 3) == 0) return transaction;
+  transaction.else_steps.emplace();
+  for (int i = *rc::gen::inRange(0, 4); i > 0; --i) transaction.else_steps->push_back(any_step());
+  return transaction;
+}
+
 Request any_request() {
   const std::string name = name_of(*rc::gen::inRange(0, 5));
   Request request;
   request.key = any_key();
   if (*rc::gen::inRange(0, 4) == 0)
     request.guard = machine::Guard{name_of(*rc::gen::inRange(0, 5)), *rc::gen::inRange<std::uint64_t>(1, 12)};
-  switch (*rc::gen::inRange(0, 15)) {
+  switch (*rc::gen::inRange(0, 19)) {
+    case 15:
+    case 16:
+    case 17: request.operation = any_transaction(); break;
+    case 18:
+      request.operation = machine::SequenceReserve{
+          name, INT64_MAX - *rc::gen::inRange(0, 9),
+          *rc::gen::element(machine::OnMissing::Create, machine::OnMissing::CreateFollowingClock)};
+      break;
     case 13:
       request.operation = machine::SequenceReserve{name, *rc::gen::inRange<std::int64_t>(1, 6),
                                                    machine::OnMissing::CreateFollowingClock};
@@ -119,13 +155,13 @@ machine::Query any_query() {
 }
 
 RC_GTEST_PROP(Model, SaysWhatTheMachineSays, ()) {
-  model::Model model(kFirstGroup, kShort, Beginning{});
-  machine::StateMachine machine(kShort);
+  model::Model model(kFirstGroup, Beginning{});
+  machine::StateMachine machine;
   std::vector<machine::StateMachine> past;
   ClusterTime now;
   WallTime wall{milliseconds(1).ns};
   const int entries = *rc::gen::inRange(1, 30);
-  std::uint64_t room = kShort.count;
+  Retention kept = kShort;
   for (std::uint64_t index = 1; index <= static_cast<std::uint64_t>(entries); ++index) {
     past.push_back(machine);
     // Keys are forgotten within nanoseconds here, and leases end after a tenth of a second.
@@ -133,7 +169,11 @@ RC_GTEST_PROP(Model, SaysWhatTheMachineSays, ()) {
     if (*rc::gen::inRange(0, 3) == 0) now = now + milliseconds(*rc::gen::inRange<std::int64_t>(0, 150));
     wall = wall + nanoseconds(*rc::gen::inRange<std::int64_t>(-300'000, 800'000));
     // Leaders are not all told the same.
-    if (*rc::gen::inRange(0, 5) == 0) room = *rc::gen::inRange<std::uint64_t>(1, 12);
+    if (*rc::gen::inRange(0, 5) == 0) {
+      kept.timed_max = *rc::gen::inRange<std::uint64_t>(1, 12);
+      kept.free_form_max = *rc::gen::inRange<std::uint64_t>(1, 12);
+      kept.answer_bytes_max = *rc::gen::inRange<std::uint64_t>(16, 60);
+    }
     std::vector<Request> requests;
     for (int i = *rc::gen::inRange(0, 4); i > 0; --i) {
       const Request request = any_request();
@@ -141,8 +181,8 @@ RC_GTEST_PROP(Model, SaysWhatTheMachineSays, ()) {
       if (model::is_valid(request, machine::RequestLimits{})) requests.push_back(request);
     }
     std::vector<machine::Outcome> expected;
-    machine.apply({LogIndex{index}, now, wall, room}, requests, expected);
-    const auto outcomes = model.apply({kFirstGroup, LogIndex{index}, now, wall, room}, requests);
+    machine.apply({LogIndex{index}, now, wall, kept}, requests, expected);
+    const auto outcomes = model.apply({kFirstGroup, LogIndex{index}, now, wall, kept}, requests);
     RC_ASSERT(outcomes.size() == expected.size());
     for (std::size_t i = 0; i < expected.size(); ++i) RC_ASSERT(model::is_same(outcomes[i], expected[i]));
   }
@@ -206,7 +246,7 @@ TEST(Model, KnowsTheLimitsThatANodeWasGiven) {
 }
 
 TEST(Model, KeepsWhatIsStillAskedFor) {
-  model::Model model(kFirstGroup, Retention{}, Beginning{});
+  model::Model model(kFirstGroup, Beginning{});
   const std::vector<Request> next{
       {std::nullopt, machine::SequenceReserve{"n", 1, machine::OnMissing::Create}}};
   for (std::uint64_t index = 1; index <= 100; ++index) {

@@ -4,3 +4,4 @@ pawl_test(wire_test api_test.cc crc32c_test.cc entry_test.cc frame_test.cc golde
           LIBS pawl_wire rapidcheck)
 
 pawl_fuzzer(fuzz_frames fuzz_frames.cc LIBS pawl_wire)
+pawl_fuzzer(fuzz_calls fuzz_calls.cc LIBS pawl_wire)

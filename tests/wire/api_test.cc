@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
+#include "core/wire/operations.h"
 #include "core/wire/utf8.h"
 #include "tests/wire/arbitrary.h"
 #include "tests/wire/same.h"
@@ -77,6 +78,8 @@ RC_GTEST_PROP(ApiProperty, AnswersComeBackEqual, ()) {
                                           .token = test::any_unsigned(),
                                           .lease = milliseconds(*rc::gen::inRange(100, 1000)),
                                           .ends = {}}}},
+      {ApiCall::Transact, machine::Transacted{{many, machine::Missing{}}, machine::Branch::Then}},
+      {ApiCall::Transact, machine::Transacted{{}, machine::Branch::Else}},
       {ApiCall::Await, machine::InLine{test::any_unsigned()}},
       {ApiCall::ListLocks,
        machine::LocksListed{.claims = {{.lock = {.name = test::any_name(),
@@ -121,7 +124,7 @@ TEST(Api, WhatIsLeftOutHasItsDefault) {
   const auto& request = std::get<machine::Request>(ask.content);
   EXPECT_EQ(std::get<machine::SequenceCreate>(request.operation).parameters, machine::SequenceParameters{});
   EXPECT_FALSE(request.key.has_value());
-  EXPECT_EQ(ask.when_not_leader, node::WhenNotLeader::Refuse);
+  EXPECT_EQ(ask.when_not_leader, node::WhenNotLeader::Forward);
   const ApiAsk list = read_call(v1::ListRequest{});
   EXPECT_EQ(std::get<machine::SequenceList>(std::get<machine::Query>(list.content)).limit, 100U);
 }
@@ -148,6 +151,53 @@ TEST(Api, MissingAndUnknownPartsAreErrors) {
   answer.mutable_error()->set_certainty(v1::MAY_HAVE_HAPPENED);
   EXPECT_EQ(read_answer(answer).error().detail, "Error.certainty is not that of its code");
   EXPECT_EQ(decode_status_details("").error().detail, "status details: no pawl.v1.Error inside");
+}
+
+TEST(Api, ACompareSaysWhatAndHow) {
+  v1::TransactRequest request;
+  v1::Condition& condition = *request.add_conditions();
+  const auto refusal = [&] {
+    const auto read = read_call(v1::TransactRequest(request));
+    return read ? "none" : read.error().detail;
+  };
+  condition.mutable_compare()->set_relation(v1::Compare::LESS);
+  EXPECT_EQ(refusal(), "Compare.what is missing or of a later version");
+  condition.mutable_compare()->set_what(v1::Compare::VALUE);
+  EXPECT_EQ(refusal(), "none");
+  condition.set_revision(1);
+  EXPECT_TRUE(refusal().ends_with("not both"));
+  condition.clear_revision();
+  condition.mutable_compare()->set_relation(static_cast<v1::Compare::Relation>(7));
+  EXPECT_EQ(refusal(), "Compare.relation is missing or of a later version");
+  condition.clear_compare();
+  request.mutable_else_branch()->add_calls()->mutable_transact();
+  EXPECT_TRUE(refusal().starts_with("TransactRequest.calls: only"));
+}
+
+TEST(Api, TheAnswerToATransactionIsNoLongerThanItCounts) {
+  const machine::Sequence longest{"n", {-1, -1, -1, -1, true, true}, -1, UINT64_MAX, UINT64_MAX};
+  const std::vector<std::pair<machine::Step, machine::StepAnswer>> all{
+      {machine::SequenceCreate{"n", {}}, machine::Created{longest, true}},
+      {machine::SequenceGet{"n"}, machine::Found{longest}},
+      {machine::SequenceReserve{"n"}, machine::Reserved{-1, -1, INT64_MAX, -1, UINT64_MAX, UINT64_MAX}},
+      {machine::SequenceDelete{"n"}, machine::Missing{}}};
+  for (const auto& [step, answer] : all) {
+    v1::Answer written;
+    write_answer(ApiCall::Transact, machine::Transacted{{100, answer}, machine::Branch::Else}, written);
+    const machine::RequestLimits too_few{.transaction_answer_bytes_max = written.ByteSizeLong() - 1};
+    EXPECT_FALSE(machine::validate({{}, machine::Transaction{{}, {100, step}}}, too_few).has_value())
+        << step.index();
+  }
+}
+
+TEST(Operations, APlainTransactionKeepsItsBytesAndAnotherHasAFieldOfItsOwn) {
+  machine::Transaction transaction{{machine::SequenceStands{"a", 1, 2}}, {machine::SequenceGet{"b"}}};
+  proto::Ask ask;
+  write_ask(machine::Request{{}, transaction}, ask);
+  EXPECT_EQ(ask.request().SerializeAsString(), "\x32\x10\n\7\n\1a\x10\1\x18\2\x12\5\x2a\3\n\1b");
+  transaction.else_steps.emplace();
+  write_ask(machine::Request{{}, transaction}, ask);
+  EXPECT_TRUE(ask.request().has_comparing());
 }
 
 TEST(Utf8, KeepsWhatIsWellFormed) {

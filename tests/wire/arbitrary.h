@@ -91,12 +91,19 @@ inline machine::Step any_step() {
   }
 }
 inline machine::Transaction any_transaction() {
-  const auto any_condition = [] {
+  const auto any_condition = []() -> machine::Condition {
+    if (any_bool()) {
+      return machine::SequenceCompare{.name = any_name(),
+                                      .what = static_cast<machine::Compared>(*rc::gen::inRange(0, 3)),
+                                      .relation = static_cast<machine::Relation>(*rc::gen::inRange(0, 6)),
+                                      .number = any_signed()};
+    }
     return machine::SequenceStands{
         .name = any_name(), .incarnation = any_unsigned(), .revision = any_unsigned()};
   };
   machine::Transaction transaction{.conditions = some(any_condition), .steps = some(any_step)};
-  transaction.steps.push_back(any_step());
+  if (any_bool()) transaction.else_steps = some(any_step);
+  (transaction.else_steps && any_bool() ? *transaction.else_steps : transaction.steps).push_back(any_step());
   return transaction;
 }
 
@@ -189,7 +196,10 @@ inline node::Ask any_ask() {
 }
 
 inline Error any_error() {
-  return {.code = static_cast<ErrorCode>(*rc::gen::inRange(0, kErrorCodeCount)), .detail = any_bytes()};
+  return {.code = static_cast<ErrorCode>(*rc::gen::inRange(0, kErrorCodeCount)),
+          .detail = any_bytes(),
+          .revision = any_unsigned(),
+          .took_else = any_bool()};
 }
 inline machine::StepAnswer any_step_answer() {
   switch (*rc::gen::inRange(0, 4)) {
@@ -208,7 +218,9 @@ inline machine::Outcome any_outcome() {
             .claims = some([] { return machine::ListedClaim{any_lock(), any_bool()}; }), .more = any_bool()};
       return machine::Locked{any_lock()};
     case 8: return machine::Released{any_unsigned()};
-    case 6: return machine::Transacted{some(any_step_answer)};
+    case 6:
+      return machine::Transacted{some(any_step_answer),
+                                 any_bool() ? machine::Branch::Then : machine::Branch::Else};
     case 0: return machine::Created{.sequence = any_sequence(), .is_new = any_bool()};
     case 1:
       return machine::Reserved{.first = any_signed(),
@@ -227,11 +239,12 @@ inline machine::Outcome any_outcome() {
 inline machine::RequestKey any_request_key() {
   // Of a UUIDv7 the first half is never 0.
   if (any_bool()) return machine::TimedKey{any_unsigned() | 0x7000U, any_unsigned(), any_unsigned()};
-  return machine::FreeFormKey{any_bytes(), any_unsigned()};
+  return machine::FreeFormKey{any_unsigned(), any_unsigned()};
 }
 
 inline machine::Row any_row() {
-  switch (*rc::gen::inRange(0, 4)) {
+  switch (*rc::gen::inRange(0, 5)) {
+    case 4: return machine::Root{"a/" + std::to_string(any_unsigned()), any_unsigned()};
     case 0: return any_sequence();
     case 3: return any_lock();
     case 1:
@@ -245,7 +258,10 @@ inline machine::Row any_row() {
                                   .next_order = any_unsigned(),
                                   .keys_expired_to = {any_signed()},
                                   .remembered = any_bool() ? std::optional(any_unsigned()) : std::nullopt,
-                                  .roots_expired = {{5, {any_signed()}}, {7, {any_signed()}}}};
+                                  .roots_expired = {{5, {any_signed()}}, {7, {any_signed()}}},
+                                  .floor = any_unsigned(),
+                                  .calendar = {any_signed()},
+                                  .keys_ahead_to = {any_signed()}};
   }
 }
 
@@ -270,10 +286,15 @@ inline raft::Entry any_entry(Term term, LogIndex index) {
   raft::Entry entry{
       .term = term, .index = index, .bytes = *rc::gen::arbitrary<std::uint32_t>(), .command = nullptr};
   if (any_bool()) {
-    entry.command = std::make_shared<const Command>(Command{.now = {any_signed()},
-                                                            .wall = {any_signed()},
-                                                            .logical = any_unsigned(),
-                                                            .requests = some(any_valid_request)});
+    entry.command = std::make_shared<const Command>(Command{
+        .now = {any_signed()},
+        .wall = {any_signed()},
+        .logical = any_unsigned(),
+        .retention = any_bool() ? machine::Retention{}
+                                : machine::Retention{seconds(5), any_unsigned() | 1U, 7, {}, any_unsigned()},
+        .edition = any_bool() ? machine::Edition::Current : machine::Edition::Second,
+        .is_one_clock = any_bool(),
+        .requests = some(any_valid_request)});
   } else if (any_bool()) {
     entry.members = std::make_shared<const raft::Configuration>(any_members());
   }

@@ -7,9 +7,11 @@
 #include <string_view>
 
 #include "core/base/check.h"
+#include "core/machine/roots.h"
 #include "core/wire/api.h"
 #include "core/wire/entry.h"
 #include "core/wire/frame.h"
+#include "core/wire/operations.h"
 #include "core/wire/row.h"
 #include "core/wire/utf8.h"
 
@@ -52,10 +54,24 @@ void read_row(std::string_view bytes) {
   if (row) PAWL_CHECK(decode_row(key, encode_row(*row)).has_value());
 }
 
+/// What a node does with a transaction before the log has it, and what the others then read.
+void follow_transaction(const node::Ask& ask) {
+  const auto* request = std::get_if<machine::Request>(&ask);
+  if (request == nullptr || !std::holds_alternative<machine::Transaction>(request->operation)) return;
+  static_cast<void>(machine::common_root(*request));
+  if (!machine::validate(*request, machine::RequestLimits{})) return;
+  proto::Ask written;
+  write_ask(ask, written);
+  const auto again = read_ask(written);
+  PAWL_CHECK(again.has_value());
+  PAWL_CHECK(std::get<machine::Request>(*again) == *request);
+  static_cast<void>(machine::fingerprint(*request));
+}
+
 void read_api(std::string_view bytes) {
   v1::Call call;
   if (call.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    static_cast<void>(read_call(std::move(call)));
+    if (const auto ask = read_call(std::move(call))) follow_transaction(ask->content);
   }
   v1::Answer answer;
   if (answer.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {

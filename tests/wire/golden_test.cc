@@ -67,6 +67,8 @@ raft::Entry golden_entry() {
           .command = std::make_shared<const Command>(Command{
               .now = {1'000'000'007},
               .wall = {1'700'000'000'000'000'000},
+              .retention = {.timed_max = 1'000'000},
+              .edition = machine::Edition::First,
               .requests = {
                   Request{.key = std::nullopt,
                           .operation = machine::SequenceCreate{.name = "orders", .parameters = kParameters}},
@@ -90,6 +92,8 @@ raft::Entry golden_entry_of_locks() {
           .command = std::make_shared<const Command>(Command{
               .now = {1'000'000'008},
               .wall = {1'700'000'000'000'000'001},
+              .retention = {.timed_max = 1'000'000},
+              .edition = machine::Edition::First,
               .requests = {
                   Request{.key = "k",
                           .operation = machine::LockAcquire{"nightly", "worker-a", seconds(30), seconds(9)}},
@@ -107,6 +111,8 @@ raft::Entry golden_entry_of_guards() {
       .command = std::make_shared<const Command>(Command{
           .now = {1'000'000'009},
           .wall = {1'700'000'000'000'000'002},
+          .retention = {.timed_max = 1'000'000},
+          .edition = machine::Edition::First,
           .requests = {
               Request{.key = "k",
                       .operation = machine::SequenceReserve{.name = "orders"},
@@ -200,7 +206,11 @@ TEST(Golden, Rows) {
                                                     .fingerprint = 0x0123456789abcdef,
                                                     .at = {5'000'000'000},
                                                     .answer = kReserved}},
-      {"row_remembered_free_form",
+      {"row_root", machine::Root{"shop", 41}},
+      {"row_head_with_floor",
+       machine::MachineHead{
+           .remembered = 0, .floor = 40, .calendar = {1'700'000'000'000'000'000}, .keys_ahead_to = {5}}},
+      {"row_remembered_hashed",
        machine::RememberedRequest{.order = 77,
                                   .key = machine::request_key("orders", "worker-a-batch-1"),
                                   .fingerprint = 0x0123456789abcdef,
@@ -216,7 +226,21 @@ TEST(Golden, Rows) {
     expect_golden(name + "_key", encode_row_key(machine::key_of(row)));
     expect_golden(name, encode_row(row));
   }
+  // As format 4 had it, with the key's text.
+  EXPECT_EQ(
+      decode_row(encode_row_key(machine::RequestRowKey{77}), golden("row_remembered_free_form")).value(),
+      std::ranges::find(rows, std::string("row_remembered_hashed"), [](const auto& it) {
+        return std::string(it.first);
+      })->second);
   expect_golden("applied", encode_applied({.index = {300}, .time = {5'000'000'000}}));
+}
+
+TEST(Golden, WhatAnEntrySaysOfItsRules) {
+  const Command command{.now = {1}, .wall = {2}, .retention = {seconds(60), 7, 8, seconds(9), 512}};
+  expect_golden(
+      "entry_rules",
+      encode_entry(
+          {.term = {6}, .index = {303}, .bytes = 0, .command = std::make_shared<const Command>(command)}));
 }
 
 TEST(Golden, KeysOfRows) {

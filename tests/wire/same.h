@@ -36,7 +36,8 @@ inline bool same(const raft::Entry& a, const raft::Entry& b) {
   if (!a.members != !b.members || (a.members && *a.members != *b.members)) return false;
   if (!a.command || !b.command) return !a.command && !b.command;
   return a.command->now == b.command->now && a.command->wall == b.command->wall &&
-         a.command->logical == b.command->logical && a.command->timed_keys_max == b.command->timed_keys_max &&
+         a.command->logical == b.command->logical && a.command->retention == b.command->retention &&
+         a.command->is_one_clock == b.command->is_one_clock && a.command->edition == b.command->edition &&
          a.command->requests == b.command->requests;
 }
 
@@ -100,7 +101,7 @@ inline bool same(const node::PeerMessage& a, const node::PeerMessage& b) {
           },
           [&](const node::ForwardedOutcome& x) {
             const auto& y = std::get<node::ForwardedOutcome>(b);
-            return x.id == y.id && x.life == y.life && x.outcome == y.outcome;
+            return x.id == y.id && x.life == y.life && x.outcome == y.outcome && x.as_of == y.as_of;
           },
           [&](const node::StateDigest& x) {
             const auto& y = std::get<node::StateDigest>(b);

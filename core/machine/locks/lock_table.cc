@@ -170,6 +170,8 @@ void LockTable::end_alone(const LockRowKey& key, ClusterTime now) {
   Holders before(claims_, key.name);
   while (before.take() != nullptr) continue;
   const std::uint64_t staying = before.count - (is_holder(key) ? 1 : 0);
+  if (staying == before.count) news_.push_back(key);
+  ended_.push_back(key.name);
   erase(ending);
   std::uint64_t count = 0;
   std::uint64_t most = UINT64_MAX;
@@ -177,6 +179,7 @@ void LockTable::end_alone(const LockRowKey& key, ClusterTime now) {
   while (next != claims_.end() && next->first.name == key.name) {
     if (count >= staying && next->second.ends <= now) {
       PAWL_SOMETIMES("machine.lock-passes-over-who-waits-no-more");
+      ended_.push_back(key.name);
       next = erase(next);
       continue;
     }

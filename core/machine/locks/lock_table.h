@@ -23,8 +23,8 @@ constexpr ClusterTime end_of_holding(ClusterTime now, Duration lease) {
   return lease == Duration{} ? kNoEnd : now + with_drift(lease);
 }
 
-/// That the turn of a token has come; or, with token 0, that another one is now the first holder, or calls
-/// itself otherwise, or that there is none.
+/// That the turn of a token has come, or its place in line is gone; or, with token 0, that another one is now
+/// the first holder, or calls itself otherwise, or that there is none.
 using LockNews = LockRowKey;
 
 class LockTable {
@@ -62,6 +62,9 @@ class LockTable {
   /// What happened since the last call that somebody may wait for.
   std::vector<LockNews> take_news() { return std::exchange(news_, {}); }
 
+  /// The locks of the claims that have ended since the last call, one for each.
+  std::vector<std::string> take_ended() { return std::exchange(ended_, {}); }
+
   /// The sum over all claims.
   Digest digest() const { return digest_; }
   std::uint64_t count() const { return claims_.size(); }
@@ -72,7 +75,7 @@ class LockTable {
   void append_rows(std::vector<Row>& rows) const;
 
  private:
-  /// A claim and its two places, without texts.
+  /// A claim and its places, its root's included, without texts.
   static constexpr std::uint64_t kClaimBytes = 400;
   /// Its place under another one.
   static constexpr std::uint64_t kSessionBytes = 112;
@@ -94,6 +97,7 @@ class LockTable {
   std::map<LockRowKey, std::set<LockRowKey>> under_;
   std::set<LockRowKey> changed_;
   std::vector<LockNews> news_;
+  std::vector<std::string> ended_;
   Digest digest_;
   /// Of names, which three places hold, of owners, and of sessions.
   std::uint64_t text_bytes_ = 0;

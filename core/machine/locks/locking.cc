@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/base/limits.h"
 #include "core/base/marks.h"
 #include "core/machine/refuse.h"
 #include "core/machine/state_machine.h"
@@ -34,12 +33,15 @@ void StateMachine::end_over(const std::string& name, ClusterTime now) {
   }
 }
 
-StateMachine::Standing StateMachine::standing_of(const std::optional<Guard>& guard, ClusterTime now) {
+StateMachine::Standing StateMachine::standing_of(const std::optional<Guard>& guard,
+                                                 const ApplyContext& context) {
   if (!guard) return Standing::Holds;
-  end_over(guard->lock, now);
+  end_over(guard->lock, context.now);
   const LockRowKey key{.name = guard->lock, .token = guard->token};
   const bool holds = locks_.is_holder(key);
-  const bool is_to_come = !holds && (locks_.find(key) != nullptr || guard->token >= next_incarnation_);
+  const std::uint64_t newest =
+      context.edition == Edition::Current ? counter_of(root_of(guard->lock)) : next_incarnation_ - 1;
+  const bool is_to_come = !holds && (locks_.find(key) != nullptr || guard->token > newest);
   PAWL_SOMETIMES("machine.guard-holds", holds);
   PAWL_SOMETIMES("machine.guard-is-to-come", is_to_come);
   PAWL_SOMETIMES("machine.guard-is-over", !holds && !is_to_come);
@@ -72,8 +74,9 @@ std::optional<Outcome> StateMachine::refuse_under(const std::optional<Guard>& se
                                           session->lock + " and that is the most: use several");
 }
 
-Outcome StateMachine::change(const LockAcquire& acquire, ClusterTime now,
-                             const std::optional<Guard>& session) {
+Outcome StateMachine::change(const LockAcquire& acquire, const std::optional<Guard>& session,
+                             Applying& applying) {
+  const ClusterTime now = applying.context.now;
   if (auto refused = refuse_under(session)) return *std::move(refused);
   end_over(acquire.name, now);
   const bool has_room = locks_.has_room(acquire.name, acquire.holders_max);
@@ -81,13 +84,14 @@ Outcome StateMachine::change(const LockAcquire& acquire, ClusterTime now,
   PAWL_SOMETIMES("machine.lock-is-held", !has_room && !waits);
   PAWL_SOMETIMES("machine.lock-is-shared", has_room && locks_.first_holder(acquire.name) != nullptr);
   if (!has_room && !waits) return refuse_held(*locks_.first_holder(acquire.name));
-  if (next_incarnation_ == kNumberMax)
-    return refuse(ErrorCode::Exhausted, "this cluster has granted as many locks as it can count");
+  const auto token = take_number({What::Claim, acquire.name}, applying);
+  if (!token) return refuse_to_count_on();
+  count_member(Member::Claim, acquire.name, 1);
   PAWL_SOMETIMES("machine.lock-is-taken", !waits);
   PAWL_SOMETIMES("machine.lock-is-waited-for", waits);
   Lock lock{.name = acquire.name,
             .owner = acquire.owner,
-            .token = next_incarnation_++,
+            .token = *token,
             .lease = acquire.lease,
             .ends = waits ? now + acquire.wait : end_of_holding(now, acquire.lease),
             .holders_max = acquire.holders_max,
@@ -98,13 +102,15 @@ Outcome StateMachine::change(const LockAcquire& acquire, ClusterTime now,
   return Locked{std::move(lock)};
 }
 
-Outcome StateMachine::change(const LockRenew& renew, ClusterTime now) {
+Outcome StateMachine::change(const LockRenew& renew, Applying& applying) {
+  const ClusterTime now = applying.context.now;
   const Lock* claim = find_claim({.name = renew.name, .token = renew.token}, now);
   PAWL_SOMETIMES("machine.lock-is-renewed-too-late", claim == nullptr);
   if (claim == nullptr) return refuse_fenced(renew.token);
   const bool holds = locks_.is_holder({.name = renew.name, .token = renew.token});
   PAWL_SOMETIMES("machine.lock-is-renewed", holds);
   PAWL_SOMETIMES("machine.place-in-line-is-renewed", !holds);
+  take_number({What::Lock, renew.name}, applying);
   Lock lock = *claim;
   const std::int64_t leases = renew.is_generous ? 2 : 1;
   const ClusterTime ends = now + (holds ? with_drift(renew.lease) * leases : renew.lease);
@@ -118,7 +124,8 @@ Outcome StateMachine::change(const LockRenew& renew, ClusterTime now) {
   return Locked{std::move(lock)};
 }
 
-Outcome StateMachine::change(const LockRelease& release, ClusterTime now) {
+Outcome StateMachine::change(const LockRelease& release, Applying& applying) {
+  const ClusterTime now = applying.context.now;
   const LockRowKey key{.name = release.name, .token = release.token};
   const Lock* claim = find_claim(key, now);
   PAWL_SOMETIMES("machine.lock-is-released", claim != nullptr && locks_.is_holder(key));
@@ -128,6 +135,7 @@ Outcome StateMachine::change(const LockRelease& release, ClusterTime now) {
   const bool goes_on = release.only_in_line && locks_.is_holder(key);
   PAWL_SOMETIMES("machine.place-in-line-is-a-holding-by-now", goes_on);
   if (goes_on) return Locked{.lock = *claim};
+  take_number({What::Lock, release.name}, applying);
   locks_.end(key, now);
   return Released{release.token};
 }

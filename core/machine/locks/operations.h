@@ -18,6 +18,8 @@ namespace pawl::machine {
 /// How long a lock stays held that was told to be for `lease`: a sixteenth longer, because the clock of its
 /// holder may run slower than that of the leader. Clocks that run apart by more are out of order.
 constexpr Duration with_drift(Duration lease) { return lease + nanoseconds(lease.ns / 16); }
+/// On how much of that its holder may count.
+constexpr Duration without_drift(Duration held) { return held - nanoseconds(held.ns / 17); }
 
 /// What a change may depend on: that the lock is held under that token when the change is applied. Else it is
 /// refused as Fenced. So a holder that slept through the end of its lease harms nothing that the cluster
@@ -107,14 +109,14 @@ struct HolderSeen {
 /// Who holds the lock, the one who has held it for longest; NotFound if nobody does.
 struct LockGet {
   std::string name;
-  /// Known already: as long as nothing else can be told, a leader keeps the question for a while
+  /// Known already: as long as nothing else can be told, a node keeps the question for a while
   /// (core/node/group/awaiting.h).
   std::optional<HolderSeen> seen{};
   bool operator==(const LockGet&) const = default;
 };
 
 /// Whether the claim with this token holds the lock by now (Locked) or stands in line (InLine); Fenced if
-/// there is none. A leader keeps who stands in line waiting for a while (core/node/group/awaiting.h).
+/// there is none. A node keeps who stands in line waiting for a while (core/node/group/awaiting.h).
 struct LockAwait {
   std::string name;
   std::uint64_t token = 0;

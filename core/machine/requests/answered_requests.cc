@@ -18,13 +18,17 @@ bool is_too_far_ahead(WallTime time, WallTime wall, Duration ahead_max) {
   return time.ns > latest;
 }
 
+/// A clock that is right is not further ahead.
+Duration margin_of(const ApplyContext& context) {
+  return nanoseconds(context.retention.key_ahead_max.ns / 8);
+}
+
 bool is_timed(const RequestKey& key) { return std::holds_alternative<TimedKey>(key); }
 
 }  // namespace
 
-AnsweredRequests::AnsweredRequests(const Retention& retention, const MachineHead& head, RequestTable requests)
-    : retention_(retention), requests_(std::move(requests)) {
-  PAWL_CHECK(retention.count >= 1);
+AnsweredRequests::AnsweredRequests(const MachineHead& head, RequestTable requests)
+    : requests_(std::move(requests)) {
   PAWL_CHECK(!head.remembered || *head.remembered == requests_.count());
   PAWL_CHECK(requests_.newest_order() < head.next_order);
   restore(head);
@@ -34,6 +38,7 @@ void AnsweredRequests::restore(const MachineHead& head) {
   next_order_ = head.next_order;
   first_unsaved_ = head.next_order;
   keys_expired_to_ = head.keys_expired_to;
+  keys_ahead_to_ = head.keys_ahead_to;
   for (const MachineHead::RootExpired& root : head.roots_expired) {
     roots_expired_to_[root.root] = root.to;
     expired_digest_ = expired_digest_.plus(digest_of(root));
@@ -78,7 +83,7 @@ std::optional<Outcome> AnsweredRequests::recognise(const ApplyContext& context, 
           "the idempotency key is older than what is remembered: find out whether the first attempt "
           "succeeded, then take a new key");
     }
-    if (is_too_far_ahead(*time, context.wall, retention_.key_ahead_max)) {
+    if (is_too_far_ahead(*time, context.wall, context.retention.key_ahead_max)) {
       PAWL_SOMETIMES("machine.key-is-from-the-future");
       return refuse(ErrorCode::KeyFromFuture,
                     "the time inside the idempotency key lies ahead of the cluster's clocks: set the clock "
@@ -87,57 +92,104 @@ std::optional<Outcome> AnsweredRequests::recognise(const ApplyContext& context, 
   }
   if (!has_room(context, asked)) {
     PAWL_SOMETIMES("machine.keys-are-full");
+    if (is_timed(asked.key) && next_order_ != kNumberMax) {
+      PAWL_SOMETIMES("machine.no-room-for-a-key-that-is-ahead");
+      return refuse(ErrorCode::KeysFull,
+                    "the time inside the idempotency key lies ahead of the cluster's clocks, and there is no "
+                    "more room for such keys: set the clock of the client and take a new key");
+    }
     return refuse(ErrorCode::KeysFull,
-                  "no room to remember another idempotency key on this name that does not tell its time, and "
+                  "no room to remember another idempotency key on this root that does not tell its time, and "
                   "none may be forgotten yet: try later, or use keys that do (UUIDv7)");
   }
   return std::nullopt;
 }
 
+std::optional<Outcome> AnsweredRequests::former_answer(const Request& request) const {
+  if (!had_another_key(request)) return std::nullopt;
+  const Asked asked = asked_by(request, Edition::Second);
+  const RequestTable::Record* record = requests_.find(asked.key, root_in(asked.fingerprint));
+  const bool is_same = record != nullptr && is_same_request(record->fingerprint, asked.fingerprint);
+  return is_same ? std::optional(requests_.answer_of(*record)) : std::nullopt;
+}
+
+bool AnsweredRequests::remembers(const Request& request) const {
+  const Asked asked = asked_by(request, Edition::Current);
+  return requests_.find(asked.key, root_in(asked.fingerprint)) != nullptr || former_answer(request);
+}
+
+std::optional<ClusterTime> AnsweredRequests::oldest_free_form() const {
+  const RequestTable::Record* first = requests_.first_free_form();
+  return first == nullptr ? std::nullopt : std::optional(first->at);
+}
+
 bool AnsweredRequests::has_room(const ApplyContext& context, const Asked& asked) const {
   PAWL_SOMETIMES("machine.orders-of-keys-are-used-up", next_order_ == kNumberMax);
   if (next_order_ == kNumberMax) return false;
-  if (is_timed(asked.key)) return true;
-  const bool is_one_over = is_due(requests_.first_free_form(), context.now);
-  // As it was before places counted.
-  if (context.timed_keys_max == 0) return free_form_count() < retention_.count || is_one_over;
-  const std::uint64_t taken = requests_.free_form_places().all();
-  return taken < retention_.count ||
-         (taken < 2 * retention_.count && (is_one_over || has_share_left(root_in(asked.fingerprint))));
+  if (const std::optional<WallTime> time = time_of(asked.key)) {
+    const Places& places = requests_.timed_places();
+    return !is_too_far_ahead(*time, context.wall, margin_of(context)) ||
+           places.all() < context.retention.timed_max || !is_spared(places.greediest(), context);
+  }
+  const bool is_one_over = is_due(requests_.first_free_form(), context);
+  const std::uint64_t room = context.retention.free_form_max;
+  if (context.edition == Edition::First) return free_form_count() < room || is_one_over;
+  const std::uint64_t root = root_in(asked.fingerprint);
+  const Places& places = requests_.free_form_places();
+  if (context.edition == Edition::Current && places.of(root) < room / kRoots) return true;
+  return places.all() < room || (places.all() < 2 * room && (is_one_over || has_share_left(root, room)));
 }
 
-bool AnsweredRequests::has_share_left(std::uint64_t root) const {
+bool AnsweredRequests::has_share_left(std::uint64_t root, std::uint64_t room) const {
   const Places& places = requests_.free_form_places();
   const std::uint64_t roots = places.roots() + (places.of(root) == 0 ? 1 : 0);
-  const bool has_some = places.of(root) < retention_.count / roots;
+  const bool has_some = places.of(root) < room / roots;
   PAWL_SOMETIMES("machine.name-has-its-share-though-keys-are-full", has_some);
   return has_some;
+}
+
+/// Whether keys from a clock that was ahead may still take the room, and even the oldest of this root is one
+/// that right clients may make or repeat.
+bool AnsweredRequests::is_spared(std::uint64_t root, const ApplyContext& context) const {
+  if (context.edition != Edition::Current || keys_ahead_to_ == WallTime{}) return false;
+  const auto is_old = [&](WallTime time) {
+    return is_too_far_ahead(context.wall, time, context.retention.key_ahead_max);
+  };
+  return !is_old(keys_ahead_to_) && !is_old(requests_.first_time(root));
 }
 
 /// For one more key that tells its time, whose answer takes so many places. Where there is less room than
 /// there was, twice as much goes.
 void AnsweredRequests::make_room(const ApplyContext& context, std::uint64_t wanted) {
-  const bool counts = context.timed_keys_max == 0;
-  const std::uint64_t room = counts ? retention_.count : context.timed_keys_max;
+  const bool counts = context.edition == Edition::First;
+  const std::uint64_t room = context.retention.timed_max;
   if (counts) wanted = 1;
   const auto taken = [&] { return counts ? timed_count() : requests_.timed_places().all(); };
   const std::uint64_t before = taken();
   while (taken() > 0 && taken() + wanted > room && before - taken() < 2 * wanted) {
+    const std::uint64_t root = requests_.timed_places().greediest();
+    const bool stays = taken() + wanted <= 2 * room && is_spared(root, context);
+    PAWL_SOMETIMES("machine.key-that-is-ahead-is-spared", stays);
+    if (stays) return;
     PAWL_SOMETIMES("machine.key-is-forgotten-for-the-count", before == taken());
     PAWL_SOMETIMES("machine.key-is-forgotten-for-there-is-less-room", before - taken() >= wanted);
-    forget_first_timed(requests_.timed_places().greediest());
+    forget_first_timed(root);
   }
 }
 
-void AnsweredRequests::remember(const ApplyContext& context, Asked asked, const Outcome& answer) {
-  PAWL_CHECK(has_room(context, asked));
+void AnsweredRequests::remember(const ApplyContext& context, const Asked& asked, const Outcome& answer) {
   const bool tells_time = is_timed(asked.key);
   PAWL_SOMETIMES("machine.free-form-key-is-remembered", !tells_time);
   PAWL_SOMETIMES("machine.refusal-is-remembered", !answer);
   if (tells_time) make_room(context, RequestTable::places_of(answer));
-  const bool is_full = (context.timed_keys_max == 0 ? free_form_count()
-                                                    : requests_.free_form_places().all()) >= retention_.count;
-  if (!tells_time && is_full && is_due(requests_.first_free_form(), context.now)) forget_first_free_form();
+  const std::uint64_t taken =
+      context.edition == Edition::First ? free_form_count() : requests_.free_form_places().all();
+  if (!tells_time && taken >= context.retention.free_form_max && is_due(requests_.first_free_form(), context))
+    forget_first_free_form();
+
+  if (const auto time = time_of(asked.key); time && context.edition == Edition::Current &&
+                                            is_too_far_ahead(*time, context.wall, margin_of(context)))
+    keys_ahead_to_ = std::max(keys_ahead_to_, *time);
 
   const std::uint64_t order = next_order_++;
   const Reserved* numbers = answer ? std::get_if<Reserved>(&*answer) : nullptr;
@@ -152,7 +204,7 @@ void AnsweredRequests::remember(const ApplyContext& context, Asked asked, const 
   } else {
     const auto row = unsaved_others_.emplace_hint(unsaved_others_.end(), order,
                                                   RememberedRequest{.order = order,
-                                                                    .key = std::move(asked.key),
+                                                                    .key = asked.key,
                                                                     .fingerprint = asked.fingerprint,
                                                                     .at = context.now,
                                                                     .answer = answer});
@@ -162,13 +214,13 @@ void AnsweredRequests::remember(const ApplyContext& context, Asked asked, const 
 }
 
 /// False, too, if there is none.
-bool AnsweredRequests::is_due(const RequestTable::Record* record, ClusterTime now) const {
-  return record != nullptr && now - record->at > retention_.time;
+bool AnsweredRequests::is_due(const RequestTable::Record* record, const ApplyContext& context) {
+  return record != nullptr && context.now - record->at > context.retention.time;
 }
 
-void AnsweredRequests::forget_due(ClusterTime now, std::uint64_t count_max) {
-  const auto is_time_due = [&] { return is_due(requests_.first_timed(), now); };
-  const auto is_free_form_due = [&] { return is_due(requests_.first_free_form(), now); };
+void AnsweredRequests::forget_due(const ApplyContext& context, std::uint64_t count_max) {
+  const auto is_time_due = [&] { return is_due(requests_.first_timed(), context); };
+  const auto is_free_form_due = [&] { return is_due(requests_.first_free_form(), context); };
   for (; count_max > 0 && is_time_due(); --count_max) {
     PAWL_SOMETIMES("machine.key-is-forgotten-for-its-time");
     forget_first_timed(root_in(requests_.first_timed()->fingerprint));

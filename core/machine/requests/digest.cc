@@ -37,6 +37,8 @@ void add_answer(Hasher& hasher, const AnyAnswer& answer) {
                  [&](const Transacted& transacted) {
                    hasher.add(std::uint64_t{transacted.answers.size()});
                    for (const StepAnswer& each : transacted.answers) add_answer(hasher, each);
+                   // Nothing of the other branch: its digest is older than branches are.
+                   if (transacted.branch == Branch::Else) hasher.add(std::uint64_t{1});
                  },
              },
              answer);
@@ -47,16 +49,17 @@ void add_answer(Hasher& hasher, const AnyAnswer& answer) {
 Digest digest_of(const RememberedRequest& request) {
   Hasher hasher = begin_hash(RowKind::Request);
   hasher.add(request.order).add(std::uint64_t{request.key.index()});
-  std::visit(
-      Overloaded{[&](const TimedKey& key) { add_key(hasher, key); },
-                 [&](const FreeFormKey& key) { hasher.add(std::string_view(key.text)).add(key.scope); }},
-      request.key);
+  std::visit(Overloaded{[&](const TimedKey& key) { add_key(hasher, key); },
+                        [&](const FreeFormKey& key) { hasher.add(key.high).add(key.low); }},
+             request.key);
   hasher.add(request.fingerprint).add(request.at.ns);
   hasher.add(std::uint64_t{request.answer.has_value()});
   if (request.answer) {
     add_answer(hasher, *request.answer);
   } else {
     hasher.add(static_cast<std::uint64_t>(request.answer.error().code));
+    if (const Error& error = request.answer.error(); error.code == ErrorCode::AlreadyDone)
+      hasher.add(error.revision).add(std::uint64_t{error.took_else});
   }
   return hasher.finish();
 }

@@ -4,8 +4,6 @@
 #include <cstddef>
 
 #include "core/base/digest.h"
-#include "core/base/limits.h"
-#include "core/base/overloaded.h"
 #include "core/machine/sequences/eight_bytes.h"
 
 namespace pawl::machine {
@@ -83,10 +81,15 @@ WallTime TimedKey::time() const {
   return {ms > kLatest / kNsPerMs ? INT64_MAX : static_cast<std::int64_t>(ms * kNsPerMs)};
 }
 
-RequestKey request_key(std::string_view name, std::string_view text) {
-  const std::uint64_t scope = Hasher{}.add(name).finish().low;
+FreeFormKey free_form_key(std::string_view text, std::uint64_t scope) {
+  const Digest digest = Hasher{}.add(scope).add(text).finish();
+  return {digest.high, digest.low};
+}
+
+RequestKey request_key(std::string_view root, std::string_view text) {
+  const std::uint64_t scope = Hasher{}.add(root).finish().low;
   if (const auto timed = timed_key(text, scope)) return *timed;
-  return FreeFormKey{.text = std::string(text), .scope = scope};
+  return free_form_key(text, scope);
 }
 
 std::string_view root_of(std::string_view name) {
@@ -107,12 +110,8 @@ std::optional<WallTime> time_of(const RequestKey& key) {
 }
 
 bool is_possible(const RequestKey& key) {
-  return std::visit(Overloaded{[](const TimedKey& timed) { return has_form(timed.high, timed.low); },
-                               [](const FreeFormKey& free_form) {
-                                 return free_form.text.size() <= kKeyBytesMax &&
-                                        !timed_key(free_form.text, free_form.scope);
-                               }},
-                    key);
+  const auto* timed = std::get_if<TimedKey>(&key);
+  return timed == nullptr || has_form(timed->high, timed->low);
 }
 
 }  // namespace pawl::machine

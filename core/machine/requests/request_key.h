@@ -1,8 +1,8 @@
 #pragma once
-// Idempotency keys as they are kept. A key belongs to the name that it was used on, of which a hash is kept:
+// Idempotency keys as they are kept. A key belongs to the root that it was used on, of which a hash is kept:
 // as with what the request asked for, only whoever looks for two names of one hash finds them, and harms
 // nobody else. One that has the form of a UUIDv7 tells its time, and is a number of 128 bits; any other text
-// is a free-form key.
+// is a free-form key, and a hash of as many.
 
 #include <compare>
 #include <cstdint>
@@ -19,7 +19,7 @@ namespace pawl::machine {
 struct TimedKey {
   std::uint64_t high = 0;
   std::uint64_t low = 0;
-  /// Of the name, and of which digits are capitals, if any are.
+  /// Of the root, and of which digits are capitals, if any are.
   std::uint64_t scope = 0;
   auto operator<=>(const TimedKey&) const = default;
 
@@ -28,21 +28,26 @@ struct TimedKey {
   WallTime time() const;
 };
 
+/// A hash of its text and its root.
 struct FreeFormKey {
-  std::string text;
-  std::uint64_t scope = 0;
+  std::uint64_t high = 0;
+  std::uint64_t low = 0;
   auto operator<=>(const FreeFormKey&) const = default;
 };
 
 using RequestKey = std::variant<TimedKey, FreeFormKey>;
 
-/// `text` as it is kept when it was used on `name`. A UUIDv7 has 8-4-4-4-12 hexadecimal digits of either
+/// `scope`: the hash of a root.
+FreeFormKey free_form_key(std::string_view text, std::uint64_t scope);
+
+/// `text` as it is kept when it was used on `root`. A UUIDv7 has 8-4-4-4-12 hexadecimal digits of either
 /// case, version 7 and variant 10. The same digits in another case are another key, as they always were.
-RequestKey request_key(std::string_view name, std::string_view text);
+RequestKey request_key(std::string_view root, std::string_view text);
 
 /// What a name belongs to where one user must not crowd out others: what it has in {braces}, by Redis's rule;
 /// else what stands before its first '/', unless that is its first byte; else all of it.
 std::string_view root_of(std::string_view name);
+inline bool is_root(std::string_view name) { return root_of(name).size() == name.size(); }
 
 /// Roots are counted by numbers below this one; a few of many roots share a number. Nobody has 0: it stands
 /// for all that versions before this one remembered, for they did not say.

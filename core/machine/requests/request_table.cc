@@ -58,6 +58,13 @@ std::uint64_t RequestTable::places_of(const Outcome& answer) {
   return 1 + size.places + size.name_bytes / 100;
 }
 
+std::uint64_t RequestTable::bytes_of(const Outcome& answer) {
+  constexpr std::uint64_t kEach = 16;
+  if (!answer) return kEach + answer.error().detail.size();
+  const auto* transacted = std::get_if<Transacted>(&*answer);
+  return kEach * (transacted == nullptr ? 1 : transacted->answers.size()) + size_of(answer).name_bytes;
+}
+
 std::uint64_t RequestTable::places_of(const Record& record) const {
   return record.count != 0 ? 1 : places_of(*others_[static_cast<std::uint32_t>(record.first)]);
 }
@@ -124,13 +131,11 @@ bool RequestTable::add(const RememberedRequest& row) {
   const Record record = record_of(row);
   const auto* timed = std::get_if<TimedKey>(&row.key);
   const auto* free_form = std::get_if<FreeFormKey>(&row.key);
-  const bool is_new =
-      timed != nullptr ? insert({*timed, record}) : free_form_.emplace(*free_form, record).second;
+  const bool is_new = timed != nullptr ? insert({*timed, record}) : free_form_.insert({*free_form, record});
   if (!is_new) {
     drop_answer(record);
     return false;
   }
-  if (free_form != nullptr) free_form_by_order_.emplace(row.order, *free_form);
   (timed != nullptr ? timed_places_ : free_form_places_).add(root_in(row.fingerprint), places_of(record));
   digest_ = digest_.plus(digest_of(row));
   newest_order_ = std::max(newest_order_, row.order);
@@ -188,8 +193,8 @@ const RequestTable::Record* RequestTable::find(const RequestKey& key, std::uint6
     }
     return nullptr;
   }
-  const auto found = free_form_.find(std::get<FreeFormKey>(key));
-  return found == free_form_.end() ? nullptr : &found->second;
+  const FreeForm* found = free_form_.find(std::get<FreeFormKey>(key));
+  return found == nullptr ? nullptr : &found->record;
 }
 
 const RequestTable::Record* RequestTable::first_timed(std::uint64_t root) const {
@@ -198,8 +203,7 @@ const RequestTable::Record* RequestTable::first_timed(std::uint64_t root) const 
 }
 
 const RequestTable::Record* RequestTable::first_free_form() const {
-  if (free_form_by_order_.empty()) return nullptr;
-  return &free_form_.find(free_form_by_order_.begin()->second)->second;
+  return free_form_.empty() ? nullptr : &free_form_.front().record;
 }
 
 RememberedRequest RequestTable::take_first_timed(std::uint64_t root) {
@@ -213,9 +217,9 @@ RememberedRequest RequestTable::take_first_timed(std::uint64_t root) {
 }
 
 RememberedRequest RequestTable::take_first_free_form() {
-  const auto key = free_form_by_order_.extract(free_form_by_order_.begin());
-  const auto first = free_form_.extract(key.mapped());
-  return take(first.key(), first.mapped(), free_form_places_);
+  const FreeForm first = free_form_.front();
+  free_form_.pop_front();
+  return take(first.key, first.record, free_form_places_);
 }
 
 /// It is in no order any more.
@@ -232,18 +236,18 @@ void RequestTable::append_rows(std::vector<Row>& rows) const {
   struct Place {
     std::uint64_t order;
     const Timed* timed;
-    const std::pair<const FreeFormKey, Record>* free_form;
+    const FreeForm* free_form;
   };
   std::vector<Place> places;
   places.reserve(count());
   for (const auto& [root, queue] : timed_)
     queue.for_each([&](const Timed& it) { places.push_back({it.record.order, &it, nullptr}); });
-  for (const auto& it : free_form_) places.push_back({it.second.order, nullptr, &it});
+  for (const auto& it : free_form_) places.push_back({it.record.order, nullptr, &it});
   std::ranges::sort(places, {}, &Place::order);
   rows.reserve(rows.size() + places.size());
   for (const Place& place : places)
     rows.emplace_back(place.timed != nullptr ? row_of(place.timed->key, place.timed->record)
-                                             : row_of(place.free_form->first, place.free_form->second));
+                                             : row_of(place.free_form->key, place.free_form->record));
 }
 
 }  // namespace pawl::machine

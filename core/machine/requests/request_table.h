@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "core/base/digest.h"
+#include "core/machine/requests/free_form_queue.h"
 #include "core/machine/requests/request_key.h"
 #include "core/machine/requests/sorted_queue.h"
 #include "core/machine/row.h"
@@ -90,6 +91,8 @@ class RequestTable {
 
   /// Of the root the one whose key has the oldest time inside; null: there is none.
   const Record* first_timed(std::uint64_t root) const;
+  /// The time inside its key; there is one.
+  WallTime first_time(std::uint64_t root) const { return timed_.at(root).front().key.time(); }
   /// Of these first ones of all roots the one that was answered first; null: there is none.
   const Record* first_timed() const {
     return firsts_.empty() ? nullptr : first_timed(firsts_.begin()->second);
@@ -109,6 +112,9 @@ class RequestTable {
   std::uint64_t count() const { return timed_count() + free_form_count(); }
   /// What a request takes with that answer.
   static std::uint64_t places_of(const Outcome& answer);
+  /// What an answer counts for beside Retention::answer_bytes_max: 16 bytes for it or for each of its steps,
+  /// and its texts.
+  static std::uint64_t bytes_of(const Outcome& answer);
   const Places& timed_places() const { return timed_places_; }
   const Places& free_form_places() const { return free_form_places_; }
 
@@ -128,6 +134,10 @@ class RequestTable {
     TimedKey key;
     Record record;
   };
+  struct FreeForm {
+    FreeFormKey key;
+    Record record;
+  };
 
   static Record record_of(const RememberedNumbers& row);
   Record record_of(const RememberedRequest& row);
@@ -143,8 +153,7 @@ class RequestTable {
   std::uint64_t timed_count_ = 0;
   /// When the first one of each root was answered.
   std::set<std::pair<ClusterTime, std::uint64_t>> firsts_;
-  std::map<FreeFormKey, Record> free_form_;
-  std::map<std::uint64_t, FreeFormKey> free_form_by_order_;
+  FreeFormQueue<FreeForm> free_form_;
   Places timed_places_;
   Places free_form_places_;
   /// Answers that are no numbers handed out.

@@ -1,5 +1,6 @@
 #pragma once
-// How long answered requests are remembered. Part of the cluster's contract.
+// How long and how much of answered requests is remembered. Leaders write it on their entries, so members
+// forget alike, whatever each was told and whichever version each is.
 
 #include <cstdint>
 
@@ -7,19 +8,20 @@
 
 namespace pawl::machine {
 
-/// How long and how many answered requests are remembered. Every node of a cluster has the same.
 struct Retention {
   Duration time = seconds(24 * 3600);
-  /// At least one; of keys that carry their time and of free-form ones so many each. Where there is no more
-  /// room, the key with the oldest time is forgotten before its own is over; a free-form one never, so new
-  /// ones are refused (KeysFull) on names that have their equal share of the room, and on all where that is
-  /// taken twice.
-  /// Of keys that carry their time leaders say how many (ApplyContext::timed_keys_max); this is what entries
-  /// mean that do not.
-  std::uint64_t count = 1'000'000;
-  /// A key's own time may lie so far ahead of the cluster's calendar. As long as it is ahead it keeps its
-  /// place from others.
+  /// Places (request_table.h) for requests under keys that carry their time; at least one. Where there are no
+  /// more, the root that has most forgets its oldest.
+  std::uint64_t timed_max = 10'000'000;
+  /// The same under free-form keys, of which none is forgotten before its time: new ones are refused
+  /// (KeysFull) on roots that have their share.
+  std::uint64_t free_form_max = 1'000'000;
+  /// A key's own time may lie so far ahead of the cluster's calendar.
   Duration key_ahead_max = seconds(60);
+  /// Of a longer answer (RequestTable::bytes_of) only the revision is kept, and a repetition is told
+  /// AlreadyDone.
+  std::uint64_t answer_bytes_max = 256;
+  bool operator==(const Retention&) const = default;
 };
 
 }  // namespace pawl::machine

@@ -56,15 +56,16 @@ class NameIndex {
     used_ = 0;
   }
 
-  /// A name that finds no empty cell near its own is left to the order.
-  void insert(std::uint32_t hash, std::uint32_t number) {
+  /// A name that finds no empty cell near its own is left to the order: false.
+  bool insert(std::uint32_t hash, std::uint32_t number) {
     for (std::size_t look = 0; look < kLooks; ++look) {
       Cell& cell = cells_[(hash + look) & (cells_.size() - 1)];
       if (cell.number != kNone) continue;
       cell = {hash, number};
       ++used_;
-      return;
+      return true;
     }
+    return false;
   }
 
   void erase(std::uint32_t hash, std::uint32_t number) {

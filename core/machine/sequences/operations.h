@@ -32,9 +32,10 @@ struct Sequence {
   SequenceParameters parameters{};
   /// The last value handed out; `initial` when none was.
   std::int64_t current = 0;
-  /// Changes since it was created; 0 right after the create.
+  /// The counter of its root (core/machine/root_table.h) at its last change.
   std::uint64_t revision = 0;
-  /// Which creation of this name this is: never reused, larger for later ones, over all names of its log.
+  /// Which creation of this name this is: the revision at which it began, so never reused, and larger for
+  /// later ones.
   std::uint64_t incarnation = 0;
   bool operator==(const Sequence&) const = default;
 };

@@ -114,10 +114,10 @@ SequenceTable::Place SequenceTable::create(const Sequence& sequence) {
   return place;
 }
 
-void SequenceTable::advance(Place place, std::int64_t current) {
+void SequenceTable::advance(Place place, std::int64_t current, std::uint64_t revision) {
   touch(place);
   slot(place).current = current;
-  ++slot(place).revision;
+  slot(place).revision = revision;
 }
 
 void SequenceTable::erase(Place place) {

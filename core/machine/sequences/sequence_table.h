@@ -43,7 +43,7 @@ class SequenceTable {
   /// Adds a sequence; there is none of that name.
   Place create(const Sequence& sequence);
   /// One more change: `current` is the last value now handed out.
-  void advance(Place place, std::int64_t current);
+  void advance(Place place, std::int64_t current, std::uint64_t revision);
   void erase(Place place);
   /// The name stands as it did before: so, or not at all.
   void put_back(const std::string& name, const std::optional<Sequence>& before);

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/base/check.h"
-#include "core/base/limits.h"
 #include "core/base/marks.h"
 #include "core/clock/hybrid.h"
 #include "core/machine/refuse.h"
@@ -47,29 +46,25 @@ Outcome refuse_shortage(const Shortage& shortage, std::int64_t wanted) {
   return refuse(ErrorCode::Exhausted, left + " left" + asked + ": ask for at most " + left);
 }
 
-Outcome refuse_incarnation() {
-  PAWL_SOMETIMES("machine.incarnations-are-used-up");
-  return refuse(ErrorCode::Exhausted, "this cluster has made as many sequences as it can count");
-}
-
 Outcome refuse_times() {
   return refuse(ErrorCode::AlreadyExists,
                 "it is a sequence that counts, and has no times: take another name for those");
 }
 
-Outcome refuse_revision() {
-  PAWL_SOMETIMES("machine.revisions-are-used-up");
-  return refuse(ErrorCode::Exhausted, "the sequence has changed as often as can be counted: take another");
+/// A sequence that has just begun; before roots counted its revisions began at 0.
+std::uint64_t first_revision(std::uint64_t incarnation, const ApplyContext& context) {
+  return context.edition == Edition::Current ? incarnation : 0;
 }
 
 }  // namespace
 
-Outcome StateMachine::change(const SequenceCreate& create) {
-  const auto place = sequences_.find(create.name);
+Outcome StateMachine::change(const SequenceCreate& create, Applying& applying) {
+  auto place = sequences_.find(create.name);
   if (place == SequenceTable::Place::None) {
-    if (next_incarnation_ == kNumberMax) return refuse_incarnation();
+    place = begin_sequence(create.name, create.parameters, applying);
+    if (place == SequenceTable::Place::None) return refuse_to_count_on();
     PAWL_SOMETIMES("machine.creates");
-    return Created{sequences_[begin_sequence(create.name, create.parameters)].copy(), true};
+    return Created{sequences_[place].copy(), true};
   }
   const SequenceView existing = sequences_[place];
   PAWL_SOMETIMES("machine.exists-as-asked-for", existing.parameters == create.parameters);
@@ -79,64 +74,78 @@ Outcome StateMachine::change(const SequenceCreate& create) {
 }
 
 SequenceTable::Place StateMachine::begin_sequence(const std::string& name,
-                                                  const SequenceParameters& parameters) {
+                                                  const SequenceParameters& parameters, Applying& applying) {
+  const auto incarnation = take_number({What::Begin, name}, applying);
+  if (!incarnation) return SequenceTable::Place::None;
+  count_member(Member::Sequence, name, 1);
   return sequences_.create({.name = name,
                             .parameters = parameters,
                             .current = parameters.initial,
-                            .revision = 0,
-                            .incarnation = next_incarnation_++});
+                            .revision = first_revision(*incarnation, applying.context),
+                            .incarnation = *incarnation});
 }
 
-Outcome StateMachine::change(const SequenceReserve& reserve, WallTime wall) {
+Outcome StateMachine::change(const SequenceReserve& reserve, Applying& applying) {
+  const WallTime wall = applying.context.wall;
   const bool wants_times = reserve.on_missing == OnMissing::CreateFollowingClock;
   auto place = sequences_.find(reserve.name);
-  if (place == SequenceTable::Place::None) {
+  const bool is_new = place == SequenceTable::Place::None;
+  if (is_new) {
     PAWL_SOMETIMES("machine.reserve-finds-nothing", reserve.on_missing == OnMissing::Refuse);
     PAWL_SOMETIMES("machine.reserve-creates", reserve.on_missing != OnMissing::Refuse);
     if (reserve.on_missing == OnMissing::Refuse) return refuse_missing();
-    if (next_incarnation_ == kNumberMax) return refuse_incarnation();
-    place = begin_sequence(reserve.name, SequenceParameters{.follows_clock = wants_times});
+    // A refusal leaves no sequence behind. One that counts from 0 has enough for any count.
+    const std::int64_t left =
+        INT64_MAX - (wants_times ? clock::HybridClock().before_next(microsecond_of(wall)) : 0);
+    PAWL_SOMETIMES("machine.fewer-times-are-to-come-than-wanted", reserve.count > left);
+    if (reserve.count > left)
+      return refuse_shortage({.left = static_cast<std::uint64_t>(left)}, reserve.count);
+    place = begin_sequence(reserve.name, SequenceParameters{.follows_clock = wants_times}, applying);
+    if (place == SequenceTable::Place::None) return refuse_to_count_on();
   }
   const SequenceView sequence = sequences_[place];
   const bool follows_clock = sequence.parameters.follows_clock;
   PAWL_SOMETIMES("machine.hands-out-a-time", follows_clock);
   PAWL_SOMETIMES("machine.sequence-counts-and-has-no-times", wants_times && !follows_clock);
   if (wants_times && !follows_clock) return refuse_times();
-  if (sequence.revision == kNumberMax) return refuse_revision();
   const std::int64_t before = follows_clock
                                   ? clock::HybridClock(sequence.current).before_next(microsecond_of(wall))
                                   : sequence.current;
   PAWL_SOMETIMES("machine.time-is-counted-on-from-the-last", follows_clock && before == sequence.current);
   const auto allocation = allocate(sequence.parameters, before, reserve.count);
   if (!allocation) return refuse_shortage(allocation.error(), reserve.count);
+  const bool is_counted = is_new && applying.context.edition == Edition::Current;
+  const auto revision =
+      is_counted ? sequence.revision : take_number({What::Advance, reserve.name, place}, applying);
+  if (!revision) return refuse_to_count_on();
   PAWL_SOMETIMES("machine.reserves-one", reserve.count == 1);
   PAWL_SOMETIMES("machine.reserves-many", reserve.count > 1);
-  const Reserved reserved{allocation->first,     allocation->last,
-                          reserve.count,         sequence.parameters.increment,
-                          sequence.revision + 1, sequence.incarnation};
-  sequences_.advance(place, allocation->last);
+  const Reserved reserved{allocation->first, allocation->last,
+                          reserve.count,     sequence.parameters.increment,
+                          *revision,         sequence.incarnation};
+  sequences_.advance(place, allocation->last, *revision);
   return reserved;
 }
 
-Outcome StateMachine::change(const SequenceDelete& remove) {
+Outcome StateMachine::change(const SequenceDelete& remove, Applying& applying) {
   const auto place = sequences_.find(remove.name);
   const bool is_there = place != SequenceTable::Place::None;
   PAWL_SOMETIMES("machine.deletes", is_there);
   PAWL_SOMETIMES("machine.delete-finds-nothing", !is_there);
   if (!is_there) return refuse_to_delete_missing();
   const std::uint64_t incarnation = sequences_[place].incarnation;
+  take_number({What::End, remove.name, place}, applying);
+  count_member(Member::Sequence, remove.name, -1);
   sequences_.erase(place);
   return Deleted{incarnation};
 }
 
-/// What follows is a new sequence, as far as anybody can tell: numbers of the old one may come again, and its
-/// revisions end.
-Outcome StateMachine::change(const SequenceAlter& alter) {
+/// What follows is a new sequence, as far as anybody can tell: numbers of the old one may come again.
+Outcome StateMachine::change(const SequenceAlter& alter, Applying& applying) {
   const auto place = sequences_.find(alter.name);
   const bool is_there = place != SequenceTable::Place::None;
   PAWL_SOMETIMES("machine.alter-finds-nothing", !is_there);
   if (!is_there) return refuse_missing();
-  if (next_incarnation_ == kNumberMax) return refuse_incarnation();
   Sequence next = sequences_[place].copy();
   SequenceParameters& parameters = next.parameters;
   if (parameters.follows_clock)
@@ -154,10 +163,12 @@ Outcome StateMachine::change(const SequenceAlter& alter) {
     return refuse(ErrorCode::Exhausted,
                   "it would not go on: " + valid.error().detail + " (or say where to restart)");
   }
+  const auto incarnation = take_number({What::Begin, alter.name, place}, applying);
+  if (!incarnation) return refuse_to_count_on();
   PAWL_SOMETIMES("machine.alters");
   next.current = parameters.initial;
-  next.revision = 0;
-  next.incarnation = next_incarnation_++;
+  next.revision = first_revision(*incarnation, applying.context);
+  next.incarnation = *incarnation;
   sequences_.replace(place, next);
   return Found{std::move(next)};
 }

@@ -127,17 +127,18 @@ void Group::add_to_draft(Draft& draft, Arrival& arrival, Work& work) {
   const LogIndex next = raft_.last_index().next();
   if (renew != nullptr) {
     renew->is_generous = true;
-    if (!lease_book_.has(renew->token)) {
-      lease_book_.renews(renew->token, next);
+    const machine::LockRowKey key{.name = renew->name, .token = renew->token};
+    if (!lease_book_.has(key)) {
+      lease_book_.renews(key, next);
     } else if (holder == nullptr) {
       // Something under way was taken for its end, and may not be.
-      const machine::Lock* claim = machine_.locks().find({.name = renew->name, .token = renew->token});
+      const machine::Lock* claim = machine_.locks().find(key);
       if (claim != nullptr)
         lease_book_.tell(*claim, clock_.read(work.now.monotonic) + machine::with_drift(renew->lease));
     }
   }
   if (const auto* release = std::get_if<machine::LockRelease>(&request.operation))
-    lease_book_.releases(release->token, next);
+    lease_book_.releases({release->name, release->token}, next);
   draft.command.requests.push_back(std::move(request));
   draft.waiters.push_back(arrival.waiter);
   draft.bytes += bytes;
@@ -203,9 +204,11 @@ void Group::admit_elsewhere(Arrival& arrival, const raft::Status& status, Work& 
 
 /// With what a leader writes on its entries.
 Command Group::begin_command(Now now) const {
-  Command command{.now = clock_.read(now.monotonic),
-                  .wall = calendar_.read(now, raft_.members().voters),
-                  .timed_keys_max = options_.timed_keys_max};
+  const ClusterTime time = clock_.read(now.monotonic);
+  const Calendar::Shown last{.wall = machine_.calendar(), .ago = time - applied_time_};
+  const Calendar::Reading shown = calendar_.read(now, raft_.members().voters, last);
+  Command command{
+      .now = time, .wall = shown.wall, .retention = options_.retention, .is_one_clock = shown.is_one_clock};
   const std::int64_t wall = hybrid_time_of(command);
   command.logical = static_cast<std::uint64_t>(clock::HybridClock(newest_hybrid_time()).tick(wall) - wall);
   PAWL_SOMETIMES("node.hybrid-time-goes-on-while-the-calendar-does-not", command.logical > 1);

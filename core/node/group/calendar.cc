@@ -4,11 +4,14 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/base/marks.h"
+
 namespace pawl::node {
 namespace {
 
 /// In the year 2116. Nothing that is reckoned with it wraps.
 constexpr WallTime kLatest{INT64_MAX / 2};
+constexpr Duration kAlike = seconds(1);
 
 }  // namespace
 
@@ -17,7 +20,7 @@ void Calendar::heard(NodeId member, Instant now, ClockReading reading) {
   ahead_[member] = Duration{reading.wall.ns - now.ns};
 }
 
-WallTime Calendar::read(Now now, std::span<const NodeId> voters) const {
+Calendar::Reading Calendar::read(Now now, std::span<const NodeId> voters, Shown last) const {
   std::vector<WallTime> clocks;
   clocks.reserve(voters.size() + 1);
   clocks.push_back(now.wall);
@@ -27,7 +30,13 @@ WallTime Calendar::read(Now now, std::span<const NodeId> voters) const {
   }
   const auto median = clocks.begin() + static_cast<std::ptrdiff_t>(clocks.size() / 2);
   std::ranges::nth_element(clocks, median);
-  return *median;
+  if (clocks.size() % 2 != 0) return {*median, clocks.size() == 1};
+  const WallTime earlier = *std::max_element(clocks.begin(), median);
+  const bool differ = *median - earlier > kAlike;
+  if (last.wall <= WallTime{} || last.wall > kLatest) return {*median, differ};
+  const bool is_nearer = last.wall.ns + last.ago.ns < earlier.ns / 2 + median->ns / 2;
+  PAWL_SOMETIMES("node.earlier-of-two-clocks-is-the-right-one", is_nearer && differ);
+  return {is_nearer ? earlier : *median};
 }
 
 }  // namespace pawl::node

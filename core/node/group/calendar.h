@@ -1,7 +1,7 @@
 #pragma once
 // What the cluster's calendar says: the median of its voters' clocks, so that one that is wrong does nothing.
-// A leader writes it on its entries. The times inside idempotency keys are compared with it, and sequences
-// that follow the clock hand it out; nothing else depends on it.
+// A leader writes it on its entries, and the state never lets it go back. The times inside idempotency keys
+// are compared with it, and sequences that follow the clock hand it out; nothing else depends on it.
 
 #include <map>
 #include <span>
@@ -23,9 +23,19 @@ class Calendar {
   /// What cannot be is passed over.
   void heard(NodeId member, Instant now, ClockReading reading);
 
-  /// Voters that were never heard do not count. Of two clocks the later one: it refuses no client that is
-  /// right.
-  WallTime read(Now now, std::span<const NodeId> voters) const;
+  /// What the calendar showed at the last entry that was applied; 0: there was none.
+  struct Shown {
+    WallTime wall;
+    Duration ago;
+  };
+  struct Reading {
+    WallTime wall;
+    /// Nothing says whether the clock is right that shows it.
+    bool is_one_clock = false;
+  };
+  /// Voters that were never heard do not count. Of two clocks in the middle that one is right which goes on
+  /// from `last`; without one the later, for it refuses no client that is right.
+  Reading read(Now now, std::span<const NodeId> voters, Shown last = {}) const;
 
  private:
   NodeId self_;

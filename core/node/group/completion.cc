@@ -80,7 +80,7 @@ void Group::drop_lost_waiters(Work& work) {
 }
 
 void Group::give_up_on(NodeId peer, Work& work) {
-  for (const auto& [client, is_query] : forwarded_out_.take_unanswered(peer)) {
+  for (const auto& [client, is_query, awaiting] : forwarded_out_.take_unanswered(peer)) {
     if (is_query) {
       PAWL_SOMETIMES("node.forwarded-query-loses-its-leader");
       refuse(Waiter{.client = client}, ErrorCode::NotLeader, "the leader is gone; try again", work);

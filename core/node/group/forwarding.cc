@@ -23,6 +23,15 @@ constexpr std::uint32_t bit_in(const std::variant<All...>*) {
 template <class... Kinds>
 constexpr std::uint32_t kAnswers = (bit_in<Kinds>(static_cast<const machine::Answer*>(nullptr)) | ...);
 
+/// How many steps or answers there are, and which of them are `Numbers`, as a number that is not negative.
+template <class Numbers, class Each>
+std::int64_t shape_of(const std::vector<Each>& all) {
+  constexpr std::int64_t kPrime = (std::int64_t{1} << 61U) - 1;
+  std::int64_t shape = 0;
+  for (const Each& each : all) shape = (3 * shape + (std::holds_alternative<Numbers>(each) ? 2 : 1)) % kPrime;
+  return shape;
+}
+
 }  // namespace
 
 ForwardedOut::Fitting ForwardedOut::fitting(const Ask& content) {
@@ -32,7 +41,11 @@ ForwardedOut::Fitting ForwardedOut::fitting(const Ask& content) {
       [](const SequenceReserve& it) { return Fitting{.kinds = kAnswers<Reserved>, .count = it.count}; },
       [](const SequenceDelete&) { return Fitting{.kinds = kAnswers<Deleted>}; },
       [](const SequenceAlter&) { return Fitting{.kinds = kAnswers<Found>}; },
-      [](const Transaction& it) { return Fitting{.kinds = kAnswers<Transacted>, .steps = it.steps.size()}; },
+      [](const Transaction& it) {
+        return Fitting{.kinds = kAnswers<Transacted>,
+                       .count = it.else_steps ? shape_of<SequenceReserve>(*it.else_steps) : -1,
+                       .steps = static_cast<std::size_t>(shape_of<SequenceReserve>(it.steps))};
+      },
       [](const LockRelease&) { return Fitting{.kinds = kAnswers<Released, Locked>}; },
       [](const auto&) { return Fitting{.kinds = kAnswers<Locked, InLine>}; }};
   const auto of_query =
@@ -50,18 +63,24 @@ bool ForwardedOut::fits(const Fitting& wanted, const machine::Answer& answer) {
   if ((wanted.kinds >> answer.index() & 1U) == 0) return false;
   if (const auto* reserved = std::get_if<machine::Reserved>(&answer)) return reserved->count == wanted.count;
   const auto* transacted = std::get_if<machine::Transacted>(&answer);
-  return transacted == nullptr || transacted->answers.size() == wanted.steps;
+  if (transacted == nullptr) return true;
+  const std::int64_t shape = shape_of<machine::Reserved>(transacted->answers);
+  return transacted->branch == machine::Branch::Else ? shape == wanted.count
+                                                     : std::cmp_equal(shape, wanted.steps);
 }
 
 ForwardedRequest ForwardedOut::begin(Instant now, ClientRef client, NodeId leader, Term term, Ask&& content) {
   const std::uint64_t id = first_id_ + waiting_.size();
-  const bool is_query = std::holds_alternative<machine::Query>(content);
-  waiting_.emplace_back(Waiting{{client, is_query}, fitting(content), leader, now + timeout_});
+  const auto* query = std::get_if<machine::Query>(&content);
+  Unanswered who{.client = client, .is_query = query != nullptr};
+  if (query != nullptr && machine::may_wait(*query))
+    who.awaiting = std::make_shared<const machine::Query>(*query);
+  waiting_.emplace_back(Waiting{std::move(who), fitting(content), leader, now + timeout_});
   ++waiting_count_;
   return ForwardedRequest{.id = id, .life = life_, .term = term, .content = std::move(content)};
 }
 
-std::optional<ClientRef> ForwardedOut::finish(const ForwardedOutcome& outcome) {
+std::optional<ForwardedOut::Unanswered> ForwardedOut::finish(const ForwardedOutcome& outcome) {
   if (outcome.life != life_) {
     PAWL_SOMETIMES("node.forwarded-answer-is-of-an-earlier-life");
     return std::nullopt;
@@ -76,11 +95,11 @@ std::optional<ClientRef> ForwardedOut::finish(const ForwardedOutcome& outcome) {
   PAWL_SOMETIMES("node.forwarded-answer-is-of-another-request", !is_fitting);
   if (!is_fitting) return std::nullopt;
   PAWL_SOMETIMES("node.forwarded-answer-arrives");
-  return take(waiting_[place]).client;
+  return take(waiting_[place]);
 }
 
 ForwardedOut::Unanswered ForwardedOut::take(std::optional<Waiting>& place) {
-  const Unanswered who = place->who;
+  Unanswered who = std::move(place->who);
   place.reset();
   --waiting_count_;
   for (; !waiting_.empty() && !waiting_.front(); ++first_id_) waiting_.pop_front();

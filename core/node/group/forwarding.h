@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -32,6 +33,8 @@ struct ForwardedOutcome {
   std::uint64_t id = 0;
   std::uint64_t life = 0;
   machine::Outcome outcome;
+  /// It tells nothing new, and is true as of this entry: who asked may wait for more (awaiting.h). 0: final.
+  LogIndex as_of{};
 };
 
 /// The follower's side: who waits for which forwarded request.
@@ -41,16 +44,18 @@ class ForwardedOut {
 
   /// Registers a client and makes the message for `leader` of `term`.
   ForwardedRequest begin(Instant now, ClientRef client, NodeId leader, Term term, Ask&& content);
-  /// The client that waited for this outcome; nullopt for an outcome that is late, repeated, of another life
-  /// or of another request.
-  std::optional<ClientRef> finish(const ForwardedOutcome& outcome);
-  /// The clients whose time is over; they are forgotten.
-  std::vector<ClientRef> take_expired(Instant now);
   struct Unanswered {
     ClientRef client;
     /// It asked to know something: whatever becomes of it, it changes nothing.
     bool is_query = false;
+    /// What it asked, if the answer to that may come later.
+    std::shared_ptr<const machine::Query> awaiting = nullptr;
   };
+  /// Who waited for this outcome; nullopt for an outcome that is late, repeated, of another life or of
+  /// another request.
+  std::optional<Unanswered> finish(const ForwardedOutcome& outcome);
+  /// The clients whose time is over; they are forgotten.
+  std::vector<ClientRef> take_expired(Instant now);
   /// Those who wait for an answer of `leader`; they are forgotten.
   std::vector<Unanswered> take_unanswered(NodeId leader);
   /// Nobody waits longer than until then: the leadership that all of them asked is over.
@@ -63,9 +68,9 @@ class ForwardedOut {
   struct Fitting {
     /// A bit for each alternative of machine::Answer.
     std::uint32_t kinds = 0;
-    /// Of a reserve: how many values.
+    /// Of a reserve: how many values. Of a transaction: the shape of its else branch; -1: it has none.
     std::int64_t count = 0;
-    /// Of a transaction: how many steps that are answered.
+    /// Of a transaction: the shape of its then branch.
     std::size_t steps = 0;
   };
   static Fitting fitting(const Ask& content);

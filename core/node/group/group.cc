@@ -20,7 +20,7 @@ Group::Group(const Options& options, Boot boot, Now now, Choices& choices)
             {boot.raft.hard, boot.raft.base, std::move(boot.raft.log), boot.raft.applied,
              std::move(boot.raft.members)},
             now.monotonic, choices),
-      machine_(options.retention, std::move(boot.state), options.locks_under_one_max),
+      machine_(std::move(boot.state), options.locks_under_one_max),
       applied_(boot.raft.applied),
       applied_time_(boot.applied_time),
       clock_(now.monotonic, {.entry = {}, .time = boot.applied_time}),
@@ -80,6 +80,7 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
   if (!work.arrivals.empty()) busy_until_ = now.monotonic + options_.rest_after;
   if (!work.arrivals.empty() || !held_.empty()) admit(work);
   end_leases(work);
+  if (std::exchange(has_news_, false) && raft_.is_leader()) raft_.call_roll();
   PAWL_SOMETIMES("node.leaving-waits-for-its-last-answers", is_retiring_ && waiting_.has_entries());
   if (is_retiring_ && !waiting_.has_entries()) raft_.transfer_leadership(now.monotonic);
   shared.liveness == nullptr ? wake_up() : go_to_rest(work, *shared.liveness);
@@ -102,10 +103,7 @@ void Group::take(FromPeer& input, Work& work, Choices& choices) {
     }
     std::visit(Overloaded{[&](const raft::Message& it) { take(it, input.from, work, choices); },
                           [&](ForwardedRequest& it) { take(it, input.from, work); },
-                          [&](ForwardedOutcome& it) {
-                            const auto client = forwarded_out_.finish(it);
-                            if (client) answer(Waiter{.client = *client}, std::move(it.outcome), work);
-                          },
+                          [&](ForwardedOutcome& it) { take(it, work); },
                           [&](const StateDigest& it) { compare_state(input.from, it, work); },
                           [&](ClockReading it) { calendar_.heard(input.from, work.now.monotonic, it); },
                           [&](const HowFar& it) { take(it, input.from, work); },
@@ -216,6 +214,7 @@ void Group::finish(Work& work) {
   if (rests_) output.wake_at = kNever;
   work.effects.wake_at = std::min({output.wake_at, forwarded_out_.next_deadline(), wake_for_the_disk(now),
                                    wake_for_the_held(now), lease_end, awaiting_.next_deadline()});
+  if (has_news_) work.effects.wake_at = std::min(work.effects.wake_at, now + microseconds(1));
   if (raft_.is_silent()) work.effects.wake_at = std::min(work.effects.wake_at, ask_at_);
 }
 
@@ -250,25 +249,27 @@ bool Group::are_rows_due(Instant now) const {
 }
 
 Status Group::status() const {
-  return Status{.raft = raft_.status(),
-                .applied = applied_,
-                .applied_time = applied_time_,
-                .digest = machine_.digest(),
-                .waiting_requests = count_waiting(),
-                .waiting_bytes = waiting_.bytes() + held_bytes_,
-                .forwarded_waiting = forwarded_out_.waiting_count(),
-                .forwarded_ids = forwarded_in_.most_ids(),
-                .sequences = machine_.sequence_count(),
-                .timed_keys = machine_.answered().timed_count(),
-                .timed_keys_max = options_.timed_keys_max,
-                .oldest_key = applied_time_ - machine_.answered().oldest().value_or(applied_time_),
-                .free_form_keys = machine_.answered().free_form_count(),
-                .booked_leases = lease_book_.count(),
-                .is_retiring = is_retiring_,
-                .rests = rests_,
-                .disk_hangs = disk_.hangs(),
-                .disk_is_full = disk_.is_full(),
-                .disk_is_behind = disk_.is_behind()};
+  return Status{
+      .raft = raft_.status(),
+      .applied = applied_,
+      .applied_time = applied_time_,
+      .digest = machine_.digest(),
+      .waiting_requests = count_waiting(),
+      .waiting_bytes = waiting_.bytes() + held_bytes_,
+      .forwarded_waiting = forwarded_out_.waiting_count(),
+      .forwarded_ids = forwarded_in_.most_ids(),
+      .sequences = machine_.sequence_count(),
+      .timed_keys = machine_.answered().timed_count(),
+      .timed_keys_max = options_.retention.timed_max,
+      .oldest_key = applied_time_ - machine_.answered().oldest().value_or(applied_time_),
+      .free_form_keys = machine_.answered().free_form_count(),
+      .oldest_free_form_key = applied_time_ - machine_.answered().oldest_free_form().value_or(applied_time_),
+      .booked_leases = lease_book_.count(),
+      .is_retiring = is_retiring_,
+      .rests = rests_,
+      .disk_hangs = disk_.hangs(),
+      .disk_is_full = disk_.is_full(),
+      .disk_is_behind = disk_.is_behind()};
 }
 
 }  // namespace pawl::node

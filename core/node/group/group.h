@@ -41,11 +41,10 @@ inline constexpr std::uint64_t kEntryBytesLeast = 64;
 /// Each limit holds for one group.
 struct Options {
   raft::Options raft;
+  /// What a leader writes on its entries.
   machine::Retention retention;
-  /// Like the retention, the same on all members.
+  /// The same on all members.
   std::uint64_t locks_under_one_max = kLocksUnderOneMax;
-  /// What a leader writes on its entries: how many requests under keys that carry their time are remembered.
-  std::uint64_t timed_keys_max = 10'000'000;
   /// Requests and queries beyond them are refused as InvalidArgument.
   machine::RequestLimits request_limits;
   /// What a request would add beyond it is refused as Overloaded.
@@ -114,6 +113,7 @@ struct Status {
   Duration oldest_key{};
   /// The same under free-form keys.
   std::uint64_t free_form_keys = 0;
+  Duration oldest_free_form_key{};
   /// In a leader's book of leases.
   std::uint64_t booked_leases = 0;
   bool is_retiring = false;
@@ -225,7 +225,7 @@ class Group {
   void take(RowsRead& input, Work& work);
   void take_state(NodeId from, Work& work);
   std::string_view add_to_state(const raft::SnapshotRequest& part);
-  void install(const raft::SnapshotRequest& part);
+  void install(const raft::SnapshotRequest& part, Work& work);
   void discard_arriving(Work& work);
 
   // readmission.cc
@@ -255,8 +255,12 @@ class Group {
   const machine::Lock* find_holder(const machine::LockRenew& renew) const;
   bool renew_in_memory(const machine::Request& request, const machine::Lock& holder, Instant now);
   machine::Outcome look(const machine::Query& query, Instant now) const;
+
+  // awaiting.cc: answers that come later.
   void answer_query(WaitingQuery query, Work& work);
+  void take(ForwardedOutcome& outcome, Work& work);
   void answer_awaiting(Work& work);
+  void answer_kept(std::vector<Awaiting::Kept> kept, Work& work);
 
   // completion.cc: how those who wait get their answers.
   void apply_committed(const std::vector<raft::Entry>& committed, Work& work);
@@ -289,6 +293,10 @@ class Group {
   ForwardedIn forwarded_in_;
   DiskWatch disk_;
   Awaiting awaiting_;
+  /// Until then somebody may wait at another member for what this leader applies.
+  Instant awaited_elsewhere_until_;
+  /// It has applied such news, and the others do not know yet that they are committed.
+  bool has_news_ = false;
   LeaseBook lease_book_;
   /// When a leader whose disk is unfit tries to hand over again.
   Instant hand_over_at_;

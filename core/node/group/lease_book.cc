@@ -14,10 +14,10 @@ void LeaseBook::lead(Term term, LogIndex applied, LogIndex last) {
   }
   applied_ = applied;
   for (; !ending_.empty() && ending_.front().first <= applied; ending_.pop_front()) {
-    const std::uint64_t token = ending_.front().second;
-    ending_tokens_.erase(ending_tokens_.find(token));
+    const Claim& claim = ending_.front().second;
+    ending_claims_.erase(ending_claims_.find(claim));
     // What its holder has given back is still to be looked at.
-    const auto told = told_.find(token);
+    const auto told = told_.find(claim);
     if (told != told_.end() && told->second.is_ending) told_.erase(told);
   }
   for (; !renewing_.empty() && renewing_.front().first <= applied; renewing_.pop_front()) {
@@ -27,28 +27,29 @@ void LeaseBook::lead(Term term, LogIndex applied, LogIndex last) {
 }
 
 void LeaseBook::tell(const machine::Lock& claim, ClusterTime until) {
-  const auto known = told_.find(claim.token);
+  const Claim key{claim.name, claim.token};
+  const auto known = told_.find(key);
   if (known != told_.end()) {
     known->second.until = std::max(known->second.until, until);
     return;
   }
-  const bool may_be_told_more = applied_ < first_own_ || renewed_by_.contains(claim.token);
+  const bool may_be_told_more = applied_ < first_own_ || renewed_by_.contains(key);
   PAWL_SOMETIMES("node.lease-is-not-booked-yet", may_be_told_more);
   if (may_be_told_more) return;
   // Whatever the holder was told before is no more than the log says.
   until = std::max(claim.ends, until);
-  told_.emplace(claim.token, Told{.name = claim.name, .until = until});
-  looks_.emplace(until, claim.token);
+  told_.emplace(key, Told{.until = until});
+  looks_.emplace(until, key);
 }
 
-void LeaseBook::renews(std::uint64_t token, LogIndex index) {
-  renewed_by_[token] = index;
-  renewing_.emplace_back(index, token);
+void LeaseBook::renews(const Claim& claim, LogIndex index) {
+  renewed_by_[claim] = index;
+  renewing_.emplace_back(index, claim);
 }
 
-void LeaseBook::releases(std::uint64_t token, LogIndex index) {
-  ending_.emplace_back(index, token);
-  ending_tokens_.insert(token);
+void LeaseBook::releases(const Claim& claim, LogIndex index) {
+  ending_.emplace_back(index, claim);
+  ending_claims_.insert(claim);
 }
 
 std::optional<ClusterTime> LeaseBook::next_look() const {
@@ -60,17 +61,16 @@ std::vector<machine::LockRelease> LeaseBook::take_over(ClusterTime now, const ma
   std::vector<machine::LockRelease> over;
   std::uint64_t count = 0;
   while (count < count_max && !looks_.empty() && looks_.begin()->first <= now) {
-    const std::uint64_t token = looks_.begin()->second;
-    looks_.erase(looks_.begin());
-    const Told& told = told_.at(token);
+    const Claim claim = std::move(looks_.extract(looks_.begin()).value().second);
+    const Told& told = told_.at(claim);
     PAWL_SOMETIMES("node.lease-was-renewed-in-memory", told.until > now);
     if (told.until > now) {
-      looks_.emplace(told.until, token);
-    } else if (locks.find({.name = told.name, .token = token}) != nullptr) {
-      over.push_back({.name = told.name, .token = token, .is_over = true});
-      count += 1 + locks.count_under({.name = told.name, .token = token});
+      looks_.emplace(told.until, claim);
+    } else if (locks.find(claim) != nullptr) {
+      over.push_back({.name = claim.name, .token = claim.token, .is_over = true});
+      count += 1 + locks.count_under(claim);
     } else {
-      told_.erase(token);
+      told_.erase(claim);
     }
   }
   return over;
@@ -78,21 +78,20 @@ std::vector<machine::LockRelease> LeaseBook::take_over(ClusterTime now, const ma
 
 void LeaseBook::end(const std::vector<machine::LockRelease>& claims, LogIndex index) {
   for (const machine::LockRelease& claim : claims) {
-    told_.at(claim.token).is_ending = true;
-    releases(claim.token, index);
+    told_.at({claim.name, claim.token}).is_ending = true;
+    releases({claim.name, claim.token}, index);
   }
 }
 
-bool LeaseBook::is_ending(std::uint64_t token) const { return ending_tokens_.contains(token); }
+bool LeaseBook::is_ending(const Claim& claim) const { return ending_claims_.contains(claim); }
 
 void LeaseBook::tidy(const machine::LockTable& locks) {
   constexpr std::uint64_t kFew = 1000;
   if (told_.size() <= 2 * locks.count() + kFew) return;
   // Whatever is about to end is looked at no more, and goes with its entry.
   std::erase_if(looks_, [&](const auto& look) {
-    const auto told = told_.find(look.second);
-    if (locks.find({.name = told->second.name, .token = look.second}) != nullptr) return false;
-    told_.erase(told);
+    if (locks.find(look.second) != nullptr) return false;
+    told_.erase(look.second);
     return true;
   });
 }

@@ -12,7 +12,6 @@
 #include <map>
 #include <optional>
 #include <set>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -24,6 +23,8 @@ namespace pawl::node {
 
 class LeaseBook {
  public:
+  using Claim = machine::LockRowKey;
+
   /// This node leads `term`; its log goes to `last`, and is applied up to `applied`. To be told before
   /// anything else, in every step.
   void lead(Term term, LogIndex applied, LogIndex last);
@@ -32,16 +33,16 @@ class LeaseBook {
   /// The claim holds its lock, and its holder is told so until then. It comes into the book unless an entry
   /// is under way that may tell it more.
   void tell(const machine::Lock& claim, ClusterTime until);
-  bool has(std::uint64_t token) const { return told_.contains(token); }
+  bool has(const Claim& claim) const { return told_.contains(claim); }
   /// Until when the claim goes on unless it is renewed.
   ClusterTime end_of(const machine::Lock& claim) const {
-    const auto told = told_.find(claim.token);
+    const auto told = told_.find({claim.name, claim.token});
     return told == told_.end() ? claim.ends : std::min(told->second.until, claim.ends);
   }
   /// Entry `index` renews a claim that is not in the book.
-  void renews(std::uint64_t token, LogIndex index);
+  void renews(const Claim& claim, LogIndex index);
   /// Entry `index` gives a claim back.
-  void releases(std::uint64_t token, LogIndex index);
+  void releases(const Claim& claim, LogIndex index);
 
   /// When something may be over; none: the book is empty.
   std::optional<ClusterTime> next_look() const;
@@ -52,7 +53,7 @@ class LeaseBook {
   /// Entry `index` ends them.
   void end(const std::vector<machine::LockRelease>& claims, LogIndex index);
   /// Whether an entry is under way that ends it.
-  bool is_ending(std::uint64_t token) const;
+  bool is_ending(const Claim& claim) const;
 
   /// Forgets what has ended otherwise, once that may be half of the book.
   void tidy(const machine::LockTable& locks);
@@ -60,7 +61,6 @@ class LeaseBook {
 
  private:
   struct Told {
-    std::string name;
     ClusterTime until;
     bool is_ending = false;
   };
@@ -69,15 +69,14 @@ class LeaseBook {
   LogIndex applied_;
   /// Up to here an earlier leader's entries may tell more than is known.
   LogIndex first_own_;
-  /// Entries under way that renew what is not in the book: the newest for each token, and all in their order.
-  std::map<std::uint64_t, LogIndex> renewed_by_;
-  std::deque<std::pair<LogIndex, std::uint64_t>> renewing_;
-  /// By token.
-  std::map<std::uint64_t, Told> told_;
+  /// Entries under way that renew what is not in the book: the newest for each claim, and all in their order.
+  std::map<Claim, LogIndex> renewed_by_;
+  std::deque<std::pair<LogIndex, Claim>> renewing_;
+  std::map<Claim, Told> told_;
   /// When each is looked at that is not about to end: it may have been renewed by then.
-  std::set<std::pair<ClusterTime, std::uint64_t>> looks_;
-  std::deque<std::pair<LogIndex, std::uint64_t>> ending_;
-  std::multiset<std::uint64_t> ending_tokens_;
+  std::set<std::pair<ClusterTime, Claim>> looks_;
+  std::deque<std::pair<LogIndex, Claim>> ending_;
+  std::multiset<Claim> ending_claims_;
 };
 
 }  // namespace pawl::node

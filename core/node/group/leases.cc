@@ -1,7 +1,7 @@
 // Leases end by entries of the log, like all that changes: when one is over by cluster time, the leader makes
 // an entry, unless one is under way that ends it. So a lock is free, or another's, on every member at the
-// same entry, also where nobody asks for anything. And who waits for it hears of it at once. Leases that go
-// on need an entry only now and then (lease_book.h).
+// same entry, also where nobody asks for anything. And who waits for it hears of it at once (awaiting.h).
+// Leases that go on need an entry only now and then (lease_book.h).
 
 #include <algorithm>
 #include <memory>
@@ -67,8 +67,8 @@ void Group::end_leases(const Work& work) {
 const machine::Lock* Group::find_holder(const machine::LockRenew& renew) const {
   const machine::LockRowKey key{.name = renew.name, .token = renew.token};
   const machine::Lock* claim = machine_.locks().find(key);
-  if (claim == nullptr || lease_book_.is_ending(renew.token)) return nullptr;
-  if (claim->session && lease_book_.is_ending(claim->session->token)) return nullptr;
+  if (claim == nullptr || lease_book_.is_ending(key)) return nullptr;
+  if (claim->session && lease_book_.is_ending({claim->session->lock, claim->session->token})) return nullptr;
   return machine_.locks().is_holder(key) ? claim : nullptr;
 }
 
@@ -95,35 +95,12 @@ bool Group::renew_in_memory(const machine::Request& request, const machine::Lock
 machine::Outcome Group::look(const machine::Query& query, Instant now) const {
   machine::Outcome outcome = machine_.query(query);
   auto* locked = outcome ? std::get_if<machine::Locked>(&*outcome) : nullptr;
-  if (locked != nullptr && locked->lock.ends != machine::kNoEnd && lease_book_.term() == raft_.term())
-    locked->left = std::max(lease_book_.end_of(locked->lock) - clock_.read(now), milliseconds(1));
+  if (locked == nullptr || locked->lock.ends == machine::kNoEnd) return outcome;
+  // Only a leader knows whether it ends before the log says.
+  const ClusterTime read = clock_.read(now);
+  const ClusterTime ends = lease_book_.term() == raft_.term() ? lease_book_.end_of(locked->lock) : read;
+  locked->left = std::max(machine::without_drift(ends - read), milliseconds(1));
   return outcome;
-}
-
-/// A query, unless it is better kept for a while.
-void Group::answer_query(WaitingQuery query, Work& work) {
-  machine::Outcome outcome = look(query.query, work.now.monotonic);
-  auto news = machine::StateMachine::awaited(query.query, outcome);
-  if (!news || is_retiring_) return answer(query.waiter, std::move(outcome), work);
-  awaiting_.add(work.now.monotonic + options_.await_max, *std::move(news), std::move(query));
-}
-
-/// Whatever the answer is by now, it is that of a state which was committed since they asked.
-void Group::answer_awaiting(Work& work) {
-  const auto answer_all = [&](std::vector<WaitingQuery> queries) {
-    for (const WaitingQuery& query : queries)
-      answer(query.waiter, look(query.query, work.now.monotonic), work);
-  };
-  for (const machine::LockNews& news : machine_.take_lock_news()) {
-    std::vector<WaitingQuery> queries = awaiting_.take(news);
-    PAWL_SOMETIMES("node.tells-who-waits-that-its-turn-has-come", news.token != 0 && !queries.empty());
-    PAWL_SOMETIMES("node.tells-who-watches-that-another-holds-the-lock", news.token == 0 && !queries.empty());
-    answer_all(std::move(queries));
-  }
-  while (awaiting_.next_deadline() <= work.now.monotonic) {
-    PAWL_SOMETIMES("node.tells-who-waits-that-it-still-waits");
-    answer_all(awaiting_.take_due(work.now.monotonic));
-  }
 }
 
 }  // namespace pawl::node

@@ -66,12 +66,7 @@ bool Group::is_idle(Instant now, const Liveness& liveness) const {
   if (now < busy_until_ || is_retiring_ || count_waiting() > 0 || machine_.locks().count() > 0) return false;
   const raft::Status status = raft_.status();
   if (applied_ != status.last || status.durable != status.last || status.is_handing_over) return false;
-  const auto is_there = [&](NodeId member) {
-    return member == options_.raft.self || liveness.is_alive(member) ? raft::Ballot::Granted
-                                                                     : raft::Ballot::Missing;
-  };
-  if (raft_.members().is_joint() || raft::vote_result(raft_.members(), is_there) != raft::VoteResult::Won)
-    return false;
+  if (raft_.members().is_joint() || !liveness.has_quorum(raft_.members(), options_.raft.self)) return false;
   return std::ranges::all_of(raft_.followers(), [&](const raft::Progress& follower) {
     return follower.match() == status.last || !liveness.is_alive(follower.node());
   });

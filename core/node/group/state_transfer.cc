@@ -27,8 +27,7 @@ void Group::take_state(NodeId from, Work& work) {
   for (const raft::SnapshotRequest& part : raft_.take_arrived()) {
     if (part.part == 0) {
       if (arriving_) discard_arriving(work);
-      arriving_.emplace(machine::StateMachine(options_.retention, {}, options_.locks_under_one_max),
-                        Digest{});
+      arriving_.emplace(machine::StateMachine({}, options_.locks_under_one_max), Digest{});
       work.state = StateWrite{.is_new = true, .parts = {}};
     }
     if (const std::string_view wrong = add_to_state(part); !wrong.empty()) {
@@ -39,7 +38,7 @@ void Group::take_state(NodeId from, Work& work) {
     if (!work.state) work.state.emplace();
     work.state->parts.push_back(part.content);
     if (!part.is_final) continue;
-    install(part);
+    install(part, work);
     discard_arriving(work);
   }
 }
@@ -63,8 +62,8 @@ std::string_view Group::add_to_state(const raft::SnapshotRequest& part) {
   return {};
 }
 
-/// Who waited here for what the state holds was told when this node lost the lead.
-void Group::install(const raft::SnapshotRequest& part) {
+/// Who waited here for an entry that the state holds was told when this node lost the lead.
+void Group::install(const raft::SnapshotRequest& part, Work& work) {
   PAWL_SOMETIMES("node.installs-a-state");
   PAWL_SOMETIMES("node.installs-a-state-with-remembered-keys", arriving_->machine.remembered_count() > 0);
   raft_.install(part);
@@ -74,6 +73,9 @@ void Group::install(const raft::SnapshotRequest& part) {
   applied_stamp_ = part.last;
   // Its rows go to the disk as they arrived.
   unwritten_bytes_ = 0;
+  // No news tell what has become of their locks.
+  PAWL_SOMETIMES("node.state-settles-who-waits-for-a-lock", awaiting_.count() > 0);
+  answer_kept(awaiting_.take_all(), work);
 }
 
 }  // namespace pawl::node

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/wire/utf8.h"
 
 namespace pawl::wire {
@@ -11,6 +12,20 @@ template <class V1Request>
 machine::OnMissing on_missing_of(const V1Request& request) {
   if (request.follows_clock()) return machine::OnMissing::CreateFollowingClock;
   return request.create() ? machine::OnMissing::Create : machine::OnMissing::Refuse;
+}
+
+template <class V1Request>
+ApiAsk ask_for_numbers(V1Request& request, std::int64_t count) {
+  machine::SequenceReserve reserve{
+      .name = std::move(*request.mutable_name()), .count = count, .on_missing = on_missing_of(request)};
+  if (!request.has_initial()) return ask_of(request, std::move(reserve));
+  // Step for step what CREATE INITIAL is over Redis, so that a key means the same on both ports.
+  reserve.on_missing = machine::OnMissing::Create;
+  machine::Transaction both;
+  both.steps.emplace_back(machine::SequenceCreate{
+      reserve.name, {.initial = request.initial(), .follows_clock = request.follows_clock()}});
+  both.steps.emplace_back(std::move(reserve));
+  return ask_of(request, std::move(both));
 }
 
 template <class V1Request>
@@ -45,17 +60,9 @@ ApiAsk read_call(v1::CreateRequest&& request) {
   return ask_of(request, std::move(create));
 }
 
-ApiAsk read_call(v1::NextRequest&& request) {
-  return ask_of(request, machine::SequenceReserve{.name = std::move(*request.mutable_name()),
-                                                  .count = 1,
-                                                  .on_missing = on_missing_of(request)});
-}
+ApiAsk read_call(v1::NextRequest&& request) { return ask_for_numbers(request, 1); }
 
-ApiAsk read_call(v1::ReserveRequest&& request) {
-  return ask_of(request, machine::SequenceReserve{.name = std::move(*request.mutable_name()),
-                                                  .count = request.count(),
-                                                  .on_missing = on_missing_of(request)});
-}
+ApiAsk read_call(v1::ReserveRequest&& request) { return ask_for_numbers(request, request.count()); }
 
 ApiAsk read_call(v1::GetRequest&& request) {
   return query_of(request, machine::SequenceGet{std::move(*request.mutable_name())});
@@ -121,6 +128,14 @@ void write_request(const machine::SequenceList& from, v1::ListRequest& to) {
   to.set_prefix(from.prefix);
   if (from.after) to.set_after(*from.after);
   to.set_limit(at_most_32_bits(from.limit));
+}
+
+const machine::Reserved& numbers_in(const machine::Answer& answer) {
+  const auto* numbers = std::get_if<machine::Reserved>(&answer);
+  if (const auto* both = std::get_if<machine::Transacted>(&answer); both != nullptr && !both->answers.empty())
+    numbers = std::get_if<machine::Reserved>(&both->answers.back());
+  PAWL_CHECK(numbers != nullptr);
+  return *numbers;
 }
 
 void write_answer(const machine::Created& answer, v1::CreateReply& reply) {

@@ -24,6 +24,9 @@ void write_request(const machine::SequenceAlter& from, v1::AlterRequest& to);
 void write_request(const machine::SequenceGet& from, v1::GetRequest& to);
 void write_request(const machine::SequenceList& from, v1::ListRequest& to);
 
+/// The numbers in the answer to a Next or a Reserve; with `initial` that was a transaction.
+const machine::Reserved& numbers_in(const machine::Answer& answer);
+
 void write_answer(const machine::Created& answer, v1::CreateReply& reply);
 void write_answer(const machine::Reserved& answer, v1::NextReply& reply);
 void write_answer(const machine::Reserved& answer, v1::ReserveReply& reply);

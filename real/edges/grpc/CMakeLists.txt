@@ -17,4 +17,4 @@ target_link_libraries(pawl_real_grpc_proto PUBLIC pawl_wire gRPC::grpc++)
 
 pawl_library(pawl_real_grpc cluster_service.cc door.cc elections_service.cc exchange.cc exchanges.cc grpc_log.cc leases_service.cc lock_stream.cc locks_service.cc sequencer_service.cc server.cc status.cc
              LIBS pawl_real_grpc_proto pawl_real_host pawl_wire gRPC::grpc++_reflection fmt::fmt)
-pawl_library(pawl_real_grpc_client link.cc session.cc LIBS pawl_real_grpc_proto pawl_client pawl_wire)
+pawl_library(pawl_real_grpc_client kept_lock.cc link.cc session.cc LIBS pawl_real_grpc_proto pawl_client pawl_wire)

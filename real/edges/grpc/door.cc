@@ -58,12 +58,12 @@ void Door::close() {
 
 void Door::on_accepted(tcp::socket socket) {
   if (entries_.size() >= connections_max_) make_way();
-  end_when_gone(socket);
+  end_when_gone(socket, keepalive_);
   boost::system::error_code error;
   const int descriptor = socket.release(error);
   if (error) return;
   const int second = ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
-  if (second >= 0) entries_.push_back({second});
+  if (second >= 0) entries_.push_back({.descriptor = second, .handed = descriptor});
   take_(descriptor);
 }
 
@@ -89,13 +89,22 @@ void Door::forget_closed() {
 /// than would have to.
 void Door::make_way() {
   forget_closed();
-  const std::size_t kept = connections_max_ - std::max<std::size_t>(connections_max_ / 16, 1);
+  const std::size_t limit = connections_max_;
+  const std::size_t kept = limit - std::max<std::size_t>(limit / 16, 1);
   if (entries_.size() <= kept) return;
   for (Entry& entry : entries_) {
     const auto info = info_of(entry.descriptor);
     entry.idle_ms = info ? info->tcpi_last_data_recv : UINT32_MAX;
   }
-  std::ranges::nth_element(entries_, entries_.begin() + static_cast<std::ptrdiff_t>(kept), {},
+  // Those with a call under way are spared, but not all: a stream is opened as easily as a connection, and
+  // who has just come has none yet.
+  const auto without_calls = std::ranges::partition(entries_, [this](const Entry& it) {
+                               return callers_.has_calls(it.handed);
+                             }).begin();
+  const auto others = entries_.begin() +
+                      std::min(without_calls - entries_.begin(), static_cast<std::ptrdiff_t>(limit * 3 / 4));
+  std::ranges::nth_element(entries_.begin(), others, without_calls, {}, &Entry::idle_ms);
+  std::ranges::nth_element(others, entries_.begin() + static_cast<std::ptrdiff_t>(kept), entries_.end(), {},
                            &Entry::idle_ms);
   for (; entries_.size() > kept; entries_.pop_back()) {
     ::shutdown(entries_.back().descriptor, SHUT_RDWR);
@@ -109,7 +118,7 @@ void Door::make_way() {
       "{} gRPC clients are connected, which is the limit (it follows from the limit of open files): {} gave "
       "way "
       "since the start, the longest idle first",
-      connections_max_, gave_way_);
+      limit, gave_way_);
 }
 
 }  // namespace pawl::real::api

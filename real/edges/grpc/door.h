@@ -1,6 +1,6 @@
 #pragma once
 // The connections of the gRPC edge: accepts them on a thread of its own and hands them to gRPC, which itself
-// knows no limit. Where there are too many, the longest idle gives way.
+// knows no limit. Where there are too many, the longest idle gives way, but not who waits for an answer.
 
 #include <atomic>
 #include <boost/asio/io_context.hpp>
@@ -15,6 +15,7 @@
 #include "real/base/address.h"
 #include "real/base/failure.h"
 #include "real/base/log.h"
+#include "real/edges/grpc/callers.h"
 #include "real/net/acceptor.h"
 #include "real/net/listener.h"
 
@@ -22,7 +23,9 @@ namespace pawl::real::api {
 
 class Door {
  public:
-  Door(std::size_t connections_max, const Log& log) : connections_max_(connections_max), log_(log) {}
+  /// `keepalive`: as for end_when_gone().
+  Door(const Callers& callers, Duration keepalive, const Log& log)
+      : callers_(callers), keepalive_(keepalive), log_(log) {}
   ~Door() { close(); }
   Door(const Door&) = delete;
   Door& operator=(const Door&) = delete;
@@ -34,6 +37,8 @@ class Door {
   /// No more connections; those that are there stay.
   void close();
 
+  /// Before open(), and at any time later; it holds when the next one comes. Any thread.
+  void allow(std::size_t connections_max) { connections_max_ = connections_max; }
   /// As the last sweep found them. Any thread.
   std::size_t count() const { return count_; }
   std::size_t connections_max() const { return connections_max_; }
@@ -42,6 +47,8 @@ class Door {
   /// A connection that gRPC has; the descriptor here is a second one of the same socket.
   struct Entry {
     int descriptor = -1;
+    /// The one that gRPC has.
+    int handed = -1;
     /// As make_way() saw it last.
     std::uint32_t idle_ms = 0;
   };
@@ -51,7 +58,9 @@ class Door {
   void forget_closed();
   void make_way();
 
-  std::size_t connections_max_;
+  const Callers& callers_;
+  Duration keepalive_;
+  std::atomic<std::size_t> connections_max_ = 0;
   Log log_;
   boost::asio::io_context loop_{1};
   std::optional<tcp::acceptor> listening_;

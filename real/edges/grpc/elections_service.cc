@@ -5,25 +5,25 @@
 
 namespace pawl::real::api {
 
-grpc::ServerWriteReactor<v1::LockReply>* ElectionsService::Campaign(grpc::CallbackServerContext* /*context*/,
+grpc::ServerWriteReactor<v1::LockReply>* ElectionsService::Campaign(grpc::CallbackServerContext* context,
                                                                     const v1::AcquireRequest* request) {
-  return api::Campaign::start(entrance_, *request);
+  return api::Campaign::start(entrance_, *context, *request);
 }
 
 grpc::ServerUnaryReactor* ElectionsService::Proclaim(grpc::CallbackServerContext* context,
                                                      const v1::RenewRequest* request, v1::LockReply* reply) {
-  return serve<machine::Answer>(entrance_, context->DefaultReactor(), request, reply);
+  return serve<machine::Answer>(entrance_, context, request, reply);
 }
 
 grpc::ServerUnaryReactor* ElectionsService::Resign(grpc::CallbackServerContext* context,
                                                    const v1::ReleaseRequest* request,
                                                    v1::ReleaseReply* reply) {
-  return serve<machine::Released>(entrance_, context->DefaultReactor(), request, reply);
+  return serve<machine::Released>(entrance_, context, request, reply);
 }
 
-grpc::ServerWriteReactor<v1::LockReply>* ElectionsService::Observe(grpc::CallbackServerContext* /*context*/,
+grpc::ServerWriteReactor<v1::LockReply>* ElectionsService::Observe(grpc::CallbackServerContext* context,
                                                                    const v1::GetLockRequest* request) {
-  return Observation::start(entrance_, *request);
+  return Observation::start(entrance_, *context, *request);
 }
 
 }  // namespace pawl::real::api

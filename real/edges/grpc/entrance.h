@@ -2,9 +2,11 @@
 // The way of gRPC's calls to the node, which may not be there yet: the port is taken before the node is made.
 
 #include <atomic>
+#include <cstddef>
 #include <functional>
 #include <utility>
 
+#include "real/edges/grpc/callers.h"
 #include "real/host/edge.h"
 
 namespace pawl::real::api {
@@ -24,9 +26,13 @@ class Entrance {
           {}});
   }
 
+  Callers& callers() { return callers_; }
+
+  /// A page takes a megabyte, and clients may be slow to take it.
+  void allow_pages(std::size_t count) { pages_max_ = count; }
   /// Whether another page may be made for a call that stands alone; then end_page() follows when it was sent.
   bool begin_page() {
-    if (pages_.fetch_add(1, std::memory_order_relaxed) < kPagesMax) return true;
+    if (pages_.fetch_add(1, std::memory_order_relaxed) < pages_max_) return true;
     end_page();
     return false;
   }
@@ -36,11 +42,10 @@ class Entrance {
   Edge* edge() const { return edge_.load(std::memory_order_acquire); }
 
  private:
-  /// A page takes a megabyte, and clients may be slow to take it.
-  static constexpr int kPagesMax = 64;
-
   std::atomic<Edge*> edge_ = nullptr;
-  std::atomic<int> pages_ = 0;
+  std::atomic<std::size_t> pages_ = 0;
+  std::atomic<std::size_t> pages_max_ = 0;
+  Callers callers_;
 };
 
 }  // namespace pawl::real::api

@@ -10,6 +10,8 @@ namespace {
 
 /// Calls of one stream that may be under way; with more, reading waits.
 constexpr std::uint64_t kOutstandingMax = 16384;
+/// So many it may have however many the others have.
+constexpr std::uint64_t kOutstandingAlways = 64;
 /// Bytes of unwritten answers of one stream; with more, reading waits.
 constexpr std::uint64_t kGatheredBytesMax = 4U << 20U;
 /// The same where all streams together hold too much.
@@ -37,6 +39,7 @@ Exchange* Exchange::start(grpc::CallbackServerContext& context, Entrance& entran
   std::shared_ptr<Exchange> exchange(new Exchange(entrance, exchanges));
   exchange->self_ = exchange;
   exchange->context_ = &context;
+  exchange->caller_ = entrance.callers().begin(context);
   exchanges.add(exchange);
   const std::lock_guard lock(exchange->mutex_);
   exchange->is_reading_ = true;
@@ -80,6 +83,7 @@ void Exchange::admit_message() {
 }
 
 void Exchange::settle_call() {
+  exchanges_.end_call();
   const std::uint64_t share =
       asked_bytes_ / (outstanding_-- + static_cast<std::uint64_t>(call_count_ - next_call_));
   asked_bytes_ -= share;
@@ -104,6 +108,7 @@ void Exchange::take_on() {
 void Exchange::take_calls() {
   while (true) {
     v1::Call call;
+    bool is_too_many = false;
     {
       const std::lock_guard lock(mutex_);
       if (has_ended_ || is_cancelled_) next_call_ = call_count_;
@@ -114,10 +119,25 @@ void Exchange::take_calls() {
       call = std::move(*request_.mutable_calls(next_call_++));
       if (next_call_ == call_count_) give_back(request_, request_bytes_);
       ++outstanding_;
+      exchanges_.begin_call();
+      is_too_many = outstanding_ > kOutstandingAlways && exchanges_.calls() > exchanges_.calls_max();
       is_listing_ = is_listing_ || lists(call);
     }
-    submit(std::move(call));
+    if (is_too_many) {
+      // Behind so many it would be done when its client has given it up.
+      refuse(call.id(), lists(call),
+             {ErrorCode::Overloaded, "too many calls wait at this node: pause, and send fewer at a time"});
+    } else {
+      submit(std::move(call));
+    }
   }
+}
+
+void Exchange::refuse(std::uint64_t id, bool is_page, const Error& error) {
+  v1::Answer answer;
+  answer.set_id(id);
+  wire::write_error(error, {}, *answer.mutable_error());
+  gather(std::move(answer), is_page);
 }
 
 void Exchange::submit(v1::Call call) {
@@ -125,17 +145,11 @@ void Exchange::submit(v1::Call call) {
   const bool is_page = lists(call);
   const auto kind = wire::kind_of(call);
   auto ask = wire::read_call(std::move(call));
-  const bool is_crowded_out = is_page && !exchanges_.has_room();
-  if (!kind || !ask || is_crowded_out) {
-    v1::Answer answer;
-    answer.set_id(id);
-    const Error error =
-        is_crowded_out ? Error{ErrorCode::Overloaded, "this node holds too much for its clients: list later"}
-                       : Error{ErrorCode::InvalidArgument, ask ? kind.error().detail : ask.error().detail};
-    wire::write_error(error, {}, *answer.mutable_error());
-    gather(std::move(answer), is_page);
-    return;
-  }
+  if (is_page && !exchanges_.has_room())
+    return refuse(id, is_page,
+                  {ErrorCode::Overloaded, "this node holds too much for its clients: list later"});
+  if (!kind || !ask)
+    return refuse(id, is_page, {ErrorCode::InvalidArgument, ask ? kind.error().detail : ask.error().detail});
   entrance_.submit(std::move(ask->content), ask->when_not_leader,
                    [self = shared_from_this(), id, kind = *kind](const Answered& done) {
                      self->answered(id, kind, done);
@@ -278,6 +292,7 @@ void Exchange::OnDone() {
     const std::lock_guard lock(mutex_);
     exchanges_.let_go(std::exchange(gathered_bytes_, 0) + std::exchange(asked_bytes_, 0));
   }
+  entrance_.callers().end(caller_);
   exchanges_.remove(last);
 }
 

@@ -49,6 +49,7 @@ class Exchange final : public grpc::ServerBidiReactor<v1::ExchangeRequest, v1::E
   void settle_call();
   bool must_wait() const;
   void submit(v1::Call call);
+  void refuse(std::uint64_t id, bool is_page, const Error& error);
   void answered(std::uint64_t id, wire::ApiCall kind, const Answered& answered);
   /// True: calls wait to be taken.
   bool gather(v1::Answer answer, bool is_page);
@@ -58,6 +59,7 @@ class Exchange final : public grpc::ServerBidiReactor<v1::ExchangeRequest, v1::E
 
   Entrance& entrance_;
   Exchanges& exchanges_;
+  int caller_ = -1;
   std::shared_ptr<Exchange> self_;  // until OnDone
   v1::ExchangeRequest request_;
   v1::ExchangeReply writing_;

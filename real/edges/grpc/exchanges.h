@@ -16,9 +16,18 @@ class Exchange;
 
 class Exchanges {
  public:
-  /// `unread_max`: how long a client may leave a message where it is, as long as there is room.
-  Exchanges(std::uint64_t held_bytes_max, Duration unread_max)
-      : held_bytes_max_(held_bytes_max), unread_max_(unread_max) {}
+  struct Limits {
+    std::uint64_t held_bytes_max = 0;
+    std::uint64_t calls_max = 0;
+    /// How long a client may leave a message where it is, as long as there is room.
+    Duration unread_max;
+  };
+  /// Before the first stream, and later from the thread of sweep().
+  void allow(const Limits& limits) {
+    held_bytes_max_ = limits.held_bytes_max;
+    calls_max_ = limits.calls_max;
+    unread_max_ = limits.unread_max;
+  }
 
   void add(std::shared_ptr<Exchange> exchange);
   void remove(const std::shared_ptr<Exchange>& exchange);
@@ -40,16 +49,23 @@ class Exchanges {
   bool has_room() const { return held_bytes() < held_bytes_max_; }
   /// Not even for what is small.
   bool is_exhausted() const { return held_bytes() >= 2 * held_bytes_max_; }
+  /// A stream has taken up a call, or has its answer.
+  void begin_call() { calls_.fetch_add(1, std::memory_order_relaxed); }
+  void end_call() { calls_.fetch_sub(1, std::memory_order_relaxed); }
+  std::uint64_t calls() const { return calls_.load(std::memory_order_relaxed); }
+  std::uint64_t calls_max() const { return calls_max_; }
   /// Asks every stream to write what it has and to end.
   void end_all();
 
  private:
   std::set<std::shared_ptr<Exchange>> all() const;
 
-  std::uint64_t held_bytes_max_;
+  std::atomic<std::uint64_t> held_bytes_max_ = 0;
+  std::atomic<std::uint64_t> calls_max_ = 0;
   Duration unread_max_;
   Instant next_sweep_;
   std::atomic<std::uint64_t> held_bytes_ = 0;
+  std::atomic<std::uint64_t> calls_ = 0;
   mutable std::mutex mutex_;
   std::set<std::shared_ptr<Exchange>> all_;
   std::vector<std::shared_ptr<Exchange>> touched_;

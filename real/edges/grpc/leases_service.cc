@@ -7,7 +7,7 @@ namespace pawl::real::api {
 
 grpc::ServerUnaryReactor* LeasesService::Grant(grpc::CallbackServerContext* context,
                                                const v1::AcquireRequest* request, v1::LockReply* reply) {
-  return serve<machine::Answer>(entrance_, context->DefaultReactor(), request, reply);
+  return serve<machine::Answer>(entrance_, context, request, reply);
 }
 
 grpc::ServerBidiReactor<v1::ExchangeRequest, v1::ExchangeReply>* LeasesService::KeepAlive(
@@ -17,12 +17,12 @@ grpc::ServerBidiReactor<v1::ExchangeRequest, v1::ExchangeReply>* LeasesService::
 
 grpc::ServerUnaryReactor* LeasesService::Revoke(grpc::CallbackServerContext* context,
                                                 const v1::ReleaseRequest* request, v1::ReleaseReply* reply) {
-  return serve<machine::Released>(entrance_, context->DefaultReactor(), request, reply);
+  return serve<machine::Released>(entrance_, context, request, reply);
 }
 
 grpc::ServerUnaryReactor* LeasesService::TimeToLive(grpc::CallbackServerContext* context,
                                                     const v1::GetLockRequest* request, v1::LockReply* reply) {
-  return serve<machine::Answer>(entrance_, context->DefaultReactor(), request, reply);
+  return serve<machine::Answer>(entrance_, context, request, reply);
 }
 
 grpc::ServerUnaryReactor* LeasesService::List(grpc::CallbackServerContext* context,

@@ -6,6 +6,7 @@
 #include <grpcpp/support/async_stream.h>
 
 #include <set>
+#include <unordered_set>
 #include <utility>
 
 #include "core/wire/api.h"
@@ -112,7 +113,7 @@ class Stream {
   void on_finished(bool) {
     if (link_ == nullptr) return;
     Link& link = *std::exchange(link_, nullptr);
-    const std::set<std::uint64_t> lost = std::exchange(unanswered_, {});
+    const std::set<std::uint64_t> lost(unanswered_.begin(), unanswered_.end());
     const client::Sent sent = ended_in_peace(status_) ? client::Sent::No : client::Sent::Maybe;
     link.stream_is_over(status_.ok() ? "the node ended the stream" : status_.error_message());
     for (const std::uint64_t attempt : lost) {
@@ -126,7 +127,7 @@ class Stream {
   v1::ExchangeRequest writing_;
   v1::ExchangeReply reading_;
   grpc::Status status_;
-  std::set<std::uint64_t> unanswered_;
+  std::unordered_set<std::uint64_t> unanswered_;
   int steps_ = 0;  // under way
   bool is_open_ = false;
   bool is_writing_ = false;

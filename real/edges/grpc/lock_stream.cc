@@ -46,15 +46,16 @@ bool LockStream::goes_on_after(const Answered& refusal) {
   return is_passing;
 }
 
-Campaign* Campaign::start(Entrance& entrance, const v1::AcquireRequest& request) {
+Campaign* Campaign::start(Entrance& entrance, const grpc::CallbackServerContext& context,
+                          const v1::AcquireRequest& request) {
   wire::ApiAsk asked = wire::read_call(v1::AcquireRequest(request));
-  auto* campaign = new Campaign(entrance, std::get<machine::Request>(std::move(asked.content)));
+  auto* campaign = new Campaign(entrance, context, std::get<machine::Request>(std::move(asked.content)));
   campaign->ask(campaign->request_);
   return campaign;
 }
 
-Campaign::Campaign(Entrance& entrance, machine::Request request)
-    : LockStream(entrance),
+Campaign::Campaign(Entrance& entrance, const grpc::CallbackServerContext& context, machine::Request request)
+    : LockStream(entrance, context),
       request_(std::move(request)),
       wanted_(std::get<machine::LockAcquire>(request_.operation)),
       // Under a key the place may be an old one, of which little is left.
@@ -82,6 +83,10 @@ void Campaign::go_on() {
 void Campaign::answered(const Answered& told) {
   if (stage_ == Stage::Leaves) return end();
   const std::optional<Instant> renewed_at = std::exchange(renewed_at_, std::nullopt);
+  if (!told.outcome && told.outcome.error().code == ErrorCode::AlreadyDone) {
+    token_ = told.outcome.error().revision;
+    return go_on();
+  }
   if (!told.outcome) {
     // A first request that may have been taken must not be made again: a key is what its client needs for
     // that.
@@ -116,8 +121,9 @@ void Campaign::leave() {
   ask(machine::Request{.key = {}, .operation = machine::LockRelease{.name = wanted_.name, .token = token_}});
 }
 
-Observation* Observation::start(Entrance& entrance, const v1::GetLockRequest& request) {
-  auto* observation = new Observation(entrance, request.name());
+Observation* Observation::start(Entrance& entrance, const grpc::CallbackServerContext& context,
+                                const v1::GetLockRequest& request) {
+  auto* observation = new Observation(entrance, context, request.name());
   observation->go_on();
   return observation;
 }

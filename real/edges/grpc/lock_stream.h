@@ -19,10 +19,14 @@ class LockStream : public grpc::ServerWriteReactor<v1::LockReply> {
  public:
   void OnWriteDone(bool /*ok*/) final { go_on(); }
   void OnCancel() final { is_cancelled_ = true; }
-  void OnDone() final { delete this; }
+  void OnDone() final {
+    entrance_.callers().end(caller_);
+    delete this;
+  }
 
  protected:
-  explicit LockStream(Entrance& entrance) : entrance_(entrance) {}
+  LockStream(Entrance& entrance, const grpc::CallbackServerContext& context)
+      : entrance_(entrance), caller_(entrance.callers().begin(context)) {}
   ~LockStream() override = default;
 
   /// Called after each thing that was done: does the next one, or ends.
@@ -44,6 +48,7 @@ class LockStream : public grpc::ServerWriteReactor<v1::LockReply> {
 
  private:
   Entrance& entrance_;
+  int caller_;
   std::atomic<bool> is_cancelled_ = false;
   grpc::Alarm alarm_;
   v1::LockReply reply_;
@@ -52,12 +57,13 @@ class LockStream : public grpc::ServerWriteReactor<v1::LockReply> {
 /// Stands in line for a lock on behalf of a client that listens, and tells it when it holds it.
 class Campaign final : public LockStream {
  public:
-  static Campaign* start(Entrance& entrance, const v1::AcquireRequest& request);
+  static Campaign* start(Entrance& entrance, const grpc::CallbackServerContext& context,
+                         const v1::AcquireRequest& request);
 
  private:
   enum class Stage { InLine, IsTurn, Leaves, IsTold };
 
-  Campaign(Entrance& entrance, machine::Request request);
+  Campaign(Entrance& entrance, const grpc::CallbackServerContext& context, machine::Request request);
   void go_on() override;
   void answered(const Answered& answered) override;
   void leave();
@@ -74,10 +80,12 @@ class Campaign final : public LockStream {
 /// Tells who holds a lock, and again whenever that changes.
 class Observation final : public LockStream {
  public:
-  static Observation* start(Entrance& entrance, const v1::GetLockRequest& request);
+  static Observation* start(Entrance& entrance, const grpc::CallbackServerContext& context,
+                            const v1::GetLockRequest& request);
 
  private:
-  Observation(Entrance& entrance, std::string lock) : LockStream(entrance), look_{std::move(lock)} {}
+  Observation(Entrance& entrance, const grpc::CallbackServerContext& context, std::string lock)
+      : LockStream(entrance, context), look_{std::move(lock)} {}
   void go_on() override;
   void answered(const Answered& answered) override;
 

@@ -12,6 +12,8 @@ class LocksService final : public v1::Locks::CallbackService {
 
   grpc::ServerUnaryReactor* Acquire(grpc::CallbackServerContext* context, const v1::AcquireRequest* request,
                                     v1::LockReply* reply) override;
+  grpc::ServerWriteReactor<v1::LockReply>* Wait(grpc::CallbackServerContext* context,
+                                                const v1::AcquireRequest* request) override;
   grpc::ServerUnaryReactor* Renew(grpc::CallbackServerContext* context, const v1::RenewRequest* request,
                                   v1::LockReply* reply) override;
   grpc::ServerUnaryReactor* Release(grpc::CallbackServerContext* context, const v1::ReleaseRequest* request,

@@ -22,7 +22,7 @@ class Page final : public grpc::ServerUnaryReactor {
 template <class Part, class Request, class Reply>
 grpc::ServerUnaryReactor* serve_page(Entrance& entrance, grpc::CallbackServerContext* context,
                                      const Request* request, Reply* reply) {
-  if (entrance.begin_page()) return serve<Part>(entrance, new Page(entrance), request, reply);
+  if (entrance.begin_page()) return serve_by<Part>(new Page(entrance), entrance, *context, request, reply);
   grpc::ServerUnaryReactor* refusal = context->DefaultReactor();
   refusal->Finish(status_of({ErrorCode::Overloaded, "too many listings are under way; try later"}, {}));
   return refusal;

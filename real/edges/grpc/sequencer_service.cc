@@ -7,28 +7,28 @@
 namespace pawl::real::api {
 grpc::ServerUnaryReactor* SequencerService::Create(grpc::CallbackServerContext* context,
                                                    const v1::CreateRequest* request, v1::CreateReply* reply) {
-  return serve<machine::Created>(entrance_, context->DefaultReactor(), request, reply);
+  return serve<machine::Created>(entrance_, context, request, reply);
 }
 
 grpc::ServerUnaryReactor* SequencerService::Next(grpc::CallbackServerContext* context,
                                                  const v1::NextRequest* request, v1::NextReply* reply) {
-  return serve<machine::Reserved>(entrance_, context->DefaultReactor(), request, reply);
+  return serve<machine::Reserved>(entrance_, context, request, reply);
 }
 
 grpc::ServerUnaryReactor* SequencerService::Reserve(grpc::CallbackServerContext* context,
                                                     const v1::ReserveRequest* request,
                                                     v1::ReserveReply* reply) {
-  return serve<machine::Reserved>(entrance_, context->DefaultReactor(), request, reply);
+  return serve<machine::Reserved>(entrance_, context, request, reply);
 }
 
 grpc::ServerUnaryReactor* SequencerService::Get(grpc::CallbackServerContext* context,
                                                 const v1::GetRequest* request, v1::GetReply* reply) {
-  return serve<machine::Found>(entrance_, context->DefaultReactor(), request, reply);
+  return serve<machine::Found>(entrance_, context, request, reply);
 }
 
 grpc::ServerUnaryReactor* SequencerService::Delete(grpc::CallbackServerContext* context,
                                                    const v1::DeleteRequest* request, v1::DeleteReply* reply) {
-  return serve<machine::Deleted>(entrance_, context->DefaultReactor(), request, reply);
+  return serve<machine::Deleted>(entrance_, context, request, reply);
 }
 
 grpc::ServerUnaryReactor* SequencerService::List(grpc::CallbackServerContext* context,
@@ -38,13 +38,13 @@ grpc::ServerUnaryReactor* SequencerService::List(grpc::CallbackServerContext* co
 
 grpc::ServerUnaryReactor* SequencerService::Alter(grpc::CallbackServerContext* context,
                                                   const v1::AlterRequest* request, v1::AlterReply* reply) {
-  return serve<machine::Found>(entrance_, context->DefaultReactor(), request, reply);
+  return serve<machine::Found>(entrance_, context, request, reply);
 }
 
 grpc::ServerUnaryReactor* SequencerService::Transact(grpc::CallbackServerContext* context,
                                                      const v1::TransactRequest* request,
                                                      v1::TransactReply* reply) {
-  return serve<machine::Transacted>(entrance_, context->DefaultReactor(), request, reply);
+  return serve<machine::Transacted>(entrance_, context, request, reply);
 }
 
 grpc::ServerBidiReactor<v1::ExchangeRequest, v1::ExchangeReply>* SequencerService::Exchange(

@@ -17,13 +17,9 @@
 namespace pawl::real::api {
 namespace {
 
-/// A request is a name, a key and a few numbers; an Exchange message holds many of them.
-constexpr int kRequestBytesMax = 4 << 20;
 constexpr std::chrono::seconds kStopMax{2};
-/// Calls of one connection at a time; more wait at the client.
-constexpr int kStreamsMax = 1000;
-/// What gRPC may hold for all connections.
-constexpr std::size_t kMemoryMax = 512U << 20U;
+
+int whole_ms(Duration duration) { return static_cast<int>(duration.ns / milliseconds(1).ns); }
 
 /// Plug-ins of gRPC are for the whole process and must be there before the first server.
 void install_plugins() {
@@ -37,7 +33,17 @@ void install_plugins() {
 }  // namespace
 
 Server::Server(const Settings& settings, const Log& log)
-    : exchanges_(settings.held_bytes_max, settings.unread_max), door_(settings.connections_max, log) {}
+    : door_(entrance_.callers(), settings.keepalive, log) {
+  change(settings);
+}
+
+void Server::change(const Settings& settings) {
+  door_.allow(settings.connections_max);
+  entrance_.allow_pages(settings.pages_max);
+  exchanges_.allow({.held_bytes_max = settings.held_bytes_max,
+                    .calls_max = settings.calls_max,
+                    .unread_max = settings.unread_max});
+}
 
 Server::~Server() { stop(); }
 
@@ -50,13 +56,12 @@ std::expected<std::unique_ptr<Server>, Failure> Server::listen(const Settings& s
   server->address_ = *std::move(address);
 
   grpc::ServerBuilder builder;
-  builder.SetMaxReceiveMessageSize(kRequestBytesMax);
-  builder.SetResourceQuota(grpc::ResourceQuota("pawl").Resize(kMemoryMax));
-  builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsMax);
-  builder.AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS,
-                             static_cast<int>(settings.idle_max.ns / milliseconds(1).ns));
+  builder.SetMaxReceiveMessageSize(static_cast<int>(settings.message_bytes_max));
+  builder.SetResourceQuota(grpc::ResourceQuota("pawl").Resize(settings.memory_bytes_max));
+  builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, settings.streams_max);
+  builder.AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS, whole_ms(settings.idle_max));
   // A client whose machine is gone is noticed; a careful one may ask as often itself.
-  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, 60'000);
+  builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIME_MS, whole_ms(settings.keepalive));
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 20'000);
   builder.AddChannelArgument(GRPC_ARG_KEEPALIVE_PERMIT_WITHOUT_CALLS, 1);
   builder.AddChannelArgument(GRPC_ARG_HTTP2_MIN_RECV_PING_INTERVAL_WITHOUT_DATA_MS, 5'000);

@@ -34,14 +34,30 @@ class Server final : public TurnHook {
     std::size_t connections_max = 1000;
     /// What all Exchange streams together may hold.
     std::uint64_t held_bytes_max = 256U << 20U;
+    /// How many calls they may have under way; more are refused at once.
+    std::uint64_t calls_max = 100'000;
+    /// Listings under way that are calls of their own.
+    std::size_t pages_max = 64;
     /// A stream whose client takes no message for so long is cancelled.
     Duration unread_max = seconds(60);
+
+    // gRPC is told these when it starts.
     /// A connection without a call for so long is closed.
     Duration idle_max = seconds(86'400);
+    /// A client that says nothing so long is asked whether it is still there.
+    Duration keepalive = seconds(60);
+    /// Calls of one connection at a time; more wait at the client.
+    int streams_max = 1000;
+    std::size_t message_bytes_max = 4U << 20U;
+    /// What gRPC may hold for all connections.
+    std::size_t memory_bytes_max = 512U << 20U;
   };
   /// Listens. Calls are refused as Overloaded until serve(). Errors: the port is taken, or no such address.
   static std::expected<std::unique_ptr<Server>, Failure> listen(const Settings& settings, const Log& log);
   ~Server() override;
+
+  /// Takes over those settings that gRPC itself need not know.
+  void change(const Settings& settings);
 
   /// Where it listens, with the port that it got.
   const Address& address() const { return address_; }
@@ -62,6 +78,7 @@ class Server final : public TurnHook {
   void add_fills(std::vector<Fill>& fills) const override {
     fills.push_back({"grpc_connections", door_.count(), door_.connections_max()});
     fills.push_back({"grpc_bytes", exchanges_.held_bytes(), exchanges_.held_bytes_max()});
+    fills.push_back({"grpc_calls", exchanges_.calls(), exchanges_.calls_max()});
   }
 
   /// The node is going to leave: the health service says NOT_SERVING.

@@ -48,7 +48,7 @@ Session::~Session() {
 void Session::begin(client::Call call, std::function<void(client::Done)> done) {
   if (waiting_.empty()) was_answered_ = false;
   const client::CallId id = client_.begin(read_clocks(), std::move(call), choices_);
-  waiting_.emplace(id, std::move(done));
+  waiting_.emplace(id.value, std::move(done));
 }
 
 void Session::turn(Instant until) {
@@ -58,15 +58,28 @@ void Session::turn(Instant until) {
   void* step = nullptr;
   bool ok = false;
   // Whoever turns may look at once at what ended.
-  Instant wait_until = ended > 0 ? Instant{} : std::min(until, client_.wake_at());
+  Instant wait_until = ended > 0 ? Instant{} : std::min(until, wake_at());
   for (int i = 0; i < kStepsPerTurn; ++i) {
     if (queue_.AsyncNext(&step, &ok, deadline_at(wait_until)) != grpc::CompletionQueue::GOT_EVENT) break;
     static_cast<Completion*>(step)->complete(ok);
     wait_until = Instant{};  // what else is there already, without waiting
   }
   const Now now = read_clocks();
-  if (now.monotonic >= client_.wake_at()) client_.wake(now, choices_);
+  if (now.monotonic >= wake_at()) {
+    client_.wake(now, choices_);
+    woken_at_ = now.monotonic;
+  }
   act();
+}
+
+/// The client goes through all its calls to say when, and again when it is woken. Done in every turn, that
+/// would make each call dearer the more there are: just when a cluster is overloaded.
+Instant Session::wake_at() const {
+  constexpr std::int64_t kFewCalls = 1024;
+  constexpr Duration kForEachCall = microseconds(4);
+  constexpr Duration kLateMax = milliseconds(100);
+  const auto calls = static_cast<std::int64_t>(client_.call_count());
+  return calls <= kFewCalls ? client_.wake_at() : woken_at_ + std::min(kForEachCall * calls, kLateMax);
 }
 
 std::string Session::make_key() { return client::make_request_key(read_wall(), choices_); }
@@ -83,7 +96,7 @@ std::size_t Session::act() {
                        link_to(send.endpoint).send(std::move(call));
                      },
                      [&](client::Done& done) {
-                       const auto at = waiting_.find(done.call);
+                       const auto at = waiting_.find(done.call.value);
                        if (at == waiting_.end()) return;
                        const auto tell = std::move(at->second);
                        waiting_.erase(at);

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "core/client/client.h"
@@ -50,6 +51,8 @@ class Session final : LinkEvents {
   void failed(NodeId endpoint, std::uint64_t attempt, client::Sent sent) override;
   /// Sends and tells what is to be sent and told; returns how many calls have ended.
   std::size_t act();
+  /// When the client is to be woken; with thousands of calls their timers are late, by 100 ms at most.
+  Instant wake_at() const;
   Link& link_to(NodeId endpoint);
   NodeId endpoint_of(const std::string& address);
 
@@ -58,7 +61,9 @@ class Session final : LinkEvents {
   client::Client client_;
   grpc::CompletionQueue queue_;
   std::map<NodeId, std::unique_ptr<Link>> links_;
-  std::map<client::CallId, std::function<void(client::Done)>> waiting_;
+  /// By the numbers of the calls.
+  std::unordered_map<std::uint64_t, std::function<void(client::Done)>> waiting_;
+  Instant woken_at_;
   bool was_answered_ = false;
 };
 

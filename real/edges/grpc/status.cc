@@ -10,6 +10,7 @@ grpc::StatusCode grpc_code(ErrorCode code) {
     case ErrorCode::KeyReused:
     case ErrorCode::KeyFromFuture: return grpc::StatusCode::INVALID_ARGUMENT;
     case ErrorCode::NotFound: return grpc::StatusCode::NOT_FOUND;
+    case ErrorCode::AlreadyDone:
     case ErrorCode::AlreadyExists: return grpc::StatusCode::ALREADY_EXISTS;
     case ErrorCode::Exhausted: return grpc::StatusCode::OUT_OF_RANGE;
     case ErrorCode::KeyExpired:

@@ -71,8 +71,13 @@ constexpr std::array kFigures = std::to_array<Figure>({
      [](const NodeStatus& it, const Meter&) {
        return static_cast<std::uint64_t>(it.node.oldest_key.ns) / static_cast<std::uint64_t>(kSecond);
      }},
-    {"pawl_remembered_free_form_requests", "gauge", "The same under all other keys, each for a day.",
+    {"pawl_remembered_free_form_requests", "gauge", "The same under all other keys, each for its whole time.",
      [](const NodeStatus& it, const Meter&) { return it.node.free_form_keys; }},
+    {"pawl_remembered_free_form_seconds", "gauge", "For how long the oldest of these has been remembered.",
+     [](const NodeStatus& it, const Meter&) {
+       return static_cast<std::uint64_t>(it.node.oldest_free_form_key.ns) /
+              static_cast<std::uint64_t>(kSecond);
+     }},
     {"pawl_resident_memory_bytes", "gauge", "What the process holds in memory.",
      [](const NodeStatus&, const Meter&) { return resident_bytes(); }},
     {"pawl_open_files", "gauge", "Files and connections that the process has open.",
@@ -161,6 +166,10 @@ std::string metrics_text(const NodeStatus& status, const Meter& meter) {
                 "From a request to its answer: for a change to append, commit and apply it.", meter.waits());
   add_histogram(text, "pawl_step_seconds",
                 "How long the node took for what came in one turn: mostly to apply entries.", meter.steps());
+  add_histogram(text, "pawl_append_step_seconds",
+                "Those of the steps that appended entries, whatever else they did.", meter.appends());
+  add_histogram(text, "pawl_apply_step_seconds",
+                "Those that applied entries; one that did both counts in both.", meter.applies());
   add_histogram(text, "pawl_log_write_seconds", "How long writes to the log took to become durable.",
                 meter.writes());
   return text;
@@ -171,8 +180,13 @@ Page readiness(const NodeStatus& status, const Meter& meter, Instant now) {
   if (meter.can_serve(now)) return {.body = "ready\n"};
   if (!status.lineage.waiting.empty()) return {.status = 503, .body = status.lineage.waiting + "\n"};
   const auto is_there = [](const MemberStatus& member) { return member.is_connected; };
+  const std::string of_groups =
+      status.groups.size() > 1 ? fmt::format(" in {} of {} groups",
+                                             std::ranges::count(status.groups, kNobody, &GroupStatus::leader),
+                                             status.groups.size())
+                               : "";
   return {.status = 503,
-          .body = fmt::format("no leader: this node hears {} of {} members, itself included\n",
+          .body = fmt::format("no leader{}: this node hears {} of {} members, itself included\n", of_groups,
                               std::ranges::count_if(status.members, is_there), status.members.size())};
 }
 

@@ -17,15 +17,13 @@ namespace {
 namespace beast = boost::beast;
 
 constexpr std::uint32_t kHeaderBytesMax = 8U << 10U;
-/// For a request to come whole, and for its answer to be taken.
-constexpr std::chrono::seconds kPatience{10};
 
 }  // namespace
 
 class Server::Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(const Host& host, boost::asio::ip::tcp::socket socket)
-      : host_(host), stream_(std::move(socket)) {}
+  Connection(const Host& host, const Settings& settings, boost::asio::ip::tcp::socket socket)
+      : host_(host), settings_(settings), stream_(std::move(socket)) {}
 
   Instant idle_since() const { return idle_since_; }
   void close() { stream_.close(); }
@@ -34,7 +32,7 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
     idle_since_ = read_monotonic();
     parser_.emplace();
     parser_->header_limit(kHeaderBytesMax);
-    stream_.expires_after(kPatience);
+    stream_.expires_after(std::chrono::nanoseconds(settings_.patience.ns));
     beast::http::async_read(stream_, buffer_, *parser_,
                             [self = shared_from_this()](const beast::error_code& error, std::size_t) {
                               if (!error) self->answer();
@@ -67,6 +65,7 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
   }
 
   const Host& host_;
+  const Settings& settings_;
   Instant idle_since_;
   beast::tcp_stream stream_;
   beast::flat_buffer buffer_{kHeaderBytesMax};
@@ -74,25 +73,29 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
   Response response_;
 };
 
-Server::Server(const Host& host, boost::asio::ip::tcp::acceptor acceptor, const Log& log)
-    : host_(host), log_(log), acceptor_(std::move(acceptor), "HTTP clients", log, [this](auto socket) {
-        on_accepted(std::move(socket));
-      }) {}
+Server::Server(const Host& host, boost::asio::ip::tcp::acceptor acceptor, const Settings& settings,
+               const Log& log)
+    : host_(host),
+      settings_(settings),
+      log_(log),
+      acceptor_(std::move(acceptor), "HTTP clients", log,
+                [this](auto socket) { on_accepted(std::move(socket)); }) {}
 
 void Server::on_accepted(boost::asio::ip::tcp::socket socket) {
   std::erase_if(connections_, [](const auto& each) { return each.expired(); });
-  if (connections_.size() >= kConnectionsMax) {
+  while (connections_.size() >= settings_.connections_max) {
     const auto idlest =
         std::ranges::min_element(connections_, {}, [](const auto& it) { return it.lock()->idle_since(); });
     idlest->lock()->close();
     connections_.erase(idlest);
     const auto line = seldom_.pass(
         fmt::format("{} HTTP clients are connected, which is the limit: the longest idle gives way",
-                    kConnectionsMax),
+                    settings_.connections_max),
         read_monotonic());
     if (line) log_.warn("{}", *line);
   }
-  const auto connection = std::make_shared<Connection>(host_, std::move(socket));
+  end_when_gone(socket, settings_.keepalive);
+  const auto connection = std::make_shared<Connection>(host_, settings_, std::move(socket));
   connections_.push_back(connection);
   connection->read();
 }

@@ -50,10 +50,28 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
   single.lists = query != nullptr && machine::is_listing(*query);
   listing_count_ += single.lists ? 1 : 0;
   single.session->has_asked(single.answer);
-  if (when_not_leader == node::WhenNotLeader::Refuse) single.slot = slot_to_tell(name_of(content));
-  if (!single.slot) when_not_leader = node::WhenNotLeader::Forward;
-  host_.ask({this, token_of(Of::Single, singles_.add(std::move(single)))}, std::move(content),
+  if (when_not_leader == node::WhenNotLeader::Refuse) {
+    single.slot = slot_to_tell(name_of(content));
+    when_not_leader = way_of(name_of(content), when_not_leader);
+  }
+  node_.ask({this, token_of(Of::Single, singles_.add(std::move(single)))}, std::move(content),
             when_not_leader);
+}
+
+void Asks::look_among_changes(std::string_view name, node::WhenNotLeader when_not_leader,
+                              const std::shared_ptr<Session>& session) {
+  if (combiner_.add_look_behind(name, when_not_leader, session)) return;
+  combiner_.add(name, 0, when_not_leader, session);
+  session->has_asked(session->answers().last());
+}
+
+void Asks::look_for_leaders(Instant now) {
+  const bool are_there = is_led(status());
+  std::erase_if(awaiting_leaders_, [&](const auto& waiting) {
+    const bool goes_on = are_there || now >= waiting.second;
+    if (goes_on) waiting.first->touch();
+    return goes_on;
+  });
 }
 
 bool Asks::may_list(const std::shared_ptr<Session>& session) {
@@ -64,22 +82,25 @@ bool Asks::may_list(const std::shared_ptr<Session>& session) {
 
 void Asks::seal() {
   for (Group& group : combiner_.take()) {
-    machine::Request request{{}, machine::SequenceReserve{group.name, group.total, on_missing_}};
+    machine::Request request =
+        group.total == 0
+            ? look_in_log(group.name)
+            : machine::Request{{}, machine::SequenceReserve{group.name, group.total, on_missing_}};
     const node::WhenNotLeader when_not_leader = way_of(group.name, group.when_not_leader);
     if (!group.has_looks) {
-      host_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(request),
+      node_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(request),
                 when_not_leader);
       continue;
     }
     machine::Request look = look_in_log(group.name);
     const std::uint64_t slot = mixed_.add({.group = std::move(group)});
-    host_.ask({this, token_of(Of::NumbersOfMixed, slot)}, std::move(request), when_not_leader);
-    host_.ask({this, token_of(Of::LookOfMixed, slot)}, std::move(look), when_not_leader);
+    node_.ask({this, token_of(Of::NumbersOfMixed, slot)}, std::move(request), when_not_leader);
+    node_.ask({this, token_of(Of::LookOfMixed, slot)}, std::move(look), when_not_leader);
   }
   for (Group& group : looks_.take()) {
     machine::Query query = machine::SequenceGet{group.name};
     const node::WhenNotLeader when_not_leader = way_of(group.name, group.when_not_leader);
-    host_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(query), when_not_leader);
+    node_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(query), when_not_leader);
   }
 }
 
@@ -126,7 +147,10 @@ void Asks::deal_out(const Group& group, const machine::Reserved& range) {
     share.session->settle(share.answer, share.count, [&](std::string& out) {
       for (std::size_t i = 0; i < share.count; ++i) {
         const std::int64_t steps = share.offset + static_cast<std::int64_t>(i + 1) * share.by - 1;
-        const std::int64_t value = range.first + range.increment * steps;
+        // Unsigned: a range may be wider than int64, though each of its values fits.
+        const auto value = static_cast<std::int64_t>(static_cast<std::uint64_t>(range.first) +
+                                                     static_cast<std::uint64_t>(range.increment) *
+                                                         static_cast<std::uint64_t>(steps));
         share.by == 0 ? add_bulk(out, std::to_string(value)) : add_integer(out, value);
       }
     });
@@ -138,13 +162,15 @@ void Asks::tell(const Group& group, const machine::Outcome& outcome, NodeId lead
     for (const Share& share : group.shares) refuse(group, share, outcome.error(), leader);
     return;
   }
+  const auto* in_log = outcome ? std::get_if<machine::Transacted>(&*outcome) : nullptr;
   std::string text;
   std::optional<Protocol> written_for;
   for (const Share& share : group.shares) {
     const Protocol protocol = share.session->protocol();
     if (std::exchange(written_for, protocol) != protocol) {
       text.clear();
-      add_outcome(text, Shape::CurrentOrNil, outcome, protocol);
+      in_log != nullptr ? add_planned(text, {plan_of_look()}, *in_log, protocol)
+                        : add_outcome(text, Shape::CurrentOrNil, outcome, protocol);
     }
     share.session->settle(share.answer, share.count, [&](std::string& out) {
       for (std::size_t i = 0; i < share.count; ++i) out += text;
@@ -162,7 +188,7 @@ void Asks::ask_one_by_one(const Group& group, const Share& share) {
       request = look_in_log(group.name);
       single.then = std::make_shared<StepsAnswer>(plan_of_look());
     }
-    host_.ask({this, token_of(Of::Single, singles_.add(single))}, std::move(request),
+    node_.ask({this, token_of(Of::Single, singles_.add(single))}, std::move(request),
               way_of(group.name, group.when_not_leader));
   }
 }
@@ -181,7 +207,8 @@ void Asks::answer(const Single& single, const machine::Outcome& outcome, NodeId 
   }
   if (outcome) single.session->stands(single.line, *outcome);
   if (single.session->is_closed()) return;
-  const bool is_elsewhere = !outcome && outcome.error().code == ErrorCode::NotLeader;
+  const bool is_elsewhere = !outcome && outcome.error().code == ErrorCode::NotLeader &&
+                            !(single.then && single.then->finds_the_leader());
   std::string made;
   if (!is_elsewhere && single.then && !single.then->answer(outcome, single, *this, made)) return;
   const auto write = [&](std::string& out) {
@@ -211,14 +238,19 @@ std::optional<std::uint16_t> Asks::slot_to_tell(std::string_view name) const {
   return is_the_same ? std::optional(slot) : std::nullopt;
 }
 
+/// During an election there is nowhere to send a client. What is to be brought to the leader waits for the
+/// next one, and the client's next command is told where that is.
 node::WhenNotLeader Asks::way_of(std::string_view name, node::WhenNotLeader wanted) const {
-  return wanted == node::WhenNotLeader::Refuse && slot_to_tell(name) ? wanted : node::WhenNotLeader::Forward;
+  if (wanted == node::WhenNotLeader::Forward) return wanted;
+  const auto slot = slot_to_tell(name);
+  const bool can_tell = slot && node_.leader_of(group_of_slot(*slot, group_count())) != kNobody;
+  return can_tell ? wanted : node::WhenNotLeader::Forward;
 }
 
 void Asks::add_refusal(std::string& out, const Error& error, NodeId leader, const Session& session,
                        std::optional<std::uint16_t> slot) const {
   if (error.code != ErrorCode::NotLeader || !session.wants_redirect()) return add_error(out, error);
-  std::string address = host_.client_addresses(leader).resp;
+  std::string address = node_.address_of(leader);
   // Clients in cluster mode ask again by themselves after this one.
   if (address.empty() || !slot)
     return add_error(out, "CLUSTERDOWN this node does not know yet who leads, ask again");

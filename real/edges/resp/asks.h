@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "real/base/clock.h"
@@ -15,9 +16,9 @@
 #include "real/edges/resp/continuation.h"
 #include "real/edges/resp/left_lines.h"
 #include "real/edges/resp/listing.h"
+#include "real/edges/resp/node_side.h"
 #include "real/edges/resp/parser.h"
 #include "real/edges/resp/shape.h"
-#include "real/host/host.h"
 
 namespace pawl::real::resp {
 
@@ -42,8 +43,8 @@ class Asks final : public Asker {
  public:
   /// `redirects`: what clients get that do not say otherwise. `on_missing`: what INCR does with a name that
   /// is not there.
-  Asks(Host& host, Clients& clients, Budget budget, bool redirects, machine::OnMissing on_missing)
-      : host_(host), clients_(clients), redirects_(redirects), on_missing_(on_missing), budget_(budget) {}
+  Asks(NodeSide& node, Clients& clients, Budget budget, bool redirects, machine::OnMissing on_missing)
+      : node_(node), clients_(clients), redirects_(redirects), on_missing_(on_missing), budget_(budget) {}
 
   /// To be answered behind all that was asked before it.
   void ask(Single single, node::Ask content, node::WhenNotLeader when_not_leader);
@@ -56,11 +57,9 @@ class Asks final : public Asker {
             const std::shared_ptr<Session>& session) {
     looks_.add(name, 0, when_not_leader, session);
   }
-  /// The same behind the increments of that name that were combined until now; false: there are none.
-  bool look_behind(std::string_view name, node::WhenNotLeader when_not_leader,
-                   const std::shared_ptr<Session>& session) {
-    return combiner_.add_look_behind(name, when_not_leader, session);
-  }
+  /// The same through the log: behind all changes that were asked before it, and before all later ones.
+  void look_among_changes(std::string_view name, node::WhenNotLeader when_not_leader,
+                          const std::shared_ptr<Session>& session);
   /// Gives the node what was combined until now.
   void seal();
 
@@ -72,12 +71,19 @@ class Asks final : public Asker {
   /// long, so that few at a time bound what all clients together can make the node hold.
   bool may_list(const std::shared_ptr<Session>& session);
 
-  NodeStatus status() const { return host_.status(); }
-  std::uint64_t group_count() const { return host_.group_count(); }
+  /// The session is touched by look_for_leaders() when every group has a leader, or at `until`.
+  void await_leaders(std::shared_ptr<Session> session, Instant until) {
+    awaiting_leaders_.emplace_back(std::move(session), until);
+  }
+  bool are_leaders_awaited() const { return !awaiting_leaders_.empty(); }
+  void look_for_leaders(Instant now);
+
+  NodeStatus status() const { return node_.status(); }
+  std::uint64_t group_count() const { return node_.group_count(); }
   bool redirects() const { return redirects_; }
   machine::OnMissing on_missing() const { return on_missing_; }
   /// Whether somebody leads, or will soon.
-  bool can_serve() const { return host_.meter().can_serve(read_monotonic()); }
+  bool can_serve() const { return node_.can_serve(); }
   Clients& clients() { return clients_; }
   Budget& budget() { return budget_; }
   const Budget& budget() const { return budget_; }
@@ -87,6 +93,8 @@ class Asks final : public Asker {
   std::uint64_t command_count() const { return command_count_; }
   /// For one command at a time, whoever reads it.
   Command& command() { return command_; }
+  /// For one that is looked at before its turn.
+  Command& later_command() { return later_command_; }
 
   void answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) override;
 
@@ -137,7 +145,7 @@ class Asks final : public Asker {
   std::optional<std::uint16_t> slot_to_tell(std::string_view name) const;
   node::WhenNotLeader way_of(std::string_view name, node::WhenNotLeader wanted) const;
 
-  Host& host_;
+  NodeSide& node_;
   Clients& clients_;
   bool redirects_;
   machine::OnMissing on_missing_;
@@ -145,10 +153,12 @@ class Asks final : public Asker {
   Instant began_ = read_monotonic();
   Cursors cursors_;
   Command command_;
+  Command later_command_;
   std::uint64_t command_count_ = 0;
   std::size_t listing_count_ = 0;
   std::deque<std::shared_ptr<Session>> waiting_to_list_;
-  LeftLines left_lines_{host_};
+  std::vector<std::pair<std::shared_ptr<Session>, Instant>> awaiting_leaders_;
+  LeftLines left_lines_{node_};
   Combiner combiner_;
   Combiner looks_;
   Slots<Group> groups_;

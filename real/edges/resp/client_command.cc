@@ -87,30 +87,26 @@ ClientFacts Session::facts() const {
 
 bool Session::client(const Command& command) {
   struct Known {
-    /// As Redis calls it.
     std::string_view name;
-    int arity;
     Run run;
   };
-  constexpr std::array kKnown = std::to_array<Known>({{"client|setname", 3, &Session::set_client_name},
-                                                      {"client|getname", 2, &Session::tell_client_name},
-                                                      {"client|id", 2, &Session::tell_client_id},
-                                                      {"client|info", 2, &Session::tell_own_facts},
-                                                      {"client|list", -2, &Session::list_clients},
-                                                      {"client|kill", -3, &Session::kill_clients},
-                                                      {"client|setinfo", 4, &Session::agree},
-                                                      {"client|no-evict", 3, &Session::agree_to_switch},
-                                                      {"client|no-touch", 3, &Session::agree_to_switch},
-                                                      {"client|tracking", -3, &Session::agree_to_switch},
-                                                      {"client|getredir", 2, &Session::tell_no_redirection},
-                                                      {"client|help", 2, &Session::help_with_client}});
-  const std::string name = "client|" + lower(command[1].substr(0, 64));
-  const auto found = std::ranges::find(kKnown, name, &Known::name);
+  constexpr std::array kKnown = std::to_array<Known>({{"client|setname", &Session::set_client_name},
+                                                      {"client|getname", &Session::tell_client_name},
+                                                      {"client|id", &Session::tell_client_id},
+                                                      {"client|info", &Session::tell_own_facts},
+                                                      {"client|list", &Session::list_clients},
+                                                      {"client|kill", &Session::kill_clients},
+                                                      {"client|setinfo", &Session::agree},
+                                                      {"client|no-evict", &Session::agree_to_switch},
+                                                      {"client|no-touch", &Session::agree_to_switch},
+                                                      {"client|tracking", &Session::turn_tracking},
+                                                      {"client|caching", &Session::choose_caching},
+                                                      {"client|trackinginfo", &Session::tell_tracking},
+                                                      {"client|getredir", &Session::tell_no_redirection},
+                                                      {"client|help", &Session::help_with_client}});
+  const auto found = std::ranges::find(kKnown, last_command_, &Known::name);
   if (found == kKnown.end())
     return say_error(fmt::format("ERR unknown subcommand '{}'. Try CLIENT HELP.", command[1].substr(0, 64)));
-  const CommandFacts facts{.name = found->name, .arity = found->arity};
-  if (!facts.takes(command.size())) return say_error(wrong_arity(facts));
-  last_command_ = found->name;
   return (this->*found->run)(command);
 }
 
@@ -132,17 +128,28 @@ bool Session::tell_client_id(const Command& /*command*/) {
 }
 
 bool Session::tell_no_redirection(const Command& /*command*/) {
-  say([](std::string& out) { add_integer(out, -1); });
+  say([&](std::string& out) { add_integer(out, tracking_.is_on() ? 0 : -1); });
   return true;
 }
 
-/// There is nothing to switch: connections give way, and values are not tracked.
+bool Session::turn_tracking(const Command& command) {
+  say([&](std::string& out) { tracking_.turn(out, command, protocol_); });
+  return true;
+}
+
+bool Session::choose_caching(const Command& command) {
+  say([&](std::string& out) { tracking_.choose_caching(out, command); });
+  return true;
+}
+
+bool Session::tell_tracking(const Command& /*command*/) {
+  say([&](std::string& out) { tracking_.add_facts(out, protocol_); });
+  return true;
+}
+
+/// There is nothing to switch: connections give way alike, and no name knows when it was touched.
 bool Session::agree_to_switch(const Command& command) {
-  const bool is_on = is_word(command[2], "ON");
-  if (!is_on && !is_word(command[2], "OFF")) return say_error("ERR syntax error");
-  if (is_on && is_word(command[1], "TRACKING"))
-    return say_error("ERR values are not tracked here: GET is always the newest");
-  return say_ok();
+  return is_word(command[2], "ON") || is_word(command[2], "OFF") ? say_ok() : say_error("ERR syntax error");
 }
 
 bool Session::may_look_at_all_clients() {
@@ -218,22 +225,13 @@ bool Session::kill_clients(const Command& command) {
   return true;
 }
 
-bool Session::help_with_client(const Command& /*command*/) {
-  constexpr std::array<std::string_view, 11> kHelp{
-      "CLIENT <subcommand> [<arg> ...]. Subcommands are:",
-      "SETNAME <name>",
-      "GETNAME",
-      "ID",
-      "INFO",
-      "LIST [TYPE <type> | ID <id> ...]",
-      "KILL <addr> | [ID <id>] [ADDR <addr>] [LADDR <addr>] [TYPE <type>] [USER <user>] [SKIPME YES|NO]",
-      "SETINFO LIB-NAME|LIB-VER <text>",
-      "NO-EVICT ON|OFF",
-      "NO-TOUCH ON|OFF",
-      "TRACKING OFF"};
+bool Session::help_with_client(const Command& command) {
+  const auto all = subcommands_of(*find_command(command[0]));
   say([&](std::string& out) {
-    add_array(out, kHelp.size());
-    for (const std::string_view line : kHelp) add_simple(out, line);
+    add_array(out, 1 + all.size());
+    add_simple(out, "CLIENT <subcommand> [<arg> ...]. Subcommands are:");
+    for (const CommandFacts& it : all)
+      add_simple(out, upper(it.name.substr(it.name.find('|') + 1)) + " " + std::string(it.arguments));
   });
   return true;
 }

@@ -47,6 +47,8 @@ class Clients {
   virtual std::optional<ClientFacts> client(std::uint64_t id) const = 0;
   virtual std::size_t client_count() const = 0;
   virtual const ClientCounts& counts() const = 0;
+  /// Who asks nothing so long is closed.
+  virtual Duration idle_max() const = 0;
   /// Ends the connection once its answers have gone out. False: there is none of that number.
   virtual bool end(std::uint64_t id) = 0;
 

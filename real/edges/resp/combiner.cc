@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/base/limits.h"
 #include "real/edges/resp/session.h"
 
 namespace pawl::real::resp {
@@ -27,7 +26,9 @@ bool Combiner::add_look_behind(std::string_view name, node::WhenNotLeader when_n
                                const std::shared_ptr<Session>& session) {
   if (groups_.empty()) return false;
   const std::uint32_t found = find_open(name, machine::NameIndex::hash_of(name));
-  if (found == machine::NameIndex::kNone || groups_[found].when_not_leader != when_not_leader) return false;
+  if (found == machine::NameIndex::kNone || groups_[found].total == 0 ||
+      groups_[found].when_not_leader != when_not_leader)
+    return false;
   groups_[found].shares.push_back({session, session->answers().expect(), groups_[found].total, 0, 1});
   groups_[found].has_looks = true;
   return true;
@@ -39,9 +40,10 @@ std::uint32_t Combiner::find_open(std::string_view name, std::uint32_t hash) con
 }
 
 Group& Combiner::group_for(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader) {
+  // What stood before a range cannot be told from it: the sequence may be new, or have begun again.
   const auto fits = [&](const Group& group) {
     return group.name == name && group.when_not_leader == when_not_leader &&
-           group.total + by <= kReserveCountMax;
+           (group.total == 0) == (by == 0) && group.total + by <= kCombinedCountMax;
   };
   if (!groups_.empty() && fits(groups_[last_])) return groups_[last_];
   const std::uint32_t hash = machine::NameIndex::hash_of(name);
@@ -58,7 +60,10 @@ Group& Combiner::group_for(std::string_view name, std::int64_t by, node::WhenNot
 
 /// The group that was begun last, whose name has this hash.
 void Combiner::open(std::uint32_t hash) {
-  if (open_.has_room()) return open_.insert(hash, static_cast<std::uint32_t>(groups_.size() - 1));
+  if (open_.has_room()) {
+    open_.insert(hash, static_cast<std::uint32_t>(groups_.size() - 1));
+    return;
+  }
   open_.clear(groups_.size());
   // Of several groups of one name the newest alone: an older one would be found again once that is full, and
   // who asks later would get smaller numbers.

@@ -18,6 +18,10 @@ namespace pawl::real::resp {
 
 class Session;
 
+/// Numbers of one group. Whoever wants more asks alone: sums stay far from overflowing, and nobody is refused
+/// because another one wants all there is.
+inline constexpr std::int64_t kCombinedCountMax = 1'000'000'000;
+
 /// One connection's part of a group: `count` answers, each the last of `by` numbers.
 struct Share {
   std::shared_ptr<Session> session;
@@ -41,8 +45,8 @@ struct Group {
 
 class Combiner {
  public:
-  /// Adds one request for `by` numbers (1 to kReserveCountMax) of a name within its limits; or, in a combiner
-  /// of their own, looks, by 0.
+  /// Adds one request for `by` numbers (1 to kCombinedCountMax) of a name within its limits; or a look, by 0.
+  /// Looks that are added so share no group with numbers.
   void add(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader,
            const std::shared_ptr<Session>& session);
 

@@ -9,17 +9,17 @@ namespace {
 
 // Those that are asked most stand first.
 constexpr std::array kCommands = std::to_array<CommandFacts>({
-    {"incr", 2, "write denyoom fast", 1, 1, 1, "string", "name",
+    {"incr", -2, "write denyoom fast", 1, 1, 1, "string", "name [GUARD lock token]",
      "The next number; makes the sequence if there is none"},
     {"get", 2, "readonly fast", 1, 1, 1, "string", "name", "The last number handed out, or nil"},
-    {"incrby", 3, "write denyoom fast", 1, 1, 1, "string", "name n",
+    {"incrby", -3, "write denyoom fast", 1, 1, 1, "string", "name n [GUARD lock token]",
      "Reserves n numbers and answers the last"},
     {"seq.next", -2, "write denyoom fast", 1, 1, 1, "sequence",
      "name [CREATE [INITIAL n]] [GUARD lock token] [KEY key]", "The next number"},
     {"seq.reserve", -3, "write denyoom fast", 1, 1, 1, "sequence",
      "name count [CREATE [INITIAL n]] [GUARD lock token] [KEY key]",
      "A range of numbers: first, last, count, increment, revision"},
-    {"seq.batch", -4, "write denyoom", 2, 2, 1, "sequence",
+    {"seq.batch", -4, "write denyoom movablekeys", 2, 2, 2, "sequence",
      "n name count [name count ...] [CREATE] [GUARD lock token] [KEY key]",
      "Numbers of n sequences in one entry, all or nothing: of each the last one"},
     {"seq.create", -2, "write denyoom fast", 1, 1, 1, "sequence",
@@ -37,12 +37,11 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
      "Gives a sequence other parameters; after RESTART n the next number is n"},
     {"seq.list", -1, "readonly", 0, 0, 0, "sequence", "[PREFIX prefix] [AFTER name] [LIMIT n] [WITHVALUES]",
      "Where to go on (empty: nowhere), and the names in byte order; WITHVALUES each with its last number"},
-    {"lock.acquire", -3, "write denyoom fast", 1, 1, 1, "lock",
-     "name lease-ms [WAIT ms] [SHARED|SLOTS n] [OWNER name] [GUARD lock token] [KEY key]",
-     "Takes a lock that nobody holds: its token, larger than every earlier one. With WAIT: its token at "
-     "once, and a place in line, which it leaves when the connection ends unless KEY or GUARD is there. With "
-     "GUARD it "
-     "ends with that one, its session, and its lease may be 0"},
+    {"lock.acquire", -3, "write denyoom blocking", 1, 1, 1, "lock",
+     "name lease-ms [WAIT ms|QUEUE ms] [SHARED|SLOTS n] [OWNER name] [GUARD lock token] [KEY key]",
+     "Takes a lock that nobody holds: its token, larger than every earlier one. With WAIT: when its turn has "
+     "come, or LOCKHELD. With QUEUE: at once, and a place in line. The place ends with the connection unless "
+     "KEY or GUARD is there. With GUARD it ends with that one, its session, and its lease may be 0"},
     {"lock.await", 3, "readonly blocking", 1, 1, 1, "lock", "name token",
      "1: it is held under that token; 0: still in line, told after a second at most"},
     {"lock.renew", -4, "write fast", 1, 1, 1, "lock", "name token lease-ms [OWNER name] [KEY key]",
@@ -51,10 +50,12 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
      "Gives it back, or leaves the line: OK"},
     {"lock.get", -2, "readonly blocking", 1, 1, 1, "lock", "name [SEEN token owner]",
      "Who holds it, or nil. With SEEN when that is another one, or after a second at most; token 0: nobody"},
-    {"lock.info", 2, "readonly fast", 1, 1, 1, "lock", "name", "The same as LOCK.GET"},
+    {"lock.info", 2, "readonly", 1, 1, 1, "lock", "name",
+     "Who holds it and who waits for it, as LOCK.LIST tells them"},
     {"lock.list", -1, "readonly", 0, 0, 0, "lock", "[PREFIX prefix] [AFTER name token] [LIMIT n]",
      "Where to go on (empty: nowhere), and who holds locks and who waits for them"},
-    {"lease.grant", -3, "write denyoom fast", 1, 1, 1, "lock", "name lease-ms [OWNER name] [KEY key]",
+    {"lease.grant", -3, "write denyoom fast", 1, 1, 1, "lock",
+     "name lease-ms [OWNER name] [GUARD lock token] [KEY key]",
      "A lease is a lock that nobody else wants: its token"},
     {"lease.keepalive", -4, "write fast", 2, -1, 2, "lock", "lease-ms name token [name token ...]",
      "Leases go on from now: for each 1, or 0 if it is over"},
@@ -66,8 +67,10 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
      "The same as LOCK.LIST"},
     {"seq.redirect", 2, "fast", 0, 0, 0, "sequence", "ON|OFF",
      "Whether a node that does not lead answers MOVED instead of bringing requests to the leader"},
-    {"del", -2, "write", 1, -1, 1, "generic", "name [name ...]", "Removes sequences: how many there were"},
-    {"unlink", -2, "write fast", 1, -1, 1, "generic", "name [name ...]", "The same as DEL"},
+    {"del", -2, "write", 1, -1, 1, "generic", "name [name ...] [GUARD lock token]",
+     "Removes sequences: how many there were"},
+    {"unlink", -2, "write fast", 1, -1, 1, "generic", "name [name ...] [GUARD lock token]",
+     "The same as DEL"},
     {"exists", -2, "readonly fast", 1, -1, 1, "generic", "name [name ...]",
      "How many of the names are there"},
     {"touch", -2, "readonly fast", 1, -1, 1, "generic", "name [name ...]", "The same as EXISTS"},
@@ -91,15 +94,15 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
     {"ping", -1, "fast", 0, 0, 0, "connection", "[message]", "PONG, or the message"},
     {"echo", 2, "loading stale fast", 0, 0, 0, "connection", "message", "The message"},
     {"hello", -1, "noscript loading stale fast no_auth allow_busy", 0, 0, 0, "connection",
-     "[2|3 [AUTH user password] [SETNAME name]]",
-     "Chooses the version of the protocol, and says who answers"},
+     "[version [AUTH user password] [SETNAME name]]",
+     "Chooses the version of the protocol, 2 or 3, and says who answers"},
     {"auth", -2, "noscript loading stale fast no_auth allow_busy", 0, 0, 0, "connection", "[user] password",
      "OK for the user default: there are no passwords yet"},
     {"select", 2, "loading stale fast", 0, 0, 0, "connection", "0", "There is one database"},
     {"client", -2, "noscript loading stale", 0, 0, 0, "connection", "HELP|subcommand [argument ...]",
      "What connections say of themselves and of others"},
     {"subscribe", -2, "pubsub noscript loading stale", 0, 0, 0, "pubsub", "channel [channel ...]",
-     "Confirmed, as clients in Sentinel mode wait for it. Nothing is ever published"},
+     "For clients in Sentinel mode: nothing is published but +switch-master, when another node leads"},
     {"psubscribe", -2, "pubsub noscript loading stale", 0, 0, 0, "pubsub", "pattern [pattern ...]",
      "The same as SUBSCRIBE"},
     {"unsubscribe", -1, "pubsub noscript loading stale", 0, 0, 0, "pubsub", "[channel ...]",
@@ -126,6 +129,65 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
     {"sentinel", -2, "loading stale", 0, 0, 0, "server",
      "GET-MASTER-ADDR-BY-NAME name|MASTERS|MASTER name|REPLICAS name|SENTINELS name|CKQUORUM name|MYID",
      "What a Sentinel tells: who leads, under any name, and who else there is"},
+});
+
+// Those of one command stand together.
+constexpr std::array kSubcommands = std::to_array<CommandFacts>({
+    {"client|setname", 3, "noscript loading stale", 0, 0, 0, "connection", "name", "Names the connection"},
+    {"client|getname", 2, "noscript loading stale", 0, 0, 0, "connection", "", "Its name, or nil"},
+    {"client|id", 2, "noscript loading stale", 0, 0, 0, "connection", "", "Its number"},
+    {"client|info", 2, "noscript loading stale", 0, 0, 0, "connection", "", "Its line of CLIENT LIST"},
+    {"client|list", -2, "noscript loading stale", 0, 0, 0, "connection", "[TYPE type|ID id [id ...]]",
+     "A line for each connection"},
+    {"client|kill", -3, "noscript loading stale", 0, 0, 0, "connection",
+     "[address] [ID id] [ADDR address] [LADDR address] [TYPE type] [USER user] [SKIPME yes-or-no]",
+     "Ends connections, once their answers have gone out"},
+    {"client|setinfo", 4, "noscript loading stale", 0, 0, 0, "connection", "attribute text",
+     "OK; nothing is kept"},
+    {"client|no-evict", 3, "noscript loading stale", 0, 0, 0, "connection", "ON|OFF",
+     "OK; it changes nothing"},
+    {"client|no-touch", 3, "noscript loading stale", 0, 0, 0, "connection", "ON|OFF",
+     "OK; it changes nothing"},
+    {"client|tracking", -3, "noscript loading stale", 0, 0, 0, "connection", "OFF|ON [OPTIN|OPTOUT] [NOLOOP]",
+     "After HELLO 3: each read is followed by the invalidation of its names, so nothing stale is cached"},
+    {"client|caching", 3, "noscript loading stale", 0, 0, 0, "connection", "YES|NO",
+     "Whether the next command is tracked, under OPTIN or OPTOUT"},
+    {"client|trackinginfo", 2, "noscript loading stale", 0, 0, 0, "connection", "",
+     "How the connection is tracked"},
+    {"client|getredir", 2, "noscript loading stale", 0, 0, 0, "connection", "",
+     "0 if it is tracked, else -1"},
+    {"client|help", 2, "noscript loading stale", 0, 0, 0, "connection", "", "These subcommands"},
+    {"config|get", -3, "admin noscript loading stale", 0, 0, 0, "server", "pattern [pattern ...]",
+     "The settings that fit"},
+    {"config|resetstat", 2, "admin noscript loading stale", 0, 0, 0, "server", "", "OK; it changes nothing"},
+    {"command|count", 2, "loading stale", 0, 0, 0, "server", "",
+     "How many commands there are, without subcommands"},
+    {"command|list", -2, "loading stale", 0, 0, 0, "server", "[FILTERBY filter text]",
+     "Their names, and those of subcommands; the filters are MODULE, ACLCAT and PATTERN"},
+    {"command|info", -2, "loading stale", 0, 0, 0, "server", "[command ...]",
+     "Arity, flags, where the names stand, subcommands"},
+    {"command|docs", -2, "loading stale", 0, 0, 0, "server", "[command ...]",
+     "Summary, arguments, subcommands"},
+    {"command|getkeys", -3, "loading stale", 0, 0, 0, "server", "command [argument ...]",
+     "The names among the arguments"},
+    {"cluster|slots", 2, "loading stale", 0, 0, 0, "cluster", "",
+     "Ranges of slots, each with its master and the replicas that can be reached"},
+    {"cluster|shards", 2, "loading stale", 0, 0, 0, "cluster", "", "The same by masters, with all nodes"},
+    {"cluster|nodes", 2, "loading stale", 0, 0, 0, "cluster", "", "A line for each node"},
+    {"cluster|info", 2, "loading stale", 0, 0, 0, "cluster", "", "ok if every slot has a leader"},
+    {"cluster|myid", 2, "loading stale", 0, 0, 0, "cluster", "", "This node's id"},
+    {"cluster|keyslot", 3, "loading stale", 0, 0, 0, "cluster", "name", "The slot by Redis's formula"},
+    {"cluster|countkeysinslot", 3, "loading stale", 0, 0, 0, "cluster", "slot", "How many sequences it has"},
+    {"cluster|getkeysinslot", 4, "loading stale", 0, 0, 0, "cluster", "slot count", "Their names"},
+    {"sentinel|get-master-addr-by-name", 3, "loading stale", 0, 0, 0, "server", "name",
+     "Host and port of the leader, or nil"},
+    {"sentinel|masters", 2, "loading stale", 0, 0, 0, "server", "", "The leader, as mymaster and as pawl"},
+    {"sentinel|master", 3, "loading stale", 0, 0, 0, "server", "name", "The leader"},
+    {"sentinel|replicas", 3, "loading stale", 0, 0, 0, "server", "name", "The others"},
+    {"sentinel|slaves", 3, "loading stale", 0, 0, 0, "server", "name", "The same as REPLICAS"},
+    {"sentinel|sentinels", 3, "loading stale", 0, 0, 0, "server", "name", "All nodes but this one"},
+    {"sentinel|ckquorum", 3, "loading stale", 0, 0, 0, "server", "name", "OK if a leader is known"},
+    {"sentinel|myid", 2, "loading stale", 0, 0, 0, "server", "", "This node's id"},
 });
 
 constexpr std::string_view kGrowOnly =
@@ -199,6 +261,7 @@ Element first_of(std::string_view pattern, char c) {
 }  // namespace
 
 std::span<const CommandFacts> commands() { return kCommands; }
+std::span<const CommandFacts> subcommands() { return kSubcommands; }
 std::span<const Advice> advices() { return kAdvices; }
 
 const CommandFacts* find_command(std::string_view name) {
@@ -208,6 +271,35 @@ const CommandFacts* find_command(std::string_view name) {
   };
   const auto found = std::ranges::find_if(kCommands, is_it);
   return found == kCommands.end() ? nullptr : &*found;
+}
+
+std::span<const CommandFacts> subcommands_of(const CommandFacts& command) {
+  const auto is_its = [&](const CommandFacts& it) {
+    return it.name.starts_with(command.name) && it.name.substr(command.name.size()).starts_with('|');
+  };
+  const auto first = std::ranges::find_if(kSubcommands, is_its);
+  return {first, std::find_if_not(first, kSubcommands.end(), is_its)};
+}
+
+const CommandFacts* find_subcommand(const CommandFacts& command, std::string_view word) {
+  for (const CommandFacts& it : subcommands_of(command)) {
+    const std::string_view name = it.name.substr(command.name.size() + 1);
+    if (name.size() == word.size() && name == lower(word)) return &it;
+  }
+  return nullptr;
+}
+
+std::vector<std::string_view> names_among(std::span<const std::string_view> words,
+                                          const CommandFacts& command) {
+  std::vector<std::string_view> names;
+  if (command.first_key == 0) return names;
+  const auto first = static_cast<std::size_t>(command.first_key);
+  std::int64_t count = command.last_key < 0 ? INT64_MAX : 1;
+  if (command.has_flag("movablekeys")) count = read_integer(words[first - 1]).value_or(0);
+  for (std::size_t at = first; at < words.size() && std::ssize(names) < count;
+       at += static_cast<std::size_t>(command.key_step))
+    names.push_back(words[at]);
+  return names;
 }
 
 std::string unknown_command(std::string_view name) {

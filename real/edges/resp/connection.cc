@@ -1,6 +1,8 @@
 #include "real/edges/resp/connection.h"
 
 #include <fmt/format.h>
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
 
 #include <algorithm>
 #include <cstring>
@@ -9,12 +11,11 @@
 namespace pawl::real::resp {
 namespace {
 
-/// A client that is only connected costs this much; a busy one grows to the largest command.
+/// A client that is only connected costs this much, a busy one the second. The third holds the largest
+/// command, and is given back behind it.
 constexpr std::size_t kFirstBufferBytes = 4096;
+constexpr std::size_t kBusyBufferBytes = 128U << 10U;
 constexpr std::size_t kBufferBytesMax = kCommandBytesMax + 4096;
-/// Of a long pipeline so much is taken before it is the next one's turn: some four hundred commands.
-constexpr std::size_t kBiteBytes = 16U << 10U;
-constexpr Duration kHalfSentMax = seconds(5);
 /// Who says nothing so long gives back a buffer that has grown.
 constexpr Duration kBusyMax = seconds(2);
 constexpr Duration kLingerMax = seconds(2);
@@ -35,6 +36,7 @@ Connection::Connection(boost::asio::ip::tcp::socket socket, Asks& asks, std::uin
     : socket_(std::move(socket)),
       asks_(asks),
       surroundings_(surroundings),
+      places_(&surroundings.by_idleness),
       place_(surroundings.by_idleness.insert(surroundings.by_idleness.end(), this)),
       closed_(std::move(closed)),
       session_(std::make_shared<Session>(asks, id, outbox_.tail(), *this)),
@@ -48,7 +50,7 @@ void Connection::close() {
   if (phase_ == Phase::Closed) return;
   phase_ = Phase::Closed;
   session_->close();
-  surroundings_.by_idleness.erase(place_);
+  places_->erase(place_);
   asks_.budget().change(std::exchange(held_bytes_, 0), 0);
   boost::system::error_code ignored;
   socket_.close(ignored);
@@ -58,6 +60,18 @@ void Connection::close() {
 void Connection::account() {
   const std::size_t held = buffer_.size() + outbox_.pending_bytes() + session_->held_bytes();
   asks_.budget().change(std::exchange(held_bytes_, held), held);
+}
+
+bool Connection::has_something_to_lose() {
+  if (!is_idle() || session_->stands_in_line()) return true;
+  // What the kernel has not sent is lost, too, if the client says another word to a socket that is closed.
+  int unsent = 0;
+  return ::ioctl(socket_.native_handle(), SIOCOUTQNSD, &unsent) == 0 && unsent > 0;
+}
+
+void Connection::move_to(Places& places) {
+  places.splice(places.end(), *places_, place_);
+  places_ = &places;
 }
 
 bool Connection::is_greedy() const {
@@ -115,22 +129,23 @@ void Connection::read() {
 }
 
 bool Connection::make_room() {
-  if (begin_ == end_) {
-    begin_ = end_ = 0;
-  } else if (begin_ > 0) {
-    std::memmove(buffer_.data(), buffer_.data() + begin_, end_ - begin_);
-    end_ -= begin_;
-    begin_ = 0;
+  const bool has_moved = begin_ > 0;
+  if (has_moved) std::memmove(buffer_.data(), buffer_.data() + begin_, end_ - begin_);
+  end_ -= std::exchange(begin_, 0);
+  if (has_moved && buffer_.size() > kBusyBufferBytes && end_ < kBusyBufferBytes) {
+    buffer_.resize(kBusyBufferBytes);
+    buffer_.shrink_to_fit();
   }
   // A full buffer without a whole command: the parser refuses the command before the buffer's limit is
   // reached.
   if (end_ < buffer_.size()) return true;
-  if (!asks_.budget().has_room(2 * buffer_.size())) {
-    session_->refuse("this node holds too much for its clients: send shorter commands, or try later");
-    progress_ = Progress::Closing;
+  const std::size_t wanted = std::min(2 * buffer_.size(), kBufferBytesMax);
+  if (!asks_.budget().has_room(wanted)) {
+    session_->refuse_for_room(buffer_);
+    progress_ = Progress::NeedsAnswers;
     return false;
   }
-  buffer_.resize(std::min(2 * buffer_.size(), kBufferBytesMax));
+  buffer_.resize(wanted);
   return true;
 }
 
@@ -139,7 +154,7 @@ bool Connection::make_room() {
 void Connection::on_read(std::size_t bytes) {
   end_ += bytes;
   was_filled_ = end_ == buffer_.size();
-  surroundings_.by_idleness.splice(surroundings_.by_idleness.end(), surroundings_.by_idleness, place_);
+  if (places_ != &surroundings_.leaving) move_to(surroundings_.by_idleness);
   progress_ = Progress::NeedsAnswers;
   if (!is_greedy()) surroundings_.modest_at = surroundings_.now;
   touched();
@@ -153,15 +168,11 @@ void Connection::on_end_of_input() {
 }
 
 void Connection::consume() {
-  const std::string_view received = std::string_view(buffer_).substr(begin_, end_ - begin_);
-  Consumed consumed = session_->consume(received.substr(0, kBiteBytes));
-  const bool has_more = received.size() > kBiteBytes && consumed.progress == Progress::NeedsBytes;
-  // One command may be longer.
-  if (has_more && consumed.bytes == 0) consumed = session_->consume(received);
+  const Consumed consumed = session_->consume(std::string_view(buffer_).substr(begin_, end_ - begin_));
   begin_ += consumed.bytes;
   commands_moved_ += consumed.bytes;
   progress_ = consumed.progress;
-  if (!has_more || consumed.bytes == 0 || progress_ != Progress::NeedsBytes) return;
+  if (consumed.bytes < Session::kBiteBytes || begin_ == end_ || progress_ != Progress::NeedsBytes) return;
   progress_ = Progress::NeedsAnswers;
   touched();
 }
@@ -178,10 +189,8 @@ void Connection::work(const Line& line) {
     heard_at_ = surroundings_.now;
     consume();
     // A pipeline that fills the buffer is read in larger pieces from now on.
-    const bool is_more_wanted = was_filled_ && begin_ == end_ && buffer_.size() < kBufferBytesMax;
-    if (is_more_wanted && asks_.budget().has_room(2 * buffer_.size())) {
-      buffer_.resize(std::min(2 * buffer_.size(), kBufferBytesMax));
-    }
+    const bool is_more_wanted = was_filled_ && begin_ == end_ && buffer_.size() < kBusyBufferBytes;
+    if (is_more_wanted && asks_.budget().has_room(2 * buffer_.size())) buffer_.resize(2 * buffer_.size());
     if (progress_ == Progress::NeedsBytes) read();
   }
   // Answers of its own come out at the turn's end, together with the others.
@@ -242,6 +251,7 @@ void Connection::look_after_idle(Duration idle) {
 }
 
 void Connection::check_deadlines(Instant now) {
+  if (places_ == &surroundings_.spared && !has_something_to_lose()) move_to(surroundings_.by_idleness);
   if (phase_ == Phase::Lingering) {
     if (linger_until_ == kNever) linger_until_ = now + kLingerMax;
     if (now > linger_until_) close();
@@ -255,7 +265,7 @@ void Connection::check_deadlines(Instant now) {
   if (is_idle()) look_after_idle(now - heard_at_);
   if (phase_ != Phase::Open) return;
   const bool is_half_sent = progress_ == Progress::NeedsBytes && begin_ < end_;
-  if (is_overdue(half_sent_, is_half_sent, commands_moved_, now, kHalfSentMax)) {
+  if (is_overdue(half_sent_, is_half_sent, commands_moved_, now, surroundings_.patience.half_sent)) {
     session_->refuse("Protocol error: the rest of the command did not come in time");
     progress_ = Progress::Closing;
     flush();

@@ -19,11 +19,14 @@ namespace pawl::real::resp {
 class Connection final : public Touched, public std::enable_shared_from_this<Connection> {
  public:
   using Line = std::deque<std::shared_ptr<Connection>>;
+  using Places = std::list<Connection*>;
 
   /// How long a client may take no byte of its answers, and how long it may ask nothing.
   struct Patience {
     Duration unread;
     Duration idle;
+    /// For the rest of a command.
+    Duration half_sent;
   };
 
   /// What the connections of one edge share.
@@ -33,8 +36,12 @@ class Connection final : public Touched, public std::enable_shared_from_this<Con
     Line waiting;
     /// Behind them: whoever has sent much more than it was answered, or does not read its answers.
     Line greedy;
-    /// Open connections, the longest idle first.
-    std::list<Connection*> by_idleness;
+    /// Each connection stands in one of these three. The longest idle first.
+    Places by_idleness;
+    /// Who would have given way, but has something to lose; in the order in which that was seen.
+    Places spared;
+    /// Who gives way once its answers have gone out.
+    Places leaving;
     /// When the turn began.
     Instant now;
     /// When somebody who is not greedy last asked for something.
@@ -63,6 +70,11 @@ class Connection final : public Touched, public std::enable_shared_from_this<Con
   /// Whether more may be asked and answered here.
   bool is_open() const { return phase_ == Phase::Open; }
   bool is_idle() const { return session_->waiting_count() == 0 && outbox_.pending_bytes() == 0; }
+  /// Whether to close it would take an answer from the client, or a place in line.
+  bool has_something_to_lose();
+  /// To the end of one of the lists of its surroundings.
+  void move_to(Places& places);
+  Session& session() { return *session_; }
   ClientFacts facts() const;
 
  private:
@@ -81,14 +93,15 @@ class Connection final : public Touched, public std::enable_shared_from_this<Con
   void flush();
   void linger();
   void discard();
-  /// False: there is none, and the client was told so.
+  /// False: there is none, and the command that would need it is refused.
   bool make_room();
   void account();
 
   boost::asio::ip::tcp::socket socket_;
   Asks& asks_;
   Surroundings& surroundings_;
-  std::list<Connection*>::iterator place_;  // in by_idleness
+  Places* places_;
+  Places::iterator place_;  // in places_
   bool is_touched_ = false;
   std::function<void()> closed_;
   Phase phase_ = Phase::Open;

@@ -13,7 +13,8 @@
 namespace pawl::real::resp {
 namespace {
 
-/// Nothing comes of them, so nobody needs many.
+/// The one channel on which something is published, so nobody needs many.
+constexpr std::string_view kSwitchMaster = "+switch-master";
 constexpr std::size_t kSubscribedMax = 64;
 
 /// As Redis says it, for clients show it.
@@ -29,7 +30,7 @@ bool Session::ping(const Command& command) {
   const bool is_echo = is_word(command[0], "ECHO");
   if (command.size() > 2) return say_error("ERR wrong number of arguments for 'ping' command");
   // Clients and their load balancers ask this way whether a server can be used.
-  if (!is_echo && !asks_.can_serve())
+  if (!is_echo && !transaction_ && !asks_.can_serve())
     return say_error("LOADING no leader is known to this node: try another");
   say([&](std::string& out) {
     const bool has_text = command.size() == 2;
@@ -70,6 +71,7 @@ bool Session::hello(const Command& command) {
   }
   name_ = std::string(wanted_name);
   protocol_ = wanted;
+  if (protocol_ == Protocol::Resp2) tracking_ = {};
   say([&](std::string& out) {
     add_map(out, 7, protocol_);
     add_bulk(out, "server");
@@ -81,7 +83,7 @@ bool Session::hello(const Command& command) {
     add_bulk(out, "id");
     add_integer(out, static_cast<std::int64_t>(id_));
     add_bulk(out, "mode");
-    add_bulk(out, "standalone");
+    add_bulk(out, mode_of(asks_.redirects()));
     add_bulk(out, "role");
     add_bulk(out, role_of(asks_.status()));
     add_bulk(out, "modules");
@@ -126,7 +128,9 @@ bool Session::subscribe(const Command& command) {
     if (subscribed_.size() >= kSubscribedMax || channel.size() > kNameBytesMax)
       return say_error("ERR so many subscriptions, or such long ones, are not kept");
     const bool is_pattern = command[0].front() == 'p' || command[0].front() == 'P';
-    if (subscribed_.emplace(is_pattern, channel).second) name_bytes_ += channel.size();
+    const bool is_heard = is_pattern ? is_like(kSwitchMaster, channel) : channel == kSwitchMaster;
+    if (subscribed_.try_emplace({is_pattern, std::string(channel)}, is_heard).second)
+      name_bytes_ += channel.size();
     confirm(command[0], channel);
   }
   return true;
@@ -137,14 +141,32 @@ bool Session::unsubscribe(const Command& command) {
   std::vector<std::string> channels;
   for (const std::string_view channel : command.arguments().subspan(1)) channels.emplace_back(channel);
   if (channels.empty())
-    for (const auto& [is_pattern, channel] : subscribed_)
-      if (is_pattern == are_patterns) channels.push_back(channel);
+    for (const auto& [subscription, is_heard] : subscribed_)
+      if (subscription.first == are_patterns) channels.push_back(subscription.second);
   for (const std::string& channel : channels) {
     if (subscribed_.erase({are_patterns, channel}) > 0) name_bytes_ -= channel.size();
     confirm(command[0], channel);
   }
   if (channels.empty()) confirm(command[0], std::nullopt);
   return true;
+}
+
+void Session::switch_master(std::span<const std::string> texts) {
+  for (const auto& [subscription, is_heard] : subscribed_) {
+    if (!is_heard || is_closing_ || !asks_.budget().has_room(out_->size() + answers_.waiting_bytes()))
+      continue;
+    const std::string* pattern = subscription.first ? &subscription.second : nullptr;
+    say([&](std::string& out) {
+      const std::size_t count = pattern != nullptr ? 4 : 3;
+      for (const std::string& text : texts) {
+        protocol_ == Protocol::Resp3 ? add_push(out, count) : add_array(out, count);
+        add_bulk(out, pattern != nullptr ? "pmessage" : "message");
+        if (pattern != nullptr) add_bulk(out, *pattern);
+        add_bulk(out, kSwitchMaster);
+        add_bulk(out, text);
+      }
+    });
+  }
 }
 
 bool Session::quit(const Command& /*command*/) {
@@ -158,6 +180,7 @@ bool Session::reset(const Command& /*command*/) {
   transaction_.reset();
   forget_watched();
   subscribed_.clear();
+  tracking_ = {};
   name_bytes_ = 0;
   protocol_ = Protocol::Resp2;
   name_.clear();

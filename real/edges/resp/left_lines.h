@@ -8,13 +8,13 @@
 #include <string>
 #include <utility>
 
-#include "real/host/host.h"
+#include "real/edges/resp/node_side.h"
 
 namespace pawl::real::resp {
 
 class LeftLines final : public Asker {
  public:
-  explicit LeftLines(Host& host) : host_(host) {}
+  explicit LeftLines(NodeSide& node) : node_(node) {}
 
   void leave(std::string lock, std::uint64_t token) {
     Place& place = places_[++newest_];
@@ -46,11 +46,11 @@ class LeftLines final : public Asker {
 
   void ask(std::uint64_t number, Place& place) {
     place.is_asked = true;
-    host_.ask({this, number}, machine::Request{.key = {}, .operation = place.release},
+    node_.ask({this, number}, machine::Request{.key = {}, .operation = place.release},
               node::WhenNotLeader::Forward);
   }
 
-  Host& host_;
+  NodeSide& node_;
   std::uint64_t newest_ = 0;
   std::map<std::uint64_t, Place> places_;
 };

@@ -15,6 +15,7 @@ using Read = std::expected<SequenceCommand, std::string>;
 struct LockOptions {
   std::optional<std::string> owner;
   std::optional<std::string> wait;
+  bool blocks = false;
   std::optional<std::string> slots;
   std::optional<std::string> key;
   std::optional<machine::Guard> guard;
@@ -37,7 +38,10 @@ bool read_options(const Command& command, std::size_t at, bool acquires, bool re
     std::optional<std::string>* option = nullptr;
     if (is_word(command[at], "KEY")) option = &options.key;
     if ((acquires || renews) && is_word(command[at], "OWNER")) option = &options.owner;
-    if (acquires && is_word(command[at], "WAIT")) option = &options.wait;
+    if (acquires && (is_word(command[at], "WAIT") || is_word(command[at], "QUEUE"))) {
+      option = &options.wait;
+      options.blocks = is_word(command[at], "WAIT");
+    }
     if (acquires && is_word(command[at], "SLOTS")) option = &options.slots;
     if (option == nullptr || *option || at + 1 == command.size()) return false;
     *option = std::string(command[at + 1]);
@@ -61,7 +65,13 @@ std::optional<machine::Guard> read_guard(const Command& command, std::size_t at)
 Read read_lock_command(const Command& command) {
   const auto usage = [&] { return std::unexpected(wrong_words(command)); };
   std::string name(command[1]);
-  if (is_word(command[0], "LOCK.GET") || is_word(command[0], "LOCK.INFO")) {
+  if (is_word(command[0], "LOCK.INFO")) {
+    SequenceCommand all = one(
+        machine::Query{machine::LockList{.prefix = std::move(name), .limit = kListPageMax}}, Shape::Claims);
+    all.is_of_one_lock = true;
+    return all;
+  }
+  if (is_word(command[0], "LOCK.GET")) {
     machine::LockGet get{std::move(name)};
     if (command.size() == 2) return one(machine::Query{std::move(get)}, Shape::LockOrNil);
     const auto seen = command.size() == 5 ? read_integer(command[3]) : std::nullopt;
@@ -69,7 +79,7 @@ Read read_lock_command(const Command& command) {
     get.seen = {.token = static_cast<std::uint64_t>(*seen), .owner = std::string(command[4])};
     return one(machine::Query{std::move(get)}, Shape::LockOrNil);
   }
-  const bool acquires = is_word(command[0], "LOCK.ACQUIRE");
+  const bool acquires = is_word(command[0], "LOCK.ACQUIRE") || is_word(command[0], "LEASE.GRANT");
   const bool renews = is_word(command[0], "LOCK.RENEW");
   const auto first = read_integer(command[2]);
   const auto second = renews ? read_integer(command[3]) : std::optional<std::int64_t>(0);
@@ -92,7 +102,9 @@ Read read_lock_command(const Command& command) {
   else if (renews)
     request.operation =
         machine::LockRenew{std::move(name), token, lease_of(*second), std::move(options.owner)};
-  return one(std::move(request), acquires || renews ? Shape::Token : Shape::Gone);
+  SequenceCommand read = one(std::move(request), acquires || renews ? Shape::Token : Shape::Gone);
+  read.blocks = options.blocks && *wait > 0;
+  return read;
 }
 
 Read read_lock_list(const Command& command) {

@@ -10,14 +10,25 @@ constexpr ParseResult kIncomplete{};
 
 ParseResult complete(std::size_t consumed) { return {ParseState::Complete, consumed, 0, {}}; }
 ParseResult malformed(std::string_view problem) { return {ParseState::Malformed, 0, 0, problem}; }
-/// Nobody keeps more bytes than a command may have, so who waited for them would wait for ever.
-ParseResult incomplete(std::size_t wanted) {
-  if (wanted > kCommandBytesMax) return malformed("Protocol error: a command has at most 131072 bytes");
-  return {ParseState::Incomplete, 0, wanted, {}};
+ParseResult too_large(std::string_view problem) { return {ParseState::TooLarge, 0, 0, problem}; }
+
+constexpr std::string_view kTooManyBytes = "a command has at most 2097152 bytes: make several of it";
+constexpr std::string_view kWrongLength = "Protocol error: invalid bulk length";
+constexpr std::string_view kWrongEnd = "Protocol error: an argument is longer than its length says";
+
+/// Nobody keeps more bytes than a command may have, so who waited for them would wait for ever. But the name
+/// is waited for.
+ParseResult incomplete(std::size_t wanted, const Command& command) {
+  if (command.size() == 0) return kIncomplete;
+  return wanted > kCommandBytesMax ? too_large(kTooManyBytes)
+                                   : ParseResult{ParseState::Incomplete, 0, wanted, {}};
 }
 
+/// As Redis: beyond these it is no command at all.
+constexpr std::size_t kArrayLengthMax = 1U << 20U;
+constexpr std::size_t kLengthMax = 512U << 20U;
 /// Digits of a length: enough for every limit, too few to overflow.
-constexpr std::size_t kLengthDigitsMax = 7;
+constexpr std::size_t kLengthDigitsMax = 9;
 
 struct Length {
   ParseState state = ParseState::Incomplete;
@@ -35,6 +46,7 @@ Length read_length(std::string_view bytes, std::size_t at) {
     length.value = length.value * 10 + static_cast<std::size_t>(bytes[at] - '0');
     ++at;
   }
+  if (length.value > kLengthMax) return {ParseState::Malformed};
   if (at == bytes.size()) return length;
   if (at == begin || bytes[at] != '\r') return {ParseState::Malformed};
   if (at + 1 == bytes.size()) return length;
@@ -54,27 +66,26 @@ ParseResult parse_array(std::string_view bytes, Command& command) {
   if (count.state == ParseState::Incomplete) return kIncomplete;
   // A list that is none, or empty, asks for nothing.
   if (is_negative) return complete(count.next);
-  if (count.value > kArgumentsMax) return malformed("Protocol error: invalid multibulk length");
+  if (count.value > kArrayLengthMax) return malformed("Protocol error: invalid multibulk length");
   std::size_t at = count.next;
   for (std::size_t i = 0; i < count.value; ++i) {
+    if (i == 1 && count.value > kWordsMax)
+      return too_large("a command has at most 131072 words: make several of it");
     const std::size_t rest_bytes_min = (count.value - i) * kArgumentBytesMin;
-    if (at == bytes.size()) return incomplete(at + rest_bytes_min);
+    if (at == bytes.size()) return incomplete(at + rest_bytes_min, command);
     if (bytes[at] != '$') {
       command.add_kept(std::string("Protocol error: expected '$', got '") + bytes[at] + "'");
       return malformed(command.arguments().back());
     }
     const Length length = read_length(bytes, at + 1);
-    if (length.state == ParseState::Malformed) return malformed("Protocol error: invalid bulk length");
-    if (length.state == ParseState::Incomplete) return incomplete(at + rest_bytes_min);
-    if (length.value > kArgumentBytesMax) {
-      return malformed("Protocol error: an argument has at most 65536 bytes (names and keys 1024)");
-    }
+    if (length.state == ParseState::Malformed) return malformed(kWrongLength);
+    if (length.state == ParseState::Incomplete) return incomplete(at + rest_bytes_min, command);
+    if (length.value > kArgumentBytesMax)
+      return too_large("an argument has at most 65536 bytes (names and keys 1024)");
     const std::size_t end = length.next + length.value;
-    if (end + 2 > kCommandBytesMax) return malformed("Protocol error: a command has at most 131072 bytes");
-    if (bytes.size() < end + 2) return incomplete(end + 2 + rest_bytes_min - kArgumentBytesMin);
-    if (bytes[end] != '\r' || bytes[end + 1] != '\n') {
-      return malformed("Protocol error: an argument is longer than its length says");
-    }
+    if (end + 2 > kCommandBytesMax) return too_large(kTooManyBytes);
+    if (bytes.size() < end + 2) return incomplete(end + 2 + rest_bytes_min - kArgumentBytesMin, command);
+    if (bytes[end] != '\r' || bytes[end + 1] != '\n') return malformed(kWrongEnd);
     command.add(bytes.substr(length.next, length.value));
     at = end + 2;
   }
@@ -165,6 +176,31 @@ ParseResult parse(std::string_view bytes, Command& command) {
   command.clear();
   if (bytes.empty()) return kIncomplete;
   return bytes.front() == '*' ? parse_array(bytes, command) : parse_inline(bytes, command);
+}
+
+ParseResult Skipper::skip(std::string_view bytes) {
+  std::size_t at = 0;
+  while (at < bytes.size()) {
+    if (bytes_left_) {
+      const std::size_t skipped = std::min(*bytes_left_, bytes.size() - at);
+      *bytes_left_ -= skipped;
+      at += skipped;
+      if (bytes.size() - at < 2) break;
+      if (bytes.substr(at, 2) != "\r\n") return malformed(kWrongEnd);
+      at += 2;
+      bytes_left_.reset();
+      --*words_left_;
+    } else {
+      const Length length = read_length(bytes, at + 1);
+      if (bytes[at] != (words_left_ ? '$' : '*') || length.state == ParseState::Malformed)
+        return malformed(kWrongLength);
+      if (length.state == ParseState::Incomplete) break;
+      (words_left_ ? bytes_left_ : words_left_) = length.value;
+      at = length.next;
+    }
+    if (words_left_ == 0U) return complete(at);
+  }
+  return {ParseState::Incomplete, at, 0, {}};
 }
 
 }  // namespace pawl::real::resp

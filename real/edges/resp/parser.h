@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -13,12 +14,12 @@
 
 namespace pawl::real::resp {
 
-/// As Redis; a command's bytes end before.
-inline constexpr std::size_t kArgumentsMax = 1U << 20U;
-/// More than any name or key, so that one that is a little too long is answered and not cut off.
+/// More than the names and counts of the largest transaction.
+inline constexpr std::size_t kWordsMax = 1U << 17U;
+/// Far more than any name or key.
 inline constexpr std::size_t kArgumentBytesMax = 64U << 10U;
-/// A whole command with its framing.
-inline constexpr std::size_t kCommandBytesMax = 128U << 10U;
+/// A whole command with its framing: as much as a transaction may count.
+inline constexpr std::size_t kCommandBytesMax = 2U << 20U;
 inline constexpr std::size_t kInlineBytesMax = 4096;
 
 /// One command; the views point into the bytes that were parsed, or into what the command keeps.
@@ -43,6 +44,7 @@ class Command {
 enum class ParseState : std::uint8_t {
   Complete,    ///< a command was read; it may be empty (an empty line)
   Incomplete,  ///< so far well formed; more bytes are needed
+  TooLarge,    ///< it is to be skipped; the command has its name, unless that is what is too large
   Malformed,   ///< no later byte can make it good: the connection is to be closed
 };
 
@@ -52,11 +54,25 @@ struct ParseResult {
   std::size_t consumed = 0;
   /// Incomplete: fewer bytes than these hold no whole command.
   std::size_t wanted = 0;
-  /// Malformed: what is wrong. Lives until the command is read into again.
+  /// TooLarge, Malformed: what is wrong. Lives until the command is read into again.
   std::string_view problem;
 };
 
 /// Reads one command from the beginning of `bytes` into `command`.
 ParseResult parse(std::string_view bytes, Command& command);
+
+/// Finds the end of an array without keeping any of it, so that the next command can be read.
+class Skipper {
+ public:
+  /// `bytes` begin where the last call left off, those of the first with the array. Complete or Incomplete,
+  /// both with what was consumed; or Malformed.
+  ParseResult skip(std::string_view bytes);
+
+ private:
+  /// None: the first line is still to come.
+  std::optional<std::size_t> words_left_;
+  /// Of the word that has begun, without its line end.
+  std::optional<std::size_t> bytes_left_;
+};
 
 }  // namespace pawl::real::resp

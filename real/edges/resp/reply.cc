@@ -38,6 +38,7 @@ void add_error(std::string& out, const Error& error) {
     }
   }
   text += ' ';
+  if (certainty(error.code) == Certainty::MayHaveHappened) text += "it may have happened: ";
   text += error.detail;
   add_error(out, text);
 }

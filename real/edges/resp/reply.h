@@ -14,6 +14,7 @@ enum class Protocol : std::uint8_t { Resp2 = 2, Resp3 = 3 };
 void add_simple(std::string& out, std::string_view text);
 /// `text` begins with its code, "ERR ...". Line ends in it become spaces.
 void add_error(std::string& out, std::string_view text);
+/// Its code, then whether it may have happened, then its detail.
 void add_error(std::string& out, const Error& error);
 void add_integer(std::string& out, std::int64_t number);
 void add_bulk(std::string& out, std::string_view bytes);

@@ -94,10 +94,14 @@ std::optional<Options> read_options(const Command& command, std::size_t at,
 }
 
 Read read_increment(const Command& command, machine::OnMissing on_missing) {
-  const auto count = command.size() == 3 ? read_integer(command[2]) : std::optional<std::int64_t>(1);
+  const bool has_count = is_word(command[0], "INCRBY");
+  const auto options = read_options(command, has_count ? 3 : 2, {"GUARD"});
+  if (!options) return std::unexpected(wrong_arity(*find_command(command[0])));
+  const auto count = has_count ? read_integer(command[2]) : std::optional<std::int64_t>(1);
   if (!count) return no_integer();
-  return one(Request{{}, machine::SequenceReserve{std::string(command[1]), *count, on_missing}},
-             Shape::LastNumber);
+  return one(
+      Request{{}, machine::SequenceReserve{std::string(command[1]), *count, on_missing}, options->guard},
+      Shape::LastNumber);
 }
 
 Read read_create(const Command& command) {
@@ -216,7 +220,16 @@ Read read_looks(const Command& command) {
   return read_names(command, kShape, kJoin, look_at);
 }
 
-Read read_removes(const Command& command) { return read_names(command, Shape::IsThere, Join::Sum, remove); }
+/// Who writes a guard must not have it taken for three more names.
+Read read_removes(const Command& command) {
+  const bool is_guarded = command.size() > 4 && is_word(command[command.size() - 3], "GUARD");
+  Read read = read_names(command, Shape::IsThere, Join::Sum, remove);
+  if (!is_guarded) return read;
+  auto& guard = std::get<Request>(read->content).guard = read_guard(command, command.size() - 2);
+  if (!guard) return std::unexpected(wrong_words(command));
+  read->more.erase(read->more.end() - 3, read->more.end());
+  return read;
+}
 
 struct Known {
   std::string_view name;

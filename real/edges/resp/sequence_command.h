@@ -23,6 +23,10 @@ struct SequenceCommand {
   std::vector<node::Ask> more;
   /// Changes that are several requests, each for itself; else those of one command are one.
   bool is_apart = false;
+  /// Of an acquire: it is answered when the lock is held. Of a listing of locks: its prefix is the whole
+  /// name.
+  bool blocks = false;
+  bool is_of_one_lock = false;
 };
 
 /// A command that is one ask.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "real/base/clock.h"
+#include "real/edges/resp/topology.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -17,6 +18,9 @@ constexpr Duration kGreedyWorkMax = microseconds(300);
 constexpr Duration kAlone = milliseconds(20);
 /// Who gives way is told at most so often.
 constexpr Duration kTellInterval = seconds(60);
+/// Beside the limit: the node has so many files to spare.
+constexpr std::size_t kLeavingMax = 16;
+constexpr Duration kLeaderLookInterval = milliseconds(2);
 
 }  // namespace
 
@@ -26,7 +30,8 @@ Server::Server(Host& host, boost::asio::ip::tcp::acceptor acceptor, const Settin
       acceptor_(std::move(acceptor), "Redis clients", log,
                 [this](boost::asio::ip::tcp::socket socket) { on_accepted(std::move(socket)); }),
       connections_max_(settings.connections_max),
-      asks_(host, *this, settings.budget, settings.redirects,
+      keepalive_(settings.keepalive),
+      asks_(*this, *this, settings.budget, settings.redirects,
             settings.creates ? machine::OnMissing::Create : machine::OnMissing::Refuse) {
   surroundings_.patience = settings.patience;
 }
@@ -37,10 +42,25 @@ Server::~Server() {
 
 void Server::start() { acceptor_.start(); }
 
+void Server::change(const Settings& settings) {
+  connections_max_ = settings.connections_max;
+  surroundings_.patience = settings.patience;
+  const std::size_t held = asks_.budget().held();
+  asks_.budget() = settings.budget;
+  asks_.budget().change(0, held);
+}
+
 void Server::on_accepted(boost::asio::ip::tcp::socket socket) {
   surroundings_.now = read_monotonic();
-  if (connections_.size() >= connections_max_) make_way();
-  end_when_gone(socket);
+  while (connections_.size() - surroundings_.leaving.size() > connections_max_ && make_way()) continue;
+  if (connections_.size() - surroundings_.leaving.size() >= connections_max_ && !make_way()) {
+    // Redis's words, after which its clients connect again.
+    constexpr std::string_view kFull = "-ERR max number of clients reached\r\n";
+    boost::system::error_code ignored;
+    socket.write_some(boost::asio::buffer(kFull), ignored);
+    return;
+  }
+  end_when_gone(socket, keepalive_);
   ++counts_.connections;
   const std::uint64_t id = next_id_++;
   auto connection = std::make_shared<Connection>(std::move(socket), asks_, id, surroundings_,
@@ -49,8 +69,34 @@ void Server::on_accepted(boost::asio::ip::tcp::socket socket) {
   connection->start();
 }
 
-void Server::make_way() {
-  surroundings_.by_idleness.front()->close();
+/// Who has something to lose is spared. But not in more than three places of four: else clients that never
+/// read could take them all, and each other client would give way to the next of them.
+bool Server::make_way() {
+  const std::size_t spared_max = connections_max_ * 3 / 4;
+  while (surroundings_.spared.size() <= spared_max) {
+    Connection& longest_idle = *surroundings_.by_idleness.front();
+    if (longest_idle.has_something_to_lose()) {
+      longest_idle.move_to(surroundings_.spared);
+      continue;
+    }
+    longest_idle.close();
+    tell_that_one_gave_way();
+    return true;
+  }
+  if (surroundings_.leaving.size() == kLeavingMax) {
+    Connection& slowest = *surroundings_.leaving.front();
+    if (slowest.session().awaits_change()) return false;
+    slowest.close();
+  }
+  // The last that came: who was spared before a flood began stays so.
+  Connection& one_too_many = *surroundings_.spared.back();
+  one_too_many.move_to(surroundings_.leaving);
+  one_too_many.end();
+  tell_that_one_gave_way();
+  return true;
+}
+
+void Server::tell_that_one_gave_way() {
   ++counts_.gave_way;
   if (surroundings_.now < tell_at_) return;
   tell_at_ = surroundings_.now + kTellInterval;
@@ -88,6 +134,7 @@ void Server::before_step() {
 
 void Server::after_step(Instant now) {
   surroundings_.now = now;
+  tell_of_leaders(now);
   // A connection that goes on may have to be looked at again at once, for a command that it answers itself.
   const Instant until = surroundings_.waiting.empty() ? now : read_monotonic() + kWorkMax;
   while (!surroundings_.waiting.empty() && !host_.is_full()) {
@@ -98,8 +145,22 @@ void Server::after_step(Instant now) {
   if (now >= next_check_) check_deadlines(now);
 }
 
+void Server::tell_of_leaders(Instant now) {
+  if (asks_.are_leaders_awaited() && now >= next_look_for_leaders_) {
+    next_look_for_leaders_ = now + kLeaderLookInterval;
+    asks_.look_for_leaders(now);
+  }
+  const NodeId leader = leader_of(kFirstGroup);
+  if (leader == kNobody || leader == master_) return;
+  const auto texts =
+      switch_master_texts({.from = address_of(std::exchange(master_, leader)), .to = address_of(leader)});
+  if (texts.empty()) return;
+  for (const auto& [id, connection] : connections_) connection->session().switch_master(texts);
+}
+
 Instant Server::wake_at() const {
-  const Instant check_at = connections_.empty() && asks_.left_lines().is_done() ? kNever : next_check_;
+  Instant check_at = connections_.empty() && asks_.left_lines().is_done() ? kNever : next_check_;
+  if (asks_.are_leaders_awaited()) check_at = std::min(check_at, next_look_for_leaders_);
   if (host_.is_full()) return check_at;
   if (!surroundings_.waiting.empty()) return Instant{};
   return surroundings_.greedy.empty() ? check_at : std::min(check_at, greedy_from_);

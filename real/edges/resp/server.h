@@ -12,15 +12,16 @@
 #include "real/edges/resp/asks.h"
 #include "real/edges/resp/clients.h"
 #include "real/edges/resp/connection.h"
+#include "real/edges/resp/node_side.h"
 #include "real/host/host.h"
 #include "real/net/acceptor.h"
 
 namespace pawl::real::resp {
 
-class Server final : public TurnHook, public Clients {
+class Server final : public TurnHook, public Clients, private NodeSide {
  public:
   struct Settings {
-    /// With more connections the longest idle gives way.
+    /// With more connections the longest idle gives way that has nothing to lose.
     std::size_t connections_max = 0;
     Budget budget;
     Connection::Patience patience;
@@ -28,12 +29,16 @@ class Server final : public TurnHook, public Clients {
     bool redirects = false;
     /// Whether INCR makes a name that is not there.
     bool creates = true;
+    /// As for end_when_gone().
+    Duration keepalive;
   };
   /// `acceptor` listens for clients.
   Server(Host& host, boost::asio::ip::tcp::acceptor acceptor, const Settings& settings, const Log& log);
   ~Server() override;
 
   void start();
+  /// Takes over the limits and the patience.
+  void change(const Settings& settings);
 
   void before_step() override;
   void after_step(Instant now) override;
@@ -45,11 +50,24 @@ class Server final : public TurnHook, public Clients {
   std::optional<ClientFacts> client(std::uint64_t id) const override;
   std::size_t client_count() const override;
   const ClientCounts& counts() const override { return counts_; }
+  Duration idle_max() const override { return surroundings_.patience.idle; }
   bool end(std::uint64_t id) override;
 
  private:
+  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader) override {
+    host_.ask(waiter, std::move(content), when_not_leader);
+  }
+  NodeStatus status() const override { return host_.status(); }
+  std::uint64_t group_count() const override { return host_.group_count(); }
+  NodeId leader_of(GroupId group) const override { return host_.leader_of(group); }
+  std::string address_of(NodeId member) const override { return host_.client_addresses(member).resp; }
+  bool can_serve() const override { return host_.meter().can_serve(read_monotonic()); }
+
   void on_accepted(boost::asio::ip::tcp::socket socket);
-  void make_way();
+  /// False: nobody can, for the next milliseconds.
+  bool make_way();
+  void tell_that_one_gave_way();
+  void tell_of_leaders(Instant now);
   /// Works on those who wait now, as long as the turn lasts.
   void work(Connection::Line& line, Instant until);
   void work_on_greedy();
@@ -59,6 +77,7 @@ class Server final : public TurnHook, public Clients {
   Log log_;
   Acceptor acceptor_;
   std::size_t connections_max_;
+  Duration keepalive_;
   Asks asks_;
   Connection::Surroundings surroundings_;
   std::map<std::uint64_t, std::shared_ptr<Connection>> connections_;
@@ -67,6 +86,9 @@ class Server final : public TurnHook, public Clients {
   std::uint64_t told_gave_way_ = 0;
   Instant tell_at_;
   Instant next_check_;
+  Instant next_look_for_leaders_;
+  /// The leader of group 0, as subscribers know it.
+  NodeId master_;
   /// A greedy one has taken far more than its share: until then the others have the node for themselves.
   Instant greedy_from_;
 };

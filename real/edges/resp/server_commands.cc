@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "real/base/clock.h"
 #include "real/edges/resp/asks.h"
+#include "real/edges/resp/command_answers.h"
 #include "real/edges/resp/server_facts.h"
 #include "real/edges/resp/session.h"
 #include "real/edges/resp/topology.h"
@@ -17,75 +18,13 @@
 namespace pawl::real::resp {
 namespace {
 
-/// Each name of a page is held against all of it.
-constexpr std::size_t kPatternBytesMax = 256;
-constexpr std::string_view kPatternTooLong = "ERR the pattern is too long: give at most 256 bytes";
+/// An election takes a fraction of it, and the least patient clients wait half a second for a Sentinel.
+constexpr Duration kLeadersAwaitedMax = milliseconds(400);
 
-std::vector<std::string_view> words_of(std::string_view text) {
-  std::vector<std::string_view> words;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(' '), text.size());
-    words.push_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return words;
-}
-
-void add_words(std::string& out, const std::vector<std::string_view>& words, std::string_view prefix) {
-  add_array(out, words.size());
-  for (const std::string_view word : words) add_simple(out, std::string(prefix).append(word));
-}
-
-/// As Redis sorts commands for its permissions.
-std::vector<std::string_view> categories_of(const CommandFacts& command) {
-  std::vector<std::string_view> categories{command.group};
-  for (const std::string_view flag : words_of(command.flags)) {
-    if (flag == "write" || flag == "fast") categories.push_back(flag);
-    if (flag == "readonly") categories.push_back("read");
-  }
-  return categories;
-}
-
-/// What COMMAND LIST FILTERBY leaves.
-struct CommandFilter {
-  std::string_view word;
-  bool (*leaves)(const CommandFacts& command, std::string_view value);
-};
-constexpr std::array kCommandFilters = std::to_array<CommandFilter>({
-    {"MODULE", [](const CommandFacts&, std::string_view) { return false; }},
-    {"ACLCAT",
-     [](const CommandFacts& command, std::string_view value) {
-       return std::ranges::count(categories_of(command), lower(value)) > 0;
-     }},
-    {"PATTERN",
-     [](const CommandFacts& command, std::string_view value) { return is_like(command.name, lower(value)); }},
-});
-
-/// One command as COMMAND INFO shows it: ten fields, the last three empty.
-void add_info(std::string& out, const CommandFacts& command) {
-  add_array(out, 10);
-  add_bulk(out, command.name);
-  add_integer(out, command.arity);
-  add_words(out, words_of(command.flags), "");
-  add_integer(out, command.first_key);
-  add_integer(out, command.last_key);
-  add_integer(out, command.key_step);
-  add_words(out, categories_of(command), "@");
-  for (int i = 0; i < 3; ++i) add_array(out, 0);
-}
-
-void add_docs(std::string& out, const CommandFacts& command, Protocol protocol) {
-  add_bulk(out, command.name);
-  add_map(out, 4, protocol);
-  add_bulk(out, "summary");
-  add_bulk(out, fmt::format("{}: {} {}", command.summary, upper(command.name), command.arguments));
-  add_bulk(out, "since");
-  add_bulk(out, "1.0.0");
-  add_bulk(out, "group");
-  add_bulk(out, command.group);
-  add_bulk(out, "complexity");
-  add_bulk(out, "O(1)");
-}
+/// The subcommands whose answers say who leads.
+constexpr auto kTellWhoLeads = std::to_array<std::string_view>(
+    {"cluster|slots", "cluster|shards", "cluster|nodes", "cluster|info", "sentinel|get-master-addr-by-name",
+     "sentinel|masters", "sentinel|master"});
 
 }  // namespace
 
@@ -135,7 +74,8 @@ bool Session::info(const Command& command) {
                                       .client_count = clients.client_count(),
                                       .command_count = asks_.command_count(),
                                       .held_bytes = asks_.budget().held(),
-                                      .uptime = read_monotonic() - asks_.began()},
+                                      .uptime = read_monotonic() - asks_.began(),
+                                      .mode = mode_of(asks_.redirects())},
                                      command.arguments().subspan(1));
   say([&](std::string& out) { add_bulk(out, text); });
   return true;
@@ -143,26 +83,27 @@ bool Session::info(const Command& command) {
 
 bool Session::config(const Command& command) {
   if (is_word(command[1], "RESETSTAT")) return say_ok();
-  if (!is_word(command[1], "GET") || command.size() < 3) {
+  if (!is_word(command[1], "GET")) {
     return say_error("ERR only CONFIG GET is served; a node is configured by its flags and its file");
   }
+  const std::string timeout = std::to_string(asks_.clients().idle_max().ns / seconds(1).ns);
   // Every answer is durable, and there are no snapshots in the foreground.
-  constexpr std::array kSettings =
+  const std::array settings =
       std::to_array<std::pair<std::string_view, std::string_view>>({{"save", ""},
                                                                     {"appendonly", "yes"},
                                                                     {"appendfsync", "always"},
                                                                     {"databases", "1"},
                                                                     {"maxmemory", "0"},
-                                                                    {"timeout", "0"},
+                                                                    {"timeout", timeout},
                                                                     {"maxmemory-policy", "noeviction"},
-                                                                    {"cluster-enabled", "no"},
+                                                                    {"cluster-enabled", "yes"},
                                                                     {"requirepass", ""},
                                                                     {"tcp-keepalive", "60"},
                                                                     {"notify-keyspace-events", ""},
                                                                     {"lfu-decay-time", "1"}});
   std::string found;
   std::size_t count = 0;
-  for (const auto& [setting, value] : kSettings) {
+  for (const auto& [setting, value] : settings) {
     const auto is_asked_for = [&](std::string_view pattern) { return is_like(setting, lower(pattern)); };
     if (!std::ranges::any_of(command.arguments().subspan(2), is_asked_for)) continue;
     add_bulk(found, setting);
@@ -178,61 +119,7 @@ bool Session::config(const Command& command) {
 
 bool Session::command_table(const Command& command) {
   if (asked_count_ > 0) return false;
-  const std::string_view verb = command.size() > 1 ? command[1] : "INFO";
-  if (is_word(verb, "COUNT")) {
-    say([](std::string& out) { add_integer(out, static_cast<std::int64_t>(commands().size())); });
-    return true;
-  }
-  if (is_word(verb, "GETKEYS") && command.size() > 2) {
-    const CommandFacts* facts = find_command(command[2]);
-    if (facts == nullptr || !facts->takes(command.size() - 2))
-      return say_error("ERR Invalid command specified");
-    if (facts->first_key == 0) return say_error("ERR The command has no key arguments");
-    const std::size_t last =
-        facts->last_key < 0 ? command.size() - 3 : static_cast<std::size_t>(facts->last_key);
-    const auto first = static_cast<std::size_t>(facts->first_key);
-    const auto step = static_cast<std::size_t>(facts->key_step);
-    say([&](std::string& out) {
-      add_array(out, (last - first) / step + 1);
-      for (std::size_t i = first; i <= last; i += step) add_bulk(out, command[2 + i]);
-    });
-    return true;
-  }
-  const bool tells_docs = is_word(verb, "DOCS");
-  const bool lists = is_word(verb, "LIST");
-  if (!tells_docs && !lists && !is_word(verb, "INFO"))
-    return say_error(fmt::format(
-        "ERR unknown subcommand '{}'. Write COMMAND [COUNT|LIST|INFO|DOCS|GETKEYS ...]", verb.substr(0, 64)));
-  std::vector<const CommandFacts*> wanted;
-  if (lists && command.size() > 2) {
-    const auto is_named = [&](const CommandFilter& it) {
-      return command.size() == 5 && is_word(command[3], it.word);
-    };
-    const auto filter = std::ranges::find_if(kCommandFilters, is_named);
-    if (!is_word(command[2], "FILTERBY") || filter == kCommandFilters.end())
-      return say_error("ERR syntax error");
-    for (const CommandFacts& facts : commands())
-      if (filter->leaves(facts, command[4])) wanted.push_back(&facts);
-  } else if (command.size() > 2) {
-    for (const std::string_view name : command.arguments().subspan(2)) {
-      const CommandFacts* facts = find_command(name);
-      if (facts != nullptr || !tells_docs) wanted.push_back(facts);
-    }
-  } else {
-    for (const CommandFacts& facts : commands()) wanted.push_back(&facts);
-  }
-  say([&](std::string& out) {
-    tells_docs ? add_map(out, wanted.size(), protocol_) : add_array(out, wanted.size());
-    for (const CommandFacts* facts : wanted) {
-      if (facts == nullptr) {
-        add_nil(out, protocol_);
-      } else if (lists) {
-        add_bulk(out, facts->name);
-      } else {
-        tells_docs ? add_docs(out, *facts, protocol_) : add_info(out, *facts);
-      }
-    }
-  });
+  say([&](std::string& out) { add_command_answer(out, command, protocol_); });
   return true;
 }
 
@@ -278,15 +165,29 @@ bool Session::topology(const Command& command) {
   const bool is_cluster = is_word(command[0], "CLUSTER");
   if (is_cluster && (is_word(command[1], "COUNTKEYSINSLOT") || is_word(command[1], "GETKEYSINSLOT")))
     return names_in_slot(command);
+  const NodeStatus status = asks_.status();
+  if (std::ranges::count(kTellWhoLeads, last_command_) > 0 && waits_for_leaders(status)) return false;
   std::string answer;
-  const bool is_known = is_cluster ? add_cluster_answer(answer, command, asks_.status(), protocol_)
-                                   : add_sentinel_answer(answer, command, asks_.status(), protocol_);
+  const bool is_known = is_cluster ? add_cluster_answer(answer, command, status, protocol_)
+                                   : add_sentinel_answer(answer, command, status, protocol_);
   if (!is_known) {
-    return say_error(fmt::format("ERR unknown subcommand or wrong number of arguments for '{}'. Write {} {}",
-                                 command[1].substr(0, 64), upper(command[0]),
-                                 find_command(command[0])->arguments));
+    return say_error(fmt::format("ERR unknown subcommand '{}'. Write {} {}", command[1].substr(0, 64),
+                                 upper(command[0]), find_command(command[0])->arguments));
   }
   say([&](std::string& out) { out += answer; });
+  return true;
+}
+
+/// Libraries ask who leads just when their leader has died. Told that nobody does they fail the application's
+/// call, or sleep for up to a second; told the dead one they go there again.
+bool Session::waits_for_leaders(const NodeStatus& status) {
+  const Instant now = read_monotonic();
+  if (leaders_awaited_until_ == kNever) leaders_awaited_until_ = now + kLeadersAwaitedMax;
+  if (is_led(status) || !asks_.can_serve() || now >= leaders_awaited_until_) {
+    leaders_awaited_until_ = kNever;
+    return false;
+  }
+  asks_.await_leaders(shared_from_this(), leaders_awaited_until_);
   return true;
 }
 
@@ -335,9 +236,6 @@ bool Session::keys(const Command& command) {
 /// CLUSTER COUNTKEYSINSLOT slot, CLUSTER GETKEYSINSLOT slot count. The errors are Redis's.
 bool Session::names_in_slot(const Command& command) {
   const bool counts = is_word(command[1], "COUNTKEYSINSLOT");
-  const CommandFacts facts{.name = counts ? "cluster|countkeysinslot" : "cluster|getkeysinslot",
-                           .arity = counts ? 3 : 4};
-  if (!facts.takes(command.size())) return say_error(wrong_arity(facts));
   const auto slot = read_integer(command[2]);
   const auto count_max = counts ? std::optional(INT64_MAX) : read_integer(command[3]);
   if (!slot || !count_max) return say_error("ERR value is not an integer or out of range");

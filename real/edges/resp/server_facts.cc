@@ -16,10 +16,10 @@ constexpr std::string_view kPawlVersion = "0.1.0";
 
 std::string server_text(const ServerFacts& facts) {
   return fmt::format(
-      "redis_version:{}\r\nredis_mode:standalone\r\npawl_version:{}\r\nos:Linux\r\narch_bits:64\r\nprocess_"
+      "redis_version:{}\r\nredis_mode:{}\r\npawl_version:{}\r\nos:Linux\r\narch_bits:64\r\nprocess_"
       "id:{}\r\n"
       "uptime_in_seconds:{}\r\nuptime_in_days:{}\r\n",
-      kRedisVersion, kPawlVersion, getpid(), facts.uptime.ns / seconds(1).ns,
+      kRedisVersion, facts.mode, kPawlVersion, getpid(), facts.uptime.ns / seconds(1).ns,
       facts.uptime.ns / seconds(86'400).ns);
 }
 
@@ -76,10 +76,14 @@ std::string node_text(const ServerFacts& facts) {
   const node::Status& node = status.node;
   return fmt::format(
       "cluster:{}\r\nnode:{}\r\nterm:{}\r\nleader:{}\r\nlast:{}\r\ndurable:{}\r\ncommit:{}\r\napplied:{}\r\n"
-      "sequences:{}\r\nwaiting_requests:{}\r\nwaiting_bytes:{}\r\ndigest:{:016x}{:016x}\r\n",
+      "sequences:{}\r\nremembered_keys:{}\r\nremembered_keys_max:{}\r\nremembered_seconds:{}\r\nfree_form_"
+      "keys:{}\r\nfree_form_seconds:{}\r\nwaiting_requests:{}\r\nwaiting_bytes:{}\r\ndigest:{:016x}{:016x}"
+      "\r\n",
       status.cluster.value, status.self.value, node.raft.term.value, node.raft.leader.value,
       node.raft.last.value, node.raft.durable.value, node.raft.commit.value, node.applied.value,
-      node.sequences, node.waiting_requests, node.waiting_bytes, node.digest.high, node.digest.low);
+      node.sequences, node.timed_keys, node.timed_keys_max, node.oldest_key.ns / seconds(1).ns,
+      node.free_form_keys, node.oldest_free_form_key.ns / seconds(1).ns, node.waiting_requests,
+      node.waiting_bytes, node.digest.high, node.digest.low);
 }
 
 std::string members_text(const ServerFacts& facts) {

@@ -14,6 +14,9 @@ namespace pawl::real::resp {
 inline constexpr std::string_view kRedisVersion = "7.0.0";
 
 std::string_view role_of(const NodeStatus& status);
+/// "cluster" tells clients that they must follow MOVED. Where they need not, CLUSTER is answered all the
+/// same.
+inline std::string_view mode_of(bool redirects) { return redirects ? "cluster" : "standalone"; }
 
 struct ServerFacts {
   NodeStatus status;
@@ -22,6 +25,7 @@ struct ServerFacts {
   std::uint64_t command_count = 0;
   std::size_t held_bytes = 0;
   Duration uptime{};
+  std::string_view mode;
 };
 
 /// INFO: the sections that are named, or all.

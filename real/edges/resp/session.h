@@ -3,8 +3,8 @@
 // Belongs to the loop's thread.
 //
 // A pipeline enters the node as one batch, and each command sees those before it, as Redis's clients expect.
-// Changes keep their order in the log. A look that follows on changes which are under way goes through the
-// log behind them; one that stands alone asks the leader without writing anything.
+// Changes keep their order in the log. A look that follows on changes which are under way, or has one behind
+// it in the same bytes, goes through the log with them; others ask the leader without writing anything.
 
 #include <cstdint>
 #include <functional>
@@ -12,6 +12,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,7 +24,9 @@
 #include "real/edges/resp/commands.h"
 #include "real/edges/resp/parser.h"
 #include "real/edges/resp/reply.h"
+#include "real/edges/resp/tracking.h"
 #include "real/edges/resp/transaction.h"
+#include "real/host/edge.h"
 
 namespace pawl::real::resp {
 
@@ -39,7 +42,7 @@ class Touched {
 };
 
 enum class Progress : std::uint8_t {
-  NeedsBytes,    ///< what is left of the bytes, if anything, is the beginning of a command
+  NeedsBytes,    ///< what is left of the bytes, if anything, is the beginning of a command, or the next bite
   NeedsAnswers,  ///< go on when answers have come or the output has gone out
   Closing,       ///< take no more bytes; close once all answers have gone out
 };
@@ -51,11 +54,18 @@ struct Consumed {
 
 class Session : public std::enable_shared_from_this<Session> {
  public:
+  /// Of a long pipeline so much is taken before it is the next one's turn: some four hundred commands.
+  static constexpr std::size_t kBiteBytes = 16U << 10U;
+
   /// Answers are appended to `out`. It and `owner` must live until close().
   Session(Asks& asks, std::uint64_t id, std::string& out, Touched& owner);
 
-  /// Takes commands from the beginning of `bytes` as far as it can now.
+  /// Takes commands from the beginning of `bytes` as far as it can now, and begins none behind a bite.
   Consumed consume(std::string_view bytes);
+  /// There is no room for the rest of the command that `bytes` begin: it is refused, and will be skipped.
+  void refuse_for_room(std::string_view bytes);
+  /// Tells of another leader, if the client has subscribed to that; each text is a message.
+  void switch_master(std::span<const std::string> texts);
   /// Tells the client what is wrong and ends the conversation.
   void refuse(std::string_view problem);
   /// Ends the conversation when all is said.
@@ -79,6 +89,9 @@ class Session : public std::enable_shared_from_this<Session> {
   bool is_closed() const { return is_closed_; }
   /// Commands whose answers are not yet in the output.
   std::size_t waiting_count() const { return answers_.waiting_count(); }
+  bool awaits_change() const { return asked_count_ > 0 && asked_kind_ == Kind::Change; }
+  /// Whether it has a place in line for a lock that would end with it.
+  bool stands_in_line() const { return !in_line_.empty(); }
   Protocol protocol() const { return protocol_; }
   /// Whether a node that does not lead tells this client where to go instead of going itself.
   bool wants_redirect() const { return wants_redirect_; }
@@ -119,13 +132,20 @@ class Session : public std::enable_shared_from_this<Session> {
  private:
   /// What is under way; only one of these at a time.
   enum class Kind : std::uint8_t { Change, Look };
+  using Run = bool (Session::*)(const Command& command);
+
+  /// Takes one command from the beginning of `bytes`, or skips some. Without bytes: why not.
+  Consumed take(std::string_view bytes);
+  Consumed skip(std::string_view bytes);
+  void leave_out(const Command& command, std::string_view problem);
+  bool is_change_ahead();
+  bool may_change();
 
   /// False, here and below: not now; the command is to be looked at again.
   bool run(const Command& command);
+  bool run_own(const Command& command, const CommandFacts& facts);
   bool wait_for_turn();
   bool run_increment(std::string_view name, std::int64_t by);
-  bool looks_alone(std::string_view name) const;
-  bool looks_behind(std::string_view name);
   bool run_look(std::string_view name);
   bool run_sequence_command(const Command& command);
   bool ask(SequenceCommand command);
@@ -139,13 +159,14 @@ class Session : public std::enable_shared_from_this<Session> {
 
   // transaction_commands.cc
   bool run_transaction_command(const Command& command);
-  void queue(const Command& command);
+  bool queue(const Command& command);
+  bool queue_own(const Command& command, Run runner);
+  bool confirm_queued(std::expected<void, std::string> queued);
   bool exec();
   bool watch_names(const Command& command);
   void forget_watched();
 
   // What the session answers itself: connection_commands.cc, server_commands.cc.
-  using Run = bool (Session::*)(const Command& command);
   static Run local_command(std::string_view name);
   bool hello(const Command& command);
   bool auth(const Command& command);
@@ -163,6 +184,7 @@ class Session : public std::enable_shared_from_this<Session> {
   bool time(const Command& command);
   bool role(const Command& command);
   bool topology(const Command& command);
+  bool waits_for_leaders(const NodeStatus& status);
   bool agree(const Command& command);
   bool count_names(const Command& command);
   bool scan(const Command& command);
@@ -176,6 +198,9 @@ class Session : public std::enable_shared_from_this<Session> {
   bool tell_client_name(const Command& command);
   bool tell_client_id(const Command& command);
   bool tell_no_redirection(const Command& command);
+  bool turn_tracking(const Command& command);
+  bool choose_caching(const Command& command);
+  bool tell_tracking(const Command& command);
   bool agree_to_switch(const Command& command);
   bool may_look_at_all_clients();
   bool say_clients(const std::vector<ClientFacts>& clients);
@@ -186,6 +211,7 @@ class Session : public std::enable_shared_from_this<Session> {
 
   template <class Write>
   void say(const Write& write) {
+    if (said_in_multi_ != nullptr) return write(*said_in_multi_);
     answers_.add(write);
     owner_->touched();
   }
@@ -202,11 +228,26 @@ class Session : public std::enable_shared_from_this<Session> {
   Touched* owner_;
   Protocol protocol_ = Protocol::Resp2;
   std::string name_;
-  /// Patterns (true) and channels.
-  std::set<std::pair<bool, std::string>> subscribed_;
+  /// Patterns (true) and channels, and whether +switch-master is meant by them.
+  std::map<std::pair<bool, std::string>, bool> subscribed_;
+  Tracking tracking_;
   std::string_view last_command_;
   /// Fewer bytes hold no whole command.
   std::size_t wanted_bytes_ = 0;
+  /// The command that comes is long, and not read again while something is under way.
+  bool has_long_command_ = false;
+  /// The last command waits for a lock: what was sent behind it counts on having that.
+  bool is_blocked_ = false;
+  /// Of a command that was refused for its size.
+  std::optional<Skipper> skipper_;
+  /// What was received behind the command that runs.
+  std::string_view ahead_;
+  /// How often no change stood there, since the last one that did.
+  int vain_looks_ahead_ = 0;
+  /// The command that comes waits so long for an election.
+  Instant leaders_awaited_until_ = kNever;
+  /// While a command runs whose answer is kept for EXEC.
+  std::string* said_in_multi_ = nullptr;
   Kind asked_kind_ = Kind::Change;
   std::size_t asked_count_ = 0;
   AnswerNumber last_asked_ = 0;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 #include <vector>
@@ -14,6 +15,9 @@
 
 namespace pawl::real::resp {
 namespace {
+
+/// Some clients look for the name that they were given among all. Most are given the first of these.
+constexpr std::array kMasterNames{"mymaster", "pawl"};
 
 /// A member that serves Redis clients, as far as this node knows.
 struct Place {
@@ -95,10 +99,13 @@ void add_node(std::string& out, const Place& place, std::string_view role, Proto
 void add_slots(std::string& out, const Topology& topology) {
   add_array(out, topology.leader() == nullptr ? 0 : 1);
   if (topology.leader() == nullptr) return;
-  add_array(out, 2 + topology.places.size());
+  // As Redis, without replicas that have failed: clients would go on asking them.
+  const auto is_told = [](const Place& place) { return place.leads || place.is_connected; };
+  add_array(out, 2 + static_cast<std::size_t>(std::ranges::count_if(topology.places, is_told)));
   add_integer(out, 0);
   add_integer(out, kSlots - 1);
-  for (const Place& place : topology.places) add_address(out, place);
+  for (const Place& place : topology.places)
+    if (is_told(place)) add_address(out, place);
 }
 
 void add_shards(std::string& out, const Topology& topology, Protocol protocol) {
@@ -195,14 +202,24 @@ std::string nodes_text(const Topology& topology) {
   return text;
 }
 
-std::string cluster_info_text(const Topology& topology, std::size_t masters) {
-  const std::uint16_t slots = topology.leader() == nullptr ? 0 : kSlots;
+std::string cluster_info_text(const NodeStatus& status, const Topology& topology) {
+  const std::uint64_t count = status.groups.size();
+  int served = 0;
+  std::set<NodeId> masters;
+  for (GroupId id; id.value < count; id = id.next()) {
+    const NodeId leader = status.groups[id.value].leader;
+    if (std::ranges::count(topology.places, leader, &Place::node) == 0) continue;
+    served += first_slot_of(id.next(), count) - first_slot_of(id, count);
+    masters.insert(leader);
+  }
+  // As CLUSTER SLOTS tells them.
+  const int assigned = count > 1 ? kSlots : served;
   return fmt::format(
       "cluster_state:{}\r\ncluster_slots_assigned:{}\r\ncluster_slots_ok:{}\r\ncluster_slots_pfail:0\r\n"
-      "cluster_slots_fail:0\r\ncluster_known_nodes:{}\r\ncluster_size:{}\r\ncluster_current_epoch:{}\r\n"
+      "cluster_slots_fail:{}\r\ncluster_known_nodes:{}\r\ncluster_size:{}\r\ncluster_current_epoch:{}\r\n"
       "cluster_my_epoch:{}\r\n",
-      slots == 0 ? "fail" : "ok", slots, slots, topology.places.size(), slots == 0 ? 0 : masters,
-      topology.term.value, topology.term.value);
+      served == kSlots ? "ok" : "fail", assigned, served, assigned - served, topology.places.size(),
+      masters.size(), topology.term.value, topology.term.value);
 }
 
 // -- SENTINEL --
@@ -257,6 +274,23 @@ std::string topology_id(ClusterId cluster, NodeId node) {
   return fmt::format("{:020x}{:020x}", cluster.value, node.value);
 }
 
+bool is_led(const NodeStatus& status) {
+  return std::ranges::all_of(status.groups, [&](const GroupStatus& group) {
+    const auto member = std::ranges::find(status.members, group.leader, &MemberStatus::id);
+    return group.leader != kNobody && (member == status.members.end() || member->is_connected);
+  });
+}
+
+std::vector<std::string> switch_master_texts(const LeaderChange& addresses) {
+  const auto from = parse_address(addresses.from);
+  const auto to = parse_address(addresses.to);
+  std::vector<std::string> texts;
+  if (!from || !to) return texts;
+  for (const char* name : kMasterNames)
+    texts.push_back(fmt::format("{} {} {} {} {}", name, from->host, from->port, to->host, to->port));
+  return texts;
+}
+
 bool add_cluster_answer(std::string& out, const Command& command, const NodeStatus& status,
                         Protocol protocol) {
   const std::string_view verb = command[1];
@@ -275,7 +309,7 @@ bool add_cluster_answer(std::string& out, const Command& command, const NodeStat
   } else if (is_word(verb, "NODES")) {
     add_bulk(out, has_one_master ? nodes_text(topology) : nodes_text(topology, ranges));
   } else if (is_word(verb, "INFO")) {
-    add_bulk(out, cluster_info_text(topology, has_one_master ? 1 : topology.places.size()));
+    add_bulk(out, cluster_info_text(status, topology));
   } else if (is_word(verb, "MYID")) {
     add_bulk(out, topology_id(status.cluster, status.self));
   } else {
@@ -294,10 +328,8 @@ bool add_sentinel_answer(std::string& out, const Command& command, const NodeSta
     return true;
   }
   if (is_word(verb, "MASTERS") && command.size() == 2) {
-    // Some clients look for the name that they were given among all. Most are given the first of these.
-    constexpr std::array kNames{"mymaster", "pawl"};
-    add_array(out, leader == nullptr ? 0 : kNames.size());
-    for (const char* name : kNames)
+    add_array(out, leader == nullptr ? 0 : kMasterNames.size());
+    for (const char* name : kMasterNames)
       if (leader != nullptr) add_fields(out, master_fields(name, topology), protocol);
     return true;
   }

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/machine/slot.h"
 #include "real/edges/resp/parser.h"
@@ -21,6 +22,17 @@ std::uint16_t slot_of(std::string_view name);
 
 /// A node in the 40 hexadecimal digits that Redis's clients expect.
 std::string topology_id(ClusterId cluster, NodeId node);
+
+/// Whether each group has a leader, and this node can reach it.
+bool is_led(const NodeStatus& status);
+
+/// The messages of +switch-master, one for each name that SENTINEL MASTERS tells; none if either member has
+/// no address.
+struct LeaderChange {
+  std::string from;
+  std::string to;
+};
+std::vector<std::string> switch_master_texts(const LeaderChange& addresses);
 
 /// Appends the answer to CLUSTER or SENTINEL with a subcommand; false: there is none like that, and nothing
 /// was appended.

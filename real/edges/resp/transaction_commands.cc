@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <array>
 #include <optional>
 #include <string>
 #include <utility>
@@ -19,6 +21,30 @@ namespace {
 constexpr std::uint64_t kUnseen = UINT64_MAX;
 constexpr std::size_t kWatchedMax = 4096;
 
+/// What changes nothing, and does not depend on what a transaction does.
+constexpr auto kHarmless = std::to_array<std::string_view>({"ping",
+                                                            "echo",
+                                                            "select",
+                                                            "unwatch",
+                                                            "time",
+                                                            "info",
+                                                            "role",
+                                                            "readonly",
+                                                            "readwrite",
+                                                            "asking",
+                                                            "config|get",
+                                                            "client|id",
+                                                            "client|getname",
+                                                            "client|info",
+                                                            "client|setinfo",
+                                                            "client|no-evict",
+                                                            "client|no-touch",
+                                                            "client|getredir",
+                                                            "client|trackinginfo",
+                                                            "cluster|keyslot",
+                                                            "cluster|myid",
+                                                            "command|count"});
+
 }  // namespace
 
 bool Session::run_transaction_command(const Command& command) {
@@ -33,10 +59,7 @@ bool Session::run_transaction_command(const Command& command) {
     return watch_names(command);
   }
   if (is_word(name, "UNWATCH")) {
-    if (transaction_) {
-      queue(command);
-      return true;
-    }
+    if (transaction_) return queue_own(command, &Session::agree);
     forget_watched();
     return say_ok();
   }
@@ -47,29 +70,36 @@ bool Session::run_transaction_command(const Command& command) {
   return say_ok();
 }
 
-void Session::queue(const Command& command) {
-  std::expected<void, std::string> queued;
-  if (is_sequence_command(command[0])) {
-    auto read = read_sequence_command(command, asks_.on_missing());
-    queued = read ? transaction_->add(*std::move(read)) : std::unexpected(std::move(read.error()));
-  } else if (is_word(command[0], "PING") || is_word(command[0], "ECHO")) {
-    std::string text;
-    command.size() == 1 ? add_simple(text, "PONG") : add_bulk(text, command[1]);
-    transaction_->add(std::move(text));
-  } else if (is_word(command[0], "UNWATCH") || (is_word(command[0], "SELECT") && command[1] == "0")) {
-    transaction_->add("+OK\r\n");
-  } else {
-    queued = std::unexpected("ERR " + upper(command[0]) + " cannot stand in a MULTI");
+bool Session::queue(const Command& command) {
+  auto read = read_sequence_command(command, asks_.on_missing());
+  return confirm_queued(read ? transaction_->add(*std::move(read))
+                             : std::unexpected(std::move(read.error())));
+}
+
+/// It is answered now, and the answer is kept for EXEC.
+bool Session::queue_own(const Command& command, Run runner) {
+  if (std::ranges::count(kHarmless, last_command_) == 0 || (last_command_ == "select" && command[1] != "0")) {
+    std::string name = upper(last_command_);
+    std::ranges::replace(name, '|', ' ');
+    return complain("ERR " + name + " cannot stand in a MULTI: send it before or after");
   }
+  std::string text;
+  said_in_multi_ = &text;
+  const bool is_taken = (this->*runner)(command);
+  said_in_multi_ = nullptr;
+  if (!is_taken) return false;
+  transaction_->add(std::move(text));
+  return confirm_queued({});
+}
+
+bool Session::confirm_queued(std::expected<void, std::string> queued) {
   if (queued && !asks_.budget().has_room(out_->size() + held_bytes())) {
     queued = std::unexpected(
         "ERR the transaction is too large, or this node holds too much for others: less at a time");
   }
-  if (!queued) {
-    complain(queued.error());
-    return;
-  }
+  if (!queued) return complain(queued.error());
   say([](std::string& out) { add_simple(out, "QUEUED"); });
+  return true;
 }
 
 void Session::drop_large_transaction() {
@@ -78,13 +108,14 @@ void Session::drop_large_transaction() {
 }
 
 bool Session::exec() {
-  if (asked_count_ > 0 && (asked_kind_ != Kind::Change || is_watching_)) return false;
+  if (!may_change() || (asked_count_ > 0 && is_watching_)) return false;
   is_watching_ = false;
   const std::unique_ptr<TransactionQueue> transaction = std::move(transaction_);
-  std::vector<machine::SequenceStands> watched;
-  for (auto& [name, stands] : watched_) watched.push_back(std::move(stands));
+  std::vector<machine::Condition> watched;
+  for (auto& [name, stands] : watched_) watched.emplace_back(std::move(stands));
   // Whoever did not wait for the refusal relies on it.
-  if (watches_too_much_) watched.push_back({.name = "watched", .incarnation = kUnseen, .revision = 0});
+  if (watches_too_much_)
+    watched.emplace_back(machine::SequenceStands{.name = "watched", .incarnation = kUnseen, .revision = 0});
   forget_watched();
   if (transaction->is_spoilt())
     return say_error(
@@ -93,7 +124,7 @@ bool Session::exec() {
   std::vector<PlannedAnswer> plan = transaction->take_plan();
   if (whole.steps.empty() && !watched.empty()) {
     // A transaction has to do something: it looks at a name, and ExecAnswer tells nobody.
-    whole.steps.emplace_back(machine::SequenceGet{watched.front().name});
+    whole.steps.emplace_back(machine::SequenceGet{std::get<machine::SequenceStands>(watched.front()).name});
   }
   if (whole.steps.empty()) {
     say([&](std::string& out) {
@@ -112,7 +143,7 @@ bool Session::exec() {
 
 /// Through the log, so that one moment holds for all names.
 bool Session::watch_names(const Command& command) {
-  if (asked_count_ > 0 && asked_kind_ != Kind::Change) return false;
+  if (!may_change()) return false;
   std::size_t count = watched_.size();
   bool is_sound = true;
   for (std::size_t i = 1; i < command.size(); ++i) {

@@ -7,6 +7,7 @@
 
 #include "checker/history/writer.h"
 #include "core/base/overloaded.h"
+#include "sim/pawl/model/branches.h"
 
 namespace pawl::sim {
 namespace {
@@ -76,8 +77,8 @@ void add_untold(const CallRecord& call, std::set<std::string>& names) {
     names.insert(reserve->name);
   const auto* transaction = std::get_if<machine::Transaction>(&request->operation);
   if (transaction == nullptr) return;
-  for (const machine::Step& step : transaction->steps)
-    std::visit([&](const auto& it) { names.insert(it.name); }, step);
+  for (const auto steps : model::branches_of(*transaction))
+    for (const machine::Step& step : steps) std::visit([&](const auto& it) { names.insert(it.name); }, step);
 }
 
 /// What is not must be refused before anything happens, whatever becomes of the answer.

@@ -59,7 +59,7 @@ bool change_under(PawlSession& me, const Holding& holding) {
 
 std::string any_lock(PawlSession& me) {
   const std::uint64_t number = me.choices().choose("client.name", me.plan().sequences);
-  return me.has_groups() ? fmt::format("lock{}/{}", number / 2, number % 2) : fmt::format("lock{}", number);
+  return number % 2 == 0 ? fmt::format("lock{}", number / 2) : fmt::format("lock{}/1", number / 2);
 }
 
 /// Takes another lock that ends with this one, and touches what that one protects. It is never given back.
@@ -218,6 +218,32 @@ void hoarder_script(PawlSession& me) {
                  kPatience);
   }
   me.await_all();
+}
+
+/// Several clients know the same token, so that one may renew at a deposed leader what another has released
+/// at its successor. Nothing is protected by these locks: whoever took one cannot know how long it holds it.
+void keeper_script(PawlSession& me) {
+  const std::string name = "kept";
+  const Duration lease = seconds(3);
+  // Who writes at a leader that is cut off waits there, and renews no more.
+  const bool forces = me.number() % 2 == 0;
+  while (me.goes_on()) {
+    me.think();
+    machine::Outcome outcome = me.ask(machine::Query{machine::LockGet{name}}, kPatience);
+    if (!outcome)
+      outcome =
+          me.ask(machine::Request{me.fresh_key(), machine::LockAcquire{name, "", lease, {}}}, kPatience);
+    const auto* locked = outcome ? std::get_if<machine::Locked>(&*outcome) : nullptr;
+    if (locked == nullptr) continue;
+    const std::uint64_t token = locked->lock.token;
+    if (forces) {
+      me.sleep(me.choices().millis("client.holds", {1, 200}, Quiet::Least));
+      (void)me.ask(machine::Request{me.fresh_key(), machine::LockRelease{name, token}}, kPatience);
+      continue;
+    }
+    while (me.goes_on() && me.ask(machine::Request{{}, machine::LockRenew{name, token, lease}}, kPatience))
+      me.think();
+  }
 }
 
 }  // namespace pawl::sim

@@ -3,6 +3,7 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "sim/pawl/client/scripts.h"
 
@@ -29,8 +30,11 @@ node::Ask any_request(PawlSession& me, const std::string& name) {
   switch (me.choices().choose("client.request", 17)) {
     case 0: return plain(SequenceReserve{name, 0});
     case 1: return plain(SequenceReserve{name, -3});
-    case 2: return plain(SequenceReserve{name, limits.reserve_count_max + 1});
-    case 3: return plain(SequenceReserve{name, INT64_MAX});
+    case 2:
+      return plain(SequenceReserve{
+          name, limits.reserve_count_max == INT64_MAX ? INT64_MIN : limits.reserve_count_max + 1});
+    // Of no sequence: where it is allowed, it would leave nothing for the other requests.
+    case 3: return plain(SequenceReserve{"never-made", INT64_MAX});
     case 4: return plain(SequenceReserve{""});
     case 5: return plain(SequenceReserve{std::string(limits.name_bytes_max + 1, 'n')});
     case 6: return plain(SequenceReserve{"a\nb"});
@@ -58,7 +62,7 @@ node::Ask any_larger_request(PawlSession& me, const std::string& name) {
     return machine::Request{std::nullopt, std::move(operation), machine::Guard{std::move(lock), 1}};
   };
   LockAcquire acquire{.name = "door", .owner = "me", .lease = seconds(1), .wait = {}};
-  switch (me.choices().choose("client.request", 14)) {
+  switch (me.choices().choose("client.request", 16)) {
     case 0: acquire.lease = milliseconds(1); break;
     case 1: acquire.lease = seconds(10'000'000); break;
     case 2: acquire.wait = milliseconds(1); break;
@@ -72,8 +76,12 @@ node::Ask any_larger_request(PawlSession& me, const std::string& name) {
     case 10: return guarded("no-door", SequenceReserve{name});
     case 11: return plain(machine::SequenceAlter{.name = name});
     case 12: return plain(machine::Transaction{});
+    case 14:
+      return plain(
+          machine::Transaction{{}, {SequenceGet{"s"}}, std::vector<machine::Step>{SequenceReserve{"s", 0}}});
+    case 15: return plain(machine::Transaction{{machine::SequenceCompare{}}, {SequenceGet{"s"}}});
     default:
-      // More answers than are remembered under one key.
+      // A longer answer than is remembered.
       return machine::Request{me.fresh_key(), machine::Transaction{{}, {129, SequenceGet{"s"}}}};
   }
   return plain(std::move(acquire));

@@ -177,7 +177,7 @@ void misuse_once(PawlSession& me, const std::string& name) {
   switch (me.choices().choose("client.misuse", 8)) {
     case 0: return must_fail(me.reserve(name, 0), "a count of 0");
     case 1: return must_fail(me.reserve(name, -3), "a negative count");
-    case 2: return must_fail(me.reserve(name, INT64_MAX), "a count of int64's limit");
+    case 2: return must_fail(me.reserve(name, INT64_MIN), "the least count of int64");
     case 3: return must_fail(me.reserve(std::string(2000, 'x'), 1), "a name of 2000 bytes");
     case 4: return must_fail(me.reserve("nobody-made-this", 1), "a sequence that nobody made");
     case 5: {
@@ -261,6 +261,7 @@ PawlSession::Body script_of(Script script) {
     case Script::Transactions: return transactions_script;
     case Script::Locks: return locks_script;
     case Script::Hoarder: return hoarder_script;
+    case Script::Keeper: return keeper_script;
   }
   return next_script;
 }

@@ -20,6 +20,7 @@ void malformed_script(PawlSession& me);
 void transactions_script(PawlSession& me);
 void locks_script(PawlSession& me);
 void hoarder_script(PawlSession& me);
+void keeper_script(PawlSession& me);
 
 /// How that sequence counts. Every client of a group says the same.
 machine::SequenceParameters parameters_of(Script script, std::uint64_t number);

@@ -24,7 +24,8 @@ client::Options options_of(const Plan& run, Stream& choices) {
 
 bool is_for_its_time(const machine::Outcome& outcome) {
   return !outcome &&
-         (outcome.error().code == ErrorCode::KeyExpired || outcome.error().code == ErrorCode::KeyFromFuture);
+         (outcome.error().code == ErrorCode::KeyExpired || outcome.error().code == ErrorCode::KeyFromFuture ||
+          outcome.error().code == ErrorCode::KeysFull);
 }
 
 }  // namespace

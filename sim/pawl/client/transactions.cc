@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <utility>
+#include <vector>
 
 #include "sim/pawl/client/scripts.h"
 
@@ -26,7 +27,9 @@ std::string any_name(PawlSession& me, std::uint64_t root) {
   if (me.has_groups() && !me.choices().chance("client.strays", 30'000))
     return fmt::format("t{}.{}/{}", me.group(), root, number);
   if (number < me.plan().sequences) return sequence_name(me.group(), number);
-  return fmt::format("t{}-{}", me.group(), number - me.plan().sequences);
+  // A root, and two more under it.
+  const std::uint64_t own = number - me.plan().sequences;
+  return own == 0 ? fmt::format("t{}", me.group()) : fmt::format("t{}/{}", me.group(), own);
 }
 
 machine::SequenceAlter any_alter(PawlSession& me, std::uint64_t root) {
@@ -49,8 +52,17 @@ machine::SequenceAlter any_alter(PawlSession& me, std::uint64_t root) {
   return alter;
 }
 
+/// More than 32 bits hold, or all that there can be.
+machine::SequenceReserve any_vast_reserve(PawlSession& me, std::string name) {
+  const std::int64_t count = me.choices().chance("client.wants_all", 500'000) ? INT64_MAX : 5'000'000'000;
+  const bool wants_times = me.choices().chance("client.wants_times", 500'000);
+  return {std::move(name), count,
+          wants_times ? machine::OnMissing::CreateFollowingClock : machine::OnMissing::Create};
+}
+
 machine::Step any_step(PawlSession& me, std::uint64_t root) {
   std::string name = any_name(me, root);
+  if (me.choices().chance("client.vast", 30'000)) return any_vast_reserve(me, std::move(name));
   switch (me.choices().choose("client.step", 11)) {
     case 10: return machine::SequenceReserve{std::move(name), 1, machine::OnMissing::CreateFollowingClock};
     case 0: return machine::SequenceCreate{std::move(name), parameters_of(me.plan().script, 0)};
@@ -63,29 +75,66 @@ machine::Step any_step(PawlSession& me, std::uint64_t root) {
   }
 }
 
-/// Requires that a sequence is still as the client has just seen it.
-void add_condition(PawlSession& me, std::uint64_t root, Transaction& transaction) {
+/// With a number at or beside the one that was seen: there the relations differ.
+machine::SequenceCompare any_compare(PawlSession& me, const machine::Sequence& seen) {
+  const auto what = static_cast<machine::Compared>(me.choices().choose("client.compared", 3));
+  const auto relation = static_cast<machine::Relation>(me.choices().choose("client.relation", 6));
+  std::int64_t number = seen.current;
+  if (what == machine::Compared::Revision) number = static_cast<std::int64_t>(seen.revision);
+  if (what == machine::Compared::Incarnation) number = static_cast<std::int64_t>(seen.incarnation);
+  const std::uint64_t beside = me.choices().choose("client.beside", 3);
+  if (beside == 1 && number < INT64_MAX) ++number;
+  if (beside == 2 && number > INT64_MIN) --number;
+  return {.name = seen.name, .what = what, .relation = relation, .number = number};
+}
+
+/// Requires something of a sequence that the client has just seen.
+void add_conditions(PawlSession& me, std::uint64_t root, Transaction& transaction) {
   const std::string name = any_name(me, root);
   const machine::Outcome outcome = me.get(name);
   const auto* found = outcome ? std::get_if<machine::Found>(&*outcome) : nullptr;
-  SequenceStands stands{.name = name};
-  if (found != nullptr) stands = {name, found->sequence.incarnation, found->sequence.revision};
+  const machine::Sequence seen = found != nullptr ? found->sequence : machine::Sequence{.name = name};
   if (me.choices().chance("client.late", 250'000)) (void)me.reserve_without_key(name, 1);
-  transaction.conditions.push_back(std::move(stands));
+  const std::uint64_t compares = me.choices().choose("client.compares", 3);
+  if (compares == 0)
+    transaction.conditions.emplace_back(SequenceStands{name, seen.incarnation, seen.revision});
+  for (std::uint64_t i = 0; i < compares; ++i) transaction.conditions.emplace_back(any_compare(me, seen));
+  // Of another one, unseen.
+  if (me.choices().chance("client.guesses", 200'000))
+    transaction.conditions.emplace_back(any_compare(me, {.name = any_name(me, root)}));
+}
+
+std::vector<machine::Step> any_steps(PawlSession& me, std::uint64_t root, std::uint64_t count) {
+  std::vector<machine::Step> steps;
+  steps.reserve(count);
+  for (std::uint64_t i = 0; i < count; ++i) steps.push_back(any_step(me, root));
+  return steps;
+}
+
+Transaction any_transaction(PawlSession& me) {
+  const std::uint64_t root = any_root(me);
+  Transaction transaction;
+  if (me.choices().chance("client.condition", 500'000)) {
+    add_conditions(me, root, transaction);
+    if (me.choices().chance("client.else", 600'000))
+      transaction.else_steps = any_steps(me, root, me.choices().choose("client.else_steps", 4));
+  }
+  const bool may_be_empty = transaction.else_steps && !transaction.else_steps->empty();
+  transaction.steps = any_steps(me, root, (may_be_empty ? 0 : 1) + me.choices().choose("client.steps", 5));
+  return transaction;
 }
 
 void transact(PawlSession& me) {
-  const std::uint64_t root = any_root(me);
-  Transaction transaction;
-  if (me.choices().chance("client.condition", 300'000)) add_condition(me, root, transaction);
-  const std::uint64_t steps = 1 + me.choices().choose("client.steps", 5);
-  for (std::uint64_t i = 0; i < steps; ++i) transaction.steps.push_back(any_step(me, root));
+  Transaction transaction = any_transaction(me);
+  const std::size_t then_count = transaction.steps.size();
+  const std::size_t else_count = machine::steps_of(transaction, machine::Branch::Else).size();
   machine::Request request{.key = std::nullopt, .operation = std::move(transaction)};
   if (me.choices().chance("client.key", 500'000)) request.key = me.fresh_key();
   const machine::Outcome outcome = me.ask(std::move(request), seconds(2));
   if (!outcome) return;
   const auto* done = std::get_if<machine::Transacted>(&*outcome);
-  if (done == nullptr || done->answers.size() != steps)
+  if (done == nullptr ||
+      done->answers.size() != (done->branch == machine::Branch::Then ? then_count : else_count))
     me.blame("a transaction was not answered step by step");
 }
 

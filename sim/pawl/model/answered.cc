@@ -6,6 +6,7 @@
 
 #include "core/base/digest.h"
 #include "core/base/overloaded.h"
+#include "sim/pawl/model/branches.h"
 #include "sim/pawl/model/roots.h"
 #include "sim/pawl/model/texts.h"
 
@@ -28,7 +29,6 @@ constexpr std::array<int, 256> kDigits = [] {
   return digits;
 }();
 
-/// Keys of transactions stand beside those of all names.
 std::string_view name_of(const machine::Operation& operation) {
   return std::visit(Overloaded{[](const machine::Transaction&) { return std::string_view(); },
                                [](const auto& it) { return std::string_view(it.name); }},
@@ -39,9 +39,9 @@ std::string_view name_of(const machine::Operation& operation) {
 std::string_view name_that_counts(const machine::Operation& operation) {
   const auto* all = std::get_if<machine::Transaction>(&operation);
   if (all == nullptr) return name_of(operation);
-  return all->steps.empty()
-             ? std::string_view()
-             : std::visit([](const auto& it) { return std::string_view(it.name); }, all->steps[0]);
+  for (const auto steps : branches_of(*all))
+    if (!steps.empty()) return std::visit([](const auto& it) { return std::string_view(it.name); }, steps[0]);
+  return {};
 }
 
 /// Who does something else under a lock does it again under the next; a lock is another one then.
@@ -61,6 +61,21 @@ std::size_t name_bytes(const auto& answer) {
     return answer.lock.name.size() + answer.lock.owner.size() +
            (answer.lock.session ? answer.lock.session->lock.size() : 0);
   return 0;
+}
+
+/// By more than an eighth of what is allowed.
+bool is_ahead(WallTime time, const Moment& moment) {
+  return Wide{time.ns} - moment.wall.ns > moment.retention.key_ahead_max.ns / 8;
+}
+
+/// 16 for an answer or for each of its steps, and its names.
+std::size_t bytes_of(const machine::Answer& answer) {
+  const auto of_one = [](const auto& it) { return 16 + name_bytes(it); };
+  const auto* all = std::get_if<machine::Transacted>(&answer);
+  if (all == nullptr) return std::visit(of_one, answer);
+  std::size_t bytes = 0;
+  for (const machine::StepAnswer& step : all->answers) bytes += std::visit(of_one, step);
+  return bytes;
 }
 
 /// How much room an answer takes, beside numbers handed out, which take 1.
@@ -105,9 +120,9 @@ bool Answered::is_valid(const std::string& key, const machine::RequestLimits& li
 void Answered::begin_entry(const Moment& moment, std::size_t requests) {
   for (std::size_t i = 0; i < 16 + 2 * requests; ++i) {
     Root* root = first_to_be_over();
-    if (root != nullptr && is_over(root->keys.begin()->second, moment.now)) {
+    if (root != nullptr && is_over(root->keys.begin()->second, moment)) {
       drop_oldest_time(*root);
-    } else if (!free_.empty() && is_over(free_.front(), moment.now)) {
+    } else if (!free_.empty() && is_over(free_.front(), moment)) {
       drop_first_free();
     } else {
       return;
@@ -117,7 +132,8 @@ void Answered::begin_entry(const Moment& moment, std::size_t requests) {
 
 std::optional<Outcome> Answered::known(const Moment& moment, const machine::Request& request) const {
   const std::string& key = *request.key;
-  if (const auto found = records_.find(IdView{key, name_of(request.operation)}); found != records_.end()) {
+  if (const auto found = records_.find(IdView{key, root_of(name_that_counts(request.operation))});
+      found != records_.end()) {
     const Record& record = found->second;
     const bool is_same = record.operation == request.operation && record.session == session_of(request);
     return is_same ? record.answer : refusal(ErrorCode::KeyReused);
@@ -128,37 +144,50 @@ std::optional<Outcome> Answered::known(const Moment& moment, const machine::Requ
     const auto dropped_to = root == roots_.end() ? std::nullopt : root->second.dropped_to;
     if (dropped_to && *time <= *dropped_to) return refusal(ErrorCode::KeyExpired);
   }
-  if (time && Wide{time->ns} - moment.wall.ns > retention_.key_ahead_max.ns)
+  if (time && Wide{time->ns} - moment.wall.ns > moment.retention.key_ahead_max.ns)
     return refusal(ErrorCode::KeyFromFuture);
   if (next_order_ == INT64_MAX) return refusal(ErrorCode::KeysFull);
-  // A key that tells its time will still be known to be old.
-  if (time) return std::nullopt;
-  if (free_places_ < retention_.count) return std::nullopt;
-  if (free_places_ >= 2 * retention_.count) return refusal(ErrorCode::KeysFull);
-  if (is_over(free_.front(), moment.now)) return std::nullopt;
-  std::map<std::uint64_t, std::uint64_t> used{{number_of_root(name_that_counts(request.operation)), 0}};
+  if (time) {
+    const bool is_refused =
+        is_ahead(*time, moment) && timed_places() >= moment.retention.timed_max && is_spared(moment);
+    // Else an older one goes, which will still be known to be old.
+    return is_refused ? std::optional(refusal(ErrorCode::KeysFull)) : std::nullopt;
+  }
+  if (free_places_ < moment.retention.free_form_max) return std::nullopt;
+  const std::uint64_t room = moment.retention.free_form_max;
+  const std::uint64_t own = number_of_root(name_that_counts(request.operation));
+  std::map<std::uint64_t, std::uint64_t> used{{own, 0}};
   for (const Place& record : free_)
     used[number_of_root(name_that_counts(record->second.operation))] += record->second.places;
-  // Beyond that each root gets what it would have if all had the same.
-  const bool has_share =
-      used.at(number_of_root(name_that_counts(request.operation))) < retention_.count / used.size();
-  return has_share ? std::nullopt : std::optional(refusal(ErrorCode::KeysFull));
+  // Beyond that each root gets what it would have if all had the same, and a 1,024th in any case.
+  const bool has_share = is_over(free_.front(), moment) || used.at(own) < room / used.size();
+  const bool has_room = (free_places_ < 2 * room && has_share) || used.at(own) < room / 1024;
+  return has_room ? std::nullopt : std::optional(refusal(ErrorCode::KeysFull));
 }
 
-void Answered::remember(const Moment& moment, const machine::Request& request, const Outcome& answer) {
+void Answered::remember(const Moment& moment, const machine::Request& request, Outcome answer,
+                        const Counters& counters) {
   const std::string& key = *request.key;
-  const std::string_view name = name_of(request.operation);
+  const std::string_view name = root_of(name_that_counts(request.operation));
+  if (answer && bytes_of(*answer) > moment.retention.answer_bytes_max) {
+    const auto* all = std::get_if<machine::Transacted>(&*answer);
+    answer = std::unexpected(Error{ErrorCode::AlreadyDone,
+                                   {},
+                                   counters.newest(name_that_counts(request.operation)),
+                                   all != nullptr && all->branch == machine::Branch::Else});
+  }
   const std::uint64_t places = places_of(answer);
   const Place record =
       records_.emplace_hint(records_.end(), Id{key, name},
                             Record{request.operation, session_of(request), moment.now, answer, places});
   if (const auto time = time_inside(key)) {
-    make_room(moment.timed_keys_max, places);
+    make_room(moment, places);
+    if (is_ahead(*time, moment)) ahead_to_ = std::max(ahead_to_.value_or(*time), *time);
     Root& root = roots_[number_of_root(name_that_counts(request.operation))];
     root.keys.emplace_hint(root.keys.end(), std::pair(*time, machine::request_key(name, key)), record);
     root.places += places;
   } else {
-    if (free_places_ >= retention_.count && is_over(free_.front(), moment.now)) drop_first_free();
+    if (free_places_ >= moment.retention.free_form_max && is_over(free_.front(), moment)) drop_first_free();
     free_.push_back(record);
     free_places_ += places;
   }
@@ -170,19 +199,38 @@ void Answered::drop(Place record, std::uint64_t& places) {
   records_.erase(record);
 }
 
+std::optional<std::uint64_t> Answered::greediest() const {
+  std::optional<std::uint64_t> greediest;
+  std::uint64_t most = 0;
+  for (const auto& [number, root] : roots_)
+    if (root.places > std::exchange(most, std::max(most, root.places))) greediest = number;
+  return greediest;
+}
+
+std::uint64_t Answered::timed_places() const {
+  std::uint64_t all = 0;
+  for (const auto& [number, root] : roots_) all += root.places;
+  return all;
+}
+
+/// Neither the next key to go nor the latest that came ahead of its time is behind by as much as keys may be
+/// ahead.
+bool Answered::is_spared(const Moment& moment) const {
+  const Wide long_ago = Wide{moment.wall.ns} - moment.retention.key_ahead_max.ns;
+  return ahead_to_ && ahead_to_->ns >= long_ago &&
+         roots_.at(*greediest()).keys.begin()->first.first.ns >= long_ago;
+}
+
 /// Twice as much as is wanted goes where there is less room than there was.
-void Answered::make_room(std::uint64_t most, std::uint64_t wanted) {
+void Answered::make_room(const Moment& moment, std::uint64_t wanted) {
+  const std::uint64_t most = moment.retention.timed_max;
   for (std::uint64_t gone = 0; gone < 2 * wanted;) {
-    std::uint64_t all = 0;
-    Root* greediest = nullptr;
-    for (auto& [number, root] : roots_) {
-      all += root.places;
-      if (greediest == nullptr || root.places > greediest->places) greediest = &root;
-    }
-    if (all == 0 || all + wanted <= most) return;
-    const std::uint64_t before = greediest->places;
-    drop_oldest_time(*greediest);
-    gone += before - greediest->places;
+    const std::uint64_t all = timed_places();
+    if (all == 0 || all + wanted <= most || (all + wanted <= 2 * most && is_spared(moment))) return;
+    Root& root = roots_.at(*greediest());
+    const std::uint64_t before = root.places;
+    drop_oldest_time(root);
+    gone += before - root.places;
   }
 }
 

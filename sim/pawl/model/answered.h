@@ -12,7 +12,7 @@
 
 #include "core/machine/operation.h"
 #include "core/machine/requests/request_key.h"
-#include "core/machine/requests/retention.h"
+#include "sim/pawl/model/counters.h"
 #include "sim/pawl/model/moment.h"
 
 namespace pawl::sim::model {
@@ -22,8 +22,7 @@ std::optional<WallTime> time_inside(std::string_view key);
 
 class Answered {
  public:
-  Answered(const machine::Retention& retention, std::uint64_t next_order)
-      : retention_(retention), next_order_(next_order) {}
+  explicit Answered(std::uint64_t next_order) : next_order_(next_order) {}
   /// It points into itself.
   Answered(const Answered&) = delete;
   Answered(Answered&&) = default;
@@ -35,10 +34,11 @@ class Answered {
 
   /// What a request with a key is told without being applied; none: apply it, and remember its answer.
   std::optional<machine::Outcome> known(const Moment& moment, const machine::Request& request) const;
-  void remember(const Moment& moment, const machine::Request& request, const machine::Outcome& answer);
+  void remember(const Moment& moment, const machine::Request& request, machine::Outcome answer,
+                const Counters& counters);
 
  private:
-  /// Key and name.
+  /// Key and root.
   using Id = std::pair<std::string, std::string>;
   using IdView = std::pair<std::string_view, std::string_view>;
   struct IdOrder {
@@ -55,7 +55,9 @@ class Answered {
     std::uint64_t places = 1;
   };
   using Place = std::map<Id, Record, IdOrder>::const_iterator;
-  bool is_over(Place record, ClusterTime now) const { return (now - record->second.at) > retention_.time; }
+  static bool is_over(Place record, const Moment& moment) {
+    return moment.now - record->second.at > moment.retention.time;
+  }
   /// In the order in which they go. Which of one moment goes first is the machine's to say.
   using Keys = std::map<std::pair<WallTime, machine::RequestKey>, Place>;
   /// The names that have one part in common before `/`, or in braces.
@@ -66,17 +68,22 @@ class Answered {
     std::optional<WallTime> dropped_to;
   };
   void drop(Place record, std::uint64_t& places);
-  void make_room(std::uint64_t most, std::uint64_t wanted);
+  /// Of those that have most the one with the smallest number; none: no key is remembered.
+  std::optional<std::uint64_t> greediest() const;
+  std::uint64_t timed_places() const;
+  bool is_spared(const Moment& moment) const;
+  void make_room(const Moment& moment, std::uint64_t wanted);
   void drop_oldest_time(Root& root);
   Root* first_to_be_over();
   void drop_first_free();
 
-  machine::Retention retention_;
   /// The number of the next record.
   std::uint64_t next_order_;
   std::map<Id, Record, IdOrder> records_;
   /// By a number that a few roots may share.
   std::map<std::uint64_t, Root> roots_;
+  /// The latest time inside a key that came ahead of it.
+  std::optional<WallTime> ahead_to_;
   std::deque<Place> free_;
   std::uint64_t free_places_ = 0;
 };

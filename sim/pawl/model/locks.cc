@@ -115,7 +115,7 @@ void Locks::end_alone(const Moment& moment, const machine::Guard& claim) {
 }
 
 Outcome Locks::apply(const Moment& moment, const machine::Operation& operation,
-                     const std::optional<machine::Guard>& guard, std::uint64_t& newest_number) {
+                     const std::optional<machine::Guard>& guard, Counters& counters) {
   const std::string name = std::visit(
       [](const auto& it) {
         if constexpr (requires { it.name; }) return it.name;
@@ -129,11 +129,11 @@ Outcome Locks::apply(const Moment& moment, const machine::Operation& operation,
   }
   Line line = line_at(moment, name);
   if (const auto* acquire = std::get_if<machine::LockAcquire>(&operation)) {
-    line.push_back({acquire->owner, newest_number + 1, acquire->lease, {}, acquire->holders_max, guard});
+    line.push_back({acquire->owner, 0, acquire->lease, {}, acquire->holders_max, guard});
     const bool waits = holders(line) < line.size();
     if (waits && acquire->wait.ns == 0) return refusal(ErrorCode::LockHeld);
-    if (newest_number + 1 == INT64_MAX) return refusal(ErrorCode::Exhausted);
-    ++newest_number;
+    if (!counters.can_count(name)) return refusal(ErrorCode::Exhausted);
+    line.back().token = counters.count(name);
     line.back().ends = waits ? moment.now + acquire->wait : held_until(moment.now, acquire->lease);
     const Claim claim = line.back();
     write(moment, name, std::move(line));
@@ -148,9 +148,11 @@ Outcome Locks::apply(const Moment& moment, const machine::Operation& operation,
   if (renew == nullptr) {
     const bool goes_on = std::get<machine::LockRelease>(operation).only_in_line && place < holders(line);
     if (goes_on) return told(name, line[place]);
+    counters.count(name);
     end(moment, {name, token});
     return machine::Released{token};
   }
+  counters.count(name);
   const bool is_held = place < holders(line);
   Claim& claim = line[place];
   if (is_held && claim.lease.ns != 0) claim.lease = renew->lease;

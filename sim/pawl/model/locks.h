@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/machine/operation.h"
+#include "sim/pawl/model/counters.h"
 #include "sim/pawl/model/moment.h"
 #include "sim/pawl/model/versions.h"
 
@@ -27,15 +28,16 @@ class Locks {
   /// An entry of so many requests begins: what is over ends, at most 16 + 2 * requests of it, the oldest
   /// first.
   void begin_entry(const Moment& moment, std::size_t requests);
-  /// `newest_number` is that of the newest incarnation or token. The guard holds.
+  /// The guard holds.
   machine::Outcome apply(const Moment& moment, const machine::Operation& operation,
-                         const std::optional<machine::Guard>& guard, std::uint64_t& newest_number);
+                         const std::optional<machine::Guard>& guard, Counters& counters);
   /// Whether the lock is held under that token.
   bool holds(const Moment& moment, const machine::Guard& guard);
   /// Whether it is, or stands in line.
   bool may_hold(const machine::Guard& guard) const;
   machine::Outcome query(const machine::Query& query, LogIndex at) const;
   void keep_from(LogIndex oldest) { names_.keep_from(oldest); }
+  auto& names() { return names_; }
 
  private:
   struct Claim {

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "core/machine/operation.h"
-#include "core/machine/requests/retention.h"
 #include "sim/pawl/beginning.h"
 #include "sim/pawl/model/answered.h"
+#include "sim/pawl/model/counters.h"
 #include "sim/pawl/model/locks.h"
 #include "sim/pawl/model/moment.h"
 #include "sim/pawl/model/sequences.h"
@@ -30,11 +30,11 @@ bool is_same(const machine::Outcome& a, const machine::Outcome& b);
 class Model {
  public:
   /// The objects as they are where the log begins.
-  Model(GroupId group, const machine::Retention& retention, const Beginning& beginning,
-        std::uint64_t locks_under_one_max = kLocksUnderOneMax)
+  Model(GroupId group, const Beginning& beginning, std::uint64_t locks_under_one_max = kLocksUnderOneMax)
       : group_(group),
         applied_(beginning.index),
-        answered_(retention, beginning.next_order),
+        answered_(beginning.next_order),
+        counters_(beginning),
         sequences_(beginning),
         locks_(beginning.index, locks_under_one_max) {}
 
@@ -53,10 +53,13 @@ class Model {
  private:
   machine::Outcome apply_one(const Moment& moment, const machine::Request& request);
   machine::Outcome change(const Moment& moment, const machine::Request& request);
+  void forget_empty_roots();
 
   GroupId group_;
   LogIndex applied_;
+  WallTime calendar_;
   Answered answered_;
+  Counters counters_;
   Sequences sequences_;
   Locks locks_;
 };

@@ -1,10 +1,9 @@
 #pragma once
 // What an entry of the log says about the moment of its application, for every object of the model.
 
-#include <cstdint>
-
 #include "core/base/ids.h"
 #include "core/base/time.h"
+#include "core/machine/requests/retention.h"
 
 namespace pawl::sim::model {
 
@@ -13,8 +12,10 @@ struct Moment {
   LogIndex index;
   ClusterTime now;
   WallTime wall;
-  /// So much room there is from here on for what is remembered under keys that tell their time.
-  std::uint64_t timed_keys_max = 0;
+  /// From here on.
+  machine::Retention retention{};
+  /// `wall` counts for this entry alone.
+  bool is_one_clock = false;
 };
 
 }  // namespace pawl::sim::model

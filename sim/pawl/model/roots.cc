@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/base/overloaded.h"
+#include "sim/pawl/model/branches.h"
 
 namespace pawl::sim::model {
 namespace {
@@ -34,9 +35,12 @@ Roots roots_of(const machine::Request& request) {
   Roots roots;
   const auto add = [&](const auto& it) { roots.insert(root_of(it.name)); };
   std::visit(Overloaded{[&](const machine::Transaction& it) {
-                          for (const machine::SequenceStands& condition : it.conditions) add(condition);
-                          for (const machine::Step& step : it.steps) std::visit(add, step);
-                          if (it.steps.empty()) roots.emplace();
+                          for (const machine::Condition& condition : it.conditions)
+                            std::visit(add, condition);
+                          const auto [then, otherwise] = branches_of(it);
+                          for (const machine::Step& step : then) std::visit(add, step);
+                          for (const machine::Step& step : otherwise) std::visit(add, step);
+                          if (then.empty() && otherwise.empty()) roots.emplace();
                         },
                         add},
              request.operation);

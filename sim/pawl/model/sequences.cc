@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "sim/pawl/model/branches.h"
 #include "sim/pawl/model/texts.h"
 
 namespace pawl::sim::model {
@@ -60,22 +61,39 @@ std::optional<machine::Operation> alone(const machine::Step& step) {
   return std::nullopt;
 }
 
-/// Each thing in it counts as its name and 32 bytes, those with parameters and the whole as its own say.
+/// Each thing in it counts as its name and 32 bytes, those with parameters and the whole as its own say. An
+/// answer counts 32 bytes, 112 and the name for each step that shows a sequence, and 80 for each other.
 bool is_valid_whole(const machine::Transaction& transaction, const machine::RequestLimits& limits) {
+  const auto name_of = [](const auto& it) -> const std::string& { return it.name; };
   std::uint64_t bytes = 32;
-  for (const machine::SequenceStands& condition : transaction.conditions) {
-    if (!is_name(condition.name, limits)) return false;
-    bytes += 32 + condition.name.size();
+  for (const machine::Condition& condition : transaction.conditions) {
+    if (!is_name(std::visit(name_of, condition), limits)) return false;
+    bytes += 32 + std::visit(name_of, condition).size();
   }
-  for (const machine::Step& step : transaction.steps) {
-    const auto operation = alone(step);
-    const auto* get = std::get_if<machine::SequenceGet>(&step);
-    if (get != nullptr ? !is_name(get->name, limits) : !Sequences::is_valid(*operation, limits)) return false;
-    const bool has_parameters = std::holds_alternative<machine::SequenceCreate>(step) ||
-                                std::holds_alternative<machine::SequenceAlter>(step);
-    bytes += (has_parameters ? 64 : 32) + std::visit([](const auto& it) { return it.name.size(); }, step);
+  std::uint64_t step_count = 0;
+  for (const auto steps : branches_of(transaction)) {
+    std::uint64_t answer_bytes = 32;
+    for (const machine::Step& step : steps) {
+      const std::string& name = std::visit(name_of, step);
+      const auto operation = alone(step);
+      if (operation ? !Sequences::is_valid(*operation, limits) : !is_name(name, limits)) return false;
+      const bool has_parameters = std::holds_alternative<machine::SequenceCreate>(step) ||
+                                  std::holds_alternative<machine::SequenceAlter>(step);
+      bytes += (has_parameters ? 64 : 32) + name.size();
+      answer_bytes += has_parameters || !operation ? 112 + name.size() : 80;
+    }
+    if (answer_bytes > limits.transaction_answer_bytes_max) return false;
+    step_count += steps.size();
   }
-  return !transaction.steps.empty() && bytes <= limits.transaction_bytes_max;
+  return step_count > 0 && bytes <= limits.transaction_bytes_max;
+}
+
+/// Whether the relation allows a number that lies so far above the one it is compared with.
+bool allows(machine::Relation relation, Wide above) {
+  using enum machine::Relation;
+  if (above < 0) return relation == Less || relation == LessOrEqual || relation == NotEqual;
+  if (above > 0) return relation == Greater || relation == GreaterOrEqual || relation == NotEqual;
+  return relation == Equal || relation == LessOrEqual || relation == GreaterOrEqual;
 }
 
 }  // namespace
@@ -101,25 +119,24 @@ bool Sequences::is_valid(const machine::Query& query, const machine::RequestLimi
          (!list.after || list.after->size() <= limits.name_bytes_max);
 }
 
-Sequences::Sequences(const Beginning& beginning)
-    : names_(beginning.index), created_(beginning.next_incarnation - 1) {
+Sequences::Sequences(const Beginning& beginning) : names_(beginning.index) {
   for (const machine::Sequence& it : beginning.sequences)
     names_.write(beginning.index, it.name, Standing{it.parameters, it.current, it.revision, it.incarnation});
 }
 
-Outcome Sequences::apply(const Moment& moment, const machine::Operation& operation) {
-  if (const auto* it = std::get_if<machine::SequenceCreate>(&operation)) return create(moment, *it);
-  if (const auto* it = std::get_if<machine::SequenceReserve>(&operation)) return reserve(moment, *it);
-  if (const auto* it = std::get_if<machine::SequenceAlter>(&operation)) return alter(moment, *it);
-  if (const auto* it = std::get_if<machine::Transaction>(&operation)) return transact(moment, *it);
-  return remove(moment, std::get<machine::SequenceDelete>(operation));
+Outcome Sequences::apply(const Moment& moment, const machine::Operation& operation, Counters& counters) {
+  if (const auto* it = std::get_if<machine::SequenceCreate>(&operation)) return create(moment, *it, counters);
+  if (const auto* it = std::get_if<machine::SequenceReserve>(&operation))
+    return reserve(moment, *it, counters);
+  if (const auto* it = std::get_if<machine::SequenceAlter>(&operation)) return alter(moment, *it, counters);
+  if (const auto* it = std::get_if<machine::Transaction>(&operation)) return transact(moment, *it, counters);
+  return remove(moment, std::get<machine::SequenceDelete>(operation), counters);
 }
 
 /// As if it were deleted and made anew, with the next number as the first one.
-Outcome Sequences::alter(const Moment& moment, const machine::SequenceAlter& alter) {
+Outcome Sequences::alter(const Moment& moment, const machine::SequenceAlter& alter, Counters& counters) {
   const Standing* there = names_.newest(alter.name);
   if (there == nullptr) return refusal(ErrorCode::NotFound);
-  if (created_ + 1 == INT64_MAX) return refusal(ErrorCode::Exhausted);
   SequenceParameters rules = there->parameters;
   if (rules.follows_clock) return refusal(ErrorCode::Exhausted);
   if (alter.increment) rules.increment = *alter.increment;
@@ -131,23 +148,38 @@ Outcome Sequences::alter(const Moment& moment, const machine::SequenceAlter& alt
   if (before < INT64_MIN || before > INT64_MAX) return refusal(ErrorCode::Exhausted);
   rules.initial = static_cast<std::int64_t>(before);
   if (!can_count(rules)) return refusal(ErrorCode::Exhausted);
-  const Standing standing{rules, rules.initial, 0, ++created_};
+  counters.ends(alter.name, there->incarnation);
+  if (!counters.can_count(alter.name)) return refusal(ErrorCode::Exhausted);
+  const std::uint64_t number = counters.count(alter.name);
+  const Standing standing{rules, rules.initial, number, number};
   names_.write(moment.index, alter.name, standing);
   return machine::Found{told(alter.name, standing)};
 }
 
-Outcome Sequences::transact(const Moment& moment, const machine::Transaction& transaction) {
-  for (const machine::SequenceStands& condition : transaction.conditions) {
-    const Standing* there = names_.newest(condition.name);
-    const bool is_so = there == nullptr ? condition.incarnation == 0
-                                        : there->incarnation == condition.incarnation &&
-                                              there->revision == condition.revision;
-    if (!is_so) return refusal(ErrorCode::Conflict);
+bool Sequences::is_so(const machine::Condition& condition) const {
+  if (const auto* seen = std::get_if<machine::SequenceStands>(&condition)) {
+    const Standing* there = names_.newest(seen->name);
+    return there == nullptr ? seen->incarnation == 0
+                            : there->incarnation == seen->incarnation && there->revision == seen->revision;
   }
+  const auto& compare = std::get<machine::SequenceCompare>(condition);
+  const Standing* there = names_.newest(compare.name);
+  const Standing standing = there != nullptr ? *there : Standing{};
+  const auto is_allowed = [&](Wide number) { return allows(compare.relation, number - compare.number); };
+  if (compare.what == machine::Compared::Incarnation) return is_allowed(standing.incarnation);
+  if (compare.what == machine::Compared::Revision) return is_allowed(standing.revision);
+  return there != nullptr && is_allowed(standing.current);
+}
+
+Outcome Sequences::transact(const Moment& moment, const machine::Transaction& transaction,
+                            Counters& counters) {
+  bool all_hold = true;
+  for (const machine::Condition& condition : transaction.conditions) all_hold = all_hold && is_so(condition);
+  if (!all_hold && !transaction.else_steps) return refusal(ErrorCode::Conflict);
   const auto names_before = names_;
-  const std::uint64_t created_before = created_;
-  machine::Transacted done;
-  for (const machine::Step& step : transaction.steps) {
+  const Counters counters_before = counters;
+  machine::Transacted done{.answers = {}, .branch = all_hold ? machine::Branch::Then : machine::Branch::Else};
+  for (const machine::Step& step : all_hold ? transaction.steps : *transaction.else_steps) {
     if (const auto* get = std::get_if<machine::SequenceGet>(&step)) {
       if (const Standing* there = names_.newest(get->name))
         done.answers.emplace_back(machine::Found{told(get->name, *there)});
@@ -155,14 +187,14 @@ Outcome Sequences::transact(const Moment& moment, const machine::Transaction& tr
         done.answers.emplace_back(machine::Missing{});
       continue;
     }
-    const Outcome outcome = apply(moment, *alone(step));
+    const Outcome outcome = apply(moment, *alone(step), counters);
     if (!outcome && std::holds_alternative<machine::SequenceDelete>(step)) {
       done.answers.emplace_back(machine::Missing{});
       continue;
     }
     if (!outcome) {
       names_ = names_before;
-      created_ = created_before;
+      counters = counters_before;
       return refusal(outcome.error().code);
     }
     if (const auto* it = std::get_if<machine::Created>(&*outcome)) done.answers.emplace_back(*it);
@@ -173,39 +205,38 @@ Outcome Sequences::transact(const Moment& moment, const machine::Transaction& tr
   return done;
 }
 
-Outcome Sequences::create(const Moment& moment, const machine::SequenceCreate& create) {
+Outcome Sequences::create(const Moment& moment, const machine::SequenceCreate& create, Counters& counters) {
   if (const Standing* there = names_.newest(create.name)) {
     if (there->parameters != create.parameters) return refusal(ErrorCode::AlreadyExists);
     return machine::Created{told(create.name, *there), false};
   }
-  if (created_ + 1 == INT64_MAX) return refusal(ErrorCode::Exhausted);
-  const Standing standing{create.parameters, create.parameters.initial, 0, ++created_};
+  if (!counters.can_count(create.name)) return refusal(ErrorCode::Exhausted);
+  const std::uint64_t number = counters.count(create.name);
+  const Standing standing{create.parameters, create.parameters.initial, number, number};
   names_.write(moment.index, create.name, standing);
   return machine::Created{told(create.name, standing), true};
 }
 
-Outcome Sequences::reserve(const Moment& moment, const machine::SequenceReserve& reserve) {
+Outcome Sequences::reserve(const Moment& moment, const machine::SequenceReserve& reserve,
+                           Counters& counters) {
   const Standing* there = names_.newest(reserve.name);
   if (there == nullptr && reserve.on_missing == machine::OnMissing::Refuse)
     return refusal(ErrorCode::NotFound);
-  if (there == nullptr && created_ + 1 == INT64_MAX) return refusal(ErrorCode::Exhausted);
   const bool wants_times = reserve.on_missing == machine::OnMissing::CreateFollowingClock;
   if (there != nullptr && wants_times && !there->parameters.follows_clock)
     return refusal(ErrorCode::AlreadyExists);
-  if (there != nullptr && there->revision == INT64_MAX) return refusal(ErrorCode::Exhausted);
-  Standing standing = there != nullptr ? *there : Standing{{.follows_clock = wants_times}, 0, 0, ++created_};
+  if (!counters.can_count(reserve.name)) return refusal(ErrorCode::Exhausted);
+  Standing standing = there != nullptr ? *there : Standing{{.follows_clock = wants_times}};
   const bool is_past =
       standing.parameters.follows_clock && standing.current < moment.wall.ns / kNanosecondsInOne;
   const auto first =
       place_for(standing.parameters, is_past ? moment.wall.ns / kNanosecondsInOne - 1 : standing.current,
                 reserve.count);
-  if (!first) {
-    if (there == nullptr) names_.write(moment.index, reserve.name, standing);
-    return refusal(ErrorCode::Exhausted);
-  }
+  if (!first) return refusal(ErrorCode::Exhausted);
   const Wide last = *first + Wide{standing.parameters.increment} * (reserve.count - 1);
   standing.current = static_cast<std::int64_t>(last);
-  standing.revision += 1;
+  standing.revision = counters.count(reserve.name);
+  if (there == nullptr) standing.incarnation = standing.revision;
   names_.write(moment.index, reserve.name, standing);
   return machine::Reserved{.first = static_cast<std::int64_t>(*first),
                            .last = standing.current,
@@ -215,10 +246,12 @@ Outcome Sequences::reserve(const Moment& moment, const machine::SequenceReserve&
                            .incarnation = standing.incarnation};
 }
 
-Outcome Sequences::remove(const Moment& moment, const machine::SequenceDelete& remove) {
+Outcome Sequences::remove(const Moment& moment, const machine::SequenceDelete& remove, Counters& counters) {
   const Standing* there = names_.newest(remove.name);
   if (there == nullptr) return refusal(ErrorCode::NotFound);
   const std::uint64_t incarnation = there->incarnation;
+  counters.ends(remove.name, incarnation);
+  counters.count(remove.name);
   names_.write(moment.index, remove.name, std::nullopt);
   return machine::Deleted{incarnation};
 }

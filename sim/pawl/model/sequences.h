@@ -7,6 +7,7 @@
 
 #include "core/machine/operation.h"
 #include "sim/pawl/beginning.h"
+#include "sim/pawl/model/counters.h"
 #include "sim/pawl/model/moment.h"
 #include "sim/pawl/model/versions.h"
 
@@ -21,14 +22,13 @@ class Sequences {
   static bool is_valid(const machine::Query& query, const machine::RequestLimits& limits);
 
   /// Indices never decrease from call to call.
-  machine::Outcome apply(const Moment& moment, const machine::Operation& operation);
+  machine::Outcome apply(const Moment& moment, const machine::Operation& operation, Counters& counters);
   /// The answer as of `at`, which is not before the one of the newest keep_from().
   machine::Outcome query(const machine::Query& query, LogIndex at) const;
 
   void keep_from(LogIndex oldest) { names_.keep_from(oldest); }
 
-  /// The newest of the numbers that incarnations and the tokens of locks share.
-  std::uint64_t& newest_number() { return created_; }
+  auto& names() { return names_; }
 
  private:
   /// A sequence without its name.
@@ -39,17 +39,18 @@ class Sequences {
     std::uint64_t incarnation = 0;
   };
 
-  machine::Outcome create(const Moment& moment, const machine::SequenceCreate& create);
-  machine::Outcome reserve(const Moment& moment, const machine::SequenceReserve& reserve);
-  machine::Outcome remove(const Moment& moment, const machine::SequenceDelete& remove);
-  machine::Outcome alter(const Moment& moment, const machine::SequenceAlter& alter);
-  machine::Outcome transact(const Moment& moment, const machine::Transaction& transaction);
+  machine::Outcome create(const Moment& moment, const machine::SequenceCreate& create, Counters& counters);
+  machine::Outcome reserve(const Moment& moment, const machine::SequenceReserve& reserve, Counters& counters);
+  machine::Outcome remove(const Moment& moment, const machine::SequenceDelete& remove, Counters& counters);
+  machine::Outcome alter(const Moment& moment, const machine::SequenceAlter& alter, Counters& counters);
+  bool is_so(const machine::Condition& condition) const;
+  machine::Outcome transact(const Moment& moment, const machine::Transaction& transaction,
+                            Counters& counters);
   machine::Outcome list(const machine::SequenceList& list, LogIndex at) const;
 
   static machine::Sequence told(const std::string& name, const Standing& standing);
 
   Versions<Standing> names_;
-  std::uint64_t created_;
 };
 
 }  // namespace pawl::sim::model

@@ -2,6 +2,7 @@
 // What names stood for at each index of the log, as far back as anybody asks: the ground under every object
 // of the model.
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -9,6 +10,7 @@
 #include <vector>
 
 #include "core/base/ids.h"
+#include "sim/pawl/model/roots.h"
 
 namespace pawl::sim::model {
 
@@ -36,6 +38,7 @@ class Versions {
 
   /// From `index` on, which never decreases from call to call. None: nothing.
   void write(LogIndex index, const std::string& name, std::optional<Thing> thing) {
+    if (!thing) gone_.push_back(name);
     std::vector<Version>& versions = names_[name];
     if (!versions.empty() && versions.back().since == index) {
       versions.back().thing = std::move(thing);
@@ -48,6 +51,14 @@ class Versions {
     auto stays = versions.begin();
     while (stays + 1 != versions.end() && (stays + 1)->since <= oldest_) ++stays;
     versions.erase(versions.begin(), stays);
+  }
+
+  /// The names that came to stand for nothing since the last call.
+  std::vector<std::string> take_gone() { return std::exchange(gone_, {}); }
+  /// Whether something stands under the root now.
+  bool has_root(std::string_view root) const {
+    return std::ranges::any_of(
+        names_, [&](const auto& it) { return it.second.back().thing && root_of(it.first) == root; });
   }
 
   /// Nobody asks for anything before `oldest` any more.
@@ -66,6 +77,7 @@ class Versions {
   }
 
   std::map<std::string, std::vector<Version>> names_;
+  std::vector<std::string> gone_;
   LogIndex oldest_;
 };
 

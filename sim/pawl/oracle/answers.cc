@@ -50,6 +50,7 @@ bool is_of_objects(const machine::Outcome& outcome) {
     case ErrorCode::Conflict:
     case ErrorCode::LockHeld:
     case ErrorCode::Fenced:
+    case ErrorCode::AlreadyDone:
     case ErrorCode::KeyReused:
     case ErrorCode::KeyExpired:
     case ErrorCode::KeyFromFuture:
@@ -87,7 +88,7 @@ Answers::Answers(std::uint32_t nodes, GroupId group, const node::Options& option
                  Findings& findings)
     : findings_(&findings),
       options_(options),
-      model_(group, options.retention, beginning, options.locks_under_one_max),
+      model_(group, beginning, options.locks_under_one_max),
       seen_(nodes + 1) {}
 
 Answers::Content& Answers::content_of(const machine::Request& request) {
@@ -141,7 +142,8 @@ void Answers::committed(const LogBook& logs) {
       continue;
     }
     auto outcomes = model_.apply(
-        {model_.group(), index, command->now, command->wall, command->timed_keys_max}, command->requests);
+        {model_.group(), index, command->now, command->wall, command->retention, command->is_one_clock},
+        command->requests);
     for (std::size_t i = 0; i < outcomes.size(); ++i)
       account(index, command->requests[i], std::move(outcomes[i]));
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/node/command.h"
+#include "sim/pawl/model/branches.h"
 #include "sim/pawl/oracle/rules.h"
 
 namespace pawl::sim {
@@ -16,12 +17,15 @@ std::uint64_t bytes_of(const machine::Request& request) {
   const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
   if (transaction == nullptr) return 64 + machine::sequence_name(request.operation).size() + key_bytes;
   std::uint64_t bytes = 32 + key_bytes;
-  for (const machine::SequenceStands& condition : transaction->conditions)
-    bytes += 32 + condition.name.size();
-  for (const machine::Step& step : transaction->steps) {
-    const bool has_parameters = std::holds_alternative<machine::SequenceCreate>(step) ||
-                                std::holds_alternative<machine::SequenceAlter>(step);
-    bytes += (has_parameters ? 64 : 32) + std::visit([](const auto& it) { return it.name.size(); }, step);
+  const auto name_bytes = [](const auto& it) { return it.name.size(); };
+  for (const machine::Condition& condition : transaction->conditions)
+    bytes += 32 + std::visit(name_bytes, condition);
+  for (const auto steps : model::branches_of(*transaction)) {
+    for (const machine::Step& step : steps) {
+      const bool has_parameters = std::holds_alternative<machine::SequenceCreate>(step) ||
+                                  std::holds_alternative<machine::SequenceAlter>(step);
+      bytes += (has_parameters ? 64 : 32) + std::visit(name_bytes, step);
+    }
   }
   return bytes;
 }
@@ -53,8 +57,9 @@ void Bounds::check_memory(const NodeStep& step) const {
   at_most(step, "forwarded requests that wait", status.forwarded_waiting, options_.waiting_count_max);
   at_most(step, "ids of one sender's forwarded requests", status.forwarded_ids, options_.forwarded_ids_max);
   const machine::AnsweredRequests& answered = step.machine.machine().answered();
-  at_most(step, "remembered keys", answered.timed_count(), options_.retention.count);
-  at_most(step, "remembered free-form keys", answered.free_form_count(), 2 * options_.retention.count);
+  at_most(step, "remembered keys", answered.timed_count(), 2 * options_.retention.timed_max);
+  at_most(step, "remembered free-form keys", answered.free_form_count(),
+          3 * options_.retention.free_form_max);
 }
 
 void Bounds::check_entries(const NodeStep& step) const {

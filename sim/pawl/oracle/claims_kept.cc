@@ -28,6 +28,16 @@ std::uint64_t asked_between(const NodeStep& step, LogIndex before, LogIndex last
   return count;
 }
 
+/// Whether all that was applied in this step are Raft's own entries, as a new leader's first: those end
+/// nothing.
+bool has_no_command(const NodeStep& step, LogIndex before) {
+  for (LogIndex at = before.next(); at <= step.status.applied; at = at.next()) {
+    const raft::Entry* entry = step.machine.raft().entry_at(at);
+    if (entry == nullptr || entry->command != nullptr) return false;
+  }
+  return true;
+}
+
 /// How many claims can have begun and ended within this step, of which `stayed` new ones are left.
 std::uint64_t unseen_max(const NodeStep& step, LogIndex before, std::uint64_t stayed) {
   const LogIndex last = step.status.applied;
@@ -63,14 +73,14 @@ void ClaimsKept::note_renewals(const NodeStep& step, Leader& leader) {
 void ClaimsKept::count(const NodeStep& step, Leader& leader, bool is_first) {
   const LogIndex before = std::exchange(leader.applied, step.status.applied);
   const machine::LockTable& locks = step.machine.machine().locks();
-  if (locks.count() == 0 && leader.tokens.empty()) return;
+  if (locks.count() == 0 && leader.claims.empty()) return;
   std::vector<machine::Row> rows;
   locks.append_rows(rows);
-  std::set<std::uint64_t> tokens;
+  std::set<machine::LockRowKey> claims;
   const machine::Lock* late = nullptr;
   for (const machine::Row& row : rows) {
     const auto& claim = std::get<machine::Lock>(row);
-    tokens.insert(claim.token);
+    claims.insert({claim.name, claim.token});
     leader.longest = std::max(leader.longest, in_log(claim.lease));
     // A renewal for less does not cut short what an earlier one said.
     if (claim.ends != machine::kNoEnd)
@@ -80,25 +90,26 @@ void ClaimsKept::count(const NodeStep& step, Leader& leader, bool is_first) {
       findings_->violated(oracle::kBounds, fmt::format("node {}: claim {} stands in line for {} for ever",
                                                        step.node.value, claim.token, claim.name));
   }
-  const auto is_gone = [&](std::uint64_t token) { return !tokens.contains(token); };
-  const auto ended = static_cast<std::uint64_t>(std::ranges::count_if(leader.tokens, is_gone));
+  const auto is_gone = [&](const machine::LockRowKey& claim) { return !claims.contains(claim); };
+  const auto ended = static_cast<std::uint64_t>(std::ranges::count_if(leader.claims, is_gone));
   if (ended > 0) leader.ended.emplace_back(step.now, ended);
   // What began and ended within this step was never seen here, and counts towards an entry's share, too.
-  const std::uint64_t stayed = tokens.size() + ended - leader.tokens.size();
-  if (late != nullptr && !is_first && ended + unseen_max(step, before, stayed) < kEndedAtOnce)
+  const std::uint64_t stayed = claims.size() + ended - leader.claims.size();
+  if (late != nullptr && !is_first && !has_no_command(step, before) &&
+      ended + unseen_max(step, before, stayed) < kEndedAtOnce)
     findings_->violated(oracle::kBounds, fmt::format("node {}: claim {} on {} is over and stays",
                                                      step.node.value, late->token, late->name));
-  leader.tokens = std::move(tokens);
+  leader.claims = std::move(claims);
 }
 
 /// What was given back stays in the book until its lease would have been over in the log.
 void ClaimsKept::check_book(const NodeStep& step, Leader& leader) const {
   // Meanwhile nobody looks into the book.
   if (step.status.disk_is_full || step.status.raft.is_handing_over) return;
-  if (step.status.booked_leases <= leader.tokens.size()) return;
+  if (step.status.booked_leases <= leader.claims.size()) return;
   while (!leader.ended.empty() && leader.ended.front().first + leader.longest < step.now)
     leader.ended.pop_front();
-  std::uint64_t most = leader.tokens.size();
+  std::uint64_t most = leader.claims.size();
   for (const auto& [at, count] : leader.ended) most += count;
   if (step.status.booked_leases > most)
     findings_->violated(oracle::kBounds,

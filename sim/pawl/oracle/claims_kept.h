@@ -25,8 +25,7 @@ class ClaimsKept {
     std::uint64_t life = 0;
     Term term;
     LogIndex applied{};
-    /// The tokens of all claims.
-    std::set<std::uint64_t> tokens{};
+    std::set<machine::LockRowKey> claims{};
     /// How many of them ended, and when.
     std::deque<std::pair<Instant, std::uint64_t>> ended{};
     /// The longest that a lease may go on in the log.

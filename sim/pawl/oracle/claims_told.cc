@@ -45,8 +45,10 @@ class Reader {
   }
   std::map<std::string, ClaimsOnLock> result() const {
     std::map<std::string, ClaimsOnLock> told;
-    // Sessions have smaller tokens than what was taken under them.
-    for (const auto& [key, claim] : claims_) told[claim.name].emplace(key.first, tell(claim, told));
+    // A session under another root may have any token. The first time round it may be missing, and the end
+    // of what was taken under it unknown; each further round knows more.
+    for (int round = 0; round < 2; ++round)
+      for (const auto& [key, claim] : claims_) told[claim.name][key.first] = tell(key.first, claim, told);
     std::erase_if(told, [&](const auto& lock) { return lost_.contains(lock.first); });
     return told;
   }
@@ -113,10 +115,11 @@ class Reader {
     return claim;
   }
 
-  /// `told`: all claims with smaller tokens.
-  ClaimTold tell(const Claim& claim, std::map<std::string, ClaimsOnLock>& told) const {
+  /// `told`: all claims with smaller tokens, at least.
+  ClaimTold tell(std::uint64_t own, const Claim& claim, std::map<std::string, ClaimsOnLock>& told) const {
     SimTime before;
-    for (const auto& [token, other] : told[claim.name]) before = std::max(before, other.over_by);
+    for (const auto& [token, other] : told[claim.name])
+      if (token < own) before = std::max(before, other.over_by);
     SimTime over_by = std::max(claim.waits_until, claim.held_until);
     // Its turn may come though nobody asks for it any more, and then the lease goes on to its end.
     if (claim.stands_since)
@@ -132,7 +135,7 @@ class Reader {
             .over_by = std::min(over_by, claim.gone_by)};
   }
 
-  /// By their tokens, and their locks: each group counts its own.
+  /// By their tokens, and their locks: each root counts its own.
   std::map<std::pair<std::uint64_t, std::string>, Claim> claims_;
   std::set<std::string> lost_;
 };

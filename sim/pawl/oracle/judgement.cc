@@ -10,6 +10,7 @@
 #include "checker/decide/sequencer/sequencer.h"
 #include "sim/pawl/client/scripts.h"
 #include "sim/pawl/model/model.h"
+#include "sim/pawl/oracle/lock_order.h"
 #include "sim/pawl/oracle/ordinals.h"
 #include "sim/pawl/oracle/rules.h"
 
@@ -22,9 +23,10 @@ struct NameCalls {
   bool has_lives = false;
   bool cycles = false;
   bool is_for_the_model = false;
+  bool is_probe = false;
   machine::RequestLimits limits;
-  /// Of a sequence that was there from the beginning.
-  std::uint64_t first_revision = 0;
+  /// Of a sequence that was there from the beginning; others begin at their incarnation.
+  std::optional<std::uint64_t> first_revision;
   std::vector<const CallRecord*> calls;
 };
 
@@ -46,14 +48,17 @@ std::map<std::string, NameCalls> by_name(const Chronicle& chronicle, const Plan&
                                         .has_lives = clients.script == Script::Lifecycle,
                                         .cycles = clients.script == Script::Cycling,
                                         .is_for_the_model = is_for_the_model(clients.script),
+                                        .is_probe = false,
                                         .limits = plan.options.request_limits,
-                                        .first_revision = 0,
+                                        .first_revision = {},
                                         .calls = {}};
   }
   for (const machine::Sequence& sequence : plan.beginning.sequences)
-    names[sequence.name].first_revision = sequence.revision;
-  for (const std::string& name : probe_names(plan.options.groups))
+    names[sequence.name].first_revision = std::max(sequence.revision, plan.beginning.next_incarnation - 1);
+  for (const std::string& name : probe_names(plan.options.groups)) {
     names[name].limits = plan.options.request_limits;
+    names[name].is_probe = true;
+  }
   for (const CallRecord& call : chronicle.calls())
     if (const auto found = names.find(call.name()); found != names.end())
       found->second.calls.push_back(&call);
@@ -94,8 +99,8 @@ struct Hidden {
 };
 
 /// One life of one sequence, in the order of its revisions: no repeat, no gap that nobody can have filled.
-void judge_life(const std::string& name, const NameCalls& calls, std::vector<Issued>& issued, Hidden hidden,
-                Findings& findings) {
+void judge_life(const std::string& name, const NameCalls& calls, std::uint64_t incarnation,
+                std::vector<Issued>& issued, Hidden hidden, Findings& findings) {
   std::sort(issued.begin(), issued.end(),
             [](const Issued& a, const Issued& b) { return a.revision < b.revision; });
   issued.erase(std::unique(issued.begin(), issued.end()), issued.end());
@@ -103,7 +108,9 @@ void judge_life(const std::string& name, const NameCalls& calls, std::vector<Iss
     findings.violated(oracle::kHistory,
                       fmt::format("{}: {}..{} (r{}) {}", name, one.first, one.last, one.revision, what));
   };
-  std::uint64_t revision = calls.first_revision;
+  // The probe is made by whoever first asks it for a number, and that may be one who never heard the answer.
+  const bool is_made_by_asking = calls.is_probe && !calls.first_revision;
+  std::uint64_t revision = calls.first_revision.value_or(incarnation - (is_made_by_asking ? 1 : 0));
   std::int64_t last = calls.parameters.initial;
   for (const Issued& one : issued) {
     if (one.revision <= revision) return wrong(one, "stands at a revision that another answer has");
@@ -139,12 +146,12 @@ void judge_issued(const std::string& name, const NameCalls& calls, Findings& fin
     if (!model::is_valid(*request, calls.limits)) continue;
     if (const auto* reserve = std::get_if<machine::SequenceReserve>(&request->operation)) {
       ++hidden.calls;
-      hidden.values += reserve->count;
+      hidden.values += std::min(reserve->count, INT64_MAX - hidden.values);
     }
   }
   if (!calls.has_lives && lives.size() > 1)
     findings.violated(oracle::kHistory, fmt::format("{}: lived twice though nobody deleted it", name));
-  for (auto& [incarnation, issued] : lives) judge_life(name, calls, issued, hidden, findings);
+  for (auto& [incarnation, issued] : lives) judge_life(name, calls, incarnation, issued, hidden, findings);
 }
 
 /// What the checker's decision knows of a call; nothing if it says nothing.
@@ -237,6 +244,7 @@ HistoryCounts judge(const Chronicle& chronicle, const Plan& plan, Findings& find
     if (!name.is_for_the_model) judge_issued(text, name, findings);
     if (!name.cycles && !name.is_for_the_model) judge_real_time(text, name, findings, counts);
   }
+  judge_lock_order(chronicle, findings);
   return counts;
 }
 

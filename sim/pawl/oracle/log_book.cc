@@ -25,8 +25,8 @@ constexpr std::uint64_t kOld = std::uint64_t{1} << 31U;
 bool is_same(const std::shared_ptr<const Command>& a, const std::shared_ptr<const Command>& b) {
   if (a == b) return true;
   if (a == nullptr || b == nullptr) return false;
-  return a->now == b->now && a->wall == b->wall && a->logical == b->logical &&
-         a->timed_keys_max == b->timed_keys_max && a->requests == b->requests;
+  return a->now == b->now && a->wall == b->wall && a->logical == b->logical && a->retention == b->retention &&
+         a->is_one_clock == b->is_one_clock && a->requests == b->requests;
 }
 
 bool is_same(const std::shared_ptr<const raft::Configuration>& a,

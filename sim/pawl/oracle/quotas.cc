@@ -7,6 +7,7 @@
 
 #include "core/base/overloaded.h"
 #include "core/node/command.h"
+#include "sim/pawl/model/branches.h"
 #include "sim/pawl/oracle/rules.h"
 
 namespace pawl::sim {
@@ -20,10 +21,12 @@ std::vector<std::string_view> makes(const machine::Operation& operation) {
                                 if (it.on_missing != machine::OnMissing::Refuse) names.push_back(it.name);
                               },
                               [](const auto&) {}};
-  if (const auto* transaction = std::get_if<machine::Transaction>(&operation))
-    for (const machine::Step& step : transaction->steps) std::visit(add, step);
-  else
+  if (const auto* transaction = std::get_if<machine::Transaction>(&operation)) {
+    for (const auto steps : model::branches_of(*transaction))
+      for (const machine::Step& step : steps) std::visit(add, step);
+  } else {
     std::visit(add, operation);
+  }
   return names;
 }
 

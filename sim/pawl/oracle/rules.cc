@@ -31,7 +31,8 @@ std::span<const OracleRule> rules_of_pawl() {
       {kModel, "Every answer is the one that the objects' model gives for the committed log."},
       {kRefused, "What was refused as not done is never done, and nothing is done that nobody asked for."},
       {kOneHolder,
-       "A lock has one holder at a time, for as long as it was told, and each holding has a larger token."},
+       "A lock has one holder at a time, for as long as it was told, in the order in which they came; each "
+       "token and incarnation is larger than those before it under its root."},
       {kGuidance, "A node that knows the leader names it, and brings requests to it where it is asked to."},
       {kBounds, "What a node keeps, and what it has under way, stays within its limits."},
       {kService, "In quiet, and soon after a single fault, clients are served in good time."},

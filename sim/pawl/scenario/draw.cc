@@ -92,7 +92,10 @@ void draw_node(const proto::Cluster& cluster, Stream& choices, node::Options& op
   knobs.draw_limit("retention_time", cluster.has_retention_ms(), cluster.retention_ms(),
                    options.retention.time);
   knobs.draw_limit("retention_count", cluster.has_retention_count(), cluster.retention_count(),
-                   options.retention.count);
+                   options.retention.free_form_max);
+  options.retention.timed_max = options.retention.free_form_max;
+  knobs.draw_limit("answer_bytes", cluster.has_answer_bytes_max(), cluster.answer_bytes_max(),
+                   options.retention.answer_bytes_max);
   knobs.draw_limit("key_ahead", cluster.has_key_ahead_ms(), cluster.key_ahead_ms(),
                    options.retention.key_ahead_max);
   knobs.draw_limit("locks_under_one", cluster.has_locks_under_one_max(), cluster.locks_under_one_max(),
@@ -109,9 +112,8 @@ void draw_request_limits(const proto::Cluster& cluster, Stream& choices, machine
   limits.transaction_bytes_max = 1000;
   knobs.draw_limit("transaction_bytes", cluster.has_transaction_bytes_max(), cluster.transaction_bytes_max(),
                    limits.transaction_bytes_max);
+  limits.transaction_answer_bytes_max = limits.transaction_bytes_max;
   knobs.draw_limit("list_page", cluster.has_list_page_max(), cluster.list_page_max(), limits.list_page_max);
-  knobs.draw_limit("keyed_steps", cluster.has_keyed_steps_max(), cluster.keyed_steps_max(),
-                   limits.keyed_steps_max);
   knobs.draw_limit("lock_holders", cluster.has_lock_holders_max(), cluster.lock_holders_max(),
                    limits.lock_holders_max);
   knobs.draw_limit("lease_max", cluster.has_lease_max_ms(), cluster.lease_max_ms(), limits.lease_max);
@@ -212,8 +214,7 @@ Beginning draw_beginning(const Plan& plan, Stream& choices) {
   Beginning beginning;
   beginning.term = Term{draw_distant("begin.term", "begin.term_back", 32, choices)};
   beginning.index = LogIndex{draw_distant("begin.index", "begin.index_back", 1024, choices)};
-  beginning.next_incarnation =
-      std::max<std::uint64_t>(1, draw_number("begin.incarnation", "begin.incarnation_back", 64, choices));
+  beginning.floor = draw_number("begin.floor", "begin.floor_back", 256, choices);
   beginning.next_order =
       std::max<std::uint64_t>(1, draw_number("begin.order", "begin.order_back", 256, choices));
   beginning.revision = draw_number("begin.revision", "begin.revision_back", 256, choices);
@@ -235,7 +236,7 @@ Beginning draw_beginning(const Plan& plan, Stream& choices) {
   // Who asks after the faults must not depend on what can still be made.
   for (const std::string& name : probe_names(plan.options.groups))
     beginning.sequences.push_back({.name = name, .incarnation = ++incarnation});
-  beginning.next_incarnation = std::max(beginning.next_incarnation, incarnation + 1);
+  beginning.next_incarnation = incarnation + 1;
   return beginning;
 }
 

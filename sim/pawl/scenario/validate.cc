@@ -24,12 +24,10 @@ Complaint check_cluster(const proto::Scenario& scenario, const Spot& top) {
   if (Complaint it = check_hosts(top, "cluster", cluster.nodes())) return it;
   if (cluster.name_bytes_max().max() > static_cast<std::int64_t>(kNameBytesMax) ||
       cluster.key_bytes_max().max() > static_cast<std::int64_t>(kKeyBytesMax) ||
-      cluster.keyed_steps_max().max() > static_cast<std::int64_t>(kKeyedStepsMax) ||
       cluster.lock_holders_max().max() > static_cast<std::int64_t>(kLockHoldersMax) ||
       cluster.lease_max_ms().max() > kLeaseMax.ns / milliseconds(1).ns ||
       (cluster.has_lease_min_ms() && milliseconds(cluster.lease_min_ms().min()) < kLeaseMin) ||
-      cluster.frame_bytes_max().max() > static_cast<std::int64_t>(kFrameBytesMax) ||
-      cluster.reserve_count_max().max() > kReserveCountMax)
+      cluster.frame_bytes_max().max() > static_cast<std::int64_t>(kFrameBytesMax))
     return complaint_at(top, "cluster", -1,
                         "cluster: a limit of requests is beyond what the log may hold (core/base/limits.h)");
   const std::int64_t heartbeat = cluster.has_heartbeat_ms() ? cluster.heartbeat_ms().max() : 50;

@@ -31,6 +31,42 @@ TEST(Words, SplitAtBlanksAndKeepQuotedOnesTogether) {
   EXPECT_EQ(split_words("a 'b").error(), "a ' is opened and not closed");
 }
 
+TEST(Command, ReadsATransaction) {
+  using namespace machine;
+  const Command command = parsed(
+      "transact if a value < -1 and b incarnation ge 2 then reserve-sequence else 3 and create-sequence c "
+      "--max 5 "
+      "else get-sequence a --guard door:7 --key k");
+  const Transaction meant{{SequenceCompare{"a", Compared::Value, Relation::Less, -1},
+                           SequenceCompare{"b", Compared::Incarnation, Relation::GreaterOrEqual, 2}},
+                          {SequenceReserve{"else", 3}, SequenceCreate{"c", {.max = 5}}},
+                          std::vector<Step>{SequenceGet{"a"}}};
+  EXPECT_TRUE(command.transaction == meant);
+  EXPECT_EQ(command.key, "k");
+  EXPECT_TRUE(command.guard == (Guard{"door", 7}));
+  EXPECT_FALSE(parsed("transact if a value = 1 then next-sequence a").transaction.else_steps.has_value());
+  EXPECT_TRUE(parsed("transact if a value = 1 then next-sequence a else").transaction.else_steps.has_value());
+  EXPECT_TRUE(parsed("transact if a value = 1 then else next-sequence a").transaction.steps.empty());
+  for (const std::string words :
+       {"", "if", "if a value < 1", "if a size < 1 then get-sequence a", "if a value ~ 1 then get-sequence a",
+        "if a value < x then get-sequence a", "if a value < 1 then else", "get-sequence",
+        "get-sequence a and", "get-sequence a else get-sequence b", "next-sequence a key", "lock a",
+        "transact get-sequence a"})
+    EXPECT_NE(error_of("transact " + words), "no error") << words;
+}
+
+TEST(Render, ATransactionSaysItsBranch) {
+  const Command command = parsed("transact if a value = 1 then else next-sequence a and get-sequence b");
+  const machine::Transacted done{{machine::Reserved{4, 4, 1, 1, 2, 7}, machine::Missing{}},
+                                 machine::Branch::Else};
+  EXPECT_EQ(render_answer(Format::Text, command, done), "else\nr2 reserved a 4..4 count 1\nmissing b\n");
+  EXPECT_EQ(
+      render_answer(Format::Json, command, done),
+      R"({"branch":"else","answers":[{"name":"a","first":4,"last":4,"count":1,"increment":1,"revision":2,)"
+      R"("incarnation":7},{"name":"b","missing":true}]})"
+      "\n");
+}
+
 TEST(Command, TakesTheArgumentsOfTheTutorial) {
   Command command = parsed("create-sequence orders 0 1");
   EXPECT_EQ(command.verb, Verb::Create);
@@ -111,7 +147,8 @@ TEST(Command, TakesWhatIsToBecomeOfTheMembers) {
 TEST(Command, SaysWhatToWriteInstead) {
   EXPECT_EQ(error_of("frobnicate"), "there is no command 'frobnicate'; help shows all");
   EXPECT_EQ(error_of("reserve-sequence orders"),
-            "something is missing; write: reserve-sequence NAME COUNT [KEY] [--guard LOCK:TOKEN]");
+            "something is missing; write: reserve-sequence NAME COUNT [KEY] [--create [--initial N]] "
+            "[--guard LOCK:TOKEN]");
   EXPECT_EQ(error_of("get-sequence a b"), "'b' is too much; write: get-sequence NAME");
   EXPECT_EQ(error_of("reserve-sequence a b"),
             "the count is 'b': write a whole number from -9223372036854775808 to 9223372036854775807");
@@ -122,7 +159,8 @@ TEST(Command, SaysWhatToWriteInstead) {
   EXPECT_EQ(error_of("next-sequence a k --key k"), "the idempotency key is given twice");
   EXPECT_EQ(error_of("create-sequence a --min"), "--min needs a value");
   EXPECT_EQ(error_of("next-sequence a --cycle"),
-            "next-sequence knows no option --cycle; write: next-sequence NAME [KEY] [--guard LOCK:TOKEN]");
+            "next-sequence knows no option --cycle; write: next-sequence NAME [KEY] [--create [--initial N]] "
+            "[--guard LOCK:TOKEN]");
 }
 
 TEST(Number, CoversInt64) {

@@ -1,9 +1,11 @@
-"""The programs of docs/RECIPES.md as they stand there, on three nodes whose leader dies every few seconds.
+"""The programs of docs/RECIPES.md as they stand there, on three nodes whose leader dies every few seconds,
+and at least once while the program of each recipe runs.
 
 Usage: recipes_test.py BIN ROOT
 """
 
 import concurrent.futures
+import contextlib
 import os
 import pathlib
 import re
@@ -38,21 +40,71 @@ def expect(what, wanted, got):
         raise Failed(f"{what}\n  wanted: {wanted!r}\n  got:    {got!r}")
 
 
-class Place:
-    """A folder with the programs in it, and the way to run them there."""
+class Killer(threading.Thread):
+    """Kills the leader again and again, and at once where a recipe has seen no death yet."""
 
-    def __init__(self, folder, endpoints):
-        self.folder = folder
+    def __init__(self, cluster):
+        super().__init__()
+        self.cluster = cluster
+        self.places = []
+        self.has_aimed, self.is_due, self.has_enough, self.is_over = (threading.Event() for _ in range(4))
+
+    def watch(self, place, start):
+        """The process that `start` makes, a program of that place's recipe."""
+        if not place.deaths and not self.has_aimed.wait(60):
+            raise Failed("within a minute: a leader to kill")
+        process = start()
+        place.programs.append(process)
+        if not place.deaths:
+            self.is_due.set()
+        return process
+
+    def run(self):
+        while not self.has_enough.is_set():
+            with contextlib.suppress(nodes.ClusterError):
+                self.kill_leader()
+        # The nodes that this thread started end with it.
+        self.is_over.wait()
+
+    def kill_leader(self):
+        leader = self.cluster.leader(30)
+        self.is_due.clear()
+        self.has_aimed.set()
+        self.is_due.wait(0.4)
+        self.has_aimed.clear()
+        if self.has_enough.is_set():
+            return
+        begun = [(place, list(place.programs)) for place in self.places]
+        leader.process.kill()
+        for place, programs in begun:
+            place.deaths += any(process.poll() is None for process in programs)
+        leader.process.wait()
+        self.has_enough.wait(0.3)
+        leader.start()
+
+
+class Place:
+    """A folder with the programs in it, and the way to run them there. Each recipe has its own."""
+
+    def __init__(self, folder, endpoints, killer):
+        self.folder, self.killer = folder, killer
+        # The recipe's processes, and how many nodes died while one of them ran.
+        self.programs, self.deaths = [], 0
+        folder.mkdir()
         programs = {name: f"#!/bin/sh\n{body}\n" for name, body in STUBS.items()}
         for body in re.findall(r"```sh\n(.*?)```", (ROOT / "docs" / "RECIPES.md").read_text(), re.DOTALL):
             programs[re.search(r"^# ([\w-]+)", body, re.MULTILINE).group(1)] = body
+        self.recipes = programs.keys() - STUBS.keys()
         for name, body in programs.items():
             (folder / name).write_text(body)
             (folder / name).chmod(0o755)
         self.environment = {**os.environ, "PAWL_ENDPOINTS": endpoints, "PATH": f"{folder}:{BIN}:{os.environ['PATH']}"}
 
-    def start(self, *words):
-        return nodes.start(words, cwd=self.folder, env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    def start(self, *words, **options):
+        def start():
+            return nodes.start(words, cwd=self.folder, env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, **options)
+
+        return self.killer.watch(self, start) if self.recipes & set(" ".join(words).split()) else start()
 
     def run(self, *words):
         process = self.start(*words)
@@ -92,32 +144,47 @@ def one_report_a_day(place):
     expect("reports", ["2026-12-23", "2026-12-24"], sorted(place.lines("reports")))
 
 
+def kill_pawl_in(group):
+    """SIGKILL to the processes of `pawl` in this process group, and not to what they run. Whether there were any."""
+    found = []
+    for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):
+            # PID (NAME) STATE PARENT GROUP ...
+            if match := re.match(rf"(\d+) \(pawl\) \S \d+ {group} ", path.read_text(errors="replace")):
+                found.append(int(match[1]))
+    for process in found:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(process, signal.SIGKILL)
+    return bool(found)
+
+
 def a_stand_in(place):
-    both = {name: place.start("serve-alone", name) for name in ("one", "other")}
+    both = {name: place.start("serve-alone", name, start_new_session=True) for name in ("one", "other")}
     try:
         served = wait_until(lambda: place.lines("served"), "somebody serves")
         first = served[0]
         # The shell, so that it does not begin anew, and then pawl.
         both[first].kill()
-        subprocess.run(["pkill", "-KILL", "-f", f"pawl .*serve {first}$"], check=True)
+        expect("pawl ran under it", True, kill_pawl_in(both[first].pid))
         wait_until(lambda: place.lines("served")[-1] != first, "the stand-in serves")
         time.sleep(1)
         seen = place.lines("served")
         changes = sum(before != after for before, after in zip(seen, seen[1:]))
         expect("never two at once", 1, changes)
     finally:
-        for name, process in both.items():
-            process.kill()
-            subprocess.run(["pkill", "-KILL", "-f", f"serve {name}$"], check=False)
+        for process in both.values():
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGKILL)
 
 
 def one_heartbeat(place):
-    work = "take-shards a b c >> shards; echo taken >> shards; sleep 4"
+    work = "take-shards a b c >> shards; echo taken >> shards; sleep 4; until [ -e enough ]; do sleep 0.05; done"
     first = place.start("pawl", "lock", "worker 1", "--", "sh", "-c", work)
     wait_until(lambda: "taken" in place.lines("shards"), "the first worker has its shards")
     expect("all were free", ["a", "b", "c", "taken"], place.lines("shards"))
     expect("a second worker gets none of them", (0, "d\n", ""),
            place.run("pawl", "lock", "worker 2", "--", "take-shards", "a", "b", "c", "d"))
+    (place.folder / "enough").touch()
     expect("the first worker ends well", ("", ""), first.communicate(timeout=120))
     expect("and leaves all", (0, "a\nb\nc\n", ""), place.run("pawl", "lock", "worker 3", "--", "take-shards", "a", "b", "c"))
 
@@ -165,20 +232,6 @@ def wait_until(holds, what):
     raise Failed(f"within a minute: {what}")
 
 
-def kill_leaders(cluster, has_enough, is_over, kills):
-    while not has_enough.wait(0.4):
-        try:
-            leader = cluster.leader(30)
-        except nodes.ClusterError:
-            continue
-        leader.kill()
-        kills.append(leader.id)
-        has_enough.wait(0.3)
-        leader.start()
-    # The nodes that this thread started end with it.
-    is_over.wait()
-
-
 def a_silent_leader_costs_no_lock(place, cluster):
     """It holds its connections and says nothing: who renews must not wait for it as long as the lease lasts."""
     holder = place.start("pawl", "lock", "short", "3000", "--", "sleep", "5")
@@ -194,29 +247,37 @@ RECIPES = (invoices, ids_in_blocks, one_report_a_day, a_stand_in, three_at_a_tim
            late_numbers_are_refused, one_heartbeat)
 
 
+def follow(recipe, place):
+    recipe(place)
+    expect(f"a node died while {recipe.__name__} ran", True, place.deaths > 0)
+    print(f"{recipe.__name__}: as written, {place.deaths} leaders killed meanwhile", flush=True)
+
+
 def main():
     with tempfile.TemporaryDirectory(prefix="pawl-recipes-") as name:
         folder = pathlib.Path(name)
         cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", folder, 3)
-        has_enough, is_over, kills = threading.Event(), threading.Event(), []
-        killer = threading.Thread(target=kill_leaders, args=(cluster, has_enough, is_over, kills))
+        killer = Killer(cluster)
         try:
             cluster.start()
             cluster.leader(60)
-            place = Place(folder, cluster.endpoints)
+            places = {recipe: Place(folder / recipe.__name__, cluster.endpoints, killer) for recipe in RECIPES}
+            killer.places = list(places.values())
             killer.start()
-            for recipe in RECIPES:
-                recipe(place)
-                print(f"{recipe.__name__}: as written, {len(kills)} leaders killed so far", flush=True)
-            expect("leaders died meanwhile", True, bool(kills))
-            has_enough.set()
-            a_silent_leader_costs_no_lock(place, cluster)
+            # The last one mostly sleeps: it runs beside the others.
+            with concurrent.futures.ThreadPoolExecutor(1) as beside:
+                sleeper = beside.submit(follow, RECIPES[-1], places[RECIPES[-1]])
+                for recipe in RECIPES[:-1]:
+                    follow(recipe, places[recipe])
+                sleeper.result()
+            killer.has_enough.set()
+            a_silent_leader_costs_no_lock(places[RECIPES[0]], cluster)
         except (Failed, nodes.ClusterError) as failure:
             print(failure)
             return 1
         finally:
-            has_enough.set()
-            is_over.set()
+            killer.has_enough.set()
+            killer.is_over.set()
             if killer.is_alive():
                 killer.join()
             cluster.kill()

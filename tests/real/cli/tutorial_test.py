@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import pty
+import re
 import signal
 import subprocess
 import sys
@@ -27,8 +28,8 @@ README = HERE.parents[2] / "README.md"
 SINGLE = (
     ("--create-sequence invoices --initial-value 1000 --increment 1", 0, "r0 created invoices current 1000 increment 1 max -"),
     ("--list-sequences inv", 0, "r0 invoices current 1000 increment 1 max -"),
-    ("--next-sequence invoices --idempotency-key k --format json", 0, '{"name":"invoices","value":1001,"revision":1,"incarnation":1}'),
-    ("next-sequence invoices k --format json", 0, '{"name":"invoices","value":1001,"revision":1,"incarnation":1}'),
+    ("--next-sequence invoices --idempotency-key k --format json", 0, '{"name":"invoices","value":1001,"revision":2,"incarnation":1}'),
+    ("next-sequence invoices k --format json", 0, '{"name":"invoices","value":1001,"revision":2,"incarnation":1}'),
     ("--reserve-sequence invoices --count 3 --idempotency-key k", 1, None),
     ("--create-sequence invoices --initial-value 0", 1, None),
     ("--next-sequence nobody", 1, None),
@@ -42,7 +43,14 @@ SINGLE = (
     ("--bogus", 64, None),
     ("batch-sequences invoices 1 nobody 1", 1, None),
     ("batch-sequences invoices 1 invoices", 64, None),
-    ("batch-sequences invoices 1 invoices 2", 0, "r2 reserved invoices 1002..1002 count 1\nr3 reserved invoices 1003..1004 count 2"),
+    ("batch-sequences invoices 1 invoices 2", 0, "r2 reserved invoices 1002..1002 count 1\nr2 reserved invoices 1003..1004 count 2"),
+    ("transact if invoices value lt 1005 then next-sequence invoices", 0, "then\nr3 reserved invoices 1005..1005 count 1"),
+    ("transact if invoices value lt 1005 then next-sequence invoices", 1, None),
+    ("transact if invoices value < 1005 then next-sequence invoices else get-sequence invoices and get-sequence nobody --key t", 0,
+     "else\nr3 get invoices current 1005 increment 1 max -\nmissing nobody"),
+    ("transact if nobody incarnation = 0 then else next-sequence invoices --format json", 0, '{"branch":"then","answers":[]}'),
+    ("transact if invoices value lt 1005 next-sequence invoices", 64, None),
+    ("reserve-sequence invoices 17179869184", 0, "r4 reserved invoices 1006..17179870189 count 17179869184"),
     ("--delete-sequence invoices", 0, "deleted"),
     ("--delete-sequence invoices", 1, None),
 )
@@ -64,12 +72,13 @@ def pawl(endpoints, words, text=""):
     return done.returncode, done.stdout, done.stderr
 
 
-def on_a_terminal(endpoints, lines):
+def on_a_terminal(endpoints, lines, **environment):
     """What a person sees who types `lines`, each a pair: what is typed, and how the line reads when it is entered."""
     home = tempfile.mkdtemp(prefix="pawl-home-")
     process, terminal = pty.fork()
     if process == 0:
-        os.environ.update(HOME=home, TERM="dumb", INPUTRC="/dev/null")
+        os.environ.pop("NO_COLOR", None)
+        os.environ.update({"HOME": home, "TERM": "dumb", "INPUTRC": "/dev/null", **environment})
         os.execv(BIN / "pawl", ["pawl", "--endpoints", endpoints])
     seen = b""
     for typed, entered in lines:
@@ -165,6 +174,38 @@ def refusals(folder):
         expect("a number that cannot be written is said all the same", (74, True), (done.returncode, "r2 next s 2" in done.stderr))
 
 
+def start_values_and_alterations(folder):
+    with one_node(folder) as endpoint:
+        def told(words):
+            code, out, _ = pawl(endpoint, words.split())
+            # Without the revision.
+            return out.strip().split(" ", 1)[1] if code == 0 else code
+
+        for words, wanted in (
+            ("next-sequence a --initial 1000", 64),
+            ("next-sequence a --create --initial many", 64),
+            ("next-sequence a k --create --initial 1000", "next a 1001"),
+            ("next-sequence a k --create --initial 1000", "next a 1001"),
+            ("next-sequence a --create --initial 5", 1),
+            ("reserve-sequence a 3 --create --initial 1000", "reserved a 1002..1004 count 3"),
+            ("next-sequence b --create", "next b 1"),
+            ("alter-sequence a --restart 50 --increment 10 --max 60 --cycle", "altered a current 40 increment 10 max 60 cycle"),
+            ("next-sequence a", "next a 50"),
+            ("alter-sequence a --no-cycle", "altered a current 50 increment 10 max 60"),
+            ("alter-sequence a --increment 0", 1),
+            ("alter-sequence nobody --restart 1", 1),
+        ):
+            expect(words, wanted, told(words))
+
+
+def no_colour(folder):
+    with one_node(folder) as endpoint:
+        lines = [(line, line) for line in ("help", "status", "next-sequence nobody", "next-sequence a --create", "quit")]
+        for wish in ({}, {"NO_COLOR": "1"}):
+            seen, _, _ = on_a_terminal(endpoint, lines, TERM="xterm-256color", **wish)
+            expect(f"colours with {wish}", [], re.findall(r"\x1b\[[0-9;]*m", seen))
+
+
 def terminal(folder):
     with one_node(folder) as endpoint:
         expect("create", 0, pawl(endpoint, ["create-sequence", "invoices-2026"])[0])
@@ -188,7 +229,7 @@ def locks(folder):
         expect(f"unlock without a token: {err}", (64, True), (code, "--token" in err))
         code, out, _ = pawl(endpoint, ["get-lock", "a", "--format", "json"])
         held = json.loads(out)
-        expect(f"it is held for another minute: {out}", True, 50_000 < held.pop("left_ms") <= 63_750)
+        expect(f"it is held for another minute: {out}", True, 50_000 < held.pop("left_ms") <= 60_000)
         expect("get-lock", (0, {"name": "a", "owner": "", "token": 1, "lease_ms": 60000, "slots": 1}), (code, held))
         expect("unlock", (0, "unlocked\n", ""), pawl(endpoint, ["unlock", "a", "--token", "1"]))
         expect("unlock again", 1, pawl(endpoint, ["unlock", "a", "--token", "1"])[0])
@@ -224,16 +265,21 @@ def elections(folder):
         expect("exit code of the command", 1, first.wait(60))
         expect("one was elected", "held chief token 1 lease 2000 ms owner one\n", watcher.stdout.readline())
         expect("and is done", "free chief\n", watcher.stdout.readline())
-        expect("lock", 0, pawl(endpoint, ["lock", "chief", "60000", "--owner", "two"])[0])
-        pawl(endpoint, ["extend-lock", "chief", "60000", "--token", "2", "--owner", "two, at work"])
-        expect("two is elected", "held chief token 2 lease 60000 ms owner two\n", watcher.stdout.readline())
-        expect("and says what it does", "held chief token 2 lease 60000 ms owner two, at work\n", watcher.stdout.readline())
+        code, out, _ = pawl(endpoint, ["lock", "chief", "60000", "--owner", "two"])
+        expect("lock", 0, code)
+        token = out.split()[3]
+        expect(f"a larger token: {out}", True, int(token) > 1)
+        pawl(endpoint, ["extend-lock", "chief", "60000", "--token", token, "--owner", "two, at work"])
+        expect("two is elected", f"held chief token {token} lease 60000 ms owner two\n", watcher.stdout.readline())
+        expect("and says what it does", f"held chief token {token} lease 60000 ms owner two, at work\n", watcher.stdout.readline())
         expect("exit code of a watch that has seen enough", 0, watcher.wait(60))
-        expect("a session's lock", (0, "locked a token 3 lease 0 ms session chief:2\n", ""),
-               pawl(endpoint, ["lock", "a", "--guard", "chief:2"]))
-        pawl(endpoint, ["unlock", "chief", "--token", "2"])
+        # Its token has nothing to do with those of another root.
+        code, out, err = pawl(endpoint, ["lock", "a", "--guard", f"chief:{token}"])
+        expect("a session's lock", (0, f"locked a token N lease 0 ms session chief:{token}\n", ""),
+               (code, re.sub(r"token [1-9]\d*", "token N", out), err))
+        pawl(endpoint, ["unlock", "chief", "--token", token])
         expect("ends with it", 1, pawl(endpoint, ["get-lock", "a"])[0])
-        code, _, err = pawl(endpoint, ["lock", "a", "--guard", "chief:2", "--", "true"])
+        code, _, err = pawl(endpoint, ["lock", "a", "--guard", f"chief:{token}", "--", "true"])
         expect(f"a command under two locks: {err}", (64, True), (code, "run it under the other lock" in err))
 
 
@@ -370,7 +416,7 @@ def leader_dies(folder):
 
 
 STORIES = (tutorial_in_the_shell, tutorial_in_words, tutorial_in_flags, readme, refusals, terminal, locks, commands_under_locks, waiting_in_line, a_short_wait_bears_a_slow_node, who_is_told_to_end_leaves_the_line, elections, times, a_lost_lock_ends_its_command, nothing_outlives_its_lock,
-           leader_dies)
+           start_values_and_alterations, no_colour, leader_dies)
 
 
 def main():

@@ -7,10 +7,13 @@
 #include <grpcpp/security/credentials.h>
 #include <gtest/gtest.h>
 
+#include <future>
 #include <memory>
 #include <string>
 
 #include "core/wire/pawl.grpc.pb.h"
+#include "real/base/clock.h"
+#include "real/edges/grpc/kept_lock.h"
 #include "tests/real/pawld_process.h"
 #include "tests/real/temporary_folder.h"
 
@@ -22,7 +25,7 @@ constexpr std::int64_t kMinute = 60'000;
 class Elections : public ::testing::Test {
  protected:
   void SetUp() override {
-    const std::string address = "127.0.0.1:" + std::to_string(free_port());
+    const std::string& address = address_ = "127.0.0.1:" + std::to_string(free_port());
     node_ =
         std::make_unique<PawldProcess>(std::vector<std::string>{"--data", folder_ / "d", "--peer",
                                                                 "127.0.0.1:" + std::to_string(free_port()),
@@ -76,11 +79,48 @@ class Elections : public ::testing::Test {
   }
 
   TemporaryFolder folder_;
+  std::string address_;
   std::unique_ptr<PawldProcess> node_;
   std::unique_ptr<v1::Elections::Stub> elections_;
   std::unique_ptr<v1::Leases::Stub> leases_;
   std::unique_ptr<v1::Locks::Stub> locks_;
 };
+
+TEST_F(Elections, WhoWaitsForALockOverAStreamLeavesTheLineWhenItCancels) {
+  const auto wait = [&](const std::string& owner) {
+    v1::AcquireRequest request;
+    request.set_name("service");
+    request.set_owner(owner);
+    request.set_lease_ms(kMinute);
+    auto listener = std::make_unique<Listener>();
+    listener->stream = locks_->Wait(&listener->context, request);
+    return listener;
+  };
+  const auto first = wait("a");
+  EXPECT_EQ(first->next(), "leads as a");
+  const auto second = wait("b");
+  EXPECT_EQ(second->next(), "in line");
+  const auto third = wait("c");
+  EXPECT_EQ(third->next(), "in line");
+  second->context.TryCancel();
+  EXPECT_TRUE(resign(first->token()));
+  EXPECT_EQ(third->next(), "leads as c");
+}
+
+TEST_F(Elections, AKeptLockRenewsItselfAndTellsWhenItIsLost) {
+  api::Session session({.endpoints = {address_}});
+  const Instant asked = read_monotonic();
+  const machine::Outcome taken = api::call_and_wait(
+      session, {.content = machine::Request{{}, machine::LockAcquire{"service", "", seconds(3)}},
+                .deadline = seconds(30)});
+  ASSERT_TRUE(taken);
+  std::promise<void> lost;
+  const api::KeptLock kept(session, std::get<machine::Locked>(*taken).lock, asked, [&] { lost.set_value(); });
+  while (kept.until() == asked + seconds(3)) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  EXPECT_TRUE(resign(kept.token())) << "by force";
+  lost.get_future().wait();
+  EXPECT_TRUE(kept.is_lost());
+}
 
 TEST_F(Elections, OneLeadsTheNextOneIsToldAndAllCanWatch) {
   const auto watcher = observe();

@@ -11,7 +11,7 @@
 
 namespace pawl::real::api::test {
 
-class FakeEdge final : public Edge {
+class FakeEdge : public Edge {
  public:
   using Answer = std::function<Answered(const node::Ask&, node::WhenNotLeader)>;
 

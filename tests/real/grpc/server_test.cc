@@ -45,6 +45,12 @@ Answered plausible(const node::Ask& ask, node::WhenNotLeader) {
   if (std::holds_alternative<machine::SequenceDelete>(operation)) {
     return answer_of(machine::Deleted{.incarnation = 7});
   }
+  if (std::holds_alternative<machine::SequenceAlter>(operation)) return answer_of(machine::Found{kSequence});
+  if (std::holds_alternative<machine::Transaction>(operation)) {
+    machine::Transacted done;
+    done.answers = {machine::Found{kSequence}, kReserved};
+    return answer_of(done);
+  }
   return answer_of(kReserved);
 }
 
@@ -92,6 +98,47 @@ TEST_F(GrpcServer, AnswersEveryCall) {
   EXPECT_TRUE(stub_->List(std::make_unique<grpc::ClientContext>().get(), {}, &listed).ok());
   EXPECT_EQ(listed.sequences_size(), 1);
   EXPECT_TRUE(listed.more());
+  v1::AlterReply altered;
+  EXPECT_TRUE(stub_->Alter(std::make_unique<grpc::ClientContext>().get(), {}, &altered).ok());
+  EXPECT_EQ(altered.sequence().increment(), -2);
+  v1::TransactRequest steps;
+  steps.add_calls()->mutable_get();
+  steps.add_calls()->mutable_next();
+  v1::TransactReply done;
+  EXPECT_TRUE(stub_->Transact(std::make_unique<grpc::ClientContext>().get(), steps, &done).ok());
+  ASSERT_EQ(done.answers_size(), 2);
+  EXPECT_EQ(done.answers(0).get().sequence().current(), 8);
+  EXPECT_EQ(done.answers(1).reserve().last(), 6);
+}
+
+TEST_F(GrpcServer, BringsComparesAndBothBranchesAndSaysWhichRan) {
+  const machine::Transaction meant{
+      {machine::SequenceCompare{"orders", machine::Compared::Revision, machine::Relation::LessOrEqual, -3}},
+      {},
+      std::vector<machine::Step>{machine::SequenceGet{"orders"}}};
+  FakeEdge edge([&](const node::Ask& ask, node::WhenNotLeader) {
+    if (std::get<machine::Request>(ask).operation != machine::Operation(meant))
+      return refusal_of(ErrorCode::Conflict);
+    return answer_of(machine::Transacted{{machine::Found{kSequence}}, machine::Branch::Else});
+  });
+  server_->serve(edge);
+  v1::TransactRequest request;
+  v1::Condition& condition = *request.add_conditions();
+  condition.set_name("orders");
+  condition.mutable_compare()->set_what(v1::Compare::REVISION);
+  condition.mutable_compare()->set_number(-3);
+  request.mutable_else_branch()->add_calls()->mutable_get()->set_name("orders");
+  v1::TransactReply reply;
+  const auto transact = [&] {
+    return stub_->Transact(std::make_unique<grpc::ClientContext>().get(), request, &reply);
+  };
+  EXPECT_EQ(transact().error_code(), grpc::StatusCode::INVALID_ARGUMENT) << "it has no relation";
+  condition.mutable_compare()->set_relation(v1::Compare::LESS_OR_EQUAL);
+  EXPECT_TRUE(transact().ok());
+  server_->stop();
+  EXPECT_TRUE(reply.took_else());
+  ASSERT_EQ(reply.answers_size(), 1);
+  EXPECT_EQ(reply.answers(0).get().sequence().current(), 8);
 }
 
 TEST_F(GrpcServer, RefusesBeforeTheNodeIsThere) {

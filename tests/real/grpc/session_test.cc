@@ -18,11 +18,21 @@ namespace pawl::real::api {
 namespace {
 
 using test::answer_of;
-using test::FakeEdge;
 using test::refusal_of;
 
 const machine::Reserved kReserved{
     .first = 5, .last = 5, .count = 1, .increment = 1, .revision = 2, .incarnation = 7};
+
+/// The test says what becomes of changes. On a slow machine a session also looks out for another leader, by a
+/// query for a sequence that is not there.
+class FakeNode : public test::FakeEdge {
+ public:
+  explicit FakeNode(Answer change)
+      : FakeEdge([change = std::move(change)](const node::Ask& ask, node::WhenNotLeader when) {
+          return std::holds_alternative<machine::Request>(ask) ? change(ask, when)
+                                                               : refusal_of(ErrorCode::NotFound);
+        }) {}
+};
 
 client::Call next_call(Session& session, Duration deadline = seconds(20)) {
   return {.content = machine::Request{.key = session.make_key(),
@@ -40,10 +50,11 @@ std::unique_ptr<Server> listen(Address address = {.host = "127.0.0.1", .port = 0
 }
 
 TEST(Session, FollowsTheHintToALeaderThatItDidNotKnow) {
-  FakeEdge leading([](const node::Ask&, node::WhenNotLeader) { return answer_of(kReserved); });
+  FakeNode leading([](const node::Ask&, node::WhenNotLeader) { return answer_of(kReserved); });
   const auto leader = listen();
   leader->serve(leading);
-  FakeEdge following([&](const node::Ask&, node::WhenNotLeader) {
+  FakeNode following([&](const node::Ask&, node::WhenNotLeader when) {
+    EXPECT_EQ(when, node::WhenNotLeader::Refuse);
     Answered answered = refusal_of(ErrorCode::NotLeader);
     answered.leader = {2};
     answered.leader_addresses.grpc = text_of(leader->address());
@@ -65,11 +76,11 @@ TEST(Session, RepeatsWithTheSameKeyWhenANodeGoesAway) {
     const std::lock_guard lock(mutex);
     keys.insert(std::get<machine::Request>(ask).key.value());
   };
-  FakeEdge dying([&](const node::Ask& ask, node::WhenNotLeader) {
+  FakeNode dying([&](const node::Ask& ask, node::WhenNotLeader) {
     note(ask);
     return refusal_of(ErrorCode::LeadershipLost);
   });
-  FakeEdge living([&](const node::Ask& ask, node::WhenNotLeader) {
+  FakeNode living([&](const node::Ask& ask, node::WhenNotLeader) {
     note(ask);
     return answer_of(kReserved);
   });
@@ -86,7 +97,7 @@ TEST(Session, RepeatsWithTheSameKeyWhenANodeGoesAway) {
 }
 
 TEST(Session, ServesAgainWhenANodeComesBack) {
-  FakeEdge edge([](const node::Ask&, node::WhenNotLeader) { return answer_of(kReserved); });
+  FakeNode edge([](const node::Ask&, node::WhenNotLeader) { return answer_of(kReserved); });
   auto server = listen();
   const Address address = server->address();
   server->serve(edge);
@@ -112,7 +123,7 @@ TEST(Session, AMalformedCallEndsAtOnce) {
 }
 
 TEST(Session, WithoutAnswerTheEndSaysThatItMayHaveHappened) {
-  FakeEdge silent([](const node::Ask&, node::WhenNotLeader) { return answer_of(kReserved); });
+  FakeNode silent([](const node::Ask&, node::WhenNotLeader) { return answer_of(kReserved); });
   silent.is_silent = true;
   const auto server = listen();
   server->serve(silent);
@@ -127,13 +138,13 @@ TEST(Session, WhatALeavingNodeDidNotTakeUpIsAskedOfAnotherEvenWithoutAKey) {
   constexpr int kCalls = 4000;
   std::atomic<int> effects = 0;
   std::atomic<bool> has_left = false;
-  FakeEdge leaving([&](const node::Ask&, node::WhenNotLeader) {
+  FakeNode leaving([&](const node::Ask&, node::WhenNotLeader) {
     if (has_left) return refusal_of(ErrorCode::ShuttingDown);
     ++effects;
     effects.notify_all();
     return answer_of(kReserved);
   });
-  FakeEdge staying([&](const node::Ask&, node::WhenNotLeader) {
+  FakeNode staying([&](const node::Ask&, node::WhenNotLeader) {
     ++effects;
     return answer_of(kReserved);
   });
@@ -164,8 +175,20 @@ TEST(Session, WhatALeavingNodeDidNotTakeUpIsAskedOfAnotherEvenWithoutAKey) {
   EXPECT_EQ(effects, kCalls) << "each once";
 }
 
+TEST(Session, ThousandsOfCallsWithoutAnswerEndToo) {
+  FakeNode silent([](const node::Ask&, node::WhenNotLeader) { return answer_of(kReserved); });
+  silent.is_silent = true;
+  const auto server = listen();
+  server->serve(silent);
+  Session session({.endpoints = {text_of(server->address())}});
+  for (int i = 0; i < 3000; ++i)
+    session.begin(next_call(session, milliseconds(200)),
+                  [](const client::Done& done) { EXPECT_FALSE(done.outcome); });
+  while (session.call_count() > 0) session.turn(kNever);
+}
+
 TEST(Session, ManyCallsAtOnceAllEnd) {
-  FakeEdge edge([](const node::Ask&, node::WhenNotLeader) { return answer_of(kReserved); });
+  FakeNode edge([](const node::Ask&, node::WhenNotLeader) { return answer_of(kReserved); });
   const auto server = listen();
   server->serve(edge);
   Session session({.endpoints = {text_of(server->address())}});

@@ -113,7 +113,8 @@ TEST_F(StandardServices, HealthSaysForHowLongNobodyLeads) {
   };
   const auto hear_of = [&](NodeId leader, Instant now) {
     meter.happened(
-        raft::Event{raft::RoleChanged{raft::Role::Follower, raft::Role::Follower, Term{1}, leader}}, now);
+        raft::Event{raft::RoleChanged{raft::Role::Follower, raft::Role::Follower, Term{1}, leader}},
+        kFirstGroup, now);
   };
   const Instant start = Instant{} + seconds(100);
   server_->serve(edge_, &meter);

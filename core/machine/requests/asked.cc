@@ -1,0 +1,37 @@
+#include "core/machine/requests/asked.h"
+
+#include <string>
+
+#include "core/base/digest.h"
+#include "core/base/marks.h"
+#include "core/machine/refuse.h"
+
+namespace pawl::machine {
+
+Asked asked_by(const Request& request, Edition edition) {
+  const std::string_view name = sequence_name(request.operation);
+  const std::string_view counted = counted_name(request.operation);
+  const std::string_view scope = edition == Edition::Current ? root_of(counted) : name;
+  std::uint64_t asked_for = fingerprint(request);
+  if (scope != name) asked_for = Hasher{}.add(asked_for).add(name).finish().low;
+  const std::uint64_t root = edition == Edition::First ? kUnknownRoot : number_of_root(counted);
+  return {request_key(scope, *request.key), with_root(asked_for, root)};
+}
+
+bool had_another_key(const Request& request) {
+  const std::string_view name = sequence_name(request.operation);
+  return name.empty() || !is_root(name);
+}
+
+Outcome shortened(const Outcome& answer, std::uint64_t revision) {
+  PAWL_SOMETIMES("machine.long-answer-is-remembered-as-its-revision", answer.has_value());
+  if (!answer) return refuse(answer.error().code, "it was refused so before; nothing was done");
+  const auto* transacted = std::get_if<Transacted>(&*answer);
+  const bool took_else = transacted != nullptr && transacted->branch == Branch::Else;
+  std::string detail = "already done at revision " + std::to_string(revision);
+  detail += took_else ? ", by its else branch" : "";
+  return std::unexpected(Error{ErrorCode::AlreadyDone, detail + "; its answer was too long to be remembered",
+                               revision, took_else});
+}
+
+}  // namespace pawl::machine

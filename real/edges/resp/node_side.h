@@ -1,0 +1,31 @@
+#pragma once
+// What the conversations of the Redis edge need of their node. The host is behind it; in tests and fuzzers a
+// state machine in memory.
+
+#include <cstdint>
+#include <string>
+
+#include "core/node/effects.h"
+#include "real/host/edge.h"
+#include "real/host/waiters.h"
+
+namespace pawl::real::resp {
+
+class NodeSide {
+ public:
+  /// Is answered later, never within the call.
+  virtual void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader) = 0;
+  virtual NodeStatus status() const = 0;
+  virtual std::uint64_t group_count() const = 0;
+  /// kNobody if this node does not know.
+  virtual NodeId leader_of(GroupId group) const = 0;
+  /// Where the member serves Redis clients; empty if that is not known.
+  virtual std::string address_of(NodeId member) const = 0;
+  /// Whether somebody leads, or will soon.
+  virtual bool can_serve() const = 0;
+
+ protected:
+  ~NodeSide() = default;
+};
+
+}  // namespace pawl::real::resp

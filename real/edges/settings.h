@@ -1,0 +1,51 @@
+#pragma once
+// What a node's configuration means for each of its edges: at the start, and again after a SIGHUP.
+
+#include <cstdint>
+
+#include "real/edges/grpc/server.h"
+#include "real/edges/http/server.h"
+#include "real/edges/resp/server.h"
+#include "real/net/descriptors.h"
+#include "real/options/config.h"
+
+namespace pawl::real {
+
+struct EdgeSettings {
+  api::Server::Settings grpc;
+  resp::Server::Settings resp;
+  http::Server::Settings http;
+};
+
+/// No more connections than the limit of open files allows, which it raises as far as it can.
+inline EdgeSettings edge_settings(const Config& config) {
+  const Numbers& numbers = config.numbers;
+  const auto bytes = [](std::uint64_t megabytes) { return megabytes << 20U; };
+  const ConnectionLimits limits = share_descriptors(
+      {.resp = numbers.resp_connections, .grpc = numbers.grpc_connections, .http = numbers.http_connections});
+  const Duration keepalive = seconds(numbers.keepalive_seconds);
+  return {
+      .grpc = {.address = config.grpc.value_or(Address{}),
+               .connections_max = limits.grpc,
+               .held_bytes_max = bytes(numbers.clients_mb),
+               .calls_max = numbers.grpc_calls,
+               .pages_max = numbers.grpc_listings,
+               .unread_max = seconds(numbers.unread_seconds),
+               .idle_max = seconds(numbers.idle_seconds),
+               .keepalive = keepalive,
+               .streams_max = static_cast<int>(numbers.grpc_streams),
+               .message_bytes_max = bytes(numbers.grpc_message_mb),
+               .memory_bytes_max = bytes(numbers.grpc_memory_mb)},
+      .resp = {.connections_max = limits.resp,
+               .budget = resp::Budget(bytes(numbers.client_mb), bytes(numbers.clients_mb)),
+               .patience = {.unread = seconds(numbers.unread_seconds),
+                            .idle = seconds(numbers.idle_seconds),
+                            .half_sent = seconds(numbers.half_sent_seconds)},
+               .redirects = config.resp_mode == RespMode::Cluster,
+               .creates = config.resp_create,
+               .keepalive = keepalive},
+      .http = {
+          .connections_max = limits.http, .patience = seconds(numbers.http_seconds), .keepalive = keepalive}};
+}
+
+}  // namespace pawl::real
