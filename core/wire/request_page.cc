@@ -5,6 +5,7 @@
 
 #include <utility>
 
+#include "core/wire/field_reader.h"
 #include "core/wire/field_writer.h"
 #include "core/wire/fixed_width.h"
 #include "core/wire/row.pb.h"
@@ -15,34 +16,22 @@ namespace {
 
 using Form = google::protobuf::internal::WireFormatLite;
 using Field = proto::RememberedRequest;
-using Input = google::protobuf::io::CodedInputStream;
 
 constexpr char kPage = 'j';
 constexpr std::uint32_t kOneOfPage =
     Form::MakeTag(proto::RequestPage::kRequestsFieldNumber, Form::WIRETYPE_LENGTH_DELIMITED);
 
-Input input(std::string_view bytes) {
-  return Input(reinterpret_cast<const std::uint8_t*>(bytes.data()), static_cast<int>(bytes.size()));
-}
-
 /// The bytes of the first request of the page, which goes on behind it; none: the page is damaged.
 std::optional<std::string_view> take_request(std::string_view& page) {
-  Input in = input(page);
-  std::uint32_t size = 0;
-  if (in.ReadTag() != kOneOfPage || !in.ReadVarint32(&size)) return std::nullopt;
-  const auto begin = static_cast<std::size_t>(in.CurrentPosition());
-  if (size > page.size() - begin) return std::nullopt;
-  const std::string_view request = page.substr(begin, size);
-  page.remove_prefix(begin + size);
+  FieldReader from(page);
+  const auto request = from.message(proto::RequestPage::kRequestsFieldNumber);
+  page = from.rest();
   return request;
 }
 
 /// It stands in front; 0: it does not.
 std::uint64_t order_of(std::string_view request) {
-  Input in = input(request);
-  std::uint64_t order = 0;
-  const bool is_there = in.ReadTag() == Form::MakeTag(Field::kOrderFieldNumber, Form::WIRETYPE_VARINT);
-  return is_there && in.ReadVarint64(&order) ? order : 0;
+  return FieldReader(request).varint(Field::kOrderFieldNumber);
 }
 
 void put_on_page(std::string_view request, std::string& page) {
@@ -55,52 +44,24 @@ void put_on_page(std::string_view request, std::string& page) {
 
 /// Numbers handed out under a UUIDv7 are read without a message between; none: it is something else.
 std::optional<machine::RememberedNumbers> read_numbers(std::string_view request) {
-  constexpr auto kVarint = Form::WIRETYPE_VARINT;
-  constexpr auto kFixed = Form::WIRETYPE_FIXED64;
-  Input in = input(request);
-  bool is_cut_off = false;
-  const auto varint = [&] {
-    std::uint64_t number = 0;
-    is_cut_off = !in.ReadVarint64(&number) || is_cut_off;
-    return number;
-  };
-  const auto fixed = [&] {
-    std::uint64_t number = 0;
-    is_cut_off = !in.ReadLittleEndian64(&number) || is_cut_off;
-    return number;
-  };
-  const auto zigzag = [&] { return Form::ZigZagDecode64(varint()); };
+  FieldReader from(request);
   machine::RememberedNumbers row;
-  machine::Reserved& numbers = row.numbers;
-  numbers.count = numbers.increment = 0;
-  bool has_scope = false;
-  std::uint64_t root = machine::kUnknownRoot;
-  while (const std::uint32_t tag = in.ReadTag()) {
-    switch (tag) {
-      case Form::MakeTag(Field::kOrderFieldNumber, kVarint): row.order = varint(); break;
-      case Form::MakeTag(Field::kFingerprintFieldNumber, kFixed): row.fingerprint = fixed(); break;
-      case Form::MakeTag(Field::kAtNsFieldNumber, kVarint): row.at.ns = zigzag(); break;
-      case Form::MakeTag(Field::kScopeFieldNumber, kFixed):
-        row.key.scope = fixed();
-        has_scope = true;
-        break;
-      case Form::MakeTag(Field::kKeyHighFieldNumber, kFixed): row.key.high = fixed(); break;
-      case Form::MakeTag(Field::kKeyLowFieldNumber, kFixed): row.key.low = fixed(); break;
-      case Form::MakeTag(Field::kFirstFieldNumber, kVarint): numbers.first = zigzag(); break;
-      case Form::MakeTag(Field::kLastFieldNumber, kVarint): numbers.last = zigzag(); break;
-      case Form::MakeTag(Field::kCountFieldNumber, kVarint):
-        numbers.count = static_cast<std::int64_t>(varint());
-        break;
-      case Form::MakeTag(Field::kIncrementFieldNumber, kVarint): numbers.increment = zigzag(); break;
-      case Form::MakeTag(Field::kRevisionFieldNumber, kVarint): numbers.revision = varint(); break;
-      case Form::MakeTag(Field::kIncarnationFieldNumber, kVarint): numbers.incarnation = varint(); break;
-      case Form::MakeTag(Field::kRootFieldNumber, kVarint): root = varint() % machine::kRoots; break;
-      default: return std::nullopt;
-    }
-  }
-  row.fingerprint = machine::with_root(row.fingerprint, root);
-  const bool is_usual =
-      !is_cut_off && in.ConsumedEntireMessage() && has_scope && row.key.high != 0 && numbers.count > 0;
+  row.order = from.varint(Field::kOrderFieldNumber);
+  row.fingerprint = from.fixed64(Field::kFingerprintFieldNumber).value_or(0);
+  row.at.ns = from.zigzag(Field::kAtNsFieldNumber);
+  const auto scope = from.fixed64(Field::kScopeFieldNumber);
+  row.key.scope = scope.value_or(0);
+  row.key.high = from.fixed64(Field::kKeyHighFieldNumber).value_or(0);
+  row.key.low = from.fixed64(Field::kKeyLowFieldNumber).value_or(0);
+  row.numbers.first = from.zigzag(Field::kFirstFieldNumber);
+  row.numbers.last = from.zigzag(Field::kLastFieldNumber);
+  row.numbers.count = static_cast<std::int64_t>(from.varint(Field::kCountFieldNumber));
+  row.numbers.increment = from.zigzag(Field::kIncrementFieldNumber);
+  row.numbers.revision = from.varint(Field::kRevisionFieldNumber);
+  row.numbers.incarnation = from.varint(Field::kIncarnationFieldNumber);
+  row.fingerprint =
+      machine::with_root(row.fingerprint, from.varint(Field::kRootFieldNumber) % machine::kRoots);
+  const bool is_usual = from.rest().empty() && scope && row.key.high != 0 && row.numbers.count > 0;
   return is_usual ? std::optional(row) : std::nullopt;
 }
 

@@ -5,6 +5,7 @@
 #include <future>
 #include <memory>
 
+#include "core/base/foresee.h"
 #include "core/base/groups.h"
 #include "real/disk/row_keys.h"
 #include "real/disk/row_store.h"
@@ -23,21 +24,30 @@ class ByTheirTimes {
   void add(const machine::RememberedNumbers& numbers, machine::StoredState& state) {
     if (&state != state_ || numbers_.size() == kAtOnce) flush();
     state_ = &state;
+    places_.push_back({numbers.key.high, numbers_.size()});
     numbers_.push_back(numbers);
   }
   void flush() {
+    std::ranges::sort(places_, [&](const Place& a, const Place& b) {
+      return a.high != b.high ? a.high < b.high : numbers_[a.at].key < numbers_[b.at].key;
+    });
+    for (std::size_t at = 0; at < places_.size(); ++at) {
+      const auto& soon = numbers_[places_[std::min(at + kForeseen, places_.size() - 1)].at];
+      foresee(&soon.order);
+      foresee(&soon.numbers.incarnation);
+      state_->add(numbers_[places_[at].at]);
+    }
     places_.clear();
-    for (const machine::RememberedNumbers& each : numbers_) places_.push_back({each.key, &each});
-    std::ranges::sort(places_, {}, &Place::key);
-    for (const Place& place : places_) state_->add(*place.numbers);
     numbers_.clear();
   }
 
  private:
   static constexpr std::size_t kAtOnce = 1U << 15U;
+  static constexpr std::size_t kForeseen = 16;
   struct Place {
-    machine::TimedKey key;
-    const machine::RememberedNumbers* numbers;
+    /// Of its key: it nearly always decides.
+    std::uint64_t high;
+    std::size_t at;
   };
   machine::StoredState* state_ = nullptr;
   std::vector<machine::RememberedNumbers> numbers_;
@@ -134,7 +144,8 @@ std::expected<void, Failure> RowStore::read_rows(std::string_view begin, std::st
   const rocksdb::Slice bound(end.data(), end.size());
   rocksdb::ReadOptions options = careful();
   if (!end.empty()) options.iterate_upper_bound = &bound;
-  options.readahead_size = 2U << 20U;
+  // So little that it is still in the processor's cache when it is taken apart.
+  options.readahead_size = 128U << 10U;
   const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(options));
   for (it->Seek(rocksdb::Slice(begin.data(), begin.size())); it->Valid(); it->Next()) {
     const auto [group, key] = split_key(view(it->key()));

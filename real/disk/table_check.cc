@@ -2,15 +2,18 @@
 
 #include <rocksdb/db.h>
 #include <rocksdb/env.h>
-#include <rocksdb/file_checksum.h>
 
 #include <algorithm>
 #include <atomic>
+#include <bit>
+#include <cstdint>
 #include <expected>
 #include <future>
 #include <memory>
 #include <vector>
 
+#include "core/wire/crc32c.h"
+#include "core/wire/fixed_width.h"
 #include "real/disk/store_options.h"
 
 namespace pawl::real {
@@ -37,15 +40,18 @@ rocksdb::Status check_table(const std::string& file, const std::string& wanted) 
   std::unique_ptr<rocksdb::SequentialFile> bytes;
   if (rocksdb::Env::Default()->FileExists(file).IsNotFound()) return {};
   if (auto opened = rocksdb::Env::Default()->NewSequentialFile(file, &bytes, {}); !opened.ok()) return opened;
-  const auto checksum = rocksdb::GetFileChecksumGenCrc32cFactory()->CreateFileChecksumGenerator({});
+  // Debian's RocksDB computes the same without the processor's instruction for it.
+  std::uint32_t checksum = 0;
   std::string buffer(256U << 10U, '\0');
   rocksdb::Slice piece;
   do {
     if (auto read = bytes->Read(buffer.size(), &piece, buffer.data()); !read.ok()) return read;
-    checksum->Update(piece.data(), piece.size());
+    checksum = wire::crc32c(checksum, piece.ToStringView());
   } while (!piece.empty());
-  checksum->Finalize();
-  if (checksum->GetChecksum() == wanted) return {};
+  // The manifest has four bytes, the highest first.
+  std::string found;
+  wire::append_little(found, std::byteswap(checksum), sizeof checksum);
+  if (found == wanted) return {};
   return rocksdb::Status::Corruption(file, "its checksum does not fit");
 }
 

@@ -117,11 +117,30 @@ TEST(Remembering, TheCalendarNeverGoesBack) {
   EXPECT_EQ(std::get<Reserved>(*time).first, ms * 1000);
 }
 
+struct Item {
+  FreeFormKey key;
+  RequestTable::Record record;
+};
+
+TEST(FreeFormQueue, KeepsItsOrderWhileKeysComeLateAndComeAgain) {
+  FreeFormQueue<Item> queue;
+  const auto key_of = [](std::uint64_t order) { return free_form_key(std::to_string(order % 700), 1); };
+  std::uint64_t first = 0;
+  for (std::uint64_t next = 0; next < 5000; next += 2) {
+    const bool is_late = next % 300 == 0;
+    for (const std::uint64_t order : {is_late ? next + 1 : next, is_late ? next : next + 1})
+      ASSERT_TRUE(queue.insert({key_of(order), {.order = order}}));
+    ASSERT_EQ(queue.find(key_of(next))->record.order, next);
+    // Now and then all go.
+    for (; queue.size() > (next % 1234 == 0 ? 0U : 600U); ++first) {
+      ASSERT_EQ(queue.find(key_of(first)), &queue.front());
+      queue.pop_front();
+      ASSERT_EQ(queue.find(key_of(first)), nullptr);
+    }
+  }
+}
+
 TEST(FreeFormQueue, FindsKeysThatWereChosenToCollide) {
-  struct Item {
-    FreeFormKey key;
-    RequestTable::Record record;
-  };
   FreeFormQueue<Item> queue;
   for (std::uint64_t order = 1; order <= 300; ++order) {
     ASSERT_TRUE(queue.insert({{order, 7}, {.order = order}}));

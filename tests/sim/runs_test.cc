@@ -176,8 +176,9 @@ TEST(Runs, EveryShippedScenarioIsCleanAndNotEmpty) {
 
 TEST(Runs, WhatOraclesOnceTookForWrongIsClean) {
   // Claims that begin and end within one step; a refusal of an old folder that arrives when that has caught
-  // up.
-  for (const auto& [name, seed] : {std::pair{"many_locks", 26122511U}, std::pair{"old_folders", 26122989U}}) {
+  // up; a new leader's first entry, which ends no claim.
+  for (const auto& [name, seed] : {std::pair{"many_locks", 26122511U}, std::pair{"old_folders", 26122989U},
+                                   std::pair{"many_locks", 5163U}}) {
     RunSettings settings;
     settings.seed = seed;
     const auto scenario = Scenario::read(std::string(PAWL_SOURCE_DIR "/scenarios/") + name + ".textproto");

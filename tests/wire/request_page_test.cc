@@ -7,6 +7,8 @@
 #include <map>
 #include <vector>
 
+#include "core/wire/row.pb.h"
+#include "core/wire/rows.h"
 #include "tests/wire/arbitrary.h"
 
 namespace pawl::wire {
@@ -79,6 +81,26 @@ RC_GTEST_PROP(RequestPage, RequestsThatLeaveByThousandsHaveTheSameBytes, ()) {
   std::string bytes = "before";
   append_request(request, bytes);
   RC_ASSERT(bytes == "before" + encode_request(request.whole()));
+}
+
+RC_GTEST_PROP(RequestPage, TheShortWayReadsWhatTheLibraryReadsOrLeavesItToIt, ()) {
+  const machine::RememberedRequest request = any_request(kFirst);
+  std::string bytes = encode_request(request);
+  const bool is_damaged = test::any_bool();
+  // Behind the order, by which a page files it.
+  const std::size_t at = *rc::gen::inRange<std::size_t>(3, bytes.size());
+  if (is_damaged && test::any_bool())
+    bytes[at] = *rc::gen::arbitrary<char>();
+  else if (is_damaged)
+    bytes.resize(at);
+  const std::string page = change_page({}, std::vector{PageChange{kFirst, bytes}}).value();
+  PageReader reader(kFirst, page);
+  const bool is_read = reader.next().has_value();
+  RC_ASSERT(is_read || is_damaged);
+  if (!is_read) return;
+  proto::RememberedRequest message;
+  RC_ASSERT(message.ParseFromString(bytes));
+  RC_ASSERT(read_remembered(message).value() == reader.request());
 }
 
 RC_GTEST_PROP(RequestPage, DamageIsToldAndNeverCrashes, (const std::string& bytes)) {

@@ -152,14 +152,12 @@ bool RequestTable::add(const RememberedNumbers& row) {
 }
 
 bool RequestTable::add(RequestTable&& part) {
+  const auto keep_answer = [&](auto& it) {
+    if (it.record.count != 0) return;
+    it.record.first = others_.insert(std::move(part.others_[static_cast<std::uint32_t>(it.record.first)]));
+  };
   for (auto& [root, theirs] : part.timed_) {
-    if (part.others_.count() > 0) {
-      theirs.change_each([&](Timed& it) {
-        if (it.record.count != 0) return;
-        it.record.first =
-            others_.insert(std::move(part.others_[static_cast<std::uint32_t>(it.record.first)]));
-      });
-    }
+    if (part.others_.count() > 0) theirs.change_each(keep_answer);
     SortedQueue<Timed>& mine = timed_[root];
     const std::optional<Record> before = mine.empty() ? std::nullopt : std::optional(mine.front().record);
     // They mostly came in the order of their times, and then all but a few lie behind those that are here.
@@ -170,11 +168,13 @@ bool RequestTable::add(RequestTable&& part) {
   }
   timed_count_ += part.timed_count_;
   timed_places_.add(part.timed_places_);
-  for (const auto& [key, record] : part.free_form_) {
-    const RememberedRequest row = part.row_of(key, record);
-    part.digest_ = part.digest_.minus(digest_of(row));
-    if (!add(row)) return false;
+  if (free_form_.empty() && part.others_.count() == 0) std::swap(free_form_, part.free_form_);
+  for (; !part.free_form_.empty(); part.free_form_.pop_front()) {
+    FreeForm it = part.free_form_.front();
+    keep_answer(it);
+    if (!free_form_.insert(it)) return false;
   }
+  free_form_places_.add(part.free_form_places_);
   digest_ = digest_.plus(part.digest_);
   newest_order_ = std::max(newest_order_, part.newest_order_);
   return true;
@@ -242,7 +242,8 @@ void RequestTable::append_rows(std::vector<Row>& rows) const {
   places.reserve(count());
   for (const auto& [root, queue] : timed_)
     queue.for_each([&](const Timed& it) { places.push_back({it.record.order, &it, nullptr}); });
-  for (const auto& it : free_form_) places.push_back({it.record.order, nullptr, &it});
+  for (std::size_t at = 0; at < free_form_.size(); ++at)
+    places.push_back({free_form_[at].record.order, nullptr, &free_form_[at]});
   std::ranges::sort(places, {}, &Place::order);
   rows.reserve(rows.size() + places.size());
   for (const Place& place : places)

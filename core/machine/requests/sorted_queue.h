@@ -44,15 +44,15 @@ class SortedQueue {
 
   /// False: there is one of that key already.
   bool insert(const T& value) {
-    Place place = lower_bound(value.key);
-    if (place.block == blocks_.size()) {
-      if (blocks_.empty() || blocks_.back().size() == kBlockMax) begin_block();
-      place = {blocks_.size() - 1, blocks_.back().size()};
-    } else if (blocks_[place.block][place.at].key == value.key) {
-      return false;
-    } else if (blocks_[place.block].size() == kBlockMax) {
-      place = make_room(place);
+    if (empty() || back().key < value.key) {
+      if (empty() || blocks_.back().size() == kBlockMax) begin_block();
+      blocks_.back().push_back(value);
+      ++size_;
+      return true;
     }
+    Place place = lower_bound(value.key);
+    if (blocks_[place.block][place.at].key == value.key) return false;
+    if (blocks_[place.block].size() == kBlockMax) place = make_room(place);
     std::vector<T>& block = blocks_[place.block];
     block.insert(block.begin() + static_cast<std::ptrdiff_t>(place.at), value);
     ++size_;
