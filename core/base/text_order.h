@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
+#include <utility>
 
 namespace pawl {
 
@@ -22,6 +23,7 @@ inline std::uint64_t number_at(std::string_view text, std::size_t from) {
 /// comes first.
 template <class Thing, class TextOf, class IsBefore>
 void sort_by_texts(std::span<Thing> things, const TextOf& text_of, const IsBefore& is_before) {
+  constexpr std::size_t kFew = 8;
   if (things.empty()) return;
   std::string_view alike = text_of(things.front());
   for (const Thing& thing : things) {
@@ -30,11 +32,21 @@ void sort_by_texts(std::span<Thing> things, const TextOf& text_of, const IsBefor
     alike = {alike.begin(), std::ranges::mismatch(alike, text).in1};
   }
   for (Thing& thing : things) thing.sign = number_at(text_of(thing), alike.size());
-  std::ranges::sort(things, [&](const Thing& a, const Thing& b) {
-    if (a.sign != b.sign) return a.sign < b.sign;
-    const int order = text_of(a).compare(text_of(b));
-    return order != 0 ? order < 0 : is_before(a, b);
-  });
+  std::ranges::sort(things, {}, &Thing::sign);
+  for (auto first = things.begin(); first != things.end();) {
+    const auto last =
+        std::find_if(first, things.end(), [&](const Thing& it) { return it.sign != first->sign; });
+    const std::span<Thing> tied(std::exchange(first, last), last);
+    // Of several makers each has a beginning of its own.
+    if (tied.size() > kFew && tied.size() < things.size()) {
+      sort_by_texts(tied, text_of, is_before);
+    } else if (tied.size() > 1) {
+      std::ranges::sort(tied, [&](const Thing& a, const Thing& b) {
+        const int order = text_of(a).compare(text_of(b));
+        return order != 0 ? order < 0 : is_before(a, b);
+      });
+    }
+  }
 }
 
 }  // namespace pawl

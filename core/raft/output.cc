@@ -90,6 +90,8 @@ LogIndex Raft::held_by_newcomers() const {
 
 /// A log that has grown too long goes on with three quarters of what it may hold, whoever lacks the rest.
 LogIndex Raft::beyond_limit(LogIndex needless_here) const {
+  // Else each step would count what is too much, for as long as the rows are on their way to the disk.
+  if (needless_here <= log_.base().index) return log_.base().index;
   const std::uint64_t entries_max = options_.log_entries_max;
   const std::uint64_t bytes_max = options_.log_bytes_max;
   const LogIndex excess = log_.excess(entries_max, bytes_max);

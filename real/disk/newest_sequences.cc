@@ -16,7 +16,8 @@ std::optional<std::uint32_t> NewestSequences::find(std::uint32_t hash, std::stri
   return index_.find(hash, [&](std::uint32_t place) { return name_of(kept_[place]) == name; });
 }
 
-std::vector<machine::SequenceView> NewestSequences::keep(std::span<const machine::SequenceView> sequences) {
+std::vector<machine::SequenceView> NewestSequences::keep(std::span<const machine::SequenceView> sequences,
+                                                         std::size_t& lent) {
   if (kept_.empty() && !sequences.empty()) {
     index_.clear(names_max_);
     kept_.reserve(names_max_);
@@ -26,6 +27,7 @@ std::vector<machine::SequenceView> NewestSequences::keep(std::span<const machine
   std::array<std::uint32_t, 32> hashes{};
   while (!sequences.empty()) {
     const auto some = std::span(hashes).first(std::min(hashes.size(), sequences.size()));
+    if (kept_.size() + some.size() > names_max_) borrow(lent);
     for (std::size_t i = 0; i < some.size(); ++i)
       index_.foresee(some[i] = NameIndex::hash_of(sequences[i].name));
     for (const std::uint32_t hash : some)
@@ -38,6 +40,21 @@ std::vector<machine::SequenceView> NewestSequences::keep(std::span<const machine
     sequences = sequences.subspan(some.size());
   }
   return left;
+}
+
+/// Half as much again, while all together have borrowed less than their shares come to.
+void NewestSequences::borrow(std::size_t& lent) {
+  const std::size_t more = names_max_ / 2;
+  if (names_max_ + more > kNamesMax || lent + more > kNamesMax) return;
+  // Also if it fails: names that are chosen to collide get no endless attempts.
+  lent += more;
+  NameIndex larger;
+  // So sparse that by chance no name finds its neighbourhood full.
+  larger.clear(2 * (names_max_ + more));
+  for (std::uint32_t place = 0; place < kept_.size(); ++place)
+    if (!larger.insert(NameIndex::hash_of(name_of(kept_[place])), place)) return;
+  index_ = std::move(larger);
+  names_max_ += more;
 }
 
 bool NewestSequences::keep(std::uint32_t hash, const machine::SequenceView& sequence) {

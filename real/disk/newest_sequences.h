@@ -18,16 +18,18 @@ namespace pawl::real {
 
 class NewestSequences {
  public:
-  /// For one of so many groups.
-  explicit NewestSequences(std::size_t groups = 1) : names_max_(kNamesMax / groups) {}
+  /// For one of so many groups: it has an equal share of the room.
+  explicit NewestSequences(std::size_t groups = 1) : groups_(groups), names_max_(kNamesMax / groups) {}
 
-  /// Returns those for whose names there is no room; nothing of these names is kept.
-  std::vector<machine::SequenceView> keep(std::span<const machine::SequenceView> sequences);
+  /// Returns those for whose names there is no room; nothing of these names is kept. `lent` counts the names
+  /// that all groups together keep beyond their shares: those with one tag are all of one group.
+  std::vector<machine::SequenceView> keep(std::span<const machine::SequenceView> sequences,
+                                          std::size_t& lent);
   /// What was kept of this name is overtaken by a change that is kept elsewhere.
   void forget(std::string_view name);
 
   /// All that was kept; nothing is here any more, and its memory is given back.
-  NewestSequences take() { return std::exchange(*this, NewestSequences(kNamesMax / names_max_)); }
+  NewestSequences take() { return std::exchange(*this, NewestSequences(groups_)); }
 
   std::size_t size() const { return kept_.size(); }
   std::size_t name_bytes() const { return names_.size(); }
@@ -60,11 +62,13 @@ class NewestSequences {
 
   std::string_view name_of(const Kept& kept) const { return {names_.data() + kept.name_at, kept.name_size}; }
   bool keep(std::uint32_t hash, const machine::SequenceView& sequence);
+  void borrow(std::size_t& lent);
   /// As NameIndex::find.
   std::optional<std::uint32_t> find(std::uint32_t hash, std::string_view name) const;
 
+  std::size_t groups_;
   std::size_t names_max_;
-  /// It never grows and nothing leaves it: so a name that it has taken is always found.
+  /// Nothing leaves it, also when it grows: so a name that it has taken is always found.
   machine::NameIndex index_;
   std::vector<Kept> kept_;
   /// One behind the other.

@@ -18,7 +18,7 @@ void PendingRows::add(const machine::Row& row) {
   put(wire::encode_row_key(key), request == nullptr ? wire::encode_row(row) : wire::encode_request(*request));
 }
 
-void PendingRows::add(const machine::RowChanges& changes) {
+void PendingRows::add(const machine::RowChanges& changes, std::size_t& lent) {
   std::vector<machine::SequenceView> sequences;
   sequences.reserve(changes.size());
   changes.for_each(Overloaded{
@@ -29,7 +29,7 @@ void PendingRows::add(const machine::RowChanges& changes) {
         put(wire::encode_row_key(machine::RequestRowKey{request.order}), value_);
       },
       [&](const machine::RowChange& change) { change.row ? add(*change.row) : remove(change.key); }});
-  for (const machine::SequenceView& left : sequences_.keep(sequences)) put(left);
+  for (const machine::SequenceView& left : sequences_.keep(sequences, lent)) put(left);
 }
 
 void PendingRows::put(const machine::SequenceView& sequence) {

@@ -22,7 +22,8 @@ class PendingRows {
   explicit PendingRows(std::size_t groups = 1) : sequences_(groups) {}
 
   void add(const machine::Row& row);
-  void add(const machine::RowChanges& changes);
+  /// `lent`: as for NewestSequences::keep.
+  void add(const machine::RowChanges& changes, std::size_t& lent);
 
   /// About those of keys and values, some old ones of the same keys included.
   std::size_t bytes() const {

@@ -112,7 +112,7 @@ RowStore::~RowStore() {
 
 void RowStore::add(const node::RowsWrite& rows, GroupId group) {
   Pending& pending = pending_.try_emplace(group, PendingRows(group_count_)).first->second;
-  pending.rows.add(rows.changes);
+  pending.rows.add(rows.changes, lent_);
   pending.mark = {
       .index = rows.applied, .time = rows.applied_time, .is_second_range = is_second_range(group)};
   drop_idle_readings();
@@ -175,6 +175,7 @@ std::expected<void, Failure> RowStore::write_pending() {
   if (auto written = write(batch); !written) return written;
   does_gathering_pay_ = 2 * spared_bytes > bytes;
   pending_.clear();
+  lent_ = 0;
   return {};
 }
 

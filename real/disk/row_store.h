@@ -132,6 +132,8 @@ class RowStore {
   std::unique_ptr<rocksdb::DB> database_;
   std::uint64_t group_count_ = 1;
   std::map<GroupId, Pending> pending_;
+  /// Room for names that these have borrowed.
+  std::size_t lent_ = 0;
   std::set<GroupId> in_second_range_;
   bool does_gathering_pay_ = false;
   bool lacks_room_ = false;

@@ -49,12 +49,13 @@ class Changes {
           changes.add(machine::SequenceView{name, sequence.parameters, sequence.current, sequence.revision,
                                             sequence.incarnation});
       }
-      pending.add(changes);
+      pending.add(changes, lent);
     }
   }
   bool are_written_as_they_became_last() { return rows_of(pending) == Rows(newest_.begin(), newest_.end()); }
 
   PendingRows pending;
+  std::size_t lent = 0;
 
  private:
   std::mt19937_64 random_{5};
@@ -73,6 +74,18 @@ TEST(PendingRows, AlsoOfMoreNamesThanAreKeptAsNumbers) {
   EXPECT_TRUE(changes.are_written_as_they_became_last());
 }
 
+TEST(PendingRows, ABusyGroupBorrowsRoomUntilAllIsLent) {
+  Changes changes;
+  changes.pending = PendingRows(1000);
+  changes.make(20'000, 3'000);
+  EXPECT_GT(changes.lent, 2'500U);
+  EXPECT_LT(changes.lent, 4'500U);
+  const std::size_t all = changes.lent = 1U << 17U;
+  changes.make(20'000, 10'000);
+  EXPECT_EQ(changes.lent, all);
+  EXPECT_TRUE(changes.are_written_as_they_became_last());
+}
+
 TEST(PendingRows, AndAfterAWriteThatFoundNoRoom) {
   Changes changes;
   for (int attempt = 0; attempt < 3; ++attempt) {
@@ -86,11 +99,12 @@ TEST(PendingRows, AndAfterAWriteThatFoundNoRoom) {
 
 TEST(PendingRows, KnowWhetherGatheringPays) {
   PendingRows rows;
+  std::size_t lent = 0;
   const auto pays_after = [&](std::string_view names) {
     for (const char name : names) {
       machine::RowChanges changes;
       changes.add(machine::SequenceView{{&name, 1}, {}, 0, 0, 0});
-      rows.add(changes);
+      rows.add(changes, lent);
     }
     rows_of(rows);
     return rows.were_many_overtaken();
