@@ -133,12 +133,21 @@ void Host::gather() {
   if (!asks_.empty()) until = std::min(until, pacing_.hold_until());
   if (inputs_.empty() && !has_asks) loop_.run_one_until(timer_point(until));
   woke_at_ = read_monotonic();
-  const Instant enough = woke_at_ + kHandlersMax;
-  for (int i = 1; i < kHandlersPerTurn && loop_.poll_one() > 0; ++i) {
-    if (i % kHandlersPerLook == 0 && read_monotonic() >= enough) break;
-  }
+  // The loop serves sockets in the order in which they became ready. Behind ten thousand clients, a leader
+  // would hear its followers when it has given them up.
+  if (!run_handlers() && mail_ != nullptr) mail_->receive_now();
   empty_inbox();
   for (TurnHook* hook : hooks_) hook->before_step();
+}
+
+/// False: more are ready than a turn has room for.
+bool Host::run_handlers() {
+  const Instant enough = woke_at_ + kHandlersMax;
+  for (int i = 1; i < kHandlersPerTurn; ++i) {
+    if (loop_.poll_one() == 0) return true;
+    if (i % kHandlersPerLook == 0 && read_monotonic() >= enough) break;
+  }
+  return false;
 }
 
 bool Host::admit_asks(Instant now) {

@@ -38,6 +38,8 @@ class Mail {
   virtual ~Mail() = default;
   /// May lose, delay and repeat.
   virtual void send(NodeId to, std::vector<std::string> frames) = 0;
+  /// What members have sent is received now, before all that waits in the loop.
+  virtual void receive_now() = 0;
   virtual bool is_connected(NodeId member) const = 0;
   /// The member said what cannot be true: `what`. Its connection ends; it may come back.
   virtual void hang_up(NodeId member, std::string_view what) = 0;
@@ -159,6 +161,7 @@ class Host final : public Edge {
 
   bool turn();
   void gather();
+  bool run_handlers();
   bool admit_asks(Instant now);
   void empty_inbox();
   void tell(const node::GroupEvents& happened);

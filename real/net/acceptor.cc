@@ -2,13 +2,28 @@
 
 #include <netinet/tcp.h>
 
+#include <algorithm>
 #include <boost/asio/socket_base.hpp>
+#include <ctime>
 #include <utility>
 
 namespace pawl::real {
 namespace {
 
-constexpr std::chrono::milliseconds kPause{100};
+constexpr Duration kPauseMax = milliseconds(100);
+/// After so much work it pauses as long: a flood of connections gets half of its thread, in small pieces.
+/// With less, who stands at the end of the kernel's queue would wait for a second.
+constexpr Duration kWorkMax = microseconds(200);
+/// The kernel would keep megabytes for each client that does not read, which no limit of ours counts; and
+/// once it holds too much for TCP, it drops what members say, too.
+constexpr int kUnsentBytesMax = 128 << 10;
+
+/// Of this thread. By the clock, a busy machine would make the pauses longer, too.
+Duration processor_time() {
+  timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return seconds(time.tv_sec) + Duration{time.tv_nsec};
+}
 
 template <int Name>
 using TcpOption = boost::asio::detail::socket_option::integer<IPPROTO_TCP, Name>;
@@ -27,20 +42,27 @@ void Acceptor::start() {
   acceptor_.async_accept([this](const boost::system::error_code& error, Socket socket) {
     if (error == boost::asio::error::operation_aborted) return;
     if (!error) {
+      const Duration before = processor_time();
       on_accepted(std::move(socket));
-      start();
-      return;
+      worked_ = worked_ + (processor_time() - before);
+      if (worked_ < kWorkMax) return start();
+      return pause(std::min(std::exchange(worked_, {}), kPauseMax));
     }
     if (!std::exchange(has_complained_, true)) log_.warn("cannot accept {}: {}", clients_, error.message());
-    pause_.expires_after(kPause);
-    pause_.async_wait([this](const boost::system::error_code& cancelled) {
-      if (!cancelled) start();
-    });
+    pause(kPauseMax);
+  });
+}
+
+void Acceptor::pause(Duration duration) {
+  pause_.expires_after(std::chrono::nanoseconds(duration.ns));
+  pause_.async_wait([this](const boost::system::error_code& cancelled) {
+    if (!cancelled) start();
   });
 }
 
 void Acceptor::on_accepted(Socket socket) {
   boost::system::error_code error;
+  socket.set_option(TcpOption<TCP_NOTSENT_LOWAT>(kUnsentBytesMax), error);
   socket.set_option(boost::asio::ip::tcp::no_delay(true), error);
   if (!error) socket.non_blocking(true, error);
   if (!error) accepted_(std::move(socket));

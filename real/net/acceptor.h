@@ -1,6 +1,7 @@
 #pragma once
-// Takes connections from a listening socket, one after another, and pauses where the process has no room for
-// more: who is there goes on, who comes waits in the kernel's queue. Belongs to the loop's thread.
+// Takes connections from a listening socket, one after another, and pauses where they come in a flood or the
+// process has no room for more: who is there goes on, who comes waits in the kernel's queue. Belongs to the
+// loop's thread.
 
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -25,12 +26,15 @@ class Acceptor {
 
  private:
   void on_accepted(Socket socket);
+  void pause(Duration duration);
 
   boost::asio::ip::tcp::acceptor acceptor_;
   boost::asio::steady_timer pause_;
   std::string clients_;
   Log log_;
   std::function<void(Socket)> accepted_;
+  /// Since the last pause.
+  Duration worked_;
   bool has_complained_ = false;
 };
 

@@ -28,6 +28,14 @@ void Peers::send(NodeId to, std::vector<std::string> frames) {
   if (link != links_.end() && member_now(node_of(to)) == to) link->second->send(frames);
 }
 
+void Peers::receive_now() {
+  // What one says may end others.
+  std::vector<std::shared_ptr<PeerReader>> greeted;
+  for (const auto& [number, reader] : readers_)
+    if (reader.folder.node != kNobody) greeted.push_back(reader.connection);
+  for (const auto& connection : greeted) connection->read_now();
+}
+
 bool Peers::is_connected(NodeId member) const {
   const auto link = links_.find(node_of(member));
   return link != links_.end() && link->second->is_connected();

@@ -35,7 +35,7 @@ void PeerReader::start() {
   timer_.async_wait([self = shared_from_this()](const boost::system::error_code& error) {
     if (!error && !self->sender_) self->end("it did not introduce itself in time");
   });
-  read();
+  await_bytes();
 }
 
 void PeerReader::stop() {
@@ -45,17 +45,23 @@ void PeerReader::stop() {
   socket_.close(ignored);
 }
 
-void PeerReader::read() {
-  socket_.async_read_some(
-      boost::asio::buffer(buffer_.data() + end_, buffer_.size() - end_),
-      [self = shared_from_this()](const boost::system::error_code& error, std::size_t bytes) {
-        if (self->has_ended_) return;
-        if (error) {
-          self->end(error == boost::asio::error::eof ? "" : error.message());
-        } else {
-          self->on_read(bytes);
-        }
-      });
+/// The loop only says that there are some: bytes that it had read would stand in its queue, behind clients.
+void PeerReader::await_bytes() {
+  socket_.async_wait(boost::asio::ip::tcp::socket::wait_read,
+                     [self = shared_from_this()](const boost::system::error_code&) {
+                       self->read_now();
+                       if (!self->has_ended_) self->await_bytes();
+                     });
+}
+
+void PeerReader::read_now() {
+  if (has_ended_) return;
+  boost::system::error_code error;
+  const std::size_t bytes =
+      socket_.read_some(boost::asio::buffer(buffer_.data() + end_, buffer_.size() - end_), error);
+  if (error == boost::asio::error::would_block) return;
+  if (error) return end(error == boost::asio::error::eof ? "" : error.message());
+  on_read(bytes);
 }
 
 void PeerReader::on_read(std::size_t bytes) {
@@ -71,7 +77,6 @@ void PeerReader::on_read(std::size_t bytes) {
     end_ -= begin_;
     begin_ = 0;
   }
-  read();
 }
 
 bool PeerReader::take_frame() {

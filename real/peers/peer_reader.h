@@ -28,16 +28,19 @@ struct PeerReaderSink {
 
 class PeerReader : public std::enable_shared_from_this<PeerReader> {
  public:
+  /// `socket` does not block.
   PeerReader(boost::asio::ip::tcp::socket socket, ClusterId cluster, PeerReaderSink sink);
 
   void start();
   void stop();
+  /// Takes what has arrived, without waiting for the loop to come to it.
+  void read_now();
   /// Closes the connection and says why.
   void end(const std::string& why);
   bool has_said_nonsense() const { return !problem_.empty(); }
 
  private:
-  void read();
+  void await_bytes();
   void on_read(std::size_t bytes);
   /// Takes one frame from the front of the buffer; false if none is whole. Sets problem_ if it is no good.
   bool take_frame();

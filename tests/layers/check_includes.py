@@ -31,7 +31,7 @@ def forbidden_reason(layer, quote, header):
         return None
     if header.startswith(rule.headers) if rule.headers else False:
         return None
-    if rule.system and header.endswith(".h") and not header.startswith(("boost/", "grpc", "google/", "rocksdb/", "fmt/")):
+    if rule.system and header.endswith(".h") and not header.startswith(("absl/", "boost/", "grpc", "google/", "rocksdb/", "fmt/")):
         return None
     allowed = ", ".join(f"<{prefix}...>" for prefix in rule.headers) or "the standard library only"
     return f"{layer} may use {allowed} from outside; let the host in real/ or sim/ do it"

@@ -33,7 +33,7 @@ FMT = ("fmt/",)
 COMMAND_LINE = ("CLI/",)
 JSON = ("nlohmann/",)
 TESTING = ("gtest/", "gmock/", "rapidcheck.h", "rapidcheck/")
-REAL_HEADERS = ("boost/", "rocksdb/", "grpc/", "grpcpp/", "openssl/", "readline/")
+REAL_HEADERS = ("absl/", "boost/", "rocksdb/", "grpc/", "grpcpp/", "openssl/", "readline/")
 
 PROTOBUF_LIB = (r"protobuf::libprotobuf(-lite)?",)
 FMT_LIB = (r"fmt::fmt(-header-only)?",)

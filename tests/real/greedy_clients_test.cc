@@ -102,6 +102,31 @@ TEST_F(GreedyClients, WhatIdleOnesHoldComesBack) {
 TEST_F(GreedyClients, WhoAsksNothingIsClosed) {
   start({"--idle-seconds", "1"});
   EXPECT_EQ(RawClient(port_).rest(), "");
+  // More than one turn looks at.
+  for (const auto& client : connect(600)) ASSERT_EQ(client->rest(), "");
+}
+
+TEST_F(GreedyClients, TheKernelHoldsLittleForWhoDoesNotRead) {
+  start({});
+  RawClient deaf(port_);
+  std::string commands;
+  for (int i = 0; i < 50; ++i) commands += command_bytes({"ECHO", long_text_});
+  ASSERT_TRUE(deaf.send(commands + "INCR a\r\n"));
+  ASSERT_TRUE(comes_true([&] { return RawClient(port_).ask({"GET", "a"}) == "1"; }));
+  // Of three megabytes of answers most are where the budget counts them.
+  EXPECT_GT(held_bytes(), 2'000'000U);
+}
+
+TEST_F(GreedyClients, ALongPipelineGetsOnBesideWhoAsksWithoutPause) {
+  start({});
+  const std::jthread modest([&](const std::stop_token& stop) {
+    for (RawClient client(port_); !stop.stop_requested();) EXPECT_EQ(client.ask({"PING"}), "+PONG");
+  });
+  RawClient client(port_);
+  std::string commands;
+  for (int i = 0; i < 20'000; ++i) commands += "INCR a\r\n";
+  ASSERT_TRUE(client.send(commands));
+  for (int i = 1; i <= 20'000; ++i) ASSERT_EQ(client.line(), ":" + std::to_string(i));
 }
 
 TEST_F(GreedyClients, ListsOfManyClientsComeInOrderAndAfterOthers) {

@@ -23,9 +23,8 @@ std::optional<tcp_info> info_of(int descriptor) {
 }
 
 /// gRPC shuts its sockets down before it closes them.
-bool is_over(int descriptor) {
-  const auto info = info_of(descriptor);
-  return !info || (info->tcpi_state != TCP_ESTABLISHED && info->tcpi_state != TCP_SYN_RECV);
+bool is_over(const tcp_info& info) {
+  return info.tcpi_state != TCP_ESTABLISHED && info.tcpi_state != TCP_SYN_RECV;
 }
 
 }  // namespace
@@ -68,7 +67,7 @@ void Door::on_accepted(tcp::socket socket) {
 }
 
 void Door::sweep() {
-  forget_closed();
+  look_at_all();
   count_ = entries_.size();
   timer_.expires_after(kSweepInterval);
   timer_.async_wait([this](const boost::system::error_code& cancelled) {
@@ -76,26 +75,26 @@ void Door::sweep() {
   });
 }
 
-void Door::forget_closed() {
-  std::erase_if(entries_, [](const Entry& entry) {
-    if (!is_over(entry.descriptor)) return false;
-    ::close(entry.descriptor);
-    return true;
-  });
+void Door::look_at_all() {
+  for (Entry& entry : entries_) {
+    const auto info = info_of(entry.descriptor);
+    if (info && !is_over(*info)) {
+      entry.idle_ms = info->tcpi_last_data_recv;
+    } else {
+      ::close(std::exchange(entry.descriptor, -1));
+    }
+  }
+  std::erase_if(entries_, [](const Entry& entry) { return entry.descriptor < 0; });
 }
 
 /// For several at once: to look at all of them takes a millisecond, and clients that are turned out and come
 /// again at once would otherwise cost as much each time, while new ones wait at the door. So a few more go
 /// than would have to.
 void Door::make_way() {
-  forget_closed();
+  look_at_all();
   const std::size_t limit = connections_max_;
   const std::size_t kept = limit - std::max<std::size_t>(limit / 16, 1);
   if (entries_.size() <= kept) return;
-  for (Entry& entry : entries_) {
-    const auto info = info_of(entry.descriptor);
-    entry.idle_ms = info ? info->tcpi_last_data_recv : UINT32_MAX;
-  }
   // Those with a call under way are spared, but not all: a stream is opened as easily as a connection, and
   // who has just come has none yet.
   const auto without_calls = std::ranges::partition(entries_, [this](const Entry& it) {

@@ -49,13 +49,14 @@ class Door {
     int descriptor = -1;
     /// The one that gRPC has.
     int handed = -1;
-    /// As make_way() saw it last.
+    /// As it was seen last.
     std::uint32_t idle_ms = 0;
   };
 
   void on_accepted(tcp::socket socket);
   void sweep();
-  void forget_closed();
+  /// Forgets those that are closed, and notes for how long the others have said nothing.
+  void look_at_all();
   void make_way();
 
   const Callers& callers_;

@@ -13,6 +13,7 @@
 
 #include "real/base/clock.h"
 #include "real/edges/grpc/grpc_log.h"
+#include "real/edges/grpc/plain_mutexes.h"
 
 namespace pawl::real::api {
 namespace {
@@ -48,6 +49,7 @@ void Server::change(const Settings& settings) {
 Server::~Server() { stop(); }
 
 std::expected<std::unique_ptr<Server>, Failure> Server::listen(const Settings& settings, const Log& log) {
+  use_plain_mutexes();
   install_plugins();
   bring_grpc_log_to(log);
   std::unique_ptr<Server> server(new Server(settings, log));

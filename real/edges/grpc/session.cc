@@ -7,6 +7,7 @@
 #include "core/client/request_key.h"
 #include "core/wire/api.h"
 #include "real/base/clock.h"
+#include "real/edges/grpc/plain_mutexes.h"
 
 namespace pawl::real::api {
 namespace {
@@ -35,7 +36,9 @@ node::Ask ask_of(const client::Content& content) {
 
 }  // namespace
 
-Session::Session(const Settings& settings) : addresses_(settings.endpoints), client_(options_of(settings)) {}
+Session::Session(const Settings& settings) : addresses_(settings.endpoints), client_(options_of(settings)) {
+  use_plain_mutexes();
+}
 
 Session::~Session() {
   links_.clear();

@@ -156,7 +156,8 @@ void Connection::on_read(std::size_t bytes) {
   was_filled_ = end_ == buffer_.size();
   if (places_ != &surroundings_.leaving) move_to(surroundings_.by_idleness);
   progress_ = Progress::NeedsAnswers;
-  if (!is_greedy()) surroundings_.modest_at = surroundings_.now;
+  // The short end of a long pipeline is nobody else's.
+  if (!std::exchange(was_greedy_, is_greedy()) && !was_greedy_) surroundings_.modest_at = surroundings_.now;
   touched();
 }
 

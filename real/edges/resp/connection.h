@@ -115,6 +115,7 @@ class Connection final : public Touched, public std::enable_shared_from_this<Con
   bool is_reading_ = false;
   bool is_waiting_for_room_ = false;
   bool was_filled_ = false;  // by the last read: there may be more
+  bool was_greedy_ = false;  // at the last read
   /// As the budget counts it.
   std::size_t held_bytes_ = 0;
   /// Where it comes from and where it came to, once somebody has asked.

@@ -16,6 +16,11 @@ constexpr Duration kWorkMax = milliseconds(2);
 /// Greedy ones have all that if they are alone; beside others, who would wait for them, so much.
 constexpr Duration kGreedyWorkMax = microseconds(300);
 constexpr Duration kAlone = milliseconds(20);
+/// And while others ask without a longer pause than this, they rest so many times as long as they took.
+constexpr Duration kCrowded = milliseconds(5);
+constexpr std::int64_t kRestTimes = 9;
+/// Of the connections whose deadlines are due, so many are looked at in one turn.
+constexpr std::size_t kChecksPerTurn = 256;
 /// Who gives way is told at most so often.
 constexpr Duration kTellInterval = seconds(60);
 /// Beside the limit: the node has so many files to spare.
@@ -117,12 +122,13 @@ void Server::work(Connection::Line& line, Instant until) {
 }
 
 void Server::work_on_greedy() {
-  const bool are_alone = surroundings_.now - surroundings_.modest_at > kAlone;
+  const Duration alone_for = surroundings_.now - surroundings_.modest_at;
+  const bool are_alone = alone_for > kAlone;
   const Instant began = read_monotonic();
   work(surroundings_.greedy, began + (are_alone ? kWorkMax : kGreedyWorkMax));
   const Instant ended = read_monotonic();
-  if (!are_alone && ended - began > kWorkMax * 2)
-    greedy_from_ = ended + std::min((ended - began) * 4, kAlone * 5);
+  if (alone_for < kCrowded || (!are_alone && ended - began > kWorkMax * 2))
+    greedy_from_ = ended + std::min((ended - began) * kRestTimes, kAlone * 5);
 }
 
 void Server::before_step() {
@@ -167,13 +173,17 @@ Instant Server::wake_at() const {
 }
 
 void Server::check_deadlines(Instant now) {
-  next_check_ = now + kCheckInterval;
-  asks_.left_lines().ask_again();
-  // A connection that is closed leaves the map.
-  std::vector<std::shared_ptr<Connection>> all;
-  all.reserve(connections_.size());
-  for (const auto& [id, connection] : connections_) all.push_back(connection);
-  for (const auto& connection : all) connection->check_deadlines(now);
+  for (std::size_t i = 0; i < kChecksPerTurn; ++i) {
+    // Looked up each time, for a connection that is closed leaves the map.
+    const auto next = connections_.upper_bound(checked_id_);
+    if (next == connections_.end()) {
+      checked_id_ = 0;
+      next_check_ = now + kCheckInterval;
+      return asks_.left_lines().ask_again();
+    }
+    checked_id_ = next->first;
+    std::shared_ptr(next->second)->check_deadlines(now);
+  }
 }
 
 bool Server::is_drained() const {

@@ -86,10 +86,12 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   std::uint64_t told_gave_way_ = 0;
   Instant tell_at_;
   Instant next_check_;
+  /// The deadlines of connections up to this one have been looked at in this round.
+  std::uint64_t checked_id_ = 0;
   Instant next_look_for_leaders_;
   /// The leader of group 0, as subscribers know it.
   NodeId master_;
-  /// A greedy one has taken far more than its share: until then the others have the node for themselves.
+  /// Greedy ones have had their share: until then the others have the node for themselves.
   Instant greedy_from_;
 };
 
