@@ -33,6 +33,7 @@ class PeerReading : public ::testing::Test {
   static std::string greeting_of(std::uint64_t life) {
     wire::Greeting greeting{};
     greeting.birth.from = {.node = NodeId{2}, .number = 7};
+    greeting.birth.list = {NodeId{1}, NodeId{2}};
     greeting.life = life;
     return wire::encode_greeting({.cluster = kCluster, .sender = NodeId{2}}, greeting);
   }
@@ -49,6 +50,7 @@ TEST_F(PeerReading, NeedsNoTurnOfTheLoopAndGoesOnInIt) {
   const std::string second = greeting_of(2);
   member_->send(greeting_of(1) + second.substr(0, 5));
   ASSERT_TRUE(comes_true([&] { return reader_->read_now(), !lives_.empty() || end_count_ > 0; }));
+  ASSERT_EQ(end_count_, 0);
   loop_.poll();
   member_->send(second.substr(5) + greeting_of(3));
   ASSERT_TRUE(comes_true([&] { return loop_.poll(), lives_.size() == 3 || end_count_ > 0; }));
