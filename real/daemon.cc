@@ -265,7 +265,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   std::jthread giving_back = keep_giving_back_free_memory();
   auto boot = store->boot(membership->groups());
   if (!boot) return heal_or_refuse(boot.error(), *folder, config, log);
-  if (!folder->is_current())
+  if (folder->has_older_rows())
     log.info("{} is of an earlier version: its rows are written anew, which may take a while", config.data);
   if (auto current = store->make_current(*folder); !current) return std::unexpected(current.error());
   log.info("data in {}: {}; opened in {} ms, read in {} ms", config.data, what_is_in(*boot),

@@ -18,6 +18,7 @@
 #include "core/node/group/disk_watch.h"
 #include "core/node/group/forwarding.h"
 #include "core/node/group/inquiry.h"
+#include "core/node/group/parting.h"
 #include "core/node/group/rest.h"
 #include "core/node/liveness.h"
 #include "core/node/state_part.h"
@@ -32,7 +33,7 @@ struct About {
 };
 
 using PeerMessage = std::variant<raft::Message, ForwardedRequest, ForwardedOutcome, StateDigest, ClockReading,
-                                 HowFar, Rest, Pulse, About>;
+                                 HowFar, Rest, Pulse, About, HoldOn>;
 
 /// Everything for one peer from one step.
 struct Envelope {

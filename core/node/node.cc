@@ -37,10 +37,11 @@ void move_to(std::vector<Item>& to, std::vector<Item>& from) {
 Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& choices)
     : options_(options),
       liveness_(options.raft.election_timeout),
+      placement_(options.raft.members, options.groups, options.replicas),
       disk_(options.disk),
       round_at_(now.monotonic) {
   PAWL_CHECK(options.groups >= 1 && options.groups <= kGroupsMax);
-  PAWL_CHECK(boots.size() <= options.groups);
+  PAWL_CHECK(boots.size() <= options.groups && options.replicas >= 1);
   places_.reserve(options.groups);
   for (GroupId id; id.value < options.groups; id = id.next()) {
     Boot boot = id.value < boots.size() ? std::move(boots[id.value]) : Boot{};
@@ -50,11 +51,11 @@ Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& ch
   // Who would be handed a group anyway has time to win it first.
   const Duration head_start =
       options.raft.election_timeout + kElectionWork * static_cast<std::int64_t>(options.groups);
-  const Steward steward(raft_of(kFirstGroup), liveness_, now.monotonic);
+  follow_placement();
   for (GroupId id; id.value < options.groups; id = id.next()) {
     const Instant election_at = raft_of(id).status().election_at;
     const bool gives_way =
-        id != kFirstGroup && steward.first_choice(id) != options.raft.self && election_at != kNever;
+        id != kFirstGroup && placement_.leader_of(id) != options.raft.self && election_at != kNever;
     set_timer(id, gives_way ? election_at + head_start : now.monotonic);
   }
 }

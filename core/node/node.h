@@ -25,6 +25,7 @@
 #include "core/node/group/group.h"
 #include "core/node/listing.h"
 #include "core/node/liveness.h"
+#include "core/node/placement.h"
 #include "core/node/steward.h"
 
 namespace pawl::node {
@@ -81,6 +82,8 @@ class Node {
 
   std::uint64_t group_count() const { return places_.size(); }
   const Group& group(GroupId id) const { return places_[id.value].group; }
+  /// Where the groups are to live, as this node knew it a heartbeat interval ago at most.
+  const Placement& placement() const { return placement_; }
   /// Of all groups together: who waits for an answer here, and how many groups this node leads.
   std::uint64_t count_waiting() const { return waiting_count_; }
   std::uint64_t count_led() const { return led_count_; }
@@ -94,8 +97,9 @@ class Node {
     Instant wake_at = kNever;
     /// Of its earliest entry among the timers.
     Instant timer_at = kNever;
-    /// It is not handed over again before.
+    /// It is not handed over again before; unless it must be, and this node has not tried in this term.
     Instant keep_until{};
+    Term handed_over_in{};
     /// What it was told of the disk's room.
     std::uint64_t room_bytes = UINT64_MAX;
     /// As its last step left them.
@@ -144,6 +148,7 @@ class Node {
   void make_rounds(Work& work);
   void send_pulses(Work& work);
   bool can_lead(Instant now) const;
+  void follow_placement();
   void mind_the_first(const Steward& steward, Instant now);
   bool mind(GroupId id, const Steward& steward, Instant now);
   bool hand_over(GroupId id, const Steward& steward, Instant now);
@@ -164,6 +169,13 @@ class Node {
   std::deque<std::pair<PersistSeq, GroupId>> writers_;
   std::map<ClientRef, Listing> listings_;
   Liveness liveness_;
+  /// The members of group 0 of which placement_ was made.
+  raft::Configuration placed_by_;
+  Placement placement_;
+  /// Whether their annex says just that.
+  bool is_placement_written_ = false;
+  /// The one group that this node is moving; group 0: none.
+  GroupId moving_;
   DiskWatch disk_;
   std::uint64_t room_bytes_ = UINT64_MAX;
   Instant round_at_;

@@ -43,15 +43,29 @@ void Node::make_rounds(Work& work) {
   round_at_ = now + options_.raft.heartbeat_interval;
   disk_.look(now);
   send_pulses(work);
+  follow_placement();
   if (is_retiring_) return;
-  const Steward steward(raft_of(kFirstGroup), liveness_, now - options_.raft.election_timeout * kSteady);
+  const Steward steward(raft_of(kFirstGroup), placement_, liveness_,
+                        now - options_.raft.election_timeout * kSteady);
   mind_the_first(steward, now);
+  // A move takes a step in each round. The next one waits until it is over, or waits for who is away.
+  const bool goes_on = moving_ != kFirstGroup && places_[moving_.value].leads &&
+                       (mind(moving_, steward, now) || steward.is_catching_up(raft_of(moving_)));
+  if (!goes_on) moving_ = kFirstGroup;
   const std::uint64_t others = places_.size() - 1;
   const std::uint64_t looks = std::min(others, options_.groups_per_step * kLooksPerStep);
   for (std::uint64_t look = 0, steps = 0; look < looks && steps < options_.groups_per_step; ++look) {
     minded_ = {minded_.value % others + 1};
-    if (places_[minded_.value].leads && mind(minded_, steward, now)) ++steps;
+    if (minded_ != moving_ && places_[minded_.value].leads && mind(minded_, steward, now)) ++steps;
   }
+}
+
+void Node::follow_placement() {
+  const raft::Configuration& members = raft_of(kFirstGroup).settled_members().members;
+  if (members == placed_by_) return;
+  placed_by_ = members;
+  placement_ = Placement(members, options_.groups, options_.replicas);
+  is_placement_written_ = placement_.annex() == members.annex;
 }
 
 void Node::send_pulses(Work& work) {
@@ -68,13 +82,23 @@ bool Node::can_lead(Instant now) const {
 
 void Node::mind_the_first(const Steward& steward, Instant now) {
   const raft::Raft& first = raft_of(kFirstGroup);
-  if (!first.is_leader() || !first.members().is_joint() || first.members_since() > first.status().commit)
+  if (!first.is_leader() || first.members_since() > first.status().commit) return;
+  if (!first.members().is_joint()) {
+    if (is_placement_written_) return;
+    // So that the next node that comes or goes moves groups from where they are.
+    PAWL_SOMETIMES("node.placement-is-written-down");
+    raft::Configuration members = first.members();
+    members.annex = placement_.annex();
+    if (!members.annex.empty()) give(kFirstGroup, ChangeMembers{std::move(members)});
     return;
-  const auto has_followed = [&](const Place& place) { return steward.has_followed(place.group.raft()); };
-  if (std::all_of(places_.begin() + 1, places_.end(), has_followed)) {
+  }
+  GroupId behind{1};
+  while (behind.value < places_.size() && steward.has_followed(behind, raft_of(behind)))
+    behind = behind.next();
+  if (behind.value == places_.size()) {
     PAWL_SOMETIMES("node.all-groups-have-followed-a-change");
     give(kFirstGroup, EndChange{});
-  } else if (!steward.stays()) {
+  } else if (!steward.stays(kFirstGroup)) {
     // The others send it no more, so it would never see that they have followed.
     hand_over(kFirstGroup, steward, now);
   }
@@ -82,11 +106,13 @@ void Node::mind_the_first(const Steward& steward, Instant now) {
 
 /// Of a group that this node leads. True if there was something to do.
 bool Node::mind(GroupId id, const Steward& steward, Instant now) {
-  auto next = steward.next_members(raft_of(id));
+  auto next = steward.next_members(id, raft_of(id), moving_ == kFirstGroup || moving_ == id);
   // Raft could do without a leader that is to go, but whoever waits for an answer would lose it.
-  if ((!next || !steward.stays()) && hand_over(id, steward, now)) return true;
+  if ((!next || !steward.stays(id)) && hand_over(id, steward, now)) return true;
   if (!next) return false;
   PAWL_SOMETIMES("node.group-follows-the-members-of-the-first");
+  const auto is_new = [&](NodeId learner) { return !raft_of(id).members().is_member(learner); };
+  if (moving_ == kFirstGroup && std::ranges::any_of(next->learners, is_new)) moving_ = id;
   give(id, ChangeMembers{*std::move(next)});
   return true;
 }
@@ -94,7 +120,10 @@ bool Node::mind(GroupId id, const Steward& steward, Instant now) {
 bool Node::hand_over(GroupId id, const Steward& steward, Instant now) {
   Place& place = places_[id.value];
   const NodeId successor = steward.successor(id, raft_of(id));
-  if (successor == kNobody || now < place.keep_until) return false;
+  const Term term = raft_of(id).term();
+  const bool keeps_it = now < place.keep_until && (steward.stays(id) || place.handed_over_in == term);
+  if (successor == kNobody || keeps_it) return false;
+  place.handed_over_in = term;
   PAWL_SOMETIMES("node.hands-a-group-over-to-share-the-lead");
   place.keep_until = now + options_.raft.election_timeout * kKept;
   give(id, HandOver{successor});

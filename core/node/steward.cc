@@ -12,70 +12,126 @@ namespace {
 
 /// Without those who are leaving.
 std::vector<NodeId> staying_members(const raft::Configuration& members) {
-  std::vector<NodeId> all;
+  std::vector<NodeId> all = members.bystanders;
   std::ranges::merge(members.voters, members.learners, std::back_inserter(all));
+  std::ranges::sort(all);
   return all;
 }
 
 }  // namespace
 
-Steward::Steward(const raft::Raft& first, const Liveness& liveness, Instant steady_since)
+Steward::Steward(const raft::Raft& first, const Placement& placement, const Liveness& liveness,
+                 Instant steady_since)
     : first_(first),
+      placement_(placement),
       liveness_(liveness),
       self_(first.options().self),
-      wanted_(first.settled_members()),
-      voters_(wanted_.members.voters) {
-  std::ranges::sort(voters_, {}, [](NodeId member) { return std::pair(node_of(member), member); });
-  std::ranges::copy_if(voters_, std::back_inserter(can_lead_), [&](NodeId voter) {
+      wanted_(first.settled_members().members),
+      staying_(staying_members(wanted_)) {
+  std::ranges::copy_if(wanted_.voters, std::back_inserter(can_lead_), [&](NodeId voter) {
     return voter == self_ || liveness.can_lead_since(voter) <= steady_since;
   });
+  std::ranges::sort(can_lead_, {}, [](NodeId member) { return std::pair(node_of(member), member); });
 }
 
-std::optional<raft::Configuration> Steward::next_members(const raft::Raft& group) const {
+std::optional<raft::Configuration> Steward::next_members(GroupId id, const raft::Raft& group,
+                                                         bool may_move) const {
   const raft::Configuration& now = group.members();
   const LogIndex known = first_.status().commit;
   // The leader before this one knew more of group 0, and what it did must not be taken back.
   PAWL_SOMETIMES("node.leader-knows-less-of-the-members-than-its-group", known < now.as_of);
   if (known < now.as_of || now.is_joint()) return std::nullopt;
-  raft::Configuration next{.voters = {}, .outgoing = {}, .as_of = known};
-  // Nobody goes before those who come in its place have the log. One that is not there is not waited for, and
-  // votes all the same: whoever counts on the voters of group 0 must be able to in all groups.
-  const auto is_awaited_voter = [&](NodeId it) {
-    return !now.is_voter(it) && is_alive(it) && !group.has_log(it);
+  const bool is_awaited = wanted_.is_joint() && now.as_of < wanted_.as_of;
+  if (!is_awaited && is_in_place(id, now)) return std::nullopt;
+
+  const std::vector<NodeId> voters = wanted_voters(id, now);
+  const bool must_change = !can_do_with(now.voters, voters);
+  const bool is_repair =
+      must_change && !std::ranges::all_of(now.voters, [&](NodeId it) { return is_alive(it); });
+  const bool is_move =
+      !is_repair && std::ranges::any_of(now.voters, [&](NodeId it) { return !is_placed(id, it); });
+  const auto gets_the_log = [&](NodeId it) {
+    if (!is_placed(id, it) && !std::ranges::binary_search(voters, it)) return false;
+    return now.is_member(it) || !is_move || (may_move && (must_change || is_alive(it)));
   };
-  const bool waits = std::ranges::any_of(wanted_.members.voters, is_awaited_voter);
+  // Nobody goes before those who come in its place have the log. Where the voters must change, one that is
+  // not there is not waited for, and votes all the same: group 0 could change nothing else meanwhile.
+  const auto is_awaited_voter = [&](NodeId it) {
+    if (!gets_the_log(it) || now.is_bystander(it)) return true;
+    if (must_change) return !now.is_voter(it) && is_alive(it) && !group.has_log(it);
+    return !is_alive(it) || !group.has_log(it);
+  };
+  const bool waits = std::ranges::any_of(voters, is_awaited_voter);
   PAWL_SOMETIMES("node.group-waits-for-a-new-voter", waits);
-  next.voters = waits ? now.voters : wanted_.members.voters;
-  std::ranges::set_difference(staying_members(wanted_.members), next.voters,
-                              std::back_inserter(next.learners));
-  const bool is_awaited = wanted_.members.is_joint() && now.as_of < wanted_.members.as_of;
-  if (next.voters == now.voters && next.learners == now.learners && !is_awaited) return std::nullopt;
+  raft::Configuration next{.voters = waits ? now.voters : voters, .outgoing = {}, .as_of = known};
+  for (const NodeId it : staying_)
+    if (!next.is_voter(it)) (gets_the_log(it) ? next.learners : next.bystanders).push_back(it);
+  const bool is_same =
+      next.voters == now.voters && next.learners == now.learners && next.bystanders == now.bystanders;
+  if (is_same && !is_awaited) return std::nullopt;
   return next;
 }
 
-bool Steward::has_followed(const raft::Raft& group) const {
-  const raft::Configuration& now = group.members();
-  const raft::Configuration& wanted = wanted_.members;
-  if (now.is_joint() || group.members_since() > group.status().commit) return false;
-  // This node's copy of the group may be from a time when it had the same members.
-  if (now.as_of < wanted.as_of) return false;
-  return now.voters == wanted.voters && now.learners == wanted.learners;
+/// What is true of nearly all groups nearly always, told without taking memory.
+bool Steward::is_in_place(GroupId id, const raft::Configuration& now) const {
+  if (now.voters.size() + now.bystanders.size() != staying_.size() || !now.learners.empty()) return false;
+  return std::ranges::all_of(staying_, [&](NodeId it) {
+    return placement_.has(id, it) ? votes(it) && now.is_voter(it) : now.is_bystander(it);
+  });
 }
 
-NodeId Steward::first_choice(GroupId id) const {
-  return id == kFirstGroup ? kNobody : voters_[id.value % voters_.size()];
+/// Only who votes in group 0 does in others. Until a node that comes does so, the one that is to go stays.
+std::vector<NodeId> Steward::wanted_voters(GroupId id, const raft::Configuration& now) const {
+  std::vector<NodeId> voters;
+  std::ranges::copy_if(wanted_.voters, std::back_inserter(voters),
+                       [&](NodeId it) { return is_placed(id, it); });
+  for (const NodeId it : now.voters)
+    if (voters.size() < placement_.replicas() && votes(it) && !is_placed(id, it)) voters.push_back(it);
+  if (voters.empty()) voters.push_back(wanted_.voters.front());
+  std::ranges::sort(voters);
+  return voters;
+}
+
+/// They stay in the cluster, and are enough.
+bool Steward::can_do_with(const std::vector<NodeId>& voters, const std::vector<NodeId>& wanted) const {
+  return voters.size() >= wanted.size() && std::ranges::includes(wanted_.voters, voters);
+}
+
+bool Steward::is_catching_up(const raft::Raft& group) const {
+  return std::ranges::any_of(group.members().learners,
+                             [&](NodeId it) { return is_alive(it) && !group.has_log(it); });
+}
+
+bool Steward::has_followed(GroupId id, const raft::Raft& group) const {
+  const raft::Configuration& now = group.members();
+  if (now.is_joint() || group.members_since() > group.status().commit) return false;
+  // This node's copy of the group may be from a time when it had the same members.
+  if (now.as_of < wanted_.as_of) return false;
+  return staying_members(now) == staying_ && can_do_with(now.voters, wanted_voters(id, now));
 }
 
 /// The groups of who cannot lead are shared out among the others, whose own stay where they are.
 NodeId Steward::successor(GroupId id, const raft::Raft& group) const {
-  if (can_lead_.empty()) return kNobody;
-  NodeId best = first_choice(id);
-  if (std::ranges::find(can_lead_, best) == can_lead_.end())
-    best = can_lead_[id.value / voters_.size() % can_lead_.size()];
-  const bool can_take_over = best != self_ && group.members().is_voter(best) && group.has_log(best);
-  return can_take_over ? best : kNobody;
+  NodeId best = placement_.leader_of(id);
+  if (best == self_) return kNobody;
+  std::vector<NodeId> able;
+  std::ranges::copy_if(can_lead_, std::back_inserter(able), [&](NodeId it) { return is_placed(id, it); });
+  if (able.empty()) return kNobody;
+  if (std::ranges::find(able, best) == able.end())
+    best = able[id.value / wanted_.voters.size() % able.size()];
+  const auto can_take_over = [&](NodeId it) {
+    return it != self_ && group.members().is_voter(it) && group.has_log(it);
+  };
+  if (can_take_over(best)) return best;
+  // The best one may be who comes in the place of this one.
+  const auto other = stays(id) ? able.end() : std::ranges::find_if(able, can_take_over);
+  return other == able.end() ? kNobody : *other;
 }
 
-bool Steward::stays() const { return std::ranges::binary_search(wanted_.members.voters, self_); }
+bool Steward::votes(NodeId member) const { return std::ranges::binary_search(wanted_.voters, member); }
+
+bool Steward::is_placed(GroupId id, NodeId member) const {
+  return placement_.has(id, member) && std::ranges::binary_search(staying_, member);
+}
 
 }  // namespace pawl::node

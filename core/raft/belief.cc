@@ -3,6 +3,7 @@
 // well.
 
 #include <algorithm>
+#include <type_traits>
 
 #include "core/base/limits.h"
 #include "core/raft/raft.h"
@@ -23,11 +24,26 @@ std::string_view impossible_entries(const AppendRequest& request) {
 
 }  // namespace
 
+template <class State>
+std::string_view Raft::impossible_state(NodeId from, const State& request) const {
+  if (request.term < hard_.term) return {};
+  if (leads_another_term(from, request.term)) return "that it leads another's term";
+  if (request.last.term > request.term) return "a state of a later term than its own";
+  if (request.last.index.value > kNumberMax) return "a state beyond the last entry";
+  if (request.members.is_bystander(options_.self) != std::is_same_v<State, StandBy>)
+    return "a state that its own members deny this node, or none where they name it";
+  const std::optional<Term> known =
+      request.last.index <= commit_ ? log_.term_at(request.last.index) : std::nullopt;
+  if (known && *known != request.last.term) return "another entry than the committed one";
+  return {};
+}
+
 std::string_view Raft::impossible(NodeId from, const Message& message) const {
   const Term term = term_of(message);
   if (term.value > kNumberMax) return "a term beyond the last one";
   const auto* request = std::get_if<AppendRequest>(&message);
   const auto* state = std::get_if<SnapshotRequest>(&message);
+  if (const auto* word = std::get_if<StandBy>(&message)) return impossible_state(from, *word);
   // Who leads was elected; who only wants to be may say any number.
   if (request == nullptr && state == nullptr && term.value > hard_.term.value + options_.terms_ahead_max)
     return "a term out of all reach";
@@ -35,6 +51,8 @@ std::string_view Raft::impossible(NodeId from, const Message& message) const {
   if (state != nullptr) return impossible_state(from, *state);
   const auto* reply = std::get_if<AppendReply>(&message);
   const auto* leader = std::get_if<Leader>(&role_);
+  if (const auto* hollow = std::get_if<StandingBy>(&message); hollow != nullptr && leader != nullptr)
+    if (term == hard_.term && hollow->base > log_.last_index()) return "a log that begins behind this one";
   if (reply == nullptr || leader == nullptr || term != hard_.term) return {};
   if (reply->match > log_.last_index()) return "an acknowledgement of entries that do not exist";
   if (reply->read > leader->reads.newest()) return "an answer to what was not asked";
@@ -59,17 +77,6 @@ std::string_view Raft::impossible_request(NodeId from, const AppendRequest& requ
     return "another entry than the committed one";
   for (const Entry& entry : request.entries)
     if (contradicts(entry.index, entry.term)) return "another entry than the committed one";
-  return {};
-}
-
-std::string_view Raft::impossible_state(NodeId from, const SnapshotRequest& request) const {
-  if (request.term < hard_.term) return {};
-  if (leads_another_term(from, request.term)) return "that it leads another's term";
-  if (request.last.term > request.term) return "a state of a later term than its own";
-  if (request.last.index.value > kNumberMax) return "a state beyond the last entry";
-  const std::optional<Term> known =
-      request.last.index <= commit_ ? log_.term_at(request.last.index) : std::nullopt;
-  if (known && *known != request.last.term) return "another entry than the committed one";
   return {};
 }
 

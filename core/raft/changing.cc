@@ -19,6 +19,7 @@ constexpr std::uint64_t kNearlyAll = 1000;
 std::string_view Raft::change_members(Instant now, Configuration target) {
   advance_now(now);
   if (target.addresses.empty()) target.addresses = members().addresses;
+  if (target.annex.empty()) target.annex = members().annex;
   if (const std::string_view why = refusal_of_members(target); !why.empty()) return why;
   if (target.voters != members().voters) target.outgoing = members().voters;
   append_members(std::move(target));
@@ -65,7 +66,8 @@ bool Raft::has_log(NodeId member) const {
 }
 
 void Raft::append_members(Configuration configuration) {
-  std::size_t bytes = 16 * configuration.members().size();
+  std::size_t bytes = 16 * (configuration.members().size() + configuration.bystanders.size());
+  bytes += configuration.annex.size();
   for (const MemberAddress& it : configuration.addresses) bytes += 16 + it.address.size();
   const LogIndex index = log_.last_index().next();
   if (!options_.ends_changes) configuration.as_of = configuration.is_joint() ? index : LogIndex{};
@@ -96,6 +98,7 @@ void Raft::follow_members() {
       followers.emplace_back(member, log_.last_index(), now_);
   }
   leader->followers = std::move(followers);
+  follow_bystanders(*leader);
   // Who kept entries from being dropped may be gone.
   everywhere_ = std::max(everywhere_, held_by_all(*leader));
   if (leader->transfer && leader->find(leader->transfer->target) == nullptr) leader->transfer.reset();

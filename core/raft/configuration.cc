@@ -15,6 +15,8 @@ bool Configuration::is_voter(NodeId node) const { return holds(voters, node) || 
 
 bool Configuration::is_member(NodeId node) const { return is_voter(node) || holds(learners, node); }
 
+bool Configuration::is_bystander(NodeId node) const { return holds(bystanders, node) && !is_member(node); }
+
 std::vector<NodeId> Configuration::members() const {
   std::vector<NodeId> all = voters;
   all.insert(all.end(), outgoing.begin(), outgoing.end());

@@ -30,12 +30,20 @@ struct Configuration {
   /// only carries it. A joint configuration that others must follow (Options::ends_changes) has its own index
   /// here, which is then known also when its entry was dropped.
   LogIndex as_of{};
+  /// They are told who leads, and keep nothing (standing_by.cc). In ascending order; none of them is among
+  /// `voters` or `learners`.
+  std::vector<NodeId> bystanders{};
+  /// What the leader has decided for other logs. Raft only carries it.
+  std::string annex{};
 
   bool operator==(const Configuration&) const = default;
   bool is_joint() const { return !outgoing.empty(); }
   /// In either half.
   bool is_voter(NodeId node) const;
+  /// Whether it gets the log.
   bool is_member(NodeId node) const;
+  /// Not while it still votes in the old half.
+  bool is_bystander(NodeId node) const;
   /// Everybody who gets the log, in ascending order.
   std::vector<NodeId> members() const;
 };

@@ -249,6 +249,7 @@ void Raft::become_leader() {
   Leader role;
   for (const NodeId member : members().members())
     if (member != options_.self) role.followers.emplace_back(member, log_.last_index(), now_);
+  follow_bystanders(role);
   role.no_op = log_.last_index().next();
   become(std::move(role));
   election_at_ = kNever;

@@ -188,6 +188,7 @@ std::string_view Raft::refusal_of_successor(NodeId successor) const {
 
 void Raft::replicate(Leader& leader) {
   for (Progress& follower : leader.followers) replicate_to(leader, follower);
+  tell_bystanders(leader);
   if (!leader.transfer || leader.transfer->told) return;
   // Raft thesis 3.10: the successor must hold the whole log before it is told to campaign.
   if (leader.find(leader.transfer->target)->match() != log_.last_index()) {
@@ -233,9 +234,10 @@ void Raft::send_append(const Leader& leader, Progress& follower, std::span<const
   const LogIndex previous = follower.next().previous();
   const std::optional<Term> previous_term = log_.term_at(previous);
   PAWL_CHECK(previous_term.has_value());
-  // Who learns never held anything for certain; what it refuses may arrive when it votes.
-  follower.asked(previous, leader.reads.newest(),
-                 members().is_voter(follower.node()) ? surely_held() : LogIndex{});
+  // Who learns never held anything for certain; what it refuses may arrive when it votes. Nor did a voter,
+  // where others say who is one.
+  const bool has_held = members().is_voter(follower.node()) && options_.promotes_learners;
+  follower.asked(previous, leader.reads.newest(), has_held ? surely_held() : LogIndex{});
   send(follower.node(), AppendRequest{.term = hard_.term,
                                       .previous = {*previous_term, previous},
                                       .entries = {entries.begin(), entries.end()},
@@ -248,8 +250,9 @@ void Raft::send_append(const Leader& leader, Progress& follower, std::span<const
 }
 
 Instant Raft::leader_wake_at(const Leader& leader) const {
-  if (leader.followers.empty()) return kNever;
+  if (leader.followers.empty()) return tell_bystanders_at(leader);
   Instant at = quorum_heard_at(leader) + options_.election_timeout;
+  at = std::min(at, tell_bystanders_at(leader));
   if (leader.transfer) at = std::min(at, leader.transfer->deadline);
   for (const Progress& it : leader.followers) at = std::min(at, it.sent_at + options_.heartbeat_interval);
   return at;

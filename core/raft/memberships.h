@@ -31,6 +31,11 @@ class Memberships {
   /// The same with the entry that brought it, or the base if that lies behind the entry.
   const MembersSince& since(LogIndex index) const;
 
+  /// The one in force where the log begins.
+  const Configuration& oldest() const { return stack_.front().members; }
+  /// No leader begins a change before the one in front of it is committed.
+  LogIndex surely_committed() const { return stack_[stack_.size() > 1 ? stack_.size() - 2 : 0].since; }
+
   /// An entry behind all others brings `configuration`.
   void add(LogIndex index, Configuration configuration);
   /// These three follow the log's own.

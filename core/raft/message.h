@@ -92,8 +92,27 @@ struct SnapshotReply {
   ReadSeq read;
 };
 
+/// The heartbeat for a bystander: it needs neither entries nor state (standing_by.cc).
+struct StandBy {
+  Term term;
+  /// Committed; those belonged to the group there.
+  LogPosition last;
+  Configuration members;
+  ReadSeq read;
+  /// How many things the leader's state holds, for people. Raft leaves it to who sends the message.
+  std::uint64_t size = 0;
+};
+
+/// What a node with a hollow log answers a leader, whatever that sends.
+struct StandingBy {
+  Term term;
+  /// It can take only a state from behind this entry; 0: it only tells its term.
+  LogIndex base;
+  ReadSeq read;
+};
+
 using Message = std::variant<VoteRequest, VoteReply, AppendRequest, AppendReply, AppendRefusal, CampaignNow,
-                             SnapshotRequest, SnapshotReply>;
+                             SnapshotRequest, SnapshotReply, StandBy, StandingBy>;
 
 /// The term that the sender of any message was in.
 Term term_of(const Message& message);

@@ -55,6 +55,8 @@ void Raft::compact() {
   const LogIndex needless_here = std::min(applied_durably_, log_.durable());
   const LogIndex to = std::max(shared_by_all(needless_here), beyond_limit(needless_here));
   if (to <= log_.base().index) return;
+  // A log that began there would be taken for a hollow one.
+  if (memberships_.at(to).is_bystander(options_.self)) return;
   PAWL_SOMETIMES("raft.follower-compacts", !std::holds_alternative<Leader>(role_));
   PAWL_SOMETIMES("raft.leader-compacts", std::holds_alternative<Leader>(role_));
   log_.compact_to(to);

@@ -79,6 +79,8 @@ class Progress {
   /// The follower lacks entries up to `base`, which the leader has dropped: it gets the state, from its first
   /// part on.
   void begin_snapshot(LogIndex base);
+  /// There is no state yet that the follower could take: its answer to the next heartbeat begins it anew.
+  void put_off_snapshot() { mode_ = Mode::Probe; }
   /// The state on its way; null in the other modes.
   OutgoingSnapshot* snapshot() { return mode_ == Mode::Snapshot ? &snapshot_ : nullptr; }
 

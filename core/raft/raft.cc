@@ -51,6 +51,8 @@ void Raft::receive(Instant now, NodeId from, const Message& message, Choices& ch
   // Who is not named here may lead, or want to, by a newer log (Raft thesis 4.1); only its answers mean
   // nothing.
   if (is_silent_ || from == options_.self || (is_answer(message) && !members().is_member(from))) return;
+  const bool stands_by = std::holds_alternative<StandingBy>(message);
+  if (stands_by && !members().is_member(from) && !members().is_bystander(from)) return;
   if (const std::string_view what = impossible(from, message); !what.empty()) {
     output_.events.push_back(Disbelieved{.node = from, .what = what});
     return;
@@ -58,7 +60,7 @@ void Raft::receive(Instant now, NodeId from, const Message& message, Choices& ch
   if (!enters_term_of(from, message, choices)) return;
   std::visit(
       Overloaded{[&](const AppendReply& it) { on(from, it); }, [&](const AppendRefusal& it) { on(from, it); },
-                 [&](const SnapshotReply& it) { on(from, it); },
+                 [&](const SnapshotReply& it) { on(from, it); }, [&](const StandingBy& it) { on(from, it); },
                  [&](const auto& it) { on(from, it, choices); }},
       message);
 }
@@ -192,9 +194,9 @@ bool Raft::enters_term_of(NodeId from, const Message& message, Choices& choices)
     }
     PAWL_SOMETIMES("raft.hand-over-may-disturb-who-hears-a-leader", hears_a_leader());
   }
-  const bool is_from_leader = std::holds_alternative<AppendRequest>(message) ||
-                              std::holds_alternative<SnapshotRequest>(message) ||
-                              std::holds_alternative<CampaignNow>(message);
+  const bool is_from_leader =
+      std::holds_alternative<AppendRequest>(message) || std::holds_alternative<SnapshotRequest>(message) ||
+      std::holds_alternative<StandBy>(message) || std::holds_alternative<CampaignNow>(message);
   adopt_term(term, is_from_leader ? from : kNobody, choices);
   return true;
 }
@@ -212,6 +214,8 @@ void Raft::refuse_old_term(NodeId from, const Message& message) {
   } else if (const auto* state = std::get_if<SnapshotRequest>(&message)) {
     PAWL_SOMETIMES("raft.state-of-an-old-leader-is-refused");
     send(from, SnapshotReply{.term = hard_.term, .last = state->last, .next = 0, .read = {}});
+  } else if (std::holds_alternative<StandBy>(message)) {
+    send(from, StandingBy{.term = hard_.term, .base = {}, .read = {}});
   } else {
     PAWL_SOMETIMES("raft.answer-of-old-term-is-ignored");
   }

@@ -165,9 +165,9 @@ class Raft {
   /// What transfer_leadership_to would answer now.
   std::string_view refusal_of_successor(NodeId successor) const;
 
-  /// Begins to change who belongs to the group: to the voters and learners of `target`. Empty if it does, or
-  /// why it cannot now. New voters are learners that have the log; learners that come to have it become
-  /// voters by themselves. A target without addresses leaves them as they are.
+  /// Begins to change who belongs to the group: to the voters, learners and bystanders of `target`. Empty if
+  /// it does, or why it cannot now. New voters are learners that have the log; learners that come to have it
+  /// become voters by themselves. A target without addresses, or without an annex, leaves that as it is.
   std::string_view change_members(Instant now, Configuration target);
   /// What change_members would answer now.
   std::string_view refusal_of_members(const Configuration& target) const;
@@ -181,6 +181,11 @@ class Raft {
   LogIndex members_since() const { return memberships_.newest_index(); }
   /// Who belongs to it for certain: the newest ones that are committed here.
   const MembersSince& settled_members() const { return memberships_.since(commit_); }
+
+  /// Whether this node has stood by, and got no state since: the state machine is to hold nothing then.
+  bool is_hollow() const { return memberships_.oldest().is_bystander(options_.self); }
+  /// As followers().
+  std::span<const Bystander> bystanders() const;
 
   /// A leader sends all followers a request. Who has answered it has a Progress::read_acked of that number.
   ReadSeq call_roll();
@@ -246,7 +251,8 @@ class Raft {
   // belief.cc: what cannot be true, in words; empty if it can.
   std::string_view impossible(NodeId from, const Message& message) const;
   std::string_view impossible_request(NodeId from, const AppendRequest& request) const;
-  std::string_view impossible_state(NodeId from, const SnapshotRequest& request) const;
+  template <class State>
+  std::string_view impossible_state(NodeId from, const State& request) const;
   bool leads_another_term(NodeId from, Term term) const;
 
   // raft.cc: the rule of terms, which comes before every other rule.
@@ -327,6 +333,15 @@ class Raft {
 
   // snapshot_receiving.cc
   void on(NodeId from, const SnapshotRequest& request, Choices& choices);
+  void begin_log_behind(LogPosition last, const Configuration& members);
+
+  // standing_by.cc
+  void follow_bystanders(Leader& leader);
+  Instant tell_bystanders_at(const Leader& leader) const;
+  void tell_bystanders(Leader& leader);
+  void on(NodeId from, const StandingBy& reply);
+  void on(NodeId from, const StandBy& word, Choices& choices);
+  void say_that_it_stands_by(NodeId leader, ReadSeq read);
 
   // output.cc
   void advance_commit(LogIndex to);

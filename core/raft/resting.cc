@@ -23,6 +23,7 @@ void Raft::heard_otherwise(Instant now, NodeId member, Instant heard_at) {
     PAWL_CHECK(follower != nullptr);
     follower->heard_at = std::max(follower->heard_at, heard_at);
     follower->sent_at = now_;
+    leader->tell_at = now_ + options_.heartbeat_interval;
     return;
   }
   auto* follower = std::get_if<Follower>(&role_);

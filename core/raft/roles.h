@@ -66,6 +66,12 @@ struct Transfer {
   bool told = false;
 };
 
+/// All that a leader knows of one: the newest read barrier that it has answered.
+struct Bystander {
+  NodeId node;
+  ReadSeq read_acked{};
+};
+
 struct Leader {
   /// The entry with which the term began: when it is committed, so is all that came before.
   LogIndex no_op;
@@ -75,6 +81,9 @@ struct Leader {
   std::optional<Transfer> transfer;
   /// To whom the last hand-over that was given up was to go: another one is asked first.
   NodeId declined{};
+  /// In ascending order; and when they get their next heartbeat.
+  std::vector<Bystander> bystanders{};
+  Instant tell_at{};
 
   Progress* find(NodeId node) {
     for (Progress& it : followers)

@@ -42,6 +42,8 @@ struct OutgoingSnapshot {
   std::shared_ptr<const StatePart> content;
   /// When it leaves: at once, and again if no answer came.
   Instant due_at{};
+  /// The base of the follower's hollow log: only a state from behind it will do. 0: any.
+  LogIndex after{};
 };
 
 /// The follower's side. A follower of another leader begins anew: its parts are cut elsewhere.

@@ -14,6 +14,7 @@ void Raft::on(NodeId from, const SnapshotRequest& request, Choices& choices) {
   Follower& follower = follow(from, choices);
   follower.read = std::max(follower.read, request.read);
   const LogPosition last = request.last;
+  if (is_hollow() && last.index <= commit_) return say_that_it_stands_by(from, request.read);
   // Whoever has the last entry of the state has all before it, and keeps what follows.
   if (last.index <= commit_ || log_.term_at(last.index) == last.term) {
     PAWL_SOMETIMES("raft.state-is-not-needed");
@@ -44,15 +45,19 @@ void Raft::install(const SnapshotRequest& part) {
   PAWL_CHECK(follower.arriving.last == last);
   PAWL_CHECK(last.index > commit_);
   PAWL_SOMETIMES("raft.state-takes-the-place-of-other-entries", log_.last_index() > commit_);
-  follower.arriving = {};
   follower.matched = last.index;
+  begin_log_behind(last, part.members);
+  output_.events.push_back(SnapshotInstalled{.last = last});
+}
+
+void Raft::begin_log_behind(LogPosition last, const Configuration& members) {
+  std::get<Follower>(role_).arriving = {};
   // Whatever the log holds beyond its commit index, it is not the leader's at `last`.
   log_.reset_to(last);
-  memberships_.reset_to(last.index, part.members);
+  memberships_.reset_to(last.index, members);
   commit_ = last.index;
   handed_out_ = last.index;
   postpone_election();
-  output_.events.push_back(SnapshotInstalled{.last = last});
 }
 
 void Raft::refuse_state() {

@@ -48,6 +48,13 @@ bool Raft::state_read(Instant now, StateRead read) {
       begin_snapshot(*follower);
       return false;
     }
+    // The end of its log must not go back, nor may it take itself for hollow with a state.
+    const bool is_behind_it = snapshot->after != LogIndex{} && read.last <= snapshot->after;
+    if (is_behind_it || memberships_.at(read.last).is_bystander(read.reader)) {
+      PAWL_SOMETIMES("raft.state-is-too-old-for-who-stood-by");
+      follower->put_off_snapshot();
+      return false;
+    }
     snapshot->last = {*term, read.last};
     snapshot->members = memberships_.at(read.last);
   }

@@ -3,10 +3,14 @@
 #include <algorithm>
 #include <functional>
 
+#include "core/base/groups.h"
 #include "core/base/limits.h"
 
 namespace pawl::wire {
 namespace {
+
+/// Two bytes for each group, and little else.
+constexpr std::uint64_t kAnnexBytesMax = 3 * kGroupsMax;
 
 using Numbers = google::protobuf::RepeatedField<std::uint64_t>;
 
@@ -32,6 +36,8 @@ void write_members(const raft::Configuration& from, proto::Configuration& to) {
   write_nodes(from.outgoing, *to.mutable_outgoing());
   write_nodes(from.learners, *to.mutable_learners());
   to.set_as_of(from.as_of.value);
+  write_nodes(from.bystanders, *to.mutable_bystanders());
+  to.set_annex(from.annex);
   for (const raft::MemberAddress& it : from.addresses) {
     proto::MemberAddress& address = *to.add_addresses();
     address.set_node(it.node.value);
@@ -43,15 +49,23 @@ std::expected<raft::Configuration, WireError> read_members(const proto::Configur
   raft::Configuration members{.voters = read_nodes(from.voters()),
                               .outgoing = read_nodes(from.outgoing()),
                               .learners = read_nodes(from.learners()),
-                              .as_of = {from.as_of()}};
-  if (members.voters.size() + members.outgoing.size() + members.learners.size() > kGroupMembersMax)
+                              .as_of = {from.as_of()},
+                              .bystanders = read_nodes(from.bystanders()),
+                              .annex = from.annex()};
+  if (members.annex.size() > kAnnexBytesMax) return wrong("Configuration.annex: too long");
+  if (members.voters.size() + members.outgoing.size() + members.learners.size() + members.bystanders.size() >
+      kGroupMembersMax)
     return wrong("Configuration: too many members");
   if (members.voters.empty()) return wrong("Configuration.voters: nobody votes");
-  if (!is_list(members.voters) || !is_list(members.outgoing) || !is_list(members.learners))
+  if (!is_list(members.voters) || !is_list(members.outgoing) || !is_list(members.learners) ||
+      !is_list(members.bystanders))
     return wrong("Configuration: a node stands twice or out of order");
   for (const NodeId learner : members.learners)
     if (std::ranges::binary_search(members.voters, learner))
       return wrong("Configuration.learners: one of them votes");
+  for (const NodeId it : members.bystanders)
+    if (std::ranges::binary_search(members.voters, it) || std::ranges::binary_search(members.learners, it))
+      return wrong("Configuration.bystanders: one of them gets the log");
   if (static_cast<std::uint64_t>(from.addresses_size()) > kGroupMembersMax)
     return wrong("Configuration.addresses: too many");
   for (const proto::MemberAddress& it : from.addresses()) {

@@ -61,6 +61,20 @@ void write_append(const raft::AppendRequest& from, GroupId group, EntryCache& ca
   to.set_everywhere(from.everywhere.value);
 }
 
+void write_stand_by(const raft::StandBy& from, proto::StandBy& to) {
+  to.set_term(from.term.value);
+  write_position(from.last, *to.mutable_last());
+  write_members(from.members, *to.mutable_members());
+  to.set_read(from.read.value);
+  to.set_size(from.size);
+}
+
+void write_standing_by(const raft::StandingBy& from, proto::StandingBy& to) {
+  to.set_term(from.term.value);
+  to.set_base(from.base.value);
+  to.set_read(from.read.value);
+}
+
 void write_raft(const raft::Message& from, EntryCache& cache, proto::PeerMessage& to) {
   std::visit(
       Overloaded{
@@ -111,6 +125,8 @@ void write_raft(const raft::Message& from, EntryCache& cache, proto::PeerMessage
             out.set_next(message.next);
             out.set_read(message.read.value);
           },
+          [&](const raft::StandBy& message) { write_stand_by(message, *to.mutable_stand_by()); },
+          [&](const raft::StandingBy& message) { write_standing_by(message, *to.mutable_standing_by()); },
       },
       from);
 }
@@ -184,6 +200,17 @@ ReadMessage read_snapshot_reply(const proto::SnapshotReply& from) {
   if (!from.has_last()) return wrong("SnapshotReply.last is missing");
   return raft::SnapshotReply{
       .term = {from.term()}, .last = read_position(from.last()), .next = from.next(), .read = {from.read()}};
+}
+
+ReadMessage read_stand_by(const proto::StandBy& from) {
+  if (!from.has_last()) return wrong("StandBy.last is missing");
+  auto members = read_members(from.members());
+  if (!members) return std::unexpected(members.error());
+  return raft::StandBy{.term = {from.term()},
+                       .last = read_position(from.last()),
+                       .members = *std::move(members),
+                       .read = {from.read()},
+                       .size = from.size()};
 }
 
 ReadMessage read_forwarded_request(proto::ForwardedRequest& from) {
@@ -283,6 +310,7 @@ void write_message(const node::PeerMessage& from, EntryCache& cache, proto::Peer
             to.mutable_pulse()->set_life(pulse.life);
             to.mutable_pulse()->set_can_lead(pulse.can_lead);
           },
+          [&](node::HoldOn word) { to.mutable_hold_on()->set_term(word.term.value); },
           [](node::About) {},
       },
       from);
@@ -303,6 +331,11 @@ std::expected<node::PeerMessage, WireError> read_message(proto::PeerMessage& fro
     case proto::PeerMessage::kCampaignNow: return raft::CampaignNow{.term = {from.campaign_now().term()}};
     case proto::PeerMessage::kSnapshotRequest: return read_snapshot(*from.mutable_snapshot_request());
     case proto::PeerMessage::kSnapshotReply: return read_snapshot_reply(from.snapshot_reply());
+    case proto::PeerMessage::kStandBy: return read_stand_by(from.stand_by());
+    case proto::PeerMessage::kStandingBy:
+      return raft::StandingBy{.term = {from.standing_by().term()},
+                              .base = {from.standing_by().base()},
+                              .read = {from.standing_by().read()}};
     case proto::PeerMessage::kForwardedRequest:
       return read_forwarded_request(*from.mutable_forwarded_request());
     case proto::PeerMessage::kForwardedOutcome:
@@ -316,6 +349,7 @@ std::expected<node::PeerMessage, WireError> read_message(proto::PeerMessage& fro
     case proto::PeerMessage::kRest:
       return node::Rest{
           .term = {from.rest().term()}, .last = {from.rest().last()}, .life = from.rest().life()};
+    case proto::PeerMessage::kHoldOn: return node::HoldOn{.term = {from.hold_on().term()}};
     case proto::PeerMessage::kPulse:
       return node::Pulse{.life = from.pulse().life(), .can_lead = from.pulse().can_lead()};
     // Batches are no single messages (forwarded.h).

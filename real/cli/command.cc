@@ -72,7 +72,8 @@ constexpr std::array<Usage, 25> kUsages{{
      "list | add ID | remove ID | promote ID | replace ID NEW-ID | set-address ID HOST:PORT",
      "shows who belongs to the cluster, or changes it; a new node is started with --join first"},
     {Verb::Leader, "leader", "transfer [--to ID]", "lets another node lead"},
-    {Verb::Group, "group", "list", "shows each group with its slots and its leader"},
+    {Verb::Group, "group", "list | move GROUP FROM-ID TO-ID | replicas N",
+     "shows each group with its slots, its nodes and its leader, or says where groups are to live"},
     {Verb::Inspect, "inspect", "FOLDER",
      "reads and checks the data folder of a node that does not run; changes nothing"},
     {Verb::Help, "help", "", "shows this"},
@@ -235,7 +236,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::List:
     case Verb::ListLocks: return {0, 1};
     case Verb::Member: return {1, 3};
-    case Verb::Group:
+    case Verb::Group: return {1, 4};
     case Verb::Leader: return {1, 1};
     case Verb::Transact:  // it reads its words itself
     case Verb::Status:
@@ -297,13 +298,10 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
 
   Command command{
       .verb = usage->verb, .name = "", .parameters = {}, .alter = {}, .count = 1, .key = arguments->key};
-  if (usage->verb == Verb::Group) {
-    if (plain.front() != "list") return std::unexpected("write: group list");
-    return command;
-  }
-  if (usage->verb == Verb::Member || usage->verb == Verb::Leader) {
-    auto read =
-        usage->verb == Verb::Member ? read_member_words(plain) : read_leader_words(plain, arguments->to);
+  if (usage->verb == Verb::Member || usage->verb == Verb::Leader || usage->verb == Verb::Group) {
+    auto read = usage->verb == Verb::Member  ? read_member_words(plain)
+                : usage->verb == Verb::Group ? read_group_words(plain)
+                                             : read_leader_words(plain, arguments->to);
     if (!read) return std::unexpected(read.error());
     command.member = *std::move(read);
     return command;

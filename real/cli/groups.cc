@@ -1,7 +1,9 @@
 #include "real/cli/groups.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -42,30 +44,40 @@ std::vector<const v1::Group*> newest_groups(const std::vector<NodeAnswer>& answe
   return groups;
 }
 
+std::string state_of(const v1::Group& group) {
+  if (group.leader_id() == 0) return "elects";
+  if (moves(group)) return fmt::format("moves to {}", fmt::join(group.wanted_nodes(), ","));
+  return group.rests() ? "rests" : "awake";
+}
+
 }  // namespace
+
+bool moves(const v1::Group& group) { return !std::ranges::equal(group.nodes(), group.wanted_nodes()); }
 
 std::string render_groups(Format format, const std::vector<NodeAnswer>& answers) {
   const std::vector<const v1::Group*> groups = newest_groups(answers);
   if (groups.empty()) return {};
-  constexpr std::string_view kLine = "{:<7}{:<14}{:<8}{:>6}{:>8}{:>12}{:>12}  {}\n";
+  constexpr std::string_view kLine = "{:<7}{:<14}{:<8}{:>6}  {:<12}{:>12}{:>12}  {}\n";
   std::string text =
-      fmt::format(kLine, "group", "slots", "leader", "term", "voters", "applied", "sequences", "state");
+      fmt::format(kLine, "group", "slots", "leader", "term", "nodes", "applied", "sequences", "state");
   nlohmann::ordered_json json;
   for (GroupId id; id.value < groups.size(); id = id.next()) {
     const v1::Group& it = *groups[id.value];
     const int first = first_slot_of(id, groups.size());
     const int last = first_slot_of(id.next(), groups.size()) - 1;
     const bool is_led = it.leader_id() != 0;
-    const std::string_view awake = is_led ? "awake" : "elects";
-    text += fmt::format(kLine, id.value, fmt::format("{}-{}", first, last),
-                        is_led ? std::to_string(it.leader_id()) : "-", it.term(), it.voters(),
-                        it.applied_index(), it.sequences(), it.rests() ? "rests" : awake);
+    text += fmt::format(
+        kLine, id.value, fmt::format("{}-{}", first, last), is_led ? std::to_string(it.leader_id()) : "-",
+        it.term(), fmt::to_string(fmt::join(it.nodes(), ",")),
+        it.elsewhere() ? "-" : std::to_string(it.applied_index()), it.sequences(), state_of(it));
     json["groups"].push_back({{"id", id.value},
                               {"first_slot", first},
                               {"last_slot", last},
                               {"leader", it.leader_id()},
                               {"term", it.term()},
                               {"voters", it.voters()},
+                              {"nodes", it.nodes()},
+                              {"wanted_nodes", it.wanted_nodes()},
                               {"applied", it.applied_index()},
                               {"sequences", it.sequences()},
                               {"digest", it.digest()},

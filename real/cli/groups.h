@@ -12,4 +12,7 @@ namespace pawl::real::cli {
 /// `answers` were asked for with their groups; empty if nobody has told of any.
 std::string render_groups(Format format, const std::vector<NodeAnswer>& answers);
 
+/// Whether it does not live yet where it is to.
+bool moves(const v1::Group& group);
+
 }  // namespace pawl::real::cli

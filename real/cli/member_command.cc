@@ -29,10 +29,14 @@ constexpr std::array<ActionWords, 6> kActions{{
     {"set-address", MemberAction::SetAddress, "ID HOST:PORT", 2, 2},
 }};
 
+std::optional<std::uint64_t> read_count(const std::string& text) {
+  std::uint64_t count = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
+  return error == std::errc{} && end == text.data() + text.size() ? std::optional(count) : std::nullopt;
+}
+
 std::expected<std::uint64_t, std::string> read_id(const std::string& text) {
-  std::uint64_t id = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id);
-  if (error == std::errc{} && end == text.data() + text.size() && id != 0) return id;
+  if (const auto id = read_count(text); id && *id != 0) return *id;
   return std::unexpected(fmt::format("'{}' is no node: write its number", text));
 }
 
@@ -64,6 +68,25 @@ std::expected<MemberCommand, std::string> read_member_words(std::span<const std:
   const auto address = parse_address(words[2]);
   if (!address) return std::unexpected(address.error());
   command.address = text_of(*address);
+  return command;
+}
+
+std::expected<MemberCommand, std::string> read_group_words(std::span<const std::string> words) {
+  MemberCommand command{.action = MemberAction::List, .node = 0, .successor = 0, .address = ""};
+  if (words.size() == 1 && words.front() == "list") return command;
+  const bool moves = words.size() == 4 && words.front() == "move";
+  const auto number =
+      moves || (words.size() == 2 && words.front() == "replicas") ? read_count(words[1]) : std::nullopt;
+  if (!number)
+    return std::unexpected("write: group list, group move GROUP FROM-ID TO-ID, or group replicas N");
+  command.action = moves ? MemberAction::MoveGroup : MemberAction::SetReplicas;
+  command.number = *number;
+  if (!moves) return command;
+  const auto from = read_id(words[2]);
+  const auto to = read_id(words[3]);
+  if (!from || !to) return std::unexpected(from ? to.error() : from.error());
+  command.node = *from;
+  command.successor = *to;
   return command;
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-// `pawl member` and `pawl leader`: what a person wants of the cluster's members, read from words.
+// `pawl member`, `leader` and `group`: what a person wants of the cluster's members, read from words.
 
 #include <cstdint>
 #include <expected>
@@ -9,20 +9,34 @@
 
 namespace pawl::real::cli {
 
-enum class MemberAction : std::uint8_t { List, Add, Remove, Promote, Replace, SetAddress, Transfer };
+enum class MemberAction : std::uint8_t {
+  List,
+  Add,
+  Remove,
+  Promote,
+  Replace,
+  SetAddress,
+  Transfer,
+  MoveGroup,
+  SetReplicas
+};
 
 struct MemberCommand {
   MemberAction action = MemberAction::List;
   /// Transfer: the next leader; 0: whoever has most of the log.
   std::uint64_t node = 0;
-  /// Replace: who takes its place.
+  /// Replace, MoveGroup: who takes its place.
   std::uint64_t successor = 0;
   /// SetAddress; Add: only if the node is found elsewhere than it says.
   std::string address;
+  /// MoveGroup: which. SetReplicas: how many.
+  std::uint64_t number = 0;
 };
 
 /// Reads the words behind `member`. The error says what to write instead.
 std::expected<MemberCommand, std::string> read_member_words(std::span<const std::string> words);
+/// Reads the words behind `group`.
+std::expected<MemberCommand, std::string> read_group_words(std::span<const std::string> words);
 /// Reads the words behind `leader`; `to` is the value of --to.
 std::expected<MemberCommand, std::string> read_leader_words(std::span<const std::string> words,
                                                             const std::optional<std::string>& to);

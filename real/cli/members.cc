@@ -16,6 +16,7 @@
 #include "core/wire/pawl.grpc.pb.h"
 #include "real/base/clock.h"
 #include "real/base/failure.h"
+#include "real/cli/groups.h"
 #include "real/cli/status.h"
 #include "real/edges/grpc/link.h"
 
@@ -64,6 +65,8 @@ struct Step {
   std::string refusal;
   std::optional<v1::ChangeMembersRequest> change;
   std::optional<v1::TransferLeadershipRequest> transfer{};
+  std::optional<v1::MoveGroupRequest> move{};
+  std::optional<v1::SetReplicasRequest> replicas{};
   /// For whom the time runs out.
   std::string state;
 };
@@ -129,6 +132,41 @@ Step next_of_transfer(const View& view, const MemberCommand& command, std::uint6
   return step;
 }
 
+Step next_of_move(const View& view, const MemberCommand& command) {
+  if (view.find(command.node) == nullptr) return no_member(view, command.node);
+  const auto& groups = view.status.groups();
+  // Why it cannot be the leader says.
+  const v1::Group group = command.number < static_cast<std::uint64_t>(groups.size())
+                              ? groups[static_cast<int>(command.number)]
+                              : v1::Group();
+  const auto is_wanted = [&](std::uint64_t node) {
+    return std::ranges::count(group.wanted_nodes(), node) > 0;
+  };
+  const std::string lives =
+      fmt::format("group {} lives on nodes {}", command.number, fmt::join(group.nodes(), ", "));
+  if (is_wanted(command.successor) && !is_wanted(command.node))
+    return moves(group) ? wait(lives) : done(lives);
+  Step step = wait(lives);
+  step.move.emplace().set_group(command.number);
+  step.move->set_from_node(command.node);
+  step.move->set_to_node(command.successor);
+  return step;
+}
+
+Step next_of_replicas(const View& view, const MemberCommand& command) {
+  const v1::StatusReply& status = view.status;
+  const auto moving = std::ranges::count_if(status.groups(), moves);
+  Step step = wait(fmt::format("{} of {} groups have still to move", moving, status.groups_size()));
+  if (status.replicas() != command.number || status.groups_size() <= 1) {
+    step.replicas.emplace().set_replicas(command.number);
+  } else if (moving == 0) {
+    step = done(
+        fmt::format("each group but the first lives on {} nodes{}", command.number,
+                    std::cmp_less(status.members_size(), command.number) ? ", when there are so many" : ""));
+  }
+  return step;
+}
+
 /// What the command has seen and done so far.
 struct Course {
   /// Of the first look; 0: before it.
@@ -150,6 +188,8 @@ Step next_step(const View& view, const MemberCommand& command, const Course& cou
     case MemberAction::Add: return next_of_add(view, command);
     case MemberAction::Replace: return next_of_replace(view, command, course.was_there);
     case MemberAction::Transfer: return next_of_transfer(view, command, course.first_leader);
+    case MemberAction::MoveGroup: return next_of_move(view, command);
+    case MemberAction::SetReplicas: return next_of_replicas(view, command);
     case MemberAction::Remove:
       if (member == nullptr && course.was_there)
         return done(fmt::format("node {} is no member any more", command.node));
@@ -175,15 +215,17 @@ Step next_step(const View& view, const MemberCommand& command, const Course& cou
 /// Finds the leader wherever it is, also behind nodes that were not named.
 class Operator {
  public:
-  explicit Operator(const Flags& flags)
-      : endpoints_(flags.endpoints), until_(read_monotonic() + flags.timeout) {}
+  Operator(const Flags& flags, bool with_groups)
+      : endpoints_(flags.endpoints), until_(read_monotonic() + flags.timeout) {
+    question_.set_with_groups(with_groups);
+  }
 
   bool has_time() const { return read_monotonic() < until_; }
 
   std::optional<View> ask_leader() {
     // The second time those are asked, too, whom the others named.
     for (int round = 0; round < 2; ++round) {
-      std::vector<NodeAnswer> answers = ask_status(endpoints_, std::min(kAnswerMax, time_left()));
+      std::vector<NodeAnswer> answers = ask_status(endpoints_, std::min(kAnswerMax, time_left()), question_);
       const std::uint64_t leader = leader_of(answers);
       bool has_learned = false;
       for (const NodeAnswer& answer : answers)
@@ -210,6 +252,12 @@ class Operator {
     } else if (step.transfer) {
       v1::TransferLeadershipReply reply;
       status = stub->TransferLeadership(&context, *step.transfer, &reply);
+    } else if (step.move) {
+      v1::MoveGroupReply reply;
+      status = stub->MoveGroup(&context, *step.move, &reply);
+    } else if (step.replicas) {
+      v1::SetReplicasReply reply;
+      status = stub->SetReplicas(&context, *step.replicas, &reply);
     }
     if (status.ok()) return std::nullopt;
     if (const auto details = wire::decode_status_details(status.error_details())) return details->error;
@@ -228,6 +276,7 @@ class Operator {
 
   std::vector<std::string> endpoints_;
   Instant until_;
+  v1::StatusRequest question_;
 };
 
 std::string_view standing_text(const v1::StatusReply& status, const v1::Member& member) {
@@ -289,8 +338,8 @@ MemberAnswer answer_of(Format format, int exit_code, const std::string& text) {
   return {exit_code, json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"};
 }
 
-MemberAnswer out_of_time(Format format, const std::string& refusal, const std::string& state,
-                         bool has_asked) {
+MemberAnswer out_of_time(Format format, const std::string& refusal, const std::string& state, bool has_asked,
+                         bool is_of_groups) {
   if (!refusal.empty()) return answer_of(format, has_asked ? 2 : 1, "refused: " + refusal);
   if (state.empty()) {
     return answer_of(
@@ -298,7 +347,8 @@ MemberAnswer out_of_time(Format format, const std::string& refusal, const std::s
         "no node leads: most of the voters must be there for this; pawl status shows who answers");
   }
   return answer_of(format, 2,
-                   "not done yet: " + state + "; it goes on, and pawl member list shows how far it is");
+                   fmt::format("not done yet: {}; it goes on, and pawl {} list shows how far it is", state,
+                               is_of_groups ? "group" : "member"));
 }
 
 /// What was asked for may have come by itself since the look before: learners become voters so.
@@ -314,7 +364,9 @@ MemberAnswer done_or_refused(Format format, const std::optional<View>& now, cons
 }  // namespace
 
 MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
-  Operator leader(flags);
+  const bool is_of_groups =
+      command.action == MemberAction::MoveGroup || command.action == MemberAction::SetReplicas;
+  Operator leader(flags, is_of_groups);
   Course course;
   std::string refusal;
   std::string state;
@@ -329,7 +381,7 @@ MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
       if (!step.refusal.empty()) return answer_of(flags.format, 1, "refused: " + step.refusal);
       state = step.state;
       refusal.clear();
-      if (step.change || step.transfer) {
+      if (step.change || step.transfer || step.move || step.replicas) {
         const std::optional<Error> error = leader.ask(*view, step);
         if (error && error->code == ErrorCode::InvalidArgument)
           return done_or_refused(flags.format, leader.ask_leader(), command, *error);
@@ -340,7 +392,7 @@ MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
       state.clear();
       refusal.clear();
     }
-    if (!leader.has_time()) return out_of_time(flags.format, refusal, state, course.has_asked);
+    if (!leader.has_time()) return out_of_time(flags.format, refusal, state, course.has_asked, is_of_groups);
     std::this_thread::sleep_for(kBetweenLooks);
   }
 }

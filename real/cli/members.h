@@ -1,5 +1,5 @@
 #pragma once
-// Does what `pawl member` and `pawl leader` say: asks the leader for the next step and looks at how the
+// Does what `pawl member`, `leader` and `group` say: asks the leader for the next step and looks at how the
 // members stand until it is done. So a step that got lost with a leader is asked for again, and a command
 // that was interrupted can simply be repeated.
 

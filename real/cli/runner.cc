@@ -105,7 +105,8 @@ int Runner::run(const Command& command) {
     case Verb::Help: return write_out(help_text(), 0);
     case Verb::Quit: return 0;
     case Verb::Status: return run_status();
-    case Verb::Group: return run_groups();
+    case Verb::Group:
+      return command.member.action == MemberAction::List ? run_groups() : run_members(command);
     case Verb::Member:
     case Verb::Leader: return run_members(command);
     case Verb::List: return run_list(command);

@@ -23,7 +23,7 @@ namespace {
 
 /// 3: remembered requests lie on pages. 4: keys of rows say group, slot and root. 5: roots count. A start
 /// brings older folders there.
-constexpr std::uint64_t kFormat = 5;
+constexpr std::uint64_t kFormat = 6;
 constexpr std::uint64_t kOldestFormat = 2;
 /// Far more than the members of the largest cluster take, or the marks of the longest log.
 constexpr std::size_t kTextBytesMax = 16U << 20U;
@@ -172,7 +172,7 @@ std::expected<Folder, Failure> Folder::open(const std::string& path, Identity id
   auto lock = lock_folder(path, O_RDWR | O_CREAT);
   if (!lock) return std::unexpected(lock.error());
   Folder folder(path, identity, *lock);
-  folder.is_current_ = format == kFormat;
+  folder.format_ = format;
   if (state == State::Ready) return folder;
 
   folder.is_new_ = true;
@@ -219,7 +219,7 @@ Folder::Folder(Folder&& other) noexcept
       identity_(other.identity_),
       lock_(std::exchange(other.lock_, -1)),
       is_new_(other.is_new_),
-      is_current_(other.is_current_) {}
+      format_(other.format_) {}
 
 Folder::~Folder() {
   if (lock_ >= 0) ::close(lock_);
@@ -240,9 +240,9 @@ std::expected<void, Failure> Folder::write(const std::string& name, const std::s
 }
 
 std::expected<void, Failure> Folder::make_current() {
-  if (is_current_) return {};
+  if (format_ == kFormat) return {};
   auto written = write_durably(path_, path_ + "/identity", identity_text(identity_, State::Ready));
-  if (written) is_current_ = true;
+  if (written) format_ = kFormat;
   return written;
 }
 

@@ -65,7 +65,8 @@ class Folder {
   /// Only those of which nobody was told anything. Error: kExitCannotCreate.
   std::expected<void, Failure> remove_log_and_rows() const;
 
-  bool is_current() const { return is_current_; }
+  /// Whether make_current is to be followed by writing all rows anew.
+  bool has_older_rows() const { return format_ < kFormatOfRows; }
   /// What is written from now on may be of the newest format: older programs are refused.
   std::expected<void, Failure> make_current();
 
@@ -75,6 +76,9 @@ class Folder {
   bool is_its_identity(std::string_view text) const;
 
  private:
+  /// Since when rows lie as they do now.
+  static constexpr std::uint64_t kFormatOfRows = 4;
+
   Folder(std::string path, Identity identity, int lock)
       : path_(std::move(path)), identity_(identity), lock_(lock) {}
 
@@ -82,7 +86,7 @@ class Folder {
   Identity identity_;
   int lock_ = -1;
   bool is_new_ = false;
-  bool is_current_ = true;
+  std::uint64_t format_ = kFormatOfRows;
 };
 
 }  // namespace pawl::real

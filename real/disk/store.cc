@@ -91,7 +91,7 @@ std::expected<std::vector<node::Boot>, Failure> Store::boot(std::uint64_t groups
 }
 
 std::expected<void, Failure> Store::make_current(Folder& folder) {
-  if (!folder.is_current()) {
+  if (folder.has_older_rows()) {
     if (auto room = check_room_for_new_rows(folder, rows_); !room) return room;
   }
   if (auto marked = folder.make_current(); !marked) return marked;

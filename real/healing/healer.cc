@@ -35,7 +35,7 @@ NodeId Healer::choose(Instant now, const wire::Health& own) {
   }
   // Last: a leader that goes costs an election.
   members.push_back({.id = raft.options().self, .health = own, .answers = true});
-  return sparing_.choose(now, raft.members(), members);
+  return sparing_.choose(now, raft.members(), members, host_.replicas());
 }
 
 }  // namespace pawl::real

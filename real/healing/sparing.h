@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <span>
 
+#include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/raft/quorum.h"
 #include "core/wire/frame.h"
@@ -22,20 +23,22 @@ class Sparing {
     bool answers = true;
   };
 
-  /// The first damaged one of `all` without whom those that can be counted on are most of the voters; else
-  /// kNobody. `members` are committed, and in no change.
-  NodeId choose(Instant now, const raft::Configuration& members, std::span<const Member> all) {
+  /// The first damaged one of `all` without whom those that can be counted on are most of any `replicas`
+  /// voters, for on so many a group lives; else kNobody. `members` are committed, and in no change.
+  NodeId choose(Instant now, const raft::Configuration& members, std::span<const Member> all,
+                std::uint64_t replicas = kNodesMax) {
+    const std::uint64_t of_a_group = std::min<std::uint64_t>(replicas, members.voters.size());
     const bool is_one_leaving = now < leaving_until_ && members.is_member(leaving_);
     for (const Member& one : all) {
       if (!one.health.is_damaged || !members.is_member(one.id) || (is_one_leaving && one.id != leaving_))
         continue;
-      const auto stays = [&](NodeId voter) {
+      const auto is_missed = [&](NodeId voter) {
         const auto it = std::ranges::find(all, voter, &Member::id);
         // The new folder will need somebody's rows, and who reads damaged ones ends.
-        const bool counts = voter != one.id && it != all.end() && it->answers && !it->health.has_damaged_rows;
-        return counts ? raft::Ballot::Granted : raft::Ballot::Missing;
+        return voter == one.id || it == all.end() || !it->answers || it->health.has_damaged_rows;
       };
-      if (raft::vote_result(members, stays) != raft::VoteResult::Won) continue;
+      const auto missed = static_cast<std::uint64_t>(std::ranges::count_if(members.voters, is_missed));
+      if (missed + raft::majority(of_a_group) > of_a_group) continue;
       leaving_until_ = now + kLeavingMax;
       return leaving_ = one.id;
     }

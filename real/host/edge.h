@@ -46,6 +46,11 @@ struct GroupStatus {
   std::uint64_t voters = 0;
   Digest digest;
   bool rests = false;
+  /// Those that vote in it for certain, and those that are to; ascending.
+  std::vector<NodeId> nodes{};
+  std::vector<NodeId> wanted_nodes{};
+  /// As node::Status::is_hollow.
+  bool is_elsewhere = false;
 };
 
 struct MemberStatus {
@@ -96,6 +101,7 @@ struct NodeStatus {
   std::uint64_t peers_refused = 0;
   /// By their numbers.
   std::vector<GroupStatus> groups{};
+  std::uint64_t replicas = 0;
 };
 
 inline std::uint64_t count_led(const NodeStatus& status) {

@@ -196,7 +196,7 @@ Ordered Host::obey(const Order& order) {
     ordered.refusal = Error{ErrorCode::ShuttingDown, "this node is leaving; try another"};
     return ordered;
   }
-  Decision decision = decide(order, raft(), settings_.members, mail_->guests());
+  Decision decision = decide(order, node_, settings_.members, mail_->guests());
   if (decision.input) inputs_.push_back(*std::move(decision.input));
   ordered.refusal = std::move(decision.refusal);
   return ordered;

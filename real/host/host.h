@@ -132,6 +132,8 @@ class Host final : public Edge {
   const raft::Raft& raft() const { return node_.group(kFirstGroup).raft(); }
   /// kNobody if this node does not know.
   NodeId leader_of(GroupId group) const { return node_of(node_.group(group).raft().leader()); }
+  /// On so many nodes each group lives, if there are so many.
+  std::uint64_t replicas() const { return group_count() > 1 ? node_.placement().replicas() : kNodesMax; }
   std::uint64_t group_count() const { return node_.group_count(); }
   const Meter& meter() const { return meter_; }
   void wait_for_leaders(Duration patience) { meter_.wait_for_leaders(patience); }

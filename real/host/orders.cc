@@ -15,6 +15,12 @@ Decision refuse(ErrorCode code, std::string why) {
   return {.input = {}, .refusal = Error{code, std::move(why)}};
 }
 
+Decision wait_for_the_other_change() {
+  return refuse(ErrorCode::Overloaded,
+                "another change of the members is under way: it ends by itself when most of the voters of "
+                "each group are there");
+}
+
 bool holds_node(const std::vector<NodeId>& members, NodeId node) {
   return std::ranges::find(members, node, node_of) != members.end();
 }
@@ -56,11 +62,7 @@ Decision hand_over(const node::HandOver& order, const raft::Raft& raft) {
 Decision change(node::MemberOrder order, const raft::Raft& raft, const AddressBook& addresses,
                 const std::vector<Guest>& guests) {
   using Verb = node::MemberVerb;
-  if (is_changing(raft)) {
-    return refuse(
-        ErrorCode::Overloaded,
-        "another change of the members is under way: it ends by itself when most of the voters are there");
-  }
+  if (is_changing(raft)) return wait_for_the_other_change();
   const raft::Configuration now = with_addresses(raft.members(), addresses);
   if (order.verb == Verb::Add && standing_of(now, order.node) == Standing::Guest) {
     const auto guest = std::ranges::find(guests, order.node, &Guest::node);
@@ -98,15 +100,33 @@ Decision change(node::MemberOrder order, const raft::Raft& raft, const AddressBo
   return {.input = node::ChangeMembers{*std::move(target)}, .refusal = {}};
 }
 
+template <class PlaceOrder>
+Decision place(const PlaceOrder& order, const node::Node& node) {
+  const raft::Raft& raft = node.group(kFirstGroup).raft();
+  if (is_changing(raft)) return wait_for_the_other_change();
+  raft::Configuration target = raft.members();
+  // The node's own may be of the members before.
+  const node::Placement now(target, node.group_count(), node.placement().replicas());
+  auto annex = now.annex_after(order);
+  if (!annex) return refuse(ErrorCode::InvalidArgument, std::move(annex.error()));
+  if (*annex == target.annex) return {};
+  target.annex = *std::move(annex);
+  if (const std::string_view why = raft.refusal_of_members(target); !why.empty())
+    return refuse(ErrorCode::Overloaded, std::string(why));
+  return {.input = node::ChangeMembers{std::move(target)}, .refusal = {}};
+}
+
 }  // namespace
 
-Decision decide(const Order& order, const raft::Raft& raft, const AddressBook& addresses,
+Decision decide(const Order& order, const node::Node& node, const AddressBook& addresses,
                 const std::vector<Guest>& guests) {
+  const raft::Raft& raft = node.group(kFirstGroup).raft();
   if (!raft.is_leader())
     return refuse(ErrorCode::NotLeader, "this node does not lead, and only the leader changes the members");
   return std::visit(
       Overloaded{[&](const node::MemberOrder& it) { return change(it, raft, addresses, guests); },
-                 [&](const node::HandOver& it) { return hand_over(it, raft); }},
+                 [&](const node::HandOver& it) { return hand_over(it, raft); },
+                 [&](const auto& it) { return place(it, node); }},
       order);
 }
 

@@ -12,6 +12,7 @@
 #include "core/base/ids.h"
 #include "core/node/effects.h"
 #include "core/node/member_order.h"
+#include "core/node/node.h"
 #include "core/raft/raft.h"
 #include "real/disk/members_file.h"
 
@@ -33,7 +34,7 @@ struct Guest {
 };
 
 /// HandOver names a node here, not a member.
-using Order = std::variant<node::MemberOrder, node::HandOver>;
+using Order = std::variant<node::MemberOrder, node::HandOver, node::MoveGroup, node::SetReplicas>;
 
 struct Decision {
   /// For the node's next step. There may be one although the order is refused: then the way is made free for
@@ -42,7 +43,7 @@ struct Decision {
   /// Overloaded: the same order may be taken later. None: it begins.
   std::optional<Error> refusal;
 };
-Decision decide(const Order& order, const raft::Raft& raft, const AddressBook& addresses,
+Decision decide(const Order& order, const node::Node& node, const AddressBook& addresses,
                 const std::vector<Guest>& guests);
 
 Standing standing_of(const raft::Configuration& members, NodeId node);

@@ -35,6 +35,10 @@ void add_fills(const node::Group& group, const node::Status& status, const node:
   for (std::size_t i = 0; i < own.size(); ++i) fills[i].used = std::max(fills[i].used, own[i].used);
 }
 
+std::vector<NodeId> voting_nodes(const raft::Configuration& members) {
+  return node::nodes_of({.voters = members.voters, .outgoing = members.outgoing});
+}
+
 }  // namespace
 
 void Host::add_groups(NodeStatus& status) const {
@@ -52,8 +56,12 @@ void Host::add_groups(NodeStatus& status) const {
                              .sequences = own.sequences,
                              .voters = group.raft().members().voters.size(),
                              .digest = own.digest,
-                             .rests = own.rests});
+                             .rests = own.rests,
+                             .nodes = voting_nodes(group.raft().settled_members().members),
+                             .wanted_nodes = node_.placement().nodes_of(id),
+                             .is_elsewhere = own.is_hollow});
     if (id == kFirstGroup) {
+      status.groups.back().wanted_nodes = status.groups.back().nodes;
       status.node = own;
     } else {
       add_counts(own, status.node);
@@ -64,6 +72,7 @@ void Host::add_groups(NodeStatus& status) const {
 NodeStatus Host::status() const {
   NodeStatus status{.cluster = settings_.cluster, .self = settings_.self, .node = {}, .members = {}};
   add_groups(status);
+  status.replicas = replicas();
   for (const TurnHook* hook : hooks_) hook->add_fills(status.fills);
   for (const auto& [id, address] : settings_.members) {
     status.members.push_back(

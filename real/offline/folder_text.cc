@@ -35,12 +35,13 @@ std::string standing_text(const raft::Configuration& members, NodeId node) {
 }
 
 Json group_json(const GroupView& group) {
-  const auto& [boot, last, members] = group;
+  const auto& [boot, last, members, is_elsewhere] = group;
   ClusterTime time;
   const machine::StateMachine state = replay(boot, time);
   Json json;
   json["term"] = boot.raft.hard.term.value;
   json["voted_for"] = node_of(boot.raft.hard.voted_for).value;
+  json["elsewhere"] = is_elsewhere;
   json["first"] = boot.raft.base.index.value + 1;
   json["last"] = last.index.value;
   json["last_term"] = last.term.value;
@@ -53,7 +54,7 @@ Json group_json(const GroupView& group) {
 }
 
 std::string group_text(const GroupView& group) {
-  const auto& [boot, last, members] = group;
+  const auto& [boot, last, members, is_elsewhere] = group;
   const std::uint64_t first = boot.raft.base.index.value + 1;
   ClusterTime time;
   const machine::StateMachine state = replay(boot, time);
@@ -61,6 +62,9 @@ std::string group_text(const GroupView& group) {
   std::string text =
       fmt::format("term {}, {}\n", boot.raft.hard.term.value,
                   vote == kNobody ? "no vote in it" : fmt::format("voted for node {}", vote.value));
+  if (is_elsewhere)
+    return text + fmt::format("nothing of it is here: after entry {} it lived on nodes {}\n",
+                              last.index.value, holders_text(members));
   text += last.index.value < first
               ? fmt::format("log: empty behind entry {} of term {}\n", last.index.value, last.term.value)
               : fmt::format("log: entries {} to {}, the last of term {}\n", first, last.index.value,

@@ -8,6 +8,7 @@
 
 #include "core/base/member_id.h"
 #include "core/node/command.h"
+#include "core/node/member_order.h"
 #include "real/disk/store.h"
 #include "real/healing/outvoted.h"
 
@@ -57,9 +58,18 @@ std::expected<FolderView, Failure> look_into(const std::string& path) {
     const raft::LogPosition last =
         log.log.empty() ? log.base : raft::LogPosition{log.log.back().term, log.log.back().index};
     raft::Configuration members = newest_of(log, view.known.record);
-    view.groups.push_back({.boot = std::move(boot), .last = last, .members = std::move(members)});
+    const bool is_elsewhere = log.members && log.members->is_bystander(view.member);
+    view.groups.push_back(
+        {.boot = std::move(boot), .last = last, .members = std::move(members), .is_elsewhere = is_elsewhere});
   }
   return view;
+}
+
+std::string holders_text(const raft::Configuration& members) {
+  std::string text;
+  for (const NodeId node : node::nodes_of(members))
+    text += fmt::format("{}{}", text.empty() ? "" : ", ", node.value);
+  return text;
 }
 
 machine::StateMachine replay(node::Boot boot, ClusterTime& time) {

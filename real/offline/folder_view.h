@@ -22,6 +22,8 @@ struct GroupView {
   raft::LogPosition last;
   /// By the newest entry that says so.
   raft::Configuration members;
+  /// The group lives on other nodes: neither log nor rows are here (raft::Raft::is_hollow).
+  bool is_elsewhere = false;
 };
 
 struct FolderView {
@@ -36,6 +38,9 @@ struct FolderView {
 /// Reads and checks everything. Errors: kExitData if it is no data folder or nothing began in it, kExitDisk
 /// if something is damaged or its node was outvoted, kExitTryLater if its node runs.
 std::expected<FolderView, Failure> look_into(const std::string& path);
+
+/// Those that get the log, for people: "1, 2, 4".
+std::string holders_text(const raft::Configuration& members);
 
 /// The state after the last entry of the log, whether or not that was ever committed, and its cluster time.
 machine::StateMachine replay(node::Boot boot, ClusterTime& time);

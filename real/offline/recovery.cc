@@ -68,6 +68,15 @@ Source& furthest_in(std::size_t group, std::vector<Source>& sources) {
   return *std::ranges::max_element(sources, {}, [&](const Source& it) { return it.view.groups[group].last; });
 }
 
+/// Of the folders that have something of the group, if one has.
+GroupView& fullest_of(std::size_t group, std::vector<Source>& sources) {
+  const auto has = [&](const Source& source) {
+    const GroupView& it = source.view.groups[group];
+    return std::pair(!it.is_elsewhere && it.last.index > LogIndex{}, it.last);
+  };
+  return std::ranges::max_element(sources, {}, has)->view.groups[group];
+}
+
 /// The voters whose folders are not there, if those could have agreed to something that nobody here knows.
 std::vector<std::uint64_t> missed(const std::vector<Source>& sources, const raft::Configuration& members) {
   const auto is_there = [&](NodeId member) {
@@ -148,8 +157,14 @@ std::expected<std::string, Failure> recover(const Recovery& recovery) {
   std::uint64_t sequences = 0;
   std::uint64_t remembered = 0;
   for (std::size_t id = 0; id < best.view.groups.size(); ++id) {
-    GroupView& group = furthest_in(id, sources->sound).view.groups[id];
-    for (const std::uint64_t node : missed(sources->sound, group.members)) absent.insert(node);
+    // Who stood by may know more of its members than who held it once.
+    const raft::Configuration& members = furthest_in(id, sources->sound).view.groups[id].members;
+    for (const std::uint64_t node : missed(sources->sound, members)) absent.insert(node);
+    GroupView& group = fullest_of(id, sources->sound);
+    if (group.is_elsewhere)
+      sources->left_out +=
+          fmt::format("group {} begins EMPTY: it lived on nodes {}, and no folder here has it\n", id,
+                      holders_text(members));
     ClusterTime time;
     const machine::StateMachine machine = replay(std::move(group.boot), time);
     sequences += machine.sequence_count();

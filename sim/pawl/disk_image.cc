@@ -85,7 +85,7 @@ void DiskImage::crash(const node::Persist* under_way, Stream& choices) {
   const std::uint64_t torn =
       under_way == nullptr ? 0 : choices.choose("disk.torn", std::uint64_t{1} << 62U, 0);
   views_.clear();
-  if (!files_) return;
+  if (!files_) return written_rows_.clear();
   if (under_way != nullptr && under_way->log.reset_to) {
     // The state is made durable before the log begins behind it, and a start finishes what it finds begun.
     PAWL_SOMETIMES("disk.crash-finds-a-state-being-installed");
@@ -119,12 +119,15 @@ void DiskImage::crash(const node::Persist* under_way, Stream& choices) {
 
 void DiskImage::flush_rows(PersistSeq seq) {
   while (!written_rows_.empty() && written_rows_.front().seq.plus(kRowsLag) <= seq) {
-    node::RowsWrite& rows = written_rows_.front().rows;
-    rows.changes.for_each([&](const auto& change) { rows_.apply(change); });
-    rows_.applied = rows.applied;
-    rows_.applied_time = rows.applied_time;
+    rows_.apply(written_rows_.front().rows);
     written_rows_.pop_front();
   }
+}
+
+void DiskImage::Rows::apply(const node::RowsWrite& rows) {
+  rows.changes.for_each([&](const auto& change) { apply(change); });
+  applied = rows.applied;
+  applied_time = rows.applied_time;
 }
 
 void DiskImage::Rows::apply(const machine::SequenceView& sequence) {
@@ -186,6 +189,13 @@ std::vector<machine::Row> DiskImage::Rows::in_order() const {
   return rows;
 }
 
+/// As pawld reads them, flushed or not. A group that moves waits for these, and no later write may come.
+DiskImage::Rows DiskImage::newest_rows() const {
+  Rows rows = rows_;
+  for (const WrittenRows& written : written_rows_) rows.apply(written.rows);
+  return rows;
+}
+
 node::RowsRead DiskImage::find(const node::ReadRows& wanted) {
   // About what a sequence takes.
   constexpr std::uint64_t kRowBytes = 100;
@@ -193,7 +203,7 @@ node::RowsRead DiskImage::find(const node::ReadRows& wanted) {
   // Who asks for a part that it did not come to is told of another state.
   if (wanted.part != 0 && wanted.part != view.part)
     return {.reader = wanted.reader, .part = wanted.part, .applied = {}, .applied_time = {}, .rows = {}};
-  if (wanted.part == 0) view = {rows_.applied, rows_.applied_time, rows_.in_order()};
+  if (wanted.part == 0) view = wanted.group == kFirstGroup ? view_of(rows_) : view_of(newest_rows());
   const std::size_t count = std::min<std::size_t>(std::max<std::uint64_t>(1, wanted.bytes / kRowBytes),
                                                   view.rows.size() - view.next);
   node::RowsRead read{.reader = wanted.reader,

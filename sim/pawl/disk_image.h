@@ -76,6 +76,7 @@ class DiskImage {
     std::deque<machine::RememberedNumbers> numbers;
     std::map<std::uint64_t, machine::RememberedRequest> requests;
     void forget_numbers(std::uint64_t order);
+    void apply(const node::RowsWrite& rows);
     void apply(const machine::SequenceView& sequence);
     void apply(const machine::RememberedNumbers& request);
     void apply(const machine::RowChange& change);
@@ -92,6 +93,8 @@ class DiskImage {
     std::size_t next = 0;
     std::uint64_t part = 0;
   };
+  static View view_of(const Rows& rows) { return {rows.applied, rows.applied_time, rows.in_order()}; }
+  Rows newest_rows() const;
   void apply(raft::LogWrite& log);
   void take(const node::StateWrite& state);
   void flush_rows(PersistSeq seq);

@@ -27,6 +27,8 @@ void hear(const node::Input& input, std::vector<Heard>& heard) {
                                             [](const raft::AppendRefusal&) { return What::Answer; },
                                             [](const raft::SnapshotRequest&) { return What::Leader; },
                                             [](const raft::SnapshotReply&) { return What::Answer; },
+                                            [](const raft::StandBy&) { return What::Leader; },
+                                            [](const raft::StandingBy&) { return What::Answer; },
                                             [](const raft::CampaignNow&) { return What::HandOver; }},
                                  *said);
     heard.push_back({from_peer->from, what, raft::term_of(*said)});

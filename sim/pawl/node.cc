@@ -171,10 +171,11 @@ void PawlNode::greet(Now now, Effects<Pawl>& effects) {
 }
 
 /// What an operator may want of a leader at any time.
-void PawlNode::change_members(Instant at, std::vector<node::Input>& inputs, Choices& choices) const {
+void PawlNode::change_members(Instant at, std::vector<node::Input>& inputs, Choices& choices) {
   take_in_guests(inputs);
   if (node_.group_count() > 1 && at >= operator_until_) return;
   if (choices.choose("members.change", steps_per_change_) != 1) return;
+  if (places_groups_ && choices.choose("members.or_groups", 4) != 0) return place_groups(inputs, choices);
   const raft::Configuration& now = first().members();
   const std::vector<NodeId> members = now.members();
   const NodeId one = members[choices.choose("members.one", members.size())];
@@ -200,6 +201,28 @@ void PawlNode::change_members(Instant at, std::vector<node::Input>& inputs, Choi
     default:
       if (demotes_) demote(now, inputs, choices);
   }
+}
+
+void PawlNode::place_groups(std::vector<node::Input>& inputs, Choices& choices) {
+  raft::Configuration members = first().members();
+  if (members.is_joint()) return;
+  const node::Placement now(members, node_.group_count(), node_.placement().replicas());
+  const std::uint64_t nodes = first().options().members.voters.size();
+  std::expected<std::string, std::string> annex;
+  // One more than there are, here too.
+  if (choices.choose("groups.order", 4) == 1) {
+    annex =
+        now.annex_after(node::SetReplicas{node::kReplicasMin - 1 + choices.choose("groups.replicas", nodes)});
+  } else {
+    const GroupId group{choices.choose("groups.which", node_.group_count() + 1)};
+    const NodeId from{1 + choices.choose("groups.from", nodes + 1)};
+    const NodeId to{1 + choices.choose("groups.to", nodes)};
+    annex = now.annex_after(node::MoveGroup{group, from, to});
+    has_moved_a_group_ = has_moved_a_group_ || (annex && *annex != now.annex());
+  }
+  if (!annex) return;
+  members.annex = *std::move(annex);
+  inputs.emplace_back(node::ChangeMembers{std::move(members)});
 }
 
 void PawlNode::order(const node::MemberOrder& wanted, std::vector<node::Input>& inputs) const {

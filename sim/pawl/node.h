@@ -57,6 +57,7 @@ class PawlNode {
         steps_per_change_(plan.steps_per_change),
         nodes_max_(plan.nodes_max),
         demotes_(plan.demotes),
+        places_groups_(plan.places_groups),
         lies_ppm_(plan.lies_ppm),
         lost_view_ppm_(plan.lost_view_ppm),
         steps_(node_) {}
@@ -72,6 +73,9 @@ class PawlNode {
   std::span<const PulseHeard> pulses() const { return pulses_; }
   /// What it was last told that its disk has left.
   std::uint64_t room_bytes() const { return room_bytes_; }
+  /// As Plan::places_groups; and whether an operator has told this process to move one.
+  bool places_groups() const { return places_groups_; }
+  bool has_moved_a_group() const { return has_moved_a_group_; }
 
  private:
   void take(Instant now, Input<Pawl>&& input, std::vector<node::Input>& taken);
@@ -84,7 +88,8 @@ class PawlNode {
   void lose_view(node::RowsRead& read, Choices& choices) const;
   void tell_of_guests(Instant now, std::vector<node::Input>& inputs) const;
   void tell_of_rows(std::uint64_t durable, std::vector<node::Input>& inputs);
-  void change_members(Instant at, std::vector<node::Input>& inputs, Choices& choices) const;
+  void change_members(Instant at, std::vector<node::Input>& inputs, Choices& choices);
+  void place_groups(std::vector<node::Input>& inputs, Choices& choices);
   static void demote(const raft::Configuration& now, std::vector<node::Input>& inputs, Choices& choices);
   void order(const node::MemberOrder& wanted, std::vector<node::Input>& inputs) const;
   void take_in_guests(std::vector<node::Input>& inputs) const;
@@ -106,6 +111,8 @@ class PawlNode {
   std::uint64_t steps_per_change_ = 0;
   std::uint64_t nodes_max_ = 0;
   bool demotes_ = true;
+  bool places_groups_ = false;
+  bool has_moved_a_group_ = false;
   std::uint64_t lies_ppm_ = 0;
   std::uint64_t lost_view_ppm_ = 0;
   std::uint64_t room_bytes_ = UINT64_MAX;

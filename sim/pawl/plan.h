@@ -86,6 +86,8 @@ struct Plan : RunPlan {
   std::uint64_t nodes_max = kNodesMax;
   /// One of so many steps of a leader has an operator's order; 0: none.
   std::uint64_t steps_per_change = 0;
+  /// Groups live on some of the nodes, and such orders move them.
+  bool places_groups = false;
   /// Voters are made learners, too. Not where folders are lost: the last two could not bear it.
   bool demotes = true;
   /// Of what node 1 says so many messages in a million say one thing that is not so.

@@ -56,6 +56,7 @@ std::string members_text(const raft::Configuration& members) {
   std::string text = "voters " + nodes_text(members.voters);
   if (members.is_joint()) text += ", leaving " + nodes_text(members.outgoing);
   if (!members.learners.empty()) text += ", learners " + nodes_text(members.learners);
+  if (!members.bystanders.empty()) text += ", bystanders " + nodes_text(members.bystanders);
   return text;
 }
 
@@ -123,6 +124,13 @@ std::string raft_message_text(const raft::Message& message) {
           [](const raft::SnapshotReply& m) {
             return fmt::format("term {} has {} parts of the state at {}", m.term.value, m.next,
                                place(m.last));
+          },
+          [](const raft::StandBy& m) {
+            return fmt::format("term {} stand by at {}: {}", m.term.value, place(m.last),
+                               members_text(m.members));
+          },
+          [](const raft::StandingBy& m) {
+            return fmt::format("term {} stands by at {}", m.term.value, m.base.value);
           },
           [](const raft::CampaignNow& m) { return fmt::format("term {} campaign now", m.term.value); }},
       message);
@@ -206,6 +214,7 @@ std::string to_text(const node::PeerMessage& message) {
           },
           [](node::ClockReading m) { return fmt::format("its clock says {} ms", m.wall.ns / 1'000'000); },
           [](const node::Rest& m) { return fmt::format("term {} rests at {}", m.term.value, m.last.value); },
+          [](node::HoldOn m) { return fmt::format("term {} hold on", m.term.value); },
           [](node::Pulse m) { return std::string(m.can_lead ? "pulse" : "pulse, cannot lead"); },
           [](node::About m) { return fmt::format("about group {}", m.group.value); },
           [](const node::HowFar& m) {

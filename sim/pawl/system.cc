@@ -113,6 +113,8 @@ void add(const node::HowFar& word, Hasher& hasher) {
 
 void add(const node::Rest& rest, Hasher& hasher) { hasher.add(rest.term.value).add(rest.last.value); }
 
+void add(const node::HoldOn& word, Hasher& hasher) { hasher.add(word.term.value); }
+
 void add(const node::Pulse& pulse, Hasher& hasher) {
   hasher.add(pulse.life).add(std::uint64_t{pulse.can_lead});
 }
@@ -147,6 +149,23 @@ Digest what_it_holds(const GroupStep& group) {
   return Hasher{}.add(status.applied.value).add(status.digest.high).add(status.digest.low).finish();
 }
 
+/// What all nodes know of a group that lives on some of them. That those hold the same is judged at each
+/// entry.
+Digest where_it_lives(const raft::Configuration& members) {
+  Hasher hasher;
+  for (const auto* nodes : {&members.voters, &members.learners, &members.bystanders}) {
+    for (const NodeId node : *nodes) hasher.add(node.value);
+    hasher.add(kNobody.value);
+  }
+  return hasher.finish();
+}
+
+bool is_settled(const raft::Raft& raft, LogIndex applied) {
+  const auto has_all = [&](const raft::Progress& it) { return it.match() == applied; };
+  return applied == raft.last_index() && std::ranges::all_of(raft.followers(), has_all) &&
+         !raft.members().is_joint() && raft.is_hollow() == raft.members().is_bystander(raft.options().self);
+}
+
 Digest where_it_stands(const GroupStep& group) {
   const node::Status& status = group.status;
   return status.digest.plus({status.raft.term.value << 8U | static_cast<std::uint64_t>(status.raft.role),
@@ -168,14 +187,16 @@ Digest what_lies_there(const DiskImage& image) {
   return hasher.finish();
 }
 
-/// Each folder has a vote by a configuration that is committed: then most of the others have all that is.
+/// Each folder has a vote, or stands by, by a configuration that is committed: then most of the others have
+/// all that is.
 bool group_bears_a_loss(GroupId group, const raft::Raft& raft, std::span<const Folder* const> folders) {
   const raft::Configuration& members = raft.members();
   if (members.is_joint() || members.voters.size() < 3) return false;
   if (raft.members_since() > raft.status().commit) return false;
   for (std::uint64_t node = 1; node <= folders.size(); ++node) {
     const DiskImage& folder = folders[node - 1]->of(group);
-    if (folder.is_old() || !members.is_voter(folder.member_of(NodeId{node}))) return false;
+    const NodeId member = folder.member_of(NodeId{node});
+    if (folder.is_old() || (!members.is_voter(member) && !members.is_bystander(member))) return false;
     // A leader of yesterday may be the only one who thinks so.
     if (folder.members().value_or(raft.options().members) != members) return false;
   }
@@ -243,7 +264,14 @@ std::optional<Digest> Pawl::settled(const PawlNode& node) {
     const node::Status& status = group.status;
     if (status.raft.role == raft::Role::Leader && status.applied != status.raft.last) return std::nullopt;
   }
-  return digest_of_all(node.groups(), what_it_holds);
+  if (!node.places_groups()) return digest_of_all(node.groups(), what_it_holds);
+  Digest all = what_it_holds(node.groups().front());
+  for (GroupId id{1}; id.value < node.groups().size(); id = id.next()) {
+    const raft::Raft& raft = node.node().group(id).raft();
+    if (!is_settled(raft, node.groups()[id.value].status.applied)) return std::nullopt;
+    all = both(all, where_it_lives(raft.members()));
+  }
+  return all;
 }
 
 Digest Pawl::fingerprint(const PawlNode& node) { return digest_of_all(node.groups(), where_it_stands); }

@@ -73,7 +73,7 @@ void PawlOracles::look_at(GroupId group, const StepSeen<Pawl>& step) {
   const GroupStep& seen = step.node.groups()[group.value];
   const node::Persist* persist = written_by(group, step.effects);
   if (persist != nullptr && persist->log.compact_to) ++compactions_;
-  if (persist != nullptr && persist->log.reset_to) ++snapshots_;
+  if (persist != nullptr && persist->log.reset_to && !seen.status.is_hollow) ++snapshots_;
   if (persist != nullptr && seen.status.raft.role == raft::Role::Leader)
     for (const raft::Entry& entry : persist->log.append) changes_ += entry.members != nullptr ? 1U : 0U;
   groups_[group.value].stepped({.node = node_of(step.host),
@@ -117,7 +117,8 @@ void PawlOracles::look_at_groups(const StepSeen<Pawl>& step) {
                        .pulses = step.node.pulses(),
                        .wake_at = step.effects.wake_at,
                        .room_bytes = step.node.room_bytes(),
-                       .is_current = step.effects.write && step.effects.write->content.is_current};
+                       .is_current = step.effects.write && step.effects.write->content.is_current,
+                       .has_moved_a_group = step.node.has_moved_a_group()};
   between_->vigil.stepped(all);
   between_->repose.stepped(all);
   if (!step.node.groups().front().is_new) return;

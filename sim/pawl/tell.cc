@@ -51,6 +51,8 @@ Kind kind_of(const raft::Message& message) {
                  [](const raft::AppendRefusal&) { return kRefusal; },
                  [](const raft::SnapshotRequest&) { return kStatePart; },
                  [](const raft::SnapshotReply&) { return kAcknowledgement; },
+                 [](const raft::StandBy&) { return kHeartbeat; },
+                 [](const raft::StandingBy&) { return kAcknowledgement; },
                  [](const raft::CampaignNow&) { return kVote; }},
       message);
 }

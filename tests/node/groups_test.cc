@@ -10,47 +10,10 @@
 #include "core/machine/requests/request_key.h"
 #include "core/machine/roots.h"
 #include "core/machine/slot.h"
-#include "tests/node/nodes.h"
+#include "tests/node/seven_groups.h"
 
 namespace pawl::node {
 namespace {
-
-constexpr std::uint64_t kGroups = 7;
-
-/// They have elected, and come to rest.
-Nodes settled(std::uint64_t count) {
-  Options options;
-  options.groups = kGroups;
-  options.groups_per_step = 2;
-  options.elections_max = 1;
-  options.listing_width = 3;
-  Nodes nodes(count, options);
-  nodes.pass(seconds(3));
-  return nodes;
-}
-
-std::string name_in(GroupId group) {
-  for (int number = 0;; ++number) {
-    std::string name = "name-" + std::to_string(number);
-    if (group_of_slot(machine::slot_of_root(name), kGroups) == group) return name;
-  }
-}
-
-Ask take_number(const std::string& name) {
-  return machine::Request{{}, machine::SequenceReserve{name, 1, machine::OnMissing::Create}};
-}
-
-std::map<std::uint64_t, int> leaderships(const Nodes& nodes) {
-  std::map<std::uint64_t, int> counts;
-  for (GroupId id{1}; id.value < kGroups; id = id.next()) ++counts[nodes.leader(id)];
-  return counts;
-}
-using Leaderships = std::map<std::uint64_t, int>;
-
-void change_members(Nodes& nodes, std::vector<NodeId> voters, std::vector<NodeId> learners = {}) {
-  nodes.give(nodes.leader(kFirstGroup),
-             ChangeMembers{{.voters = std::move(voters), .outgoing = {}, .learners = std::move(learners)}});
-}
 
 TEST(Groups, EverySlotHasOneAndEveryGroupASlot) {
   for (const std::uint64_t groups : {1U, 3U, 16U, 10'000U, 16'384U}) {
@@ -251,9 +214,10 @@ TEST(Groups, ACopyFromWhenOneHadTheSameMembersHasNotFollowed) {
   };
   const raft::Raft first = with_members({.voters = {{1}}, .outgoing = {{1}, {2}}, .as_of = {50}});
   const Liveness liveness(seconds(1));
-  const Steward steward(first, liveness, {});
-  EXPECT_FALSE(steward.has_followed(with_members({.voters = {{1}}, .outgoing = {}, .as_of = {49}})));
-  EXPECT_TRUE(steward.has_followed(with_members({.voters = {{1}}, .outgoing = {}, .as_of = {50}})));
+  const Placement placement(first.members(), 2, 3);
+  const Steward steward(first, placement, liveness, {});
+  EXPECT_FALSE(steward.has_followed({1}, with_members({.voters = {{1}}, .outgoing = {}, .as_of = {49}})));
+  EXPECT_TRUE(steward.has_followed({1}, with_members({.voters = {{1}}, .outgoing = {}, .as_of = {50}})));
 }
 
 TEST(Groups, AnothersEntriesUnderTheSameNumbersDoNotSetTimeBack) {

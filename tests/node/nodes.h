@@ -58,6 +58,11 @@ class Nodes {
     return answers_.at(client);
   }
 
+  /// Null: it still waits.
+  const ClientReply* answer_to(ClientRef client) const {
+    return answers_.contains(client) ? &answers_.at(client) : nullptr;
+  }
+
   void pass(Duration duration) {
     for (const Instant end = time_ + duration; time_ < end;) {
       time_ = time_ + milliseconds(1);
@@ -85,10 +90,26 @@ class Nodes {
   };
   Now now() const { return {time_, WallTime{1'700'000'000'000'000'000 + time_.ns}}; }
 
+  static RowsRead all_rows(const Group& group, const ReadRows& wanted) {
+    const Status status = group.status();
+    std::vector<machine::Row> rows = group.machine().rows();
+    // The head comes first. No story here has remembered requests, which would come next.
+    std::ranges::rotate(rows, rows.end() - 1);
+    return {.reader = wanted.reader,
+            .part = 0,
+            .applied = status.applied,
+            .applied_time = status.applied_time,
+            .rows = std::move(rows),
+            .is_final = true,
+            .group = wanted.group};
+  }
+
   void perform(NodeId id, NodeEffects& effects) {
     places_.at(id).wake_at = effects.wake_at;
     widest_write_ = std::max(widest_write_, effects.write.parts.size());
     if (effects.write.must_sync) give(id.value, Persisted{effects.write.seq});
+    for (const ReadRows& wanted : effects.read)
+      give(id.value, all_rows(node(id.value).group(wanted.group), wanted));
     for (ClientReply& reply : effects.reply) answers_.emplace(reply.client, std::move(reply));
     for (const GroupEvents& of_group : effects.events) {
       for (const Event& event : of_group.events) {

@@ -99,6 +99,7 @@ void Environment::take_state(Machine& it) {
     it.raft->install(part);
     it.applied = part.last.index;
   }
+  if (it.raft->is_hollow()) it.applied = it.raft->last_index();
 }
 
 void Environment::sync_first(NodeId node, Machine& it) {

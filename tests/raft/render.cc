@@ -60,6 +60,7 @@ std::string render(const Configuration& members) {
   std::string text = "voters " + list(members.voters);
   if (members.is_joint()) text += " leaving " + list(members.outgoing);
   if (!members.learners.empty()) text += " learners " + list(members.learners);
+  if (!members.bystanders.empty()) text += " bystanders " + list(members.bystanders);
   return text;
 }
 
@@ -99,6 +100,13 @@ std::string render(const Message& message) {
           [](const SnapshotRequest& it) {
             return fmt::format("state term {} at {} part {}{}", it.term.value, render(it.last), it.part,
                                it.is_final ? ", the last" : "") +
+                   read_text(it.read);
+          },
+          [](const StandBy& it) {
+            return fmt::format("stand-by term {} at {}", it.term.value, render(it.last)) + read_text(it.read);
+          },
+          [](const StandingBy& it) {
+            return fmt::format("standing-by term {} base {}", it.term.value, it.base.value) +
                    read_text(it.read);
           },
           [](const SnapshotReply& it) {

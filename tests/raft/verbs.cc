@@ -80,7 +80,7 @@ const std::map<std::string, Environment::Verb>& Environment::verbs() {
 }
 
 /// `cluster nodes=1,2,3 [leaving=3,4] [election=300ms] [heartbeat=50ms] [inflight=N] [append=N] [keep=N]
-/// [entries=N] [bytes=N] [parts=N] [jitter=N]`
+/// [entries=N] [bytes=N] [parts=N] [jitter=N] [learners=stay]`
 /// `entries` and `bytes` are those that a log may hold, `parts` those of a state.
 /// Node n's election timer runs (n - 1) quarters of a timeout longer than the shortest, three at most; with a
 /// jitter every timer runs N 256ths of a timeout longer.
@@ -101,6 +101,7 @@ void Environment::cluster(const Command& command) {
   options_.compaction_keep = number_or(command.value_of("keep"), options_.compaction_keep);
   options_.log_entries_max = number_or(command.value_of("entries"), options_.log_entries_max);
   options_.log_bytes_max = number_or(command.value_of("bytes"), options_.log_bytes_max);
+  options_.promotes_learners = command.value_of("learners") != "stay";
   state_parts_ = number_or(command.value_of("parts"), 2);
   for (const std::vector<NodeId>* half : {&options_.members.voters, &options_.members.outgoing})
     for (const NodeId node : *half)
@@ -306,14 +307,15 @@ void Environment::propose(const Command& command) {
   settle(node);
 }
 
-/// `members 1 voters=1,2,3 [learners=4]`: node 1, which leads, is to change who belongs to the group. A node
-/// that was never there comes up, with an empty disk and the members with whom the group began.
+/// `members 1 voters=1,2,3 [learners=4] [bystanders=5]`: node 1, which leads, is to change who belongs to the
+/// group. A node that was never there comes up, with an empty disk and the members with whom the group began.
 void Environment::members(const Command& command) {
   const NodeId node = first_node(command);
   Machine& it = running(node);
   const Configuration target{.voters = node_list(command.value_of("voters")),
                              .outgoing = {},
-                             .learners = node_list(command.value_of("learners"))};
+                             .learners = node_list(command.value_of("learners")),
+                             .bystanders = node_list(command.value_of("bystanders"))};
   for (const NodeId member : target.members()) {
     if (machines_.contains(member)) continue;
     machines_[member].jitter = std::min<std::uint64_t>(member.value - 1, 3) * 64;

@@ -34,6 +34,30 @@ class Groups : public Operating {
     ASSERT_TRUE(comes_true(is_even)) << pawl(1, "group list").text << logs();
   }
 
+  /// Nodes 4 and 5 come, and get their share.
+  void grow_to_five() {
+    for (const int id : {4, 5}) {
+      start(id, {"--join", peer(1)});
+      expect(1, "member add " + std::to_string(id), 0, "is a member and votes");
+    }
+    expect(1, "group replicas 3", 0, "each group but the first lives on 3 nodes");
+  }
+  /// By what `group list` says, of a group other than the first.
+  std::vector<int> nodes_of(int group) {
+    const std::string text = pawl(1, "--format json group list").text;
+    const std::string key = "\"nodes\":[";
+    std::vector<int> nodes;
+    for (std::size_t at = text.find(key, text.find("{\"id\":" + std::to_string(group))) + key.size();
+         text.at(at) != ']'; ++at)
+      if (text[at] != ',') nodes.push_back(text[at] - '0');
+    return nodes;
+  }
+  std::vector<int> others_than(const std::vector<int>& nodes) {
+    std::vector<int> others;
+    std::ranges::set_difference(std::array{1, 2, 3, 4, 5}, nodes, std::back_inserter(others));
+    return others;
+  }
+
   std::string ask(int id, const std::vector<std::string>& words) {
     return RawClient(resp_port(id)).ask(words);
   }
@@ -134,6 +158,71 @@ TEST_F(Groups, GrowFromOneNodeAndShrinkToAnother) {
   expect_numbers(3, 2);
   stop_clients();
   expect_each_number_once();
+}
+
+TEST_F(Groups, MoveToNodesThatComeAndFromOneThatGoes) {
+  found();
+  start_clients(4);
+  expect_numbers(1, 1);
+  grow_to_five();
+  std::map<int, int> held;
+  for (int group = 1; group < 7; ++group)
+    for (const int node : nodes_of(group)) ++held[node];
+  for (int id = 1; id <= 5; ++id) {
+    EXPECT_TRUE(held[id] == 3 || held[id] == 4) << pawl(1, "group list").text;
+    expect_numbers(id, id + 1);
+    EXPECT_TRUE(comes_true([&] { return ask(id, {"DBSIZE"}) == ":41"; })) << id;
+  }
+  expect(1, "member remove 5", 0, "node 5 is no member any more");
+  EXPECT_EQ(nodes_[5]->wait(), 65) << logs();
+  nodes_.erase(2);
+  expect_numbers(4, 7);
+  stop_clients();
+  expect_each_number_once();
+}
+
+TEST_F(Groups, LiveWhereAnOperatorSaysAlsoAfterAllWereKilled) {
+  found();
+  expect_numbers(1, 1);
+  grow_to_five();
+  const std::vector<int> before = nodes_of(2);
+  const std::string from = std::to_string(before.back());
+  const std::string to = std::to_string(others_than(before).back());
+  expect(1, "group move 0 1 2", 1, "group 0 lives on all nodes");
+  expect(1, "group move 7 1 2", 1, "there is no group 7; the last one is 6");
+  expect(1, "group move 2 " + from + " 8", 1, "node 8 is no member");
+  expect(1, "group move 2 " + from + " " + from, 1, "it can move from one of these to another node");
+  expect(1, "group move 2", 64, "write: group list, group move GROUP FROM-ID TO-ID");
+  expect(1, "group replicas 2", 1, "a group lives on 3 to 9 nodes, not on 2");
+  for (int again = 0; again < 2; ++again)
+    expect(1, "group move 2 " + from + " " + to, 0, "group 2 lives on nodes");
+  const std::vector<int> after = nodes_of(2);
+  EXPECT_NE(after, before);
+  nodes_.clear();
+  for (int id = 1; id <= 5; ++id) start(id, {});
+  expect_numbers(before.back(), 2);
+  EXPECT_TRUE(comes_true([&] { return nodes_of(2) == after; })) << pawl(1, "group list").text;
+  expect(1, "group replicas 5", 0, "each group but the first lives on 5 nodes");
+  nodes_.erase(after[0]);
+  nodes_.erase(after[1]);
+  expect_numbers(after[2], 3);
+}
+
+TEST_F(Groups, ThatLiveElsewhereAreNotRecoveredFromWhoStoodBy) {
+  found();
+  grow_to_five();
+  expect_numbers(1, 1);
+  const std::vector<int> holders = nodes_of(2);
+  const std::vector<int> others = others_than(holders);
+  // Who has heard this number has dropped the group.
+  for (const int id : others) EXPECT_TRUE(comes_true([&] { return ask(id, {"DBSIZE"}) == ":40"; }));
+  for (int id = 1; id <= 5; ++id) stop(id);
+  const std::string bystanders = folder_of(others[0]) + " " + folder_of(others[1]);
+  expect(1, "inspect " + folder_of(others[0]), 0, "nothing of it is here: after entry");
+  expect_recovery("--into " + folder_of(6) + " " + bystanders, 0, "group 2 begins EMPTY: it lived on nodes");
+  expect_recovery(
+      "--into " + folder_of(7) + " " + bystanders + " " + folder_of(holders[0]) + " " + folder_of(holders[1]),
+      0, "holds 40 sequences");
 }
 
 TEST_F(Groups, AreRecoveredEachFromTheFolderThatIsFurthest) {

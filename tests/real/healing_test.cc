@@ -180,6 +180,15 @@ TEST(Sparing, NobodyGoesWhoseVoteIsNeeded) {
   EXPECT_EQ(Sparing().choose({}, two, Members{{{1}, kBadLog}, {{2}, kBadLog}, {{3}, kBadLog}}), NodeId{3});
 }
 
+TEST(Sparing, WhereGroupsLiveOnThreeOfFiveNobodyGoesWhileAnotherIsAway) {
+  const raft::Configuration five{.voters = {{1}, {2}, {3}, {4}, {5}}, .outgoing = {}};
+  Members all{{{1}}, {{2}, kBadLog}, {{3}}, {{4}}, {.id = {5}, .answers = false}};
+  EXPECT_EQ(Sparing().choose({}, five, all, 3), kNobody);
+  EXPECT_EQ(Sparing().choose({}, five, all, 5), NodeId{2});
+  all.back().answers = true;
+  EXPECT_EQ(Sparing().choose({}, five, all, 3), NodeId{2});
+}
+
 TEST(Sparing, WhoCouldNotGiveItsRowsIsNotCountedOn) {
   EXPECT_EQ(Sparing().choose({}, kThree, Members{{{1}, kBadLog}, {{2}, kBadRows}, {{3}}}), NodeId{2});
   EXPECT_EQ(Sparing().choose({}, kThree, Members{{{1}, kBadRows}, {{2}, kBadRows}, {{3}}}), kNobody);

@@ -276,6 +276,8 @@ inline raft::Configuration any_members() {
   std::ranges::sort(members.voters);
   std::ranges::sort(members.learners);
   if (any_bool()) members.outgoing = {{1}, {7}};
+  if (any_bool()) members.bystanders = {{7}, {9}};
+  if (any_bool()) members.annex = std::string("\3\0\xff", 3);
   if (any_bool()) members.as_of = {any_unsigned()};
   for (std::uint64_t node = 1; node <= 3; ++node)
     if (any_bool()) members.addresses.push_back({.node = {node}, .address = "host:" + std::to_string(node)});
@@ -330,7 +332,7 @@ inline raft::SnapshotRequest any_snapshot() {
 
 inline node::PeerMessage any_message() {
   const raft::Round round = any_bool() ? raft::Round::PreVote : raft::Round::Vote;
-  switch (*rc::gen::inRange(0, 16)) {
+  switch (*rc::gen::inRange(0, 19)) {
     case 0:
       return raft::VoteRequest{
           .term = {any_unsigned()},
@@ -368,6 +370,15 @@ inline node::PeerMessage any_message() {
                                                    .newest = {{any_unsigned()}, any_members()}}};
     case 13: return node::Rest{.term = {any_unsigned()}, .last = {any_unsigned()}, .life = any_unsigned()};
     case 14: return node::Pulse{.life = any_unsigned(), .can_lead = any_bool()};
+    case 15:
+      return raft::StandBy{.term = {any_unsigned()},
+                           .last = any_position(),
+                           .members = any_members(),
+                           .read = {any_unsigned()},
+                           .size = any_unsigned()};
+    case 16:
+      return raft::StandingBy{.term = {any_unsigned()}, .base = {any_unsigned()}, .read = {any_unsigned()}};
+    case 17: return node::HoldOn{.term = {any_unsigned()}};
     default: return any_append();
   }
 }

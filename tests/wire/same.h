@@ -82,6 +82,15 @@ inline bool same(const raft::Message& a, const raft::Message& b) {
                    x.content->sum == y.content->sum && x.content->rows == y.content->rows &&
                    x.members == y.members;
           },
+          [&](const raft::StandBy& x) {
+            const auto& y = std::get<raft::StandBy>(b);
+            return x.term == y.term && x.last == y.last && x.members == y.members && x.read == y.read &&
+                   x.size == y.size;
+          },
+          [&](const raft::StandingBy& x) {
+            const auto& y = std::get<raft::StandingBy>(b);
+            return x.term == y.term && x.base == y.base && x.read == y.read;
+          },
           [&](const raft::SnapshotReply& x) {
             const auto& y = std::get<raft::SnapshotReply>(b);
             return x.term == y.term && x.last == y.last && x.next == y.next && x.read == y.read;
@@ -108,6 +117,7 @@ inline bool same(const node::PeerMessage& a, const node::PeerMessage& b) {
             return x.index == y.index && x.digest == y.digest;
           },
           [&](const node::ClockReading& x) { return x.wall == std::get<node::ClockReading>(b).wall; },
+          [&](node::HoldOn x) { return x.term == std::get<node::HoldOn>(b).term; },
           [&](const node::Rest& x) {
             const auto& y = std::get<node::Rest>(b);
             return x.term == y.term && x.last == y.last && x.life == y.life;

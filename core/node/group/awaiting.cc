@@ -45,9 +45,10 @@ void Group::answer_query(WaitingQuery query, Work& work) {
   auto news = machine::StateMachine::awaited(query.query, outcome);
   const Waiter& waiter = query.waiter;
   if (!news || is_retiring_) return answer(waiter, std::move(outcome), work);
-  if (waiter.peer == kNobody) {
+  PAWL_SOMETIMES("node.leader-keeps-who-waits-at-a-bystander", raft_.members().is_bystander(waiter.peer));
+  if (waiter.peer == kNobody || raft_.members().is_bystander(waiter.peer)) {
     return awaiting_.add(now + options_.await_max, *std::move(news),
-                         {waiter.client, std::move(query.query), std::move(outcome), applied_});
+                         {waiter, std::move(query.query), std::move(outcome), applied_});
   }
   awaited_elsewhere_until_ = now + options_.await_max * 2;
   work.mail_to(waiter.peer)
@@ -64,11 +65,12 @@ void Group::take(ForwardedOutcome& told, Work& work) {
   if (may_wait) {
     // What is applied here may be newer than the leader's word.
     PAWL_SOMETIMES("node.follower-is-behind-what-it-is-told-of-a-lock", applied_ < told.as_of);
-    if (applied_ > told.as_of) told.outcome = look(*asker->awaiting, work.now.monotonic);
+    if (has_applied(told.as_of.next())) told.outcome = look(*asker->awaiting, work.now.monotonic);
     if (auto news = machine::StateMachine::awaited(*asker->awaiting, told.outcome)) {
       PAWL_SOMETIMES("node.follower-keeps-who-waits-for-a-lock");
-      return awaiting_.add(work.now.monotonic + options_.await_max, *std::move(news),
-                           {asker->client, *asker->awaiting, std::move(told.outcome), told.as_of});
+      return awaiting_.add(
+          work.now.monotonic + options_.await_max, *std::move(news),
+          {Waiter{.client = asker->client}, *asker->awaiting, std::move(told.outcome), told.as_of});
     }
   }
   answer(Waiter{.client = asker->client}, std::move(told.outcome), work);
@@ -94,8 +96,8 @@ void Group::answer_awaiting(Work& work) {
 /// Whatever the answer is by now, it is that of a state which was committed since they asked.
 void Group::answer_kept(std::vector<Awaiting::Kept> kept, Work& work) {
   for (Awaiting::Kept& it : kept) {
-    if (applied_ >= it.as_of) it.outcome = look(it.query, work.now.monotonic);
-    answer(Waiter{.client = it.client}, std::move(it.outcome), work);
+    if (has_applied(it.as_of)) it.outcome = look(it.query, work.now.monotonic);
+    answer(it.waiter, std::move(it.outcome), work);
   }
 }
 

@@ -10,6 +10,7 @@
 //     | <- locked    | applies 41              |
 //
 // All that a follower applies behind entry 40 happened after the question, so its answer is linearizable.
+// A bystander applies nothing: who asks there is kept by the leader.
 
 #include <cstdint>
 #include <map>
@@ -18,13 +19,14 @@
 
 #include "core/base/time.h"
 #include "core/machine/locks/lock_table.h"
+#include "core/node/group/waiting.h"
 
 namespace pawl::node {
 
 class Awaiting {
  public:
   struct Kept {
-    ClientRef client;
+    Waiter waiter;
     machine::Query query;
     /// What was true after it had asked, and as of which entry.
     machine::Outcome outcome;

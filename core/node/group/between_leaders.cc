@@ -16,16 +16,6 @@ constexpr std::size_t kHeldMax = 10'000;
 
 }  // namespace
 
-/// Because somebody wants it so.
-void Group::hand_over(Instant now, NodeId successor) {
-  if (successor == kNobody) {
-    raft_.transfer_leadership(now);
-  } else {
-    raft_.transfer_leadership_to(now, successor);
-  }
-  if (raft_.status().is_handing_over) held_until_ = now + options_.raft.election_timeout * 2;
-}
-
 /// A hand-over is under way, for whatever reason: the next leader speaks in some milliseconds.
 void Group::expect_next_leader(const raft::Message& message, Instant now) {
   const auto* vote = std::get_if<raft::VoteRequest>(&message);
@@ -37,7 +27,7 @@ void Group::expect_next_leader(const raft::Message& message, Instant now) {
 /// Whether leadership is just on its way from one node to another.
 bool Group::is_between_leaders(const raft::Status& status, Instant now) const {
   if (now >= held_until_ || is_retiring_) return false;
-  return status.is_handing_over || status.leader == kNobody;
+  return status.is_handing_over || status.leader == kNobody || status.term == holds_on_in_;
 }
 
 bool Group::has_just_lost_its_leader(const raft::Status& status, Instant now) const {
@@ -57,14 +47,14 @@ void Group::take_held(Work& work) {
   held_bytes_ = 0;
 }
 
-/// Queries are still answered by who leads. Who goes from node to node by itself finds the next leader sooner
-/// so; the others wait for it here.
+/// Queries are still answered by who leads, unless it is parting. Who goes from node to node by itself finds
+/// the next leader sooner so; the others wait for it here.
 void Group::hold_back(const raft::Status& status, Work& work) {
   std::vector<Arrival> arrivals = std::exchange(work.arrivals, {});
   const bool holds_all = is_between_leaders(status, work.now.monotonic);
   for (Arrival& arrival : arrivals) {
     const auto* request = std::get_if<machine::Request>(&arrival.content);
-    const bool is_answered = request == nullptr && status.role == raft::Role::Leader;
+    const bool is_answered = request == nullptr && status.role == raft::Role::Leader && !parting_;
     const bool waits =
         holds_all || (arrival.when_not_leader == WhenNotLeader::Forward && held_.size() < kHeldMax);
     if (is_answered || !waits) {

@@ -28,7 +28,7 @@ Group::Group(const Options& options, Boot boot, Now now, Choices& choices)
       forwarded_out_(options.life, options.forward_timeout),
       forwarded_in_(options.forwarded_ids_max),
       disk_(options.disk),
-      leaderless_until_(raft_.members().is_member(options.raft.self)
+      leaderless_until_(raft_.members().is_member(options.raft.self) || raft_.is_hollow()
                             ? now.monotonic + options.raft.election_timeout * 2
                             : now.monotonic),
       agreement_(options.raft.self, options.digest_every),
@@ -53,8 +53,10 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
                    [&](DiskRoom it) { tell(disk_.has_room(it.bytes), work); },
                    [&](RowsRead& it) { take(it, work); },
                    [&](GuestHeard it) { work.guests.push_back(it.guest); },
-                   [&](ChangeMembers& it) { raft_.change_members(work.now.monotonic, std::move(it.target)); },
-                   [&](HandOver it) { hand_over(work.now.monotonic, it.to); },
+                   [&](ChangeMembers& it) {
+                     if (!parting_) raft_.change_members(work.now.monotonic, std::move(it.target));
+                   },
+                   [&](HandOver it) { hand_over(it.to, shared.liveness, work); },
                    [&](EndChange) { raft_.end_change(work.now.monotonic); }, [&](PeerBack) { wake_up(); },
                    [](TimerFired) {},
                    [&](Retire) {
@@ -75,6 +77,7 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
   notice_new_leader(work.now.monotonic);
   for (const NodeId peer : work.gone) give_up_on(peer, work);
   mind_the_disk(work);
+  if (parting_) go_on_parting(work);
   if (raft_.is_leader()) lease_book_.lead(raft_.term(), applied_, raft_.last_index());
   if (lease_book_.count() > 0) lease_book_.tidy(machine_.locks());
   if (!work.arrivals.empty()) busy_until_ = now.monotonic + options_.rest_after;
@@ -107,7 +110,8 @@ void Group::take(FromPeer& input, Work& work, Choices& choices) {
                           [&](const StateDigest& it) { compare_state(input.from, it, work); },
                           [&](ClockReading it) { calendar_.heard(input.from, work.now.monotonic, it); },
                           [&](const HowFar& it) { take(it, input.from, work); },
-                          [&](const Rest& it) { take(it, input.from); }, [](Pulse) {}, [](About) {}},
+                          [&](const Rest& it) { take(it, input.from); },
+                          [&](HoldOn it) { take(it, input.from, work); }, [](Pulse) {}, [](About) {}},
                message);
   }
 }
@@ -120,10 +124,16 @@ void Group::take(const raft::Message& message, NodeId from, Work& work, Choices&
   expect_next_leader(message, work.now.monotonic);
   wake_for(message, from, work);
   const auto* request = std::get_if<raft::AppendRequest>(&message);
-  const std::string_view wrong = request == nullptr ? std::string_view{} : impossible(*request);
+  const auto* part = std::get_if<raft::SnapshotRequest>(&message);
+  const auto* word = std::get_if<raft::StandBy>(&message);
+  // One write holds one state. The leader sends it again.
+  if (part != nullptr && work.has_installed && part->last.index > applied_) return;
+  std::string_view wrong = request == nullptr ? std::string_view{} : impossible(*request);
+  if (word != nullptr && options_.raft.promotes_learners) wrong = "that this node needs nothing of group 0";
   if (wrong.empty()) {
     raft_.receive(work.now.monotonic, from, message, choices);
-    if (std::holds_alternative<raft::SnapshotRequest>(message)) take_state(from, work);
+    if (part != nullptr) take_state(from, work);
+    if (word != nullptr) stand_by(*word, work);
     return;
   }
   work.effects.events.emplace_back(raft::Disbelieved{.node = from, .what = wrong});
@@ -179,7 +189,9 @@ void Group::finish(Work& work) {
     const auto* vote = std::get_if<raft::VoteReply>(&message.message);
     const bool elects = vote != nullptr && vote->granted && vote->round == raft::Round::Vote;
     std::vector<PeerMessage>& mail = work.mail_to(message.to);
-    const bool is_request = std::holds_alternative<raft::AppendRequest>(message.message);
+    auto* word = std::get_if<raft::StandBy>(&message.message);
+    if (word != nullptr) word->size = machine_.sequence_count();
+    const bool is_request = word != nullptr || std::holds_alternative<raft::AppendRequest>(message.message);
     mail.emplace_back(std::move(message.message));
     if (is_request && roll_)
       mail.emplace_back(Rest{.term = raft_.term(), .last = raft_.last_index(), .life = options_.life});
@@ -212,17 +224,18 @@ void Group::finish(Work& work) {
   // What this step applied may have ended more than one entry may end.
   const Instant lease_end = std::max(next_lease_end(now), now + milliseconds(1));
   if (rests_) output.wake_at = kNever;
-  work.effects.wake_at = std::min({output.wake_at, forwarded_out_.next_deadline(), wake_for_the_disk(now),
-                                   wake_for_the_held(now), lease_end, awaiting_.next_deadline()});
+  work.effects.wake_at =
+      std::min({work.effects.wake_at, output.wake_at, wake_for_parting(now), forwarded_out_.next_deadline(),
+                wake_for_the_disk(now), wake_for_the_held(now), lease_end, awaiting_.next_deadline()});
   if (has_news_) work.effects.wake_at = std::min(work.effects.wake_at, now + microseconds(1));
   if (raft_.is_silent()) work.effects.wake_at = std::min(work.effects.wake_at, ask_at_);
 }
 
 void Group::persist(raft::LogWrite&& write, Work& work) {
-  const bool has_rows = are_rows_due(work.now.monotonic);
-  if (write.empty() && !has_rows && !work.state) return;
+  const bool has_rows = are_rows_due(work.now.monotonic) || (work.wants_rows && unwritten_bytes_ > 0);
+  if (write.empty() && !has_rows && !work.state && !work.wants_rows) return;
   // Parts of a state are many: they leave as they come.
-  const bool must_sync = write.must_sync() || work.state.has_value();
+  const bool must_sync = write.must_sync() || work.state.has_value() || work.wants_rows;
   PAWL_SOMETIMES("node.write-need-not-be-durable", !must_sync);
   std::uint64_t bytes = 0;
   for (const raft::Entry& entry : write.append) bytes += entry.bytes;
@@ -258,7 +271,7 @@ Status Group::status() const {
       .waiting_bytes = waiting_.bytes() + held_bytes_,
       .forwarded_waiting = forwarded_out_.waiting_count(),
       .forwarded_ids = forwarded_in_.most_ids(),
-      .sequences = machine_.sequence_count(),
+      .sequences = raft_.is_hollow() ? sequences_elsewhere_ : machine_.sequence_count(),
       .timed_keys = machine_.answered().timed_count(),
       .timed_keys_max = options_.retention.timed_max,
       .oldest_key = applied_time_ - machine_.answered().oldest().value_or(applied_time_),
@@ -266,6 +279,7 @@ Status Group::status() const {
       .oldest_free_form_key = applied_time_ - machine_.answered().oldest_free_form().value_or(applied_time_),
       .booked_leases = lease_book_.count(),
       .is_retiring = is_retiring_,
+      .is_hollow = raft_.is_hollow(),
       .rests = rests_,
       .disk_hangs = disk_.hangs(),
       .disk_is_full = disk_.is_full(),

@@ -77,6 +77,8 @@ struct Options {
   std::uint64_t digest_every = 1024;
   /// Of the cluster, the same on all members for ever; 1 to kGroupsMax.
   std::uint64_t groups = 1;
+  /// On so many nodes each of them but the first lives, until an operator says otherwise; the same on all.
+  std::uint64_t replicas = 3;
   /// A group other than the first rests when nobody has asked anything of it for so long.
   Duration rest_after = seconds(1);
   /// Groups that take a step at once because of a timer or of news for many; the others do in the next steps.
@@ -105,6 +107,7 @@ struct Status {
   std::uint64_t forwarded_waiting = 0;
   /// The most ids of forwarded requests that were remembered of one sender, in this term.
   std::uint64_t forwarded_ids = 0;
+  /// Where the log is hollow: as the leader last said.
   std::uint64_t sequences = 0;
   /// Requests that are remembered under keys that carry their time, how many may be if this node leads, and
   /// for how long the next one to be forgotten has been.
@@ -117,6 +120,8 @@ struct Status {
   /// In a leader's book of leases.
   std::uint64_t booked_leases = 0;
   bool is_retiring = false;
+  /// The state is on other nodes: nothing is here, whatever `applied` says (raft::Raft::is_hollow).
+  bool is_hollow = false;
   /// It sends no heartbeats, or waits for none (rest.h).
   bool rests = false;
   /// The own disk makes no progress.
@@ -174,6 +179,10 @@ class Group {
     std::uint64_t refused = 0;
     /// What arrived of a state.
     std::optional<StateWrite> state{};
+    /// That state is whole, and the log begins behind it.
+    bool has_installed = false;
+    /// A member waits for newer rows than the disk has.
+    bool wants_rows = false;
 
     std::vector<PeerMessage>& mail_to(NodeId peer) { return node::mail_to(peer, effects.send); }
   };
@@ -204,6 +213,7 @@ class Group {
   void take(const Rest& rest, NodeId from);
   void wake_for(const raft::Message& message, NodeId from, Work& work);
   void wake_up();
+  void call_the_leader(const Work& work);
   void go_to_rest(const Work& work, const Liveness& liveness);
   bool is_idle(Instant now, const Liveness& liveness) const;
 
@@ -212,8 +222,14 @@ class Group {
   void mind_the_disk(Work& work);
   Instant wake_for_the_disk(Instant now) const;
 
+  // parting.cc
+  void hand_over(NodeId successor, const Liveness* liveness, Work& work);
+  void take(HoldOn word, NodeId from, Work& work);
+  void hold_on(Instant now);
+  void go_on_parting(const Work& work);
+  Instant wake_for_parting(Instant now) const;
+
   // between_leaders.cc
-  void hand_over(Instant now, NodeId successor);
   void expect_next_leader(const raft::Message& message, Instant now);
   bool is_between_leaders(const raft::Status& status, Instant now) const;
   bool has_just_lost_its_leader(const raft::Status& status, Instant now) const;
@@ -227,6 +243,7 @@ class Group {
   std::string_view add_to_state(const raft::SnapshotRequest& part);
   void install(const raft::SnapshotRequest& part, Work& work);
   void discard_arriving(Work& work);
+  void stand_by(const raft::StandBy& word, Work& work);
 
   // readmission.cc
   void readmit(const Work& work);
@@ -261,6 +278,7 @@ class Group {
   void take(ForwardedOutcome& outcome, Work& work);
   void answer_awaiting(Work& work);
   void answer_kept(std::vector<Awaiting::Kept> kept, Work& work);
+  bool has_applied(LogIndex index) const { return applied_ >= index && !raft_.is_hollow(); }
 
   // completion.cc: how those who wait get their answers.
   void apply_committed(const std::vector<raft::Entry>& committed, Work& work);
@@ -302,6 +320,9 @@ class Group {
   Instant hand_over_at_;
   /// Until then who asks waits while leadership is handed over, instead of failing.
   Instant held_until_;
+  /// In this term they do though its leader is still known.
+  std::optional<Term> holds_on_in_;
+  std::optional<Parting> parting_;
   /// Until then who wants to be brought to a leader waits for one, because the last was there just now, or
   /// this member was not. What belongs to no cluster yet keeps nobody waiting: hosts put another node in its
   /// place.
@@ -313,7 +334,7 @@ class Group {
   Inquiry inquiry_;
   /// Whom the last FolderInQuestion named.
   std::optional<std::vector<NodeId>> awaited_;
-  /// When a silent member asks again.
+  /// When a silent member asks again; when one that neither votes nor rests calls its leader.
   Instant ask_at_;
   /// The others hold another state: nothing is answered from this one any more.
   bool is_outvoted_ = false;
@@ -325,6 +346,8 @@ class Group {
   };
   /// The state that will take the place of machine_.
   std::optional<Arriving> arriving_;
+  /// Of a bystander: how many its leader has.
+  std::uint64_t sequences_elsewhere_ = 0;
   PersistSeq next_seq_{1};
   /// Of the entries that were applied since the rows last left, at least kEntryBytesLeast each.
   std::uint64_t unwritten_bytes_ = 0;

@@ -19,14 +19,17 @@ void Group::take(const Rest& rest, NodeId from) {
   if (raft_.is_leader() && raft_.term() == rest.term) return wake_up();
   const bool is_followed = raft_.leader() == from && raft_.term() == rest.term && !raft_.is_leader();
   PAWL_SOMETIMES("node.word-to-rest-is-of-another-leadership", !is_followed);
-  if (!is_followed || raft_.status().commit != rest.last || raft_.last_index() != rest.last) return;
+  const bool has_all = raft_.status().commit == rest.last && raft_.last_index() == rest.last;
+  if (!is_followed || (!has_all && !raft_.is_hollow())) return;
   rests_ = true;
   leaders_life_ = rest.life;
 }
 
 /// Who says anything but that it has the log does not rest, or does not know that the others do.
 void Group::wake_for(const raft::Message& message, NodeId from, Work& work) {
-  if (std::holds_alternative<raft::AppendReply>(message) && raft_.is_leader()) return;
+  const bool is_content =
+      std::holds_alternative<raft::AppendReply>(message) || std::holds_alternative<raft::StandingBy>(message);
+  if (is_content && raft_.is_leader()) return;
   PAWL_SOMETIMES("node.group-is-woken-by-a-candidate",
                  rests_ && std::holds_alternative<raft::VoteRequest>(message));
   // Else it would wait for heartbeats in vain, and campaign against a leader that is there.
@@ -35,7 +38,24 @@ void Group::wake_for(const raft::Message& message, NodeId from, Work& work) {
     work.mail_to(raft_.leader())
         .emplace_back(Rest{.term = raft_.term(), .last = raft_.last_index(), .life = leaders_life_});
   }
+  if (!raft_.is_silent() && from == raft_.leader())
+    ask_at_ = work.now.monotonic + options_.raft.election_timeout;
   wake_up();
+}
+
+/// A voter that hears nothing campaigns, and that wakes a leader which rests. Who has no vote must say so.
+void Group::call_the_leader(const Work& work) {
+  const auto [leader, term] = followed_;
+  if (raft_.is_silent() || raft_.status().election_at != kNever || leader == kNobody ||
+      leader == options_.raft.self)
+    return;
+  if (work.now.monotonic >= ask_at_) {
+    PAWL_SOMETIMES("node.who-has-no-vote-calls-its-leader");
+    ask_at_ = work.now.monotonic + options_.raft.election_timeout;
+    mail_to(leader, work.effects.send)
+        .emplace_back(Rest{.term = term, .last = raft_.last_index(), .life = leaders_life_});
+  }
+  work.effects.wake_at = std::min(work.effects.wake_at, ask_at_);
 }
 
 void Group::wake_up() {
@@ -48,6 +68,7 @@ void Group::go_to_rest(const Work& work, const Liveness& liveness) {
     const bool is_led = liveness.is_alive(raft_.leader(), leaders_life_);
     PAWL_SOMETIMES("node.group-is-woken-its-leader-is-missed", rests_ && !is_led);
     if (roll_ || !is_led) wake_up();
+    if (!rests_) call_the_leader(work);
     return;
   }
   if (!is_idle(work.now.monotonic, liveness)) {
@@ -55,9 +76,13 @@ void Group::go_to_rest(const Work& work, const Liveness& liveness) {
     return wake_up();
   }
   if (!roll_) roll_ = raft_.call_roll();
-  rests_ = std::ranges::all_of(raft_.followers(), [&](const raft::Progress& follower) {
-    return follower.read_acked >= *roll_ || !liveness.is_alive(follower.node());
-  });
+  const auto has_heard = [&](NodeId node, ReadSeq acked) {
+    return acked >= *roll_ || !liveness.is_alive(node);
+  };
+  rests_ = std::ranges::all_of(raft_.followers(),
+                               [&](const auto& it) { return has_heard(it.node(), it.read_acked); }) &&
+           std::ranges::all_of(raft_.bystanders(),
+                               [&](const auto& it) { return has_heard(it.node, it.read_acked); });
   PAWL_SOMETIMES("node.group-rests", rests_);
 }
 
@@ -65,7 +90,8 @@ void Group::go_to_rest(const Work& work, const Liveness& liveness) {
 bool Group::is_idle(Instant now, const Liveness& liveness) const {
   if (now < busy_until_ || is_retiring_ || count_waiting() > 0 || machine_.locks().count() > 0) return false;
   const raft::Status status = raft_.status();
-  if (applied_ != status.last || status.durable != status.last || status.is_handing_over) return false;
+  if (applied_ != status.last || status.durable != status.last || status.is_handing_over || parting_)
+    return false;
   if (raft_.members().is_joint() || !liveness.has_quorum(raft_.members(), options_.raft.self)) return false;
   return std::ranges::all_of(raft_.followers(), [&](const raft::Progress& follower) {
     return follower.match() == status.last || !liveness.is_alive(follower.node());

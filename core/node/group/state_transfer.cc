@@ -21,6 +21,9 @@ void Group::take(RowsRead& input, Work& work) {
                        .content = std::move(content)};
   // What was read for a try that is over may come at any time.
   if (raft_.state_read(work.now.monotonic, std::move(read))) sums_read_[input.reader] = sum;
+  // Who stood by can take only rows from when it no longer does, and a quiet group would write none.
+  else if (input.part == 0 && !options_.raft.promotes_learners && input.applied < raft_.members_since())
+    work.wants_rows = true;
 }
 
 void Group::take_state(NodeId from, Work& work) {
@@ -67,6 +70,7 @@ void Group::install(const raft::SnapshotRequest& part, Work& work) {
   PAWL_SOMETIMES("node.installs-a-state");
   PAWL_SOMETIMES("node.installs-a-state-with-remembered-keys", arriving_->machine.remembered_count() > 0);
   raft_.install(part);
+  work.has_installed = true;
   std::swap(machine_, arriving_->machine);
   applied_ = part.last.index;
   applied_time_ = part.content->time;
@@ -75,6 +79,23 @@ void Group::install(const raft::SnapshotRequest& part, Work& work) {
   unwritten_bytes_ = 0;
   // No news tell what has become of their locks.
   PAWL_SOMETIMES("node.state-settles-who-waits-for-a-lock", awaiting_.count() > 0);
+  answer_kept(awaiting_.take_all(), work);
+}
+
+/// After Raft has heard the word. To memory and disk no state is one without rows.
+void Group::stand_by(const raft::StandBy& word, Work& work) {
+  if (!raft_.is_hollow()) return;
+  if (word.term == raft_.term()) sequences_elsewhere_ = word.size;
+  if (applied_ == raft_.last_index()) return;
+  PAWL_SOMETIMES("node.drops-a-state-that-has-moved", machine_.sequence_count() > 0);
+  work.effects.discard.push_back(std::make_shared<const machine::StateMachine>(
+      std::exchange(machine_, machine::StateMachine({}, options_.locks_under_one_max))));
+  applied_ = raft_.last_index();
+  unwritten_bytes_ = 0;
+  const StatePart nothing{.time = applied_time_, .rows = {}, .sum = {}};
+  work.state = StateWrite{.is_new = true, .parts = {std::make_shared<const StatePart>(nothing)}};
+  work.has_installed = true;
+  // They ask again, and wait at the leader.
   answer_kept(awaiting_.take_all(), work);
 }
 

@@ -50,11 +50,15 @@ std::string digest_text(const Digest& digest) {
 void write_group(const GroupStatus& from, v1::Group& to) {
   to.set_leader_id(from.leader.value);
   to.set_term(from.term.value);
-  to.set_applied_index(from.applied.value);
   to.set_sequences(from.sequences);
   to.set_voters(from.voters);
-  to.set_digest(digest_text(from.digest));
   to.set_rests(from.rests);
+  for (const NodeId node : from.nodes) to.add_nodes(node.value);
+  for (const NodeId node : from.wanted_nodes) to.add_wanted_nodes(node.value);
+  to.set_elsewhere(from.is_elsewhere);
+  if (from.is_elsewhere) return;
+  to.set_applied_index(from.applied.value);
+  to.set_digest(digest_text(from.digest));
 }
 
 void write_status(const NodeStatus& from, v1::StatusReply& to) {
@@ -77,6 +81,7 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   for (const MemberStatus& member : from.members) write_member(member, *to.add_members());
   for (const MemberStatus& guest : from.guests) write_member(guest, *to.add_guests());
   to.set_group_count(from.groups.size());
+  to.set_replicas(from.replicas);
   to.set_groups_led(count_led(from));
   to.set_changing(from.is_changing);
   to.set_cluster_name(from.lineage.cluster);
@@ -146,6 +151,20 @@ grpc::ServerUnaryReactor* ClusterService::TransferLeadership(grpc::CallbackServe
                                                              const v1::TransferLeadershipRequest* request,
                                                              v1::TransferLeadershipReply* /*reply*/) {
   return order(context, node::HandOver{{request->to()}});
+}
+
+grpc::ServerUnaryReactor* ClusterService::MoveGroup(grpc::CallbackServerContext* context,
+                                                    const v1::MoveGroupRequest* request,
+                                                    v1::MoveGroupReply* /*reply*/) {
+  return order(context,
+               node::MoveGroup{
+                   .group = {request->group()}, .from = {request->from_node()}, .to = {request->to_node()}});
+}
+
+grpc::ServerUnaryReactor* ClusterService::SetReplicas(grpc::CallbackServerContext* context,
+                                                      const v1::SetReplicasRequest* request,
+                                                      v1::SetReplicasReply* /*reply*/) {
+  return order(context, node::SetReplicas{request->replicas()});
 }
 
 grpc::ServerUnaryReactor* ClusterService::order(grpc::CallbackServerContext* context,

@@ -20,6 +20,12 @@ class ClusterService final : public v1::Cluster::CallbackService {
   grpc::ServerUnaryReactor* TransferLeadership(grpc::CallbackServerContext* context,
                                                const v1::TransferLeadershipRequest* request,
                                                v1::TransferLeadershipReply* reply) override;
+  grpc::ServerUnaryReactor* MoveGroup(grpc::CallbackServerContext* context,
+                                      const v1::MoveGroupRequest* request,
+                                      v1::MoveGroupReply* reply) override;
+  grpc::ServerUnaryReactor* SetReplicas(grpc::CallbackServerContext* context,
+                                        const v1::SetReplicasRequest* request,
+                                        v1::SetReplicasReply* reply) override;
 
  private:
   grpc::ServerUnaryReactor* order(grpc::CallbackServerContext* context,

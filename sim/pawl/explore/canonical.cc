@@ -61,6 +61,8 @@ class Form {
   // No log of a search grows so long that anybody needs a state.
   void add_fields(const raft::SnapshotRequest&) {}
   void add_fields(const raft::SnapshotReply&) {}
+  void add_fields(const raft::StandBy&) {}
+  void add_fields(const raft::StandingBy&) {}
 
   const Names& names_;
   const Bounds& bounds_;

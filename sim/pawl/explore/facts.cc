@@ -52,6 +52,9 @@ struct Weigh {
   std::uint64_t operator()(const raft::SnapshotReply& it) const {
     return worth(it.term.value, 4, it.last.index, {}, it.read);
   }
+  // Nobody stands by in a search.
+  std::uint64_t operator()(const raft::StandBy&) const { return 0; }
+  std::uint64_t operator()(const raft::StandingBy&) const { return 0; }
 };
 
 }  // namespace
@@ -104,6 +107,7 @@ bool is_dead(const MessageFacts& message, const NodeFacts& receiver, bool answer
   switch (message.kind) {
     case Kind::VoteRequest: return is_old && !answers_old_terms;
     case Kind::AppendRequest:
+    case Kind::StandBy:
     case Kind::SnapshotRequest: return is_old && !answers_old_terms;
     case Kind::VoteReply:
       // A granted rehearsal names the term after the asker's; a refused one of an old term still counts.
@@ -111,6 +115,7 @@ bool is_dead(const MessageFacts& message, const NodeFacts& receiver, bool answer
       return is_old || (is_of_this_term && receiver.role != raft::Role::Candidate);
     case Kind::AppendReply:
     case Kind::AppendRefusal:
+    case Kind::StandingBy:
     case Kind::SnapshotReply:
       // Who leads a term no more never leads it again.
       return is_old || (is_of_this_term && receiver.role != raft::Role::Leader &&

@@ -58,7 +58,9 @@ enum class Kind : std::uint8_t {
   AppendRefusal,
   CampaignNow,
   SnapshotRequest,
-  SnapshotReply
+  SnapshotReply,
+  StandBy,
+  StandingBy
 };
 
 struct MessageFacts {

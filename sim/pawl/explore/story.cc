@@ -44,6 +44,8 @@ std::string text(const raft::Message& message) {
           [](const raft::SnapshotReply& it) {
             return fmt::format("{} parts of the state at {}", it.next, text(it.last));
           },
+          [](const raft::StandBy& it) { return fmt::format("stand-by at {}", text(it.last)); },
+          [](const raft::StandingBy& it) { return fmt::format("standing by at {}", it.base.value); },
           [](const raft::CampaignNow& it) { return fmt::format("campaign-now of term {}", it.term.value); }},
       message);
 }

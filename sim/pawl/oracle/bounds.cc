@@ -30,6 +30,15 @@ std::uint64_t bytes_of(const machine::Request& request) {
   return bytes;
 }
 
+/// No log may begin where its node stood by, but a hollow one: it is cut when it can be behind that.
+bool holds_a_time_of_standing_by(const raft::Raft& raft, LogIndex needless) {
+  for (LogIndex at = raft.status().base.index.next(); at <= needless; at = at.next())
+    if (const auto& members = raft.entry_at(at)->members;
+        members && members->is_bystander(raft.options().self))
+      return true;
+  return false;
+}
+
 }  // namespace
 
 void Bounds::stepped(const NodeStep& step, const DiskImage& disk) {
@@ -115,17 +124,21 @@ void Bounds::check_log(const NodeStep& step, const DiskImage& disk) const {
   if (newest && *newest < step.status.raft.term) return;
   LogIndex needless = std::min(step.status.raft.durable, disk.applied());
   for (const raft::Progress& follower : raft.followers()) needless = std::min(needless, follower.match());
-  at_most(step, "entries that nobody needs", needless > base ? needless.value - base.value : 0,
-          kept + kept / 4);
+  if (needless <= base.plus(kept + kept / 4) || holds_a_time_of_standing_by(raft, needless)) return;
+  object(step, "entries that nobody needs", needless.value - base.value, kept + kept / 4);
 }
 
 /// Whoever is away: what a node itself needs no more goes as soon as its log is longer than it may be.
 void Bounds::check_limit(const NodeStep& step, const DiskImage& disk) const {
   const raft::Status& raft = step.status.raft;
-  if (std::min(raft.durable, disk.applied()) <= raft.base.index) return;
-  at_most(step, "entries in a log that could be cut", raft.last.value - raft.base.index.value,
-          options_.raft.log_entries_max);
+  const LogIndex needless = std::min(raft.durable, disk.applied());
+  if (needless <= raft.base.index) return;
+  const auto check = [&](std::string_view what, std::uint64_t is, std::uint64_t most) {
+    if (is > most && !holds_a_time_of_standing_by(step.machine.raft(), needless))
+      object(step, what, is, most);
+  };
   const std::uint64_t length = raft.last.value - raft.base.index.value;
+  check("entries in a log that could be cut", length, options_.raft.log_entries_max);
   if (length * largest_entry_bytes_ <= options_.raft.log_bytes_max) return;
   // A log that nobody cuts stays too long. So each entry is counted some sixteen times, however many there
   // are.
@@ -134,7 +147,7 @@ void Bounds::check_limit(const NodeStep& step, const DiskImage& disk) const {
   std::uint64_t bytes = 0;
   for (LogIndex at = raft.base.index.next(); at <= raft.last; at = at.next())
     bytes += step.machine.raft().entry_at(at)->bytes;
-  at_most(step, "bytes in a log that could be cut", bytes, options_.raft.log_bytes_max);
+  check("bytes in a log that could be cut", bytes, options_.raft.log_bytes_max);
 }
 
 void Bounds::object(const NodeStep& step, std::string_view what, std::uint64_t is, std::uint64_t most) const {

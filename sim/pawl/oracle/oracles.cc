@@ -98,7 +98,7 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
   check_invariants(step);
   logs_.committed(step.node, step.status.raft, disks);
   // Raft thesis 4.1: a change of members goes with its entry.
-  if (step.persist != nullptr && step.persist->log.truncate_from &&
+  if (step.persist != nullptr && (step.persist->log.truncate_from || step.persist->log.reset_to) &&
       step.machine.raft().members() != logs_.members_of(step.node))
     findings_->violated(oracle::kInvariant,
                         fmt::format("node {} goes by other members than its log names", step.node.value));
@@ -167,10 +167,16 @@ void Oracles::check_applied(const NodeStep& step) {
 }
 
 Oracles::State Oracles::state_of(const node::Group& machine, const node::Status& status) {
-  return {status.digest, machine.machine().sequence_bytes() + machine.machine().locks().bytes()};
+  return {status.digest, machine.machine().sequence_bytes() + machine.machine().locks().bytes(),
+          status.is_hollow};
 }
 
 void Oracles::check_state(NodeId node, LogIndex applied, const State& state) {
+  if (state.is_hollow) {
+    if (state.digest == machine::StateMachine().digest()) return;
+    return findings_->violated(oracle::kDigest,
+                               fmt::format("node {} stands by, and keeps a state", node.value));
+  }
   // An empty folder begins before the others did.
   if (applied < begin_) return;
   if (applied > logs_.committed_last())

@@ -57,6 +57,8 @@ class Oracles {
     Digest digest;
     /// What sequences and locks take of its memory, as it counts.
     std::uint64_t bytes = 0;
+    /// It says that it holds nothing.
+    bool is_hollow = false;
   };
   static State state_of(const node::Group& machine, const node::Status& status);
   void check_state(NodeId node, LogIndex applied, const State& state);

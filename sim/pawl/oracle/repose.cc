@@ -18,13 +18,19 @@ constexpr Duration kSilence = seconds(1);
 }  // namespace
 
 void Repose::stepped(const GroupsStep& step) {
+  was_moved_ = was_moved_ || step.has_moved_a_group;
+  const node::Placement& placement = step.machine.placement();
+  if (step.node == NodeId{1}) replicas_ = placement.replicas();
   for (GroupId id; id.value < groups_.size(); id = id.next()) {
+    if (step.node == NodeId{1} && replicas_ < groups_[id.value].nodes.size())
+      groups_[id.value].wanted = placement.nodes_of(id);
     const GroupStep& seen = step.groups[id.value];
     if (!seen.is_new) continue;
     const node::Group& machine = step.machine.group(id);
     Member& member = groups_[id.value].nodes[step.node.value - 1];
     member.rests = seen.status.rests;
     member.leads = seen.status.raft.role == raft::Role::Leader;
+    member.is_hollow = seen.status.is_hollow;
     member.members = machine.raft().members();
     if (machine.machine().locks().count() > 0) groups_[id.value].had_locks_at = findings_->now();
   }
@@ -34,7 +40,7 @@ void Repose::judge() const {
   if (findings_->now() < asked_at_ + needs_) return;
   PAWL_SOMETIMES("end.groups-were-left-alone-for-long");
   for (GroupId id{1}; id.value < groups_.size(); id = id.next()) {
-    judge_members(id);
+    replicas_ < groups_[id.value].nodes.size() ? judge_places(id) : judge_members(id);
     judge_rest(id);
   }
   judge_shares();
@@ -56,19 +62,47 @@ void Repose::judge_members(GroupId id) const {
   };
   const raft::Configuration& first = groups_.front().nodes.front().members;
   for (const Member& member : groups_[id.value].nodes)
-    if (who(member.members) != who(first) || first.is_joint())
+    if (who(member.members) != who(first) || first.is_joint() || member.is_hollow)
       return findings_->violated(
           oracle::kSteward,
           fmt::format("group {} has not come to the members of group 0 in the end", id.value));
 }
 
+void Repose::judge_places(GroupId id) const {
+  const Group& group = groups_[id.value];
+  const raft::Configuration& first = groups_.front().nodes.front().members;
+  raft::Configuration wanted;
+  for (const NodeId voter : first.voters)
+    (std::ranges::binary_search(group.wanted, node_of(voter)) ? wanted.voters : wanted.bystanders)
+        .push_back(voter);
+  for (std::uint64_t node = 1; node <= group.nodes.size(); ++node) {
+    const Member& member = group.nodes[node - 1];
+    wanted.as_of = member.members.as_of;
+    const bool should_hold = std::ranges::binary_search(group.wanted, NodeId{node});
+    if (member.members != wanted || wanted.voters.size() != replicas_ || member.is_hollow == should_hold)
+      return findings_->violated(
+          oracle::kSteward,
+          fmt::format("group {} does not live on just the {} nodes that it should in the end, "
+                      "by node {}",
+                      id.value, replicas_, node));
+  }
+}
+
 void Repose::judge_shares() const {
   std::vector<std::uint64_t> shares;
+  std::vector<std::int64_t> held;
   std::uint64_t all = 0;
   for (const NodeId voter : groups_.front().nodes.front().members.voters) {
     const auto leads = [&](const Group& group) { return group.nodes[node_of(voter).value - 1].leads; };
     shares.push_back(static_cast<std::uint64_t>(std::count_if(groups_.begin() + 1, groups_.end(), leads)));
     all += shares.back();
+    const auto holds = [&](const Group& group) { return !group.nodes[node_of(voter).value - 1].is_hollow; };
+    held.push_back(std::ranges::count_if(groups_, holds));
+  }
+  if (const auto [fewest, most] = std::ranges::minmax(held); most > fewest + 1) {
+    if (was_moved_) return;
+    return findings_->violated(
+        oracle::kSteward, fmt::format("in the end the voters hold from {} to {} groups each", fewest, most));
   }
   const auto [least, most] = std::ranges::minmax(shares);
   if (all != groups_.size() - 1 || most > least + 1)

@@ -1,6 +1,7 @@
 #pragma once
 // Judges a cluster of several groups that was left alone at the end of a run: all groups but the first rest
-// and say nothing, the voters lead equally many of them, and all have the members of the first.
+// and say nothing, the voters lead equally many of them, and all have the members of the first: each lives
+// on as many of them as it should, and each node holds equally many.
 
 #include <cstdint>
 #include <vector>
@@ -38,10 +39,13 @@ class Repose {
   struct Member {
     bool rests = false;
     bool leads = false;
+    bool is_hollow = false;
     raft::Configuration members{};
   };
   struct Group {
     std::vector<Member> nodes;
+    /// The nodes on which the first node wants it.
+    std::vector<NodeId> wanted{};
     SimTime spoke_at{};
     /// A group that keeps locks is awake, for their leases.
     SimTime had_locks_at{};
@@ -49,12 +53,15 @@ class Repose {
 
   void judge_rest(GroupId id) const;
   void judge_members(GroupId id) const;
+  void judge_places(GroupId id) const;
   void judge_shares() const;
 
   Findings* findings_;
   Duration needs_;
   Duration rest_after_;
   SimTime asked_at_;
+  std::uint64_t replicas_ = 0;
+  bool was_moved_ = false;
   std::vector<Group> groups_;
 };
 

@@ -45,9 +45,8 @@ std::span<const OracleRule> rules_of_pawl() {
        "A group without work comes to rest; it wakes for its timers, and when its leader or its quorum falls "
        "silent."},
       {kSteward,
-       "All groups come to have the members of group 0, which lets voters go last, and the voters lead "
-       "equally "
-       "many."},
+       "All groups come to live on as many members of group 0 as they should, which lets voters go last, and "
+       "the voters hold and lead equally many."},
   }};
   return kRules;
 }

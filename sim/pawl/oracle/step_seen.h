@@ -84,6 +84,8 @@ struct GroupsStep {
   std::uint64_t room_bytes = UINT64_MAX;
   /// Its write says that the folder is old no more.
   bool is_current = false;
+  /// By an operator's order: then nodes may hold more than others.
+  bool has_moved_a_group = false;
 };
 
 }  // namespace pawl::sim

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "core/base/limits.h"
+#include "core/node/placement.h"
 #include "sim/pawl/client/scripts.h"
 #include "sim/pawl/scenario.pb.h"
 #include "sim/pawl/scenario/scenario.h"
@@ -136,7 +137,11 @@ void draw_outer_limits(const proto::Cluster& cluster, Stream& choices, Plan& pla
 }
 
 void draw_groups(const proto::Cluster& cluster, Stream& choices, node::Options& options) {
+  options.replicas = std::max<std::uint64_t>(kNodesMax, options.raft.members.voters.size());
   if (!cluster.has_groups()) return;
+  if (cluster.has_replicas())
+    options.replicas =
+        static_cast<std::uint64_t>(choices.extreme("replicas", range_of(cluster.replicas()), Quiet::Least));
   options.groups =
       static_cast<std::uint64_t>(choices.extreme("groups", range_of(cluster.groups()), Quiet::Least));
   Knobs knobs(cluster, choices);
@@ -277,6 +282,11 @@ Plan Scenario::draw(Stream& choices) const {
   if (has("begins_late", cluster.begins_late_percent(), choices))
     plan.beginning = draw_beginning(plan, choices);
   plan.span = draw_span(scenario.span(), plan.options.raft.election_timeout, choices);
+  plan.places_groups = cluster.has_replicas() && plan.options.groups > 1;
+  // A minority of the nodes may be most of a group's.
+  if (plan.places_groups &&
+      (plan.hosts - 1) / 2 > (std::min(plan.options.replicas, node::kReplicasMin) - 1) / 2)
+    plan.span.minority_away_ppm = 0;
   const auto loses_folders = [](const FaultPlan& it) {
     return it.kind == FaultKind::LostFolder || it.kind == FaultKind::OldFolder;
   };

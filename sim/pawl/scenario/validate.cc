@@ -15,9 +15,10 @@ namespace {
 
 namespace pb = google::protobuf;
 
-constexpr std::array<std::string_view, 10> kFrom1{
-    "await_max_ms",    "election_timeout_ms", "heartbeat_ms", "forward_timeout_ms", "retention_ms",
-    "retention_count", "sequences",           "groups",       "groups_per_step",    "listing_width"};
+constexpr std::array<std::string_view, 11> kFrom1{
+    "await_max_ms",    "election_timeout_ms", "heartbeat_ms", "forward_timeout_ms",
+    "retention_ms",    "retention_count",     "sequences",    "groups",
+    "groups_per_step", "listing_width",       "replicas"};
 
 Complaint check_cluster(const proto::Scenario& scenario, const Spot& top) {
   const proto::Cluster& cluster = scenario.cluster();

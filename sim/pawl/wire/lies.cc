@@ -18,43 +18,48 @@ void add(raft::LogPosition& position, Numbers& numbers) {
 }
 
 void add(raft::Message& message, Numbers& numbers) {
-  std::visit(Overloaded{[&](raft::VoteRequest& it) {
-                          numbers.push_back(&it.term.value);
-                          add(it.last, numbers);
-                        },
-                        [&](raft::VoteReply& it) { numbers.push_back(&it.term.value); },
-                        [&](raft::AppendRequest& it) {
-                          for (std::uint64_t* number :
-                               {&it.term.value, &it.commit.value, &it.read.value, &it.everywhere.value})
-                            numbers.push_back(number);
-                          add(it.previous, numbers);
-                          for (raft::Entry& entry : it.entries) {
-                            numbers.push_back(&entry.term.value);
-                            numbers.push_back(&entry.index.value);
-                          }
-                        },
-                        [&](raft::AppendReply& it) {
-                          for (std::uint64_t* number : {&it.term.value, &it.match.value, &it.read.value})
-                            numbers.push_back(number);
-                        },
-                        [&](raft::AppendRefusal& it) {
-                          for (std::uint64_t* number : {&it.term.value, &it.read.value})
-                            numbers.push_back(number);
-                          add(it.refused, numbers);
-                          add(it.hint, numbers);
-                        },
-                        [&](raft::CampaignNow& it) { numbers.push_back(&it.term.value); },
-                        [&](raft::SnapshotRequest& it) {
-                          for (std::uint64_t* number : {&it.term.value, &it.part, &it.read.value})
-                            numbers.push_back(number);
-                          add(it.last, numbers);
-                        },
-                        [&](raft::SnapshotReply& it) {
-                          for (std::uint64_t* number : {&it.term.value, &it.next, &it.read.value})
-                            numbers.push_back(number);
-                          add(it.last, numbers);
-                        }},
-             message);
+  std::visit(
+      Overloaded{[&](raft::VoteRequest& it) {
+                   numbers.push_back(&it.term.value);
+                   add(it.last, numbers);
+                 },
+                 [&](raft::VoteReply& it) { numbers.push_back(&it.term.value); },
+                 [&](raft::AppendRequest& it) {
+                   for (std::uint64_t* number :
+                        {&it.term.value, &it.commit.value, &it.read.value, &it.everywhere.value})
+                     numbers.push_back(number);
+                   add(it.previous, numbers);
+                   for (raft::Entry& entry : it.entries) {
+                     numbers.push_back(&entry.term.value);
+                     numbers.push_back(&entry.index.value);
+                   }
+                 },
+                 [&](raft::AppendReply& it) {
+                   for (std::uint64_t* number : {&it.term.value, &it.match.value, &it.read.value})
+                     numbers.push_back(number);
+                 },
+                 [&](raft::AppendRefusal& it) {
+                   for (std::uint64_t* number : {&it.term.value, &it.read.value}) numbers.push_back(number);
+                   add(it.refused, numbers);
+                   add(it.hint, numbers);
+                 },
+                 [&](raft::CampaignNow& it) { numbers.push_back(&it.term.value); },
+                 [&](raft::SnapshotRequest& it) {
+                   for (std::uint64_t* number : {&it.term.value, &it.part, &it.read.value})
+                     numbers.push_back(number);
+                   add(it.last, numbers);
+                 },
+                 [&](raft::StandBy& it) {
+                   numbers = {&it.term.value, &it.read.value, &it.size};
+                   add(it.last, numbers);
+                 },
+                 [&](raft::StandingBy& it) { numbers = {&it.term.value, &it.base.value, &it.read.value}; },
+                 [&](raft::SnapshotReply& it) {
+                   for (std::uint64_t* number : {&it.term.value, &it.next, &it.read.value})
+                     numbers.push_back(number);
+                   add(it.last, numbers);
+                 }},
+      message);
 }
 
 Numbers numbers_of(node::PeerMessage& part) {
@@ -65,6 +70,7 @@ Numbers numbers_of(node::PeerMessage& part) {
                         [&](node::StateDigest& it) { numbers = {&it.index.value, &it.digest.low}; },
                         [](node::ClockReading&) {},
                         [&](node::Rest& it) { numbers = {&it.term.value, &it.last.value, &it.life}; },
+                        [&](node::HoldOn& it) { numbers = {&it.term.value}; },
                         [&](node::Pulse& it) { numbers = {&it.life}; },
                         [&](node::About& it) { numbers = {&it.group.value}; },
                         [&](node::HowFar& it) {

@@ -1,0 +1,79 @@
+#pragma once
+// Which nodes hold which group, and which of them should lead it. Group 0 lives on all nodes, and each other
+// one on `replicas` of them; the rest stand by (core/raft/standing_by.cc).
+//
+// The table stands beside the members of group 0 (raft::Configuration::annex). When nodes have come or gone
+// since it was written, everybody makes the same new one of it: even, and with few moves.
+//
+//   group   1 2 3 4     node 5 comes     1 2 3 4 5
+//     1     . x x x                      . . x x x
+//     2     x . x x          ->          . . x x x     and so on, until no node holds
+//     3     x x . x                      x x . x .     two more than another
+
+#include <cstdint>
+#include <expected>
+#include <string>
+#include <vector>
+
+#include "core/base/ids.h"
+#include "core/raft/configuration.h"
+
+namespace pawl::node {
+
+/// With fewer, one lost folder would be the end of a group.
+inline constexpr std::uint64_t kReplicasMin = 3;
+
+/// What an operator wants of the placement, by the nodes' own numbers.
+struct MoveGroup {
+  GroupId group;
+  NodeId from;
+  NodeId to;
+};
+struct SetReplicas {
+  std::uint64_t count = 0;
+};
+
+class Placement {
+ public:
+  /// `first` are members of group 0; of a joint configuration the new half counts. `replicas` holds until
+  /// somebody has said another number. An annex that cannot be read is as good as none.
+  Placement(const raft::Configuration& first, std::uint64_t groups, std::uint64_t replicas);
+
+  std::uint64_t replicas() const { return replicas_; }
+  /// Whether the group is to live on the node that `member` is.
+  bool has(GroupId group, NodeId member) const;
+  /// Those nodes, ascending.
+  std::vector<NodeId> nodes_of(GroupId group) const;
+  /// The voter that leads it if all are there: where nodes hold equally many groups they lead equally many,
+  /// give or take one. kNobody for group 0, which anybody may lead, and for one that lives on no voter.
+  NodeId leader_of(GroupId group) const;
+
+  /// For Configuration::annex. Empty as long as all groups are on all nodes and nobody has said anything.
+  std::string annex() const;
+  /// The annex that says what is ordered. Errors are for people, with what to do.
+  std::expected<std::string, std::string> annex_after(const MoveGroup& order) const;
+  std::expected<std::string, std::string> annex_after(const SetReplicas& order) const;
+
+ private:
+  /// A bit for each of members_.
+  using Seats = std::uint16_t;
+
+  void take_over(const std::string& annex, std::uint64_t groups);
+  void fill();
+  void even_out();
+  void choose_leaders(const raft::Configuration& first);
+  bool pass_a_lead_on(std::size_t from, Seats voters, std::vector<std::uint64_t>& leads);
+  std::vector<std::uint64_t> count_held() const;
+  Seats seat_of(NodeId node) const;
+
+  std::uint64_t replicas_;
+  bool is_said_ = false;
+  /// The members that stay, by their nodes.
+  std::vector<NodeId> members_;
+  /// By group.
+  std::vector<Seats> seats_;
+  /// By group: a place in members_; behind the last: nobody.
+  std::vector<std::uint8_t> leaders_;
+};
+
+}  // namespace pawl::node
