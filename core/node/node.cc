@@ -64,9 +64,7 @@ NodeEffects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices, W
   NodeEffects effects;
   Work work{.now = now, .choices = choices, .witness = witness, .effects = effects};
   if (places_.size() == 1) {
-    // All is meant for it, and its heartbeats say who is alive.
-    step_group(kFirstGroup, std::move(inputs), work);
-    effects.wake_at = places_.front().wake_at;
+    step_the_only(std::move(inputs), work);
   } else {
     for (Input& input : inputs) route(input, work);
     inputs.clear();
@@ -81,6 +79,20 @@ NodeEffects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices, W
   }
   if (!effects.write.parts.empty()) finish_write(work);
   return effects;
+}
+
+/// All is meant for it, and its heartbeats say who is alive. Who could lead only pulses say.
+void Node::step_the_only(std::vector<Input>&& inputs, Work& work) {
+  Place& place = places_.front();
+  const bool has_priorities = !raft_of(kFirstGroup).settled_members().members.annex.empty();
+  if (has_priorities) {
+    is_retiring_ = place.group.is_retiring();
+    for (const Input& input : inputs) overhear(input, work.now.monotonic);
+    make_rounds(work);
+    std::ranges::move(std::exchange(place.inputs, {}), std::back_inserter(inputs));
+  }
+  step_group(kFirstGroup, std::move(inputs), work);
+  work.effects.wake_at = has_priorities ? std::min(place.wake_at, round_at_) : place.wake_at;
 }
 
 void Node::give(GroupId id, Input&& input) {

@@ -120,6 +120,7 @@ class Node {
   };
 
   // node.cc: from groups that are due to effects.
+  void step_the_only(std::vector<Input>&& inputs, Work& work);
   void give(GroupId id, Input&& input);
   void make_due(GroupId id);
   void leave_for_later(GroupId id);
@@ -132,6 +133,7 @@ class Node {
   void finish_write(Work& work);
 
   // routing.cc: from inputs to the groups that they are meant for.
+  void overhear(const Input& input, Instant now);
   void route(Input& input, Work& work);
   void route(FromPeer& input, Work& work);
   void route(FromClient& input, Work& work);
@@ -150,6 +152,7 @@ class Node {
   bool can_lead(Instant now) const;
   void follow_placement();
   void mind_the_first(const Steward& steward, Instant now);
+  void end_the_change(const Steward& steward, Instant now);
   bool mind(GroupId id, const Steward& steward, Instant now);
   bool hand_over(GroupId id, const Steward& steward, Instant now);
   const raft::Raft& raft_of(GroupId id) const { return group(id).raft(); }

@@ -20,8 +20,8 @@ namespace {
 constexpr std::size_t kSeatsMax = 16;
 static_assert(kNodesMax <= kSeatsMax);
 
-// An annex is: replicas (1 byte), how many nodes (1), each node (4), the seats of each group (2); the least
-// significant byte first.
+// An annex is: replicas (1 byte), how many nodes (1), each node (4) with its priority (1), the seats of each
+// group (2); the least significant byte first.
 constexpr std::size_t kNodeBytes = 4;
 constexpr std::size_t kSeatBytes = 2;
 
@@ -64,15 +64,20 @@ Placement::Placement(const raft::Configuration& first, std::uint64_t groups, std
 void Placement::take_over(const std::string& annex, std::uint64_t groups) {
   const auto all = static_cast<Seats>((1U << members_.size()) - 1);
   seats_.assign(groups, all);
+  priorities_.assign(members_.size(), kPriorityUsual);
   std::string_view rest = annex;
   const std::uint64_t said = rest.size() < 2 ? 0 : take_number(1, rest);
   const std::uint64_t count = said == 0 ? 0 : take_number(1, rest);
-  is_said_ = said != 0 && count <= kSeatsMax && rest.size() == count * kNodeBytes + groups * kSeatBytes;
+  is_said_ = said != 0 && count <= kSeatsMax && rest.size() == count * (kNodeBytes + 1) + groups * kSeatBytes;
   bool is_current = is_said_;
   if (is_said_) {
     replicas_ = said;
     std::vector<Seats> now;
-    while (now.size() < count) now.push_back(seat_of({take_number(kNodeBytes, rest)}));
+    while (now.size() < count) {
+      now.push_back(seat_of({take_number(kNodeBytes, rest)}));
+      const std::uint64_t priority = std::min(take_number(1, rest), kPriorityMax);
+      if (now.back() != 0) priorities_[first_of(now.back())] = priority;
+    }
     is_current = count == members_.size() && std::ranges::find(now, 0) == now.end();
     for (Seats& seats : seats_) {
       const auto before = static_cast<Seats>(take_number(kSeatBytes, rest));
@@ -139,28 +144,30 @@ void Placement::choose_leaders(const raft::Configuration& first) {
     if (std::ranges::binary_search(first.voters, members_[place])) voters |= seat(place);
   leaders_.assign(seats_.size(), kSeatsMax);
   std::vector<std::uint64_t> leads(members_.size());
+  std::vector<Seats> able(seats_.size());
   std::map<Seats, std::uint64_t> turns;
   for (std::size_t id = 1; id < seats_.size(); ++id) {
-    Seats able = seats_[id] & voters;
-    if (able == 0) continue;
-    for (std::uint64_t turn = ++turns[able] % count_of(able); turn > 0; --turn) able ^= seat(first_of(able));
-    leaders_[id] = first_of(able);
+    Seats rest = able[id] = foremost(seats_[id] & voters);
+    if (rest == 0) continue;
+    for (std::uint64_t turn = ++turns[rest] % count_of(rest); turn > 0; --turn) rest ^= seat(first_of(rest));
+    leaders_[id] = first_of(rest);
     ++leads[leaders_[id]];
   }
-  for (std::size_t from = 0; from < leads.size();) from = pass_a_lead_on(from, voters, leads) ? 0 : from + 1;
+  for (std::size_t from = 0; from < leads.size();) from = pass_a_lead_on(from, able, leads) ? 0 : from + 1;
 }
 
 /// Along a chain of nodes, each of which gives one group to the next, to one that leads at least two fewer:
 /// an augmenting path, found breadth first. False: there is none.
-bool Placement::pass_a_lead_on(std::size_t from, Seats voters, std::vector<std::uint64_t>& leads) {
+bool Placement::pass_a_lead_on(std::size_t from, const std::vector<Seats>& able,
+                               std::vector<std::uint64_t>& leads) {
   // For each node that is reached, the group that it would get.
   std::vector<std::size_t> gets(leads.size());
   Seats reached = seat(from);
   for (Seats givers = reached; givers != 0;) {
     const Seats before = reached;
-    for (std::size_t id = 1; id < seats_.size() && (voters & ~reached) != 0; ++id) {
+    for (std::size_t id = 1; id < seats_.size() && count_of(reached) < leads.size(); ++id) {
       if (leaders_[id] == kSeatsMax || !sits(leaders_[id], givers)) continue;
-      while (const auto fresh = static_cast<Seats>(seats_[id] & voters & ~reached)) {
+      while (const auto fresh = static_cast<Seats>(able[id] & ~reached)) {
         std::size_t to = first_of(fresh);
         reached |= seat(to);
         gets[to] = id;
@@ -174,6 +181,16 @@ bool Placement::pass_a_lead_on(std::size_t from, Seats voters, std::vector<std::
     givers = reached ^ before;
   }
   return false;
+}
+
+Placement::Seats Placement::foremost(Seats seats) const {
+  Seats best = 0;
+  for (std::size_t place = 0; place < members_.size(); ++place) {
+    if (!sits(place, seats)) continue;
+    if (best != 0 && priorities_[place] > priorities_[first_of(best)]) best = 0;
+    if (best == 0 || priorities_[place] == priorities_[first_of(best)]) best |= seat(place);
+  }
+  return best;
 }
 
 /// Without group 0, which all hold.
@@ -206,12 +223,27 @@ NodeId Placement::leader_of(GroupId group) const {
   return place < members_.size() ? members_[place] : kNobody;
 }
 
+std::uint64_t Placement::priority_of(NodeId member) const {
+  const Seats own = seat_of(node_of(member));
+  return own == 0 ? kPriorityUsual : priorities_[first_of(own)];
+}
+
+std::vector<NodeId> Placement::foremost(std::vector<NodeId> members) const {
+  std::uint64_t highest = 0;
+  for (const NodeId member : members) highest = std::max(highest, priority_of(member));
+  std::erase_if(members, [&](NodeId member) { return priority_of(member) < highest; });
+  return members;
+}
+
 std::string Placement::annex() const {
   std::string annex;
   if (!is_said_ && (members_.size() <= replicas_ || seats_.size() == 1)) return annex;
   put_number(replicas_, 1, annex);
   put_number(members_.size(), 1, annex);
-  for (const NodeId member : members_) put_number(node_of(member).value, kNodeBytes, annex);
+  for (const NodeId member : members_) {
+    put_number(node_of(member).value, kNodeBytes, annex);
+    put_number(priority_of(member), 1, annex);
+  }
   for (const Seats seats : seats_) put_number(seats, kSeatBytes, annex);
   return annex;
 }
@@ -221,11 +253,8 @@ std::expected<std::string, std::string> Placement::annex_after(const MoveGroup& 
   if (order.group.value >= seats_.size())
     return std::unexpected("there is no " + group + "; the last one is " + std::to_string(seats_.size() - 1));
   if (order.group == kFirstGroup) return std::unexpected("group 0 lives on all nodes: it cannot move");
-  for (const NodeId node : {order.from, order.to}) {
-    if (seat_of(node) != 0) continue;
-    return std::unexpected("node " + std::to_string(node.value) + " is no member; the members are " +
-                           list_of(members_));
-  }
+  for (const NodeId node : {order.from, order.to})
+    if (seat_of(node) == 0) return no_member(node);
   // An order may be repeated.
   if (!has(order.group, order.from) && has(order.group, order.to)) return annex();
   if (!has(order.group, order.from) || has(order.group, order.to)) {
@@ -250,6 +279,24 @@ std::expected<std::string, std::string> Placement::annex_after(const SetReplicas
   next.fill();
   next.even_out();
   return next.annex();
+}
+
+std::expected<std::string, std::string> Placement::annex_after(const SetPriority& order) const {
+  if (seat_of(order.node) == 0) return no_member(order.node);
+  if (order.priority > kPriorityMax) {
+    return std::unexpected("a priority is 0 to " + std::to_string(kPriorityMax) + ", not " +
+                           std::to_string(order.priority));
+  }
+  if (order.priority == priority_of(order.node)) return annex();
+  Placement next = *this;
+  next.priorities_[first_of(seat_of(order.node))] = order.priority;
+  next.is_said_ = true;
+  return next.annex();
+}
+
+std::unexpected<std::string> Placement::no_member(NodeId node) const {
+  return std::unexpected("node " + std::to_string(node.value) + " is no member; the members are " +
+                         list_of(members_));
 }
 
 }  // namespace pawl::node

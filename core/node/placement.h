@@ -1,6 +1,7 @@
 #pragma once
 // Which nodes hold which group, and which of them should lead it. Group 0 lives on all nodes, and each other
-// one on `replicas` of them; the rest stand by (core/raft/standing_by.cc).
+// one on `replicas` of them; the rest stand by (core/raft/standing_by.cc). Of the nodes that hold a group,
+// one of the highest priority leads it.
 //
 // The table stands beside the members of group 0 (raft::Configuration::annex). When nodes have come or gone
 // since it was written, everybody makes the same new one of it: even, and with few moves.
@@ -22,6 +23,9 @@ namespace pawl::node {
 
 /// With fewer, one lost folder would be the end of a group.
 inline constexpr std::uint64_t kReplicasMin = 3;
+/// There is room below and above the usual one.
+inline constexpr std::uint64_t kPriorityUsual = 1;
+inline constexpr std::uint64_t kPriorityMax = 100;
 
 /// What an operator wants of the placement, by the nodes' own numbers.
 struct MoveGroup {
@@ -31,6 +35,10 @@ struct MoveGroup {
 };
 struct SetReplicas {
   std::uint64_t count = 0;
+};
+struct SetPriority {
+  NodeId node;
+  std::uint64_t priority = 0;
 };
 
 class Placement {
@@ -44,15 +52,21 @@ class Placement {
   bool has(GroupId group, NodeId member) const;
   /// Those nodes, ascending.
   std::vector<NodeId> nodes_of(GroupId group) const;
-  /// The voter that leads it if all are there: where nodes hold equally many groups they lead equally many,
-  /// give or take one. kNobody for group 0, which anybody may lead, and for one that lives on no voter.
+  /// The voter that leads it if all are there: nodes of one priority that hold equally many groups lead
+  /// equally many, give or take one. kNobody for group 0, which stays with whoever has it unless that one is
+  /// outranked, and for one that lives on no voter.
   NodeId leader_of(GroupId group) const;
+  /// Of the node that `member` is, 0 to kPriorityMax.
+  std::uint64_t priority_of(NodeId member) const;
+  /// Those of `members` that none of the others outranks.
+  std::vector<NodeId> foremost(std::vector<NodeId> members) const;
 
   /// For Configuration::annex. Empty as long as all groups are on all nodes and nobody has said anything.
   std::string annex() const;
   /// The annex that says what is ordered. Errors are for people, with what to do.
   std::expected<std::string, std::string> annex_after(const MoveGroup& order) const;
   std::expected<std::string, std::string> annex_after(const SetReplicas& order) const;
+  std::expected<std::string, std::string> annex_after(const SetPriority& order) const;
 
  private:
   /// A bit for each of members_.
@@ -62,14 +76,18 @@ class Placement {
   void fill();
   void even_out();
   void choose_leaders(const raft::Configuration& first);
-  bool pass_a_lead_on(std::size_t from, Seats voters, std::vector<std::uint64_t>& leads);
+  bool pass_a_lead_on(std::size_t from, const std::vector<Seats>& able, std::vector<std::uint64_t>& leads);
+  Seats foremost(Seats seats) const;
   std::vector<std::uint64_t> count_held() const;
   Seats seat_of(NodeId node) const;
+  std::unexpected<std::string> no_member(NodeId node) const;
 
   std::uint64_t replicas_;
   bool is_said_ = false;
   /// The members that stay, by their nodes.
   std::vector<NodeId> members_;
+  /// Of each of them.
+  std::vector<std::uint64_t> priorities_;
   /// By group.
   std::vector<Seats> seats_;
   /// By group: a place in members_; behind the last: nobody.

@@ -1,5 +1,5 @@
-// What a node of several groups does of its own accord, once in a heartbeat interval: it tells the others
-// that it is there, and looks after some of the groups that it leads.
+// What a node does of its own accord, once in a heartbeat interval: it tells the others that it is there, and
+// looks after some of the groups that it leads. With one group it need not, unless there are priorities.
 
 #include <algorithm>
 #include <utility>
@@ -76,22 +76,31 @@ void Node::send_pulses(Work& work) {
 
 bool Node::can_lead(Instant now) const {
   const raft::Raft& first = raft_of(kFirstGroup);
-  if (is_retiring_ || disk_.hangs() || disk_.is_unfit(now) || first.is_silent()) return false;
+  const DiskWatch& disk = places_.size() == 1 ? group(kFirstGroup).disk() : disk_;
+  if (is_retiring_ || disk.hangs() || disk.is_unfit(now) || first.is_silent()) return false;
   return liveness_.has_quorum(first.members(), options_.raft.self);
 }
 
 void Node::mind_the_first(const Steward& steward, Instant now) {
   const raft::Raft& first = raft_of(kFirstGroup);
+  // Who is handed it so that the one before can be removed must have time for that.
+  if (!first.is_leader()) places_.front().keep_until = now + options_.raft.election_timeout * kSteady;
   if (!first.is_leader() || first.members_since() > first.status().commit) return;
-  if (!first.members().is_joint()) {
-    if (is_placement_written_) return;
+  if (first.members().is_joint()) {
+    if (!first.options().ends_changes) end_the_change(steward, now);
+  } else if (!is_placement_written_) {
     // So that the next node that comes or goes moves groups from where they are.
     PAWL_SOMETIMES("node.placement-is-written-down");
     raft::Configuration members = first.members();
     members.annex = placement_.annex();
     if (!members.annex.empty()) give(kFirstGroup, ChangeMembers{std::move(members)});
-    return;
+  } else if (steward.is_outranked()) {
+    PAWL_SOMETIMES("node.leader-is-outranked");
+    hand_over(kFirstGroup, steward, now);
   }
+}
+
+void Node::end_the_change(const Steward& steward, Instant now) {
   GroupId behind{1};
   while (behind.value < places_.size() && steward.has_followed(behind, raft_of(behind)))
     behind = behind.next();

@@ -12,6 +12,15 @@
 
 namespace pawl::node {
 
+/// Where there is one group, which gets it as it is.
+void Node::overhear(const Input& input, Instant now) {
+  if (const auto* gone = std::get_if<PeerGone>(&input)) liveness_.lose(gone->peer);
+  const auto* mail = std::get_if<FromPeer>(&input);
+  if (mail == nullptr) return;
+  for (const PeerMessage& message : mail->messages)
+    if (const auto* pulse = std::get_if<Pulse>(&message)) hear(mail->from, now, *pulse);
+}
+
 void Node::route(Input& input, Work& work) {
   std::visit(Overloaded{[&](FromPeer& it) { route(it, work); }, [&](FromClient& it) { route(it, work); },
                         [&](Persisted& it) { take(it, work.now.monotonic); }, [&](DiskRoom& it) { take(it); },

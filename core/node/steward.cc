@@ -117,8 +117,10 @@ NodeId Steward::successor(GroupId id, const raft::Raft& group) const {
   std::vector<NodeId> able;
   std::ranges::copy_if(can_lead_, std::back_inserter(able), [&](NodeId it) { return is_placed(id, it); });
   if (able.empty()) return kNobody;
-  if (std::ranges::find(able, best) == able.end())
-    best = able[id.value / wanted_.voters.size() % able.size()];
+  if (std::ranges::find(able, best) == able.end()) {
+    const std::vector<NodeId> foremost = placement_.foremost(able);
+    best = foremost[id.value / wanted_.voters.size() % foremost.size()];
+  }
   const auto can_take_over = [&](NodeId it) {
     return it != self_ && group.members().is_voter(it) && group.has_log(it);
   };
@@ -126,6 +128,11 @@ NodeId Steward::successor(GroupId id, const raft::Raft& group) const {
   // The best one may be who comes in the place of this one.
   const auto other = stays(id) ? able.end() : std::ranges::find_if(able, can_take_over);
   return other == able.end() ? kNobody : *other;
+}
+
+bool Steward::is_outranked() const {
+  return std::ranges::any_of(
+      can_lead_, [&](NodeId it) { return placement_.priority_of(it) > placement_.priority_of(self_); });
 }
 
 bool Steward::votes(NodeId member) const { return std::ranges::binary_search(wanted_.voters, member); }

@@ -38,6 +38,8 @@ class Steward {
 
   /// For the leader of a group: to whom it should hand over, and can; kNobody: to nobody.
   NodeId successor(GroupId id, const raft::Raft& group) const;
+  /// Whether a voter of a higher priority than this node's can lead.
+  bool is_outranked() const;
   /// Whether this node is to vote in the group.
   bool stays(GroupId id) const { return votes(self_) && placement_.has(id, self_); }
 

@@ -71,7 +71,8 @@ constexpr std::array<Usage, 25> kUsages{{
     {Verb::Member, "member",
      "list | add ID | remove ID | promote ID | replace ID NEW-ID | set-address ID HOST:PORT",
      "shows who belongs to the cluster, or changes it; a new node is started with --join first"},
-    {Verb::Leader, "leader", "transfer [--to ID]", "lets another node lead"},
+    {Verb::Leader, "leader", "transfer [--to ID] | priority ID N",
+     "lets another node lead, or says who is to whenever it can: one of the highest N, which is 1 at first"},
     {Verb::Group, "group", "list | move GROUP FROM-ID TO-ID | replicas N",
      "shows each group with its slots, its nodes and its leader, or says where groups are to live"},
     {Verb::Inspect, "inspect", "FOLDER",
@@ -235,9 +236,9 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Alter: return {1, 1};
     case Verb::List:
     case Verb::ListLocks: return {0, 1};
-    case Verb::Member: return {1, 3};
+    case Verb::Member:
+    case Verb::Leader: return {1, 3};
     case Verb::Group: return {1, 4};
-    case Verb::Leader: return {1, 1};
     case Verb::Transact:  // it reads its words itself
     case Verb::Status:
     case Verb::Help:

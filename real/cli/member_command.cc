@@ -92,11 +92,17 @@ std::expected<MemberCommand, std::string> read_group_words(std::span<const std::
 
 std::expected<MemberCommand, std::string> read_leader_words(std::span<const std::string> words,
                                                             const std::optional<std::string>& to) {
-  if (words.size() != 1 || words.front() != "transfer")
-    return std::unexpected("write: leader transfer [--to ID]");
-  MemberCommand command{.action = MemberAction::Transfer, .node = 0, .successor = 0, .address = ""};
-  if (!to) return command;
-  const auto node = read_id(*to);
+  const bool ranks = words.size() == 3 && words.front() == "priority" && !to;
+  const auto priority = ranks ? read_count(words[2]) : std::nullopt;
+  if (!priority && (words.size() != 1 || words.front() != "transfer"))
+    return std::unexpected("write: leader transfer [--to ID], or leader priority ID N");
+  MemberCommand command{.action = ranks ? MemberAction::SetPriority : MemberAction::Transfer,
+                        .node = 0,
+                        .successor = 0,
+                        .address = "",
+                        .number = priority.value_or(0)};
+  if (!ranks && !to) return command;
+  const auto node = read_id(to ? *to : words[1]);
   if (!node) return std::unexpected(node.error());
   command.node = *node;
   return command;

@@ -17,6 +17,7 @@ enum class MemberAction : std::uint8_t {
   Replace,
   SetAddress,
   Transfer,
+  SetPriority,
   MoveGroup,
   SetReplicas
 };
@@ -29,7 +30,7 @@ struct MemberCommand {
   std::uint64_t successor = 0;
   /// SetAddress; Add: only if the node is found elsewhere than it says.
   std::string address;
-  /// MoveGroup: which. SetReplicas: how many.
+  /// MoveGroup: which. SetReplicas: how many. SetPriority: how high.
   std::uint64_t number = 0;
 };
 

@@ -65,6 +65,7 @@ struct Step {
   std::string refusal;
   std::optional<v1::ChangeMembersRequest> change;
   std::optional<v1::TransferLeadershipRequest> transfer{};
+  std::optional<v1::SetPriorityRequest> priority{};
   std::optional<v1::MoveGroupRequest> move{};
   std::optional<v1::SetReplicasRequest> replicas{};
   /// For whom the time runs out.
@@ -132,6 +133,17 @@ Step next_of_transfer(const View& view, const MemberCommand& command, std::uint6
   return step;
 }
 
+Step next_of_priority(const View& view, const MemberCommand& command) {
+  const v1::Member* member = view.find(command.node);
+  if (member == nullptr) return no_member(view, command.node);
+  const std::string has = fmt::format("node {} has priority {}", command.node, member->priority());
+  if (member->priority() == command.number && !view.status.changing()) return done(has);
+  Step step = wait(has);
+  step.priority.emplace().set_id(command.node);
+  step.priority->set_priority(command.number);
+  return step;
+}
+
 Step next_of_move(const View& view, const MemberCommand& command) {
   if (view.find(command.node) == nullptr) return no_member(view, command.node);
   const auto& groups = view.status.groups();
@@ -188,6 +200,7 @@ Step next_step(const View& view, const MemberCommand& command, const Course& cou
     case MemberAction::Add: return next_of_add(view, command);
     case MemberAction::Replace: return next_of_replace(view, command, course.was_there);
     case MemberAction::Transfer: return next_of_transfer(view, command, course.first_leader);
+    case MemberAction::SetPriority: return next_of_priority(view, command);
     case MemberAction::MoveGroup: return next_of_move(view, command);
     case MemberAction::SetReplicas: return next_of_replicas(view, command);
     case MemberAction::Remove:
@@ -252,6 +265,9 @@ class Operator {
     } else if (step.transfer) {
       v1::TransferLeadershipReply reply;
       status = stub->TransferLeadership(&context, *step.transfer, &reply);
+    } else if (step.priority) {
+      v1::SetPriorityReply reply;
+      status = stub->SetPriority(&context, *step.priority, &reply);
     } else if (step.move) {
       v1::MoveGroupReply reply;
       status = stub->MoveGroup(&context, *step.move, &reply);
@@ -291,12 +307,13 @@ std::string_view standing_text(const v1::StatusReply& status, const v1::Member& 
 }
 
 std::string list_text(const View& view) {
-  std::string text =
-      fmt::format("{:<6}{:<10}{:<24}{:<24}{:>10}\n", "node", "role", "address", "grpc", "lacks");
+  std::string text = fmt::format("{:<6}{:<10}{:<24}{:<24}{:>10}{:>10}\n", "node", "role", "address", "grpc",
+                                 "lacks", "priority");
   for (const v1::Member& member : view.status.members()) {
     const std::string lag = member.connected() ? std::to_string(view.lag(member.id())) : "is away";
-    text += fmt::format("{:<6}{:<10}{:<24}{:<24}{:>10}\n", member.id(), standing_text(view.status, member),
-                        member.peer_address(), member.grpc_address(), lag);
+    text +=
+        fmt::format("{:<6}{:<10}{:<24}{:<24}{:>10}{:>10}\n", member.id(), standing_text(view.status, member),
+                    member.peer_address(), member.grpc_address(), lag, member.priority());
   }
   for (const v1::Member& guest : view.status.guests()) {
     text += fmt::format("{:<6}{:<10}{:<24}asks to be taken in: pawl member add {}\n", guest.id(), "-",
@@ -318,7 +335,8 @@ std::string list_json(const View& view) {
                                {"grpc", member.grpc_address()},
                                {"resp", member.resp_address()},
                                {"connected", member.connected()},
-                               {"lacks", view.lag(member.id())}});
+                               {"lacks", view.lag(member.id())},
+                               {"priority", member.priority()}});
   }
   json["guests"] = Json::array();
   for (const v1::Member& guest : view.status.guests())
@@ -381,7 +399,7 @@ MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
       if (!step.refusal.empty()) return answer_of(flags.format, 1, "refused: " + step.refusal);
       state = step.state;
       refusal.clear();
-      if (step.change || step.transfer || step.move || step.replicas) {
+      if (step.change || step.transfer || step.priority || step.move || step.replicas) {
         const std::optional<Error> error = leader.ask(*view, step);
         if (error && error->code == ErrorCode::InvalidArgument)
           return done_or_refused(flags.format, leader.ask_leader(), command, *error);

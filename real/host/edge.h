@@ -62,6 +62,7 @@ struct MemberStatus {
   Standing standing = Standing::Voter;
   /// The last entry that it has for certain; 0 unless the node that is asked leads.
   LogIndex match{};
+  std::uint64_t priority = 0;
 };
 
 /// How much of a limit is used.

@@ -41,17 +41,27 @@ raft::Configuration with_addresses(const raft::Configuration& members, const Add
   return now;
 }
 
-Decision hand_over(const node::HandOver& order, const raft::Raft& raft) {
+Decision hand_over(const node::HandOver& order, const raft::Raft& raft, const node::Placement& placement) {
   const std::vector<NodeId>& voters = raft.members().voters;
   if (voters.size() < 2)
     return refuse(ErrorCode::InvalidArgument, "no other node votes: nobody can take over");
+  const NodeId self = raft.options().self;
+  const auto would_hand_back = [&] {
+    return refuse(
+        ErrorCode::InvalidArgument,
+        fmt::format("node {0} has a higher priority, and would be given the lead again: lower it with "
+                    "`pawl leader priority {0} N`",
+                    node_of(self).value));
+  };
+  if (order.to == kNobody && placement.foremost(voters) == std::vector{self}) return would_hand_back();
   if (order.to == kNobody) return {.input = order, .refusal = {}};
   const auto successor = std::ranges::find(voters, order.to, node_of);
   if (successor == voters.end())
     return refuse(ErrorCode::InvalidArgument,
                   fmt::format("node {} has no vote: it cannot lead", order.to.value));
-  if (*successor == raft.options().self)
+  if (*successor == self)
     return refuse(ErrorCode::InvalidArgument, fmt::format("node {} leads already", order.to.value));
+  if (placement.priority_of(*successor) < placement.priority_of(self)) return would_hand_back();
   if (const std::string_view why = raft.refusal_of_successor(*successor); !why.empty()) {
     return refuse(ErrorCode::Overloaded,
                   fmt::format("node {} cannot take over now: {}", order.to.value, why));
@@ -125,7 +135,7 @@ Decision decide(const Order& order, const node::Node& node, const AddressBook& a
     return refuse(ErrorCode::NotLeader, "this node does not lead, and only the leader changes the members");
   return std::visit(
       Overloaded{[&](const node::MemberOrder& it) { return change(it, raft, addresses, guests); },
-                 [&](const node::HandOver& it) { return hand_over(it, raft); },
+                 [&](const node::HandOver& it) { return hand_over(it, raft, node.placement()); },
                  [&](const auto& it) { return place(it, node); }},
       order);
 }

@@ -34,7 +34,8 @@ struct Guest {
 };
 
 /// HandOver names a node here, not a member.
-using Order = std::variant<node::MemberOrder, node::HandOver, node::MoveGroup, node::SetReplicas>;
+using Order =
+    std::variant<node::MemberOrder, node::HandOver, node::SetPriority, node::MoveGroup, node::SetReplicas>;
 
 struct Decision {
   /// For the node's next step. There may be one although the order is refused: then the way is made free for

@@ -81,7 +81,8 @@ NodeStatus Host::status() const {
          .client_addresses = client_addresses(id),
          .is_connected = id == settings_.self || (mail_ != nullptr && mail_->is_connected(id)),
          .standing = standing_of(raft().members(), id),
-         .match = match_of(raft(), id)});
+         .match = match_of(raft(), id),
+         .priority = node_.placement().priority_of(id)});
   }
   if (mail_ != nullptr) {
     status.lineage = mail_->lineage();

@@ -9,7 +9,7 @@ pawl_library(pawl_under_test
   model/answered.cc model/locks.cc model/model.cc model/roots.cc model/sequences.cc
   oracle/answers.cc oracle/attention.cc oracle/bounds.cc oracle/claims_kept.cc oracle/claims_told.cc oracle/guarded.cc oracle/judgement.cc oracle/live_history.cc oracle/lock_order.cc oracle/lock_service.cc
   oracle/log_book.cc oracle/oracles.cc oracle/promises.cc oracle/quotas.cc oracle/rules.cc oracle/service.cc
-  oracle/farewell.cc oracle/repose.cc oracle/routing.cc oracle/vigil.cc
+  oracle/farewell.cc oracle/precedence.cc oracle/repose.cc oracle/routing.cc oracle/vigil.cc
   scenario/draw.cc scenario/scenario.cc scenario/validate.cc
   LIBS pawl_sim pawl_sim_scenario pawl_node_marked pawl_client_marked pawl_wire_marked pawl_journal_marked pawl_scenario_proto)
 

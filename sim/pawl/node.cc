@@ -30,7 +30,7 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
     take(now.monotonic, std::move(input), taken);
   }
   if (now.monotonic < guests_until_) tell_of_guests(now.monotonic, taken);
-  if (bytes_ || node_.group_count() > 1)
+  if (bytes_ || is_left_alone_at_last())
     for (const node::Input& input : taken) note(now.monotonic, input);
   if (steps_per_change_ != 0 && first().is_leader()) change_members(now.monotonic, taken, choices);
   steps_.begin();
@@ -173,8 +173,9 @@ void PawlNode::greet(Now now, Effects<Pawl>& effects) {
 /// What an operator may want of a leader at any time.
 void PawlNode::change_members(Instant at, std::vector<node::Input>& inputs, Choices& choices) {
   take_in_guests(inputs);
-  if (node_.group_count() > 1 && at >= operator_until_) return;
+  if (is_left_alone_at_last() && at >= operator_until_) return;
   if (choices.choose("members.change", steps_per_change_) != 1) return;
+  if (sets_priorities_ && choices.choose("members.or_priority", 2) != 0) return set_priority(inputs, choices);
   if (places_groups_ && choices.choose("members.or_groups", 4) != 0) return place_groups(inputs, choices);
   const raft::Configuration& now = first().members();
   const std::vector<NodeId> members = now.members();
@@ -220,6 +221,17 @@ void PawlNode::place_groups(std::vector<node::Input>& inputs, Choices& choices) 
     annex = now.annex_after(node::MoveGroup{group, from, to});
     has_moved_a_group_ = has_moved_a_group_ || (annex && *annex != now.annex());
   }
+  if (!annex) return;
+  members.annex = *std::move(annex);
+  inputs.emplace_back(node::ChangeMembers{std::move(members)});
+}
+
+void PawlNode::set_priority(std::vector<node::Input>& inputs, Choices& choices) const {
+  raft::Configuration members = first().members();
+  if (members.is_joint()) return;
+  const node::Placement now(members, node_.group_count(), node_.placement().replicas());
+  const NodeId node{1 + choices.choose("priority.node", first().options().members.voters.size() + 1)};
+  auto annex = now.annex_after(node::SetPriority{node, choices.choose("priority.which", 4)});
   if (!annex) return;
   members.annex = *std::move(annex);
   inputs.emplace_back(node::ChangeMembers{std::move(members)});

@@ -58,6 +58,7 @@ class PawlNode {
         nodes_max_(plan.nodes_max),
         demotes_(plan.demotes),
         places_groups_(plan.places_groups),
+        sets_priorities_(plan.sets_priorities),
         lies_ppm_(plan.lies_ppm),
         lost_view_ppm_(plan.lost_view_ppm),
         steps_(node_) {}
@@ -90,6 +91,8 @@ class PawlNode {
   void tell_of_rows(std::uint64_t durable, std::vector<node::Input>& inputs);
   void change_members(Instant at, std::vector<node::Input>& inputs, Choices& choices);
   void place_groups(std::vector<node::Input>& inputs, Choices& choices);
+  void set_priority(std::vector<node::Input>& inputs, Choices& choices) const;
+  bool is_left_alone_at_last() const { return node_.group_count() > 1 || sets_priorities_; }
   static void demote(const raft::Configuration& now, std::vector<node::Input>& inputs, Choices& choices);
   void order(const node::MemberOrder& wanted, std::vector<node::Input>& inputs) const;
   void take_in_guests(std::vector<node::Input>& inputs) const;
@@ -112,6 +115,7 @@ class PawlNode {
   std::uint64_t nodes_max_ = 0;
   bool demotes_ = true;
   bool places_groups_ = false;
+  bool sets_priorities_ = false;
   bool has_moved_a_group_ = false;
   std::uint64_t lies_ppm_ = 0;
   std::uint64_t lost_view_ppm_ = 0;
@@ -120,7 +124,7 @@ class PawlNode {
   /// Rows that are not durable yet, by the write that they came with.
   std::deque<std::pair<PersistSeq, node::RowsPersisted>> rows_under_way_;
   std::vector<PulseHeard> pulses_;
-  /// Where there are several groups the operator goes home soon after the clients, and lets them rest.
+  /// Where the end is judged the operator goes home soon after the clients, and lets the nodes rest.
   Instant operator_until_;
   /// Empty between two steps; kept for its memory.
   std::vector<node::Input> taken_;

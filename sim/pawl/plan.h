@@ -88,6 +88,8 @@ struct Plan : RunPlan {
   std::uint64_t steps_per_change = 0;
   /// Groups live on some of the nodes, and such orders move them.
   bool places_groups = false;
+  /// Such orders say who is to lead.
+  bool sets_priorities = false;
   /// Voters are made learners, too. Not where folders are lost: the last two could not bear it.
   bool demotes = true;
   /// Of what node 1 says so many messages in a million say one thing that is not so.

@@ -17,6 +17,7 @@
 #include "sim/pawl/node.h"
 #include "sim/pawl/oracle/between_groups.h"
 #include "sim/pawl/oracle/oracles.h"
+#include "sim/pawl/oracle/precedence.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/phases.h"
 #include "sim/pawl/plan.h"
@@ -62,6 +63,8 @@ class PawlOracles {
   std::vector<Oracles> groups_;
   /// None: there is one group.
   std::optional<BetweenGroups> between_;
+  /// None: nobody says who is to lead.
+  std::optional<Precedence> precedence_;
   DiskImage empty_;
   /// By group and node: what its folder holds.
   std::vector<std::vector<const DiskImage*>> disks_;

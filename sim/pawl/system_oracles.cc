@@ -33,6 +33,7 @@ PawlOracles::PawlOracles(const Plan& plan, Findings& findings) : findings_(&find
     disks_.emplace_back(plan.hosts, &empty_);
   }
   if (groups_.size() > 1) between_.emplace(plan.hosts, plan.options, findings);
+  if (plan.sets_priorities) precedence_.emplace(plan.hosts, plan.options, findings);
 }
 
 /// What the oracles of one of several groups find names it.
@@ -64,6 +65,7 @@ void PawlOracles::stepped(const StepSeen<Pawl>& step) {
     for (const Answer<Pawl>& answer : step.effects.answer) replies_.push_back(&answer.reply);
     look_at(kFirstGroup, step);
   }
+  if (precedence_) precedence_->stepped(node_of(step.host), step.node.node());
   const node::Persist* persist = written_by(kFirstGroup, step.effects);
   phases_.stepped(node_of(step.host), step.node.node().group(kFirstGroup), step.node.status().raft, persist);
   mark_stamp(step, persist);
@@ -154,6 +156,7 @@ void PawlOracles::died(HostId host) { phases_.died(node_of(host)); }
 /// Where there are several groups, their oracles hear of it when the node has brought it to them.
 void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked) {
   const ClientRef client{request.value};
+  if (precedence_) precedence_->asked();
   if (!between_) return groups_.front().asked(node_of(host), {client, asked.content, asked.when_not_leader});
   between_->routing.asked(node_of(host), client, asked.content);
   between_->repose.asked();
@@ -161,6 +164,7 @@ void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked
 
 void PawlOracles::judge_end() const {
   if (between_) between_->repose.judge();
+  if (precedence_) precedence_->judge();
 }
 
 /// A code that no node ever gives to a client is judged by no oracle. Without a default, so that none is left

@@ -7,6 +7,38 @@
 namespace pawl::real {
 namespace {
 
+TEST_F(Operating, TheNodeOfTheHighestPriorityLeadsWheneverItIsThere) {
+  for (int id = 1; id <= 3; ++id)
+    start(id, {"--members", "1=" + peer(1) + ",2=" + peer(2) + ",3=" + peer(3)});
+  const auto expect_leader = [&](int id) {
+    const std::string leads = "{\"leader\":" + std::to_string(id);
+    EXPECT_TRUE(comes_true([&] { return pawl(1, "--format json member list").text.contains(leads); }))
+        << logs();
+  };
+  start_clients(4);
+  wait_for_more();
+  expect(1, "leader priority 9 2", 1, "node 9 is no member");
+  expect(1, "leader priority 3 101", 1, "a priority is 0 to 100, not 101");
+  expect(1, "leader priority 2 2", 0, "node 2 has priority 2");
+  expect(1, "leader priority 3 5", 0, "node 3 has priority 5");
+  expect_leader(3);
+  stop(3);
+  expect_leader(2);
+  start(3, {});
+  expect_leader(3);
+
+  for (const char* to : {"", " --to 1"})
+    expect(1, std::string("leader transfer") + to, 1, "lower it with `pawl leader priority 3 N`");
+  expect(1, "leader priority 3 0", 0, "node 3 has priority 0");
+  expect_leader(2);
+
+  // It does not take the lead back from who is to remove it.
+  expect(1, "member remove 2", 0, "node 2 is no member any more");
+  expect_leader(1);
+  stop_clients();
+  expect_each_number_once();
+}
+
 TEST_F(Operating, AClusterGrowsMovesAndShrinksUnderLoad) {
   start(1, {"--alone"});
   start_clients(4);

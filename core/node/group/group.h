@@ -151,6 +151,8 @@ class Group {
   Status status() const;
   const raft::Raft& raft() const { return raft_; }
   const machine::StateMachine& machine() const { return machine_; }
+  const DiskWatch& disk() const { return disk_; }
+  bool is_retiring() const { return is_retiring_; }
   bool has_waiting_reads() const { return waiting_.has_reads(); }
   /// Status::waiting_requests and Status::rests.
   std::uint64_t count_waiting() const {

@@ -40,6 +40,7 @@ void write_member(const MemberStatus& member, v1::Member& out) {
   out.set_resp_address(member.client_addresses.resp);
   out.set_connected(member.is_connected);
   out.set_standing(write_standing(member.standing));
+  out.set_priority(member.priority);
   out.set_match_index(member.match.value);
 }
 
@@ -151,6 +152,12 @@ grpc::ServerUnaryReactor* ClusterService::TransferLeadership(grpc::CallbackServe
                                                              const v1::TransferLeadershipRequest* request,
                                                              v1::TransferLeadershipReply* /*reply*/) {
   return order(context, node::HandOver{{request->to()}});
+}
+
+grpc::ServerUnaryReactor* ClusterService::SetPriority(grpc::CallbackServerContext* context,
+                                                      const v1::SetPriorityRequest* request,
+                                                      v1::SetPriorityReply* /*reply*/) {
+  return order(context, node::SetPriority{.node = {request->id()}, .priority = request->priority()});
 }
 
 grpc::ServerUnaryReactor* ClusterService::MoveGroup(grpc::CallbackServerContext* context,

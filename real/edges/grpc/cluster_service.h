@@ -20,6 +20,9 @@ class ClusterService final : public v1::Cluster::CallbackService {
   grpc::ServerUnaryReactor* TransferLeadership(grpc::CallbackServerContext* context,
                                                const v1::TransferLeadershipRequest* request,
                                                v1::TransferLeadershipReply* reply) override;
+  grpc::ServerUnaryReactor* SetPriority(grpc::CallbackServerContext* context,
+                                        const v1::SetPriorityRequest* request,
+                                        v1::SetPriorityReply* reply) override;
   grpc::ServerUnaryReactor* MoveGroup(grpc::CallbackServerContext* context,
                                       const v1::MoveGroupRequest* request,
                                       v1::MoveGroupReply* reply) override;

@@ -20,7 +20,13 @@ constexpr Duration kSilence = seconds(1);
 void Repose::stepped(const GroupsStep& step) {
   was_moved_ = was_moved_ || step.has_moved_a_group;
   const node::Placement& placement = step.machine.placement();
-  if (step.node == NodeId{1}) replicas_ = placement.replicas();
+  if (step.node == NodeId{1}) {
+    replicas_ = placement.replicas();
+    const std::vector<NodeId>& voters = step.machine.group(kFirstGroup).raft().members().voters;
+    are_equals_ = std::ranges::all_of(voters, [&](NodeId it) {
+      return placement.priority_of(it) == placement.priority_of(voters.front());
+    });
+  }
   for (GroupId id; id.value < groups_.size(); id = id.next()) {
     if (step.node == NodeId{1} && replicas_ < groups_[id.value].nodes.size())
       groups_[id.value].wanted = placement.nodes_of(id);
@@ -105,7 +111,7 @@ void Repose::judge_shares() const {
         oracle::kSteward, fmt::format("in the end the voters hold from {} to {} groups each", fewest, most));
   }
   const auto [least, most] = std::ranges::minmax(shares);
-  if (all != groups_.size() - 1 || most > least + 1)
+  if (all != groups_.size() - 1 || (are_equals_ && most > least + 1))
     findings_->violated(oracle::kSteward,
                         fmt::format("in the end the voters lead from {} to {} groups each, together {} of {}",
                                     least, most, all, groups_.size() - 1));

@@ -62,6 +62,8 @@ class Repose {
   SimTime asked_at_;
   std::uint64_t replicas_ = 0;
   bool was_moved_ = false;
+  /// All voters have one priority. If not, who leads is for Precedence to judge.
+  bool are_equals_ = true;
   std::vector<Group> groups_;
 };
 

@@ -6,7 +6,7 @@ namespace pawl::sim {
 
 std::span<const OracleRule> rules_of_pawl() {
   using namespace oracle;
-  static constexpr std::array<OracleRule, 20> kRules{{
+  static constexpr std::array<OracleRule, 21> kRules{{
       {kInvariant,
        "The facts about one node's consensus hold after every step, and it applies what is committed, once."},
       {kOneLeader, "A term has one leader at most, in one life of one node (Raft thesis 3.4)."},
@@ -47,6 +47,7 @@ std::span<const OracleRule> rules_of_pawl() {
       {kSteward,
        "All groups come to live on as many members of group 0 as they should, which lets voters go last, and "
        "the voters hold and lead equally many."},
+      {kPrecedence, "Left alone, each group comes to be led by one of its voters of the highest priority."},
   }};
   return kRules;
 }

@@ -30,6 +30,7 @@ inline constexpr std::string_view kAlarm = "no-false-alarm";
 inline constexpr std::string_view kRouting = "answered-by-its-group";
 inline constexpr std::string_view kRest = "groups-rest-and-wake";
 inline constexpr std::string_view kSteward = "groups-follow-the-first";
+inline constexpr std::string_view kPrecedence = "highest-priority-leads";
 }  // namespace oracle
 
 std::span<const OracleRule> rules_of_pawl();

@@ -287,6 +287,9 @@ Plan Scenario::draw(Stream& choices) const {
   if (plan.places_groups &&
       (plan.hosts - 1) / 2 > (std::min(plan.options.replicas, node::kReplicasMin) - 1) / 2)
     plan.span.minority_away_ppm = 0;
+  plan.sets_priorities =
+      cluster.has_priorities_percent() && has("priorities", cluster.priorities_percent(), choices);
+  if (plan.sets_priorities) plan.span.minority_away_ppm = 0;
   const auto loses_folders = [](const FaultPlan& it) {
     return it.kind == FaultKind::LostFolder || it.kind == FaultKind::OldFolder;
   };

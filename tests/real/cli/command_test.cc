@@ -131,6 +131,8 @@ TEST(Command, TakesWhatIsToBecomeOfTheMembers) {
   EXPECT_EQ(replace.node, 3U);
   EXPECT_EQ(replace.successor, 4U);
   EXPECT_EQ(parsed("member set-address 3 [::1]:7421").member.address, "[::1]:7421");
+  EXPECT_EQ(parsed("leader priority 2 0").member.action, MemberAction::SetPriority);
+  EXPECT_EQ(parsed("leader priority 2 7").member.number, 7U);
   EXPECT_EQ(parsed("leader transfer").member.node, 0U);
   EXPECT_EQ(parsed("leader transfer --to 2").member.node, 2U);
   EXPECT_EQ(error_of("member add"), "write: member add ID [HOST:PORT]");
@@ -140,7 +142,9 @@ TEST(Command, TakesWhatIsToBecomeOfTheMembers) {
   EXPECT_EQ(error_of("member invite 4"),
             "'invite' is nothing that can be done with members: write list, add, remove, promote, replace or "
             "set-address");
-  EXPECT_EQ(error_of("leader resign"), "write: leader transfer [--to ID]");
+  for (const char* wrong :
+       {"leader resign", "leader priority 2", "leader priority 2 high", "leader priority 2 3 --to 1"})
+    EXPECT_EQ(error_of(wrong), "write: leader transfer [--to ID], or leader priority ID N");
   EXPECT_EQ(error_of("leader transfer --to nobody"), "'nobody' is no node: write its number");
 }
 
