@@ -64,12 +64,14 @@ TEST(Priority, WhoCannotLeadIsNotAskedTo) {
     nodes.pass(seconds(8));
     const std::uint64_t leader = nodes.leader(kFirstGroup);
     ASSERT_TRUE(leader == 1 || leader == 2);
+    const Term term = nodes.raft(leader, kFirstGroup).term();
     // Before a hand-over the leader would hold requests back.
     for (int call = 0; call < 500; ++call) {
       const ClientRef client = nodes.ask(leader, take_number("a"));
       nodes.pass(milliseconds(10));
       ASSERT_NE(nodes.answer_to(client), nullptr) << call;
     }
+    EXPECT_EQ(nodes.raft(leader, kFirstGroup).term(), term);
   }
 }
 
