@@ -32,7 +32,8 @@ std::uint64_t bytes_of(const machine::Request& request) {
 
 /// No log may begin where its node stood by, but a hollow one: it is cut when it can be behind that.
 bool holds_a_time_of_standing_by(const raft::Raft& raft, LogIndex needless) {
-  for (LogIndex at = raft.status().base.index.next(); at <= needless; at = at.next())
+  const raft::Status status = raft.status();
+  for (LogIndex at = status.base.index.next(); at <= std::min(needless, status.last); at = at.next())
     if (const auto& members = raft.entry_at(at)->members;
         members && members->is_bystander(raft.options().self))
       return true;
