@@ -5,7 +5,7 @@ if(PAWL_COVERAGE)
   add_compile_options(--coverage -O0)
 endif()
 
-pawl_library(pawl_base base/check.cc base/digest.cc base/error.cc)
+pawl_library(pawl_base base/address.cc base/check.cc base/digest.cc base/error.cc)
 
 # Who enrols and counts marks. What links it holds them.
 pawl_library(pawl_marks base/marks.cc LIBS pawl_base)
@@ -13,7 +13,7 @@ if(PAWL_MARKS)
   target_compile_definitions(pawl_marks INTERFACE PAWL_MARKS)
 endif()
 
-foreach(part birth raft machine node client wire journal)
+foreach(part birth raft machine node client wire journal identity)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
     add_subdirectory(${part})
   endif()

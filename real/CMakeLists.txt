@@ -23,7 +23,7 @@ target_include_directories(pawl_real_proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
 target_link_libraries(pawl_real_proto PUBLIC protobuf::libprotobuf)
 
 pawl_library(pawl_real_log base/log.cc LIBS pawl_base fmt::fmt)
-pawl_library(pawl_real_config base/address.cc options/changes.cc options/config.cc
+pawl_library(pawl_real_config options/changes.cc options/config.cc
              LIBS pawl_real_log pawl_real_proto pawl_base fmt::fmt CLI11::CLI11)
 pawl_knows_version(options/config.cc)
 pawl_library(pawl_real_disk disk/disk_writer.cc disk/durable_file.cc disk/folder.cc disk/folder_marks.cc
@@ -31,10 +31,10 @@ pawl_library(pawl_real_disk disk/disk_writer.cc disk/durable_file.cc disk/folder
              disk/manifest_seal.cc disk/segment_files.cc disk/store.cc disk/store_options.cc disk/table_check.cc
              LIBS pawl_real_log pawl_journal pawl_wire pawl_node pawl_base RocksDB::rocksdb-shared fmt::fmt Threads::Threads)
 pawl_library(pawl_real_host net/acceptor.cc net/descriptors.cc host/event_text.cc offline/folder_text.cc
-             offline/folder_view.cc host/host.cc net/listener.cc disk/members_file.cc peers/membership.cc base/memory.cc
+             offline/folder_view.cc host/host.cc net/listener.cc disk/members_file.cc peers/identity_text.cc peers/kept_cluster.cc peers/twins.cc base/memory.cc
              host/meter.cc offline/offline.cc host/orders.cc host/stand_in.cc host/status.cc host/thrift.cc peers/mail.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc
              offline/recovery.cc base/seldom.cc healing/healer.cc healing/outvoted.cc healing/renewal.cc
-             LIBS pawl_real_disk pawl_real_config pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
+             LIBS pawl_real_disk pawl_real_config pawl_identity pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
 # What of the Redis edge is pure: parsing, and how answers look.
 pawl_library(pawl_real_resp_text edges/resp/command_answers.cc edges/resp/commands.cc edges/resp/lease_command.cc edges/resp/lock_command.cc
              edges/resp/parser.cc edges/resp/reply.cc edges/resp/sequence_command.cc edges/resp/shape.cc

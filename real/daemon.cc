@@ -18,6 +18,7 @@
 #include "real/base/random_choices.h"
 #include "real/disk/folder.h"
 #include "real/disk/folder_marks.h"
+#include "real/disk/members_file.h"
 #include "real/disk/room.h"
 #include "real/disk/scrubber.h"
 #include "real/disk/store.h"
@@ -31,7 +32,7 @@
 #include "real/host/host.h"
 #include "real/net/listener.h"
 #include "real/options/changes.h"
-#include "real/peers/membership.h"
+#include "real/peers/kept_cluster.h"
 #include "real/peers/peers.h"
 
 namespace pawl::real {
@@ -47,10 +48,10 @@ void stop_at_once(const Log& log, const Failure& failure) {
 
 std::int64_t in_ms(Duration duration) { return duration.ns / milliseconds(1).ns; }
 
-node::Options node_options(const Membership& membership, const Numbers& numbers) {
+node::Options node_options(const identity::Membership& membership, const Numbers& numbers) {
   node::Options options;
   options.raft.self = membership.own_member();
-  options.raft.members = membership.configuration();
+  options.raft.members = membership.founders();
   // Nobody asks for what every member has; an entry may hold a megabyte.
   options.raft.compaction_keep = 64;
   // About a thousand requests: so many changes leave at once, in a millisecond.
@@ -211,7 +212,7 @@ std::expected<Folder, Failure> open_folder(const Config& config, const Log& log)
 }
 
 /// They are written by whoever turns the loop.
-std::vector<Scrubber::Text> texts_of(Folder& folder, Membership& membership, boost::asio::io_context& loop,
+std::vector<Scrubber::Text> texts_of(Folder& folder, const KeptCluster& kept, boost::asio::io_context& loop,
                                      const Log& log) {
   const auto in_loop = [&loop, log](auto write) {
     return [&loop, log, write] {
@@ -225,7 +226,7 @@ std::vector<Scrubber::Text> texts_of(Folder& folder, Membership& membership, boo
            .write_anew = in_loop([&folder] { return folder.mark_ready(); })},
           {.path = folder.path_of("members"),
            .is_sound = [](const std::string& text) { return read_members_file(text).has_value(); },
-           .write_anew = in_loop([&membership] { return membership.write(); })}};
+           .write_anew = in_loop([&kept] { return kept.write(); })}};
 }
 
 /// What a SIGHUP changes in `config` holds for the next life, too.
@@ -237,7 +238,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
 
   // Listening comes first: a port that is taken is found before a folder is made.
   const Address peer =
-      config.is_peer_given ? config.peer : Membership::known_address(config.data).value_or(config.peer);
+      config.is_peer_given ? config.peer : KeptCluster::known_address(config.data).value_or(config.peer);
   auto peer_acceptor = listen(loop, peer, {.clients = "peers", .flag = "--peer"});
   if (!peer_acceptor) return std::unexpected(peer_acceptor.error());
   auto resp_acceptor = listen_if(loop, config.resp, {.clients = "Redis clients", .flag = "--resp"});
@@ -249,8 +250,9 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
 
   auto folder = open_folder(config, log);
   if (!folder) return std::unexpected(folder.error());
-  auto membership = Membership::open(*folder, config);
-  if (!membership) return std::unexpected(membership.error());
+  auto kept = KeptCluster::open(*folder, config);
+  if (!kept) return std::unexpected(kept.error());
+  const KnownCluster& known = kept->known();
   const Instant began = read_monotonic();
   // While it serves, the host ends the node after what it leads is handed over.
   std::atomic<Host*> serving = nullptr;
@@ -263,7 +265,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   const Instant opened = read_monotonic();
   // Rows are read by two threads, put together, and then take another form in the node.
   std::jthread giving_back = keep_giving_back_free_memory();
-  auto boot = store->boot(membership->groups());
+  auto boot = store->boot(known.groups);
   if (!boot) return heal_or_refuse(boot.error(), *folder, config, log);
   if (folder->has_older_rows())
     log.info("{} is of an earlier version: its rows are written anew, which may take a while", config.data);
@@ -271,7 +273,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   log.info("data in {}: {}; opened in {} ms, read in {} ms", config.data, what_is_in(*boot),
            in_ms(opened - began), in_ms(read_monotonic() - opened));
 
-  node::Options options = node_options(*membership, config.numbers);
+  node::Options options = node_options(identity::Membership(known), config.numbers);
   options.raft.may_be_old =
       config.confirm == Confirm::Always || (is_moved && config.confirm == Confirm::Moved);
   const auto mark = [&folder, log, was_doubted = options.raft.may_be_old] {
@@ -289,12 +291,11 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
         "know",
         config.data);
   }
-  const auto own_entry = membership->addresses().find(config.id);
-  const Address own = own_entry == membership->addresses().end() ? peer : own_entry->second;
+  const Address own = known.addresses.at(config.id);
   const HostSettings settings{
       .cluster = config.cluster,
       .self = config.id,
-      .members = membership->addresses(),
+      .members = known.addresses,
       .own_addresses = {.grpc =
                             advertised(config.advertised_grpc, config.grpc,
                                        *grpc_server ? (*grpc_server)->address().port : std::uint16_t{0}, own),
@@ -310,7 +311,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   Host host(loop, settings, options, *std::move(boot), *store, log, failed);
   giving_back.request_stop();
   log.info("listens for peers on {}", text_of(local_address(*peer_acceptor)));
-  Peers peers(loop, settings, *std::move(peer_acceptor), log, *membership, host, failed);
+  Peers peers(loop, settings, *std::move(peer_acceptor), log, *kept, host, failed);
   host.connect(peers);
   std::optional<resp::Server> resp_server;
   if (*resp_acceptor) {
@@ -358,14 +359,14 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
     found.what = healable(found.what, *folder, config, log);
     boost::asio::post(loop, [&healer, found] { healer.take(found); });
   };
-  const Scrubber scrubber(folder->log_path(), store->rows(), texts_of(*folder, *membership, loop, log), log,
+  const Scrubber scrubber(folder->log_path(), store->rows(), texts_of(*folder, *kept, loop, log), log,
                           std::chrono::seconds(config.numbers.scrub_seconds), tell_healer);
   serving = &host;
   host.run();
   serving = nullptr;
   if (*grpc_server) (*grpc_server)->stop();
   log.info("left in peace");
-  if (membership->is_removed()) return std::unexpected(Failure{kExitData, membership->removed_text()});
+  if (known.is_removed) return std::unexpected(kept->failure_of(identity::Refusal::Removed));
   if (healer.left_for()) return end_with_damage(*folder, *healer.left_for(), log);
   return End::Left;
 }

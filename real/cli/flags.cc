@@ -10,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "real/base/address.h"
+#include "core/base/address.h"
 #include "real/base/defaults.h"
 
 namespace pawl::real::cli {

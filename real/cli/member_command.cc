@@ -7,7 +7,7 @@
 #include <charconv>
 #include <string_view>
 
-#include "real/base/address.h"
+#include "core/base/address.h"
 
 namespace pawl::real::cli {
 namespace {

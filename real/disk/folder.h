@@ -3,7 +3,7 @@
 //
 //   DIR/LOCK       locked (flock) by the process that uses the folder
 //   DIR/identity   text: format, cluster, node, state, checksum; replaced whole
-//   DIR/members    text: the members of its cluster (membership.h)
+//   DIR/members    text: the members of its cluster (members_file.h)
 //   DIR/marks      text: where its files lie (folder_marks.h)
 //   DIR/log/       the log (core/journal)
 //   DIR/rows/      the rows, in RocksDB

@@ -44,7 +44,7 @@ std::optional<AddressBook> read_book(const Texts& from) {
 }  // namespace
 
 std::string cluster_name(const birth::Record& record) {
-  if (record.stage < birth::Stage::Born) return {};
+  if (!identity::is_settled(record)) return {};
   Hasher hasher;
   for (const birth::Incarnation& founder : record.members) hasher.add(founder.node.value).add(founder.number);
   const Digest digest = hasher.finish();

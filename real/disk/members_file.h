@@ -6,37 +6,14 @@
 //   members: "1=127.0.0.1:7001" ...       where the members are reached
 //   # check 9f...                         over all of the above
 
-#include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
-#include "core/base/ids.h"
-#include "core/birth/birth.h"
-#include "real/base/address.h"
+#include "core/identity/known_cluster.h"
 
 namespace pawl::real {
 
-using AddressBook = std::map<NodeId, Address>;
-
-struct KnownCluster {
-  birth::Incarnation self;
-  birth::Record record;
-  /// Of all members and of this node.
-  AddressBook addresses;
-  /// What `--members` said last, and what the log said last. Only what one of them says anew changes
-  /// `addresses`: a start with last year's command line takes nothing back.
-  AddressBook given;
-  AddressBook told;
-  /// Whom a new folder asks for its cluster; empty once it knows one.
-  std::vector<Address> join;
-  /// The newest entry as of which this folder is known to be a member; 0: by the founding, or not yet.
-  LogIndex named_at;
-  bool is_removed = false;
-  /// Of the cluster; before that is born, of the one that this folder would found.
-  std::uint64_t groups = 1;
-  bool operator==(const KnownCluster&) const = default;
-};
+using identity::KnownCluster;
 
 /// 32 hexadecimal digits made of the random numbers of a cluster's first folders, so that no two clusters
 /// have the same. Empty while the birth is not settled.

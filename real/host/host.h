@@ -12,11 +12,11 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/address.h"
 #include "core/base/member_id.h"
 #include "core/node/node.h"
 #include "core/wire/entry_cache.h"
 #include "core/wire/frame.h"
-#include "real/base/address.h"
 #include "real/base/log.h"
 #include "real/base/random_choices.h"
 #include "real/base/seldom.h"

@@ -10,11 +10,11 @@
 
 #include "core/base/error.h"
 #include "core/base/ids.h"
+#include "core/identity/acquaintances.h"
 #include "core/node/effects.h"
 #include "core/node/member_order.h"
 #include "core/node/node.h"
 #include "core/raft/raft.h"
-#include "real/disk/members_file.h"
 
 namespace pawl::real {
 
@@ -25,13 +25,7 @@ enum class Standing : std::uint8_t {
   Guest,    ///< asks to be taken in
 };
 
-/// A node that is there and no member.
-struct Guest {
-  NodeId node;
-  /// Which member it would be with its folder.
-  NodeId folder;
-  Address address;
-};
+using identity::Guest;
 
 /// HandOver names a node here, not a member.
 using Order =

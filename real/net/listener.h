@@ -6,7 +6,7 @@
 #include <expected>
 #include <string_view>
 
-#include "real/base/address.h"
+#include "core/base/address.h"
 #include "real/base/failure.h"
 
 namespace pawl::real {

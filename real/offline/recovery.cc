@@ -13,7 +13,7 @@
 #include "core/raft/quorum.h"
 #include "real/disk/store.h"
 #include "real/offline/folder_view.h"
-#include "real/peers/membership.h"
+#include "real/peers/kept_cluster.h"
 
 namespace pawl::real {
 namespace {
@@ -150,7 +150,7 @@ std::expected<std::string, Failure> recover(const Recovery& recovery) {
   alone.cluster = best.view.identity.cluster;
   alone.peer = best.view.known.addresses.at(alone.id);
   alone.groups = best.view.groups.size();
-  if (auto founded = Membership::open(*folder, alone); !founded) return std::unexpected(founded.error());
+  if (auto founded = KeptCluster::open(*folder, alone); !founded) return std::unexpected(founded.error());
 
   std::set<std::uint64_t> absent;
   std::vector<Store::State> states;

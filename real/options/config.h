@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "core/base/address.h"
 #include "core/base/ids.h"
-#include "real/base/address.h"
 #include "real/base/failure.h"
 #include "real/base/log.h"
 #include "real/options/numbers.h"

@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "core/base/address.h"
 #include "core/base/ids.h"
-#include "real/base/address.h"
 #include "real/base/log.h"
 #include "real/net/outbox.h"
 

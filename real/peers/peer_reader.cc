@@ -6,7 +6,7 @@
 #include <cstring>
 #include <utility>
 
-#include "real/base/address.h"
+#include "core/base/address.h"
 
 namespace pawl::real {
 namespace {

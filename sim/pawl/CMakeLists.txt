@@ -14,8 +14,9 @@ pawl_library(pawl_under_test
   LIBS pawl_sim pawl_sim_scenario pawl_node_marked pawl_client_marked pawl_wire_marked pawl_journal_marked pawl_scenario_proto)
 
 add_subdirectory(explore)
+add_subdirectory(site)
 pawl_knows_version(main.cc)
-pawl_program(pawl-sim main.cc cli/blame_raft.cc cli/explore.cc LIBS pawl_under_test pawl_explore pawl_sim_cli)
+pawl_program(pawl-sim main.cc cli/blame_raft.cc cli/explore.cc LIBS pawl_site pawl_under_test pawl_explore pawl_sim_cli)
 if(NOT PAWL_SANITIZE)
   target_sources(pawl-sim PRIVATE memory.cc)
 endif()

@@ -14,6 +14,28 @@ const node::Persist* part_of(GroupId group, const node::NodeWrite& write) {
   return nullptr;
 }
 
+void RowsUnderWay::note(const node::NodeWrite& write) {
+  for (const node::Persist& part : write.parts) {
+    if (part.log.reset_to)
+      rows_.emplace_back(part.seq, node::RowsPersisted{part.log.reset_to->index, part.group});
+    if (part.rows) rows_.emplace_back(part.seq, node::RowsPersisted{part.rows->applied, part.group});
+  }
+}
+
+void RowsUnderWay::tell(PersistSeq durable, std::vector<node::Input>& inputs) {
+  for (; !rows_.empty() && rows_.front().first.plus(kRowsLag) <= durable; rows_.pop_front())
+    inputs.emplace_back(rows_.front().second);
+}
+
+bool holds_its_seat(NodeId member, const DiskImage& folder, const raft::Raft& leader) {
+  const raft::Configuration& members = leader.members();
+  if (members.is_joint() || members.voters.size() < 3) return false;
+  if (leader.members_since() > leader.status().commit) return false;
+  if (!members.is_voter(member) && !members.is_bystander(member)) return false;
+  // A leader of yesterday may be the only one who thinks so.
+  return folder.members().value_or(leader.options().members) == members;
+}
+
 Folder& Folder::operator=(Folder other) {
   groups_.resize(other.groups_.size());
   std::ranges::move(other.groups_, groups_.begin());

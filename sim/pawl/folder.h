@@ -2,6 +2,7 @@
 // The data folder of a node of pawl: what its disk holds of each group. One write goes to all of them.
 
 #include <cstdint>
+#include <deque>
 #include <span>
 #include <utility>
 #include <vector>
@@ -41,6 +42,21 @@ class Folder {
 
   std::vector<DiskImage> groups_;
 };
+
+/// A disk holds rows durably some writes after those that they came with (kRowsLag), and its host says so.
+class RowsUnderWay {
+ public:
+  void note(const node::NodeWrite& write);
+  /// All writes up to this one are durable.
+  void tell(PersistSeq durable, std::vector<node::Input>& inputs);
+
+ private:
+  std::deque<std::pair<PersistSeq, node::RowsPersisted>> rows_;
+};
+
+/// Whether the member with this folder votes or stands by among three voters or more, by a configuration that
+/// is committed and that it has. If all do, most of the others have all that any one has.
+bool holds_its_seat(NodeId member, const DiskImage& folder, const raft::Raft& leader);
 
 /// Null: the group has no part in it.
 const node::Persist* part_of(GroupId group, const node::NodeWrite& write);

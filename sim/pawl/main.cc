@@ -6,12 +6,18 @@
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/phases.h"
 #include "sim/pawl/scenario/scenario.h"
+#include "sim/pawl/site/scenario.h"
+#include "sim/scenario/text.h"
 
 int main(int argc, char** argv) {
   using namespace pawl::sim;
+  const auto read = [](const std::string& path) {
+    return read_text(path).value_or("").contains(kSiteHeader) ? read_site_scenario(path)
+                                                              : read_scenario(path);
+  };
   const Subject subject{.version = "pawl-sim " PAWL_VERSION,
                         .about = "pawl-sim runs a simulated cluster under faults, and judges it.",
-                        .read = read_scenario,
+                        .read = read,
                         .rules = rules_of_pawl(),
                         .phases = phase_names(),
                         .blame_core = blame_raft,

@@ -26,7 +26,7 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
     if (auto* received = std::get_if<Received<Pawl>>(&input); lies_ppm_ != 0 && received != nullptr)
       hear_lies(*received, choices);
     if (auto* read = std::get_if<LookedUp<Pawl>>(&input)) lose_view(read->found, choices);
-    if (const auto* written = std::get_if<Written>(&input)) tell_of_rows(written->number, taken);
+    if (const auto* written = std::get_if<Written>(&input)) rows_.tell(PersistSeq{written->number}, taken);
     take(now.monotonic, std::move(input), taken);
   }
   if (now.monotonic < guests_until_) tell_of_guests(now.monotonic, taken);
@@ -37,12 +37,7 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
   node::NodeEffects did = node_.step(now, std::move(taken), choices, &steps_);
   steps_.end(node_, std::move(did.events));
   if (bytes_) bytes_->leave(did);
-  for (const node::Persist& part : did.write.parts) {
-    if (part.log.reset_to)
-      rows_under_way_.emplace_back(part.seq, node::RowsPersisted{part.log.reset_to->index, part.group});
-    if (part.rows)
-      rows_under_way_.emplace_back(part.seq, node::RowsPersisted{part.rows->applied, part.group});
-  }
+  rows_.note(did.write);
   Effects<Pawl> effects = effects_of(std::move(did));
   greet(now, effects);
   return effects;
@@ -270,14 +265,6 @@ void PawlNode::demote(const raft::Configuration& now, std::vector<node::Input>& 
   }
   std::ranges::sort(target.learners);
   inputs.emplace_back(node::ChangeMembers{std::move(target)});
-}
-
-/// The disk holds rows durably some writes after those that they came with.
-void PawlNode::tell_of_rows(std::uint64_t durable, std::vector<node::Input>& inputs) {
-  while (!rows_under_way_.empty() && rows_under_way_.front().first.plus(kRowsLag).value <= durable) {
-    inputs.emplace_back(rows_under_way_.front().second);
-    rows_under_way_.pop_front();
-  }
 }
 
 }  // namespace pawl::sim

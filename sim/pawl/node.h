@@ -4,7 +4,6 @@
 // and does its effects.
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <span>
@@ -14,6 +13,7 @@
 #include "core/base/member_id.h"
 #include "core/node/member_order.h"
 #include "core/node/node.h"
+#include "sim/pawl/folder.h"
 #include "sim/pawl/group_steps.h"
 #include "sim/pawl/oracle/step_seen.h"
 #include "sim/pawl/plan.h"
@@ -88,7 +88,6 @@ class PawlNode {
   void hear_lies(Received<Pawl>& received, Choices& choices) const;
   void lose_view(node::RowsRead& read, Choices& choices) const;
   void tell_of_guests(Instant now, std::vector<node::Input>& inputs) const;
-  void tell_of_rows(std::uint64_t durable, std::vector<node::Input>& inputs);
   void change_members(Instant at, std::vector<node::Input>& inputs, Choices& choices);
   void place_groups(std::vector<node::Input>& inputs, Choices& choices);
   void set_priority(std::vector<node::Input>& inputs, Choices& choices) const;
@@ -121,8 +120,7 @@ class PawlNode {
   std::uint64_t lost_view_ppm_ = 0;
   std::uint64_t room_bytes_ = UINT64_MAX;
   GroupSteps steps_;
-  /// Rows that are not durable yet, by the write that they came with.
-  std::deque<std::pair<PersistSeq, node::RowsPersisted>> rows_under_way_;
+  RowsUnderWay rows_;
   std::vector<PulseHeard> pulses_;
   /// Where the end is judged the operator goes home soon after the clients, and lets the nodes rest.
   Instant operator_until_;

@@ -187,22 +187,6 @@ Digest what_lies_there(const DiskImage& image) {
   return hasher.finish();
 }
 
-/// Each folder has a vote, or stands by, by a configuration that is committed: then most of the others have
-/// all that is.
-bool group_bears_a_loss(GroupId group, const raft::Raft& raft, std::span<const Folder* const> folders) {
-  const raft::Configuration& members = raft.members();
-  if (members.is_joint() || members.voters.size() < 3) return false;
-  if (raft.members_since() > raft.status().commit) return false;
-  for (std::uint64_t node = 1; node <= folders.size(); ++node) {
-    const DiskImage& folder = folders[node - 1]->of(group);
-    const NodeId member = folder.member_of(NodeId{node});
-    if (folder.is_old() || (!members.is_voter(member) && !members.is_bystander(member))) return false;
-    // A leader of yesterday may be the only one who thinks so.
-    if (folder.members().value_or(raft.options().members) != members) return false;
-  }
-  return true;
-}
-
 DiskImage::Form form_of_logs(const Plan& plan) {
   return plan.has_logs_of_bytes() ? DiskImage::Form::Bytes : DiskImage::Form::Values;
 }
@@ -249,8 +233,14 @@ PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
 }
 
 bool Pawl::bears_a_loss(const PawlNode& leader, std::span<const Folder* const> folders) {
-  for (GroupId group; group.value < leader.node().group_count(); group = group.next())
-    if (!group_bears_a_loss(group, leader.node().group(group).raft(), folders)) return false;
+  for (GroupId group; group.value < leader.node().group_count(); group = group.next()) {
+    for (NodeId node{1}; node.value <= folders.size(); node = node.next()) {
+      const DiskImage& folder = folders[node.value - 1]->of(group);
+      if (folder.is_old() ||
+          !holds_its_seat(folder.member_of(node), folder, leader.node().group(group).raft()))
+        return false;
+    }
+  }
   return true;
 }
 

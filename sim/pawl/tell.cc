@@ -99,6 +99,16 @@ bool changes_log(const node::Persist* persist) {
   return write.reset_to || write.truncate_from || !write.append.empty() || write.compact_to;
 }
 
+EntryTold tell_entry(const raft::Entry& entry) {
+  EntryTold told{entry.index.value, entry.term.value, {}};
+  if (entry.command == nullptr) return told;
+  for (const machine::Request& request : entry.command->requests)
+    told.requests.push_back(to_text(node::Ask(request)));
+  return told;
+}
+
+}  // namespace
+
 LogTold log_of(const node::Group& node, const raft::Status& raft) {
   LogTold told;
   for (LogIndex index = raft.base.index.next(); index <= raft.last; index = index.next()) {
@@ -109,16 +119,6 @@ LogTold log_of(const node::Group& node, const raft::Status& raft) {
   told.last = raft.last.value;
   return told;
 }
-
-EntryTold tell_entry(const raft::Entry& entry) {
-  EntryTold told{entry.index.value, entry.term.value, {}};
-  if (entry.command == nullptr) return told;
-  for (const machine::Request& request : entry.command->requests)
-    told.requests.push_back(to_text(node::Ask(request)));
-  return told;
-}
-
-}  // namespace
 
 Vocabulary tell_vocabulary() {
   using enum Tint;

@@ -16,6 +16,9 @@ namespace pawl::sim {
 
 Vocabulary tell_vocabulary();
 
+/// The terms of the group's log, which stands as `raft` says.
+LogTold log_of(const node::Group& node, const raft::Status& raft);
+
 enum class LogPart : std::uint8_t { IfChanged, Whole };
 
 /// The node after the step that made these effects.

@@ -180,6 +180,13 @@ struct Stay {
   std::optional<Duration> until{};
 };
 
+/// A process ends by itself, if the system has `exit_of(node)` and that says so after a step. Whoever looks
+/// after its host starts it again; if it had another host's folder, with its own.
+struct Exit {
+  Duration down;
+  bool needs_new_folder = false;
+};
+
 /// A number that a run came to; names are the scenario's for its floors.
 struct Figure {
   std::string_view name;

@@ -82,8 +82,8 @@ class Hosts final : public Victims {
   bool lose_folder(HostId host, Duration down) override;
   void copy_folder(HostId host) override { at(host).copy = at(host).disk.image(); }
   bool put_back_folder(HostId host, Duration down) override;
-  void clone_folder(HostId from, HostId to, Duration down) override;
-  void swap_folders(HostId one, HostId other, Duration down) override;
+  bool clone_folder(HostId from, HostId to, Duration down) override;
+  bool swap_folders(HostId one, HostId other, Duration down) override;
 
   bool has_had_a_leader() const { return has_had_a_leader_; }
   /// Whether it has come, and not gone for good. No other host starts.
@@ -123,6 +123,8 @@ class Hosts final : public Victims {
     std::uint64_t room_bytes = UINT64_MAX;
     /// Of its folder, from some time ago.
     std::optional<Image> copy;
+    /// Whose folder it has, where processes can refuse one.
+    HostId swapped_with;
     Stay stay;
     SimTime started_at;
   };
@@ -146,6 +148,9 @@ class Hosts final : public Victims {
   bool follows(const Host& host, HostId leader) const;
   bool bears_a_loss() const;
   void renew_folder(Host& host);
+  void exchange_folders(Host& one, Host& other);
+  void end_process(Host& host, const Exit& exit);
+  bool is_spare(HostId host) const;
 
   Parts parts_;
   ClientSide<S>* clients_;
@@ -278,6 +283,9 @@ void Hosts<S>::turn(Host& host) {
     perform_partly_and_die(host, std::move(effects));
   else
     perform(host, std::move(effects));
+  if constexpr (requires { S::exit_of(*host.node); }) {
+    if (const auto exit = host.node ? S::exit_of(*host.node) : std::nullopt) end_process(host, *exit);
+  }
 }
 
 template <System S>

@@ -4,7 +4,7 @@
 
 #include <cstdint>
 #include <optional>
-#include <span>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -61,30 +61,74 @@ bool Hosts<S>::put_back_folder(HostId id, Duration down) {
 }
 
 template <System S>
-void Hosts<S>::clone_folder(HostId from, HostId to, Duration down) {
+bool Hosts<S>::clone_folder(HostId from, HostId to, Duration down) {
+  if (requires { S::is_spare(parts_.plan, to); } && !is_spare(to)) return false;
   die(at(to), down);
   replace_folder(to, folder(from));
   PAWL_STRIKES("fault.folder-is-there-twice", is_up(from));
+  return true;
 }
 
 template <System S>
-void Hosts<S>::swap_folders(HostId one, HostId other, Duration down) {
+bool Hosts<S>::swap_folders(HostId one, HostId other, Duration down) {
+  for (const HostId host : {one, other}) {
+    if (is_spare(host) || at(host).swapped_with != kNoHost) return false;
+    // To get an empty one is to lose one's own.
+    if constexpr (requires { folder(host).is_empty(); }) {
+      if (folder(host).is_empty()) return false;
+    }
+  }
   die(at(one), down);
   die(at(other), down);
-  Image first = folder(one);
-  replace_folder(one, folder(other));
-  replace_folder(other, std::move(first));
+  exchange_folders(at(one), at(other));
+  if constexpr (requires { S::exit_of(node(one)); }) {
+    at(one).swapped_with = other;
+    at(other).swapped_with = one;
+  }
   PAWL_STRIKES("fault.folders-have-changed-places");
+  return true;
+}
+
+template <System S>
+void Hosts<S>::exchange_folders(Host& one, Host& other) {
+  Image first = one.disk.image();
+  replace_folder(one.id, other.disk.image());
+  replace_folder(other.id, std::move(first));
+}
+
+template <System S>
+void Hosts<S>::end_process(Host& host, const Exit& exit) {
+  parts_.trace.tell(parts_.queue.now(), host.id, [] { return std::string("its process ends by itself"); });
+  die(host, exit.down);
+  if (host.swapped_with != kNoHost) {
+    Host& other = at(std::exchange(host.swapped_with, kNoHost));
+    other.swapped_with = kNoHost;
+    kill(other.id, exit.down);
+    exchange_folders(host, other);
+  } else if (exit.needs_new_folder) {
+    renew_folder(host);
+  }
+}
+
+template <System S>
+bool Hosts<S>::is_spare(HostId host) const {
+  if constexpr (requires { S::is_spare(parts_.plan, host); }) return S::is_spare(parts_.plan, host);
+  return false;
 }
 
 template <System S>
 bool Hosts<S>::bears_a_loss() const {
-  if constexpr (requires(std::span<const Image* const> all) { S::bears_a_loss(node(kNoHost), all); }) {
-    if (leader() == kNoHost) return false;
-    std::vector<const Image*> folders;
-    for (const Host& each : hosts_) folders.push_back(&each.disk.image());
-    return S::bears_a_loss(node(leader()), folders);
+  std::vector<const Image*> folders;
+  folders.reserve(hosts_.size());
+  for (const Host& each : hosts_) {
+    if (each.swapped_with != kNoHost) return false;
+    folders.push_back(&each.disk.image());
   }
+  if constexpr (requires { S::bears_a_loss(folders); }) {
+    if (S::bears_a_loss(folders)) return true;
+  }
+  if constexpr (requires { S::bears_a_loss(node(kNoHost), folders); })
+    return leader() != kNoHost && S::bears_a_loss(node(leader()), folders);
   return false;
 }
 

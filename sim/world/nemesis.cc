@@ -128,11 +128,8 @@ bool Nemesis::change_folder(Actor& actor, Duration down) {
   if (size < 2) return false;
   const HostId other{1 + (actor.host.value + actor.choices->choose("fault.other", size - 1)) % size};
   if (!parts_.hosts.is_up(actor.host) || !parts_.hosts.is_up(other)) return false;
-  if (actor.plan->kind == FaultKind::ClonedFolder)
-    parts_.hosts.clone_folder(other, actor.host, down);
-  else
-    parts_.hosts.swap_folders(other, actor.host, down);
-  return true;
+  if (actor.plan->kind == FaultKind::ClonedFolder) return parts_.hosts.clone_folder(other, actor.host, down);
+  return parts_.hosts.swap_folders(other, actor.host, down);
 }
 
 /// What of it the faults make that still stand.

@@ -65,10 +65,12 @@ class Victims {
   virtual void copy_folder(HostId host) = 0;
   /// As lose_folder(), but it finds that copy.
   virtual bool put_back_folder(HostId host, Duration down) = 0;
-  /// Both are up. `to` dies, and starts after `down` with a copy of what the disk of `from` holds now.
-  virtual void clone_folder(HostId from, HostId to, Duration down) = 0;
-  /// Both are up, die, and start after `down` with each other's folder.
-  virtual void swap_folders(HostId one, HostId other, Duration down) = 0;
+  /// Both are up. `to` dies, and starts after `down` with a copy of what the disk of `from` holds now. False:
+  /// nothing happened, for the system has spare hosts (S::is_spare), and `to` is none.
+  virtual bool clone_folder(HostId from, HostId to, Duration down) = 0;
+  /// Both are up, die, and start after `down` with each other's folder. False: one is spare, or has
+  /// not got its own folder back yet.
+  virtual bool swap_folders(HostId one, HostId other, Duration down) = 0;
 };
 
 }  // namespace pawl::sim

@@ -46,7 +46,7 @@ REAL_LIBS = (
 )
 
 CORE = ("core/base", "core/clock", "core/birth", "core/raft", "core/machine", "core/node", "core/client", "core/wire",
-        "core/journal")
+        "core/journal", "core/identity")
 EVERYTHING = CORE + ("core", "sim", "sim/pawl", "real", "checker", "bench")
 
 LAYERS = {
@@ -59,6 +59,7 @@ LAYERS = {
     "core/client": Layer(pawl=("core/base", "core/machine"), forbidden=IMPURE_HEADERS),
     "core/wire": Layer(pawl=CORE, headers=PROTOBUF, libraries=PROTOBUF_LIB, forbidden=IMPURE_HEADERS),
     "core/journal": Layer(pawl=("core/base", "core/raft", "core/wire"), forbidden=IMPURE_HEADERS),
+    "core/identity": Layer(pawl=("core/base", "core/birth", "core/raft", "core/node", "core/wire"), forbidden=IMPURE_HEADERS),
     # The simulator serves any system; pawl is one of them, in a folder of its own.
     "sim/pawl": Layer(
         pawl=CORE + ("sim", "checker"),

@@ -79,11 +79,11 @@ const std::map<std::string, Environment::Verb>& Environment::verbs() {
   return table;
 }
 
-/// `cluster nodes=1,2,3 [leaving=3,4] [election=300ms] [heartbeat=50ms] [inflight=N] [append=N] [keep=N]
-/// [entries=N] [bytes=N] [parts=N] [jitter=N] [learners=stay]`
-/// `entries` and `bytes` are those that a log may hold, `parts` those of a state.
-/// Node n's election timer runs (n - 1) quarters of a timeout longer than the shortest, three at most; with a
-/// jitter every timer runs N 256ths of a timeout longer.
+/// `cluster nodes=1,2,3 [leaving=3,4] [others=5] [election=300ms] [heartbeat=50ms] [inflight=N] [append=N]
+/// [keep=N] [entries=N] [bytes=N] [parts=N] [jitter=N] [learners=stay]` `others` run, and are no members.
+/// `entries` and `bytes` are those that a log may hold, `parts` those of a state. Node n's election timer
+/// runs (n - 1) quarters of a timeout longer than the shortest, three at most; with a jitter every timer runs
+/// N 256ths of a timeout longer.
 void Environment::cluster(const Command& command) {
   machines_.clear();
   network_.clear();
@@ -103,8 +103,8 @@ void Environment::cluster(const Command& command) {
   options_.log_bytes_max = number_or(command.value_of("bytes"), options_.log_bytes_max);
   options_.promotes_learners = command.value_of("learners") != "stay";
   state_parts_ = number_or(command.value_of("parts"), 2);
-  for (const std::vector<NodeId>* half : {&options_.members.voters, &options_.members.outgoing})
-    for (const NodeId node : *half)
+  for (const char* nodes : {"nodes", "leaving", "others"})
+    for (const NodeId node : node_list(command.value_of(nodes)))
       machines_[node].jitter =
           number_or(command.value_of("jitter"), std::min<std::uint64_t>(node.value - 1, 3) * 64);
   for (auto& [node, it] : machines_) boot(node);

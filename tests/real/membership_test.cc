@@ -284,6 +284,29 @@ TEST_F(Membership, ACopyThatRunsElsewhereShutsNobodyOut) {
   EXPECT_FALSE(logs().contains("takes its place")) << logs();
 }
 
+TEST_F(Membership, ACopyFromBeforeTheBirthThatCannotFollowSaysWhatHelps) {
+  start_with(3, {1, 2, 3});
+  ASSERT_TRUE(nodes_[3]->log_comes_to_hold("a new cluster begins")) << logs();
+  kill(3);
+  copy_folder(folder(3), folder(4));
+  for (const int id : {1, 2, 3}) start_with(id, {1, 2, 3});
+  EXPECT_EQ(next(2), ":1");
+  // The founder's word alone makes nobody a member, and the only other witness is lost.
+  kill(2);
+  wipe(2);
+  start_with(2, {1, 2, 3});
+  EXPECT_TRUE(comes_true([&] { return times_said(2, "goes by 3 voters and 0 learners") >= 2; })) << logs();
+  kill(3);
+  wipe(3);
+  copy_folder(folder(4), folder(3));
+  start_with(3, {1, 2, 3});
+  EXPECT_TRUE(nodes_[3]->log_comes_to_hold("give this node a new folder")) << logs();
+  kill(3);
+  wipe(3);
+  start_with(3, {1, 2, 3});
+  EXPECT_EQ(next(3), ":2");
+}
+
 TEST_F(Membership, AnOperatorMayVouchForACopy) {
   for (const int id : {1, 2, 3}) start_with(id, {1, 2, 3});
   EXPECT_EQ(next(1), ":1");

@@ -98,6 +98,17 @@ TEST_F(Strangers, WhoBeganAloneInTheSeatOfAMemberStopsAndDoesAsItIsTold) {
   EXPECT_EQ(next("C3"), ":2");
 }
 
+TEST_F(Strangers, ANewMachineWithANumberThatIsTakenCutsNobodyOff) {
+  start_cluster({"A1", "A2", "A3"});
+  EXPECT_EQ(next("A1"), ":1");
+  start("B2", {"--peer", address("B2"), "--join", address("A1") + "," + address("A3")});
+  for (const std::string name : {"A1", "A3"})
+    EXPECT_TRUE(nodes_[name]->log_comes_to_hold("node 2 wants to join from")) << nodes_[name]->log();
+  // Nothing goes without the true one now.
+  nodes_.erase("A3");
+  EXPECT_EQ(next("A1"), ":2");
+}
+
 TEST_F(Strangers, WhoIsAloneGoesOnWhereAnotherNodeIsLookedFor) {
   start_cluster({"A1", "A2", "A3"});
   EXPECT_EQ(next("A1"), ":1");

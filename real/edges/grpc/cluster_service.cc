@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "core/base/address.h"
 #include "core/base/limits.h"
-#include "real/base/address.h"
 #include "real/edges/grpc/status.h"
 
 namespace pawl::real::api {

@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-#include "real/base/address.h"
+#include "core/base/address.h"
 #include "real/base/failure.h"
 #include "real/base/log.h"
 #include "real/edges/grpc/callers.h"

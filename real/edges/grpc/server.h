@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "real/base/address.h"
+#include "core/base/address.h"
 #include "real/base/failure.h"
 #include "real/edges/grpc/cluster_service.h"
 #include "real/edges/grpc/door.h"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "real/base/address.h"
+#include "core/base/address.h"
 #include "real/edges/resp/commands.h"
 
 namespace pawl::real::resp {

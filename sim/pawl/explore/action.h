@@ -19,7 +19,7 @@ enum class Deed : std::uint8_t {
   Read,
   Transfer,
   GiveUp,
-  Rehearse,  ///< The node's timer fires, and node `argument` alone answers its rehearsal.
+  Rehearse,  ///< The node's timer fires, and the nodes `argument` (a NodeSet) alone answer its rehearsal.
   Change,    ///< The nodes `argument` (a NodeSet) are to be the voters.
 };
 
@@ -28,6 +28,8 @@ struct Doing {
   std::uint8_t node = 0;
   std::uint32_t argument = 0;
 };
+
+constexpr bool is_in(std::uint8_t node, std::uint32_t set) { return (set >> (node - 1U) & 1U) != 0; }
 
 constexpr Action packed(Doing doing) {
   return static_cast<Action>(doing.deed) << 28U | static_cast<Action>(doing.node) << 24U | doing.argument;

@@ -21,6 +21,8 @@ struct Bounds {
   /// One sentence: what is looked for here.
   std::string_view about;
   std::uint8_t nodes = 3;
+  /// So many of them, the last ones, are no members at first; a change makes them learners, and nothing else.
+  std::uint8_t newcomers = 0;
   /// Begins after an undisturbed election: node 1 leads term 1 and everybody has its first entry. Otherwise
   /// all disks are fresh.
   bool is_led = true;
@@ -44,7 +46,8 @@ struct Bounds {
   /// Writes of one node that may wait for the disk; 0: every write is durable at once.
   std::uint8_t unsynced = 0;
   /// The pre-vote's messages are under way like all others. Otherwise a rehearsal is one action: the timer
-  /// fires, one other node that has heard nobody for an election timeout answers, all else is lost.
+  /// fires, up to half of the nodes, which have heard nobody for an election timeout, answer, all else is
+  /// lost.
   bool has_rehearsals = false;
   /// Who asks in an old term is told of the newer one. Otherwise such requests are lost.
   bool answers_old_terms = false;
@@ -55,6 +58,9 @@ struct Bounds {
   /// Bytes of entries in one request; one entry always goes. A proposal has one byte and a no-op none, so by
   /// default entries travel alone.
   std::uint8_t append_bytes_max = 0;
+
+  /// The first voters: bit n - 1 stands for node n.
+  std::uint8_t founders() const { return static_cast<std::uint8_t>((1U << (nodes - newcomers)) - 1); }
 };
 
 /// All configurations, in the order in which `pawl-sim explore --list` shows them.

@@ -22,11 +22,12 @@ bool is_on_quorum(const Seen& seen, NodeSet voters, std::size_t index, Slot slot
   return more > 0;
 }
 
-/// By the newest committed change; at first, all. Whatever change comes next needs most of them, too.
-NodeSet voters_of(const Ghost& ghost) {
+/// By the newest committed change; at first, the founders. Whatever change comes next needs most of them,
+/// too.
+NodeSet voters_of(const Ghost& ghost, const Seen& seen) {
   for (std::size_t index = ghost.committed_count; index > 0; --index)
     if (ghost.committed[index].slot.voters != 0) return ghost.committed[index].slot.voters;
-  return UINT8_MAX;
+  return seen.founders;
 }
 
 /// Raft thesis 3.6.3: whoever leads a later term has what an earlier one committed.
@@ -60,10 +61,10 @@ std::string observe_commit(Ghost& ghost, const Seen& seen, IndexedSlot committed
     return fmt::format("committed-entries-stay: {} takes {} for committed before what lies ahead of it",
                        seen.after.self, index);
   // Raft thesis 4.3: a change is decided by the voters before it and by those after it.
-  const NodeSet before = voters_of(ghost);
+  const NodeSet before = voters_of(ghost, seen);
   ghost.committed[index] = {slot, seen.after.term};
   ghost.committed_count = static_cast<std::uint8_t>(index);
-  if (!is_on_quorum(seen, before, index, slot) || !is_on_quorum(seen, voters_of(ghost), index, slot))
+  if (!is_on_quorum(seen, before, index, slot) || !is_on_quorum(seen, voters_of(ghost, seen), index, slot))
     return fmt::format(
         "commit-durable-on-quorum: {} takes entry {} ({}) for committed, and no quorum of disks "
         "has it",
@@ -78,7 +79,7 @@ std::string observe_commit(Ghost& ghost, const Seen& seen, IndexedSlot committed
 std::string observe_disk(const Ghost& ghost, const Seen& seen) {
   if (seen.before.disk == seen.after.disk) return {};
   for (std::size_t index = 1; index <= ghost.committed_count; ++index)
-    if (!is_on_quorum(seen, voters_of(ghost), index, ghost.committed[index].slot))
+    if (!is_on_quorum(seen, voters_of(ghost, seen), index, ghost.committed[index].slot))
       return fmt::format(
           "commit-durable-on-quorum: entry {} ({}) was committed, and no quorum of disks has it "
           "any more",

@@ -60,6 +60,8 @@ struct Seen {
   /// The reads of this term that it lets be answered, and the one that it began (0: none).
   std::span<const ReadySeq> ready;
   std::uint8_t began = 0;
+  /// The voters before any change.
+  NodeSet founders = UINT8_MAX;
 };
 
 /// Remembers what happened. Returns what is wrong, `oracle: what`, by an arithmetic of its own; empty if

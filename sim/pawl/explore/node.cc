@@ -37,7 +37,7 @@ struct CheckThrown {
 raft::Options options_of(NodeId self, const Bounds& bounds) {
   raft::Options options;
   options.self = self;
-  for (std::uint64_t node = 1; node <= bounds.nodes; ++node) options.members.voters.push_back(NodeId{node});
+  options.members.voters = members_with(bounds.founders(), bounds).voters;
   options.election_timeout = milliseconds(1'000'000);
   options.heartbeat_interval = milliseconds(1);
   options.append_bytes_max = bounds.append_bytes_max;

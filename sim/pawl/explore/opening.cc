@@ -53,6 +53,7 @@ class Undisturbed {
 
 bool is_led(const Opening& opening) {
   for (const Node& node : opening.nodes) {
+    if (!node.raft().members().is_member(node.raft().options().self)) continue;
     const raft::Status now = node.raft().status();
     const bool has_committed =
         now.last == LogIndex{1} && now.commit == LogIndex{1} && now.durable == LogIndex{1};

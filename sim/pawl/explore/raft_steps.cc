@@ -31,7 +31,7 @@ bool RaftWorld::apply(Action action) {
     case Deed::Transfer: --left_.transfers; return act(name, {Act::Transfer});
     case Deed::Change: --left_.changes; return act(name, {Act::Change, doing.argument});
     case Deed::GiveUp: return act(name, {Act::GiveUp});
-    case Deed::Rehearse: return rehearse(name, static_cast<std::uint8_t>(doing.argument));
+    case Deed::Rehearse: return rehearse(name, doing.argument);
   }
   return false;
 }
@@ -53,36 +53,37 @@ bool RaftWorld::deliver(Number message, bool is_copy) {
   return nodes_[to] != before || !done.sent.empty() || !done.ready.empty();
 }
 
-/// Three steps at once, with nothing between them: the timer, the question at `voter`, its answer. What the
-/// rehearsal says to others is lost.
-bool RaftWorld::rehearse(std::uint8_t name, std::uint8_t voter) {
-  if (facts(voter).hears_leader) step(voter, {Act::Silence}, false);
+/// Several steps at once, with nothing between them: the timer, the question at each of `voters`, its answer.
+/// What the rehearsal says to others is lost.
+bool RaftWorld::rehearse(std::uint8_t name, std::uint32_t voters) {
+  for (std::uint8_t voter = 1; voter <= node_count(); ++voter)
+    if (is_in(voter, voters) && facts(voter).hears_leader) step(voter, {Act::Silence}, false);
   const std::uint8_t term = facts(name).term;
-  Number question = 0;
-  bool is_asked = false;
-  const Step fired = step(name, {Act::Campaign}, false);
-  for (const Number message : fired.sent) {
+  std::array<Number, kNodesMax> questions{};
+  std::size_t count = 0;
+  for (const Number message : step(name, {Act::Campaign}, false).sent) {
     const MessageFacts& it = universe_->message_facts(message);
     if (!it.is_pre_vote || it.kind != Kind::VoteRequest) send(message);
-    if (it.to != voter || !it.is_pre_vote) continue;
-    question = message;
-    is_asked = true;
+    if (it.is_pre_vote && is_in(it.to, voters)) questions[count++] = message;
   }
   // Who votes alone asks nobody.
-  if (!is_asked || wrong_ != 0) return facts(name).term != term;
-  Number answer = 0;
-  bool is_answered = false;
-  const Step asked = step(voter, {Act::Deliver, question}, false);
-  for (const Number message : asked.sent) {
-    const MessageFacts& it = universe_->message_facts(message);
-    if (it.to != name || !it.is_pre_vote) continue;
-    answer = message;
-    is_answered = true;
-  }
-  if (!is_answered || wrong_ != 0) return false;
-  const Step told = step(name, {Act::Deliver, answer}, false);
-  for (const Number message : told.sent) send(message);
+  if (count == 0 || wrong_ != 0) return facts(name).term != term;
+  for (const Number question : std::span(questions).first(count))
+    if (!answer_rehearsal(question)) return false;
   return facts(name).role == raft::Role::Candidate || facts(name).term != term;
+}
+
+/// False: no answer came.
+bool RaftWorld::answer_rehearsal(Number question) {
+  const MessageFacts asked = universe_->message_facts(question);
+  std::optional<Number> answer;
+  for (const Number message : step(asked.to, {Act::Deliver, question}, false).sent) {
+    const MessageFacts& it = universe_->message_facts(message);
+    if (it.to == asked.from && it.is_pre_vote) answer = message;
+  }
+  if (!answer || wrong_ != 0) return false;
+  for (const Number message : step(asked.from, {Act::Deliver, *answer}, false).sent) send(message);
+  return true;
 }
 
 /// The node makes its step, and the observer looks. What it sends is not under way yet.
@@ -104,7 +105,8 @@ Step RaftWorld::step(std::uint8_t name, Cause cause, bool is_copy) {
                                         .nodes = std::span(all).first(node_count()),
                                         .committed = done.committed,
                                         .ready = done.ready,
-                                        .began = done.began});
+                                        .began = done.began,
+                                        .founders = universe_->bounds().founders()});
     if (!wrong.empty()) wrong_ = universe_->number_of_wrong(std::move(wrong));
     if (ghost != universe_->ghost(ghost_)) ghost_ = universe_->number_of_ghost(ghost);
   }

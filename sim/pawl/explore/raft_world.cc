@@ -3,6 +3,7 @@
 #include "sim/pawl/explore/raft_world.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 
 #include "core/base/check.h"
@@ -67,8 +68,9 @@ void RaftWorld::add_node_actions(std::uint8_t name, std::vector<Action>& actions
     if (it.hears_leader) actions.push_back(packed({Deed::Silence, name, 0}));
     return;
   }
-  for (std::uint8_t voter = 1; voter <= node_count(); ++voter)
-    if (voter != name) actions.push_back(packed({Deed::Rehearse, name, voter}));
+  for (std::uint32_t voters = 1; voters < 1U << node_count(); ++voters)
+    if (!is_in(name, voters) && std::popcount(voters) <= node_count() / 2)
+      actions.push_back(packed({Deed::Rehearse, name, voters}));
 }
 
 void RaftWorld::add_leader_actions(std::uint8_t name, std::vector<Action>& actions) const {
@@ -79,7 +81,8 @@ void RaftWorld::add_leader_actions(std::uint8_t name, std::vector<Action>& actio
     if (left_.proposals > 0) actions.push_back(packed({Deed::Propose, name, 0}));
     if (left_.transfers > 0) actions.push_back(packed({Deed::Transfer, name, 0}));
     for (std::uint32_t voters = 1; left_.changes > 0 && voters < 1U << node_count(); ++voters)
-      actions.push_back(packed({Deed::Change, name, voters}));
+      if (universe_->bounds().newcomers == 0 || voters == universe_->bounds().founders())
+        actions.push_back(packed({Deed::Change, name, voters}));
   }
   if (left_.reads > 0) actions.push_back(packed({Deed::Read, name, 0}));
   if (left_.beats > 0 && has_silent_link(name)) actions.push_back(packed({Deed::Beat, name, 0}));

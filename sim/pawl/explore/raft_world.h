@@ -58,7 +58,8 @@ class RaftWorld {
   // What happens: raft_steps.cc.
   bool act(std::uint8_t name, Cause cause);
   bool deliver(Number message, bool is_copy);
-  bool rehearse(std::uint8_t name, std::uint8_t voter);
+  bool rehearse(std::uint8_t name, std::uint32_t voters);
+  bool answer_rehearsal(Number question);
   Step step(std::uint8_t name, Cause cause, bool is_copy);
 
   const NodeFacts& facts(std::uint8_t name) const { return universe_->node_facts(nodes_[name]); }

@@ -116,14 +116,17 @@ class Retelling {
   int shelf_count_ = 0;
 };
 
+std::string list_text(std::uint32_t nodes) {
+  std::string words;
+  for (std::uint8_t node = 1; node <= kNodesMax; ++node)
+    if (is_in(node, nodes)) words += fmt::format("{}{}", words.empty() ? "" : ",", node);
+  return words;
+}
+
 std::string members_text(Number voters, const Bounds& bounds) {
-  const auto list = [](const char* name, const std::vector<NodeId>& nodes) {
-    std::string words;
-    for (const NodeId node : nodes) words += fmt::format("{}{}", words.empty() ? name : ",", node.value);
-    return words;
-  };
-  const raft::Configuration members = members_with(static_cast<NodeSet>(voters), bounds);
-  return list("voters=", members.voters) + list(" learners=", members.learners);
+  const NodeSet learners = set_of(members_with(static_cast<NodeSet>(voters), bounds).learners);
+  return fmt::format("voters={}{}{}", list_text(voters),
+                     learners == 0 ? "" : " learners=", list_text(learners));
 }
 
 std::string command_text(const Chapter& chapter, const Bounds& bounds) {
@@ -171,8 +174,8 @@ std::string difference_text(Universe& universe, const RaftWorld& world, const Re
 }
 
 std::string cluster_text(const Bounds& bounds) {
-  std::string nodes = "1";
-  for (int node = 2; node <= bounds.nodes; ++node) nodes += fmt::format(",{}", node);
+  std::string nodes = list_text(bounds.founders());
+  if (bounds.newcomers > 0) nodes += " others=" + list_text((1U << bounds.nodes) - 1 - bounds.founders());
   std::string commands =
       fmt::format("disks slow\ncluster nodes={} election=1000000ms heartbeat=1ms jitter=255 append={}{}\n",
                   nodes, bounds.append_bytes_max, bounds.compacts ? " keep=0" : "");
@@ -207,7 +210,7 @@ std::string sentence(const Doing& doing, const Universe& universe) {
     case Deed::GiveUp: return fmt::format("The time for node {}'s hand-over is up", node);
     case Deed::Rehearse:
       return fmt::format("Node {}'s election timer fires, and node {}, which hears nobody either, answers",
-                         node, doing.argument);
+                         node, list_text(doing.argument));
   }
   return {};
 }

@@ -138,7 +138,7 @@ TEST(Symmetry, renaming_the_nodes_changes_no_fingerprint) {
   RaftWorld one(universe);
   RaftWorld other(universe);
   const auto go = [](RaftWorld& world, std::uint8_t candidate, std::uint8_t voter) {
-    EXPECT_TRUE(world.apply(packed({Deed::Rehearse, candidate, voter})));
+    EXPECT_TRUE(world.apply(packed({Deed::Rehearse, candidate, 1U << (voter - 1U)})));
     EXPECT_TRUE(world.apply(packed({Deed::Sync, candidate, 0})));
   };
   go(one, 1, 2);

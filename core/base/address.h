@@ -3,10 +3,13 @@
 
 #include <cstdint>
 #include <expected>
+#include <map>
 #include <string>
 #include <string_view>
 
-namespace pawl::real {
+#include "core/base/ids.h"
+
+namespace pawl {
 
 struct Address {
   /// A name or a number; an IPv6 number without its brackets.
@@ -15,6 +18,9 @@ struct Address {
   std::uint16_t port = 0;
   bool operator==(const Address&) const = default;
 };
+
+/// Where nodes are reached.
+using AddressBook = std::map<NodeId, Address>;
 
 /// Reads "host:port" or "[v6]:port". The error says what is wrong with the text.
 std::expected<Address, std::string> parse_address(std::string_view text);
@@ -27,4 +33,4 @@ bool is_loopback(const Address& address);
 /// Whether it means "all of this machine's": one can listen there, and nobody is found there.
 bool is_wildcard(const Address& address);
 
-}  // namespace pawl::real
+}  // namespace pawl

@@ -1,14 +1,12 @@
-#include "real/base/address.h"
-
-#include <fmt/format.h>
+#include "core/base/address.h"
 
 #include <charconv>
 
-namespace pawl::real {
+namespace pawl {
 
 std::expected<Address, std::string> parse_address(std::string_view text) {
-  const auto fail = [&](std::string_view why) {
-    return std::unexpected(fmt::format("'{}' is no address: {}; write HOST:PORT", text, why));
+  const auto fail = [&](const char* why) {
+    return std::unexpected("'" + std::string(text) + "' is no address: " + why + "; write HOST:PORT");
   };
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos) return fail("the port is missing");
@@ -31,8 +29,11 @@ std::expected<Address, std::string> parse_address(std::string_view text) {
 
 std::string text_of(const Address& address) {
   const bool is_v6 = address.host.find(':') != std::string::npos;
-  return is_v6 ? fmt::format("[{}]:{}", address.host, address.port)
-               : fmt::format("{}:{}", address.host, address.port);
+  std::string text;
+  if (is_v6) text += '[';
+  text += address.host;
+  text += is_v6 ? "]:" : ":";
+  return text += std::to_string(address.port);
 }
 
 bool is_wildcard(const Address& address) {
@@ -45,4 +46,4 @@ bool is_loopback(const Address& address) {
          (is_number && address.host.starts_with("127."));
 }
 
-}  // namespace pawl::real
+}  // namespace pawl

@@ -1,0 +1,126 @@
+#pragma once
+// Whom a process speaks with. Every node opens one connection to each other one and only sends on it; the
+// first thing that it says there is a greeting, and it greets again when it has news. Until a greeting is
+// compared nothing counts that comes behind it. Who is no member and calls is answered, too: it may want to
+// become one, or not know yet that it is none any more.
+//
+// Several connections may go by one node's number: its last process and its next, a copy of its folder that
+// runs elsewhere, a new machine that was given a number which is taken. The node is *the one that hears this
+// one*, for that one sits where this one sends to.
+//
+// A value, the same in both hosts. After each call that changes it, a host does this, in this order:
+//   1. make membership().known() durable, if it has changed
+//   2. end, if there is a refusal()
+//   3. tell each whom it is connected with greeting_to(), if that has changed, and keep connections to
+//   links()
+//      and to the doors of known().join
+//   4. run a node, from the moment at which membership().has_begun()
+
+#include <cstdint>
+#include <expected>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/identity/command_line.h"
+#include "core/identity/membership.h"
+#include "core/node/effects.h"
+#include "core/wire/frame.h"
+
+namespace pawl::identity {
+
+/// One that another node has opened. A later one has a higher number.
+using Connection = StrongId<struct ConnectionTag>;
+
+/// Why a greeting ends its connection.
+enum class Rebuff : std::uint8_t {
+  OtherCluster,
+  OtherGroups,  ///< of this cluster, and takes it for one of another number of groups
+  NoMember,     ///< and does not ask to become one; or it was overtaken
+};
+
+/// A node that is there, is no member, and asks to become one.
+struct Guest {
+  NodeId node;
+  /// Which member it would be with its folder.
+  NodeId folder;
+  Address address;
+};
+
+/// Where a node is found that says `told` of itself. Who listens everywhere on its machine is found at
+/// `host`, where it calls from.
+std::optional<Address> place_of(const std::string& told, const std::string& host);
+
+class Acquaintances {
+ public:
+  /// Of `own` count its life and where clients find it. `groups`: as the command line says.
+  Acquaintances(Membership membership, wire::Greeting own, std::optional<std::uint64_t> groups);
+
+  // -- what happens --
+
+  /// `host`: where the connection comes from. Error: the host is to end it.
+  std::expected<void, Rebuff> greeted(Connection connection, wire::Greeting greeting,
+                                      const std::string& host);
+  struct Heard {
+    NodeId member;
+    /// Earlier processes of its node, whose connections the host is to end.
+    std::vector<Connection> overtaken;
+  };
+  /// Who says that; none: it counts for nothing. This call alone leaves the host no other duty.
+  std::optional<Heard> hear(Connection connection, const node::FromPeer& said);
+  /// Also of one that never greeted.
+  void ended(Connection connection);
+  /// As Membership::follow.
+  void follow(const raft::Configuration& newest, const raft::MembersSince& settled);
+  void tell_of(const wire::Health& health) { own_.health = health; }
+
+  // -- what follows --
+
+  const Membership& membership() const { return membership_; }
+  std::optional<Refusal> refusal() const;
+  /// All other members, and all who call and are answered.
+  AddressBook links() const;
+  /// `node` is kNobody at a door.
+  wire::Greeting greeting_to(NodeId node) const;
+  /// Which member is reached at the node's address. What is meant for another folder of it is not to be sent.
+  NodeId member_at(NodeId node) const;
+  /// What the node said of itself last; null: it has never greeted.
+  const wire::Greeting* greeting_of(NodeId node) const;
+  /// By member, of those who are connected.
+  std::map<NodeId, wire::Health> health() const;
+  std::vector<Guest> guests() const;
+  /// Folders that the cluster does not know, of nodes that are connected (node::GuestHeard).
+  const std::vector<NodeId>& newcomers() const { return newcomers_; }
+
+ private:
+  struct Speaker {
+    wire::Greeting greeting;
+    std::optional<Address> place;
+    NodeId node() const { return greeting.birth.from.node; }
+  };
+
+  bool is_member(NodeId node) const { return membership_.known().addresses.contains(node); }
+  bool may_call(const Speaker& speaker) const;
+  bool has_moved(NodeId member) const;
+  bool is_newcomer(const wire::Greeting& greeting) const;
+  void listen_anew();
+
+  Membership membership_;
+  wire::Greeting own_;
+  std::optional<std::uint64_t> given_groups_;
+  bool is_taken_for_member_ = false;
+  std::map<Connection, Speaker> speakers_;
+  /// Of each node that is connected, the one that is taken for it.
+  std::map<NodeId, Connection> voices_;
+  /// What that one said last; it outlasts the connection.
+  std::map<NodeId, wire::Greeting> greetings_;
+  std::vector<NodeId> newcomers_;
+  /// All processes of others, in the order in which they were first heard.
+  std::map<std::uint64_t, std::uint64_t> lives_;
+  /// Those that are not heard any more.
+  std::set<std::uint64_t> overtaken_;
+};
+
+}  // namespace pawl::identity

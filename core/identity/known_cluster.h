@@ -1,0 +1,61 @@
+#pragma once
+// What a data folder knows of its node's cluster. A host keeps it durable, and says nothing that rests on a
+// change of it before that change is.
+
+#include <cstdint>
+#include <vector>
+
+#include "core/base/address.h"
+#include "core/base/ids.h"
+#include "core/birth/birth.h"
+
+namespace pawl::identity {
+
+struct KnownCluster {
+  birth::Incarnation self;
+  birth::Record record;
+  /// Of all members and of this node.
+  AddressBook addresses;
+  /// What `--members` said last, and what the log said last. Only what one of them says anew changes
+  /// `addresses`: a start with last year's command line takes nothing back.
+  AddressBook given;
+  AddressBook told;
+  /// Whom a new folder asks for its cluster; empty once it knows one.
+  std::vector<Address> join;
+  /// The newest entry as of which this folder is known to be a member; 0: by the founding, or not yet.
+  LogIndex named_at;
+  bool is_removed = false;
+  /// Of the cluster; before that is born, of the one that this folder would found.
+  std::uint64_t groups = 1;
+  bool operator==(const KnownCluster&) const = default;
+};
+
+/// Whether it is settled with whom the cluster began: then no flag changes its members.
+inline bool is_settled(const birth::Record& record) { return record.stage >= birth::Stage::Born; }
+
+/// Whether there is a log to speak of.
+inline bool has_begun(const birth::Record& record) { return record.stage >= birth::Stage::Open; }
+
+/// Both ascending.
+inline std::vector<NodeId> founders_of(const birth::Record& record) {
+  std::vector<NodeId> nodes;
+  nodes.reserve(record.members.size());
+  for (const birth::Incarnation& founder : record.members) nodes.push_back(founder.node);
+  return nodes;
+}
+inline std::vector<NodeId> nodes_in(const AddressBook& addresses) {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, address] : addresses) nodes.push_back(node);
+  return nodes;
+}
+
+/// What somebody says and did not say `before` is news, and holds from now on.
+inline void take_news(const AddressBook& said, AddressBook& before, AddressBook& addresses) {
+  for (const auto& [node, address] : said) {
+    const auto last = before.find(node);
+    if (last == before.end() || last->second != address) addresses[node] = address;
+    before[node] = address;
+  }
+}
+
+}  // namespace pawl::identity

@@ -1,0 +1,68 @@
+#include "real/peers/kept_cluster.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/identity/membership.h"
+#include "real/base/random_choices.h"
+#include "real/disk/members_file.h"
+#include "real/peers/identity_text.h"
+
+namespace pawl::real {
+namespace {
+
+constexpr const char* kFile = "members";
+
+identity::CommandLine line_of(const Config& config) {
+  return {.id = config.id,
+          .peer = config.peer,
+          .is_peer_given = config.is_peer_given,
+          .members = config.members,
+          .join = config.join,
+          .may_begin_alone = config.may_begin_alone,
+          .groups = config.groups};
+}
+
+}  // namespace
+
+std::expected<KeptCluster, Failure> KeptCluster::open(const Folder& folder, const Config& config) {
+  KeptCluster kept(folder, line_of(config));
+  if (!folder.is_new()) {
+    const auto text = folder.read(kFile);
+    if (!text) return std::unexpected(text.error());
+    // A damaged file is that of no node.
+    kept.known_ = read_members_file(*text).value_or(KnownCluster{});
+  }
+  const auto known =
+      folder.is_new() ? identity::first_start(kept.line_, std::max<std::uint64_t>(1, RandomChoices::fresh()))
+                      : identity::later_start(kept.line_, kept.known_);
+  if (!known) return std::unexpected(kept.failure_of(known.error()));
+  if (auto written = kept.keep(identity::Membership(*known).known()); !written)
+    return std::unexpected(written.error());
+  return kept;
+}
+
+std::optional<Address> KeptCluster::known_address(const std::string& path) {
+  const auto text = read_file(path + "/" + kFile);
+  if (!text || !*text) return std::nullopt;
+  const auto known = read_members_file(**text);
+  if (!known) return std::nullopt;
+  return known->addresses.at(known->self.node);
+}
+
+Failure KeptCluster::failure_of(identity::Refusal refusal) const {
+  return {kExitData, refusal_text(refusal, folder_->path(), known_, line_)};
+}
+
+std::expected<void, Failure> KeptCluster::keep(const KnownCluster& known) {
+  if (known == known_) return {};
+  known_ = known;
+  return write();
+}
+
+std::expected<void, Failure> KeptCluster::write() const {
+  return folder_->write(kFile, write_members_file(known_));
+}
+
+}  // namespace pawl::real

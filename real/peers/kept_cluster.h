@@ -1,0 +1,44 @@
+#pragma once
+// What a folder knows of its cluster (core/identity), kept in its file `members` (real/disk/members_file.h).
+
+#include <expected>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/identity/command_line.h"
+#include "real/base/failure.h"
+#include "real/disk/folder.h"
+#include "real/options/config.h"
+
+namespace pawl::real {
+
+class KeptCluster {
+ public:
+  /// Reads the file, or begins it if the folder is new, and takes what the command line says. `folder` must
+  /// outlive this. Errors: kExitData if the file is missing or damaged, the flags contradict the folder, or
+  /// the cluster removed this node; kExitCannotCreate, kExitDisk if it cannot be written.
+  static std::expected<KeptCluster, Failure> open(const Folder& folder, const Config& config);
+
+  /// Where the others reach the node whose folder is at `path`, as far as a file there says so.
+  static std::optional<Address> known_address(const std::string& path);
+
+  const identity::KnownCluster& known() const { return known_; }
+  const identity::CommandLine& line() const { return line_; }
+  /// With what is to be done about it.
+  Failure failure_of(identity::Refusal refusal) const;
+
+  /// Makes it durable, if it is news. Error of both: kExitCannotCreate.
+  std::expected<void, Failure> keep(const identity::KnownCluster& known);
+  /// Makes the file say what is known, whatever it says now.
+  std::expected<void, Failure> write() const;
+
+ private:
+  KeptCluster(const Folder& folder, identity::CommandLine line) : folder_(&folder), line_(std::move(line)) {}
+
+  const Folder* folder_;
+  identity::CommandLine line_;
+  identity::KnownCluster known_;
+};
+
+}  // namespace pawl::real
