@@ -2,6 +2,7 @@
 
 import collections
 import ctypes
+import functools
 import json
 import random
 import signal
@@ -107,8 +108,13 @@ class Node:
         return "\n".join(f"    node {self.id}: {line}" for line in lines)
 
 
+@functools.cache
+def knows_groups(pawld):
+    return b"--groups" in subprocess.run([pawld, "--help"], stdin=subprocess.DEVNULL, capture_output=True).stdout
+
+
 class Cluster:
-    """Nodes 1..count, each with its data and its log in `folder`."""
+    """Nodes 1..count, each with its data and its log in `folder`. With one group there is one leader to kill."""
 
     def __init__(self, pawld, pawl, folder, count, groups=1):
         self.pawl = pawl
@@ -120,8 +126,8 @@ class Cluster:
             Node(pawld, i + 1, folder, (peers[i], ports[count + i], ports[2 * count + i]), members)
             for i in range(count)
         ]
-        # Earlier versions, which some compare with, do not know the flag.
-        for node in self.nodes if groups > 1 else []:
+        # Earlier versions, which some compare with, have one group and may not know the flag.
+        for node in self.nodes if groups > 1 or knows_groups(pawld) else []:
             node.command[1:1] = ["--groups", str(groups)]
         self.endpoints = ",".join(node.grpc for node in self.nodes)
 

@@ -5,6 +5,11 @@
 namespace pawl::identity {
 namespace {
 
+/// It can never be changed, so who begins with replicas gets room to grow.
+std::uint64_t groups_wanted(const CommandLine& line) {
+  return line.groups.value_or(line.members.size() >= 3 ? kUsualGroups : 1);
+}
+
 /// Who is alone, or was never a member, is found where it says itself.
 void take_own_address(const CommandLine& line, KnownCluster& known) {
   const bool is_alone = known.addresses.size() == 1;
@@ -43,7 +48,7 @@ std::expected<KnownCluster, Refusal> first_start(const CommandLine& line, std::u
                      .told = {},
                      .join = line.join,
                      .named_at = {},
-                     .groups = line.groups.value_or(1)};
+                     .groups = groups_wanted(line)};
   if (known.addresses.empty()) known.addresses.emplace(line.id, line.peer);
   return known;
 }
@@ -51,7 +56,8 @@ std::expected<KnownCluster, Refusal> first_start(const CommandLine& line, std::u
 std::expected<KnownCluster, Refusal> later_start(const CommandLine& line, KnownCluster known) {
   const birth::Stage stage = known.record.stage;
   if (known.self.node != line.id) return std::unexpected(Refusal::OtherNode);
-  if (stage == birth::Stage::New) known.groups = line.groups.value_or(known.groups);
+  if (stage == birth::Stage::New && (line.groups || !line.members.empty()))
+    known.groups = groups_wanted(line);
   if (line.groups && *line.groups != known.groups) return std::unexpected(Refusal::OtherGroups);
   if (!line.join.empty() && stage != birth::Stage::New && stage != birth::Stage::Guest)
     return std::unexpected(Refusal::NoJoiner);

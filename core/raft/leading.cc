@@ -25,7 +25,9 @@ void Raft::on(NodeId from, const AppendReply& reply) {
   PAWL_CHECK(reply.read <= leader->reads.newest());
   follower->heard_at = now_;
   follower->read_acked = std::max(follower->read_acked, reply.read);
-  if (follower->acknowledged(reply.match)) count_matches(*leader);
+  const bool is_news = follower->acknowledged(reply.match);
+  if (is_news && follower->spared_until) spare(*follower);
+  if (is_news) count_matches(*leader);
   // What it wants next may have been dropped meanwhile.
   follower->skip_to(log_.base().index);
   if (has_outlived(*follower)) begin_snapshot(*follower);

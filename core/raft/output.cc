@@ -53,7 +53,7 @@ void Raft::take_committed() {
 void Raft::compact() {
   // What is applied durably is not needed for a restart.
   const LogIndex needless_here = std::min(applied_durably_, log_.durable());
-  const LogIndex to = std::max(shared_by_all(needless_here), beyond_limit(needless_here));
+  const LogIndex to = std::max(shared_by_all(needless_here), beyond_limit(not_spared(needless_here)));
   if (to <= log_.base().index) return;
   // A log that began there would be taken for a hollow one.
   if (memberships_.at(to).is_bystander(options_.self)) return;

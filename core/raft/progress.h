@@ -83,6 +83,8 @@ class Progress {
   void put_off_snapshot() { mode_ = Mode::Probe; }
   /// The state on its way; null in the other modes.
   OutgoingSnapshot* snapshot() { return mode_ == Mode::Snapshot ? &snapshot_ : nullptr; }
+  /// The entries behind this one it will ask for: behind its state while that is on its way.
+  LogIndex needs_after() const { return mode_ == Mode::Snapshot ? snapshot_.last.index : match_; }
 
   /// The last answer in this term (check-quorum), when the last request left, and whether one is due at once.
   Instant heard_at;
@@ -91,6 +93,8 @@ class Progress {
   /// The newest read barrier that was sent, and that was answered.
   ReadSeq read_sent;
   ReadSeq read_acked;
+  /// It takes a state, or what was written meanwhile: until then that is kept for it beyond the log's limit.
+  std::optional<Instant> spared_until;
 
  private:
   void forget_inflight();

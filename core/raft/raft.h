@@ -51,6 +51,9 @@ struct Options {
   /// Far more than what is under way to those who are there.
   std::uint64_t log_entries_max = 65536;
   std::uint64_t log_bytes_max = 32U << 20U;
+  /// So many times as much a leader keeps for who is taking its state: else one that takes longer than the
+  /// log lasts would be followed by the next, for ever.
+  std::uint64_t spared_logs = 16;
   /// How far the term of a member that does not lead may lie ahead of this one's.
   std::uint64_t terms_ahead_max = kTermsAheadMax;
   /// What this disk holds may be older than what this member has promised since: it says nothing before
@@ -328,6 +331,7 @@ class Raft {
   void begin_snapshot(Progress& follower);
   void want_part(Progress& follower);
   static bool has_outlived(Progress& follower);
+  void spare(Progress& follower);
   void send_part(const Leader& leader, Progress& follower);
   void on(NodeId from, const SnapshotReply& reply);
 
@@ -351,6 +355,7 @@ class Raft {
   LogIndex shared_by_all(LogIndex needless_here) const;
   LogIndex held_by_newcomers() const;
   LogIndex beyond_limit(LogIndex needless_here) const;
+  LogIndex not_spared(LogIndex needless_here);
   void release_messages();
 
   Options options_;

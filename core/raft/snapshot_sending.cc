@@ -9,6 +9,12 @@
 #include "core/raft/raft.h"
 
 namespace pawl::raft {
+namespace {
+
+/// In election timeouts, for each step of a follower that is spared. To make a state durable takes seconds.
+constexpr std::int64_t kSparedFor = 20;
+
+}  // namespace
 
 void Raft::begin_snapshot(Progress& follower) {
   PAWL_SOMETIMES("raft.snapshot-begins-anew", follower.mode() == Progress::Mode::Snapshot);
@@ -29,6 +35,34 @@ bool Raft::has_outlived(Progress& follower) {
       snapshot != nullptr && snapshot->last.index > LogIndex{} && follower.match() >= snapshot->last.index;
   PAWL_SOMETIMES("raft.log-outruns-the-state", has_all);
   return has_all;
+}
+
+/// It has taken a part, or entries. Well within the limit it is a follower like the others.
+void Raft::spare(Progress& follower) {
+  follower.spared_until = now_ + options_.election_timeout * kSparedFor;
+  if (follower.mode() == Progress::Mode::Replicate &&
+      follower.match() >= log_.excess(options_.log_entries_max / 2, options_.log_bytes_max / 2))
+    follower.spared_until.reset();
+}
+
+/// The part of `needless_here` that nobody who is spared will ask for.
+LogIndex Raft::not_spared(LogIndex needless_here) {
+  auto* leader = std::get_if<Leader>(&role_);
+  if (leader == nullptr) return needless_here;
+  for (Progress& follower : leader->followers) {
+    if (!follower.spared_until) continue;
+    const std::uint64_t times = options_.spared_logs;
+    const bool is_too_long = log_.excess(options_.log_entries_max * times, options_.log_bytes_max * times) >
+                             follower.needs_after();
+    if (now_ >= *follower.spared_until || is_too_long) {
+      PAWL_SOMETIMES("raft.who-stops-taking-a-state-is-spared-no-more", !is_too_long);
+      follower.spared_until.reset();
+    } else {
+      PAWL_SOMETIMES("raft.entries-are-kept-for-who-takes-a-state", follower.needs_after() < needless_here);
+      needless_here = std::min(needless_here, follower.needs_after());
+    }
+  }
+  return needless_here;
 }
 
 bool Raft::state_read(Instant now, StateRead read) {
@@ -66,6 +100,7 @@ bool Raft::state_read(Instant now, StateRead read) {
   snapshot->content = std::move(read.content);
   snapshot->is_final = read.is_final;
   snapshot->due_at = now_;
+  spare(*follower);
   return true;
 }
 

@@ -277,8 +277,8 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
   app.add_option_function<std::uint64_t>(
       "--groups", [&to](std::uint64_t it) { to.set_groups(it); },
       "into how many groups a new cluster shares out its names, each with a log and a leader of its own; the "
-      "same "
-      "for all founders, and for ever. With several, the names of one transaction need one root [1]");
+      "same for all founders, and for ever. With several, the names of one transaction need one root [16 for "
+      "three founders or more, else 1]");
   for (const NumberOption& option : kNumberOptions) {
     const auto set = [&to, name = option.name](std::uint32_t it) {
       to.GetReflection()->SetUInt32(&to, field_of(name), it);

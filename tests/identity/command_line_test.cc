@@ -19,6 +19,22 @@ TEST(CommandLine, ANewFolderBeginsAloneOnlyIfItMay) {
   EXPECT_TRUE(Membership(known.value()).is_alone());
 }
 
+TEST(CommandLine, ThreeFoundersHaveManyGroupsUnlessTheySayOtherwise) {
+  CommandLine line = line_of(2);
+  EXPECT_EQ(first_start(line, 7)->groups, 16U);
+  line.members.erase(NodeId{3});
+  const KnownCluster of_two = first_start(line, 7).value();
+  EXPECT_EQ(of_two.groups, 1U);
+  EXPECT_EQ(later_start(line_of(2), of_two)->groups, 16U) << "the third was forgotten at first";
+  line = line_of(2);
+  line.groups = 1;
+  EXPECT_EQ(first_start(line, 7)->groups, 1U);
+
+  KnownCluster born_with_one = founder(2);
+  born_with_one.groups = 1;
+  EXPECT_EQ(later_start(line_of(2), born_with_one), born_with_one);
+}
+
 TEST(CommandLine, WhatIsForgottenChangesNothing) {
   EXPECT_EQ(later_start({.id = NodeId{2}}, founder(2)), founder(2));
 }

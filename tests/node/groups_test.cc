@@ -49,6 +49,22 @@ TEST(Groups, ANameLivesInTheGroupOfItsRootWhoeverIsAsked) {
   EXPECT_EQ(refusal.leader.value, nodes.leader({4}));
 }
 
+TEST(Groups, WhoAsksBeforeTheLastOneHasElectedWaitsForIt) {
+  Options options;
+  options.groups = kGroups;
+  Nodes nodes(3, options);
+  // Nor does it matter that who is to lead two of them is missing.
+  nodes.cut(3);
+  std::vector<ClientRef> clients;
+  for (GroupId id; id.value < kGroups; id = id.next())
+    clients.push_back(nodes.ask(1, take_number(name_in(id))));
+  nodes.pass(seconds(3));
+  for (const ClientRef client : clients) {
+    ASSERT_NE(nodes.answer_to(client), nullptr);
+    EXPECT_TRUE(nodes.answer_to(client)->outcome.has_value());
+  }
+}
+
 TEST(Groups, ShareOneWrite) {
   Nodes nodes = settled(1);
   for (GroupId id; id.value < kGroups; id = id.next()) nodes.ask(1, take_number(name_in(id)));

@@ -80,10 +80,10 @@ const std::map<std::string, Environment::Verb>& Environment::verbs() {
 }
 
 /// `cluster nodes=1,2,3 [leaving=3,4] [others=5] [election=300ms] [heartbeat=50ms] [inflight=N] [append=N]
-/// [keep=N] [entries=N] [bytes=N] [parts=N] [jitter=N] [learners=stay]` `others` run, and are no members.
-/// `entries` and `bytes` are those that a log may hold, `parts` those of a state. Node n's election timer
-/// runs (n - 1) quarters of a timeout longer than the shortest, three at most; with a jitter every timer runs
-/// N 256ths of a timeout longer.
+/// [keep=N] [entries=N] [bytes=N] [spared=N] [parts=N] [jitter=N] [learners=stay]` `others` run, and are no
+/// members. `entries` and `bytes` are those that a log may hold, `parts` those of a state. Node n's election
+/// timer runs (n - 1) quarters of a timeout longer than the shortest, three at most; with a jitter every
+/// timer runs N 256ths of a timeout longer.
 void Environment::cluster(const Command& command) {
   machines_.clear();
   network_.clear();
@@ -100,6 +100,7 @@ void Environment::cluster(const Command& command) {
   options_.append_bytes_max = number_or(command.value_of("append"), options_.append_bytes_max);
   options_.compaction_keep = number_or(command.value_of("keep"), options_.compaction_keep);
   options_.log_entries_max = number_or(command.value_of("entries"), options_.log_entries_max);
+  options_.spared_logs = number_or(command.value_of("spared"), options_.spared_logs);
   options_.log_bytes_max = number_or(command.value_of("bytes"), options_.log_bytes_max);
   options_.promotes_learners = command.value_of("learners") != "stay";
   state_parts_ = number_or(command.value_of("parts"), 2);

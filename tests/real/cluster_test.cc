@@ -50,6 +50,7 @@ class Cluster : public ::testing::Test {
                                    "--id",      std::to_string(i + 1),
                                    "--resp",    "127.0.0.1:" + std::to_string(resp_ports_[index(i)]),
                                    "--grpc",    "off",
+                                   "--groups",  "1",
                                    "--members", members()};
     flags.insert(flags.end(), more.begin(), more.end());
     nodes_[index(i)] = std::make_unique<PawldProcess>(flags, folder_ / ("log-" + std::to_string(i + 1)));

@@ -81,7 +81,7 @@ TEST_F(Groups, FoundersMustSayTheSameAndNobodyChangesItLater) {
   start(1, {"--members", members(), "--groups", "7"});
   start(2, {"--members", members(), "--groups", "7"});
   start(3, {"--members", members()});
-  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("node 3 (has --groups 1, and this one 7)")) << logs();
+  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("node 3 (has --groups 16, and this one 7)")) << logs();
   stop(3);
   start(3, {"--members", members(), "--groups", "7"});
   expect_numbers(3, 1);
@@ -95,6 +95,29 @@ TEST_F(Groups, FoundersMustSayTheSameAndNobodyChangesItLater) {
   EXPECT_EQ(nodes_[4]->wait(), 65) << logs();
   start(4, {"--join", peer(1)});
   expect(1, "member add 4", 0, "node 4 is a member and votes");
+}
+
+TEST_F(Groups, ThreeFoundersGetSixteenAndServeAllFromTheFirstMoment) {
+  for (int id = 1; id <= 3; ++id) start(id, {"--members", members(), "--election-ms", "1000"});
+  ASSERT_TRUE(nodes_[1]->log_comes_to_hold("the cluster has begun")) << logs();
+  RawClient client(resp_port(1));
+  ASSERT_TRUE(comes_true([&] { return client.ask({"GET", "a"}) == "$-1"; })) << logs();
+  for (int name = 0; name < kNames; ++name)
+    EXPECT_EQ(client.ask({"INCR", "n" + std::to_string(name)}), ":1") << logs();
+  expect(1, "group list", 0, "15360-16383");
+}
+
+TEST_F(Groups, ANewFolderLearnsThatItsClusterHasFewerThanAreUsual) {
+  for (int id = 1; id <= 3; ++id) start(id, {"--members", members(), "--groups", "1"});
+  expect_numbers(3, 1);
+  nodes_.erase(3);
+  std::filesystem::remove_all(folder_of(3));
+  start(3, {"--members", members()});
+  expect_numbers(3, 2);
+  stop(3);
+  start(3, {"--members", members()});
+  expect_numbers(3, 3);
+  expect(3, "group list", 0, "0-16383");
 }
 
 TEST_F(Groups, RedisClientsAreSentOnlyWhereTheirSlotIs) {

@@ -12,7 +12,8 @@ namespace {
 class RedisCluster : public Operating {
  protected:
   void found(std::vector<std::string> flags) {
-    flags.insert(flags.end(), {"--members", "1=" + peer(1) + ",2=" + peer(2) + ",3=" + peer(3)});
+    flags.insert(flags.end(),
+                 {"--groups", "1", "--members", "1=" + peer(1) + ",2=" + peer(2) + ",3=" + peer(3)});
     for (int id = 1; id <= 3; ++id) start(id, flags);
     for (int id = 1; id <= 3; ++id)
       ASSERT_TRUE(comes_true([&] { return tell(id, "SEQ.REDIRECT OFF\nGET a") == "+OK nil"; })) << logs();

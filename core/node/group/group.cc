@@ -12,6 +12,12 @@ namespace {
 constexpr std::size_t kFewInputs = 8;
 /// Clocks that jump do so rarely.
 constexpr Duration kTellClockInterval = seconds(1);
+
+/// Of several groups one is the last to elect; and where its node is missing, the others have let that go
+/// first.
+Duration first_election_within(const Options& options) {
+  return options.raft.election_timeout * (options.groups == 1 ? 2 : 4);
+}
 }  // namespace
 
 Group::Group(const Options& options, Boot boot, Now now, Choices& choices)
@@ -29,7 +35,7 @@ Group::Group(const Options& options, Boot boot, Now now, Choices& choices)
       forwarded_in_(options.forwarded_ids_max),
       disk_(options.disk),
       leaderless_until_(raft_.members().is_member(options.raft.self) || raft_.is_hollow()
-                            ? now.monotonic + options.raft.election_timeout * 2
+                            ? now.monotonic + first_election_within(options)
                             : now.monotonic),
       agreement_(options.raft.self, options.digest_every),
       inquiry_(options.life),

@@ -94,7 +94,8 @@ bool Group::is_idle(Instant now, const Liveness& liveness) const {
     return false;
   if (raft_.members().is_joint() || !liveness.has_quorum(raft_.members(), options_.raft.self)) return false;
   return std::ranges::all_of(raft_.followers(), [&](const raft::Progress& follower) {
-    return follower.match() == status.last || !liveness.is_alive(follower.node());
+    // What is kept for one that died while it took the state must go first.
+    return follower.match() == status.last || (!liveness.is_alive(follower.node()) && !follower.spared_until);
   });
 }
 

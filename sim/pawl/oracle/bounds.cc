@@ -134,7 +134,12 @@ void Bounds::check_limit(const NodeStep& step, const DiskImage& disk) const {
   const raft::Status& raft = step.status.raft;
   const LogIndex needless = std::min(raft.durable, disk.applied());
   if (needless <= raft.base.index) return;
+  // More is kept for who takes a state, but nothing that even that one does not need.
+  const bool spares = std::ranges::any_of(step.machine.raft().followers(), [&](const raft::Progress& it) {
+    return it.spared_until > step.now && it.needs_after() == raft.base.index;
+  });
   const auto check = [&](std::string_view what, std::uint64_t is, std::uint64_t most) {
+    if (spares) most *= options_.raft.spared_logs;
     if (is > most && !holds_a_time_of_standing_by(step.machine.raft(), needless))
       object(step, what, is, most);
   };
