@@ -14,7 +14,8 @@ class Healing : public Operating {
  protected:
   void start_three(const std::string& scrub_seconds) {
     const std::string members = "1=" + peer(1) + ",2=" + peer(2) + ",3=" + peer(3);
-    for (const int id : {1, 2, 3}) start(id, {"--members", members, "--scrub-seconds", scrub_seconds});
+    for (const int id : {1, 2, 3})
+      start(id, {"--members", members, "--groups", "1", "--scrub-seconds", scrub_seconds});
     take_numbers();
   }
   void take_numbers() {

@@ -56,6 +56,7 @@ class Strangers : public ::testing::Test {
     text << std::ifstream(folder_ / (name + "/members")).rdbuf();
     const KnownCluster known = read_members_file(text.str()).value();
     wire::Greeting greeting{};
+    greeting.groups = known.groups;
     greeting.birth = {
         .from = known.self, .to = 0, .list = {NodeId{1}, NodeId{2}, NodeId{3}}, .record = known.record};
     greeting.life = 1;
