@@ -179,14 +179,14 @@ def a_stand_in(place):
 
 def one_heartbeat(place):
     work = "take-shards a b c >> shards; echo taken >> shards; sleep 4; until [ -e enough ]; do sleep 0.05; done"
-    first = place.start("pawl", "lock", "worker 1", "--", "sh", "-c", work)
+    first = place.start("pawl", "lock", "pool/worker 1", "--", "sh", "-c", work)
     wait_until(lambda: "taken" in place.lines("shards"), "the first worker has its shards")
     expect("all were free", ["a", "b", "c", "taken"], place.lines("shards"))
     expect("a second worker gets none of them", (0, "d\n", ""),
-           place.run("pawl", "lock", "worker 2", "--", "take-shards", "a", "b", "c", "d"))
+           place.run("pawl", "lock", "pool/worker 2", "--", "take-shards", "a", "b", "c", "d"))
     (place.folder / "enough").touch()
     expect("the first worker ends well", ("", ""), first.communicate(timeout=120))
-    expect("and leaves all", (0, "a\nb\nc\n", ""), place.run("pawl", "lock", "worker 3", "--", "take-shards", "a", "b", "c"))
+    expect("and leaves all", (0, "a\nb\nc\n", ""), place.run("pawl", "lock", "pool/worker 3", "--", "take-shards", "a", "b", "c"))
 
 
 def three_at_a_time(place):
@@ -203,13 +203,13 @@ def place_of(said):
 
 
 def late_numbers_are_refused(place):
-    expect("a new sequence", 0, place.run("pawl", "create-sequence", "numbers")[0])
-    calls = [("pawl", "--timeout", "60", "lock", "numbering", "--", "number-orders", *(f"{call}-{i}" for i in range(3))) for call in range(4)]
+    expect("a new sequence", 0, place.run("pawl", "create-sequence", "orders/numbers")[0])
+    calls = [("pawl", "--timeout", "60", "lock", "orders/numbering", "--", "number-orders", *(f"{call}-{i}" for i in range(3))) for call in range(4)]
     blocks = sorted([int(line.split()[3]) for line in out.splitlines()] for out in place.run_all(calls))
     expect("numbers of one call stand together", [[3 * i + 1, 3 * i + 2, 3 * i + 3] for i in range(4)], blocks)
-    again = place.run("pawl", "--timeout", "60", "lock", "numbering", "--", "number-orders", "0-0", "0-1", "0-2", "0-3")
+    again = place.run("pawl", "--timeout", "60", "lock", "orders/numbering", "--", "number-orders", "0-0", "0-1", "0-2", "0-3")
     expect("a call that is made again", (0, True, " 13"), (again[0], place_of(again[1]) in blocks, again[1].rstrip()[-3:]))
-    late = {"PAWL_LOCK": "numbering", "PAWL_LOCK_TOKEN": "1"}
+    late = {"PAWL_LOCK": "orders/numbering", "PAWL_LOCK_TOKEN": "1"}
     code, out, err = place.run("env", *(f"{name}={value}" for name, value in late.items()), "number-orders", "late")
     expect("a late holder", (1, "", True), (code, out, "nothing was changed" in err))
 
