@@ -47,6 +47,16 @@ RC_GTEST_PROP(RowProperty, RandomBytesNeverCrash, (const std::string& key, const
   static_cast<void>(decode_applied(value));
 }
 
+// Rows on disks lie by it: however it is computed, it is this.
+RC_GTEST_PROP(Row, SlotOfARootIsItsCrcBitByBit, (const std::vector<char>& bytes)) {
+  std::uint32_t crc = 0;
+  for (const char byte : bytes) {
+    crc ^= std::uint32_t{static_cast<unsigned char>(byte)} << 8U;
+    for (int bit = 0; bit < 8; ++bit) crc = (crc & 0x8000U) != 0 ? (crc << 1U) ^ 0x11021U : crc << 1U;
+  }
+  RC_ASSERT(machine::slot_of_root({bytes.data(), bytes.size()}) == crc % kSlots);
+}
+
 TEST(Row, WhatHasOneRootLiesTogetherInItsSlot) {
   // CLUSTER KEYSLOT of Redis says 12182 of "foo", and its specification 0x31c3 of the nine digits.
   EXPECT_EQ(machine::slot_of_root("123456789"), 0x31c3);
