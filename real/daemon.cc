@@ -79,7 +79,7 @@ std::string what_is_in(const std::vector<node::Boot>& boots) {
   std::uint64_t sequences = 0;
   std::uint64_t keys = 0;
   for (const node::Boot& boot : boots) {
-    sequences += boot.state.sequences.size();
+    sequences += boot.state.sequences.count();
     keys += boot.state.requests.count();
   }
   const raft::Boot& first = boots.front().raft;
@@ -306,7 +306,8 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
       .data_folder = folder->path(),
       .folder_is_current = mark,
       .outvoted = [&folder](LogIndex index) { return mark_outvoted(*folder, index); },
-      .readmits = config.readmit == Readmit::Auto};
+      .readmits = config.readmit == Readmit::Auto,
+      .state_bytes_per_second = std::uint64_t{config.numbers.state_mb_per_second} << 20U};
   const auto failed = [log](const Failure& failure) { stop_at_once(log, failure); };
   Host host(loop, settings, options, *std::move(boot), *store, log, failed);
   giving_back.request_stop();

@@ -24,10 +24,10 @@ def require(holds, otherwise):
         raise nodes.ClusterError(otherwise)
 
 
-def wait_for(comes_true, otherwise):
-    give_up = time.monotonic() + PATIENCE_S
+def wait_for(comes_true, otherwise, patience_s=PATIENCE_S):
+    give_up = time.monotonic() + patience_s
     while not comes_true():
-        require(time.monotonic() < give_up, f"{otherwise} within {PATIENCE_S} s")
+        require(time.monotonic() < give_up, f"{otherwise} within {patience_s} s")
         time.sleep(0.02)
 
 

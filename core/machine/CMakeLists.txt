@@ -2,5 +2,5 @@ pawl_core_library(pawl_machine counting.cc fingerprint.cc quota.cc restore.cc ro
              locks/digest.cc locks/lock_table.cc locks/locking.cc locks/validate.cc
              requests/answered_requests.cc requests/asked.cc requests/digest.cc requests/request_key.cc requests/request_table.cc
              sequences/digest.cc sequences/sequence.cc sequences/sequence_table.cc sequences/sequencing.cc
-             sequences/validate.cc
+             sequences/stored_sequences.cc sequences/validate.cc
              LIBS pawl_base)

@@ -48,6 +48,9 @@ struct SequenceView {
   std::uint64_t revision = 0;
   std::uint64_t incarnation = 0;
 
+  static SequenceView of(const Sequence& it) {
+    return {it.name, it.parameters, it.current, it.revision, it.incarnation};
+  }
   Sequence copy() const { return {std::string(name), parameters, current, revision, incarnation}; }
 };
 

@@ -3,6 +3,7 @@
 // without a copy of all, and a number takes half the room of a pointer. What points to a value is valid until
 // one is inserted.
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -31,6 +32,16 @@ class Slab {
     return number;
   }
 
+  /// Takes all values of another one, and moves few of them. Nothing was erased from either; the numbers of
+  /// both may change.
+  void take(Slab other) {
+    std::array rests{take_rest(), other.take_rest()};
+    for (std::vector<T>& chunk : other.chunks_) chunks_.push_back(std::move(chunk));
+    end_ += other.end_;
+    for (std::vector<T>& rest : rests)
+      for (T& value : rest) insert(std::move(value));
+  }
+
   /// What held this number holds nothing from now on.
   void erase(std::uint32_t number) {
     (*this)[number] = T{};
@@ -46,6 +57,15 @@ class Slab {
 
  private:
   static constexpr std::uint32_t kChunk = 1024;
+
+  /// What fills no whole chunk.
+  std::vector<T> take_rest() {
+    if (end_ % kChunk == 0) return {};
+    std::vector<T> rest = std::move(chunks_.back());
+    chunks_.pop_back();
+    end_ -= end_ % kChunk;
+    return rest;
+  }
 
   std::vector<std::vector<T>> chunks_;
   std::vector<std::uint32_t> free_;

@@ -27,13 +27,15 @@ StateMachine::StateMachine(StoredState stored, std::uint64_t locks_under_one_max
       calendar_(stored.head.calendar),
       saved_head_(head()),
       head_digest_(digest_of(saved_head_)) {
-  PAWL_SOMETIMES("machine.begins-again-with-sequences", !stored.sequences.empty());
+  PAWL_SOMETIMES("machine.begins-again-with-sequences", stored.sequences.count() > 0);
   for (const Root& root : stored.roots) roots_.restore(root.name, {.counter = root.counter});
-  for (const Sequence& sequence : stored.sequences) {
-    PAWL_CHECK(sequence.incarnation < next_incarnation_ || sequence.incarnation <= sequence.revision);
-    restore_member(Member::Sequence, sequence.name);
+  PAWL_CHECK(stored.sequences.last_former_incarnation() < next_incarnation_);
+  for (const auto& [root, count] : stored.sequences.members()) {
+    RootTable::Standing standing = roots_.find(root).value_or(RootTable::Standing{});
+    standing.sequences += count;
+    roots_.restore(root, standing);
   }
-  sequences_.restore(std::move(stored.sequences));
+  sequences_ = std::move(stored.sequences).table();
   for (Lock& lock : stored.locks) {
     restore_member(Member::Claim, lock.name);
     PAWL_CHECK(lock.token <= counter_of(root_of(lock.name)));

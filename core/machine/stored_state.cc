@@ -11,7 +11,7 @@ namespace pawl::machine {
 
 void StoredState::add(Row row) {
   std::visit(Overloaded{
-                 [&](Sequence& sequence) { sequences.push_back(std::move(sequence)); },
+                 [&](const Sequence& sequence) { sequences.add(SequenceView::of(sequence)); },
                  [&](Lock& lock) { locks.push_back(std::move(lock)); },
                  [&](const RememberedRequest& request) {
                    const bool is_new = requests.add(request);
@@ -29,8 +29,8 @@ void StoredState::add(const RememberedNumbers& row) {
 }
 
 void StoredState::add(StoredState&& part) {
-  for (; !part.sequences.empty(); part.sequences.pop_front())
-    sequences.push_back(std::move(part.sequences.front()));
+  if (part.head != MachineHead{}) head = part.head;
+  sequences.add(std::move(part.sequences));
   std::ranges::move(part.locks, std::back_inserter(locks));
   std::ranges::move(part.roots, std::back_inserter(roots));
   const bool is_new = requests.add(std::move(part.requests));

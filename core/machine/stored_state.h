@@ -1,20 +1,19 @@
 #pragma once
-// The rows of a state as they come back from the disk. There may be millions: what is remembered of requests
-// is put into the very table that the state machine keeps, and the others are moved from here.
+// The rows of a state as they come back from the disk. There may be millions: sequences and what is
+// remembered of requests are put into the very tables that the state machine keeps.
 
-#include <deque>
 #include <vector>
 
 #include "core/machine/operation.h"
 #include "core/machine/requests/request_table.h"
 #include "core/machine/row.h"
+#include "core/machine/sequences/stored_sequences.h"
 
 namespace pawl::machine {
 
 struct StoredState {
   MachineHead head;
-  /// Their memory is given back as they are taken.
-  std::deque<Sequence> sequences;
+  StoredSequences sequences{};
   std::vector<Lock> locks{};
   RequestTable requests{};
   std::vector<Root> roots{};
@@ -23,7 +22,7 @@ struct StoredState {
   /// Adds one row; rows may come in any order.
   void add(Row row);
   void add(const RememberedNumbers& row);
-  /// Adds all rows of another part, which has no head.
+  /// Adds all rows of another part. At most one of the two has the head.
   void add(StoredState&& part);
 };
 

@@ -5,6 +5,7 @@
 
 #include "core/base/overloaded.h"
 #include "core/machine/slot.h"
+#include "core/wire/field_reader.h"
 #include "core/wire/field_writer.h"
 #include "core/wire/fixed_width.h"
 #include "core/wire/locks/operations.h"
@@ -53,6 +54,32 @@ std::expected<machine::RowKey, WireError> decode_kind(std::string_view root, std
   if (bytes.front() == kLock && end != std::string_view::npos && end + 9 == rest.size())
     return machine::LockRowKey{name(rest.substr(0, end)), read_ordered(rest.substr(end + 1))};
   return wrong("row key: unknown kind or wrong length");
+}
+
+/// Empty: it is no sequence's key of today.
+std::string_view sequence_in_key(std::string_view key) {
+  const std::size_t end = key.find('\0', 2);
+  if (end == std::string_view::npos || end + 1 == key.size() || key[end + 1] != kSequence) return {};
+  const std::string_view root = key.substr(2, end - 2);
+  if (!key.starts_with(encode_slot(machine::slot_of_root(root)))) return {};
+  return end + 2 == key.size() ? root : key.substr(end + 2);
+}
+
+/// Whether that was all.
+bool view_parameters(FieldReader from, machine::SequenceParameters& to) {
+  using Parameters = proto::SequenceParameters;
+  const auto bound = [&](int field) {
+    const std::size_t before = from.rest().size();
+    const std::int64_t number = from.zigzag(field);
+    return from.rest().size() == before ? std::nullopt : std::optional(number);
+  };
+  to = {.initial = from.zigzag(Parameters::kInitialFieldNumber),
+        .increment = from.zigzag(Parameters::kIncrementFieldNumber),
+        .min = bound(Parameters::kMinFieldNumber),
+        .max = bound(Parameters::kMaxFieldNumber),
+        .cycle = from.varint(Parameters::kCycleFieldNumber) != 0,
+        .follows_clock = from.varint(Parameters::kFollowsClockFieldNumber) != 0};
+  return from.rest().empty();
 }
 
 void write_head(const machine::MachineHead& from, proto::MachineHead& to) {
@@ -240,6 +267,7 @@ std::optional<std::uint64_t> order_in_key(std::string_view bytes) {
 std::string encode_row(const machine::Row& row) {
   proto::Row to;
   write_row(row, to);
+  if (to.has_sequence()) to.mutable_sequence()->clear_name();
   return to.SerializeAsString();
 }
 
@@ -260,7 +288,6 @@ void append_row(const machine::SequenceView& sequence, std::string& bytes) {
     to.varint(Parameters::kFollowsClockFieldNumber, parameters.follows_clock ? 1 : 0);
   };
   to.message(proto::Row::kSequenceFieldNumber, [&] {
-    to.text(proto::Sequence::kNameFieldNumber, sequence.name);
     to.message(proto::Sequence::kParametersFieldNumber, write_parameters);
     to.zigzag(proto::Sequence::kCurrentFieldNumber, sequence.current);
     to.varint(proto::Sequence::kRevisionFieldNumber, sequence.revision);
@@ -269,15 +296,40 @@ void append_row(const machine::SequenceView& sequence, std::string& bytes) {
 }
 
 std::expected<machine::Row, WireError> decode_row(std::string_view key, std::string_view value) {
-  const auto expected_key = decode_row_key(key);
+  auto expected_key = decode_row_key(key);
   if (!expected_key) return std::unexpected(expected_key.error());
   if (value.size() > INT32_MAX) return wrong("Row: too large");
   proto::Row from;
   if (!from.ParseFromArray(value.data(), static_cast<int>(value.size()))) return wrong("Row: damaged");
   auto row = read_row(from);
   if (!row) return std::unexpected(row.error());
+  auto* sequence = std::get_if<machine::Sequence>(&*row);
+  auto* named = std::get_if<machine::SequenceRowKey>(&*expected_key);
+  if (sequence != nullptr && named != nullptr && sequence->name.empty()) {
+    sequence->name = std::move(named->name);
+    if (sequence->name.empty()) return wrong("Row: a sequence without a name");
+    return row;
+  }
   if (machine::key_of(*row) != *expected_key) return wrong("Row: lies under another row's key");
   return row;
+}
+
+std::optional<machine::SequenceView> view_row(std::string_view key, std::string_view value,
+                                              machine::SequenceParameters& parameters) {
+  const std::string_view name = sequence_in_key(key);
+  FieldReader row(value);
+  const auto fields = row.message(proto::Row::kSequenceFieldNumber);
+  if (name.empty() || !fields || !row.rest().empty()) return std::nullopt;
+  FieldReader from(*fields);
+  if (from.message(proto::Sequence::kNameFieldNumber).value_or(name) != name) return std::nullopt;
+  const auto written = from.message(proto::Sequence::kParametersFieldNumber);
+  if (!written || !view_parameters(FieldReader(*written), parameters)) return std::nullopt;
+  const machine::SequenceView sequence{.name = name,
+                                       .parameters = parameters,
+                                       .current = from.zigzag(proto::Sequence::kCurrentFieldNumber),
+                                       .revision = from.varint(proto::Sequence::kRevisionFieldNumber),
+                                       .incarnation = from.varint(proto::Sequence::kIncarnationFieldNumber)};
+  return from.rest().empty() ? std::optional(sequence) : std::nullopt;
 }
 
 }  // namespace pawl::wire

@@ -9,7 +9,8 @@
 //    slot root 0 's' name                   a sequence
 //
 // A slot is two bytes, BE, with the highest bit set. A name that is its own root is left out. Up to format 3
-// of the folder no key had slot and root; those are read, too.
+// of the folder no key had slot and root, and up to format 6 a sequence had its name in the value as well;
+// those are read, too.
 
 #include <cstdint>
 #include <expected>
@@ -57,5 +58,9 @@ void append_row(const machine::SequenceView& sequence, std::string& bytes);
 
 /// The row that lies under `key`. Errors: damaged, of a later version, or under another row's key.
 std::expected<machine::Row, WireError> decode_row(std::string_view key, std::string_view value);
+/// The same for sequences as they come back by millions: it points into `key` and to `parameters`, which are
+/// filled. None: anything else lies there, and decode_row() says what.
+std::optional<machine::SequenceView> view_row(std::string_view key, std::string_view value,
+                                              machine::SequenceParameters& parameters);
 
 }  // namespace pawl::wire

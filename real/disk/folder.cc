@@ -21,9 +21,9 @@
 namespace pawl::real {
 namespace {
 
-/// 3: remembered requests lie on pages. 4: keys of rows say group, slot and root. 5: roots count. A start
-/// brings older folders there.
-constexpr std::uint64_t kFormat = 6;
+/// 3: remembered requests lie on pages. 4: keys of rows say group, slot and root. 5: roots count.
+/// 6: logs may be hollow. 7: a sequence's name is in its key alone. A start brings older folders there.
+constexpr std::uint64_t kFormat = 7;
 constexpr std::uint64_t kOldestFormat = 2;
 /// Far more than the members of the largest cluster take, or the marks of the longest log.
 constexpr std::size_t kTextBytesMax = 16U << 20U;

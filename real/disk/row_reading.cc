@@ -2,9 +2,11 @@
 // RowStore (real/disk/row_store.h).
 
 #include <algorithm>
+#include <atomic>
 #include <future>
 #include <memory>
 
+#include "core/base/both.h"
 #include "core/base/foresee.h"
 #include "core/base/groups.h"
 #include "real/disk/row_keys.h"
@@ -57,6 +59,11 @@ class ByTheirTimes {
 /// `key` is that of a row or of a page of them, without group and range.
 std::expected<void, Failure> add_stored(std::string_view key, std::string_view value,
                                         machine::StoredState& state, ByTheirTimes& numbers) {
+  machine::SequenceParameters parameters;
+  if (const auto sequence = wire::view_row(key, value, parameters)) {
+    state.sequences.add(*sequence);
+    return {};
+  }
   const auto first = wire::decode_page_key(key);
   if (!first) {
     auto row = wire::decode_row(key, value);
@@ -75,6 +82,21 @@ std::expected<void, Failure> add_stored(std::string_view key, std::string_view v
   return {};
 }
 
+void side_by_side(const Job& first, const Job& second) {
+  auto other = std::async(std::launch::async, second);
+  first();
+  other.get();
+}
+
+void arrange(std::span<StoredRows> groups) {
+  if (groups.size() == 1) return groups.front().state.sequences.arrange(side_by_side);
+  std::atomic<std::size_t> next = 0;
+  const auto arrange_some = [&] {
+    for (std::size_t i = next++; i < groups.size(); i = next++) groups[i].state.sequences.arrange(in_turn);
+  };
+  side_by_side(arrange_some, arrange_some);
+}
+
 }  // namespace
 
 std::expected<std::vector<StoredRows>, Failure> RowStore::read_all(std::uint64_t groups) {
@@ -87,13 +109,13 @@ std::expected<std::vector<StoredRows>, Failure> RowStore::read_all(std::uint64_t
   StoredRows second_half{.state = {}, .mark = *mark};
   const std::span<StoredRows> others = groups == 1 ? std::span(&second_half, 1) : std::span(found);
   const std::string middle = groups == 1 ? middle_of_rows(*mark) : in_group({groups / 2}, {});
-  auto other = std::async(std::launch::async, [&] {
-    return middle.empty() ? std::expected<void, Failure>() : read_rows(middle, {}, others);
-  });
-  const auto first = read_rows({}, middle, found);
-  const auto second = other.get();
+  std::expected<void, Failure> first;
+  std::expected<void, Failure> second;
+  side_by_side([&] { first = read_rows({}, middle, found); },
+               [&] { second = read_rows(middle, {}, others); });
   if (!first || !second) return std::unexpected(first ? second.error() : first.error());
   found.front().state.add(std::move(second_half.state));
+  arrange(found);
   for (GroupId group; group.value < groups; group = group.next())
     if (found[group.value].mark.is_second_range) in_second_range_.insert(group);
   // That changes files, even of a database which was opened to be read.
@@ -121,18 +143,19 @@ std::expected<wire::AppliedMark, Failure> RowStore::read_first_mark() const {
   return *mark;
 }
 
-/// A key behind the head with about as many rows before it as behind it; empty: there is none.
+/// A key with about as many rows before it as behind it.
 std::string RowStore::middle_of_rows(const wire::AppliedMark& mark) const {
   const std::string prefix = prefix_of(kFirstGroup, mark.is_second_range);
   std::string bytes;
   const std::string head_key = wire::encode_row_key(machine::HeadRowKey{});
-  if (!database_->Get(careful(), prefix + head_key, &bytes).ok()) return {};
+  const std::string middle_slot = prefix + wire::encode_slot(kSlots / 2);
+  // It is written when it changes, which sequences alone never make it do.
+  if (!database_->Get(careful(), prefix + head_key, &bytes).ok()) return middle_slot;
   const auto row = wire::decode_row(head_key, bytes);
   const auto* head = row ? std::get_if<machine::MachineHead>(&*row) : nullptr;
-  if (head == nullptr) return {};
   constexpr std::uint64_t kMany = 100'000;
-  if (head->remembered.value_or(0) < kMany || head->next_order < *head->remembered)
-    return prefix + wire::encode_slot(kSlots / 2);
+  if (head == nullptr || head->remembered.value_or(0) < kMany || head->next_order < *head->remembered)
+    return middle_slot;
   // The newest are all there; before them one may be left here and there.
   return prefix + wire::encode_page_key(head->next_order - *head->remembered / 2);
 }

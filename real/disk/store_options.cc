@@ -6,11 +6,13 @@
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
 
+#include <bit>
 #include <cstdarg>
 #include <memory>
 #include <utility>
 
-#include "real/base/give_way.h"
+#include "core/wire/crc32c.h"
+#include "core/wire/fixed_width.h"
 
 namespace pawl::real {
 namespace {
@@ -28,13 +30,26 @@ class StopOnError : public rocksdb::EventListener {
   std::function<void(Failure)> failed_;
 };
 
-/// A merge that is late finds more files, and so has less to do for each.
-class MergesGiveWay : public rocksdb::EventListener {
+/// What the database's own would give, under its name. Debian's does not use the processor's instruction, and
+/// spends more on it than on all else that a merge does.
+class Checksum : public rocksdb::FileChecksumGenerator {
  public:
-  /// Called on the thread that merges.
-  void OnCompactionBegin(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
-    give_way(Nice::Somewhat);
+  void Update(const char* bytes, std::size_t size) override { sum_ = wire::crc32c(sum_, {bytes, size}); }
+  void Finalize() override {}
+  std::string GetChecksum() const override { return as_in_manifest(sum_); }
+  const char* Name() const override { return rocksdb::kStandardDbFileChecksumFuncName; }
+
+ private:
+  std::uint32_t sum_ = 0;
+};
+
+class Checksums : public rocksdb::FileChecksumGenFactory {
+ public:
+  std::unique_ptr<rocksdb::FileChecksumGenerator> CreateFileChecksumGenerator(
+      const rocksdb::FileChecksumGenContext&) override {
+    return std::make_unique<Checksum>();
   }
+  const char* Name() const override { return "FileChecksumGenCrc32cFactory"; }
 };
 
 /// The database would keep a diary beside its files, and Debian's aborts when a write of it fails, as on a
@@ -47,12 +62,18 @@ class Silence : public rocksdb::Logger {
 
 }  // namespace
 
+std::string as_in_manifest(std::uint32_t checksum) {
+  std::string bytes;
+  wire::append_little(bytes, std::byteswap(checksum), sizeof checksum);
+  return bytes;
+}
+
 rocksdb::Options store_options(std::function<void(Failure)> background_failure) {
   rocksdb::Options options;
 
   options.paranoid_checks = true;
   // Of each file as a whole, so that bytes that no row needs are proved, too.
-  options.file_checksum_gen_factory = rocksdb::GetFileChecksumGenCrc32cFactory();
+  options.file_checksum_gen_factory = std::make_shared<Checksums>();
   // After a failed sync nobody knows what is on the disk: the node stops, it does not resume.
   options.max_bgerror_resume_count = 0;
   options.listeners.push_back(std::make_shared<StopOnError>(std::move(background_failure)));
@@ -63,10 +84,6 @@ rocksdb::Options store_options(std::function<void(Failure)> background_failure) 
   options.write_buffer_size = 64U << 20U;
   options.max_write_buffer_number = 4;
   options.max_background_jobs = 2;
-  options.listeners.push_back(std::make_shared<MergesGiveWay>());
-  // A start reads all files, in whatever number they are; to put them together costs as much as to write
-  // them.
-  options.level0_file_num_compaction_trigger = 8;
   options.bytes_per_sync = 1U << 20U;
   options.compression = rocksdb::kNoCompression;
   options.max_open_files = 256;

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <bit>
 #include <cstdint>
 #include <expected>
 #include <future>
@@ -13,7 +12,6 @@
 #include <vector>
 
 #include "core/wire/crc32c.h"
-#include "core/wire/fixed_width.h"
 #include "real/disk/store_options.h"
 
 namespace pawl::real {
@@ -48,10 +46,7 @@ rocksdb::Status check_table(const std::string& file, const std::string& wanted) 
     if (auto read = bytes->Read(buffer.size(), &piece, buffer.data()); !read.ok()) return read;
     checksum = wire::crc32c(checksum, piece.ToStringView());
   } while (!piece.empty());
-  // The manifest has four bytes, the highest first.
-  std::string found;
-  wire::append_little(found, std::byteswap(checksum), sizeof checksum);
-  if (found == wanted) return {};
+  if (as_in_manifest(checksum) == wanted) return {};
   return rocksdb::Status::Corruption(file, "its checksum does not fit");
 }
 

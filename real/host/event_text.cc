@@ -78,9 +78,12 @@ EventLine line_of(const raft::Event& event, NodeId self) {
                                          number(it.follower), it.held.value)};
           },
           [](const raft::MembersChanged& it) {
-            return EventLine{LogLevel::Info, fmt::format("goes by {} voters and {} learners from entry {} on",
-                                                         it.members.voters.size(), it.members.learners.size(),
-                                                         it.index.value)};
+            return EventLine{
+                LogLevel::Info,
+                fmt::format(
+                    "goes by {} voters and {} learners from entry {} on{}", it.members.voters.size(),
+                    it.members.learners.size(), it.index.value,
+                    it.members.is_joint() ? ", and for the time being by the former voters, too" : "")};
           },
           [](const raft::SnapshotBegun& it) {
             return EventLine{LogLevel::Info,

@@ -65,7 +65,8 @@ Host::Host(boost::asio::io_context& loop, HostSettings settings, const node::Opt
       disk_(
           store.log(), rows_, room_, [this](PersistSeq seq) { inbox_.add(seq); },
           [this](Failure failure) { fail(std::move(failure)); }),
-      pacing_(options_.groups) {
+      pacing_(options_.groups),
+      state_rate_(settings_.state_bytes_per_second) {
   meter_.expect_groups(group_count());
 }
 
@@ -109,6 +110,7 @@ bool Host::turn() {
   // It would keep those with the highest indices, however old.
   if (!is_one_log) cache_.clear();
   for (auto& [to, frames] : thrift_.take_due(now.monotonic)) mail_->send(to, std::move(frames));
+  while (const auto due = state_rate_.take_due(now.monotonic)) read(*due);
   follow_members();
   for (TurnHook* hook : hooks_) hook->after_step(now.monotonic);
   if (can_serve_) let_clients_in();
@@ -126,7 +128,7 @@ void Host::let_clients_in() {
 
 void Host::gather() {
   Instant until = retire_until_ ? std::min(wake_at_, *retire_until_) : wake_at_;
-  until = std::min(until, thrift_.wake_at());
+  until = std::min({until, thrift_.wake_at(), state_rate_.wake_at()});
   for (const TurnHook* hook : hooks_) until = std::min(until, hook->wake_at());
   // Asks of the last turn's end were not looked at yet: they wait only if the pacing says so.
   const bool has_asks = next_submission_ < submissions_.size() || (!asks_.empty() && !pacing_.is_holding());
@@ -242,15 +244,10 @@ void Host::send(const std::vector<node::Envelope>& envelopes, Instant now) {
 
 void Host::perform(node::NodeEffects effects, Instant now) {
   if (mail_ != nullptr) send(effects.send, now);
+  if (effects.write.must_sync || !effects.reply.empty()) state_rate_.served(now);
   if (!effects.write.parts.empty()) persist(std::move(effects.write));
-  for (const node::ReadRows& wanted : effects.read) {
-    rows_.perform([this, wanted](RowStore& store) -> std::expected<void, Failure> {
-      auto read = store.read(wanted);
-      if (!read) return std::unexpected(read.error());
-      inbox_.add(*std::move(read));
-      return {};
-    });
-  }
+  for (const node::ReadRows& wanted : effects.read)
+    if (is_log_running_away(wanted.group) || !state_rate_.hold(wanted, now)) read(wanted);
   if (!effects.discard.empty())
     rows_.perform([states = std::move(effects.discard)](RowStore&) mutable -> std::expected<void, Failure> {
       states.clear();
@@ -266,6 +263,23 @@ void Host::perform(node::NodeEffects effects, Instant now) {
   }
   for (const node::GroupEvents& happened : effects.events) tell(happened);
   wake_at_ = effects.wake_at;
+}
+
+/// A state is worth nothing once the entries behind it are dropped, and they are kept only so far.
+bool Host::is_log_running_away(GroupId group) const {
+  const raft::Log& log = *node_.group(group).raft().view().log;
+  const raft::Options& limits = options_.raft;
+  const std::uint64_t times = limits.spared_logs / 2;
+  return log.excess(limits.log_entries_max * times, limits.log_bytes_max * times) > log.base().index;
+}
+
+void Host::read(const node::ReadRows& wanted) {
+  rows_.perform([this, wanted](RowStore& store) -> std::expected<void, Failure> {
+    auto rows = store.read(wanted);
+    if (!rows) return std::unexpected(rows.error());
+    inbox_.add(*std::move(rows));
+    return {};
+  });
 }
 
 void Host::tell(const node::GroupEvents& happened) {

@@ -27,6 +27,7 @@
 #include "real/host/inbox.h"
 #include "real/host/meter.h"
 #include "real/host/pacing.h"
+#include "real/host/state_rate.h"
 #include "real/host/thrift.h"
 #include "real/host/waiters.h"
 
@@ -87,6 +88,8 @@ struct HostSettings {
   std::function<Failure(LogIndex)> outvoted;
   /// Whether as leader it takes in by itself a member that has lost its folder.
   bool readmits = true;
+  /// For the states of members that are behind, beside clients (state_rate.h); 0: no limit.
+  std::uint64_t state_bytes_per_second = 0;
 };
 
 class Host final : public Edge {
@@ -176,6 +179,8 @@ class Host final : public Edge {
   void step(Now now);
   void perform(node::NodeEffects effects, Instant now);
   void send(const std::vector<node::Envelope>& envelopes, Instant now);
+  bool is_log_running_away(GroupId group) const;
+  void read(const node::ReadRows& wanted);
   void persist(node::NodeWrite wanted);
   DiskWrite disk_write_of(node::Persist& persist);
   bool pays_to_write_here();
@@ -213,6 +218,7 @@ class Host final : public Edge {
   std::vector<DiskWrite> writes_;
   Pacing pacing_;
   Thrift thrift_;
+  StateRate state_rate_;
   /// What this turn wants written is not handed to the disk thread (stand_in.h).
   bool writes_here_ = false;
   bool has_left_ = false;

@@ -16,6 +16,7 @@ struct Numbers {
   std::uint32_t waiting_mb = 64;
   std::uint32_t log_entries = 65536;
   std::uint32_t log_mb = 32;
+  std::uint32_t state_mb_per_second = 16;
   std::uint32_t remembered_keys = 10'000'000;
   std::uint32_t remembered_free_keys = 1'000'000;
   std::uint32_t remembered_seconds = 86'400;
@@ -72,6 +73,8 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"log-entries", &Numbers::log_entries, 1024, 100'000'000,
      "entries that are kept for a member that is away; later it gets the state"},
     {"log-mb", &Numbers::log_mb, 16, 65536, "the same by their size"},
+    {"state-mb-per-second", &Numbers::state_mb_per_second, 0, 65536,
+     "how fast this node sends states while clients are served; 0: as fast as it can"},
     {"remembered-keys", &Numbers::remembered_keys, 1'000'000, 1'000'000'000,
      "idempotency keys (UUIDv7) that are remembered, some 90 bytes each"},
     {"remembered-free-keys", &Numbers::remembered_free_keys, 1000, 1'000'000'000,

@@ -228,11 +228,12 @@ node::Boot DiskImage::boot() const {
   boot.raft.applied = rows_.applied;
   boot.applied_time = rows_.applied_time;
   boot.state.head = rows_.head;
-  for (const auto& [name, sequence] : rows_.sequences) boot.state.sequences.push_back(sequence);
   for (const auto& [key, lock] : rows_.locks) boot.state.locks.push_back(lock);
   for (const auto& [key, root] : rows_.roots) boot.state.roots.push_back(root);
   // As pawld does, on two threads.
   machine::StoredState later;
+  for (const auto& [name, sequence] : rows_.sequences)
+    (sequence.revision % 2 == 0 ? boot.state : later).sequences.add(machine::SequenceView::of(sequence));
   const std::uint64_t middle = rows_.head.next_order - (rows_.numbers.size() + rows_.requests.size()) / 2;
   for (const machine::RememberedNumbers& request : rows_.numbers)
     (request.order < middle ? boot.state : later).add(request);

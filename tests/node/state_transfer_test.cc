@@ -99,7 +99,8 @@ TEST(StateTransfer, RowsInTheirOrderMakeTheState) {
   EXPECT_TRUE(machine.is_whole());
   EXPECT_EQ(machine.head(), kHead);
   EXPECT_TRUE(machine.take_row_changes().empty());
-  machine::StoredState stored{.head = kHead, .sequences = {sequence_of("a", 3), sequence_of("b", 1)}};
+  machine::StoredState stored{.head = kHead};
+  for (const machine::Sequence& sequence : {sequence_of("a", 3), sequence_of("b", 1)}) stored.add(sequence);
   for (const std::uint64_t order : {1U, 2U}) stored.add(remembered(order));
   EXPECT_EQ(machine.digest(), machine::StateMachine(std::move(stored)).digest());
 }

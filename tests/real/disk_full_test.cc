@@ -251,7 +251,7 @@ TEST(DiskFull, TheRowsWaitForRoomAndLoseNothing) {
   ASSERT_TRUE(store.has_value()) << store.error().what;
   machine::StoredState state;
   EXPECT_EQ(store->read(state)->index, LogIndex{7});
-  EXPECT_EQ(state.sequences.size(), 1U);
+  EXPECT_EQ(state.sequences.count(), 1U);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "core/machine/state_machine.h"
+#include "core/wire/rows.h"
 #include "real/disk/row_keys.h"
 #include "real/disk/row_store.h"
 #include "real/disk/store_options.h"
@@ -27,7 +28,10 @@ struct OldRows {
   Bytes bytes;
   machine::StoredState state;
   void add(const std::string& key, const machine::Row& row) {
-    bytes["s" + key] = wire::encode_row(row);
+    // With the name of a sequence in it.
+    wire::proto::Row whole;
+    wire::write_row(row, whole);
+    bytes["s" + key] = whole.SerializeAsString();
     state.add(row);
   }
 };

@@ -101,10 +101,10 @@ TEST_F(StoreOfGroups, StatesOfSeveralArriveInOneStepAndTouchNoOther) {
   EXPECT_TRUE(read.is_final && read.rows.size() == 1 && read.group == GroupId{1});
   const auto boots = start().value();
   EXPECT_EQ(boots[0].raft.log.size(), 2U);
-  EXPECT_TRUE(boots[0].state.sequences.empty());
-  ASSERT_EQ(boots[1].state.sequences.size(), 1U);
-  EXPECT_EQ(boots[1].state.sequences.front().name, "second");
-  EXPECT_EQ(boots[299].state.sequences.at(0).name, "last");
+  EXPECT_EQ(boots[0].state.sequences.count(), 0U);
+  ASSERT_EQ(boots[1].state.sequences.count(), 1U);
+  EXPECT_EQ(boots[1].state.sequences.all().front().name, "second");
+  EXPECT_EQ(boots[299].state.sequences.all().at(0).name, "last");
   EXPECT_EQ(boots[299].raft.applied, LogIndex{9});
 }
 

@@ -110,8 +110,7 @@ std::expected<node::Boot, Failure> boot(const std::string& path) {
 
 std::vector<std::string> names_in(const machine::StoredState& state) {
   std::vector<std::string> names;
-  for (const machine::Sequence& sequence : state.sequences) names.push_back(sequence.name);
-  std::ranges::sort(names);
+  for (const machine::Sequence& sequence : state.sequences.all()) names.push_back(sequence.name);
   return names;
 }
 
@@ -178,8 +177,8 @@ TEST(Store, ReadsBackWhatItWrote) {
   EXPECT_EQ(read->raft.log[2].command->requests, entry(3, 3).command->requests);
   EXPECT_EQ(read->raft.applied, LogIndex{2});
   EXPECT_EQ(read->applied_time, ClusterTime{18});
-  ASSERT_EQ(read->state.sequences.size(), 1U);
-  EXPECT_EQ(read->state.sequences[0].name, "b");
+  ASSERT_EQ(read->state.sequences.count(), 1U);
+  EXPECT_EQ(read->state.sequences.all()[0].name, "b");
 }
 
 TEST(Store, ForgottenRequestsLeaveTheirPages) {
@@ -284,8 +283,8 @@ TEST(Store, RowsOfAKilledProcessAreThoseOfTheLastFlush) {
   const auto read = boot(temporary / "d");
   ASSERT_TRUE(read.has_value()) << read.error().what;
   EXPECT_EQ(read->raft.applied, LogIndex{2});
-  ASSERT_EQ(read->state.sequences.size(), 1U);
-  EXPECT_EQ(read->state.sequences[0].current, 2);
+  ASSERT_EQ(read->state.sequences.count(), 1U);
+  EXPECT_EQ(read->state.sequences.all()[0].current, 2);
 }
 
 TEST(Store, FewRowsAreFlushedWhenTheyAreOld) {

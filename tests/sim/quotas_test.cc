@@ -22,7 +22,7 @@ struct QuotasRig {
     options.raft.members.voters = {NodeId{1}};
     node::Boot boot;
     boot.state.head.next_incarnation = 2;
-    boot.state.sequences.push_back({.name = "there", .incarnation = 1});
+    boot.state.add(machine::Sequence{.name = "there", .incarnation = 1});
     machine.emplace(options, std::move(boot), Now{}, choices);
     status = machine->status();
     status.raft.role = raft::Role::Leader;

@@ -61,7 +61,7 @@ inline machine::SequenceParameters any_parameters() {
           .follows_clock = any_bool()};
 }
 inline machine::Sequence any_sequence() {
-  return {.name = any_bytes(),
+  return {.name = *rc::gen::nonEmpty<std::string>(),
           .parameters = any_parameters(),
           .current = any_signed(),
           .revision = any_unsigned(),

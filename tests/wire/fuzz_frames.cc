@@ -52,6 +52,9 @@ void read_row(std::string_view bytes) {
   const std::string_view key = bytes.substr(1, key_bytes);
   const auto row = decode_row(key, bytes.substr(1 + key_bytes));
   if (row) PAWL_CHECK(decode_row(key, encode_row(*row)).has_value());
+  machine::SequenceParameters parameters;
+  if (const auto viewed = view_row(key, bytes.substr(1 + key_bytes), parameters))
+    PAWL_CHECK(row && *row == machine::Row(viewed->copy()));
 }
 
 /// What a node does with a transaction before the log has it, and what the others then read.

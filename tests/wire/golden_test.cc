@@ -226,6 +226,8 @@ TEST(Golden, Rows) {
     expect_golden(name + "_key", encode_row_key(machine::key_of(row)));
     expect_golden(name, encode_row(row));
   }
+  // As format 6 had it.
+  EXPECT_EQ(decode_row(golden("row_sequence_key"), golden("row_sequence_with_name")).value(), rows[0].second);
   // As format 4 had it, with the key's text.
   EXPECT_EQ(
       decode_row(encode_row_key(machine::RequestRowKey{77}), golden("row_remembered_free_form")).value(),

@@ -5,6 +5,7 @@
 
 #include "core/machine/slot.h"
 #include "core/wire/row.pb.h"
+#include "core/wire/rows.h"
 #include "tests/wire/arbitrary.h"
 
 namespace pawl::wire {
@@ -24,14 +25,33 @@ RC_GTEST_PROP(RowProperty, ComesBackEqual, ()) {
 
 RC_GTEST_PROP(RowProperty, SequencesThatLeaveByThousandsHaveTheSameBytes, ()) {
   const machine::Sequence sequence = test::any_sequence();
-  const machine::SequenceView view{sequence.name, sequence.parameters, sequence.current, sequence.revision,
-                                   sequence.incarnation};
+  const auto view = machine::SequenceView::of(sequence);
   std::string key = "before";
   std::string row = "before";
   append_row_key(view, key);
   append_row(view, row);
   RC_ASSERT(key == "before" + encode_row_key(machine::SequenceRowKey{sequence.name}));
   RC_ASSERT(row == "before" + encode_row(sequence));
+}
+
+/// As format 6 had it.
+std::string with_name(const machine::Sequence& sequence) {
+  proto::Row row;
+  write_row(sequence, row);
+  return row.SerializeAsString();
+}
+
+RC_GTEST_PROP(RowProperty, SequencesThatComeBackByMillionsAreWhatTheLibraryReads, (bool is_older)) {
+  const machine::Sequence sequence = test::any_sequence();
+  std::string key = encode_row_key(machine::SequenceRowKey{sequence.name});
+  std::string value = is_older ? with_name(sequence) : encode_row(sequence);
+  machine::SequenceParameters parameters;
+  RC_ASSERT(view_row(key, value, parameters).value().copy() == sequence);
+  std::string& damaged = test::any_bool() ? key : value;
+  char& byte = damaged[test::any_unsigned() % damaged.size()];
+  byte = static_cast<char>(static_cast<unsigned char>(byte) ^ 1U << test::any_unsigned() % 8);
+  if (const auto viewed = view_row(key, value, parameters))
+    RC_ASSERT(decode_row(key, value).value() == machine::Row(viewed->copy()));
 }
 
 RC_GTEST_PROP(RowProperty, KeysAreOrderedAsTheirRows, (std::uint64_t a, std::uint64_t b)) {
@@ -73,8 +93,10 @@ TEST(Row, WhatHasOneRootLiesTogetherInItsSlot) {
 }
 
 TEST(Row, KindsDoNotMix) {
-  const std::string sequence = encode_row(
-      machine::Sequence{.name = "orders", .parameters = {}, .current = 0, .revision = 0, .incarnation = 1});
+  const machine::Sequence orders{.name = "orders", .incarnation = 1};
+  EXPECT_EQ(decode_row("s", encode_row(orders)).error().detail, "Row: a sequence without a name");
+  EXPECT_EQ(decode_row("h", encode_row(orders)).error().detail, "Row: lies under another row's key");
+  const std::string sequence = with_name(orders);
   EXPECT_TRUE(decode_row("sorders", sequence).has_value());
   EXPECT_EQ(decode_row("sother", sequence).error().detail, "Row: lies under another row's key");
   EXPECT_EQ(decode_row("h", sequence).error().detail, "Row: lies under another row's key");

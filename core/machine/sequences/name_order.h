@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -56,7 +58,7 @@ class NameOrder {
   template <class NameOf>
   void insert(Place place, std::uint32_t number, const NameOf& name_of) {
     if (place == end()) {
-      // Names that come in their order, as at a start, fill one block after another.
+      // Names that come in their order fill one block after another.
       if (blocks_.empty() || blocks_.back().entries.size() == kBlockMax) blocks_.emplace_back();
       place = {blocks_.size() - 1, blocks_.back().entries.size()};
     } else if (blocks_[place.block].entries.size() == kBlockMax) {
@@ -68,6 +70,19 @@ class NameOrder {
                          {sign_of(name_of(number), block.alike), number});
     if (!is_inside) sign(block, name_of);
   }
+
+  /// How many append() should get at once: the names that come later find room, and split nothing.
+  static constexpr std::size_t kAtOnce = 192;
+  /// From one to kAtOnce that are in their order, and behind all that are there.
+  template <class NameOf>
+  void append(std::span<const std::uint32_t> numbers, const NameOf& name_of) {
+    Block& block = blocks_.emplace_back();
+    if (numbers.size() == kAtOnce) block.entries.reserve(kBlockMax);
+    for (const std::uint32_t number : numbers) block.entries.push_back({sign_of(name_of(number), 0), number});
+    sign(block, name_of);
+  }
+  /// All of it is behind all that are here.
+  void append(NameOrder later) { std::ranges::move(later.blocks_, std::back_inserter(blocks_)); }
 
   template <class NameOf>
   void erase(Place place, const NameOf& name_of) {

@@ -1,6 +1,7 @@
 #include "core/machine/sequences/sequence_table.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "core/base/check.h"
@@ -33,7 +34,7 @@ void SequenceTable::foresee(std::span<const std::uint32_t> hashes) const {
   }
 }
 
-std::uint32_t SequenceTable::fill_slot(const Sequence& sequence) {
+std::uint32_t SequenceTable::fill_slot(const SequenceView& sequence) {
   const std::uint32_t hash = NameIndex::hash_of(sequence.name);
   const std::uint32_t number = slots_.insert({.name = ShortText(sequence.name),
                                               .parameters = {},
@@ -50,7 +51,7 @@ std::uint32_t SequenceTable::fill_slot(const Sequence& sequence) {
 SequenceTable::Place SequenceTable::add(const Sequence& sequence) {
   const NameOrder::Place before = order_.lower_bound(sequence.name, name_of());
   PAWL_CHECK(before == order_.end() || slots_[order_[before]].name.view() != sequence.name);
-  const std::uint32_t number = fill_slot(sequence);
+  const std::uint32_t number = fill_slot(SequenceView::of(sequence));
   order_.insert(before, number, name_of());
   if (index_.has_room()) {
     index_.insert(slots_[number].hash, number);
@@ -69,10 +70,9 @@ void SequenceTable::index_anew() {
 }
 
 void SequenceTable::set_parameters(Slot& slot, const SequenceParameters& parameters) {
-  if (slot.parameters != nullptr && slot.parameters != usual_) --own_parameters_;
-  const bool is_usual = parameters == *usual_;
-  slot.parameters = is_usual ? usual_ : std::make_shared<const SequenceParameters>(parameters);
-  if (!is_usual) ++own_parameters_;
+  if (slot.parameters) --own_parameters_;
+  slot.parameters = parameters == kUsual ? nullptr : std::make_shared<const SequenceParameters>(parameters);
+  if (slot.parameters) ++own_parameters_;
 }
 
 void SequenceTable::count_in(Slot& restored) {
@@ -82,29 +82,62 @@ void SequenceTable::count_in(Slot& restored) {
 
 void SequenceTable::restore(const Sequence& sequence) { count_in(slot(add(sequence))); }
 
-void SequenceTable::restore(std::deque<Sequence> all) {
-  PAWL_CHECK(count() == 0);
-  if (all.empty()) return;
-  struct Named {
-    std::uint64_t sign;
-    std::uint32_t number;
-  };
-  std::vector<Named> names;
-  names.reserve(all.size());
-  for (; !all.empty(); all.pop_front()) {
-    names.push_back({0, fill_slot(all.front())});
-    count_in(slots_[names.back().number]);
-  }
+void SequenceTable::gather(const SequenceView& sequence) { count_in(slots_[fill_slot(sequence)]); }
+
+void SequenceTable::gather(SequenceTable others) {
+  slots_.take(std::move(others.slots_));
+  digest_ = digest_.plus(others.digest_);
+  name_bytes_ += others.name_bytes_;
+  own_parameters_ += others.own_parameters_;
+}
+
+struct SequenceTable::Named {
+  std::uint64_t sign;
+  std::uint32_t number;
+};
+
+void SequenceTable::arrange(Both both) {
+  std::array<std::vector<Named>, 2> halves;
+  both([&] { index_anew(); },
+       [&] {
+         const std::string_view middle = middle_name();
+         // What is not used of it takes no memory.
+         for (std::vector<Named>& half : halves) half.reserve(count());
+         for (std::uint32_t each = 0; each < slots_.end(); ++each)
+           halves[slots_[each].name.view() < middle ? 0 : 1].push_back({0, each});
+       });
+  NameOrder later;
+  both([&] { order_ = order_of(std::move(halves[0])); }, [&] { later = order_of(std::move(halves[1])); });
+  order_.append(std::move(later));
+}
+
+/// About as many names are before it as behind it.
+std::string_view SequenceTable::middle_name() const {
+  constexpr std::uint32_t kSamples = 512;
+  std::vector<std::string_view> some;
+  for (std::uint32_t each = 0; each < slots_.end(); each += slots_.end() / kSamples + 1)
+    some.push_back(slots_[each].name.view());
+  std::ranges::sort(some);
+  return some[some.size() / 2];
+}
+
+NameOrder SequenceTable::order_of(std::vector<Named> names) const {
   const auto name = [&](const Named& it) { return slots_[it.number].name.view(); };
   sort_by_texts(std::span(names), name, [](const Named& a, const Named& b) { return a.number < b.number; });
-  for (std::size_t at = 0; at < names.size(); ++at) {
-    if (at + kAhead < names.size()) pawl::foresee(&slots_[names[at + kAhead].number]);
-    PAWL_CHECK(at == 0 || name(names[at - 1]) != name(names[at]));
-    order_.insert(order_.end(), names[at].number, name_of());
+  NameOrder order;
+  std::vector<std::uint32_t> numbers;
+  for (std::size_t first = 0; first < names.size(); first += NameOrder::kAtOnce) {
+    const std::size_t end = std::min(first + NameOrder::kAtOnce, names.size());
+    for (std::size_t at = first; at < end; ++at) pawl::foresee(&slots_[names[at].number]);
+    for (std::size_t at = first; at < end; ++at) pawl::foresee(name(names[at]).data());
+    numbers.clear();
+    for (std::size_t at = first; at < end; ++at) {
+      PAWL_CHECK(at == 0 || name(names[at - 1]) != name(names[at]));
+      numbers.push_back(names[at].number);
+    }
+    order.append(numbers, name_of());
   }
-  // The index gets their memory.
-  names = std::vector<Named>();
-  index_anew();
+  return order;
 }
 
 SequenceTable::Place SequenceTable::create(const Sequence& sequence) {
@@ -133,7 +166,7 @@ void SequenceTable::erase(Place place) {
   }
   deleted_.emplace_back(erased.name.view());
   name_bytes_ -= erased.name.view().size();
-  if (erased.parameters != usual_) --own_parameters_;
+  if (erased.parameters) --own_parameters_;
   const auto number = static_cast<std::uint32_t>(place);
   index_.erase(erased.hash, number);
   order_.erase(order_.lower_bound(erased.name.view(), name_of()), name_of());

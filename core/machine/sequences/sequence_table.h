@@ -4,7 +4,6 @@
 // bytes, all that a change looks at in one place.
 
 #include <cstdint>
-#include <deque>
 #include <memory>
 #include <optional>
 #include <span>
@@ -12,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/both.h"
 #include "core/base/digest.h"
 #include "core/machine/operation.h"
 #include "core/machine/row.h"
@@ -30,8 +30,6 @@ class SequenceTable {
 
   /// Adds a sequence that came back from the disk: its row need not leave again.
   void restore(const Sequence& sequence);
-  /// The same of all that a start finds, in any order, each name once. The table is empty.
-  void restore(std::deque<Sequence> all);
 
   Place find(std::string_view name) const;
   /// Asks the memory for what will be looked at when these are found, one after another. Of many sequences
@@ -68,6 +66,14 @@ class SequenceTable {
   void append_rows(std::vector<Row>& rows) const;
 
  private:
+  /// It fills a table in the quick way, and lets nobody see it before it is arranged.
+  friend class StoredSequences;
+  /// As restore(), but neither index nor order know of them.
+  void gather(const SequenceView& sequence);
+  void gather(SequenceTable others);
+  /// Makes both of all that were gathered.
+  void arrange(Both both);
+
   /// Its slot, its places in index and order, and what those keep free.
   static constexpr std::uint64_t kSequenceBytes = 136;
   /// Of a sequence that does not count as most do.
@@ -77,7 +83,7 @@ class SequenceTable {
 
   struct Slot {
     ShortText name;
-    /// Most sequences share the usual ones.
+    /// Null: the usual ones, which most sequences have.
     Parameters parameters;
     std::int64_t current = 0;
     std::uint64_t revision = 0;
@@ -92,10 +98,12 @@ class SequenceTable {
     bool is_touched : 1 = false;
   };
 
+  static constexpr SequenceParameters kUsual{};
   static constexpr std::uint32_t kChangedMax = UINT32_MAX / 2;
 
   static SequenceView view_of(const Slot& slot) {
-    return {slot.name.view(), *slot.parameters, slot.current, slot.revision, slot.incarnation};
+    const SequenceParameters& parameters = slot.parameters ? *slot.parameters : kUsual;
+    return {slot.name.view(), parameters, slot.current, slot.revision, slot.incarnation};
   }
   auto name_of() const {
     return [this](std::uint32_t number) { return slots_[number].name.view(); };
@@ -106,17 +114,19 @@ class SequenceTable {
   /// The slot counts so from now on.
   void set_parameters(Slot& slot, const SequenceParameters& parameters);
   /// Neither index nor order know of it yet.
-  std::uint32_t fill_slot(const Sequence& sequence);
+  std::uint32_t fill_slot(const SequenceView& sequence);
   void count_in(Slot& restored);
   Place add(const Sequence& sequence);
   void index_anew();
+  struct Named;
+  std::string_view middle_name() const;
+  NameOrder order_of(std::vector<Named> names) const;
   void touch(Place place);
 
   Slab<Slot> slots_;
   NameIndex index_;
   /// Lists and rows need it.
   NameOrder order_;
-  Parameters usual_ = std::make_shared<const SequenceParameters>();
   Digest digest_;
   std::uint64_t name_bytes_ = 0;
   std::uint64_t own_parameters_ = 0;

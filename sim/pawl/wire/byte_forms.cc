@@ -56,7 +56,10 @@ machine::RowChanges as_read(const machine::RowChanges& changes) {
         wire::append_row_key(sequence, key);
         value.clear();
         wire::append_row(sequence, value);
-        read.add(row_in(key, value));
+        machine::SequenceParameters parameters;
+        const auto viewed = wire::view_row(key, value, parameters);
+        PAWL_CHECK(viewed.has_value());
+        read.add(*viewed);
       },
       [&](const machine::RememberedNumbers& request) {
         value.clear();

@@ -1,0 +1,58 @@
+// Goal: merges that trickle still get done, their files go, and they are at full speed before writes wait.
+
+#include "real/disk/merge_pace.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <thread>
+
+#include "real/disk/row_store.h"
+#include "tests/real/some_rows.h"
+#include "tests/real/temporary_folder.h"
+
+namespace pawl::real {
+namespace {
+
+TEST(MergePace, HurriesOnlyWhereFilesPileUp) {
+  constexpr std::int64_t kMegabyte = 1 << 20;
+  const std::int64_t trickle = merge_bytes_per_second(0, 0);
+  EXPECT_EQ(merge_bytes_per_second(8 + 16, 600 * kMegabyte), trickle)
+      << "a state, and a flush for each group";
+  EXPECT_EQ(merge_bytes_per_second(14, 14 * 64 * kMegabyte), 4 * trickle);
+  EXPECT_GE(merge_bytes_per_second(kFlushedFilesMax - 8, 0), 2000 * kMegabyte);
+}
+
+/// Also those that are on their way out.
+std::ptrdiff_t count_tables(const std::string& path) {
+  return std::ranges::count_if(std::filesystem::directory_iterator(path),
+                               [](const auto& it) { return it.path().filename().string().contains(".sst"); });
+}
+
+TEST(MergePace, FilesAreMergedAndGo) {
+  constexpr std::int64_t kFlushes = 20;
+  const TemporaryFolder folder;
+  {
+    RowStore store = RowStore::open(folder / "rows", OpenMode::Create, no_failure).value();
+    for (std::int64_t i = 1; i <= kFlushes; ++i) {
+      const machine::Sequence sequence{.name = "a", .current = i};
+      store.add({.changes = {{machine::SequenceRowKey{"a"}, machine::Row{sequence}}},
+                 .applied = LogIndex{static_cast<std::uint64_t>(i)},
+                 .applied_time = {},
+                 .entry_bytes = 0});
+      ASSERT_TRUE(store.flush().has_value());
+    }
+    for (int looks = 0; looks < 6000 && count_tables(folder / "rows") > 8; ++looks)
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    EXPECT_LE(count_tables(folder / "rows"), 8);
+  }
+  machine::StoredState state;
+  ASSERT_TRUE(
+      RowStore::open(folder / "rows", OpenMode::MustExist, no_failure).value().read(state).has_value());
+  EXPECT_EQ(state.sequences.all().at(0).current, kFlushes);
+}
+
+}  // namespace
+}  // namespace pawl::real
