@@ -142,7 +142,11 @@ TEST_F(Deadlines, LeaveAWholePageOrNone) {
     text << std::ifstream(page).rdbuf();
     const bool is_whole = text.str().find("</html>") != std::string::npos;
     EXPECT_EQ(is_whole, std::filesystem::exists(page)) << deadline;
-    if (outcome.code == 0 && !is_whole) {
+    // A deadline may fall between the verdict and its report, too.
+    if (outcome.text.contains("ended before more could be said")) {
+      EXPECT_THAT(outcome.text, HasSubstr("linearizable: sequencer"));
+      EXPECT_FALSE(is_whole);
+    } else if (outcome.code == 0 && !is_whole) {
       EXPECT_THAT(outcome.text, HasSubstr("linearizable: 200000 operations"));
       EXPECT_THAT(outcome.text, HasSubstr("ended before the page was written"));
     }
