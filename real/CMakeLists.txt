@@ -27,7 +27,7 @@ pawl_library(pawl_real_config options/changes.cc options/config.cc
              LIBS pawl_real_log pawl_real_proto pawl_base fmt::fmt CLI11::CLI11)
 pawl_knows_version(options/config.cc)
 pawl_library(pawl_real_disk disk/disk_writer.cc disk/durable_file.cc disk/folder.cc disk/folder_marks.cc
-             disk/log_store.cc disk/room.cc disk/merge_pace.cc disk/newest_sequences.cc disk/pending_rows.cc disk/older_rows.cc disk/row_reading.cc disk/row_store.cc disk/row_writer.cc disk/scrubber.cc
+             disk/log_store.cc disk/room.cc disk/table_pace.cc disk/newest_sequences.cc disk/pending_rows.cc disk/older_rows.cc disk/row_reading.cc disk/row_store.cc disk/row_writer.cc disk/scrubber.cc
              disk/manifest_seal.cc disk/segment_files.cc disk/store.cc disk/store_options.cc disk/table_check.cc
              LIBS pawl_real_log pawl_journal pawl_wire pawl_node pawl_base RocksDB::rocksdb-shared fmt::fmt Threads::Threads)
 pawl_library(pawl_real_host net/acceptor.cc net/descriptors.cc host/event_text.cc offline/folder_text.cc

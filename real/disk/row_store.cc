@@ -11,10 +11,10 @@
 #include <system_error>
 
 #include "real/disk/manifest_seal.h"
-#include "real/disk/merge_pace.h"
 #include "real/disk/row_keys.h"
 #include "real/disk/store_options.h"
 #include "real/disk/table_check.h"
+#include "real/disk/table_pace.h"
 
 namespace pawl::real {
 namespace {
@@ -69,7 +69,7 @@ std::expected<RowStore, Failure> RowStore::open(const std::string& path, OpenMod
   options.error_if_exists = mode == OpenMode::Create;
   // A start has something better to do with the disk and the processor, until read() is done.
   options.disable_auto_compactions = mode == OpenMode::MustExist;
-  if (mode != OpenMode::Look) pace_merges(options);
+  if (mode != OpenMode::Look) pace_tables(options);
   auto database = open_proved(options, path, mode);
   if (database) return RowStore(*std::move(database), mode == OpenMode::Look);
   const rocksdb::Status& status = database.error();

@@ -84,7 +84,6 @@ rocksdb::Options store_options(std::function<void(Failure)> background_failure) 
   options.write_buffer_size = 64U << 20U;
   options.max_write_buffer_number = 4;
   options.max_background_jobs = 2;
-  options.bytes_per_sync = 1U << 20U;
   options.compression = rocksdb::kNoCompression;
   options.max_open_files = 256;
   // Each flush adds to it, and reads it to seal it.

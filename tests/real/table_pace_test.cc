@@ -1,6 +1,6 @@
 // Goal: merges that trickle still get done, their files go, and they are at full speed before writes wait.
 
-#include "real/disk/merge_pace.h"
+#include "real/disk/table_pace.h"
 
 #include <gtest/gtest.h>
 
@@ -16,13 +16,14 @@
 namespace pawl::real {
 namespace {
 
-TEST(MergePace, HurriesOnlyWhereFilesPileUp) {
+TEST(TablePace, HurriesOnlyWhereWorkPilesUp) {
   constexpr std::int64_t kMegabyte = 1 << 20;
-  const std::int64_t trickle = merge_bytes_per_second(0, 0);
-  EXPECT_EQ(merge_bytes_per_second(8 + 16, 600 * kMegabyte), trickle)
+  const std::int64_t trickle = table_bytes_per_second({});
+  EXPECT_EQ(table_bytes_per_second({.files = 8 + 16, .bytes = 600 * kMegabyte}), trickle)
       << "a state, and a flush for each group";
-  EXPECT_EQ(merge_bytes_per_second(14, 14 * 64 * kMegabyte), 4 * trickle);
-  EXPECT_GE(merge_bytes_per_second(kFlushedFilesMax - 8, 0), 2000 * kMegabyte);
+  EXPECT_EQ(table_bytes_per_second({.files = 14, .bytes = 14 * 64 * kMegabyte}), 4 * trickle);
+  EXPECT_GE(table_bytes_per_second({.files = kFlushedFilesMax - 8}), 2000 * kMegabyte);
+  EXPECT_GT(table_bytes_per_second({.unflushed_bytes = 256 * kMegabyte}), 256 * kMegabyte);
 }
 
 /// Also those that are on their way out.
@@ -31,7 +32,7 @@ std::ptrdiff_t count_tables(const std::string& path) {
                                [](const auto& it) { return it.path().filename().string().contains(".sst"); });
 }
 
-TEST(MergePace, FilesAreMergedAndGo) {
+TEST(TablePace, FilesAreMergedAndGo) {
   constexpr std::int64_t kFlushes = 20;
   const TemporaryFolder folder;
   {
