@@ -6,6 +6,7 @@
 #include <array>
 #include <bit>
 #include <cstdint>
+#include <vector>
 
 #include "core/base/time.h"
 
@@ -34,6 +35,19 @@ class Latency {
       }
     }
     return max();
+  }
+
+  struct Bucket {
+    Duration up_to;
+    std::uint64_t count = 0;
+  };
+  /// Those that are not empty, ascending. The buckets of several runs can be added; their percentiles cannot.
+  std::vector<Bucket> buckets() const {
+    std::vector<Bucket> filled;
+    for (std::size_t bucket = 0; bucket < counts_.size(); ++bucket)
+      if (counts_[bucket] > 0)
+        filled.push_back({{static_cast<std::int64_t>(upper_end(bucket))}, counts_[bucket]});
+    return filled;
   }
 
  private:

@@ -58,6 +58,9 @@ std::string json_report(const LoadOptions& options, const LoadResult& result) {
     json["latency_ms"][percentile.name] = milliseconds_of(result.latency.percentile(percentile.share));
   }
   json["latency_ms"]["max"] = milliseconds_of(result.latency.max());
+  json["histogram_ms"] = nlohmann::ordered_json::array();
+  for (const auto& [up_to, count] : result.latency.buckets())
+    json["histogram_ms"].push_back({milliseconds_of(up_to), count});
   json["errors"] = result.errors;
   return json.dump() + "\n";
 }

@@ -25,7 +25,10 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr std::chrono::milliseconds kBetweenLooks{100};
+/// A look connects to every node, which its clients feel. So who has waited for long looks less often.
+constexpr Duration between_looks(Duration waited) {
+  return std::clamp(Duration{waited.ns / 4}, milliseconds(100), seconds(1));
+}
 constexpr Duration kAnswerMax = seconds(2);
 /// The last look gets so long, too: its answer says how far it came.
 constexpr Duration kAnswerMin = milliseconds(500);
@@ -229,11 +232,17 @@ Step next_step(const View& view, const MemberCommand& command, const Course& cou
 class Operator {
  public:
   Operator(const Flags& flags, bool with_groups)
-      : endpoints_(flags.endpoints), until_(read_monotonic() + flags.timeout) {
+      : endpoints_(flags.endpoints), began_(read_monotonic()), until_(began_ + flags.timeout) {
     question_.set_with_groups(with_groups);
   }
 
   bool has_time() const { return read_monotonic() < until_; }
+
+  void pause() const {
+    const Instant now = read_monotonic();
+    std::this_thread::sleep_for(
+        std::chrono::nanoseconds(std::min(between_looks(now - began_), until_ - now).ns));
+  }
 
   std::optional<View> ask_leader() {
     // The second time those are asked, too, whom the others named.
@@ -291,6 +300,7 @@ class Operator {
   }
 
   std::vector<std::string> endpoints_;
+  Instant began_;
   Instant until_;
   v1::StatusRequest question_;
 };
@@ -411,7 +421,7 @@ MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
       refusal.clear();
     }
     if (!leader.has_time()) return out_of_time(flags.format, refusal, state, course.has_asked, is_of_groups);
-    std::this_thread::sleep_for(kBetweenLooks);
+    leader.pause();
   }
 }
 

@@ -70,6 +70,17 @@ TEST(Latency, PercentilesAreAtMostAFewPercentTooHigh) {
   EXPECT_EQ(latency.count(), 10'000U);
 }
 
+TEST(Latency, BucketsHoldEveryDurationOnce) {
+  Latency latency;
+  for (const Duration duration : {milliseconds(40), milliseconds(1), milliseconds(1)}) latency.add(duration);
+  const std::vector<Latency::Bucket> buckets = latency.buckets();
+  ASSERT_EQ(buckets.size(), 2U);
+  EXPECT_EQ(buckets[0].count, 2U);
+  EXPECT_EQ(buckets[0].up_to, latency.percentile(0.5));
+  EXPECT_EQ(buckets[1].count, 1U);
+  EXPECT_GE(buckets[1].up_to, milliseconds(40));
+}
+
 TEST(Recorder, FailureIsWrittenOnlyWhereTheErrorProvesIt) {
   const std::string path =
       std::filesystem::temp_directory_path() / ("pawl-recorder-" + std::to_string(::getpid()) + ".edn");
