@@ -72,20 +72,20 @@ def start(command, **options):
 class Node:
     """One pawld: what it needs to be started again exactly as it was."""
 
-    def __init__(self, pawld, node_id, folder, ports, members):
+    def __init__(self, pawld, node_id, folder, ports, members, host=LOOPBACK):
         self.id = node_id
         peer, grpc, resp = ports
-        self.grpc = f"{LOOPBACK}:{grpc}"
-        self.resp = (LOOPBACK, resp)
+        self.grpc = f"{host}:{grpc}"
+        self.resp = (host, resp)
         self.log_path = folder / f"node-{node_id}.log"
         self.data = folder / f"node-{node_id}"
         self.command = [
             str(pawld),
             "--data", str(self.data),
             "--id", str(node_id),
-            "--peer", f"{LOOPBACK}:{peer}",
+            "--peer", f"{host}:{peer}",
             "--grpc", self.grpc,
-            "--resp", f"{LOOPBACK}:{resp}",
+            "--resp", f"{host}:{resp}",
             "--members", members,
             "--log", "info",
         ]
@@ -116,14 +116,14 @@ def knows_groups(pawld):
 class Cluster:
     """Nodes 1..count, each with its data and its log in `folder`. With one group there is one leader to kill."""
 
-    def __init__(self, pawld, pawl, folder, count, groups=1):
+    def __init__(self, pawld, pawl, folder, count, groups=1, host_of=lambda _: LOOPBACK):
         self.pawl = pawl
         self.folder = folder
         ports = free_ports(3 * count)
         peers = ports[:count]
-        members = ",".join(f"{i + 1}={LOOPBACK}:{port}" for i, port in enumerate(peers))
+        members = ",".join(f"{i + 1}={host_of(i + 1)}:{port}" for i, port in enumerate(peers))
         self.nodes = [
-            Node(pawld, i + 1, folder, (peers[i], ports[count + i], ports[2 * count + i]), members)
+            Node(pawld, i + 1, folder, (peers[i], ports[count + i], ports[2 * count + i]), members, host_of(i + 1))
             for i in range(count)
         ]
         # Earlier versions, which some compare with, have one group and may not know the flag.
