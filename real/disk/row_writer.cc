@@ -67,6 +67,15 @@ void RowWriter::perform(Task task) {
   changed_.notify_all();
 }
 
+void RowWriter::flush(std::function<void()> done) {
+  perform([this, done = std::move(done)](RowStore& store) -> std::expected<void, Failure> {
+    if (auto flushed = store.flush(); !flushed) return flushed;
+    tell_of_flush();
+    done();
+    return {};
+  });
+}
+
 bool RowWriter::install(const std::vector<Whole>& states) {
   const auto is_done = std::make_shared<bool>(false);
   // Step by step, because each is tried again where it finds no room.
@@ -76,15 +85,12 @@ bool RowWriter::install(const std::vector<Whole>& states) {
       return store.install(state.last, state.time, state.members, state.group);
     });
   }
-  perform([this, is_done](RowStore& store) -> std::expected<void, Failure> {
-    if (auto flushed = store.flush(); !flushed) return flushed;
-    tell_of_flush();
+  flush([this, is_done] {
     {
       const std::lock_guard lock(mutex_);
       *is_done = true;
     }
     changed_.notify_all();
-    return {};
   });
   std::unique_lock lock(mutex_);
   changed_.wait(lock, [&] { return *is_done || has_ended_; });

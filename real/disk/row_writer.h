@@ -37,6 +37,8 @@ class RowWriter {
   using Task = std::function<std::expected<void, Failure>(RowStore&)>;
   /// Does something else with the rows, behind all that was queued before.
   void perform(Task task);
+  /// Makes all that was queued before durable, and calls `done` on the thread of the rows.
+  void flush(std::function<void()> done);
   /// As RowStore::install has it.
   struct Whole {
     GroupId group;

@@ -11,8 +11,9 @@
 
 namespace pawl::real {
 
-/// With so many flushed files the database makes writes wait.
-inline constexpr std::int64_t kFlushedFilesMax = 40;
+/// With so many flushed files the database makes writes wait. Most may be tiny: each installed state leaves
+/// two.
+inline constexpr std::int64_t kFlushedFilesMax = 80;
 
 struct TableBacklog {
   /// Rows in memory that are not flushed.
@@ -23,11 +24,13 @@ struct TableBacklog {
 };
 
 /// What flushes and merges may read and write together. It doubles with each file that is too much, by number
-/// or by size. And a flush ends within a second, since a node that installs a state or stops waits for it.
+/// or by size. And a flush ends within a second, since a state that is to be installed, or a node that stops,
+/// waits for it.
 constexpr std::int64_t table_bytes_per_second(const TableBacklog& backlog) {
   constexpr std::int64_t kTrickle = 64 << 20;
   constexpr std::int64_t kLargeFile = 64 << 20;
-  const std::int64_t too_many = std::max(backlog.files - 24, backlog.bytes / kLargeFile - 12);
+  const std::int64_t too_many =
+      std::max(backlog.files - (kFlushedFilesMax - 16), backlog.bytes / kLargeFile - 12);
   return std::max(kTrickle << std::clamp<std::int64_t>(too_many, 0, 6), backlog.unflushed_bytes * 3 / 2);
 }
 

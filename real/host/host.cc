@@ -176,6 +176,7 @@ void Host::empty_inbox() {
   if (content.room) inputs_.emplace_back(node::DiskRoom{*content.room});
   if (content.failure) take_failure(*std::move(content.failure));
   for (node::RowsRead& read : content.rows_read) inputs_.emplace_back(std::move(read));
+  if (content.is_flushed) std::ranges::move(held_parts_.flushed(), std::back_inserter(inputs_));
   if (next_submission_ == submissions_.size()) {
     submissions_ = std::move(content.submissions);
     next_submission_ = 0;
@@ -358,6 +359,7 @@ bool Host::pays_to_write_here() {
 void Host::receive(wire::ReceivedEnvelope envelope) {
   log_.clock().hear(envelope.sent_at);
   for (auto& [entry, encoded, group] : envelope.entries) cache_.put(entry, std::move(encoded), group);
+  if (held_parts_.take_from(envelope.input, group_count())) rows_.flush([this] { inbox_.add_flush(); });
   inputs_.emplace_back(std::move(envelope.input));
 }
 

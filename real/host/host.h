@@ -24,6 +24,7 @@
 #include "real/disk/room.h"
 #include "real/disk/store.h"
 #include "real/host/edge.h"
+#include "real/host/held_parts.h"
 #include "real/host/inbox.h"
 #include "real/host/meter.h"
 #include "real/host/pacing.h"
@@ -219,6 +220,7 @@ class Host final : public Edge {
   Pacing pacing_;
   Thrift thrift_;
   StateRate state_rate_;
+  HeldParts held_parts_;
   /// What this turn wants written is not handed to the disk thread (stand_in.h).
   bool writes_here_ = false;
   bool has_left_ = false;

@@ -38,6 +38,8 @@ struct InboxContent {
   /// Nothing is written any more, and this is why.
   std::optional<Failure> failure;
   std::vector<node::RowsRead> rows_read;
+  /// A flush that was asked for is over.
+  bool is_flushed = false;
 };
 
 class Inbox {
@@ -79,6 +81,10 @@ class Inbox {
   /// Without effect once the inbox is closed.
   void add(node::RowsRead read) {
     put([&] { content_.rows_read.push_back(std::move(read)); });
+  }
+  /// Without effect once the inbox is closed.
+  void add_flush() {
+    put([&] { content_.is_flushed = true; });
   }
 
   InboxContent take() {

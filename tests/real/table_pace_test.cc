@@ -19,8 +19,8 @@ namespace {
 TEST(TablePace, HurriesOnlyWhereWorkPilesUp) {
   constexpr std::int64_t kMegabyte = 1 << 20;
   const std::int64_t trickle = table_bytes_per_second({});
-  EXPECT_EQ(table_bytes_per_second({.files = 8 + 16, .bytes = 600 * kMegabyte}), trickle)
-      << "a state, and a flush for each group";
+  EXPECT_EQ(table_bytes_per_second({.files = 8 + 2 * 16, .bytes = 600 * kMegabyte}), trickle)
+      << "a state, and two flushes for each group";
   EXPECT_EQ(table_bytes_per_second({.files = 14, .bytes = 14 * 64 * kMegabyte}), 4 * trickle);
   EXPECT_GE(table_bytes_per_second({.files = kFlushedFilesMax - 8}), 2000 * kMegabyte);
   EXPECT_GT(table_bytes_per_second({.unflushed_bytes = 256 * kMegabyte}), 256 * kMegabyte);
