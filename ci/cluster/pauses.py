@@ -1,6 +1,7 @@
 """For how long the clients of one sequence get no number when something strikes their leader."""
 
 import binascii
+import dataclasses
 import json
 import math
 import subprocess
@@ -10,6 +11,8 @@ from . import nodes, probe
 
 NAME, SLOTS = "a", 16384
 BEFORE_S, ROUND_S, HANDED_BACK_S, PATIENCE_S = 0.4, 1.8, 1.2, 5
+# A node that is asked to stop has ended by then.
+SOON_S = 0.05
 
 
 def groups_of(cluster):
@@ -27,34 +30,54 @@ def leader_of_name(cluster, groups):
     return cluster.nodes[groups_of(cluster)[binascii.crc_hqx(NAME.encode(), 0) % SLOTS * groups // SLOTS]["leader"] - 1]
 
 
-def of_redis_client(node, strike):
-    """The longest pause in ms, infinite if it did not end; and when it struck."""
-    began = last = time.monotonic()
-    longest, struck = 0, None
+@dataclasses.dataclass
+class Pauses:
+    """In ms; infinite: it did not end."""
+
+    # Of a Redis client: the longest of those that began soon after the blow, and of the whole round, in which the disk and the
+    # machine make some of their own.
+    at_blow: float = 0
+    redis: float = 0
+    # The longest call of pawl's own client, which knows all nodes.
+    own: float = 0
+    # When, as time.time() has it.
+    struck: float | None = None
+
+
+def of_redis_client(node, strike, rate):
+    seen, began = Pauses(), time.monotonic()
+    last, soon = began, 0
     with probe.Connection(node.resp, 10) as connection:
         while last - began < ROUND_S:
-            if struck is None and last - began > BEFORE_S:
-                struck = time.time()
+            if seen.struck is None and last - began > BEFORE_S:
+                seen.struck = time.time()
                 strike()
+                soon = time.monotonic() + SOON_S
             try:
                 connection.ask("INCR", NAME)
             except probe.RespError:
                 if time.monotonic() - last > PATIENCE_S:
-                    return math.inf, struck
+                    return Pauses(math.inf, math.inf)
                 time.sleep(0.001)
                 continue
             now = time.monotonic()
-            longest, last = max(longest, now - last), now
-    return longest * 1000, struck
+            seen.redis = max(seen.redis, (now - last) * 1000)
+            if last < soon:
+                seen.at_blow = max(seen.at_blow, (now - last) * 1000)
+            last = now
+            if rate:
+                time.sleep(1 / rate)
+    return seen
 
 
-def of_both_clients(programs, cluster, node, strike):
-    """Of a Redis client of `node`, of pawl's own, which knows all nodes; and when it struck."""
+def of_both_clients(programs, cluster, node, strike, rate=0):
+    """The Redis client asks `node`. `rate`: calls a second of each, 0 for as many as it can."""
     load = nodes.start([programs / "pawl-load", "--endpoints", cluster.endpoints, "--sequence", NAME, "--clients", "1",
-                        "--seconds", str(ROUND_S), "--json"], stdout=subprocess.PIPE)
-    pause, struck = of_redis_client(node, strike)
+                        "--seconds", str(ROUND_S), "--json", *(["--rate", str(rate)] if rate else [])], stdout=subprocess.PIPE)
+    seen = of_redis_client(node, strike, rate)
     report = json.loads(load.communicate()[0])
-    return pause, math.inf if report["failed"] or report["unknown"] else report["latency_ms"]["max"], struck
+    seen.own = math.inf if report["failed"] or report["unknown"] else report["latency_ms"]["max"]
+    return seen
 
 
 def cell(times):
