@@ -164,18 +164,22 @@ TEST_F(Operating, AClusterThatLostItsMajorityIsRecovered) {
   const std::string some = folder_of(2) + "-alone";
   const std::string all = folder_of(2) + "-new";
   expect_recovery("--into " + some + " " + folder_of(3), 0, "of the old cluster's voters 1, 2 are not here");
-  expect_recovery("--into " + all + " " + folder_of(2) + " " + folder_of(3), 0,
-                  "Nothing that was acknowledged is missing");
-  expect_recovery("--into " + all + " " + folder_of(2), 65, "holds a node's data already");
+  const Said advice =
+      say(PAWL_BIN_DIR "/pawld recover --into " + all + " " + folder_of(2) + " " + folder_of(3));
+  EXPECT_EQ(advice.exit_code, 0) << advice.text;
+  EXPECT_TRUE(advice.text.contains("Nothing that was acknowledged is missing")) << advice.text;
+  // Node 3 goes farther if it got to lead before node 2 had left.
+  const int best = advice.text.contains("pawld --id 3 ") ? 3 : 2;
+  expect_recovery("--into " + all + " " + folder_of(best), 65, "holds a node's data already");
   expect_recovery("--into " + folder_of(2) + "-other /tmp", 65, "is no data folder of pawl");
   expect_recovery(folder_of(2), 64, "it is not said where the new cluster is to be");
 
-  std::filesystem::rename(folder_of(2), folder_of(2) + "-old");
-  std::filesystem::rename(all, folder_of(2));
-  start(2, {});
-  expect(2, "next-sequence orders", 0, "next orders " + std::to_string(numbers + 1));
-  start(4, {"--join", peer(2)});
-  expect(2, "member add 4", 0, "node 4 is a member and has the log");
+  std::filesystem::rename(folder_of(best), folder_of(best) + "-old");
+  std::filesystem::rename(all, folder_of(best));
+  start(best, {});
+  expect(best, "next-sequence orders", 0, "next orders " + std::to_string(numbers + 1));
+  start(4, {"--join", peer(best)});
+  expect(best, "member add 4", 0, "node 4 is a member and has the log");
 }
 
 }  // namespace
