@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/marks.h"
+#include "core/base/member_id.h"
 #include "core/node/group/inquiry.h"
 
 namespace pawl::identity {
@@ -19,6 +20,12 @@ void put_in_its_place(wire::Greeting& greeting, const std::string& host) {
     const auto place = it.node == greeting.birth.from.node ? place_of(it.address, host) : std::nullopt;
     if (place) it.address = text_of(*place);
   }
+}
+
+/// Who lives greets anew whenever the members change. The connection of a machine that died in silence stays
+/// for a while, with its last greeting: that must not get the place of the folder which came after it.
+bool keeps_up(const wire::Greeting& greeting, const Membership& membership) {
+  return greeting.members && greeting.members->since >= membership.knows_since();
 }
 
 }  // namespace
@@ -91,7 +98,7 @@ void Acquaintances::listen_anew() {
     const wire::Greeting& greeting = greetings_.at(node);
     if (greeting.members && membership_.is_kin(greeting.birth.record))
       membership_.hear_members(*greeting.members);
-    if (is_newcomer(greeting)) newcomers_.push_back(member_at(node));
+    if (is_newcomer(greeting) && keeps_up(greeting, membership_)) newcomers_.push_back(member_at(node));
   }
   std::erase_if(greetings_,
                 [&](const auto& it) { return !is_member(it.first) && !voices_.contains(it.first); });
@@ -128,7 +135,10 @@ void Acquaintances::ended(Connection connection) {
 }
 
 void Acquaintances::follow(const raft::Configuration& newest, const raft::MembersSince& settled) {
-  if (membership_.has_begun()) membership_.follow(newest, settled);
+  if (!membership_.has_begun()) return;
+  membership_.follow(newest, settled);
+  std::erase_if(newcomers_,
+                [&](NodeId folder) { return !keeps_up(greetings_.at(node_of(folder)), membership_); });
 }
 
 std::optional<Refusal> Acquaintances::refusal() const {

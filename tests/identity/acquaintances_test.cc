@@ -67,6 +67,26 @@ TEST_F(Acquainted, AWipedNodeIsANewcomerThoughItsOldConnectionNeverEnds) {
   EXPECT_TRUE(one_.newcomers().empty());
 }
 
+// Seed 5619 of site/mishaps: the dead folder was taken in, and the living one removed for it.
+TEST_F(Acquainted, ANewcomerThatDiedInSilenceIsNoneOnceTheMembersHaveChanged) {
+  Process dead(first_start(line_of(2), 77).value(), "m2", 8);
+  meet(one_, dead);
+  ASSERT_TRUE(dead.greet(one_));
+  Process next(first_start(line_of(2), 78).value(), "m2", 9);
+  meet(one_, next);
+  ASSERT_TRUE(next.greet(one_));
+  const std::vector living{later_member(NodeId{2}, 78)};
+  ASSERT_EQ(one_.newcomers(), living);
+
+  const raft::Configuration members = one_.membership().founders();
+  one_.follow(members, {.since = LogIndex{5}, .members = members});
+  EXPECT_TRUE(one_.newcomers().empty()) << "until it shows that it lives";
+  meet(one_, next);
+  EXPECT_EQ(one_.newcomers(), living);
+  one_.ended(next.connection);
+  EXPECT_TRUE(one_.newcomers().empty());
+}
+
 TEST_F(Acquainted, ACopyTakesThePlaceOfItsOriginalOnlyWhereItSitsThere) {
   Process copy(founder(2), "m2", 9);
   ASSERT_TRUE(copy.greet(one_));
