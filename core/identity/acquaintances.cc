@@ -137,8 +137,10 @@ void Acquaintances::ended(Connection connection) {
 void Acquaintances::follow(const raft::Configuration& newest, const raft::MembersSince& settled) {
   if (!membership_.has_begun()) return;
   membership_.follow(newest, settled);
-  std::erase_if(newcomers_,
-                [&](NodeId folder) { return !keeps_up(greetings_.at(node_of(folder)), membership_); });
+  std::erase_if(newcomers_, [&](NodeId folder) {
+    const wire::Greeting* greeting = greeting_of(node_of(folder));
+    return greeting == nullptr || !keeps_up(*greeting, membership_);
+  });
 }
 
 std::optional<Refusal> Acquaintances::refusal() const {

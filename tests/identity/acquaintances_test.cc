@@ -122,6 +122,14 @@ TEST_F(Acquainted, WhoAsksInIsAnsweredWhileItIsThere) {
   EXPECT_TRUE(one_.guests().empty());
 }
 
+TEST_F(Acquainted, ANewcomerWithANumberThatNoNodeCanHaveEndsNobody) {
+  Process odd(joiner((std::uint64_t{1} << 32U) + 7, "m4"), "m4", 9);
+  meet(odd, one_);
+  const raft::Configuration members = one_.membership().founders();
+  one_.follow(members, {.since = LogIndex{5}, .members = members});
+  EXPECT_TRUE(one_.newcomers().empty());
+}
+
 TEST_F(Acquainted, OnlySoManyAreAnsweredWhoAreNoMembers) {
   for (std::uint64_t node = 100; node < 116; ++node)
     EXPECT_TRUE(Process(joiner(node, "m4"), "m4", node).greet(one_));
