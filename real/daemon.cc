@@ -61,6 +61,8 @@ node::Options node_options(const identity::Membership& membership, const Numbers
   options.raft.log_entries_max = numbers.log_entries;
   options.raft.log_bytes_max = numbers.log_mb * kMegabyte;
   options.forward_timeout = milliseconds(numbers.forward_ms);
+  options.follow_requests = numbers.follow_requests;
+  options.follow_for = seconds(numbers.follow_seconds);
   options.waiting_count_max = numbers.waiting_requests;
   options.waiting_bytes_max = numbers.waiting_mb * kMegabyte;
   options.retention = {.time = seconds(numbers.remembered_seconds),

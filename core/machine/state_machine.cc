@@ -67,10 +67,11 @@ void StateMachine::apply(const ApplyContext& said, std::span<const Request> requ
 
 /// Decides nothing: it only saves waiting for the memory.
 void StateMachine::foresee(std::span<const Request> requests) const {
-  // A few stand in the processor's way for no longer than it takes to say so.
-  if (requests.size() < kForeseen) return;
-  std::array<std::uint32_t, kForeseen> hashes{};
-  for (std::size_t at = 0; at < kForeseen; ++at)
+  // One alone has nobody to wait with. Of many groups each has entries of a few.
+  if (requests.size() < 2) return;
+  std::array<std::uint32_t, kForeseen> all{};
+  const auto hashes = std::span(all).first(std::min(kForeseen, requests.size()));
+  for (std::size_t at = 0; at < hashes.size(); ++at)
     hashes[at] = NameIndex::hash_of(sequence_name(requests[at].operation));
   sequences_.foresee(hashes);
 }

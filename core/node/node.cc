@@ -29,7 +29,7 @@ void recount(bool& was, bool is, std::uint64_t& count) {
 template <class Item>
 void move_to(std::vector<Item>& to, std::vector<Item>& from) {
   if (to.empty()) return to.swap(from);
-  std::ranges::move(from, std::back_inserter(to));
+  to.insert(to.end(), std::make_move_iterator(from.begin()), std::make_move_iterator(from.end()));
 }
 
 }  // namespace
@@ -72,6 +72,7 @@ NodeEffects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices, W
     make_rounds(work);
     find_due(now.monotonic);
     step_due(work);
+    post(work);
     effects.wake_at = std::min(round_at_, liveness_.next_expiry());
     if (!timers_.empty()) effects.wake_at = std::min(effects.wake_at, timers_.top().first);
     if (!due_.empty() || !later_.empty()) effects.wake_at = now.monotonic;
@@ -191,9 +192,11 @@ void Node::gather(GroupId id, Effects&& did, Work& work) {
   if (did.persist) effects.write.parts.emplace_back(*std::move(did.persist)).group = id;
   if (id == kFirstGroup && effects.send.empty()) effects.send.swap(did.send);
   for (Envelope& envelope : did.send) {
-    std::vector<PeerMessage>& mail = mail_to(envelope.to, effects.send);
-    if (id != kFirstGroup) mail.emplace_back(About{id});
-    move_to(mail, envelope.messages);
+    if (id == kFirstGroup) {
+      move_to(mail_to(envelope.to, effects.send), envelope.messages);
+    } else {
+      work.mail.emplace_back(id, std::move(envelope));
+    }
   }
   for (ReadRows& wanted : did.read) effects.read.emplace_back(wanted).group = id;
   if (!did.events.empty()) effects.events.push_back({id, std::move(did.events)});
@@ -205,6 +208,21 @@ void Node::gather(GroupId id, Effects&& did, Work& work) {
     } else {
       effects.reply.push_back(std::move(reply));
     }
+  }
+}
+
+/// Messages are large and may be thousands: each is moved once, to where there is room for all.
+void Node::post(Work& work) {
+  std::map<NodeId, std::size_t> counts;
+  for (const auto& [id, envelope] : work.mail) counts[envelope.to] += 1 + envelope.messages.size();
+  for (const auto& [peer, count] : counts) {
+    std::vector<PeerMessage>& mail = mail_to(peer, work.effects.send);
+    mail.reserve(mail.size() + count);
+  }
+  for (auto& [id, envelope] : work.mail) {
+    std::vector<PeerMessage>& mail = mail_to(envelope.to, work.effects.send);
+    mail.emplace_back(About{id});
+    move_to(mail, envelope.messages);
   }
 }
 

@@ -27,6 +27,7 @@
 #include "core/node/liveness.h"
 #include "core/node/placement.h"
 #include "core/node/steward.h"
+#include "core/node/workload.h"
 
 namespace pawl::node {
 
@@ -100,6 +101,7 @@ class Node {
     /// It is not handed over again before; unless it must be, and this node has not tried in this term.
     Instant keep_until{};
     Term handed_over_in{};
+    Workload workload{};
     /// What it was told of the disk's room.
     std::uint64_t room_bytes = UINT64_MAX;
     /// As its last step left them.
@@ -117,6 +119,8 @@ class Node {
     Choices& choices;
     Witness* witness;
     NodeEffects& effects;
+    /// What groups other than the first send, as each has it: post() puts it behind their About.
+    std::vector<std::pair<GroupId, Envelope>> mail{};
   };
 
   // node.cc: from groups that are due to effects.
@@ -130,6 +134,7 @@ class Node {
   void step_due(Work& work);
   void step_group(GroupId id, std::vector<Input>&& inputs, Work& work);
   void gather(GroupId id, Effects&& did, Work& work);
+  static void post(Work& work);
   void finish_write(Work& work);
 
   // routing.cc: from inputs to the groups that they are meant for.
@@ -137,6 +142,7 @@ class Node {
   void route(Input& input, Work& work);
   void route(FromPeer& input, Work& work);
   void route(FromClient& input, Work& work);
+  void count_request(GroupId id, NodeId through, Instant now);
   void ask_further_groups(ClientRef client, Listing& listing);
   void take_part_of_listing(ClientReply&& reply, Work& work);
   void take(Persisted input, Instant now);
@@ -155,6 +161,7 @@ class Node {
   void end_the_change(const Steward& steward, Instant now);
   bool mind(GroupId id, const Steward& steward, Instant now);
   bool hand_over(GroupId id, const Steward& steward, Instant now);
+  NodeId successor_of(GroupId id, const Steward& steward, Instant now) const;
   const raft::Raft& raft_of(GroupId id) const { return group(id).raft(); }
 
   Options options_;

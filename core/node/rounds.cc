@@ -128,7 +128,7 @@ bool Node::mind(GroupId id, const Steward& steward, Instant now) {
 
 bool Node::hand_over(GroupId id, const Steward& steward, Instant now) {
   Place& place = places_[id.value];
-  const NodeId successor = steward.successor(id, raft_of(id));
+  const NodeId successor = successor_of(id, steward, now);
   const Term term = raft_of(id).term();
   const bool keeps_it = now < place.keep_until && (steward.stays(id) || place.handed_over_in == term);
   if (successor == kNobody || keeps_it) return false;
@@ -137,6 +137,21 @@ bool Node::hand_over(GroupId id, const Steward& steward, Instant now) {
   place.keep_until = now + options_.raft.election_timeout * kKept;
   give(id, HandOver{successor});
   return true;
+}
+
+/// Priorities come first, then the workload, then equal shares.
+NodeId Node::successor_of(GroupId id, const Steward& steward, Instant now) const {
+  const Workload& workload = places_[id.value].workload;
+  const NodeId asker = workload.sole_asker(now);
+  if (asker != kNobody && steward.can_take_over(raft_of(id), asker) && steward.may_lead(id, asker)) {
+    PAWL_SOMETIMES("node.group-follows-its-workload");
+    return asker;
+  }
+  const NodeId successor = steward.successor(id, raft_of(id));
+  const bool is_kept =
+      successor != kNobody && workload.has_drawn(now) && steward.may_lead(id, options_.raft.self);
+  PAWL_SOMETIMES("node.keeps-a-group-that-its-clients-drew", is_kept);
+  return is_kept ? kNobody : successor;
 }
 
 }  // namespace pawl::node

@@ -40,7 +40,9 @@ void Node::route(FromPeer& input, Work& work) {
   const auto hand_on = [&] {
     if (!part.messages.empty()) give(group, std::exchange(part, FromPeer{input.from, {}}));
   };
-  for (PeerMessage& message : input.messages) {
+  const auto is_about = [](const PeerMessage& it) { return std::holds_alternative<About>(it); };
+  for (auto it = input.messages.begin(); it != input.messages.end(); ++it) {
+    PeerMessage& message = *it;
     if (const auto* pulse = std::get_if<Pulse>(&message)) {
       hear(input.from, work.now.monotonic, *pulse);
     } else if (const auto* about = std::get_if<About>(&message)) {
@@ -49,6 +51,11 @@ void Node::route(FromPeer& input, Work& work) {
       if (about->group.value >= places_.size()) return give(kFirstGroup, FromPeer{input.from, {*about}});
       group = about->group;
     } else {
+      if (std::holds_alternative<ForwardedRequest>(message))
+        count_request(group, input.from, work.now.monotonic);
+      if (part.messages.empty())
+        part.messages.reserve(
+            static_cast<std::size_t>(std::find_if(it, input.messages.end(), is_about) - it));
       part.messages.push_back(std::move(message));
     }
   }
@@ -59,6 +66,8 @@ void Node::route(FromClient& input, Work& work) {
   const auto root = std::visit([](const auto& it) { return machine::common_root(it); }, input.content);
   if (root) {
     const GroupId group = group_of_slot(machine::slot_of_root(*root), places_.size());
+    if (input.when_not_leader == WhenNotLeader::Forward || places_[group.value].leads)
+      count_request(group, options_.raft.self, work.now.monotonic);
     places_[group.value].inputs.emplace_back(std::in_place_type<FromClient>, std::move(input));
     return make_due(group);
   }
@@ -72,6 +81,12 @@ void Node::route(FromClient& input, Work& work) {
   // Also where they are of one group by chance: what works must not depend on that.
   PAWL_SOMETIMES("node.refuses-names-of-several-roots");
   work.effects.reply.emplace_back(input.client, std::unexpected(several_roots()), kNobody);
+}
+
+/// Group 0 stays with whoever has it.
+void Node::count_request(GroupId id, NodeId through, Instant now) {
+  Place& place = places_[id.value];
+  if (id != kFirstGroup) place.workload.count(now, through, place.leads, options_);
 }
 
 /// No node leads all groups, so nobody is sent elsewhere.

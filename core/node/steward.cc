@@ -114,20 +114,32 @@ bool Steward::has_followed(GroupId id, const raft::Raft& group) const {
 NodeId Steward::successor(GroupId id, const raft::Raft& group) const {
   NodeId best = placement_.leader_of(id);
   if (best == self_) return kNobody;
-  std::vector<NodeId> able;
-  std::ranges::copy_if(can_lead_, std::back_inserter(able), [&](NodeId it) { return is_placed(id, it); });
+  const std::vector<NodeId> able = able_to_lead(id);
   if (able.empty()) return kNobody;
   if (std::ranges::find(able, best) == able.end()) {
     const std::vector<NodeId> foremost = placement_.foremost(able);
     best = foremost[id.value / wanted_.voters.size() % foremost.size()];
   }
-  const auto can_take_over = [&](NodeId it) {
-    return it != self_ && group.members().is_voter(it) && group.has_log(it);
-  };
-  if (can_take_over(best)) return best;
+  const auto is_ready = [&](NodeId it) { return can_take_over(group, it); };
+  if (is_ready(best)) return best;
   // The best one may be who comes in the place of this one.
-  const auto other = stays(id) ? able.end() : std::ranges::find_if(able, can_take_over);
+  const auto other = stays(id) ? able.end() : std::ranges::find_if(able, is_ready);
   return other == able.end() ? kNobody : *other;
+}
+
+bool Steward::can_take_over(const raft::Raft& group, NodeId member) const {
+  return member != self_ && group.members().is_voter(member) && group.has_log(member);
+}
+
+bool Steward::may_lead(GroupId id, NodeId member) const {
+  const std::vector<NodeId> foremost = placement_.foremost(able_to_lead(id));
+  return std::ranges::find(foremost, member) != foremost.end();
+}
+
+std::vector<NodeId> Steward::able_to_lead(GroupId id) const {
+  std::vector<NodeId> able;
+  std::ranges::copy_if(can_lead_, std::back_inserter(able), [&](NodeId it) { return is_placed(id, it); });
+  return able;
 }
 
 bool Steward::is_outranked() const {

@@ -38,6 +38,10 @@ class Steward {
 
   /// For the leader of a group: to whom it should hand over, and can; kNobody: to nobody.
   NodeId successor(GroupId id, const raft::Raft& group) const;
+  /// For its leader: whether another member votes in it and has its log.
+  bool can_take_over(const raft::Raft& group, NodeId member) const;
+  /// Whether it is one of those who can lead the group, and none of them outranks it.
+  bool may_lead(GroupId id, NodeId member) const;
   /// Whether a voter of a higher priority than this node's can lead.
   bool is_outranked() const;
   /// Whether this node is to vote in the group.
@@ -48,6 +52,7 @@ class Steward {
   /// In group 0.
   bool votes(NodeId member) const;
   bool is_placed(GroupId id, NodeId member) const;
+  std::vector<NodeId> able_to_lead(GroupId id) const;
   bool is_in_place(GroupId id, const raft::Configuration& now) const;
   std::vector<NodeId> wanted_voters(GroupId id, const raft::Configuration& now) const;
   bool can_do_with(const std::vector<NodeId>& voters, const std::vector<NodeId>& wanted) const;

@@ -58,11 +58,6 @@ std::size_t write_numbers(std::span<const node::PeerMessage> messages, proto::Pe
   return answers.size();
 }
 
-/// Once for the usual frame, which holds one batch; one of many batches is not copied for each.
-void make_room(std::size_t count, std::vector<node::PeerMessage>& to) {
-  if (count > to.capacity()) to.reserve(to.capacity() + count);
-}
-
 }  // namespace
 
 std::size_t write_batch(std::span<const node::PeerMessage> messages, proto::PeerMessage& to) {
@@ -71,6 +66,17 @@ std::size_t write_batch(std::span<const node::PeerMessage> messages, proto::Peer
   if (std::holds_alternative<node::ForwardedRequest>(messages.front())) return write_requests(messages, to);
   if (std::holds_alternative<node::ForwardedOutcome>(messages.front())) return write_numbers(messages, to);
   return 0;
+}
+
+std::size_t count_batched(const proto::Envelope& envelope) {
+  std::size_t count = 0;
+  for (const proto::PeerMessage& it : envelope.messages()) {
+    if (it.has_forwarded_requests())
+      count += static_cast<std::size_t>(it.forwarded_requests().requests().kinds_size());
+    if (it.has_forwarded_numbers())
+      count += static_cast<std::size_t>(it.forwarded_numbers().numbers_size() / kNumbersOfAnswer);
+  }
+  return std::min(count, kBatchCountMax);
 }
 
 std::uint64_t forwarded_bytes(std::span<const node::PeerMessage> messages) {
@@ -89,7 +95,6 @@ std::expected<void, WireError> read_batch(proto::ForwardedRequests& from,
   if (count > kBatchCountMax) return wrong("ForwardedRequests: too many");
   auto requests = read_columns(*from.mutable_requests());
   if (!requests) return std::unexpected(std::move(requests.error()));
-  make_room(count, to);
   std::uint64_t id = from.first_id();
   for (machine::Request& request : *requests)
     to.emplace_back(std::in_place_type<node::ForwardedRequest>, id++, from.life(), Term{from.term()},
@@ -102,7 +107,6 @@ std::expected<void, WireError> read_batch(const proto::ForwardedNumbers& from,
   if (from.numbers_size() % kNumbersOfAnswer != 0) return wrong("ForwardedNumbers: not six for each answer");
   const auto count = static_cast<std::size_t>(from.numbers_size() / kNumbersOfAnswer);
   if (count > kBatchCountMax) return wrong("ForwardedNumbers: too many");
-  make_room(count, to);
   std::uint64_t id = from.first_id();
   for (int at = 0; at < from.numbers_size(); at += kNumbersOfAnswer) {
     const machine::Reserved answer{.first = from.numbers(at),

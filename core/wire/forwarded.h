@@ -27,4 +27,7 @@ std::expected<void, WireError> read_batch(proto::ForwardedRequests& from, std::v
 std::expected<void, WireError> read_batch(const proto::ForwardedNumbers& from,
                                           std::vector<node::PeerMessage>& to);
 
+/// How many messages its batches stand for, to make room by; at most some thousands, whatever it claims.
+std::size_t count_batched(const proto::Envelope& envelope);
+
 }  // namespace pawl::wire

@@ -186,7 +186,10 @@ std::expected<ReceivedEnvelope, WireError> decode_envelope(const FrameHeader& he
     return wrong("Envelope: damaged");
   ReceivedEnvelope received{
       .input = {.from = header.origin.sender, .messages = {}}, .sent_at = from.sent_at(), .entries = {}};
-  received.input.messages.reserve(static_cast<std::size_t>(from.messages_size()));
+  // Each may have an About before it.
+  const std::size_t abouts = from.messages().empty() || from.messages().rbegin()->group() == 0 ? 0 : 1;
+  received.input.messages.reserve(static_cast<std::size_t>(from.messages_size()) * (1 + abouts) +
+                                  count_batched(from));
   std::uint64_t batched_bytes = 0;
   std::uint64_t request_bytes = 0;
   std::uint64_t group = 0;

@@ -52,7 +52,7 @@ void NewestSequences::borrow(std::size_t& lent) {
   // So sparse that by chance no name finds its neighbourhood full.
   larger.clear(2 * (names_max_ + more));
   for (std::uint32_t place = 0; place < kept_.size(); ++place)
-    if (!larger.insert(NameIndex::hash_of(name_of(kept_[place])), place)) return;
+    if (!larger.insert(kept_[place].hash, place)) return;
   index_ = std::move(larger);
   names_max_ += more;
 }
@@ -63,8 +63,10 @@ bool NewestSequences::keep(std::uint32_t hash, const machine::SequenceView& sequ
   if (*place == NameIndex::kNone) {
     place = static_cast<std::uint32_t>(kept_.size());
     index_.insert(hash, *place);
-    kept_.push_back(
-        {.name_at = names_.size(), .name_size = static_cast<std::uint16_t>(sequence.name.size())});
+    static_assert(kNamesMax * kNameBytesMax <= UINT32_MAX);
+    kept_.push_back({.name_at = static_cast<std::uint32_t>(names_.size()),
+                     .hash = hash,
+                     .name_size = static_cast<std::uint16_t>(sequence.name.size())});
     names_.append(sequence.name);
   } else {
     ++overtaken_;

@@ -53,7 +53,8 @@ class NewestSequences {
     std::int64_t current = 0;
     std::uint64_t revision = 0;
     std::uint64_t incarnation = 0;
-    std::size_t name_at = 0;
+    std::uint32_t name_at = 0;
+    std::uint32_t hash = 0;
     /// Their place in parameters_.
     std::uint32_t parameters = 0;
     std::uint16_t name_size = 0;

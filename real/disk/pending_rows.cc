@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <ranges>
 
 #include "core/base/foresee.h"
 #include "core/base/overloaded.h"
@@ -73,11 +74,13 @@ void PendingRows::sort_by_heads() {
     std::ranges::sort(changes_, {}, &Change::head);
     return;
   }
-  std::vector<std::size_t> places(std::size_t{UINT16_MAX} + 1);
-  for (const Change& change : changes_) ++places[change.head];
+  // Those of one group of many lie close together.
+  const auto [least, most] = std::ranges::minmax(changes_ | std::views::transform(&Change::head));
+  std::vector<std::size_t> places(std::size_t{most} - least + 1);
+  for (const Change& change : changes_) ++places[change.head - least];
   std::exclusive_scan(places.begin(), places.end(), places.begin(), std::size_t{0});
   std::vector<Change> sorted(changes_.size());
-  for (const Change& change : changes_) sorted[places[change.head]++] = change;
+  for (const Change& change : changes_) sorted[places[change.head - least]++] = change;
   changes_ = std::move(sorted);
 }
 

@@ -16,6 +16,8 @@ namespace {
 constexpr std::uint64_t kEntryBytesMax = 8U << 20U;
 /// It reads the log's files; a request that came alone takes a block of its own there.
 constexpr std::uint64_t kLogBytesMax = 16U << 20U;
+/// Of entries. Many groups each bring a few rows at a time, and to wake for them costs more than they do.
+constexpr std::uint64_t kWorthWakingBytes = 128U << 10U;
 
 /// On a thread of its own, for this one must be able to hurry again.
 std::expected<void, Failure> flush_in_the_pauses(RowStore& store) {
@@ -54,7 +56,10 @@ RowWriter::~RowWriter() {
 void RowWriter::write(node::RowsWrite rows, std::uint64_t log_bytes, GroupId group) {
   {
     const std::lock_guard lock(mutex_);
+    waiting_bytes_ += rows.entry_bytes;
     waiting_.push_back({std::move(rows), log_bytes, nullptr, group});
+    is_called_ = is_called_ || !has_deadline_ || waiting_bytes_ >= kWorthWakingBytes;
+    if (!is_called_) return;
   }
   changed_.notify_all();
 }
@@ -63,6 +68,7 @@ void RowWriter::perform(Task task) {
   {
     const std::lock_guard lock(mutex_);
     waiting_.push_back({{}, 0, std::move(task)});
+    is_called_ = true;
   }
   changed_.notify_all();
 }
@@ -99,13 +105,15 @@ bool RowWriter::install(const std::vector<Whole>& states) {
 
 std::optional<std::vector<RowWriter::Queued>> RowWriter::take() {
   std::unique_lock lock(mutex_);
-  const auto has_news = [&] { return is_stopped_ || !waiting_.empty(); };
+  has_deadline_ = unflushed_.has_value();
   if (unflushed_) {
-    changed_.wait_until(lock, unflushed_->due, has_news);
+    changed_.wait_until(lock, unflushed_->due, [&] { return is_stopped_ || is_called_; });
   } else {
-    changed_.wait(lock, has_news);
+    changed_.wait(lock, [&] { return is_stopped_ || !waiting_.empty(); });
   }
   if (is_stopped_) return std::nullopt;
+  is_called_ = false;
+  waiting_bytes_ = 0;
   return std::exchange(waiting_, {});
 }
 

@@ -76,6 +76,11 @@ class RowWriter {
   std::mutex mutex_;
   std::condition_variable changed_;
   std::vector<Queued> waiting_;
+  /// Of their entries.
+  std::uint64_t waiting_bytes_ = 0;
+  /// Whether the thread will wake by itself for a flush; and whether it is needed before.
+  bool has_deadline_ = false;
+  bool is_called_ = false;
   bool is_stopped_ = false;
   bool has_ended_ = false;
   /// What came since the last flush.

@@ -11,9 +11,10 @@ namespace pawl::real {
 namespace {
 
 constexpr Duration kPauseMax = milliseconds(100);
-/// After so much work it pauses as long: a flood of connections gets half of its thread, in small pieces.
-/// With less, who stands at the end of the kernel's queue would wait for a second.
+/// After so much work it pauses twice as long: a flood of connections gets a third of its thread, in small
+/// pieces. With less, who stands at the end of the kernel's queue would wait for a second.
 constexpr Duration kWorkMax = microseconds(200);
+constexpr std::int64_t kPauseTimes = 2;
 /// The kernel would keep megabytes for each client that does not read, which no limit of ours counts; and
 /// once it holds too much for TCP, it drops what members say, too.
 constexpr int kUnsentBytesMax = 128 << 10;
@@ -46,7 +47,7 @@ void Acceptor::start() {
       on_accepted(std::move(socket));
       worked_ = worked_ + (processor_time() - before);
       if (worked_ < kWorkMax) return start();
-      return pause(std::min(std::exchange(worked_, {}), kPauseMax));
+      return pause(std::min(std::exchange(worked_, {}) * kPauseTimes, kPauseMax));
     }
     if (!std::exchange(has_complained_, true)) log_.warn("cannot accept {}: {}", clients_, error.message());
     pause(kPauseMax);

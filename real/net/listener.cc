@@ -24,7 +24,7 @@ std::expected<tcp::acceptor, Failure> listen(boost::asio::io_context& loop, cons
   acceptor.open(endpoint.protocol(), error);
   if (!error) acceptor.set_option(tcp::acceptor::reuse_address(true), error);
   if (!error) acceptor.bind(endpoint, error);
-  if (!error) acceptor.listen(1024, error);
+  if (!error) acceptor.listen(door.backlog, error);
   if (error) return fail();
   return acceptor;
 }

@@ -17,6 +17,8 @@ using boost::asio::ip::tcp;
 struct Door {
   std::string_view clients;
   std::string_view flag;
+  /// Connections that may wait to be accepted; the kernel lets further ones try again a second later.
+  int backlog = 1024;
 };
 
 /// Listens on `address`. Error kExitUnavailable.

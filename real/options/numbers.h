@@ -12,6 +12,8 @@ struct Numbers {
   std::uint32_t election_ms = 300;
   std::uint32_t heartbeat_ms = 50;
   std::uint32_t forward_ms = 2000;
+  std::uint32_t follow_requests = 500;
+  std::uint32_t follow_seconds = 60;
   std::uint32_t waiting_requests = 1'000'000;
   std::uint32_t waiting_mb = 64;
   std::uint32_t log_entries = 65536;
@@ -67,6 +69,9 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"heartbeat-ms", &Numbers::heartbeat_ms, 5, 20'000, "a leader with nothing to say says so this often"},
     {"forward-ms", &Numbers::forward_ms, 1000, 600'000,
      "how long a request that was brought to the leader is waited for"},
+    {"follow-requests", &Numbers::follow_requests, 0, 100'000'000,
+     "a group is handed to a node that alone brings it so many in three election timeouts; 0: never"},
+    {"follow-seconds", &Numbers::follow_seconds, 1, 86'400, "how long it stays there before it goes back"},
     {"waiting-requests", &Numbers::waiting_requests, 1, 4'000'000,
      "requests that may wait for their answers; more are refused"},
     {"waiting-mb", &Numbers::waiting_mb, 4, 4096, "the same by their size"},

@@ -11,6 +11,8 @@
 namespace pawl::real {
 namespace {
 
+/// Strangers come in floods, and most say nothing: each begins with the first.
+constexpr std::size_t kFirstBufferBytes = 1024;
 constexpr std::size_t kBufferBytes = 64U << 10U;
 constexpr std::chrono::seconds kGreetingMax{5};
 
@@ -28,7 +30,7 @@ PeerReader::PeerReader(boost::asio::ip::tcp::socket socket, ClusterId cluster, P
       cluster_(cluster),
       sink_(std::move(sink)),
       remote_(remote_text(socket_)),
-      buffer_(kBufferBytes, '\0') {}
+      buffer_(kFirstBufferBytes, '\0') {}
 
 void PeerReader::start() {
   timer_.expires_after(kGreetingMax);
@@ -66,6 +68,7 @@ void PeerReader::read_now() {
 
 void PeerReader::on_read(std::size_t bytes) {
   end_ += bytes;
+  if (buffer_.size() < kBufferBytes && (sender_ || end_ == buffer_.size())) buffer_.resize(kBufferBytes);
   while (take_frame()) {
   }
   if (!problem_.empty()) {

@@ -1,1 +1,1 @@
-pawl_test(node_test awaiting_test.cc calendar_test.cc cluster_clock_test.cc disk_test.cc groups_test.cc inquiry_test.cc leaderless_test.cc leases_test.cc member_order_test.cc node_test.cc placement_test.cc priority_test.cc readmission_test.cc state_transfer_test.cc LIBS pawl_node)
+pawl_test(node_test awaiting_test.cc calendar_test.cc cluster_clock_test.cc disk_test.cc groups_test.cc inquiry_test.cc leaderless_test.cc leases_test.cc member_order_test.cc node_test.cc placement_test.cc priority_test.cc readmission_test.cc state_transfer_test.cc workload_test.cc LIBS pawl_node)

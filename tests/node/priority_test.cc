@@ -14,14 +14,6 @@ Nodes of_one_group() {
   return nodes;
 }
 
-void set_priority(Nodes& nodes, std::uint64_t node, std::uint64_t priority) {
-  const std::uint64_t leader = nodes.leader(kFirstGroup);
-  raft::Configuration members = nodes.raft(leader, kFirstGroup).members();
-  members.annex = nodes.node(leader).placement().annex_after(SetPriority{{node}, priority}).value();
-  nodes.give(leader, ChangeMembers{std::move(members)});
-  nodes.pass(seconds(5));
-}
-
 TEST(Priority, TheHighestThatIsThereLeads) {
   for (auto* make : {+[] { return of_one_group(); }, +[] { return settled(3); }}) {
     Nodes nodes = make();

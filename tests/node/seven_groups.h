@@ -15,8 +15,7 @@ namespace pawl::node {
 inline constexpr std::uint64_t kGroups = 7;
 
 /// They have elected, and come to rest.
-inline Nodes settled(std::uint64_t count) {
-  Options options;
+inline Nodes settled(std::uint64_t count, Options options = {}) {
   options.groups = kGroups;
   options.groups_per_step = 2;
   options.elections_max = 1;
@@ -47,6 +46,14 @@ using Leaderships = std::map<std::uint64_t, int>;
 inline void change_members(Nodes& nodes, std::vector<NodeId> voters, std::vector<NodeId> learners = {}) {
   nodes.give(nodes.leader(kFirstGroup),
              ChangeMembers{{.voters = std::move(voters), .outgoing = {}, .learners = std::move(learners)}});
+}
+
+inline void set_priority(Nodes& nodes, std::uint64_t node, std::uint64_t priority) {
+  const std::uint64_t leader = nodes.leader(kFirstGroup);
+  raft::Configuration members = nodes.raft(leader, kFirstGroup).members();
+  members.annex = nodes.node(leader).placement().annex_after(SetPriority{{node}, priority}).value();
+  nodes.give(leader, ChangeMembers{std::move(members)});
+  nodes.pass(seconds(5));
 }
 
 }  // namespace pawl::node

@@ -144,6 +144,21 @@ TEST_F(Groups, RedisClientsAreSentOnlyWhereTheirSlotIs) {
   expect(2, "next-sequence bar", 0, "2");
 }
 
+TEST_F(Groups, GoToTheNodeThatAloneIsAskedAndComeBack) {
+  for (int id = 1; id <= 3; ++id)
+    start(id, {"--members", members(), "--groups", "7", "--follow-requests", "5", "--follow-seconds", "2"});
+  wait_until_even();
+  // Group 2, node 3.
+  RawClient client(resp_port(1));
+  RawClient watcher(resp_port(1));
+  ASSERT_EQ(watcher.ask({"SEQ.REDIRECT", "ON"}), "+OK");
+  EXPECT_TRUE(comes_true([&] {
+    for (int call = 0; call < 20; ++call) client.ask({"INCR", "bar"});
+    return watcher.ask({"INCR", "bar"}).starts_with(':');
+  })) << logs();
+  wait_until_even();
+}
+
 TEST_F(Groups, AWipedNodeGetsThemAllAndLeadsItsShareAgain) {
   found();
   start_clients(4);

@@ -25,13 +25,19 @@ SequenceTable::Place SequenceTable::find(std::string_view name) const {
 }
 
 void SequenceTable::foresee(std::span<const std::uint32_t> hashes) const {
+  const auto for_each_slot = [&](const auto& visit) {
+    for (const std::uint32_t hash : hashes) {
+      const auto number = index_.find(hash, [](std::uint32_t) { return true; }).value_or(NameIndex::kNone);
+      if (number != NameIndex::kNone) visit(slots_[number]);
+    }
+  };
   for (const std::uint32_t hash : hashes) index_.foresee(hash);
-  for (const std::uint32_t hash : hashes) {
-    const std::uint32_t number = index_.guess(hash);
-    if (number == NameIndex::kNone) continue;
-    pawl::foresee(&slots_[number]);
-    pawl::foresee(&slots_[number].digest);
-  }
+  for_each_slot([](const Slot& it) {
+    pawl::foresee(&it);
+    pawl::foresee(&it.hash);
+  });
+  // A long name lies elsewhere.
+  for_each_slot([](const Slot& it) { pawl::foresee(it.name.view().data()); });
 }
 
 std::uint32_t SequenceTable::fill_slot(const SequenceView& sequence) {

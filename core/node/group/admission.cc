@@ -197,8 +197,10 @@ void Group::admit_elsewhere(Arrival& arrival, const raft::Status& status, Work& 
   }
   PAWL_SOMETIMES("node.forwards-a-query", std::holds_alternative<machine::Query>(arrival.content));
   PAWL_SOMETIMES("node.forwards-a-request", std::holds_alternative<machine::Request>(arrival.content));
-  work.mail_to(status.leader)
-      .emplace_back(forwarded_out_.begin(work.now.monotonic, arrival.waiter.client, status.leader,
+  std::vector<PeerMessage>& mail = work.mail_to(status.leader);
+  // Those behind it mostly go the same way, and an answer to the leader with them.
+  mail.reserve(work.arrivals.size() + 1);
+  mail.emplace_back(forwarded_out_.begin(work.now.monotonic, arrival.waiter.client, status.leader,
                                          status.term, std::move(arrival.content)));
 }
 

@@ -40,7 +40,10 @@ void Group::answer_entry(const raft::Entry& entry, std::vector<machine::Outcome>
   for (WaitingEntry& waiting : waiting_.take_entries_to(entry.index)) {
     if (waiting.index == entry.index && waiting.term == entry.term) {
       PAWL_CHECK(waiting.waiters.size() == outcomes.size());
-      if (work.effects.reply.empty()) work.effects.reply.reserve(outcomes.size());
+      // They mostly came one way.
+      const NodeId peer = waiting.waiters.front().peer;
+      peer == kNobody ? work.effects.reply.reserve(outcomes.size())
+                      : work.mail_to(peer).reserve(outcomes.size());
       for (std::size_t i = 0; i < outcomes.size(); ++i)
         answer(waiting.waiters[i], std::move(outcomes[i]), work);
     } else {

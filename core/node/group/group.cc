@@ -102,8 +102,10 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
 
 void Group::take(FromPeer& input, Work& work, Choices& choices) {
   if (raft_.is_silent()) inquiry_.notice(input.from);
-  if (input.messages.size() > kFewInputs && work.arrivals.empty() && raft_.is_leader())
-    work.arrivals.reserve(input.messages.size());
+  // So many are forwarded requests, or their answers.
+  if (input.messages.size() > kFewInputs && work.arrivals.empty() && work.effects.reply.empty())
+    raft_.is_leader() ? work.arrivals.reserve(input.messages.size())
+                      : work.effects.reply.reserve(input.messages.size());
   for (PeerMessage& message : input.messages) {
     if (std::holds_alternative<About>(message)) {
       work.effects.events.emplace_back(

@@ -87,6 +87,10 @@ struct Options {
   std::uint64_t elections_max = 128;
   /// Groups that one listing asks at a time.
   std::uint64_t listing_width = 16;
+  /// A group other than the first is handed to a node that alone brings it so many requests in three election
+  /// timeouts, and stays there for `follow_for` (workload.h); 0: never.
+  std::uint64_t follow_requests = 0;
+  Duration follow_for = seconds(60);
 };
 
 /// What a group finds on its node's disk when that starts.

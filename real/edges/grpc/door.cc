@@ -14,6 +14,8 @@ namespace {
 
 constexpr std::chrono::seconds kSweepInterval{1};
 constexpr std::chrono::seconds kTellInterval{60};
+/// Each takes gRPC so long that in a flood the last of twice as many would wait for nearly a second.
+constexpr int kBacklog = 512;
 
 std::optional<tcp_info> info_of(int descriptor) {
   tcp_info info{};
@@ -30,7 +32,8 @@ bool is_over(const tcp_info& info) {
 }  // namespace
 
 std::expected<Address, Failure> Door::listen(const Address& address) {
-  auto acceptor = real::listen(loop_, address, {.clients = "gRPC clients", .flag = "--grpc"});
+  auto acceptor =
+      real::listen(loop_, address, {.clients = "gRPC clients", .flag = "--grpc", .backlog = kBacklog});
   if (!acceptor) return std::unexpected(acceptor.error());
   listening_.emplace(*std::move(acceptor));
   return Address{.host = address.host, .port = local_address(*listening_).port};

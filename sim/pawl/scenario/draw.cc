@@ -150,6 +150,9 @@ void draw_groups(const proto::Cluster& cluster, Stream& choices, node::Options& 
                    options.groups_per_step);
   knobs.draw_limit("listing_width", cluster.has_listing_width(), cluster.listing_width(),
                    options.listing_width);
+  knobs.draw_limit("follow_requests", cluster.has_follow_requests(), cluster.follow_requests(),
+                   options.follow_requests);
+  knobs.draw_time("follow_for", cluster.has_follow_ms(), cluster.follow_ms(), options.follow_for);
 }
 
 // One draw a statement: compilers differ in the order in which they evaluate what stands in one.
