@@ -256,7 +256,7 @@ void Host::perform(node::NodeEffects effects, Instant now) {
     });
   for (node::ClientReply& reply : effects.reply) {
     meter_.answered(reply.outcome);
-    pacing_.answered(reply.client);
+    pacing_.answered(reply.client, now);
     if (const auto waiter = waiters_.take(reply.client)) {
       meter_.waited(now - waiter->since);
       waiter->asker->answered(waiter->token, std::move(reply.outcome), node_of(reply.leader));
