@@ -19,6 +19,9 @@ extern "C" const char* __tsan_default_suppressions() {
          "race:libabsl_\n"
          "race:grpcpp/\n"
          "deadlock:libgrpc\n"
+         // Nor is RocksDB. It counts the readers of its tables in atomics, so nothing that can be seen says
+         // that an iterator had let go of what a flush or a compaction frees.
+         "race:librocksdb\n"
          // Who ends with its disk waits for none of its threads.
          "thread:pawl::real::run_daemon\n";
 }

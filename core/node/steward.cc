@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
 #include <utility>
 
 #include "core/base/marks.h"
@@ -80,14 +81,23 @@ bool Steward::is_in_place(GroupId id, const raft::Configuration& now) const {
   });
 }
 
-/// Only who votes in group 0 does in others. Until a node that comes does so, the one that is to go stays.
+/// Only who votes in group 0 does in others. Until a node that comes does so, the one that is to go stays; if
+/// that one cannot, a bystander steps in, or the group would not bear what the cluster does.
 std::vector<NodeId> Steward::wanted_voters(GroupId id, const raft::Configuration& now) const {
   std::vector<NodeId> voters;
   std::ranges::copy_if(wanted_.voters, std::back_inserter(voters),
                        [&](NodeId it) { return is_placed(id, it); });
   for (const NodeId it : now.voters)
     if (voters.size() < placement_.replicas() && votes(it) && !is_placed(id, it)) voters.push_back(it);
-  if (voters.empty()) voters.push_back(wanted_.voters.front());
+  while (voters.size() < std::min<std::uint64_t>(placement_.replicas(), wanted_.voters.size())) {
+    PAWL_SOMETIMES("node.bystander-steps-in-for-who-does-not-vote");
+    // Who has begun to learn, else who is there; and not the same one for all groups.
+    const auto rank = [&](NodeId it) {
+      return std::tuple(std::ranges::find(voters, it) != voters.end(), !now.is_member(it), !is_alive(it),
+                        (node_of(it).value + id.value) % wanted_.voters.size());
+    };
+    voters.push_back(std::ranges::min(wanted_.voters, {}, rank));
+  }
   std::ranges::sort(voters);
   return voters;
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/member_id.h"
 
 namespace pawl::wire {
 namespace {
@@ -32,6 +33,9 @@ std::expected<birth::Stage, WireError> read_stage(proto::BirthStage from) {
   }
 }
 
+/// What lies above a node's own number says which of its folders a member is.
+bool is_node(NodeId id) { return node_of(id) == id; }
+
 /// Ascending, and so without repeats; of a length that can vote.
 template <class Range, class Projection>
 bool is_list(const Range& nodes, Projection node_of) {
@@ -48,6 +52,7 @@ void write_incarnation(birth::Incarnation from, proto::Incarnation& to) {
 
 std::expected<birth::Incarnation, WireError> read_incarnation(const proto::Incarnation& from) {
   if (from.node() == 0 || from.number() == 0) return wrong("birth: a folder without its node or number");
+  if (!is_node({from.node()})) return wrong("birth: a number is too large");
   return birth::Incarnation{.node = {from.node()}, .number = from.number()};
 }
 
@@ -100,6 +105,7 @@ std::expected<birth::Word, WireError> read_word(const proto::BirthWord& from) {
   birth::Word word{.from = *sender, .to = from.to(), .list = {}, .record = *std::move(record)};
   for (const std::uint64_t node : from.list()) word.list.push_back({node});
   if (word.list.empty() || !is_list(word.list, std::identity{})) return wrong("birth: its list is no list");
+  if (!is_node(word.list.back())) return wrong("birth: a number is too large");
   return word;
 }
 

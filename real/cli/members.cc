@@ -266,7 +266,7 @@ class Operator {
   std::optional<Error> ask(const View& leader, const Step& step) {
     grpc::ClientContext context;
     context.set_deadline(std::chrono::system_clock::now() + std::chrono::nanoseconds(kAnswerMax.ns));
-    const auto stub = v1::Cluster::NewStub(api::make_channel(leader.endpoint));
+    const auto stub = v1::Cluster::NewStub(api::make_channel(leader.endpoint, kAnswerMax));
     grpc::Status status;
     if (step.change) {
       v1::ChangeMembersReply reply;

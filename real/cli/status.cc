@@ -173,7 +173,7 @@ std::vector<NodeAnswer> ask_status(const std::vector<std::string>& endpoints, Du
   const auto deadline = std::chrono::system_clock::now() + std::chrono::nanoseconds(timeout.ns);
   for (std::size_t i = 0; i < endpoints.size(); ++i) {
     auto question = std::make_unique<Question>();
-    question->stub = v1::Cluster::NewStub(api::make_channel(endpoints[i]));
+    question->stub = v1::Cluster::NewStub(api::make_channel(endpoints[i], timeout));
     question->context.set_deadline(deadline);
     question->reader = question->stub->AsyncStatus(&question->context, request, &queue);
     answers[i].endpoint = endpoints[i];

@@ -256,13 +256,15 @@ bool PawlNode::is_lost(NodeId node) const {
 }
 
 /// Some voters are to be learners from now on; at least one votes on.
-void PawlNode::demote(const raft::Configuration& now, std::vector<node::Input>& inputs, Choices& choices) {
+void PawlNode::demote(const raft::Configuration& now, std::vector<node::Input>& inputs,
+                      Choices& choices) const {
   const std::uint64_t kept = choices.choose("members.kept", now.voters.size());
   raft::Configuration target{.voters = {}, .outgoing = {}, .learners = now.learners};
   for (std::uint64_t place = 0; place < now.voters.size(); ++place) {
     const bool votes_on = place == kept || choices.choose("members.votes", 2) == 0;
     (votes_on ? target.voters : target.learners).push_back(now.voters[place]);
   }
+  if (target.voters.size() < voters_min_) return;
   std::ranges::sort(target.learners);
   inputs.emplace_back(node::ChangeMembers{std::move(target)});
 }

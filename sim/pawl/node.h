@@ -57,6 +57,7 @@ class PawlNode {
         steps_per_change_(plan.steps_per_change),
         nodes_max_(plan.nodes_max),
         demotes_(plan.demotes),
+        voters_min_(plan.voters_min),
         places_groups_(plan.places_groups),
         sets_priorities_(plan.sets_priorities),
         lies_ppm_(plan.lies_ppm),
@@ -92,7 +93,7 @@ class PawlNode {
   void place_groups(std::vector<node::Input>& inputs, Choices& choices);
   void set_priority(std::vector<node::Input>& inputs, Choices& choices) const;
   bool is_left_alone_at_last() const { return node_.group_count() > 1 || sets_priorities_; }
-  static void demote(const raft::Configuration& now, std::vector<node::Input>& inputs, Choices& choices);
+  void demote(const raft::Configuration& now, std::vector<node::Input>& inputs, Choices& choices) const;
   void order(const node::MemberOrder& wanted, std::vector<node::Input>& inputs) const;
   void take_in_guests(std::vector<node::Input>& inputs) const;
   bool is_lost(NodeId node) const;
@@ -113,6 +114,7 @@ class PawlNode {
   std::uint64_t steps_per_change_ = 0;
   std::uint64_t nodes_max_ = 0;
   bool demotes_ = true;
+  std::uint64_t voters_min_ = 1;
   bool places_groups_ = false;
   bool sets_priorities_ = false;
   bool has_moved_a_group_ = false;

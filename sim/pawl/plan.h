@@ -92,6 +92,8 @@ struct Plan : RunPlan {
   bool sets_priorities = false;
   /// Voters are made learners, too. Not where folders are lost: the last two could not bear it.
   bool demotes = true;
+  /// So many it leaves their votes.
+  std::uint64_t voters_min = 1;
   /// Of what node 1 says so many messages in a million say one thing that is not so.
   std::uint64_t lies_ppm = 0;
   /// Of the parts of states that are read.

@@ -281,8 +281,9 @@ void World<S>::begin_faults() {
 
 template <System S>
 std::vector<HostId> World<S>::draw_minority(Stream& choices) {
+  const std::uint64_t count = std::min<std::uint64_t>((plan_.hosts - 1) / 2, plan_.span.away_max);
   std::vector<HostId> away;
-  for (std::uint32_t i = 0; i < (plan_.hosts - 1) / 2; ++i) {
+  for (std::uint32_t i = 0; i < count; ++i) {
     const HostId host{1 + choices.choose("end.node", plan_.hosts)};
     // Often whoever leads now.
     const bool is_leader = i == 0 && hosts_.leader() != kNoHost && choices.chance("end.leader", 500'000);

@@ -117,6 +117,8 @@ struct SpanPlan {
   Duration converge = seconds(15);
   /// Runs in which a minority stays away until the others serve again.
   std::uint64_t minority_away_ppm = 250'000;
+  /// Fewer hosts than a minority, where not all of them vote.
+  std::uint64_t away_max = UINT64_MAX;
 };
 
 /// A run in which the figure of that name stays below this proves nothing.

@@ -225,6 +225,25 @@ TEST(Placement, AGroupMovesThereAndBackButNotToWhoIsAway) {
   EXPECT_EQ(number_at(3, id, nodes), 3);
 }
 
+TEST(Placement, ABystanderStepsInWhileANodeOfAGroupDoesNotVote) {
+  Nodes nodes = settled(4);
+  const std::uint64_t first = nodes.leader(kFirstGroup);
+  const NodeId learner{first % 4 + 1};
+  std::vector<NodeId> voters{{1}, {2}, {3}, {4}};
+  std::erase(voters, learner);
+  // It would get its vote back as soon as it has the log.
+  nodes.cut(learner.value);
+  nodes.pass(seconds(2));
+  change_members(nodes, voters, {learner});
+  nodes.pass(seconds(5));
+  for (GroupId id{1}; id.value < kGroups; id = id.next())
+    EXPECT_EQ(nodes.raft(first, id).members().voters, voters) << id.value;
+  nodes.heal();
+  nodes.pass(seconds(10));
+  for (GroupId id{1}; id.value < kGroups; id = id.next())
+    EXPECT_EQ(nodes.raft(first, id).members().voters, nodes.node(first).placement().nodes_of(id)) << id.value;
+}
+
 TEST(Placement, ALeaderThatNeedsAHollowVoterToCommitFindsAStateForIt) {
   const auto change = [](std::uint64_t index, raft::Configuration members) {
     return raft::Entry{

@@ -46,9 +46,10 @@ class Groups : public Operating {
   std::vector<int> nodes_of(int group) {
     const std::string text = pawl(1, "--format json group list").text;
     const std::string key = "\"nodes\":[";
+    const std::size_t list = text.find(key, text.find("{\"id\":" + std::to_string(group)));
+    if (list == std::string::npos) throw std::runtime_error(text + logs());
     std::vector<int> nodes;
-    for (std::size_t at = text.find(key, text.find("{\"id\":" + std::to_string(group))) + key.size();
-         text.at(at) != ']'; ++at)
+    for (std::size_t at = list + key.size(); text.at(at) != ']'; ++at)
       if (text[at] != ',') nodes.push_back(text[at] - '0');
     return nodes;
   }

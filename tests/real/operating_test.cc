@@ -105,6 +105,17 @@ TEST_F(Operating, WhatCannotBeIsRefusedWithWhatToDo) {
   expect(1, "--timeout 1 member list", 69, "no node leads");
 }
 
+TEST_F(Operating, ANodeThatIsSlowToGreetHasAllOfTheTimeout) {
+  start(1, {"--alone"});
+  expect(1, "member list", 0, peer(1));
+  nodes_[1]->send_signal(SIGSTOP);
+  const std::jthread wakes([&] {
+    std::this_thread::sleep_for(std::chrono::seconds(2));
+    nodes_[1]->send_signal(SIGCONT);
+  });
+  expect(1, "group list", 0, "0-16383");
+}
+
 TEST_F(Operating, ADamagedFolderIsReplacedAsItsNodeSays) {
   const std::string members = "1=" + peer(1) + ",2=" + peer(2) + ",3=" + peer(3);
   for (const int id : {1, 2, 3}) start(id, {"--members", members});

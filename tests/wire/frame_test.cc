@@ -255,6 +255,12 @@ TEST(Frame, AGreetingThatCannotBeTrueIsRefused) {
   word = kWord;
   word.record.ballot = UINT64_MAX;
   EXPECT_EQ(error(word), "birth: a number is too large");
+  word = kWord;
+  word.list.push_back({1ULL << 32U});
+  EXPECT_EQ(error(word), "birth: a number is too large");
+  word = kWord;
+  word.record.members.push_back({{1ULL << 32U}, 0xcafe});
+  EXPECT_EQ(error(word), "birth: a number is too large");
 }
 
 TEST(Frame, AGreetingTellsOfMembersThatCanBe) {

@@ -5,6 +5,8 @@
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/support/async_stream.h>
 
+#include <algorithm>
+#include <climits>
 #include <set>
 #include <unordered_set>
 #include <utility>
@@ -142,7 +144,7 @@ Link::Link(NodeId endpoint, std::string address, grpc::CompletionQueue& queue, L
       address_(std::move(address)),
       queue_(queue),
       events_(events),
-      stub_(v1::Sequencer::NewStub(make_channel(address_))) {}
+      stub_(v1::Sequencer::NewStub(make_channel(address_, seconds(1)))) {}
 
 Link::~Link() {
   if (stream_ != nullptr) stream_->abandon();
@@ -166,10 +168,12 @@ void Link::stream_is_over(std::string trouble) {
   for (const v1::Call& call : unsent.calls()) events_.failed(endpoint_, call.id(), client::Sent::No);
 }
 
-std::shared_ptr<grpc::Channel> make_channel(const std::string& address) {
+std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Duration patience) {
   grpc::ChannelArguments arguments;
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 20);
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 1000);
+  // Despite its name, how long one attempt may take.
+  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, static_cast<int>(std::clamp<std::int64_t>(
+                                                          patience.ns / milliseconds(1).ns, 100, INT_MAX)));
   arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 500);
   // Each link has a connection of its own, and what is around says nothing about the node.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);

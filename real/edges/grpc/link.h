@@ -69,7 +69,7 @@ class Link {
 };
 
 /// A channel to a node as clients of pawl use it: tries again soon after a node went away, and notices one
-/// that is silent.
-std::shared_ptr<grpc::Channel> make_channel(const std::string& address);
+/// that is silent. Calls fail when it is not connected within `patience`.
+std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Duration patience);
 
 }  // namespace pawl::real::api

@@ -287,9 +287,8 @@ Plan Scenario::draw(Stream& choices) const {
   plan.span = draw_span(scenario.span(), plan.options.raft.election_timeout, choices);
   plan.places_groups = cluster.has_replicas() && plan.options.groups > 1;
   // A minority of the nodes may be most of a group's.
-  if (plan.places_groups &&
-      (plan.hosts - 1) / 2 > (std::min(plan.options.replicas, node::kReplicasMin) - 1) / 2)
-    plan.span.minority_away_ppm = 0;
+  if (plan.places_groups || cluster.keeps_three_voters()) plan.span.away_max = 1;
+  if (cluster.keeps_three_voters()) plan.voters_min = 3;
   plan.sets_priorities =
       cluster.has_priorities_percent() && has("priorities", cluster.priorities_percent(), choices);
   if (plan.sets_priorities) plan.span.minority_away_ppm = 0;
