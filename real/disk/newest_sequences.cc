@@ -16,6 +16,12 @@ std::optional<std::uint32_t> NewestSequences::find(std::uint32_t hash, std::stri
   return index_.find(hash, [&](std::uint32_t place) { return name_of(kept_[place]) == name; });
 }
 
+void NewestSequences::expect(std::size_t names, std::size_t& lent) {
+  const std::size_t wanted = std::min(names + names / 8, kNamesMax);
+  if (wanted <= names_max_ || lent + wanted - names_max_ > kNamesMax) return;
+  lent += wanted - std::exchange(names_max_, wanted);
+}
+
 std::vector<machine::SequenceView> NewestSequences::keep(std::span<const machine::SequenceView> sequences,
                                                          std::size_t& lent) {
   if (kept_.empty() && !sequences.empty()) {

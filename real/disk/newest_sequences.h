@@ -21,6 +21,9 @@ class NewestSequences {
   /// For one of so many groups: it has an equal share of the room.
   explicit NewestSequences(std::size_t groups = 1) : groups_(groups), names_max_(kNamesMax / groups) {}
 
+  /// Before the first keep(): borrows room for so many at once, if there is. To grow takes a new index each
+  /// time.
+  void expect(std::size_t names, std::size_t& lent);
   /// Returns those for whose names there is no room; nothing of these names is kept. `lent` counts the names
   /// that all groups together keep beyond their shares: those with one tag are all of one group.
   std::vector<machine::SequenceView> keep(std::span<const machine::SequenceView> sequences,

@@ -21,6 +21,8 @@ class PendingRows {
   /// For one of so many groups.
   explicit PendingRows(std::size_t groups = 1) : sequences_(groups) {}
 
+  /// As NewestSequences::expect.
+  void expect(std::size_t names, std::size_t& lent) { sequences_.expect(names, lent); }
   void add(const machine::Row& row);
   /// `lent`: as for NewestSequences::keep.
   void add(const machine::RowChanges& changes, std::size_t& lent);
@@ -29,6 +31,8 @@ class PendingRows {
   std::size_t bytes() const {
     return bytes_.size() + 2 * sequences_.name_bytes() + kSequenceBytes * sequences_.size();
   }
+  /// Of sequences, each once. Known before for_each().
+  std::size_t names() const { return sequences_.size(); }
   /// Whether a quarter of the changes, or more, were overtaken by later ones. Known after for_each().
   bool were_many_overtaken() const { return 4 * keys_ < 3 * (changes_.size() + overtaken_); }
   /// Its memory is given back.

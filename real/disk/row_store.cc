@@ -113,7 +113,9 @@ RowStore::~RowStore() {
 }
 
 void RowStore::add(const node::RowsWrite& rows, GroupId group) {
-  Pending& pending = pending_.try_emplace(group, PendingRows(group_count_)).first->second;
+  const auto [place, is_new] = pending_.try_emplace(group, PendingRows(group_count_));
+  Pending& pending = place->second;
+  if (is_new && names_before_.contains(group)) pending.rows.expect(names_before_.at(group), lent_);
   pending.rows.add(rows.changes, lent_);
   pending.mark = {
       .index = rows.applied, .time = rows.applied_time, .is_second_range = is_second_range(group)};
@@ -168,7 +170,9 @@ std::expected<void, Failure> RowStore::write_pending() {
   for (const auto& [group, pending] : pending_) bytes += pending.rows.bytes();
   rocksdb::WriteBatch batch(bytes);
   std::size_t spared_bytes = 0;
+  names_before_.clear();
   for (auto& [group, pending] : pending_) {
+    names_before_.emplace(group, pending.rows.names());
     const std::size_t own_bytes = pending.rows.bytes();
     batch.Put(in_group(group, kMark), wire::encode_applied(pending.mark)).PermitUncheckedError();
     if (auto added = put(pending.rows, prefix_of(group, is_second_range(group)), batch); !added) return added;

@@ -134,6 +134,8 @@ class RowStore {
   std::map<GroupId, Pending> pending_;
   /// Room for names that these have borrowed.
   std::size_t lent_ = 0;
+  /// How many names each group had in the last write.
+  std::map<GroupId, std::size_t> names_before_;
   std::set<GroupId> in_second_range_;
   bool does_gathering_pay_ = false;
   bool lacks_room_ = false;

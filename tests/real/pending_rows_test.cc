@@ -86,6 +86,19 @@ TEST(PendingRows, ABusyGroupBorrowsRoomUntilAllIsLent) {
   EXPECT_TRUE(changes.are_written_as_they_became_last());
 }
 
+TEST(PendingRows, OneThatWasBusyBorrowsAtOnceAndThenNoMore) {
+  Changes changes;
+  changes.pending = PendingRows(1000);
+  changes.pending.expect(3'000, changes.lent);
+  const std::size_t at_once = changes.lent;
+  changes.make(20'000, 3'000);
+  EXPECT_EQ(changes.lent, at_once);
+  EXPECT_TRUE(changes.are_written_as_they_became_last());
+  std::size_t all = 1U << 17U;
+  PendingRows(1000).expect(3'000, all);
+  EXPECT_EQ(all, 1U << 17U);
+}
+
 TEST(PendingRows, AndAfterAWriteThatFoundNoRoom) {
   Changes changes;
   for (int attempt = 0; attempt < 3; ++attempt) {
