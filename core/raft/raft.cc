@@ -54,7 +54,9 @@ void Raft::receive(Instant now, NodeId from, const Message& message, Choices& ch
   const bool stands_by = std::holds_alternative<StandingBy>(message);
   if (stands_by && !members().is_member(from) && !members().is_bystander(from)) return;
   if (const std::string_view what = impossible(from, message); !what.empty()) {
-    output_.events.push_back(Disbelieved{.node = from, .what = what});
+    // An empty folder has no term to measure that of an old cluster by: it waits for a leader.
+    const bool cannot_tell = hard_.term == Term{} && term_of(message).value > options_.terms_ahead_max;
+    if (!cannot_tell) output_.events.push_back(Disbelieved{.node = from, .what = what});
     return;
   }
   if (!enters_term_of(from, message, choices)) return;

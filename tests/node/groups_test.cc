@@ -268,5 +268,17 @@ TEST(Groups, WhatIsSaidOfOneThatThereIsNotIsDisbelieved) {
   }
 }
 
+TEST(Groups, ATermOutOfReachIsALieToNobodyButWhoHasOne) {
+  Nodes nodes(3, Options{});
+  const raft::Message vote = raft::VoteRequest{{1ULL << 32U}, raft::Round::Vote, raft::Urgency::Patient, {}};
+  nodes.give(1, FromPeer{{2}, {vote}});
+  nodes.pass(seconds(3));
+  EXPECT_EQ(nodes.count_disbelieved(), 0U);
+  nodes.give(1, FromPeer{{2}, {vote}});
+  nodes.pass(milliseconds(1));
+  EXPECT_EQ(nodes.count_disbelieved(), 1U);
+  EXPECT_LT(nodes.raft(1, kFirstGroup).term(), Term{10});
+}
+
 }  // namespace
 }  // namespace pawl::node
