@@ -53,8 +53,9 @@ struct FromPeer {
 
 /// What a node that does not lead does with a client's request.
 enum class WhenNotLeader : std::uint8_t {
-  Refuse,   ///< answer NotLeader with a hint where to go
-  Forward,  ///< send it to the leader and bring the answer back
+  Refuse,    ///< answer NotLeader with a hint where to go
+  Forward,   ///< send it to the leader and bring the answer back
+  Redirect,  ///< as Refuse, but it waits out an election: for who cannot go on without the hint
 };
 
 struct FromClient {

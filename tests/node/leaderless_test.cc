@@ -31,6 +31,21 @@ TEST(Leaderless, WhoWantsToBeBroughtToALeaderWaitsForTheNext) {
   EXPECT_TRUE(cluster.answer(brought)->outcome);
 }
 
+TEST(Leaderless, WhoWantsToBeToldOfOneIsToldOfTheNext) {
+  Cluster cluster(3);
+  const std::uint64_t follower = lose_leader(cluster);
+  const ClientRef here = cluster.ask(follower, next(), WhenNotLeader::Redirect);
+  const ClientRef there = cluster.ask(follower % 3 + 1, next(), WhenNotLeader::Redirect);
+  EXPECT_FALSE(cluster.answer(here) || cluster.answer(there));
+  const std::uint64_t leader = cluster.elect();
+  cluster.settle();
+  const auto served = cluster.answer(leader == follower ? here : there);
+  const auto told = cluster.answer(leader == follower ? there : here);
+  ASSERT_TRUE(served && told);
+  EXPECT_TRUE(served->outcome);
+  EXPECT_EQ(told->leader.value, leader);
+}
+
 TEST(Leaderless, NobodyWaitsForEver) {
   Cluster cluster(3);
   const std::uint64_t follower = lose_leader(cluster);

@@ -56,7 +56,7 @@ void Group::hold_back(const raft::Status& status, Work& work) {
     const auto* request = std::get_if<machine::Request>(&arrival.content);
     const bool is_answered = request == nullptr && status.role == raft::Role::Leader && !parting_;
     const bool waits =
-        holds_all || (arrival.when_not_leader == WhenNotLeader::Forward && held_.size() < kHeldMax);
+        holds_all || (arrival.when_not_leader != WhenNotLeader::Refuse && held_.size() < kHeldMax);
     if (is_answered || !waits) {
       work.arrivals.push_back(std::move(arrival));
       continue;

@@ -50,7 +50,7 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
   single.lists = query != nullptr && machine::is_listing(*query);
   listing_count_ += single.lists ? 1 : 0;
   single.session->has_asked(single.answer);
-  if (when_not_leader == node::WhenNotLeader::Refuse) {
+  if (when_not_leader == node::WhenNotLeader::Redirect) {
     single.slot = slot_to_tell(name_of(content));
     when_not_leader = way_of(name_of(content), when_not_leader);
   }

@@ -154,7 +154,7 @@ class Session : public std::enable_shared_from_this<Session> {
   bool ask_together(SequenceCommand command);
   bool ask_transaction(machine::Request whole, std::shared_ptr<Continuation> then);
   node::WhenNotLeader when_not_leader() const {
-    return wants_redirect_ ? node::WhenNotLeader::Refuse : node::WhenNotLeader::Forward;
+    return wants_redirect_ ? node::WhenNotLeader::Redirect : node::WhenNotLeader::Forward;
   }
 
   // transaction_commands.cc
