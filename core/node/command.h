@@ -6,11 +6,25 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/base/ids.h"
 #include "core/base/time.h"
 #include "core/machine/apply_context.h"
 #include "core/machine/operation.h"
 
 namespace pawl {
+
+/// Requests of an entry that one node brought to the leader, under ids that follow each other. By it that
+/// node finds their fate in its own log if the leader does not live to tell it
+/// (core/node/group/forwarding.h).
+struct Origin {
+  NodeId node;
+  std::uint64_t life = 0;
+  std::uint64_t first_id = 0;
+  /// Of the first of them among the entry's requests.
+  std::uint32_t position = 0;
+  std::uint32_t count = 0;
+  bool operator==(const Origin&) const = default;
+};
 
 struct Command {
   /// Never less than that of an earlier entry.
@@ -24,6 +38,8 @@ struct Command {
   machine::Edition edition = machine::Edition::Current;
   bool is_one_clock = false;
   std::vector<machine::Request> requests{};
+  /// Of all forwarded ones, in their order. The state machine sees nothing of it.
+  std::vector<Origin> origins{};
 };
 
 /// Nanoseconds since 1970 by a hybrid clock (core/clock/hybrid.h): later than those of every entry that stood

@@ -46,6 +46,37 @@ std::expected<machine::Retention, WireError> read_retention(const proto::Command
   return kept;
 }
 
+constexpr int kNumbersOfOrigin = 5;
+
+void write_origins(const Command& from, proto::Command& to) {
+  for (const Origin& it : from.origins) {
+    for (const std::uint64_t number : {it.node.value, it.life, it.first_id}) to.add_origins(number);
+    for (const std::uint32_t number : {it.position, it.count}) to.add_origins(number);
+  }
+}
+
+std::expected<std::vector<Origin>, WireError> read_origins(const proto::Command& from,
+                                                           std::uint64_t requests) {
+  if (from.origins_size() % kNumbersOfOrigin != 0) return wrong("Command: not five numbers for each origin");
+  std::vector<Origin> origins;
+  std::uint64_t unnamed = 0;
+  for (int at = 0; at < from.origins_size(); at += kNumbersOfOrigin) {
+    const std::uint64_t first_id = from.origins(at + 2);
+    const std::uint64_t position = from.origins(at + 3);
+    const std::uint64_t count = from.origins(at + 4);
+    if (first_id > kNumberMax) return wrong("Command: no node forwards so many");
+    if (position < unnamed || position >= requests || count == 0 || count > requests - position)
+      return wrong("Command: an origin of requests that are not there, or have one");
+    unnamed = position + count;
+    origins.push_back({.node = {from.origins(at)},
+                       .life = from.origins(at + 1),
+                       .first_id = first_id,
+                       .position = static_cast<std::uint32_t>(position),
+                       .count = static_cast<std::uint32_t>(count)});
+  }
+  return origins;
+}
+
 void write_command(const Command& from, proto::Command& to) {
   to.set_now_ns(from.now.ns);
   to.set_wall_ns(from.wall.ns);
@@ -55,6 +86,7 @@ void write_command(const Command& from, proto::Command& to) {
   requests.reserve(from.requests.size());
   for (const machine::Request& request : from.requests) requests.push_back(&request);
   write_columns(requests, to);
+  write_origins(from, to);
 }
 
 std::expected<Command, WireError> read_command(proto::Command& from) {
@@ -66,13 +98,16 @@ std::expected<Command, WireError> read_command(proto::Command& from) {
   }
   const auto retention = read_retention(from);
   if (!retention) return std::unexpected(retention.error());
+  auto origins = read_origins(from, requests->size());
+  if (!origins) return std::unexpected(std::move(origins.error()));
   return Command{.now = {from.now_ns()},
                  .wall = {from.wall_ns()},
                  .logical = from.logical(),
                  .retention = *retention,
                  .edition = read_edition(from),
                  .is_one_clock = from.is_one_clock(),
-                 .requests = *std::move(requests)};
+                 .requests = *std::move(requests),
+                 .origins = *std::move(origins)};
 }
 
 }  // namespace

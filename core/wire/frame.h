@@ -28,7 +28,7 @@
 namespace pawl::wire {
 
 inline constexpr std::size_t kFrameHeaderBytes = 32;
-inline constexpr std::uint16_t kFrameVersion = 6;
+inline constexpr std::uint16_t kFrameVersion = 7;
 
 /// Who sends a frame.
 struct FrameOrigin {

@@ -184,7 +184,7 @@ TEST(Node, AForwardedRequestOfAnEarlierTermIsNotTakenUp) {
   Cluster cluster(3);
   const std::uint64_t leader = cluster.elect();
   const std::uint64_t follower = leader == 1 ? 2 : 1;
-  cluster.ask(follower, next("orders"), WhenNotLeader::Forward);
+  const ClientRef client = cluster.ask(follower, next("orders"), WhenNotLeader::Forward);
   const auto late = cluster.mail().back();
   cluster.mail().clear();
   cluster.cut(leader);
@@ -200,9 +200,10 @@ TEST(Node, AForwardedRequestOfAnEarlierTermIsNotTakenUp) {
   }
   cluster.mail().push_back(late);
   cluster.settle();
-  const ClientRef first = cluster.ask(again, next("orders"));
+  const ClientRef second = cluster.ask(again, next("orders"));
   cluster.settle();
-  EXPECT_EQ(value(cluster.answer(first)), 1);
+  EXPECT_EQ(value(cluster.answer(client)), 1) << "the follower has asked the leader in between";
+  EXPECT_EQ(value(cluster.answer(second)), 2);
 }
 
 TEST(Node, AForwardedRequestWithoutAnAnswerTimesOut) {
@@ -212,19 +213,6 @@ TEST(Node, AForwardedRequestWithoutAnAnswerTimesOut) {
   const ClientRef client = cluster.ask(follower, next("orders"), WhenNotLeader::Forward);
   cluster.mail().clear();
   cluster.tick(seconds(3));
-  EXPECT_EQ(error(cluster.answer(client)), ErrorCode::TimedOut);
-}
-
-TEST(Node, WhoWaitsForALeaderThatDiedSilentlyIsToldWhenAnotherLeads) {
-  Cluster cluster(3);
-  const std::uint64_t leader = cluster.elect();
-  const std::uint64_t follower = leader == 1 ? 2 : 1;
-  cluster.cut(leader);
-  const ClientRef client = cluster.ask(follower, next("orders"), WhenNotLeader::Forward);
-  cluster.settle();
-  ASSERT_NE(cluster.elect(), 0U);
-  EXPECT_FALSE(cluster.answer(client));  // the old leader's last answers may be under way
-  cluster.tick(Options{}.raft.heartbeat_interval);
   EXPECT_EQ(error(cluster.answer(client)), ErrorCode::TimedOut);
 }
 
@@ -247,26 +235,6 @@ TEST(Node, OnlyTheLifeThatLedCanSayThatNothingHappened) {
   EXPECT_EQ(answer_to(1, next("orders")), ErrorCode::LeadershipLost);
   EXPECT_EQ(certainty(ErrorCode::LeadershipLost), Certainty::MayHaveHappened);
   EXPECT_EQ(answer_to(2, get("orders")), ErrorCode::NotLeader);
-}
-
-TEST(Node, WhoeverWaitsForALeaderThatIsGoneIsToldAtOnce) {
-  Cluster cluster(3);
-  const std::uint64_t leader = cluster.elect();
-  const std::uint64_t follower = leader == 1 ? 2 : 1;
-  const std::uint64_t other = 6 - leader - follower;
-  const ClientRef request = cluster.ask(follower, next("orders"), WhenNotLeader::Forward);
-  const ClientRef keyed = cluster.ask(follower, next("orders", "key"), WhenNotLeader::Forward);
-  const ClientRef query = cluster.ask(follower, get("orders"), WhenNotLeader::Forward);
-  cluster.step(follower, PeerGone{NodeId{other}});
-  EXPECT_FALSE(cluster.answer(request));  // that is not who was asked
-  cluster.step(follower, PeerGone{NodeId{leader}});
-  for (const ClientRef client : {request, keyed}) {
-    const auto code = error(cluster.answer(client));
-    ASSERT_EQ(code, ErrorCode::LeadershipLost);
-    EXPECT_EQ(certainty(*code), Certainty::MayHaveHappened);  // the leader may have it, and live
-  }
-  EXPECT_EQ(error(cluster.answer(query)), ErrorCode::NotLeader);
-  EXPECT_EQ(cluster.node(follower).status().waiting_requests, 0U);
 }
 
 TEST(Node, TheLastAnswersOfALeaderThatIsGoneCount) {

@@ -242,15 +242,7 @@ TEST_F(Cluster, NoNumberIsLostOrRepeatedUnderAPipelineWhileTheLeaderDies) {
   for (int i = 0; i < 2000; ++i) pipeline += command_bytes({"INCR", "a"});
   ASSERT_TRUE(client.send(pipeline));
   nodes_[index(old_leader)]->send_signal(SIGKILL);
-  std::set<std::string> seen;
-  for (int i = 0; i < 2000; ++i) {
-    const std::string answer = client.line();
-    if (answer.starts_with(':')) {
-      EXPECT_TRUE(seen.insert(answer).second) << answer;
-    } else {
-      EXPECT_TRUE(answer.starts_with("-LEADERSHIPLOST") || answer.starts_with("-NOTLEADER")) << answer;
-    }
-  }
+  for (int i = 1; i <= 2000; ++i) ASSERT_EQ(client.line(), ":" + std::to_string(i)) << logs();
 }
 
 TEST_F(Cluster, AStrangersAndAnotherClustersFramesAreRefused) {

@@ -102,6 +102,10 @@ TEST(Bounds, WhoWaitsIsCounted) {
   away.status.forwarded_waiting = 6;
   away.show();
   EXPECT_EQ(away.verdict(), oracle::kBounds);
+  BoundsRig heavy_away;
+  heavy_away.status.forwarded_bytes = 1001;
+  heavy_away.show();
+  EXPECT_EQ(heavy_away.verdict(), oracle::kBounds);
 }
 
 TEST(Bounds, IdsOfForwardedRequestsAreForgotten) {

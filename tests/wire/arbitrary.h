@@ -288,7 +288,7 @@ inline raft::Entry any_entry(Term term, LogIndex index) {
   raft::Entry entry{
       .term = term, .index = index, .bytes = *rc::gen::arbitrary<std::uint32_t>(), .command = nullptr};
   if (any_bool()) {
-    entry.command = std::make_shared<const Command>(Command{
+    Command command{
         .now = {any_signed()},
         .wall = {any_signed()},
         .logical = any_unsigned(),
@@ -296,7 +296,11 @@ inline raft::Entry any_entry(Term term, LogIndex index) {
                                 : machine::Retention{seconds(5), any_unsigned() | 1U, 7, {}, any_unsigned()},
         .edition = any_bool() ? machine::Edition::Current : machine::Edition::Second,
         .is_one_clock = any_bool(),
-        .requests = some(any_valid_request)});
+        .requests = some(any_valid_request)};
+    for (std::uint32_t position = 0; position + 1 < command.requests.size(); position += 2)
+      if (any_bool())
+        command.origins.push_back({{any_unsigned()}, any_unsigned(), 7, position, any_bool() ? 1U : 2U});
+    entry.command = std::make_shared<const Command>(std::move(command));
   } else if (any_bool()) {
     entry.members = std::make_shared<const raft::Configuration>(any_members());
   }

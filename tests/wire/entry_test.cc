@@ -106,6 +106,23 @@ TEST(Entry, ColumnsMustFitTogether) {
   EXPECT_EQ(error_of(entry), "Command.parameters: not one for each create");
 }
 
+TEST(Entry, OriginsNameEachOfItsRequestsOnceAtMost) {
+  const auto with = [](std::vector<std::uint64_t> numbers) {
+    proto::Entry entry = spoilable();
+    entry.mutable_command()->mutable_origins()->Add(numbers.begin(), numbers.end());
+    return error_of(entry);
+  };
+  const std::string not_there = "Command: an origin of requests that are not there, or have one";
+  EXPECT_EQ(with({2, 9, 40, 0, 1, 3, 9, 70, 1, 1}), "no error");
+  EXPECT_EQ(with({2, 9, 40, 0}), "Command: not five numbers for each origin");
+  EXPECT_EQ(with({2, 9, UINT64_MAX, 0, 2}), "Command: no node forwards so many");
+  EXPECT_EQ(with({2, 9, 40, 0, 0}), not_there);
+  EXPECT_EQ(with({2, 9, 40, 1, 2}), not_there);
+  EXPECT_EQ(with({2, 9, 40, 1, UINT64_MAX}), not_there);
+  EXPECT_EQ(with({2, 9, 40, std::uint64_t{1} << 32U, 1}), not_there);
+  EXPECT_EQ(with({2, 9, 40, 0, 2, 3, 9, 70, 1, 1}), not_there);
+}
+
 TEST(Entry, TextsAreNeverReadBeyondTheirEnd) {
   proto::Entry entry = spoilable();
   entry.mutable_command()->set_names(0, 2);

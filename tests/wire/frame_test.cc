@@ -296,7 +296,7 @@ TEST(Frame, SaysWhatIsWrongWithIt) {
             "frame: does not begin like one; is the other side a member of a pawl cluster?");
   bad = good;
   bad[12] = 9;
-  EXPECT_EQ(error_of({77}, bad), "frame: version 9, this node speaks 6");
+  EXPECT_EQ(error_of({77}, bad), "frame: version 9, this node speaks 7");
   bad = good;
   bad[14] = 9;
   EXPECT_EQ(error_of({77}, bad), "frame: unknown kind 9");

@@ -121,7 +121,16 @@ raft::Entry golden_entry_of_guards() {
           }})};
 }
 
+raft::Entry golden_entry_of_forwarded() {
+  raft::Entry entry = golden_entry();
+  Command command = *entry.command;
+  command.origins = {{.node = {2}, .life = 0xabcdef, .first_id = 8, .position = 1, .count = 2}};
+  entry.command = std::make_shared<const Command>(std::move(command));
+  return entry;
+}
+
 TEST(Golden, Entry) {
+  expect_golden("entry_forwarded", encode_entry(golden_entry_of_forwarded()));
   expect_golden("entry_guards", encode_entry(golden_entry_of_guards()));
   expect_golden("entry", encode_entry(golden_entry()));
   expect_golden("entry_locks", encode_entry(golden_entry_of_locks()));

@@ -12,12 +12,30 @@
 #include "core/node/group/group.h"
 
 namespace pawl::node {
+namespace {
+
+std::vector<Origin> origins_of(const std::vector<Waiter>& waiters) {
+  std::vector<Origin> origins;
+  for (std::uint32_t position = 0; position < waiters.size(); ++position) {
+    const Waiter& it = waiters[position];
+    if (it.peer == kNobody) continue;
+    Origin* run = origins.empty() ? nullptr : &origins.back();
+    if (run != nullptr && run->node == it.peer && run->life == it.forwarded_life &&
+        run->first_id + run->count == it.forwarded_id && run->position + run->count == position)
+      ++run->count;
+    else
+      origins.push_back({it.peer, it.forwarded_life, it.forwarded_id, position, 1});
+  }
+  return origins;
+}
+
+}  // namespace
 
 void Group::admit(Work& work) {
   take_held(work);
   const raft::Status status = raft_.status();
   const Instant now = work.now.monotonic;
-  if (is_between_leaders(status, now) || has_just_lost_its_leader(status, now)) hold_back(status, work);
+  if (keeps_waiting(status, now)) hold_back(status, work);
   if (is_retiring_) {
     PAWL_SOMETIMES("node.refuses-because-it-leaves");
     for (const Arrival& arrival : work.arrivals) {
@@ -108,10 +126,9 @@ void Group::add_to_draft(Draft& draft, Arrival& arrival, Work& work) {
   }
   const std::uint64_t bytes = machine::size_bytes(request);
   const std::uint64_t waiting = count_waiting(draft, work);
-  if (waiting_.bytes() + draft.bytes + bytes > options_.waiting_bytes_max ||
-      waiting >= options_.waiting_count_max) {
-    PAWL_SOMETIMES("node.refuses-a-request-too-many-bytes-wait",
-                   waiting_.bytes() + draft.bytes + bytes > options_.waiting_bytes_max);
+  const bool is_too_much = waiting_.bytes() + held_bytes_ + draft.bytes + bytes > options_.waiting_bytes_max;
+  if (is_too_much || waiting >= options_.waiting_count_max) {
+    PAWL_SOMETIMES("node.refuses-a-request-too-many-bytes-wait", is_too_much);
     PAWL_SOMETIMES("node.refuses-a-request-too-many-wait", waiting >= options_.waiting_count_max);
     ++work.refused;
     refuse(arrival.waiter, ErrorCode::Overloaded, "too many requests wait; try later", work);
@@ -152,6 +169,7 @@ void Group::propose(Draft& draft, Work& work) {
   stamped.requests = std::move(entry.command.requests);
   // It stays in memory for long, and room was made for those who were refused, too.
   stamped.requests.shrink_to_fit();
+  stamped.origins = origins_of(entry.waiters);
   auto command = std::make_shared<const Command>(std::move(stamped));
   const auto index = raft_.propose(now, std::move(command), static_cast<std::uint32_t>(entry.bytes));
   // Who hands leadership over is leaving, and has refused before it came to this.
@@ -180,12 +198,6 @@ void Group::admit_elsewhere(Arrival& arrival, const raft::Status& status, Work& 
     refuse(arrival.waiter, ErrorCode::NotLeader, "this node does not lead; try another", work);
     return;
   }
-  if (forwarded_out_.waiting_count() >= options_.waiting_count_max) {
-    PAWL_SOMETIMES("node.refuses-to-forward-too-many-wait");
-    ++work.refused;
-    refuse(arrival.waiter, ErrorCode::Overloaded, "too many requests wait; try later", work);
-    return;
-  }
   // On its way to the leader a request that no node takes may become one that all do: 0 is 1 where bytes
   // leave it out.
   const auto judged = std::visit(
@@ -193,6 +205,13 @@ void Group::admit_elsewhere(Arrival& arrival, const raft::Status& status, Work& 
   if (!judged) {
     PAWL_SOMETIMES("node.does-not-forward-what-is-invalid");
     answer(arrival.waiter, std::unexpected(judged.error()), work);
+    return;
+  }
+  if (forwarded_out_.waiting_count() >= options_.waiting_count_max ||
+      forwarded_out_.waiting_bytes() + bytes_of(arrival.content) > options_.waiting_bytes_max) {
+    PAWL_SOMETIMES("node.refuses-to-forward-too-many-wait");
+    ++work.refused;
+    refuse(arrival.waiter, ErrorCode::Overloaded, "too many requests wait; try later", work);
     return;
   }
   PAWL_SOMETIMES("node.forwards-a-query", std::holds_alternative<machine::Query>(arrival.content));

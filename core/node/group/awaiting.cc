@@ -57,20 +57,21 @@ void Group::answer_query(WaitingQuery query, Work& work) {
 }
 
 void Group::take(ForwardedOutcome& told, Work& work) {
+  if (!raft_.is_hollow() && forwarded_out_.puts_off(told)) return;
   const auto asker = forwarded_out_.finish(told);
   if (!asker) return;
+  const auto* query = std::get_if<machine::Query>(&asker->content);
   // No log is so long, whatever its leader says.
-  const bool may_wait =
-      asker->awaiting != nullptr && told.as_of > LogIndex{} && told.as_of.value <= kNumberMax;
+  const bool may_wait = query != nullptr && machine::may_wait(*query) && told.as_of > LogIndex{} &&
+                        told.as_of.value <= kNumberMax;
   if (may_wait) {
     // What is applied here may be newer than the leader's word.
     PAWL_SOMETIMES("node.follower-is-behind-what-it-is-told-of-a-lock", applied_ < told.as_of);
-    if (has_applied(told.as_of.next())) told.outcome = look(*asker->awaiting, work.now.monotonic);
-    if (auto news = machine::StateMachine::awaited(*asker->awaiting, told.outcome)) {
+    if (has_applied(told.as_of.next())) told.outcome = look(*query, work.now.monotonic);
+    if (auto news = machine::StateMachine::awaited(*query, told.outcome)) {
       PAWL_SOMETIMES("node.follower-keeps-who-waits-for-a-lock");
-      return awaiting_.add(
-          work.now.monotonic + options_.await_max, *std::move(news),
-          {Waiter{.client = asker->client}, *asker->awaiting, std::move(told.outcome), told.as_of});
+      return awaiting_.add(work.now.monotonic + options_.await_max, *std::move(news),
+                           {Waiter{.client = asker->client}, *query, std::move(told.outcome), told.as_of});
     }
   }
   answer(Waiter{.client = asker->client}, std::move(told.outcome), work);
@@ -80,7 +81,7 @@ void Group::answer_awaiting(Work& work) {
   const Instant now = work.now.monotonic;
   for (const machine::LockNews& news : machine_.take_lock_news()) {
     // Followers would learn with the next heartbeat that it is committed.
-    has_news_ = raft_.is_leader() && now < awaited_elsewhere_until_;
+    if (raft_.is_leader() && now < awaited_elsewhere_until_) has_news_ = true;
     std::vector<Awaiting::Kept> kept = awaiting_.take(news, applied_);
     PAWL_SOMETIMES("node.tells-who-waits-that-its-turn-has-come", news.token != 0 && !kept.empty());
     PAWL_SOMETIMES("node.tells-who-watches-that-another-holds-the-lock", news.token == 0 && !kept.empty());

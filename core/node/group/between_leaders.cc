@@ -34,14 +34,35 @@ bool Group::has_just_lost_its_leader(const raft::Status& status, Instant now) co
   return now < leaderless_until_ && !is_retiring_ && status.leader == kNobody;
 }
 
-/// When those who are held are to be looked at, though nothing else happens.
+/// Whether something that went to an earlier leader may have to go to this one. Nothing must overtake it.
+bool Group::may_ask_again(const raft::Status& status) const {
+  return forwarded_out_.has_any_before(status.term) && status.leader != kNobody && !raft_.is_hollow() &&
+         !is_retiring_;
+}
+
+bool Group::keeps_waiting(const raft::Status& status, Instant now) const {
+  return is_between_leaders(status, now) || has_just_lost_its_leader(status, now) || may_ask_again(status);
+}
+
+/// When those who are held or ask again are to be looked at, though nothing else happens.
 Instant Group::wake_for_the_held(Instant now) const {
+  const Instant at_once = now + microseconds(1);
+  if (forwarded_out_.has_any_before(applied_term_)) return at_once;
   if (held_.empty()) return kNever;
-  return held_until_ > now ? held_until_ : leaderless_until_;
+  if (!keeps_waiting(raft_.status(), now)) return at_once;
+  if (held_until_ > now) return held_until_;
+  return leaderless_until_ > now ? leaderless_until_ : forwarded_out_.next_deadline();
 }
 
 void Group::take_held(Work& work) {
   if (held_.empty()) return;
+  // Who forwarded it will take it for lost, and bring it again.
+  std::erase_if(held_, [&](const Arrival& it) {
+    if (it.waiter.peer == kNobody || it.term == raft_.term()) return false;
+    PAWL_SOMETIMES("node.forwarded-request-was-held-beyond-its-term");
+    refuse(it.waiter, ErrorCode::NotLeader, "the leader changed; try again", work);
+    return true;
+  });
   std::ranges::move(work.arrivals, std::back_inserter(held_));
   work.arrivals = std::exchange(held_, {});
   held_bytes_ = 0;
@@ -55,13 +76,13 @@ void Group::hold_back(const raft::Status& status, Work& work) {
   for (Arrival& arrival : arrivals) {
     const auto* request = std::get_if<machine::Request>(&arrival.content);
     const bool is_answered = request == nullptr && status.role == raft::Role::Leader && !parting_;
-    const bool waits =
-        holds_all || (arrival.when_not_leader != WhenNotLeader::Refuse && held_.size() < kHeldMax);
+    const bool has_place = held_.size() < kHeldMax || may_ask_again(status);
+    const bool waits = holds_all || (arrival.when_not_leader != WhenNotLeader::Refuse && has_place);
     if (is_answered || !waits) {
       work.arrivals.push_back(std::move(arrival));
       continue;
     }
-    const std::uint64_t bytes = request == nullptr ? 0 : machine::size_bytes(*request);
+    const std::uint64_t bytes = bytes_of(arrival.content);
     if (waiting_.count() + awaiting_.count() + held_.size() >= options_.waiting_count_max ||
         waiting_.bytes() + held_bytes_ + bytes > options_.waiting_bytes_max) {
       ++work.refused;
@@ -69,6 +90,7 @@ void Group::hold_back(const raft::Status& status, Work& work) {
       continue;
     }
     PAWL_SOMETIMES("node.holds-a-request-until-another-leads");
+    PAWL_SOMETIMES("node.holds-a-request-behind-one-that-may-go-again", may_ask_again(status));
     held_bytes_ += bytes;
     held_.push_back(std::move(arrival));
   }

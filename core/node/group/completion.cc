@@ -28,10 +28,13 @@ void Group::apply_committed(const std::vector<raft::Entry>& committed, Work& wor
     PAWL_SOMETIMES("node.applies-a-no-op", entry.command == nullptr);
     PAWL_SOMETIMES("node.applies-what-another-node-proposed", !waiting_.has_entries());
     applied_ = entry.index;
+    // Those who forwarded to the last leader wait to hear that an entry of this one is committed.
+    if (std::exchange(applied_term_, entry.term) != entry.term && raft_.is_leader()) has_news_ = true;
     if (unwritten_bytes_ == 0) unwritten_since_ = work.now.monotonic;
     unwritten_bytes_ += std::max<std::uint64_t>(entry.bytes, kEntryBytesLeast);
     // Before anything is answered from a state that may be the wrong one.
     if (agreement_.is_due(applied_)) tell_state(work);
+    if (entry.command != nullptr) answer_forwarded(*entry.command, outcomes, work);
     answer_entry(entry, outcomes, work);
   }
 }
@@ -79,26 +82,6 @@ void Group::drop_lost_waiters(Work& work) {
     for (const WaitingQuery& query : reads.queries) {
       refuse(query.waiter, ErrorCode::NotLeader, "the leader changed; try again", work);
     }
-  }
-}
-
-void Group::give_up_on(NodeId peer, Work& work) {
-  for (const auto& [client, is_query, awaiting] : forwarded_out_.take_unanswered(peer)) {
-    if (is_query) {
-      PAWL_SOMETIMES("node.forwarded-query-loses-its-leader");
-      refuse(Waiter{.client = client}, ErrorCode::NotLeader, "the leader is gone; try again", work);
-    } else {
-      PAWL_SOMETIMES("node.forwarded-request-loses-its-leader");
-      refuse(Waiter{.client = client}, ErrorCode::LeadershipLost,
-             "the leader is gone; the request may have taken effect", work);
-    }
-  }
-}
-
-void Group::time_out_forwarded(Work& work) {
-  for (const ClientRef client : forwarded_out_.take_expired(work.now.monotonic)) {
-    refuse(Waiter{.client = client}, ErrorCode::TimedOut,
-           "the leader did not answer in time; a change may have taken effect", work);
   }
 }
 

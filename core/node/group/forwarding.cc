@@ -1,7 +1,7 @@
 #include "core/node/group/forwarding.h"
 
 #include <algorithm>
-#include <type_traits>
+#include <ranges>
 #include <utility>
 #include <variant>
 
@@ -12,71 +12,53 @@
 namespace pawl::node {
 namespace {
 
-template <class Kind, class... All>
-constexpr std::uint32_t bit_in(const std::variant<All...>*) {
-  std::uint32_t bit = 1;
-  std::uint32_t found = 0;
-  ((found |= std::is_same_v<Kind, All> ? bit : 0, bit <<= 1U), ...);
-  return found;
-}
+using Known = ForwardedOut::Known;
 
 template <class... Kinds>
-constexpr std::uint32_t kAnswers = (bit_in<Kinds>(static_cast<const machine::Answer*>(nullptr)) | ...);
-
-/// How many steps or answers there are, and which of them are `Numbers`, as a number that is not negative.
-template <class Numbers, class Each>
-std::int64_t shape_of(const std::vector<Each>& all) {
-  constexpr std::int64_t kPrime = (std::int64_t{1} << 61U) - 1;
-  std::int64_t shape = 0;
-  for (const Each& each : all) shape = (3 * shape + (std::holds_alternative<Numbers>(each) ? 2 : 1)) % kPrime;
-  return shape;
+bool is_one_of(const machine::Answer& answer) {
+  return (std::holds_alternative<Kinds>(answer) || ...);
 }
 
-}  // namespace
+bool is_of_branch(const machine::Transaction& transaction, const machine::Transacted& answer) {
+  const bool is_else = answer.branch == machine::Branch::Else;
+  if (is_else && !transaction.else_steps) return false;
+  return std::ranges::equal(is_else ? *transaction.else_steps : transaction.steps, answer.answers,
+                            [](const machine::Step& step, const auto& its_answer) {
+                              return std::holds_alternative<machine::SequenceReserve>(step) ==
+                                     std::holds_alternative<machine::Reserved>(its_answer);
+                            });
+}
 
-ForwardedOut::Fitting ForwardedOut::fitting(const Ask& content) {
+/// Whether that can be the answer to it.
+bool fits(const Ask& content, const machine::Answer& answer) {
   using namespace machine;
-  const auto of_operation = Overloaded{
-      [](const SequenceCreate&) { return Fitting{.kinds = kAnswers<Created>}; },
-      [](const SequenceReserve& it) { return Fitting{.kinds = kAnswers<Reserved>, .count = it.count}; },
-      [](const SequenceDelete&) { return Fitting{.kinds = kAnswers<Deleted>}; },
-      [](const SequenceAlter&) { return Fitting{.kinds = kAnswers<Found>}; },
-      [](const Transaction& it) {
-        return Fitting{.kinds = kAnswers<Transacted>,
-                       .count = it.else_steps ? shape_of<SequenceReserve>(*it.else_steps) : -1,
-                       .steps = static_cast<std::size_t>(shape_of<SequenceReserve>(it.steps))};
-      },
-      [](const LockRelease&) { return Fitting{.kinds = kAnswers<Released, Locked>}; },
-      [](const auto&) { return Fitting{.kinds = kAnswers<Locked, InLine>}; }};
-  const auto of_query =
-      Overloaded{[](const SequenceGet&) { return Fitting{.kinds = kAnswers<Found>}; },
-                 [](const SequenceList&) { return Fitting{.kinds = kAnswers<Listed>}; },
-                 [](const LockList&) { return Fitting{.kinds = kAnswers<LocksListed>}; },
-                 [](const LockGet&) { return Fitting{.kinds = kAnswers<Locked>}; },
-                 [](const LockAwait&) { return Fitting{.kinds = kAnswers<Locked, InLine>}; }};
+  const auto* numbers = std::get_if<Reserved>(&answer);
+  const auto* steps = std::get_if<Transacted>(&answer);
+  const auto of_operation =
+      Overloaded{[&](const SequenceCreate&) { return is_one_of<Created>(answer); },
+                 [&](const SequenceReserve& it) { return numbers != nullptr && numbers->count == it.count; },
+                 [&](const SequenceDelete&) { return is_one_of<Deleted>(answer); },
+                 [&](const SequenceAlter&) { return is_one_of<Found>(answer); },
+                 [&](const Transaction& it) { return steps != nullptr && is_of_branch(it, *steps); },
+                 [&](const LockRelease&) { return is_one_of<Released, Locked>(answer); },
+                 [&](const auto&) { return is_one_of<Locked, InLine>(answer); }};
+  const auto of_query = Overloaded{[&](const SequenceGet&) { return is_one_of<Found>(answer); },
+                                   [&](const SequenceList&) { return is_one_of<Listed>(answer); },
+                                   [&](const LockList&) { return is_one_of<LocksListed>(answer); },
+                                   [&](const LockGet&) { return is_one_of<Locked>(answer); },
+                                   [&](const LockAwait&) { return is_one_of<Locked, InLine>(answer); }};
   if (const auto* request = std::get_if<Request>(&content))
     return std::visit(of_operation, request->operation);
   return std::visit(of_query, std::get<Query>(content));
 }
 
-bool ForwardedOut::fits(const Fitting& wanted, const machine::Answer& answer) {
-  if ((wanted.kinds >> answer.index() & 1U) == 0) return false;
-  if (const auto* reserved = std::get_if<machine::Reserved>(&answer)) return reserved->count == wanted.count;
-  const auto* transacted = std::get_if<machine::Transacted>(&answer);
-  if (transacted == nullptr) return true;
-  const std::int64_t shape = shape_of<machine::Reserved>(transacted->answers);
-  return transacted->branch == machine::Branch::Else ? shape == wanted.count
-                                                     : std::cmp_equal(shape, wanted.steps);
-}
+}  // namespace
 
 ForwardedRequest ForwardedOut::begin(Instant now, ClientRef client, NodeId leader, Term term, Ask&& content) {
-  const std::uint64_t id = first_id_ + waiting_.size();
-  const auto* query = std::get_if<machine::Query>(&content);
-  Unanswered who{.client = client, .is_query = query != nullptr};
-  if (query != nullptr && machine::may_wait(*query))
-    who.awaiting = std::make_shared<const machine::Query>(*query);
-  waiting_.emplace_back(Waiting{std::move(who), fitting(content), leader, now + timeout_});
+  const std::uint64_t id = next_id();
   ++waiting_count_;
+  waiting_bytes_ += bytes_of(content);
+  waiting_.emplace_back(Waiting{{client, content}, leader, term, now + timeout_});
   return ForwardedRequest{.id = id, .life = life_, .term = term, .content = std::move(content)};
 }
 
@@ -85,33 +67,42 @@ std::optional<ForwardedOut::Unanswered> ForwardedOut::finish(const ForwardedOutc
     PAWL_SOMETIMES("node.forwarded-answer-is-of-an-earlier-life");
     return std::nullopt;
   }
-  const std::uint64_t place = outcome.id - first_id_;
-  if (outcome.id < first_id_ || place >= waiting_.size() || !waiting_[place]) {
+  if (!waits_for(outcome.id)) {
     PAWL_SOMETIMES("node.forwarded-answer-comes-late-or-again");
     return std::nullopt;
   }
+  std::optional<Waiting>& place = waiting_[outcome.id - first_id_];
   // Who waits is told nothing rather than something else.
-  const bool is_fitting = !outcome.outcome || fits(waiting_[place]->wanted, *outcome.outcome);
+  const bool is_fitting = !outcome.outcome || fits(place->who.content, *outcome.outcome);
   PAWL_SOMETIMES("node.forwarded-answer-is-of-another-request", !is_fitting);
   if (!is_fitting) return std::nullopt;
   PAWL_SOMETIMES("node.forwarded-answer-arrives");
-  return take(waiting_[place]);
+  return take(place);
+}
+
+bool ForwardedOut::puts_off(const ForwardedOutcome& outcome) {
+  if (outcome.outcome || outcome.life != life_ || !waits_for(outcome.id)) return false;
+  const ErrorCode code = outcome.outcome.error().code;
+  const bool is_refused = code == ErrorCode::NotLeader || code == ErrorCode::ShuttingDown;
+  if (!is_refused && code != ErrorCode::LeadershipLost) return false;
+  PAWL_SOMETIMES("node.forwarded-request-comes-too-late-for-its-leader", is_refused);
+  PAWL_SOMETIMES("node.forwarded-request-is-given-up-by-its-leader", !is_refused);
+  waiting_[outcome.id - first_id_]->who.known = is_refused ? Known::NotDone : Known::LeaderIsGone;
+  return true;
 }
 
 ForwardedOut::Unanswered ForwardedOut::take(std::optional<Waiting>& place) {
   Unanswered who = std::move(place->who);
   place.reset();
   --waiting_count_;
+  waiting_bytes_ -= bytes_of(who.content);
   for (; !waiting_.empty() && !waiting_.front(); ++first_id_) waiting_.pop_front();
   return who;
 }
 
-std::vector<ClientRef> ForwardedOut::take_expired(Instant now) {
-  std::vector<ClientRef> expired;
-  while (!waiting_.empty() && waiting_.front()->deadline <= now) {
-    PAWL_SOMETIMES("node.forwarded-request-times-out");
-    expired.push_back(take(waiting_.front()).client);
-  }
+std::vector<ForwardedOut::Unanswered> ForwardedOut::take_expired(Instant now) {
+  std::vector<Unanswered> expired;
+  while (next_deadline() <= now) expired.push_back(take(waiting_.front()));
   return expired;
 }
 
@@ -121,13 +112,34 @@ void ForwardedOut::hasten(Instant until) {
     if (waiting) waiting->deadline = std::min(waiting->deadline, until);
 }
 
-std::vector<ForwardedOut::Unanswered> ForwardedOut::take_unanswered(NodeId leader) {
-  std::vector<Unanswered> unanswered;
-  for (std::uint64_t id = first_id_; id < first_id_ + waiting_.size(); id = std::max(id + 1, first_id_)) {
-    std::optional<Waiting>& place = waiting_[id - first_id_];
-    if (place && place->leader == leader) unanswered.push_back(take(place));
+void ForwardedOut::miss(NodeId leader, Instant until) {
+  // Who stands in front of them asked an even earlier one.
+  bool is_lost = false;
+  for (std::optional<Waiting>& waiting : std::views::reverse(waiting_)) {
+    is_lost = is_lost || (waiting && waiting->leader == leader);
+    if (!is_lost || !waiting) continue;
+    waiting->deadline = std::min(waiting->deadline, until);
+    waiting->who.known = std::max(waiting->who.known, Known::LeaderIsGone);
   }
-  return unanswered;
+}
+
+std::vector<ForwardedOut::Unanswered> ForwardedOut::take_all_before(Term term) {
+  std::vector<Unanswered> all;
+  while (has_any_before(term)) {
+    const std::uint64_t id = first_id_;
+    Unanswered& it = all.emplace_back(take(waiting_.front()));
+    if (std::holds_alternative<machine::Query>(it.content)) {
+      it.known = Known::MayGoAgain;
+    } else if (id < first_traced_) {
+      PAWL_SOMETIMES("node.forwarded-request-may-be-in-a-state");
+      it.known = std::max(it.known, Known::LeaderIsGone);
+    } else {
+      // Changes of one connection take effect in their order, or not at all.
+      PAWL_SOMETIMES("node.forwarded-request-was-overtaken", id < newest_done_);
+      it.known = id < newest_done_ ? Known::NotDone : Known::MayGoAgain;
+    }
+  }
+  return all;
 }
 
 bool ForwardedIn::accept(Term term, NodeId from, const ForwardedRequest& request) {

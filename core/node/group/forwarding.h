@@ -2,12 +2,17 @@
 // Requests that a follower brings to the leader for a client, and their answers. A forwarded request may
 // arrive twice; it has effect once: the leader accepts each id once in a term, and only in the term that the
 // follower addressed, so no copy can be taken up by a later leadership that remembers nothing of the first.
+//
+// So a change is in an entry of that term or in none, and the entry says who brought it (Origin). Whose
+// leader dies reads on in its own log: either it applies that entry and has the answer, or it applies one of
+// a later term, behind which none of the earlier can come, and may ask again.
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <memory>
 #include <optional>
+#include <variant>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -42,56 +47,80 @@ class ForwardedOut {
  public:
   ForwardedOut(std::uint64_t life, Duration timeout) : life_(life), timeout_(timeout) {}
 
-  /// Registers a client and makes the message for `leader` of `term`.
-  ForwardedRequest begin(Instant now, ClientRef client, NodeId leader, Term term, Ask&& content);
+  /// What is known of a request that has no answer.
+  enum class Known : std::uint8_t {
+    Nothing,
+    LeaderIsGone,  ///< and may have done it
+    NotDone,       ///< and never will be
+    MayGoAgain,    ///< not done, and no later change of this node was done in its stead
+  };
   struct Unanswered {
     ClientRef client;
-    /// It asked to know something: whatever becomes of it, it changes nothing.
-    bool is_query = false;
-    /// What it asked, if the answer to that may come later.
-    std::shared_ptr<const machine::Query> awaiting = nullptr;
+    Ask content;
+    Known known = Known::Nothing;
   };
+
+  /// Registers a client and makes the message for `leader` of `term`.
+  ForwardedRequest begin(Instant now, ClientRef client, NodeId leader, Term term, Ask&& content);
   /// Who waited for this outcome; nullopt for an outcome that is late, repeated, of another life or of
   /// another request.
   std::optional<Unanswered> finish(const ForwardedOutcome& outcome);
+  /// Whether the outcome says no more than that its sender leads no longer. Then who waits for it goes on
+  /// waiting, and it is kept for when the time is over.
+  bool puts_off(const ForwardedOutcome& outcome);
   /// The clients whose time is over; they are forgotten.
-  std::vector<ClientRef> take_expired(Instant now);
-  /// Those who wait for an answer of `leader`; they are forgotten.
-  std::vector<Unanswered> take_unanswered(NodeId leader);
+  std::vector<Unanswered> take_expired(Instant now);
   /// Nobody waits longer than until then: the leadership that all of them asked is over.
   void hasten(Instant until);
+  /// The same for those who asked `leader`, which seems to be gone.
+  void miss(NodeId leader, Instant until);
+
+  /// The log holds the request of this id, and here it was applied.
+  void has_applied(std::uint64_t id) { newest_done_ = std::max(newest_done_, id); }
+  /// Entries were passed over: they may hold any of those that wait now.
+  void has_skipped_entries() { first_traced_ = next_id(); }
+  /// Whether anybody waits who asked a leadership before `term`.
+  bool has_any_before(Term term) const { return !waiting_.empty() && waiting_.front()->term < term; }
+  /// Those, in their order, once an entry of `term` is applied; they are forgotten.
+  std::vector<Unanswered> take_all_before(Term term);
+
+  bool waits_for(std::uint64_t id) const {
+    return id >= first_id_ && id < next_id() && waiting_[id - first_id_].has_value();
+  }
   Instant next_deadline() const { return waiting_.empty() ? kNever : waiting_.front()->deadline; }
   std::uint64_t waiting_count() const { return waiting_count_; }
+  /// Of the changes among them, as machine::size_bytes counts.
+  std::uint64_t waiting_bytes() const { return waiting_bytes_; }
 
  private:
-  /// What answers a request, if it is done.
-  struct Fitting {
-    /// A bit for each alternative of machine::Answer.
-    std::uint32_t kinds = 0;
-    /// Of a reserve: how many values. Of a transaction: the shape of its else branch; -1: it has none.
-    std::int64_t count = 0;
-    /// Of a transaction: the shape of its then branch.
-    std::size_t steps = 0;
-  };
-  static Fitting fitting(const Ask& content);
-  static bool fits(const Fitting& wanted, const machine::Answer& answer);
-
   struct Waiting {
     Unanswered who;
-    Fitting wanted;
     NodeId leader;
+    Term term;
     Instant deadline;
   };
+  std::uint64_t next_id() const { return first_id_ + waiting_.size(); }
   /// Empties the place; those behind it may move up.
   Unanswered take(std::optional<Waiting>& place);
 
   std::uint64_t life_;
   Duration timeout_;
-  /// By id, and so by deadline, from `first_id_` on. The first one waits; later ones may have their answers.
+  /// By id, and so by term and by deadline, from `first_id_` on. The first one waits; later ones may have
+  /// their answers.
   std::deque<std::optional<Waiting>> waiting_;
   std::uint64_t first_id_ = 1;
   std::uint64_t waiting_count_ = 0;
+  std::uint64_t waiting_bytes_ = 0;
+  std::uint64_t newest_done_ = 0;
+  /// From this id on, every entry that could hold a request has been looked at.
+  std::uint64_t first_traced_ = 0;
 };
+
+/// What a node's limits count for it; a query is small whatever it asks.
+inline std::uint64_t bytes_of(const Ask& content) {
+  const auto* request = std::get_if<machine::Request>(&content);
+  return request == nullptr ? 0 : machine::size_bytes(*request);
+}
 
 /// The leader's side: which forwarded requests of this term were taken up already.
 class ForwardedIn {

@@ -81,7 +81,8 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
   if (!work.guests.empty()) readmit(work);
   drop_lost_waiters(work);
   notice_new_leader(work.now.monotonic);
-  for (const NodeId peer : work.gone) give_up_on(peer, work);
+  for (const NodeId peer : work.gone) forwarded_out_.miss(peer, now.monotonic + patience_for_the_log());
+  if (forwarded_out_.has_any_before(applied_term_)) ask_again(work);
   mind_the_disk(work);
   if (parting_) go_on_parting(work);
   if (raft_.is_leader()) lease_book_.lead(raft_.term(), applied_, raft_.last_index());
@@ -158,7 +159,7 @@ void Group::take(ForwardedRequest& request, NodeId from, Work& work) {
     return refuse(waiter, ErrorCode::LeadershipLost,
                   "the leader has started again; the request may have taken effect", work);
   }
-  work.arrivals.emplace_back(waiter, std::move(request.content), WhenNotLeader::Refuse);
+  work.arrivals.emplace_back(waiter, std::move(request.content), WhenNotLeader::Refuse, raft_.term());
 }
 
 void Group::take(FromClient& input, Work& work) {
@@ -170,15 +171,15 @@ void Group::take(PeerGone input, Work& work, Choices& choices) {
   work.gone.push_back(input.peer);
 }
 
-/// Who forwarded to a leader that died silently need not wait longer than its last answers may be under way.
-/// And what is to be forwarded now may wait for the next one.
+/// Who forwarded to a leader that died silently waits no longer than its last answers may be under way, or
+/// the log may take to tell. And what is to be forwarded now may wait for the next one.
 void Group::notice_new_leader(Instant now) {
   const std::pair follows{raft_.leader(), raft_.term()};
   const bool is_led = follows.first != kNobody;
   if (std::exchange(is_led_, is_led) && !is_led) leaderless_until_ = now + options_.raft.election_timeout * 2;
   if (!is_led || follows == followed_) return;
   followed_ = follows;
-  forwarded_out_.hasten(now + options_.raft.heartbeat_interval);
+  forwarded_out_.hasten(now + std::max(options_.raft.heartbeat_interval, patience_for_the_log()));
   tell_clock_at_ = now;
 }
 
@@ -222,7 +223,9 @@ void Group::finish(Work& work) {
   drop_lost_waiters(work);
   // What this step proposed was made now.
   if (!output.write.append.empty()) clock_.heard(work.now.monotonic, newest_stamp());
-  if (forwarded_out_.next_deadline() <= work.now.monotonic) time_out_forwarded(work);
+  if (forwarded_out_.next_deadline() <= work.now.monotonic) {
+    for (const auto& expired : forwarded_out_.take_expired(work.now.monotonic)) give_up(expired, work);
+  }
 
   tell_clock(work);
   persist(std::move(output.write), work);
@@ -278,6 +281,7 @@ Status Group::status() const {
       .waiting_requests = count_waiting(),
       .waiting_bytes = waiting_.bytes() + held_bytes_,
       .forwarded_waiting = forwarded_out_.waiting_count(),
+      .forwarded_bytes = forwarded_out_.waiting_bytes(),
       .forwarded_ids = forwarded_in_.most_ids(),
       .sequences = raft_.is_hollow() ? sequences_elsewhere_ : machine_.sequence_count(),
       .timed_keys = machine_.answered().timed_count(),

@@ -49,7 +49,8 @@ struct Options {
   machine::RequestLimits request_limits;
   /// What a request would add beyond it is refused as Overloaded.
   machine::Quota quota;
-  /// Requests that wait for their entry to commit, in bytes; more are refused as Overloaded.
+  /// Requests that wait for their entry to commit, in bytes; more are refused as Overloaded. So many again
+  /// may be forwarded.
   std::uint64_t waiting_bytes_max = 64U << 20U;
   /// Reads and forwarded requests that wait for an answer; more are refused as Overloaded.
   std::uint64_t waiting_count_max = 1'000'000;
@@ -109,6 +110,8 @@ struct Status {
   std::uint64_t waiting_bytes = 0;
   /// Of the waiting ones: those that were forwarded to the leader.
   std::uint64_t forwarded_waiting = 0;
+  /// Their bytes, which are not among `waiting_bytes`.
+  std::uint64_t forwarded_bytes = 0;
   /// The most ids of forwarded requests that were remembered of one sender, in this term.
   std::uint64_t forwarded_ids = 0;
   /// Where the log is hollow: as the leader last said.
@@ -170,6 +173,8 @@ class Group {
     Waiter waiter;
     Ask content;
     WhenNotLeader when_not_leader;
+    /// Of a forwarded one: the term in which it was taken up. No other may do it.
+    Term term{};
   };
   /// What one step gathers.
   struct Work {
@@ -239,9 +244,17 @@ class Group {
   void expect_next_leader(const raft::Message& message, Instant now);
   bool is_between_leaders(const raft::Status& status, Instant now) const;
   bool has_just_lost_its_leader(const raft::Status& status, Instant now) const;
+  bool may_ask_again(const raft::Status& status) const;
+  bool keeps_waiting(const raft::Status& status, Instant now) const;
   Instant wake_for_the_held(Instant now) const;
   void take_held(Work& work);
   void hold_back(const raft::Status& status, Work& work);
+
+  // following_up.cc: forwarded requests that their leader does not answer.
+  Duration patience_for_the_log() const;
+  void answer_forwarded(const Command& command, std::vector<machine::Outcome>& outcomes, Work& work);
+  void ask_again(Work& work);
+  void give_up(const ForwardedOut::Unanswered& forwarded, Work& work);
 
   // state_transfer.cc: the state for who is behind the log.
   void take(RowsRead& input, Work& work);
@@ -291,8 +304,6 @@ class Group {
   void answer_entry(const raft::Entry& entry, std::vector<machine::Outcome>& outcomes, Work& work);
   void answer_reads(const std::vector<raft::ReadReady>& ready, Work& work);
   void drop_lost_waiters(Work& work);
-  void give_up_on(NodeId peer, Work& work);
-  void time_out_forwarded(Work& work);
   void compare_state(NodeId node, const StateDigest& state, Work& work);
   void tell_state(Work& work);
   void answer(const Waiter& waiter, machine::Outcome&& outcome, Work& work);
@@ -303,6 +314,8 @@ class Group {
   machine::StateMachine machine_;
   LogIndex applied_;
   ClusterTime applied_time_;
+  /// Of that entry; none: it was applied in an earlier life.
+  Term applied_term_;
   /// The newest applied entry that has a stamp; none: it was applied in an earlier life.
   raft::LogPosition applied_stamp_;
   ClusterClock clock_;
@@ -319,7 +332,8 @@ class Group {
   Awaiting awaiting_;
   /// Until then somebody may wait at another member for what this leader applies.
   Instant awaited_elsewhere_until_;
-  /// It has applied such news, and the others do not know yet that they are committed.
+  /// It has applied such news, or the first entry of a term, and the others do not know yet that they are
+  /// committed.
   bool has_news_ = false;
   LeaseBook lease_book_;
   /// When a leader whose disk is unfit tries to hand over again.

@@ -127,14 +127,19 @@ machine::Outcome PawlSession::get(const std::string& name) {
   return ask(machine::Query{machine::SequenceGet{name}}, seconds(2));
 }
 
+/// Of who asks without the client library, as Redis's clients do: some are sent on by MOVED.
+node::WhenNotLeader PawlSession::choose_way() {
+  if (choices().chance("client.forward", plan_.forward_ppm)) return node::WhenNotLeader::Forward;
+  const bool is_redirected = choices().chance("client.redirect", plan_.forward_ppm / 2);
+  PAWL_SOMETIMES("client.wants-to-be-told-of-a-leader", is_redirected);
+  return is_redirected ? node::WhenNotLeader::Redirect : node::WhenNotLeader::Refuse;
+}
+
 machine::Outcome PawlSession::ask_directly(node::Ask ask, Duration deadline) {
   const std::size_t record = clients_->history().begin(process_, ask, now());
   begins_call(record);
   const HostId host{1 + choices().choose("client.direct", run().hosts)};
-  const bool forwards = choices().chance("client.forward", plan_.forward_ppm);
-  direct_ =
-      clients_->send(number(), host,
-                     {std::move(ask), forwards ? node::WhenNotLeader::Forward : node::WhenNotLeader::Refuse});
+  direct_ = clients_->send(number(), host, {std::move(ask), choose_way()});
   direct_until_ = now() + deadline;
   plan_timer();
   while (!direct_outcome_) wait();
@@ -150,10 +155,7 @@ void PawlSession::ask_and_go_on(node::Ask ask) {
   const std::size_t record = clients_->history().begin(clients_->history().fresh_process(), ask, now());
   begins_call(record);
   const HostId host{1 + choices().choose("client.direct", run().hosts)};
-  const bool forwards = choices().chance("client.forward", plan_.forward_ppm);
-  const RequestId request =
-      clients_->send(number(), host,
-                     {std::move(ask), forwards ? node::WhenNotLeader::Forward : node::WhenNotLeader::Refuse});
+  const RequestId request = clients_->send(number(), host, {std::move(ask), choose_way()});
   PAWL_SOMETIMES("client.asks-on-before-it-is-answered", !unawaited_.empty());
   unawaited_.emplace(request, Unawaited{record, now() + kLongest});
   plan_timer();

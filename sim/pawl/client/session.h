@@ -60,6 +60,7 @@ class PawlSession final : public Session {
   void tick() override;
 
  private:
+  node::WhenNotLeader choose_way();
   void pump();
   void go_on_if_done();
   machine::Outcome die(std::size_t record);

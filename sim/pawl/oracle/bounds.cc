@@ -65,6 +65,7 @@ void Bounds::check_memory(const NodeStep& step) const {
           options_.waiting_count_max);
   at_most(step, "bytes of requests that wait", status.waiting_bytes, options_.waiting_bytes_max);
   at_most(step, "forwarded requests that wait", status.forwarded_waiting, options_.waiting_count_max);
+  at_most(step, "bytes of forwarded requests that wait", status.forwarded_bytes, options_.waiting_bytes_max);
   at_most(step, "ids of one sender's forwarded requests", status.forwarded_ids, options_.forwarded_ids_max);
   const machine::AnsweredRequests& answered = step.machine.machine().answered();
   at_most(step, "remembered keys", answered.timed_count(), 2 * options_.retention.timed_max);
