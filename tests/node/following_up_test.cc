@@ -132,6 +132,8 @@ TEST_F(FollowingUp, WhatWasOvertakenIsNotDoneBehindIt) {
 }
 
 TEST_F(FollowingUp, WhatAnEarlierLifeBroughtAnswersNobody) {
+  cluster = Cluster(3);  // whose logs are long
+  cluster.elect();
   bring();
   cluster.settle();
   cluster.put_back(3);
@@ -142,6 +144,10 @@ TEST_F(FollowingUp, WhatAnEarlierLifeBroughtAnswersNobody) {
   }
   ASSERT_EQ(cluster.node(3).status().applied, LogIndex{});
   const ClientRef with_the_same_id = bring();
+  const auto slow = cluster.mail().back();
+  cluster.mail().pop_back();
+  cluster.pass(milliseconds(200));
+  cluster.mail().push_back(slow);
   cluster.pass(milliseconds(200));
   EXPECT_EQ(told(with_the_same_id), "2");
 }
@@ -169,7 +175,9 @@ TEST_F(FollowingUp, WhatALeaderHeldBackItDoesNotDoInALaterTerm) {
                                   .last = {}};
   cluster.step(1, std::vector<Input>{FromPeer{{3}, std::move(brought)}, FromPeer{{2}, {in_vain}}});
   ASSERT_EQ(cluster.node(1).status().waiting_requests, 1U);
-  ASSERT_EQ(cluster.elect(), 1U);
+  const Instant held_at = cluster.now().monotonic;
+  while (!cluster.node(1).raft().is_leader()) cluster.pass(milliseconds(25));
+  ASSERT_LT(cluster.now().monotonic - held_at, Options{}.raft.election_timeout * 2) << "it is still held";
   EXPECT_EQ(next_at(1), "1");
 }
 

@@ -55,8 +55,12 @@ std::uint32_t SequenceTable::fill_slot(const SequenceView& sequence) {
 }
 
 SequenceTable::Place SequenceTable::add(const Sequence& sequence) {
-  const NameOrder::Place before = order_.lower_bound(sequence.name, name_of());
-  PAWL_CHECK(before == order_.end() || slots_[order_[before]].name.view() != sequence.name);
+  // The search would come upon an equal name. To look at the neighbour afterwards waits for the memory.
+  const NameOrder::Place before = order_.lower_bound(sequence.name, [&](std::uint32_t other) {
+    const std::string_view name = slots_[other].name.view();
+    PAWL_CHECK(name != sequence.name);
+    return name;
+  });
   const std::uint32_t number = fill_slot(SequenceView::of(sequence));
   order_.insert(before, number, name_of());
   if (index_.has_room()) {

@@ -24,7 +24,7 @@ void Group::answer_forwarded(const Command& command, std::vector<machine::Outcom
     for (std::uint32_t i = 0; i < origin.count && forwarded_out_.waiting_count() > 0; ++i) {
       if (!forwarded_out_.waits_for(origin.first_id + i)) continue;
       PAWL_SOMETIMES("node.forwarded-request-is-found-in-the-log");
-      ForwardedOutcome found{origin.first_id + i, origin.life, std::move(outcomes[origin.position + i])};
+      ForwardedOutcome found{origin.first_id + i, options_.life, std::move(outcomes[origin.position + i])};
       take(found, work);
     }
   }
