@@ -11,7 +11,7 @@ namespace {
 
 void add_counts(const node::Status& group, node::Status& all) {
   all.waiting_requests += group.waiting_requests;
-  all.waiting_bytes += group.waiting_bytes;
+  all.waiting_bytes += group.waiting_bytes + group.forwarded_bytes;
   all.sequences += group.sequences;
   all.timed_keys += group.timed_keys;
   all.timed_keys_max += group.timed_keys_max;
@@ -25,7 +25,7 @@ void add_fills(const node::Group& group, const node::Status& status, const node:
                std::vector<Fill>& fills) {
   const auto own = std::to_array<Fill>(
       {{"waiting_requests", status.waiting_requests, options.waiting_count_max},
-       {"waiting_bytes", status.waiting_bytes, options.waiting_bytes_max},
+       {"waiting_bytes", std::max(status.waiting_bytes, status.forwarded_bytes), options.waiting_bytes_max},
        {"log_entries", status.raft.last.value - status.raft.base.index.value, options.raft.log_entries_max},
        {"sequence_bytes", group.machine().sequence_bytes(), options.quota.sequence_bytes},
        {"lock_bytes", group.machine().locks().bytes(), options.quota.lock_bytes},

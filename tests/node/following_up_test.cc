@@ -46,6 +46,15 @@ struct FollowingUp : testing::Test {
     cluster.lose(1);
     cluster.pass(milliseconds(200));
   }
+  /// Node 3 knows who it is, and not yet what has become of its requests.
+  void meet_the_next_leader() {
+    cluster.lose(1);
+    while (cluster.node(3).raft().leader() != NodeId{2}) {
+      cluster.tick(milliseconds(1));
+      for (const std::uint64_t id : {2U, 3U}) cluster.sync(id);
+      cluster.deliver();
+    }
+  }
   std::string next_at(std::uint64_t leader) {
     const ClientRef client = cluster.ask(leader, take_number("n"));
     cluster.settle();
@@ -108,13 +117,7 @@ TEST_F(FollowingUp, APipelineKeepsItsOrder) {
   std::vector<ClientRef> pipeline{bring()};
   replicate();
   pipeline.push_back(bring());
-  cluster.lose(1);
-  while (cluster.node(3).raft().leader() != NodeId{2}) {
-    cluster.tick(milliseconds(1));
-    for (const std::uint64_t id : {2U, 3U}) cluster.sync(id);
-    cluster.deliver();
-  }
-  // It knows the next leader, and not yet what has become of the others.
+  meet_the_next_leader();
   pipeline.push_back(bring());
   cluster.pass(milliseconds(100));
   for (std::size_t i = 0; i < pipeline.size(); ++i) EXPECT_EQ(told(pipeline[i]), std::to_string(i + 1));
@@ -184,9 +187,6 @@ TEST_F(FollowingUp, WhatALeaderHeldBackItDoesNotDoInALaterTerm) {
 TEST_F(FollowingUp, WithoutANextLeaderEachIsToldWhatIsKnown) {
   const ClientRef request = bring();
   const ClientRef query = cluster.ask(3, machine::Query{machine::SequenceGet{"n"}}, WhenNotLeader::Forward);
-  const ClientRef refused = bring();
-  const machine::Outcome no = std::unexpected(Error{ErrorCode::ShuttingDown, ""});
-  cluster.step(3, FromPeer{{1}, {ForwardedOutcome{3, 3, no}}});
   cluster.lose(2);
   cluster.cut(1);
   cluster.pass(milliseconds(700));
@@ -195,8 +195,68 @@ TEST_F(FollowingUp, WithoutANextLeaderEachIsToldWhatIsKnown) {
   cluster.pass(Options{}.raft.election_timeout * 2);
   EXPECT_EQ(told(request), "leadership-lost");
   EXPECT_EQ(told(query), "not-leader");
-  EXPECT_EQ(told(refused), "not-leader");
   EXPECT_EQ(cluster.node(3).status().waiting_requests, 0U);
+}
+
+TEST_F(FollowingUp, ALeaderThatSaysItIsNoneKeepsNobodyWaitingLongerThanAnElection) {
+  cluster.cut(1);
+  cluster.cut(2);
+  const ClientRef refused = bring();
+  const machine::Outcome no = std::unexpected(Error{ErrorCode::ShuttingDown, ""});
+  cluster.step(3, FromPeer{{1}, {ForwardedOutcome{1, 3, no}}});
+  cluster.pass(Options{}.raft.election_timeout * 2);
+  EXPECT_EQ(told(refused), "not-leader");
+}
+
+TEST_F(FollowingUp, NobodyGoesFromLeaderToLeaderForEver) {
+  const ClientRef client = bring();
+  for (int turn = 0; turn < 3 * 40 && told(client) == "nothing"; ++turn) {
+    const std::uint64_t leader = cluster.node(1).raft().is_leader() ? 1 : 2;
+    if (turn % 8 == 0) cluster.step(leader, HandOver{{3 - leader}});
+    cluster.tick(milliseconds(25));
+    for (int round = 0; round < 10; ++round) {
+      for (auto& [from, letter] : cluster.mail())
+        std::erase_if(letter.messages,
+                      [](const auto& it) { return std::holds_alternative<ForwardedRequest>(it); });
+      cluster.deliver();
+      for (const std::uint64_t id : {1U, 2U, 3U}) cluster.sync(id);
+    }
+  }
+  EXPECT_EQ(told(client), "not-leader");
+}
+
+TEST_F(FollowingUp, AReleaseIsNotDoneBehindARenewalThatNeededNoEntry) {
+  const auto bring_lock = [&](machine::Operation operation) {
+    return cluster.ask(3, machine::Request{{}, std::move(operation)}, WhenNotLeader::Forward);
+  };
+  bring_lock(machine::LockAcquire{"l", "me", seconds(30)});
+  cluster.settle();
+  bring_lock(machine::LockRenew{"l", 1, seconds(30)});
+  cluster.settle();
+  const LogIndex last = cluster.node(1).raft().last_index();
+  const ClientRef release = bring_lock(machine::LockRelease{"l", 1});
+  cluster.mail().clear();
+  const ClientRef renewal = bring_lock(machine::LockRenew{"l", 1, seconds(30)});
+  cluster.settle();
+  ASSERT_EQ(told(renewal), "found");
+  ASSERT_EQ(cluster.node(1).raft().last_index(), last);
+  lose_the_leader();
+  EXPECT_EQ(told(release), "not-leader");
+}
+
+TEST_F(FollowingUp, ACrowdBehindItIsRefusedAndDoesNotOvertake) {
+  cluster = Cluster(3);  // with room for all
+  cluster.elect();
+  const ClientRef first = bring();
+  meet_the_next_leader();
+  std::vector<Input> crowd;
+  for (std::uint64_t i = 0; i <= 10'000; ++i)
+    crowd.emplace_back(FromClient{ClientRef{100 + i}, take_number("n"), WhenNotLeader::Forward});
+  cluster.step(3, std::move(crowd));
+  EXPECT_EQ(told(ClientRef{10'100}), "overloaded");
+  cluster.pass(milliseconds(100));
+  EXPECT_EQ(told(first), "1");
+  EXPECT_EQ(told(ClientRef{10'099}), "10001");
 }
 
 TEST_F(FollowingUp, WhatIsKeptForItHasABound) {

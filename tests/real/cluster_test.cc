@@ -236,8 +236,14 @@ TEST_F(Cluster, ALeaderThatIsToldToLeaveHandsOver) {
 }
 
 TEST_F(Cluster, NoNumberIsLostOrRepeatedUnderAPipelineWhileTheLeaderDies) {
-  const int old_leader = leader();
-  RawClient client(resp_ports_[index((old_leader + 1) % kNodes)]);
+  // It waits for the next leader for two election timeouts: enough on the slowest machine.
+  const int follower = (leader() + 1) % kNodes;
+  nodes_[index(follower)].reset();
+  start(follower, {"--election-ms", "3000", "--forward-ms", "20000"});
+  EXPECT_EQ(increment(follower, "b"), ":1");
+  int old_leader = -1;
+  ASSERT_TRUE(comes_true([&] { return (old_leader = leader()) >= 0; })) << logs();
+  RawClient client(resp_ports_[index(follower)]);
   std::string pipeline;
   for (int i = 0; i < 2000; ++i) pipeline += command_bytes({"INCR", "a"});
   ASSERT_TRUE(client.send(pipeline));

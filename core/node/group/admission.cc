@@ -219,8 +219,9 @@ void Group::admit_elsewhere(Arrival& arrival, const raft::Status& status, Work& 
   std::vector<PeerMessage>& mail = work.mail_to(status.leader);
   // Those behind it mostly go the same way, and an answer to the leader with them.
   mail.reserve(work.arrivals.size() + 1);
-  mail.emplace_back(forwarded_out_.begin(work.now.monotonic, arrival.waiter.client, status.leader,
-                                         status.term, std::move(arrival.content)));
+  const Instant now = work.now.monotonic;
+  mail.emplace_back(forwarded_out_.begin(now, std::min(now, arrival.since), arrival.waiter.client,
+                                         status.leader, status.term, std::move(arrival.content)));
 }
 
 /// With what a leader writes on its entries.

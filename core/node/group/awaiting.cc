@@ -57,7 +57,10 @@ void Group::answer_query(WaitingQuery query, Work& work) {
 }
 
 void Group::take(ForwardedOutcome& told, Work& work) {
-  if (!raft_.is_hollow() && forwarded_out_.puts_off(told)) return;
+  if (!raft_.is_hollow() && forwarded_out_.puts_off(told)) {
+    work.is_put_off = true;
+    return;
+  }
   const auto asker = forwarded_out_.finish(told);
   if (!asker) return;
   const auto* query = std::get_if<machine::Query>(&asker->content);

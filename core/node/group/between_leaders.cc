@@ -11,7 +11,7 @@
 namespace pawl::node {
 namespace {
 
-/// Each step looks at all of them. More clients than this hear that nobody leads.
+/// Each step looks at all of them. More clients than this are refused.
 constexpr std::size_t kHeldMax = 10'000;
 
 }  // namespace
@@ -76,14 +76,16 @@ void Group::hold_back(const raft::Status& status, Work& work) {
   for (Arrival& arrival : arrivals) {
     const auto* request = std::get_if<machine::Request>(&arrival.content);
     const bool is_answered = request == nullptr && status.role == raft::Role::Leader && !parting_;
-    const bool has_place = held_.size() < kHeldMax || may_ask_again(status);
-    const bool waits = holds_all || (arrival.when_not_leader != WhenNotLeader::Refuse && has_place);
+    const bool has_place = holds_all || held_.size() < kHeldMax;
+    // Who has no place must not overtake, either.
+    const bool waits = holds_all || (arrival.when_not_leader != WhenNotLeader::Refuse &&
+                                     (has_place || may_ask_again(status)));
     if (is_answered || !waits) {
       work.arrivals.push_back(std::move(arrival));
       continue;
     }
     const std::uint64_t bytes = bytes_of(arrival.content);
-    if (waiting_.count() + awaiting_.count() + held_.size() >= options_.waiting_count_max ||
+    if (!has_place || waiting_.count() + awaiting_.count() + held_.size() >= options_.waiting_count_max ||
         waiting_.bytes() + held_bytes_ + bytes > options_.waiting_bytes_max) {
       ++work.refused;
       refuse(arrival.waiter, ErrorCode::Overloaded, "too many requests wait; try later", work);

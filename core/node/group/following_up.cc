@@ -20,7 +20,7 @@ Duration Group::patience_for_the_log() const {
 void Group::answer_forwarded(const Command& command, std::vector<machine::Outcome>& outcomes, Work& work) {
   for (const Origin& origin : command.origins) {
     if (origin.node != options_.raft.self || origin.life != options_.life) continue;
-    forwarded_out_.has_applied(origin.first_id + origin.count - 1);
+    forwarded_out_.note_done(origin.first_id + origin.count - 1);
     for (std::uint32_t i = 0; i < origin.count && forwarded_out_.waiting_count() > 0; ++i) {
       if (!forwarded_out_.waits_for(origin.first_id + i)) continue;
       PAWL_SOMETIMES("node.forwarded-request-is-found-in-the-log");
@@ -33,7 +33,7 @@ void Group::answer_forwarded(const Command& command, std::vector<machine::Outcom
 /// In front of all who came since.
 void Group::ask_again(Work& work) {
   std::vector<Arrival> again;
-  for (ForwardedOut::Unanswered& it : forwarded_out_.take_all_before(applied_term_)) {
+  for (ForwardedOut::Unanswered& it : forwarded_out_.take_all_before(applied_term_, work.now.monotonic)) {
     if (it.known != ForwardedOut::Known::MayGoAgain) {
       give_up(it, work);
       continue;
@@ -41,7 +41,8 @@ void Group::ask_again(Work& work) {
     PAWL_SOMETIMES("node.forwarded-request-goes-again", std::holds_alternative<machine::Request>(it.content));
     PAWL_SOMETIMES("node.forwarded-query-goes-again", std::holds_alternative<machine::Query>(it.content));
     PAWL_SOMETIMES("node.forwarded-request-is-done-by-who-brought-it", raft_.is_leader());
-    again.emplace_back(Waiter{.client = it.client}, std::move(it.content), WhenNotLeader::Forward);
+    again.emplace_back(Waiter{.client = it.client}, std::move(it.content), WhenNotLeader::Forward, Term{},
+                       it.since);
   }
   held_.insert(held_.begin(), std::make_move_iterator(again.begin()), std::make_move_iterator(again.end()));
 }

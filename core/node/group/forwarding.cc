@@ -54,11 +54,12 @@ bool fits(const Ask& content, const machine::Answer& answer) {
 
 }  // namespace
 
-ForwardedRequest ForwardedOut::begin(Instant now, ClientRef client, NodeId leader, Term term, Ask&& content) {
+ForwardedRequest ForwardedOut::begin(Instant now, Instant since, ClientRef client, NodeId leader, Term term,
+                                     Ask&& content) {
   const std::uint64_t id = next_id();
   ++waiting_count_;
   waiting_bytes_ += bytes_of(content);
-  waiting_.emplace_back(Waiting{{client, content}, leader, term, now + timeout_});
+  waiting_.emplace_back(Waiting{{client, content, since}, leader, term, now + timeout_});
   return ForwardedRequest{.id = id, .life = life_, .term = term, .content = std::move(content)};
 }
 
@@ -77,6 +78,8 @@ std::optional<ForwardedOut::Unanswered> ForwardedOut::finish(const ForwardedOutc
   PAWL_SOMETIMES("node.forwarded-answer-is-of-another-request", !is_fitting);
   if (!is_fitting) return std::nullopt;
   PAWL_SOMETIMES("node.forwarded-answer-arrives");
+  // A renewal may be done without an entry.
+  if (outcome.outcome && std::holds_alternative<machine::Request>(place->who.content)) note_done(outcome.id);
   return take(place);
 }
 
@@ -123,7 +126,7 @@ void ForwardedOut::miss(NodeId leader, Instant until) {
   }
 }
 
-std::vector<ForwardedOut::Unanswered> ForwardedOut::take_all_before(Term term) {
+std::vector<ForwardedOut::Unanswered> ForwardedOut::take_all_before(Term term, Instant now) {
   std::vector<Unanswered> all;
   while (has_any_before(term)) {
     const std::uint64_t id = first_id_;
@@ -138,6 +141,7 @@ std::vector<ForwardedOut::Unanswered> ForwardedOut::take_all_before(Term term) {
       PAWL_SOMETIMES("node.forwarded-request-was-overtaken", id < newest_done_);
       it.known = id < newest_done_ ? Known::NotDone : Known::MayGoAgain;
     }
+    if (now >= it.since + timeout_) it.known = std::min(it.known, Known::NotDone);
   }
   return all;
 }

@@ -57,11 +57,14 @@ class ForwardedOut {
   struct Unanswered {
     ClientRef client;
     Ask content;
+    /// When it first went to a leader.
+    Instant since;
     Known known = Known::Nothing;
   };
 
-  /// Registers a client and makes the message for `leader` of `term`.
-  ForwardedRequest begin(Instant now, ClientRef client, NodeId leader, Term term, Ask&& content);
+  /// Registers a client and makes the message for `leader` of `term`. `since`: as in Unanswered.
+  ForwardedRequest begin(Instant now, Instant since, ClientRef client, NodeId leader, Term term,
+                         Ask&& content);
   /// Who waited for this outcome; nullopt for an outcome that is late, repeated, of another life or of
   /// another request.
   std::optional<Unanswered> finish(const ForwardedOutcome& outcome);
@@ -75,14 +78,15 @@ class ForwardedOut {
   /// The same for those who asked `leader`, which seems to be gone.
   void miss(NodeId leader, Instant until);
 
-  /// The log holds the request of this id, and here it was applied.
-  void has_applied(std::uint64_t id) { newest_done_ = std::max(newest_done_, id); }
+  /// The change of this id has had its effect.
+  void note_done(std::uint64_t id) { newest_done_ = std::max(newest_done_, id); }
   /// Entries were passed over: they may hold any of those that wait now.
   void has_skipped_entries() { first_traced_ = next_id(); }
   /// Whether anybody waits who asked a leadership before `term`.
   bool has_any_before(Term term) const { return !waiting_.empty() && waiting_.front()->term < term; }
-  /// Those, in their order, once an entry of `term` is applied; they are forgotten.
-  std::vector<Unanswered> take_all_before(Term term);
+  /// Those, in their order, once an entry of `term` is applied; they are forgotten. Who has been under way
+  /// for longer than the timeout does not go again.
+  std::vector<Unanswered> take_all_before(Term term, Instant now);
 
   bool waits_for(std::uint64_t id) const {
     return id >= first_id_ && id < next_id() && waiting_[id - first_id_].has_value();

@@ -82,6 +82,7 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
   drop_lost_waiters(work);
   notice_new_leader(work.now.monotonic);
   for (const NodeId peer : work.gone) forwarded_out_.miss(peer, now.monotonic + patience_for_the_log());
+  if (work.is_put_off) forwarded_out_.hasten(now.monotonic + patience_for_the_log());
   if (forwarded_out_.has_any_before(applied_term_)) ask_again(work);
   mind_the_disk(work);
   if (parting_) go_on_parting(work);

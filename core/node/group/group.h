@@ -175,6 +175,8 @@ class Group {
     WhenNotLeader when_not_leader;
     /// Of a forwarded one: the term in which it was taken up. No other may do it.
     Term term{};
+    /// Of one that this node has forwarded in vain: when it first did.
+    Instant since = kNever;
   };
   /// What one step gathers.
   struct Work {
@@ -194,6 +196,8 @@ class Group {
     bool has_installed = false;
     /// A member waits for newer rows than the disk has.
     bool wants_rows = false;
+    /// Who was asked as the leader has said that it is none any more.
+    bool is_put_off = false;
 
     std::vector<PeerMessage>& mail_to(NodeId peer) { return node::mail_to(peer, effects.send); }
   };
