@@ -81,7 +81,7 @@ class ForwardedOut {
   /// The change of this id has had its effect.
   void note_done(std::uint64_t id) { newest_done_ = std::max(newest_done_, id); }
   /// Entries were passed over: they may hold any of those that wait now.
-  void has_skipped_entries() { first_traced_ = next_id(); }
+  void note_skipped_entries() { first_traced_ = next_id(); }
   /// Whether anybody waits who asked a leadership before `term`.
   bool has_any_before(Term term) const { return !waiting_.empty() && waiting_.front()->term < term; }
   /// Those, in their order, once an entry of `term` is applied; they are forgotten. Who has been under way

@@ -76,7 +76,7 @@ void Group::install(const raft::SnapshotRequest& part, Work& work) {
   applied_time_ = part.content->time;
   applied_stamp_ = part.last;
   applied_term_ = part.last.term;
-  forwarded_out_.has_skipped_entries();
+  forwarded_out_.note_skipped_entries();
   // Its rows go to the disk as they arrived.
   unwritten_bytes_ = 0;
   // No news tell what has become of their locks.
