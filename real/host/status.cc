@@ -63,6 +63,7 @@ void Host::add_groups(NodeStatus& status) const {
     if (id == kFirstGroup) {
       status.groups.back().wanted_nodes = status.groups.back().nodes;
       status.node = own;
+      status.node.waiting_bytes += own.forwarded_bytes;
     } else {
       add_counts(own, status.node);
     }

@@ -251,6 +251,22 @@ TEST_F(Cluster, NoNumberIsLostOrRepeatedUnderAPipelineWhileTheLeaderDies) {
   for (int i = 1; i <= 2000; ++i) ASSERT_EQ(client.line(), ":" + std::to_string(i)) << logs();
 }
 
+TEST_F(Cluster, WhatAFollowerKeepsOfForwardedRequestsCountsAsWaiting) {
+  const int silent = leader();
+  ASSERT_GE(silent, 0);
+  const int follower = (silent + 1) % kNodes;
+  // Patient, so that it goes on forwarding; and nobody else can be elected.
+  nodes_[index(follower)].reset();
+  start(follower, {"--election-ms", "10000"});
+  EXPECT_EQ(increment(follower, "a"), ":1");
+  EXPECT_TRUE(info(follower).contains("waiting_bytes:0\r"));
+  for (int i = 0; i < kNodes; ++i)
+    if (i != follower) nodes_[index(i)]->send_signal(SIGSTOP);
+  RawClient client(resp_ports_[index(follower)]);
+  client.send("INCR a\r\n");
+  EXPECT_TRUE(comes_true([&] { return !info(follower).contains("waiting_bytes:0\r"); })) << info(follower);
+}
+
 TEST_F(Cluster, AStrangersAndAnotherClustersFramesAreRefused) {
   // A node of another cluster that knows our addresses.
   const std::string other_port = std::to_string(free_port());
