@@ -5,7 +5,10 @@
 #include <algorithm>
 #include <boost/asio/socket_base.hpp>
 #include <ctime>
+#include <tuple>
 #include <utility>
+
+#include "real/base/clock.h"
 
 namespace pawl::real {
 namespace {
@@ -15,6 +18,9 @@ constexpr Duration kPauseMax = milliseconds(100);
 /// pieces. With less, who stands at the end of the kernel's queue would wait for a second.
 constexpr Duration kWorkMax = microseconds(200);
 constexpr std::int64_t kPauseTimes = 2;
+/// For each turn of the crowds: a crowd may be honest, and the common queue kept busy by who is not.
+constexpr std::size_t kCommonTurns = 3;
+constexpr Duration kTellInterval = seconds(60);
 /// The kernel would keep megabytes for each client that does not read, which no limit of ours counts; and
 /// once it holds too much for TCP, it drops what members say, too.
 constexpr int kUnsentBytesMax = 128 << 10;
@@ -33,40 +39,106 @@ using TcpOption = boost::asio::detail::socket_option::integer<IPPROTO_TCP, Name>
 
 Acceptor::Acceptor(boost::asio::ip::tcp::acceptor acceptor, std::string clients, const Log& log,
                    std::function<void(Socket)> accepted)
-    : acceptor_(std::move(acceptor)),
-      pause_(acceptor_.get_executor()),
+    : queues_(std::move(acceptor)),
+      pause_(queues_[Queues::kCommon].get_executor()),
       clients_(std::move(clients)),
       log_(log),
       accepted_(std::move(accepted)) {}
 
-void Acceptor::start() {
-  acceptor_.async_accept([this](const boost::system::error_code& error, Socket socket) {
+void Acceptor::start() { watch(Queues::kCommon); }
+
+void Acceptor::watch(std::size_t queue) {
+  queues_[queue].async_wait(Socket::wait_read, [this, queue](const boost::system::error_code& error) {
     if (error == boost::asio::error::operation_aborted) return;
-    if (!error) {
-      const Duration before = processor_time();
-      on_accepted(std::move(socket));
-      worked_ = worked_ + (processor_time() - before);
-      if (worked_ < kWorkMax) return start();
-      return pause(std::min(std::exchange(worked_, {}) * kPauseTimes, kPauseMax));
+    ready_.push_back(queue);
+    if (!is_pausing_) work();
+  });
+}
+
+void Acceptor::work() {
+  for (Duration before = processor_time(); !ready_.empty();) {
+    const Turn turn = next_turn();
+    std::erase(ready_, turn.queue);
+    const boost::system::error_code error = accept(turn);
+    if (error == boost::asio::error::would_block) {
+      watch(turn.queue);
+      continue;
     }
-    if (!std::exchange(has_complained_, true)) log_.warn("cannot accept {}: {}", clients_, error.message());
-    pause(kPauseMax);
-  });
+    ready_.push_back(turn.queue);
+    if (error) {
+      if (!std::exchange(has_complained_, true)) log_.warn("cannot accept {}: {}", clients_, error.message());
+      return pause(kPauseMax);
+    }
+    const Duration after = processor_time();
+    worked_ = worked_ + (after - std::exchange(before, after));
+    if (worked_ >= kWorkMax) return pause(std::min(std::exchange(worked_, {}) * kPauseTimes, kPauseMax));
+  }
 }
 
-void Acceptor::pause(Duration duration) {
-  pause_.expires_after(std::chrono::nanoseconds(duration.ns));
-  pause_.async_wait([this](const boost::system::error_code& cancelled) {
-    if (!cancelled) start();
-  });
+/// Of the crowds' queues the longest, for a full one turns people away.
+Acceptor::Turn Acceptor::next_turn() {
+  const auto but_one = [](std::size_t count) { return std::max<std::size_t>(count, 1) - 1; };
+  if (std::ranges::count(ready_, Queues::kCommon) > 0 &&
+      (ready_.size() == 1 || common_turns_ < kCommonTurns)) {
+    ++common_turns_;
+    return {.queue = Queues::kCommon, .behind = but_one(queues_.waiting(Queues::kCommon))};
+  }
+  common_turns_ = 0;
+  std::size_t longest = Queues::kCommon;
+  std::size_t most = 0;
+  std::size_t all = 0;
+  for (const std::size_t queue : ready_) {
+    if (queue == Queues::kCommon) continue;
+    const std::size_t waiting = queues_.waiting(queue);
+    all += waiting;
+    if (longest == Queues::kCommon || waiting > most) std::tie(longest, most) = std::pair(queue, waiting);
+  }
+  return {.queue = longest, .behind = but_one(all)};
 }
 
-void Acceptor::on_accepted(Socket socket) {
+boost::system::error_code Acceptor::accept(Turn turn) {
+  boost::asio::ip::tcp::endpoint from;
   boost::system::error_code error;
+  Socket socket(pause_.get_executor());
+  queues_[turn.queue].accept(socket, from, error);
+  // Who has given up meanwhile is no reason to pause.
+  if (error == boost::asio::error::connection_aborted) return {};
+  if (error) return error;
+  count(from.address(), turn);
   socket.set_option(TcpOption<TCP_NOTSENT_LOWAT>(kUnsentBytesMax), error);
   socket.set_option(boost::asio::ip::tcp::no_delay(true), error);
   if (!error) socket.non_blocking(true, error);
   if (!error) accepted_(std::move(socket));
+  return {};
+}
+
+void Acceptor::count(const boost::asio::ip::address& from, Turn turn) {
+  const Sender sender = sender_of(from);
+  const Instant now = read_monotonic();
+  const bool was_crowd = crowds_.has(sender);
+  const Arrival arrival{.sender = sender, .was_apart = turn.queue != Queues::kCommon, .behind = turn.behind};
+  if (!crowds_.came(arrival, now)) return;
+  const std::size_t known = queues_.size();
+  const boost::system::error_code error = queues_.set_apart(crowds_.senders());
+  for (std::size_t queue = known; queue < queues_.size(); ++queue) watch(queue);
+  if (was_crowd || !crowds_.has(sender) || now < tell_at_) return;
+  tell_at_ = now + kTellInterval;
+  const std::string outcome =
+      error ? "the others wait with them, for they cannot be set apart: " + error.message()
+            : "they wait apart, and the others go first";
+  log_.write(
+      error ? LogLevel::Warn : LogLevel::Info,
+      fmt::format("{} from {} connect faster than they are taken: {}", clients_, from.to_string(), outcome));
+}
+
+void Acceptor::pause(Duration duration) {
+  is_pausing_ = true;
+  pause_.expires_after(std::chrono::nanoseconds(duration.ns));
+  pause_.async_wait([this](const boost::system::error_code& cancelled) {
+    if (cancelled) return;
+    is_pausing_ = false;
+    work();
+  });
 }
 
 namespace {

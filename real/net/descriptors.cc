@@ -11,8 +11,8 @@ namespace pawl::real {
 namespace {
 
 /// The store's files (256 at most), the members' connections (64), gRPC's own, those who watch
-/// (kHttpReserved), logs and terminals.
-constexpr std::size_t kReserved = 448;
+/// (kHttpReserved), the four ports' queues (36), logs and terminals.
+constexpr std::size_t kReserved = 480;
 constexpr std::size_t kHttpReserved = 64;
 constexpr std::size_t kEachMin = 16;
 
