@@ -56,7 +56,7 @@ void Acceptor::watch(std::size_t queue) {
 }
 
 void Acceptor::work() {
-  for (Duration before = processor_time(); !ready_.empty();) {
+  while (!ready_.empty()) {
     const Turn turn = next_turn();
     std::erase(ready_, turn.queue);
     const boost::system::error_code error = accept(turn);
@@ -69,8 +69,6 @@ void Acceptor::work() {
       if (!std::exchange(has_complained_, true)) log_.warn("cannot accept {}: {}", clients_, error.message());
       return pause(kPauseMax);
     }
-    const Duration after = processor_time();
-    worked_ = worked_ + (after - std::exchange(before, after));
     if (worked_ >= kWorkMax) return pause(std::min(std::exchange(worked_, {}) * kPauseTimes, kPauseMax));
   }
 }
@@ -104,11 +102,14 @@ boost::system::error_code Acceptor::accept(Turn turn) {
   // Who has given up meanwhile is no reason to pause.
   if (error == boost::asio::error::connection_aborted) return {};
   if (error) return error;
+  // What Asio and the kernel took is not counted: with it, a pool of connections waits half as long again.
+  const Duration before = processor_time();
   count(from.address(), turn);
   socket.set_option(TcpOption<TCP_NOTSENT_LOWAT>(kUnsentBytesMax), error);
   socket.set_option(boost::asio::ip::tcp::no_delay(true), error);
   if (!error) socket.non_blocking(true, error);
   if (!error) accepted_(std::move(socket));
+  worked_ = worked_ + (processor_time() - before);
   return {};
 }
 

@@ -38,6 +38,8 @@ TEST(Connections, TheLongestIdleGivesWay) {
     idle.push_back(std::make_unique<RawClient>(resp));
     ASSERT_TRUE(idle.back()->is_connected()) << i;
     if (i % 50 == 0) {
+      // Idleness counts from when the node accepts, which may be long after the kernel has.
+      ASSERT_EQ(idle.back()->ask({"PING"}), "+PONG") << i;
       EXPECT_TRUE(honest.ask({"INCR", "a"}).starts_with(":")) << i;
     }
   }
