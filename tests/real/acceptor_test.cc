@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <fstream>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -115,9 +116,13 @@ TEST(Acceptor, NorDoSeveral) {
 }
 
 TEST(Acceptor, KnowsAddressesOfBothVersionsAtOnePort) {
+  // The kernel is asked, not the code under test. Containers often have no address of version 6.
+  std::string addresses;
+  std::getline(std::ifstream("/proc/net/if_inet6"), addresses, '\0');
+  if (!addresses.contains("00000000000000000000000000000001")) GTEST_SKIP() << "this machine has no ::1";
   for (const auto& [loud, modest] : {std::pair{"::1", "127.0.0.3"}, std::pair{"127.0.0.2", "::1"}}) {
     FloodedPort port;
-    if (!FloodedPort().open("::1") || !port.open("::")) GTEST_SKIP() << "this machine has no IPv6";
+    ASSERT_TRUE(port.open("::"));
     expect_that_it_passes_the_flood(port, loud, modest);
   }
 }
