@@ -1,7 +1,7 @@
 #pragma once
 // What a decision procedure of this folder answers, and the vocabulary all of them share.
 // The procedures know operations only as small typed items with a start and an end; they know
-// nothing of history formats. docs/CHECKING.md holds the theorem and the proof behind each.
+// nothing of history formats. docs/checker/proofs.md holds the theorem and the proof behind each.
 
 #include <cstddef>
 #include <cstdint>
@@ -52,7 +52,7 @@ enum class Finding : std::uint8_t {
 
 /// How the core of a decision is made minimal: too costly for those who want the verdict alone. A core is a
 /// set of operations and a moment: up to it nothing is known of the operations begun by then but of those in
-/// the set, and what begins later is not looked at. docs/CHECKING.md, "Cores".
+/// the set, and what begins later is not looked at. docs/checker/proofs.md, "Cores".
 struct Shrinking {
   std::vector<Position> ends;  ///< of each operation; kNoEnd where its outcome is unknown
   /// NotLinearizable if the operations i with kept[i] contradict each other up to `until`. Undecided: it

@@ -1,6 +1,6 @@
 #pragma once
 // Known operations in the one order that their answers allow, each at its place: which of those from a place
-// on ends first, and the pair that real time wants the other way around. docs/CHECKING.md, "Sequencer",
+// on ends first, and the pair that real time wants the other way around. docs/checker/proofs.md, "Sequencer",
 // rule 2.
 
 #include <cstddef>

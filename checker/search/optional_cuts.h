@@ -1,6 +1,6 @@
 #pragma once
 // Which optional operations need not be tried where the search stands: an order in which one of them helps is
-// an order without it, or one in which it comes later. docs/CHECKING.md has the arguments.
+// an order without it, or one in which it comes later. docs/checker/proofs.md has the arguments.
 
 #include <limits>
 

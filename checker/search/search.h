@@ -1,6 +1,6 @@
 #pragma once
 // The general search for a linearization: depth first over configurations, linearizing an operation
-// only when a return forces it (Lowe 2017), optional operations last. docs/CHECKING.md has the
+// only when a return forces it (Lowe 2017), optional operations last. docs/checker/proofs.md has the
 // arguments for every cut made here. One thread; no recursion.
 
 #include <cstdint>

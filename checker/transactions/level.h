@@ -9,7 +9,7 @@
 
 namespace pawl::checker {
 
-/// Each forbids what docs/CHECKING.md, "Transactions", says. Session forms add the order of each process,
+/// Each forbids what docs/checker/models.md says. Session forms add the order of each process,
 /// strong forms real time.
 enum class Level : std::uint8_t {
   ReadUncommitted,

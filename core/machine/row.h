@@ -1,7 +1,7 @@
 #pragma once
 // The replicated state as it leaves for the disk: one row a sequence, one a claim on a lock, one a root, one
 // a remembered request, one for the whole. Rows are written and read once at boot; memory is the authority
-// (rule 2 in docs/ARCHITECTURE.md).
+// (rule 2 in docs/internals/architecture.md).
 
 #include <compare>
 #include <cstdint>

@@ -5,7 +5,8 @@
 // A Raft is a value without I/O. Feed it what happened (receive, persisted, wake, propose, begin_read), then
 // take what must be done (take_output). What it promises it holds back itself: a follower's or candidate's
 // message leaves only when the write that it vouches for is Persisted, so a host may do effects in any order
-// (rule 1 in docs/ARCHITECTURE.md). A leader's own entries and every node's own vote count only when durable.
+// (rule 1 in docs/internals/architecture.md). A leader's own entries and every node's own vote count only
+// when durable.
 
 #include <cstdint>
 #include <memory>

@@ -11,8 +11,8 @@
 //   DIR/outvoted   text: its rows were not those of the others (real/healing/outvoted.h)
 //   DIR/damaged/   what was here when the disk damaged it (real/healing/renewal.h)
 //
-// docs/FORMATS.md says what is in them. A folder of another cluster, another node or another format is
-// refused before anything in it is touched.
+// docs/internals/storage.md says what is in them. A folder of another cluster, another node or another format
+// is refused before anything in it is touched.
 
 #include <cstdint>
 #include <expected>

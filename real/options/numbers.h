@@ -1,6 +1,6 @@
 #pragma once
 // The limits and timeouts that an operator can set. One table makes their flags, their help, their fields in
-// the file and the check of their ranges; a test holds docs/OPERATING.md to it.
+// the file and the check of their ranges; a test holds docs/reference/flags.md to it.
 
 #include <array>
 #include <cstdint>

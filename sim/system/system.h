@@ -13,7 +13,7 @@
 //   S::Oracles   who looks after every step
 //
 // and of the functions that the concept below lists. sim/pawl/system.h is one; PlainSystem
-// (sim/system/plain_system.h) gives a newcomer most of it, and docs/SIMULATING.md tells how.
+// (sim/system/plain_system.h) gives a newcomer most of it, and docs/simulator/own-system.md tells how.
 //
 // The system promises nothing about the order of its effects and must not need any: a host does them early,
 // late, in parallel, and dies between two of them.

@@ -1,5 +1,5 @@
-// Goal: the bytes on the disk stay what docs/FORMATS.md says; and what a later version wrote is refused.
-// Method: golden bytes, by their hash and in part.
+// Goal: the bytes on the disk stay what docs/internals/storage.md says; and what a later version wrote is
+// refused. Method: golden bytes, by their hash and in part.
 
 #include <gtest/gtest.h>
 

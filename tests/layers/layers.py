@@ -1,4 +1,4 @@
-"""Which folder may use what: the table of docs/ARCHITECTURE.md as data. A new arrow needs a line in docs/DECISIONS.md.
+"""Which folder may use what: the table of docs/internals/architecture.md as data. Change both together.
 
 Read by the tests of includes (check_includes.py) and of link lines (check_links.py).
 """

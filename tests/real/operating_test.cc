@@ -1,4 +1,4 @@
-// Goal: what docs/OPERATING.md says of growing, shrinking, replacing and moving can be done with those
+// Goal: what docs/membership.md says of growing, shrinking, replacing and moving can be done with those
 // commands while clients work, and no number is lost or handed out twice. Method: real processes on loopback,
 // `pawl` as people call it, and Redis clients that repeat each request under its key until it is answered.
 

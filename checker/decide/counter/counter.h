@@ -1,5 +1,5 @@
 #pragma once
-// A counter that is raised by one and read, decided in O(n log n). docs/CHECKING.md, "Counter".
+// A counter that is raised by one and read, decided in O(n log n). docs/checker/proofs.md, "Counter".
 
 #include <span>
 

@@ -1,5 +1,5 @@
 #pragma once
-// A lock whose grants carry growing tokens, decided in O(n log n). docs/CHECKING.md, "Fencing lock".
+// A lock whose grants carry growing tokens, decided in O(n log n). docs/checker/proofs.md, "Fencing lock".
 
 #include <span>
 

@@ -1,6 +1,6 @@
 #pragma once
 // A mutex without tokens or owners, decided in O(n log n): acquires and releases alternate.
-// docs/CHECKING.md, "Mutex".
+// docs/checker/proofs.md, "Mutex".
 
 #include <span>
 

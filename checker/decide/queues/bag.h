@@ -1,6 +1,6 @@
 #pragma once
 // A bag (a queue in any order), decided in O(n log n) with any number of unknown outcomes.
-// docs/CHECKING.md, "Queues, stacks, bags".
+// docs/checker/proofs.md, "Queues, stacks, bags".
 
 #include <span>
 

@@ -1,6 +1,6 @@
 #pragma once
 // The elements of a queue, a stack or a bag: who put each of them in, who took it out, and when it must have
-// been there. docs/CHECKING.md, "Queues, stacks, bags".
+// been there. docs/checker/proofs.md, "Queues, stacks, bags".
 
 #include <expected>
 #include <limits>

@@ -1,6 +1,6 @@
 #pragma once
 // A queue, first in first out, decided in O(n log n) with any number of unknown outcomes.
-// docs/CHECKING.md, "Queues, stacks, bags".
+// docs/checker/proofs.md, "Queues, stacks, bags".
 
 #include <span>
 

@@ -1,6 +1,6 @@
 #pragma once
 // Elements of a stack, nested: of those that are there one over the other, who lies at the bottom.
-// docs/CHECKING.md, "Stack".
+// docs/checker/proofs.md, "Stack".
 
 #include <span>
 #include <vector>

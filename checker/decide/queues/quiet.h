@@ -1,6 +1,6 @@
 #pragma once
 // When those who found nothing can have looked: at moments at which no element need be there.
-// docs/CHECKING.md, "Queues, stacks, bags".
+// docs/checker/proofs.md, "Queues, stacks, bags".
 
 #include <expected>
 #include <span>

@@ -1,5 +1,5 @@
 #pragma once
-// A stack, decided in O(n log n). docs/CHECKING.md, "Stack".
+// A stack, decided in O(n log n). docs/checker/proofs.md, "Stack".
 
 #include <span>
 

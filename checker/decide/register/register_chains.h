@@ -1,6 +1,6 @@
 #pragma once
 // The values of a register glued to chains: a compare-and-set stands directly behind what it replaced, so the
-// operations of a chain stand together in one order. docs/CHECKING.md, "Register".
+// operations of a chain stand together in one order. docs/checker/proofs.md, "Register".
 
 #include <algorithm>
 #include <expected>

@@ -1,6 +1,6 @@
 #pragma once
 // A register whose answers carry versions, decided in O(n log n) whatever the values: reads, writes,
-// compare-and-set, unknown outcomes. docs/CHECKING.md, "Register with versions".
+// compare-and-set, unknown outcomes. docs/checker/proofs.md, "Register with versions".
 // Versions only grow; they need not be dense (an index of a log shared by many keys is one).
 
 #include <functional>

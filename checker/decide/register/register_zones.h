@@ -1,6 +1,6 @@
 #pragma once
 // A register whose observed values were each written once, decided in O(n log n): reads, writes,
-// compare-and-set, any number of unknown outcomes. docs/CHECKING.md, "Register".
+// compare-and-set, any number of unknown outcomes. docs/checker/proofs.md, "Register".
 
 #include <functional>
 #include <span>

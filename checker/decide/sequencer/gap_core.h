@@ -1,6 +1,6 @@
 #pragma once
 // Which operations a contradiction in a sequence rests on. Of a gap: who saw beyond it and ended, and those
-// beyond that one that could fill it if nobody knew what they were answered. docs/CHECKING.md, "Cores".
+// beyond that one that could fill it if nobody knew what they were answered. docs/checker/proofs.md, "Cores".
 
 #include <optional>
 #include <span>

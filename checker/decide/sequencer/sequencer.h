@@ -1,6 +1,6 @@
 #pragma once
 // The sequencer decided in O(n log n): next, reserve, get, create, delete, idempotency keys and any
-// number of operations of unknown outcome. docs/CHECKING.md, "Sequencer".
+// number of operations of unknown outcome. docs/checker/proofs.md, "Sequencer".
 // Numbers are ordinals here: the first number a sequence hands out is 1, the next 2; 0 is "none yet".
 
 #include <span>

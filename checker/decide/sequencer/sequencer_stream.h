@@ -1,6 +1,6 @@
 #pragma once
 // The sequencer decided while its history is written: one pass in the order of events, memory in the
-// operations in flight and the gaps still open. docs/CHECKING.md, "Streaming".
+// operations in flight and the gaps still open. docs/checker/proofs.md, "Streaming".
 // Exact where all unknown allocations are of one size and there are no idempotency keys, creates and
 // deletes; otherwise it says that the batch decision must be asked.
 

@@ -1,6 +1,6 @@
 #pragma once
 // A set that only grows: elements are added, and all of them are read at once. Decided in O(n log n), n being
-// all elements that were read, with any number of unknown outcomes. docs/CHECKING.md, "Set".
+// all elements that were read, with any number of unknown outcomes. docs/checker/proofs.md, "Set".
 
 #include <functional>
 #include <span>

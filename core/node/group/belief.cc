@@ -1,5 +1,5 @@
-// Cluster time never goes back along the log (rule 3 in docs/ARCHITECTURE.md). Raft does not look into
-// commands, so it is here that a leader is held to it, before its entries are part of this log.
+// Cluster time never goes back along the log (rule 3 in docs/internals/architecture.md). Raft does not look
+// into commands, so it is here that a leader is held to it, before its entries are part of this log.
 
 #include "core/node/command.h"
 #include "core/node/group/group.h"

@@ -1,6 +1,6 @@
 #pragma once
 // The table of all commands of the Redis protocol that are served here, and of those that are not, with what
-// to write instead. COMMAND, the checks of arguments and docs/PROTOCOLS.md say what stands here. Pure.
+// to write instead. COMMAND, the checks of arguments and docs/reference/redis.md say what stands here. Pure.
 
 #include <cstdint>
 #include <optional>

@@ -1,5 +1,5 @@
 #pragma once
-// Which group a name belongs to, as docs/PROTOCOLS.md tells it to who writes a client, and apart from the
+// Which group a name belongs to, as docs/sharding.md tells it to who writes a client, and apart from the
 // core's own way.
 
 #include <cstdint>
