@@ -127,7 +127,8 @@ class Cluster:
             for i in range(count)
         ]
         # Earlier versions, which some compare with, have one group and may not know the flag.
-        for node in self.nodes if groups > 1 or knows_groups(pawld) else []:
+        # With groups=None the nodes use their default.
+        for node in self.nodes if groups is not None and (groups > 1 or knows_groups(pawld)) else []:
             node.command[1:1] = ["--groups", str(groups)]
         self.endpoints = ",".join(node.grpc for node in self.nodes)
 

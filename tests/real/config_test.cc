@@ -48,7 +48,7 @@ TEST(Config, SaysWhenOthersAreAskedWhetherTheFolderIsOld) {
 }
 
 TEST(Config, EachNumberIsAFlagAndAFieldWithinItsRangeAndIsDocumented) {
-  std::ifstream page(PAWL_SOURCE_DIR "/docs/OPERATING.md");
+  std::ifstream page(PAWL_SOURCE_DIR "/docs/reference/flags.md");
   const std::string documented{std::istreambuf_iterator<char>(page), {}};
   const TemporaryFolder folder;
   const std::string file = folder / "configuration";

@@ -1,4 +1,4 @@
-// Goal: docs/PROTOCOLS.md names every command with its words and every error with its codes and its
+// Goal: docs/reference names every command with its words and every error with its codes and its
 // certainty. Method: the lines of its tables are made from the tables of the code and looked for.
 
 #include <fmt/format.h>
@@ -19,8 +19,8 @@
 namespace pawl::real {
 namespace {
 
-std::string document() {
-  std::ifstream file(PAWL_SOURCE_DIR "/docs/PROTOCOLS.md");
+std::string document(const std::string& page) {
+  std::ifstream file(PAWL_SOURCE_DIR "/docs/reference/" + page);
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
@@ -48,7 +48,7 @@ std::string_view status_name(grpc::StatusCode code) {
 }
 
 TEST(Protocols, TheDocumentNamesEveryCommand) {
-  const std::string text = document();
+  const std::string text = document("redis.md");
   std::vector<resp::CommandFacts> all(resp::commands().begin(), resp::commands().end());
   all.insert(all.end(), resp::subcommands().begin(), resp::subcommands().end());
   for (const resp::CommandFacts& command : all) {
@@ -65,7 +65,7 @@ TEST(Protocols, TheDocumentNamesEveryCommand) {
 }
 
 TEST(Protocols, TheDocumentSaysWhatEveryErrorMeans) {
-  const std::string text = document();
+  const std::string text = document("errors.md");
   for (int i = 0; i < kErrorCodeCount; ++i) {
     const auto code = static_cast<ErrorCode>(i);
     std::string redis;
@@ -89,7 +89,7 @@ TEST(Protocols, ARedisErrorSaysByItsCodeAloneThatItMayHaveHappened) {
 }
 
 TEST(Protocols, TheDocumentNamesEveryCallOfTheApi) {
-  const std::string text = document();
+  const std::string text = document("grpc.md");
   for (const char* name : {"Sequencer", "Locks", "Leases", "Elections", "Cluster"}) {
     const auto* service = v1::Call::descriptor()->file()->FindServiceByName(name);
     ASSERT_NE(service, nullptr);

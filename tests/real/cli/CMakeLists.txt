@@ -7,6 +7,8 @@ add_test(NAME cli_tutorial_test
 set_tests_properties(cli_tutorial_test PROPERTIES LABELS "real;threads" TIMEOUT 300)
 add_dependencies(threaded_tests pawl pawld)
 
-add_test(NAME recipes_test
-         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/recipes_test.py ${CMAKE_BINARY_DIR}/bin ${CMAKE_SOURCE_DIR})
-set_tests_properties(recipes_test PROPERTIES LABELS "real" TIMEOUT 300)
+foreach(cluster default one-group one-node)
+  add_test(NAME recipes_test_${cluster}
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/recipes_test.py ${CMAKE_BINARY_DIR}/bin ${CMAKE_SOURCE_DIR} ${cluster})
+  set_tests_properties(recipes_test_${cluster} PROPERTIES LABELS "real" TIMEOUT 300)
+endforeach()

@@ -1,7 +1,9 @@
-"""The programs of docs/RECIPES.md as they stand there, on three nodes whose leader dies every few seconds,
+"""The programs of docs/recipes.md as they stand there, on three nodes whose leader dies every few seconds,
 and at least once while the program of each recipe runs.
 
-Usage: recipes_test.py BIN ROOT
+Usage: recipes_test.py BIN ROOT default|one-group|one-node
+
+With one group, each killed leader is that of the recipe's own names. A single node is not killed.
 """
 
 import concurrent.futures
@@ -22,6 +24,9 @@ ROOT = pathlib.Path(sys.argv[2])
 sys.path.insert(0, str(ROOT / "ci"))
 
 from cluster import nodes  # noqa: E402
+
+NODE_COUNT, GROUPS = {"default": (3, None), "one-group": (3, 1), "one-node": (1, None)}[sys.argv[3]]
+KILLS_LEADERS = NODE_COUNT > 1
 
 # What the recipes leave to their readers.
 STUBS = {
@@ -92,7 +97,7 @@ class Place:
         self.programs, self.deaths = [], 0
         folder.mkdir()
         programs = {name: f"#!/bin/sh\n{body}\n" for name, body in STUBS.items()}
-        for body in re.findall(r"```sh\n(.*?)```", (ROOT / "docs" / "RECIPES.md").read_text(), re.DOTALL):
+        for body in re.findall(r"```sh\n(.*?)```", (ROOT / "docs" / "recipes.md").read_text(), re.DOTALL):
             programs[re.search(r"^# ([\w-]+)", body, re.MULTILINE).group(1)] = body
         self.recipes = programs.keys() - STUBS.keys()
         for name, body in programs.items():
@@ -104,7 +109,8 @@ class Place:
         def start():
             return nodes.start(words, cwd=self.folder, env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, **options)
 
-        return self.killer.watch(self, start) if self.recipes & set(" ".join(words).split()) else start()
+        is_recipe = self.recipes & set(" ".join(words).split())
+        return self.killer.watch(self, start) if KILLS_LEADERS and is_recipe else start()
 
     def run(self, *words):
         process = self.start(*words)
@@ -129,6 +135,8 @@ def invoices(place):
     numbers = [int(out) for out in place.run_all([("invoice", order) for order in orders * 2])]
     expect("an order that asks again", numbers[:12], numbers[12:])
     expect("all numbers, none twice", list(range(1, 13)), sorted(numbers[:12]))
+    place.run_all([("pawl", "alter-sequence", "invoices", "--restart", "500")])
+    expect("after the restart that docs/recovery.md prescribes", ["500\n"], place.run_all([("invoice", "2000")]))
 
 
 def ids_in_blocks(place):
@@ -137,6 +145,8 @@ def ids_in_blocks(place):
         expect("the size of a block", 100, last - first + 1)
     for one, other in zip(blocks, blocks[1:]):
         expect("blocks that nobody shares", True, one[1] < other[0])
+    place.run_all([("pawl", "alter-sequence", "ids", "--restart", "5000")])
+    expect("a block after a restart", ["5000 5009\n"], place.run_all([("take-ids", "10")]))
 
 
 def one_report_a_day(place):
@@ -203,7 +213,6 @@ def place_of(said):
 
 
 def late_numbers_are_refused(place):
-    expect("a new sequence", 0, place.run("pawl", "create-sequence", "orders/numbers")[0])
     calls = [("pawl", "--timeout", "60", "lock", "orders/numbering", "--", "number-orders", *(f"{call}-{i}" for i in range(3))) for call in range(4)]
     blocks = sorted([int(line.split()[3]) for line in out.splitlines()] for out in place.run_all(calls))
     expect("numbers of one call stand together", [[3 * i + 1, 3 * i + 2, 3 * i + 3] for i in range(4)], blocks)
@@ -249,21 +258,22 @@ RECIPES = (invoices, ids_in_blocks, one_report_a_day, a_stand_in, three_at_a_tim
 
 def follow(recipe, place):
     recipe(place)
-    expect(f"a node died while {recipe.__name__} ran", True, place.deaths > 0)
+    expect(f"a node died while {recipe.__name__} ran", KILLS_LEADERS, place.deaths > 0)
     print(f"{recipe.__name__}: as written, {place.deaths} leaders killed meanwhile", flush=True)
 
 
 def main():
     with tempfile.TemporaryDirectory(prefix="pawl-recipes-") as name:
         folder = pathlib.Path(name)
-        cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", folder, 3)
+        cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", folder, NODE_COUNT, GROUPS)
         killer = Killer(cluster)
         try:
             cluster.start()
             cluster.leader(60)
             places = {recipe: Place(folder / recipe.__name__, cluster.endpoints, killer) for recipe in RECIPES}
             killer.places = list(places.values())
-            killer.start()
+            if KILLS_LEADERS:
+                killer.start()
             # The last one mostly sleeps: it runs beside the others.
             with concurrent.futures.ThreadPoolExecutor(1) as beside:
                 sleeper = beside.submit(follow, RECIPES[-1], places[RECIPES[-1]])
@@ -271,7 +281,8 @@ def main():
                     follow(recipe, places[recipe])
                 sleeper.result()
             killer.has_enough.set()
-            a_silent_leader_costs_no_lock(places[RECIPES[0]], cluster)
+            if GROUPS == 1:
+                a_silent_leader_costs_no_lock(places[RECIPES[0]], cluster)
         except (Failed, nodes.ClusterError) as failure:
             print(failure)
             return 1

@@ -1,4 +1,4 @@
-"""The tutorial and the README's tour, word for word, against a real node; what is refused; and three nodes of which the
+"""The tutorial, word for word, against a real node; what is refused; and three nodes of which the
 leader dies between two commands.
 
 Usage: tutorial_test.py BIN ROOT
@@ -23,7 +23,6 @@ sys.path.insert(0, str(pathlib.Path(sys.argv[2]) / "ci"))
 from cluster import nodes  # noqa: E402
 
 HERE = pathlib.Path(__file__).resolve().parent
-README = HERE.parents[2] / "README.md"
 # Commands on the command line, their exit codes, and what they print where that matters.
 SINGLE = (
     ("--create-sequence invoices --initial-value 1000 --increment 1", 0, "r0 created invoices current 1000 increment 1 max -"),
@@ -102,14 +101,6 @@ def stanzas():
             yield shell, flags, "".join(line + "\n" for line in printed)
 
 
-def told_in_the_readme():
-    """The README's tour as (command, what it prints)."""
-    for block in README.read_text().split("$ build/release/bin/pawl\n")[1:]:
-        for part in block.split("```")[0].split("pawl> ")[1:]:
-            command, printed = part.split("\n", 1)
-            yield command, printed
-
-
 def in_a_shell(endpoints, told):
     commands, printed = zip(*told)
     code, out, err = pawl(endpoints, [], "\n".join(commands) + "\n")
@@ -144,11 +135,6 @@ def tutorial_in_flags(folder):
     with one_node(folder) as endpoint:
         for _, flags, printed in stanzas():
             expect(flags, (0, printed, ""), pawl(endpoint, flags.split()))
-
-
-def readme(folder):
-    with one_node(folder) as endpoint:
-        in_a_shell(endpoint, told_in_the_readme())
 
 
 def refusals(folder):
@@ -415,7 +401,7 @@ def leader_dies(folder):
         cluster.kill()
 
 
-STORIES = (tutorial_in_the_shell, tutorial_in_words, tutorial_in_flags, readme, refusals, terminal, locks, commands_under_locks, waiting_in_line, a_short_wait_bears_a_slow_node, who_is_told_to_end_leaves_the_line, elections, times, a_lost_lock_ends_its_command, nothing_outlives_its_lock,
+STORIES = (tutorial_in_the_shell, tutorial_in_words, tutorial_in_flags, refusals, terminal, locks, commands_under_locks, waiting_in_line, a_short_wait_bears_a_slow_node, who_is_told_to_end_leaves_the_line, elections, times, a_lost_lock_ends_its_command, nothing_outlives_its_lock,
            start_values_and_alterations, no_colour, leader_dies)
 
 
