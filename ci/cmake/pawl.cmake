@@ -4,7 +4,10 @@ add_library(pawl_warnings INTERFACE)
 # Who builds with the installed package (package.cmake) has warnings of his own.
 target_compile_features(pawl_warnings INTERFACE cxx_std_23)
 target_compile_options(pawl_warnings INTERFACE
-  "$<BUILD_INTERFACE:-Wall;-Wextra;-Wpedantic;-Wshadow;-Wconversion;-Werror>")
+  "$<BUILD_INTERFACE:-Wall;-Wextra;-Wpedantic;-Wshadow;-Wconversion>")
+if(PAWL_WERROR)
+  target_compile_options(pawl_warnings INTERFACE $<BUILD_INTERFACE:-Werror>)
+endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 sees uninitialised members in moved variants that have none, and deallocations of what was never allocated, where it
   # inlines much; clang++ and the sanitizers watch for real ones.
@@ -13,7 +16,7 @@ endif()
 target_include_directories(pawl_warnings INTERFACE
   $<BUILD_INTERFACE:${CMAKE_SOURCE_DIR}> $<BUILD_INTERFACE:${CMAKE_BINARY_DIR}> $<INSTALL_INTERFACE:include/pawl>)
 
-# pawl_library(NAME SOURCES... [LIBS libs...]): a static library of pawl's own code, warnings are errors.
+# pawl_library(NAME SOURCES... [LIBS libs...]): a static library of pawl's own code.
 function(pawl_library name)
   cmake_parse_arguments(ARG "" "" "LIBS" ${ARGN})
   add_library(${name} STATIC ${ARG_UNPARSED_ARGUMENTS})
@@ -39,7 +42,7 @@ function(pawl_core_library name)
     endif()
   endforeach()
   pawl_library(${name}_marked ${ARG_UNPARSED_ARGUMENTS} LIBS ${libraries})
-  set_target_properties(${name}_marked PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 12)
+  set_target_properties(${name}_marked PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 40)
 endfunction()
 
 # pawl_each_alone(TARGETS...): files that share names of their own do not become one file where the build is a unity build,
@@ -76,7 +79,7 @@ endfunction()
 # pawl_cold(TARGETS...): what runs once, as the story of a test does. Optimising it takes longer than it ever runs.
 function(pawl_cold)
   foreach(target IN LISTS ARGN)
-    target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og> $<$<CONFIG:Sanitize>:-O0>)
+    target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0 -g0> $<$<CONFIG:Sanitize>:-O0>)
   endforeach()
 endfunction()
 
