@@ -86,8 +86,10 @@ endif()
 if(PAWL_TESTS)
   add_subdirectory(tests)
 endif()
-if(PAWL_BENCH)
+if(PAWL_BENCH AND PAWL_TESTS)
   add_subdirectory(bench)
+elseif(PAWL_BENCH)
+  add_subdirectory(bench EXCLUDE_FROM_ALL)
 endif()
 
 # g++ may leave a function an empty cold part. lld then unwinds by its empty record instead of that of the function which
@@ -99,4 +101,5 @@ foreach(program pawld pawl pawl-sim pawl-check)
 endforeach()
 
 include(package)
+include(install)
 include(links)

@@ -1,11 +1,13 @@
 # Microbenchmarks, the load generator, and the comparison with others (bench/README.md).
-find_package(benchmark REQUIRED)
+find_package(benchmark QUIET)
 find_package(fmt REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
-pawl_program(wire_bench wire_bench.cc LIBS pawl_wire benchmark::benchmark_main)
-pawl_program(machine_bench machine_bench.cc LIBS pawl_machine benchmark::benchmark_main)
+if(benchmark_FOUND OR PAWL_TESTS)
+  pawl_program(wire_bench wire_bench.cc LIBS pawl_wire benchmark::benchmark_main)
+  pawl_program(machine_bench machine_bench.cc LIBS pawl_machine benchmark::benchmark_main)
+endif()
 pawl_program(check_bench check_bench.cc LIBS pawl_checker fmt::fmt CLI11::CLI11)
 pawl_program(unknown_bench unknown_bench.cc LIBS pawl_checker fmt::fmt)
 

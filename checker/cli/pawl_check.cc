@@ -1,6 +1,7 @@
 // pawl-check: is this history linearizable? One file in, one verdict out.
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <poll.h>
 
 #include <algorithm>

@@ -1,6 +1,7 @@
 #include "checker/own/table.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

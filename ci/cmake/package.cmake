@@ -1,4 +1,4 @@
-# What `cmake --install` puts in place: the simulator and the checker for other people's systems, and the CMake package
+# The libraries that `cmake --install` puts in place: the simulator and the checker for other people's systems, and the CMake package
 # `pawl` with the targets pawl::sim and pawl::check. Nothing of pawl's own protocol or hosts is in it.
 include(CMakePackageConfigHelpers)
 
@@ -35,8 +35,7 @@ endif()
 install(EXPORT pawl NAMESPACE pawl:: DESTINATION lib/cmake/pawl FILE pawl-targets.cmake)
 
 install(DIRECTORY sim checker DESTINATION include/pawl FILES_MATCHING PATTERN "*.h" PATTERN "sim/pawl" EXCLUDE)
-# The checker for those who write no C++: the program, and the library that every language can call.
-install(TARGETS pawl-check RUNTIME DESTINATION bin OPTIONAL)
+# The checker for those who write no C++: the library that every language can call.
 install(FILES checker/c/pawl_check.h DESTINATION include)
 if(TARGET pawl_check_shared)
   install(TARGETS pawl_check_shared LIBRARY DESTINATION lib OPTIONAL)

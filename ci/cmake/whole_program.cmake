@@ -21,7 +21,7 @@ if(BOLT)
   add_custom_command(TARGET pawl-sim POST_BUILD VERBATIM
                      COMMAND ${lay_out} ${BOLT} $<TARGET_FILE:pawl-sim> ${CMAKE_SOURCE_DIR}/scenarios)
 else()
-  message(STATUS "pawl-sim will be a fifth slower than it can be: there is no llvm-bolt for x86-64 (ci/install brings it)")
+  message(STATUS "pawl-sim will be a fifth slower than it can be: there is no llvm-bolt for x86-64 (ci/install lto installs it)")
 endif()
 
 # The objects hold their machine code as well: that is what tests link, and all that is installed (package.cmake).

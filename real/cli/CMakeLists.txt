@@ -3,11 +3,11 @@ find_package(fmt REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(PkgConfig REQUIRED)
-pkg_check_modules(readline REQUIRED IMPORTED_TARGET readline)
+pkg_check_modules(libedit REQUIRED IMPORTED_TARGET libedit)
 
 pawl_library(pawl_real_cli command.cc flags.cc groups.cc lock_command.cc member_command.cc members.cc render.cc runner.cc shell.cc status.cc supervisor.cc
              transact_command.cc under_lock.cc
              LIBS pawl_real_grpc_client pawl_real_config fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json
-                  PkgConfig::readline)
+                  PkgConfig::libedit)
 pawl_knows_version(flags.cc)
 pawl_program(pawl pawl.cc LIBS pawl_sanitizer pawl_real_cli)

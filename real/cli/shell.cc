@@ -1,21 +1,20 @@
 #include "real/cli/shell.h"
 
+#include <editline/readline.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
-// readline's header needs FILE.
+#include <clocale>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <fstream>
 #include <iostream>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
-
-#include <readline/history.h>
-#include <readline/readline.h>
 
 #include "real/base/failure.h"
 
@@ -75,10 +74,17 @@ class Terminal {
     rl_readline_name = "pawl";
     rl_attempted_completion_function = complete;
     // Names hold dots, slashes and dashes.
-    rl_completer_word_break_characters = " \t'\"";
+    static char word_breaks[] = " \t'\"";
+    rl_basic_word_break_characters = rl_completer_word_break_characters = word_breaks;
+    // Names are UTF-8, and libedit drops the bytes that its locale cannot decode.
+    std::setlocale(LC_CTYPE, "C.UTF-8");
     using_history();
     stifle_history(kHistoryLinesMax);
-    if (!history_.empty()) read_history(history_.c_str());
+    if (read_history(history_.c_str()) != 0) {
+      // Earlier releases wrote plain lines, without libedit's header.
+      std::ifstream file(history_);
+      for (std::string line; std::getline(file, line);) add_history(line.c_str());
+    }
   }
   ~Terminal() {
     if (!history_.empty()) write_history(history_.c_str());

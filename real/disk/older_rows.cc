@@ -12,7 +12,7 @@ namespace {
 
 using namespace row_keys;
 
-constexpr int kAtOnce = 10'000;
+constexpr int kMigratedAtOnce = 10'000;
 
 /// The key under which that lies now which lay under this one.
 std::expected<std::string, wire::WireError> current_key(std::string_view old) {
@@ -36,7 +36,7 @@ std::expected<void, Failure> RowStore::give_groups_and_slots() {
   const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(careful()));
   for (it->Seek(kMark); it->Valid();) {
     rocksdb::WriteBatch batch;
-    for (int count = 0; count < kAtOnce && it->Valid(); ++count, it->Next()) {
+    for (int count = 0; count < kMigratedAtOnce && it->Valid(); ++count, it->Next()) {
       const auto key = current_key(view(it->key()));
       if (!key) return std::unexpected(damaged(key.error().detail));
       batch.Put(*key, it->value()).PermitUncheckedError();
@@ -59,7 +59,7 @@ std::expected<void, Failure> RowStore::give_pages() {
   for (it->Seek(prefix + wire::encode_row_key(machine::RequestRowKey{0})); is_loose();) {
     PendingRows rows;
     rocksdb::WriteBatch batch;
-    for (int count = 0; count < kAtOnce && is_loose(); ++count, it->Next()) {
+    for (int count = 0; count < kMigratedAtOnce && is_loose(); ++count, it->Next()) {
       const auto row = wire::decode_row(key(), view(it->value()));
       if (!row) return std::unexpected(damaged(row.error().detail));
       rows.add(*row);

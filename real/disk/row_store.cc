@@ -11,6 +11,7 @@
 #include <system_error>
 
 #include "real/disk/manifest_seal.h"
+#include "real/disk/open_database.h"
 #include "real/disk/row_keys.h"
 #include "real/disk/store_options.h"
 #include "real/disk/table_check.h"
@@ -50,13 +51,11 @@ std::expected<std::unique_ptr<rocksdb::DB>, rocksdb::Status> open_proved(const r
       if (rocksdb::Status status = check(path); !status.ok()) return std::unexpected(status);
   }
   if (mode == OpenMode::MustExist) drop_empty_logs(path);
-  rocksdb::DB* opened = nullptr;
-  rocksdb::Status status = mode == OpenMode::Look ? rocksdb::DB::OpenForReadOnly(options, path, &opened)
-                                                  : rocksdb::DB::Open(options, path, &opened);
-  std::unique_ptr<rocksdb::DB> database(opened);
+  if (mode == OpenMode::Look) return open_rocksdb(options, path, DatabaseAccess::ReadOnly);
+  auto database = open_rocksdb(options, path, DatabaseAccess::ReadWrite);
+  if (!database) return database;
   // It has begun a new manifest.
-  if (status.ok() && mode != OpenMode::Look) status = seal_manifest(*database);
-  if (!status.ok()) return std::unexpected(status);
+  if (rocksdb::Status status = seal_manifest(**database); !status.ok()) return std::unexpected(status);
   return database;
 }
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/wire/crc32c.h"
+#include "real/disk/open_database.h"
 #include "real/disk/store_options.h"
 
 namespace pawl::real {
@@ -25,12 +26,10 @@ std::expected<std::vector<Table>, rocksdb::Status> tables_named_in(const std::st
   options.db_paths.emplace_back(path + "/nowhere", UINT64_MAX);
   options.paranoid_checks = false;
   options.skip_stats_update_on_db_open = true;
-  rocksdb::DB* opened = nullptr;
-  if (auto status = rocksdb::DB::OpenForReadOnly(options, path, &opened); !status.ok())
-    return std::unexpected(status);
-  const std::unique_ptr<rocksdb::DB> database(opened);
+  const auto database = open_rocksdb(options, path, DatabaseAccess::ReadOnly);
+  if (!database) return std::unexpected(database.error());
   std::vector<Table> tables;
-  database->GetLiveFilesMetaData(&tables);
+  (*database)->GetLiveFilesMetaData(&tables);
   return tables;
 }
 

@@ -5,7 +5,7 @@
 namespace pawl::real {
 namespace {
 
-constexpr const char* kFile = "outvoted";
+constexpr const char* kOutvotedFile = "outvoted";
 
 Failure with_advice(const Folder& folder, std::string_view what) {
   return {kExitDisk,
@@ -14,7 +14,7 @@ Failure with_advice(const Folder& folder, std::string_view what) {
                       "to blame, remove {} instead: it makes its state anew from its disk, and is compared "
                       "again. If all members ended so, nobody knows who is right: remove that file of the "
                       "one that you trust, and go on from its folder with pawld recover",
-                      what, folder.path_of(kFile))};
+                      what, folder.path_of(kOutvotedFile))};
 }
 
 }  // namespace
@@ -23,13 +23,13 @@ Failure mark_outvoted(const Folder& folder, LogIndex index) {
   const std::string what =
       fmt::format("at entry {} this node's state was not that of the other members", index.value);
   Failure failure = with_advice(folder, what);
-  if (const auto written = folder.write(kFile, what + "\n"); !written)
+  if (const auto written = folder.write(kOutvotedFile, what + "\n"); !written)
     failure.what += fmt::format(" (its next start will not know: {})", written.error().what);
   return failure;
 }
 
 std::expected<void, Failure> refuse_if_outvoted(const Folder& folder) {
-  const auto text = read_file(folder.path_of(kFile));
+  const auto text = read_file(folder.path_of(kOutvotedFile));
   if (!text) return std::unexpected(text.error());
   if (!*text) return {};
   return std::unexpected(with_advice(folder, (*text)->substr(0, (*text)->find('\n'))));

@@ -31,12 +31,20 @@ constexpr std::size_t kMembersMax = kNodesMax;
 class FirstError : public google::protobuf::io::ErrorCollector {
  public:
   explicit FirstError(std::string file) : file_(std::move(file)) {}
-  void AddError(int line, google::protobuf::io::ColumnNumber column, const std::string& message) override {
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+  void RecordError(int line, int column, absl::string_view text) override {
+    add(line, column, std::string(text));
+  }
+  void RecordWarning(int line, int column, absl::string_view text) override {
+    RecordError(line, column, text);
+  }
+#else
+  void AddError(int line, int column, const std::string& text) override { add(line, column, text); }
+  void AddWarning(int line, int column, const std::string& text) override { add(line, column, text); }
+#endif
+  void add(int line, int column, const std::string& message) {
     const char* advice = message.contains("boolean") ? " Write true or false." : "";
     if (text_.empty()) text_ = fmt::format("{}:{}:{}: {}{}", file_, line + 1, column + 1, message, advice);
-  }
-  void AddWarning(int line, google::protobuf::io::ColumnNumber column, const std::string& message) override {
-    AddError(line, column, message);
   }
   const std::string& text() const { return text_; }
 

@@ -1,6 +1,7 @@
 #include "sim/scenario/plain_scenario.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>

@@ -14,7 +14,14 @@ namespace {
 class FirstError final : public google::protobuf::io::ErrorCollector {
  public:
   explicit FirstError(std::string file) : file_(std::move(file)) {}
-  void AddError(int line, int column, const std::string& text) override {
+#if GOOGLE_PROTOBUF_VERSION >= 4022000
+  void RecordError(int line, int column, absl::string_view text) override {
+    add(line, column, std::string(text));
+  }
+#else
+  void AddError(int line, int column, const std::string& text) override { add(line, column, text); }
+#endif
+  void add(int line, int column, const std::string& text) {
     if (text_.empty())
       text_ = line < 0 ? fmt::format("{}: {}", file_, text)
                        : fmt::format("{}:{}:{}: {}", file_, line + 1, column + 1, text);

@@ -10,7 +10,7 @@
 namespace pawl::sim {
 namespace {
 
-std::string quoted(std::string_view text) {
+std::string json_quoted(std::string_view text) {
   std::string out;
   checker::append_json(out, checker::Value::of(std::string(text)));
   return out;
@@ -68,16 +68,17 @@ std::string json_text(const Cause& cause) {
   std::string points;
   for (const CausePoint& point : cause.points) points += (points.empty() ? "\n  " : ",\n  ") + json_of(point);
   std::string lines;
-  for (const std::string& line : cause.lines) lines += (lines.empty() ? "\n  " : ",\n  ") + quoted(line);
+  for (const std::string& line : cause.lines) lines += (lines.empty() ? "\n  " : ",\n  ") + json_quoted(line);
   return fmt::format(
       "{{\"oracle\": {}, \"about\": {}, \"step\": {}, \"at_ns\": {}, \"runs\": {}, \"cut_short\": {},\n"
       "\"points\": [{}],\n"
       "\"jump\": {{\"from\": {}, \"to\": {}, \"at_ns\": {}, \"share_before\": {:.4f}, \"share_after\": "
       "{:.4f}, "
       "\"lines\": [{}]}}}}\n",
-      quoted(cause.failure.oracle), quoted(cause.failure.about), cause.violation.step, cause.violation.at.ns,
-      cause.runs, cause.was_cut_short, points, cause.before_jump.event, cause.after_jump.event,
-      cause.after_jump.at.ns, cause.before_jump.share(), cause.after_jump.share(), lines);
+      json_quoted(cause.failure.oracle), json_quoted(cause.failure.about), cause.violation.step,
+      cause.violation.at.ns, cause.runs, cause.was_cut_short, points, cause.before_jump.event,
+      cause.after_jump.event, cause.after_jump.at.ns, cause.before_jump.share(), cause.after_jump.share(),
+      lines);
 }
 
 }  // namespace pawl::sim

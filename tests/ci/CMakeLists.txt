@@ -48,7 +48,7 @@ if(PAWL_REAL AND PAWL_BENCH)
   add_test(NAME identity COMMAND ${CMAKE_SOURCE_DIR}/ci/identity --draw 40 --seed 1 --bin ${CMAKE_BINARY_DIR}/bin)
   add_test(NAME failing_calls COMMAND ${CMAKE_SOURCE_DIR}/ci/failing-calls --draw 40 --seed 1 --bin ${CMAKE_BINARY_DIR}/bin)
   add_test(NAME hung_disks COMMAND ${CMAKE_SOURCE_DIR}/ci/slow-disks --only "hung for 7" --bin ${CMAKE_BINARY_DIR}/bin)
-  set_tests_properties(identity failing_calls hung_disks PROPERTIES LABELS real TIMEOUT 600 RUN_SERIAL TRUE)
+  set_tests_properties(identity failing_calls hung_disks PROPERTIES LABELS "real;campaign" TIMEOUT 600 RUN_SERIAL TRUE)
 
   add_test(NAME late_holders COMMAND ${CMAKE_SOURCE_DIR}/ci/late-holders --rounds 4 --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(late_holders PROPERTIES LABELS real TIMEOUT 300)

@@ -10,6 +10,7 @@
 
 #include "core/machine/state_machine.h"
 #include "core/wire/rows.h"
+#include "real/disk/open_database.h"
 #include "real/disk/row_keys.h"
 #include "real/disk/row_store.h"
 #include "real/disk/store_options.h"
@@ -53,18 +54,14 @@ OldRows old_rows() {
 
 void make(const std::string& path, const Bytes& bytes) {
   ASSERT_TRUE(RowStore::open(path, OpenMode::Create, no_failure).has_value());
-  rocksdb::DB* opened = nullptr;
-  ASSERT_TRUE(rocksdb::DB::Open(store_options(no_failure), path, &opened).ok());
-  const std::unique_ptr<rocksdb::DB> database(opened);
+  const auto database = open_rocksdb(store_options(no_failure), path, DatabaseAccess::ReadWrite).value();
   rocksdb::WriteBatch batch;
   for (const auto& [key, value] : bytes) ASSERT_TRUE(batch.Put(key, value).ok());
   ASSERT_TRUE(database->Write(rocksdb::WriteOptions(), &batch).ok());
 }
 
 Bytes bytes_in(const std::string& path) {
-  rocksdb::DB* opened = nullptr;
-  EXPECT_TRUE(rocksdb::DB::OpenForReadOnly(store_options(no_failure), path, &opened).ok());
-  const std::unique_ptr<rocksdb::DB> database(opened);
+  const auto database = open_rocksdb(store_options(no_failure), path, DatabaseAccess::ReadOnly).value();
   const std::unique_ptr<rocksdb::Iterator> row(database->NewIterator(rocksdb::ReadOptions()));
   Bytes bytes;
   for (row->SeekToFirst(); row->Valid(); row->Next()) bytes[row->key().ToString()] = row->value().ToString();

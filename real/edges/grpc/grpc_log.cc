@@ -1,6 +1,15 @@
 #include "real/edges/grpc/grpc_log.h"
 
 #include <grpc/support/log.h>
+#include <grpcpp/grpcpp.h>
+
+// gRPC logs through Abseil since version 1.65.
+#if GRPC_CPP_VERSION_MAJOR > 1 || GRPC_CPP_VERSION_MINOR >= 65
+#define PAWL_GRPC_LOGS_THROUGH_ABSEIL
+#include <absl/log/globals.h>
+#include <absl/log/initialize.h>
+#include <absl/log/log_sink_registry.h>
+#endif
 
 #include <chrono>
 #include <cstdint>
@@ -25,8 +34,7 @@ Sink& sink() {
   return one;
 }
 
-void write(gpr_log_func_args* line) {
-  if (line->severity != GPR_LOG_SEVERITY_ERROR) return;
+void write_error(const std::string& message) {
   Sink& to = sink();
   const std::lock_guard lock(to.mutex);
   const auto now = std::chrono::steady_clock::now();
@@ -35,9 +43,29 @@ void write(gpr_log_func_args* line) {
     return;
   }
   to.next = now + kInterval;
-  to.log->warn("gRPC says: {} ({} lines withheld since the last)", line->message,
-               std::exchange(to.withheld, 0));
+  to.log->warn("gRPC says: {} ({} lines withheld since the last)", message, std::exchange(to.withheld, 0));
 }
+
+#ifdef PAWL_GRPC_LOGS_THROUGH_ABSEIL
+struct AbseilSink final : absl::LogSink {
+  void Send(const absl::LogEntry& entry) override {
+    if (entry.log_severity() >= absl::LogSeverity::kError) write_error(std::string(entry.text_message()));
+  }
+};
+
+void redirect_errors() {
+  static AbseilSink errors;
+  absl::InitializeLog();
+  absl::SetStderrThreshold(absl::LogSeverityAtLeast::kFatal);
+  absl::AddLogSink(&errors);
+}
+#else
+void redirect_errors() {
+  gpr_set_log_function([](gpr_log_func_args* line) {
+    if (line->severity == GPR_LOG_SEVERITY_ERROR) write_error(line->message);
+  });
+}
+#endif
 
 }  // namespace
 
@@ -46,7 +74,8 @@ void bring_grpc_log_to(const Log& log) {
     const std::lock_guard lock(sink().mutex);
     sink().log.emplace(log);
   }
-  gpr_set_log_function(write);
+  static std::once_flag once;
+  std::call_once(once, redirect_errors);
 }
 
 }  // namespace pawl::real::api

@@ -1,6 +1,7 @@
 // Random histories of bags, queues, stacks and sets that grow.
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -2,6 +2,7 @@
 // many small registers, some of them wrong.
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gtest/gtest.h>
 
 #include <mutex>

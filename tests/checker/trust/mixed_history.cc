@@ -1,6 +1,7 @@
 #include "tests/checker/trust/mixed_history.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <iterator>

@@ -1,6 +1,7 @@
 // How the bank speaks of itself, in traces and on pages.
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "bank.h"
 #include "core/base/overloaded.h"

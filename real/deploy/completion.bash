@@ -1,0 +1,23 @@
+# shellcheck shell=bash
+# Completion for pawl, pawld, pawl-sim and pawl-check. Commands and flags come from the program's own --help.
+# In zsh, run `autoload -U bashcompinit && bashcompinit` and source this file.
+
+_pawl_complete() {
+  local program=${COMP_WORDS[0]} current=${COMP_WORDS[COMP_CWORD]} help commands command='' word candidates=''
+  help=$("$program" --help 2>/dev/null)
+  commands=$(sed -nE '/^(Subcommands|Commands)/I,$ s/^  (pawld )?([a-z][a-z-]*).*/\2/p' <<<"$help")
+  for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
+    if [ -z "$command" ] && grep -qxF -- "$word" <<<"$commands"; then command=$word; fi
+  done
+  if [[ $current == -* ]]; then
+    # Only pawl-sim has a separate help text for each command.
+    if [[ -n $command && $program == *-sim ]]; then help=$("$program" "$command" --help 2>/dev/null); fi
+    candidates=$(grep -oE -- '--[a-z][a-z0-9-]*' <<<"$help")
+  elif [[ -z $command && ${COMP_WORDS[COMP_CWORD - 1]} != -* ]]; then
+    candidates=$commands
+  fi
+  # shellcheck disable=SC2207 # zsh has no mapfile, and the candidates contain no spaces
+  COMPREPLY=($(compgen -W "$candidates" -- "$current" | sort -u))
+}
+
+complete -o default -F _pawl_complete pawl pawld pawl-sim pawl-check
