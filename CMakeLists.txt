@@ -77,6 +77,12 @@ include(version)
 
 enable_testing()
 
+# Protobuf 22 and later must be found by their own package file, which Debian's version lacks.
+find_package(Protobuf CONFIG QUIET)
+if(NOT Protobuf_FOUND)
+  find_package(Protobuf REQUIRED)
+endif()
+
 add_subdirectory(core)
 add_subdirectory(checker)
 add_subdirectory(sim)

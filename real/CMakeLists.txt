@@ -1,6 +1,5 @@
 # The real host: pawld, its edges, and the command line.
 find_package(Boost 1.81 REQUIRED)
-find_package(Protobuf REQUIRED)
 find_package(RocksDB REQUIRED)
 find_package(fmt REQUIRED)
 find_package(CLI11 REQUIRED)

@@ -1,5 +1,4 @@
 # What lies on the wire and on disks: .proto files, their mapping to core types, frames, rows.
-find_package(Protobuf REQUIRED)
 
 set(protos birth call_options cluster entry error operation pawl peer row
            locks/api locks/operations sequences/api sequences/operations)

@@ -2,6 +2,7 @@
 
 #include <editline/readline.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <clocale>
@@ -80,14 +81,16 @@ class Terminal {
     std::setlocale(LC_CTYPE, "C.UTF-8");
     using_history();
     stifle_history(kHistoryLinesMax);
-    if (read_history(history_.c_str()) != 0) {
-      // Earlier releases wrote plain lines, without libedit's header.
-      std::ifstream file(history_);
-      for (std::string line; std::getline(file, line);) add_history(line.c_str());
-    }
+    // The file holds plain lines. libedit's own format would make it unreadable for earlier releases.
+    std::ifstream file(history_);
+    for (std::string line; std::getline(file, line);) add_history(line.c_str());
   }
   ~Terminal() {
-    if (!history_.empty()) write_history(history_.c_str());
+    const mode_t mask = ::umask(S_IRWXG | S_IRWXO);
+    std::ofstream file(history_);
+    ::umask(mask);
+    for (int i = 0; i < history_length; ++i)
+      if (const HIST_ENTRY* entry = history_get(history_base + i)) file << entry->line << '\n';
     completing_runner = nullptr;
   }
   Terminal(const Terminal&) = delete;

@@ -5,7 +5,8 @@
 _pawl_complete() {
   local program=${COMP_WORDS[0]} current=${COMP_WORDS[COMP_CWORD]} help commands command='' word candidates=''
   help=$("$program" --help 2>/dev/null)
-  commands=$(sed -nE '/^(Subcommands|Commands)/I,$ s/^  (pawld )?([a-z][a-z-]*).*/\2/p' <<<"$help")
+  commands=$(sed -nE '/^(Subcommands|Commands)/I,$ s/^  ([a-z][a-z-]*).*/\1/p' <<<"$help")
+  if [[ $program == *pawld ]]; then commands=$(grep -oP '(`|^  )pawld \K[a-z]+' <<<"$help"); fi
   for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
     if [ -z "$command" ] && grep -qxF -- "$word" <<<"$commands"; then command=$word; fi
   done

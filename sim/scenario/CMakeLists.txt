@@ -1,5 +1,4 @@
 # Scenario files: what every system's have in common, and the schema of those that have none of their own.
-find_package(Protobuf REQUIRED)
 
 # pawl_schema(NAME FILE [LIBS libs...]): a library of the code that protoc makes of FILE, a path from the root. It is not ours:
 # compiled without our warnings, and included as a system's.

@@ -56,3 +56,11 @@ if(PAWL_REAL AND PAWL_BENCH)
   add_test(NAME late_holders_bites COMMAND ${CMAKE_SOURCE_DIR}/ci/late-holders --rounds 2 --unguarded --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(late_holders_bites PROPERTIES LABELS real TIMEOUT 300 PASS_REGULAR_EXPRESSION "after a later holder")
 endif()
+
+if(PAWL_REAL AND PAWL_SANITIZE STREQUAL "")
+  add_test(NAME local_cluster_test
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/local_cluster_test.py ${CMAKE_BINARY_DIR}/bin)
+  set_tests_properties(local_cluster_test PROPERTIES LABELS real TIMEOUT 180)
+  add_test(NAME installed_test COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py ${CMAKE_BINARY_DIR})
+  set_tests_properties(installed_test PROPERTIES LABELS package TIMEOUT 600)
+endif()

@@ -1,5 +1,4 @@
 # The gRPC edge (the server inside pawld) and the client session that pawl and pawl-load share.
-find_package(Protobuf REQUIRED)
 find_package(gRPC CONFIG REQUIRED)
 
 # Below real/, because core/wire knows no gRPC; included as "core/wire/pawl.grpc.pb.h".

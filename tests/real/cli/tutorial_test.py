@@ -195,7 +195,7 @@ def no_colour(folder):
 def terminal(folder):
     with one_node(folder) as endpoint:
         expect("create", 0, pawl(endpoint, ["create-sequence", "invoices-2026"])[0])
-        lines = [(line, line) for line in ("next-sequence nobody", "get-sequence")]
+        lines = [(line, line) for line in ("next-sequence nobody", "get-sequence", "get-sequence größe")]
         # A tab completes commands, and names that the cluster knows.
         lines.append(("next-se\tinv\t", "next-sequence invoices-2026 "))
         lines.append(("quit", "quit"))

@@ -1,0 +1,68 @@
+"""Uses the programs outside the checkout, from `cmake --install` and from the .deb. Usage: installed_test.py BUILD"""
+
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+BUILD = pathlib.Path(sys.argv.pop(1)).resolve()
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(ROOT / "ci"))
+
+from cluster import nodes  # noqa: E402
+
+
+class Installed(unittest.TestCase):
+    def setUp(self):
+        self.work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.prefix = self.work / "usr"
+
+    def output(self, *command):
+        return subprocess.check_output(command, cwd=self.work, text=True)
+
+    def program(self, name, *words):
+        return self.output(self.prefix / "bin" / name, *words)
+
+    def completions(self, name, *words):
+        script = '. "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _pawl_complete; echo "${COMPREPLY[@]}"'
+        file = self.prefix / "share/bash-completion/completions" / name
+        return self.output("bash", "-c", script, file, self.prefix / "bin" / name, *words).split()
+
+    def use(self):
+        cluster = nodes.Cluster(self.prefix / "bin/pawld", self.prefix / "bin/pawl", self.work, 3)
+        self.addCleanup(cluster.kill)
+        cluster.start()
+        cluster.leader(60)
+        response = self.program("pawl", "--endpoints", cluster.endpoints, "next-sequence", "a", "--create")
+        self.assertIn("next a 1", response)
+
+        share = self.prefix / "share/pawl"
+        self.program("pawl-sim", "replay", share / "scenarios/quiet.textproto", "--quiet", "--history", "history.edn")
+        self.assertRegex(self.program("pawl-check", "--model", "sequencer", "history.edn"), "^linearizable")
+
+        self.output("protoc", f"-I{share}", "--include_imports", "-oapi.pb", "core/wire/pawl.proto")
+        self.assertTrue((self.prefix / "lib/libpawl_check.so").exists())
+        self.assertTrue((share / "examples/bank/CMakeLists.txt").exists())
+        self.assertEqual(self.completions("pawl", "next-"), ["next-sequence"])
+        self.assertEqual(self.completions("pawld", "insp"), ["inspect"])
+        self.assertEqual(self.completions("pawl-sim", "replay", "--hist"), ["--history"])
+        self.assertIn("--model", self.completions("pawl-check", "--mod"))
+
+    def test_cmake_install(self):
+        self.output("cmake", "--install", BUILD, "--prefix", self.prefix)
+        self.use()
+
+    def test_deb(self):
+        self.output("cpack", "--config", BUILD / "CPackConfig.cmake", "-B", self.work)
+        [package] = self.work.glob("pawl_*.deb")
+        depends = self.output("dpkg-deb", "--field", package, "Depends")
+        self.assertIn("librocksdb", depends)
+        self.assertNotIn("readline", depends)
+        self.output("dpkg-deb", "--extract", package, self.work)
+        self.use()
+
+
+if __name__ == "__main__":
+    unittest.main()
