@@ -31,7 +31,7 @@ pawl_library(pawl_real_disk disk/disk_writer.cc disk/durable_file.cc disk/folder
              LIBS pawl_real_log pawl_journal pawl_wire pawl_node pawl_base RocksDB::rocksdb-shared fmt::fmt Threads::Threads)
 pawl_library(pawl_real_host net/acceptor.cc net/crowds.cc net/descriptors.cc net/queues.cc host/event_text.cc offline/folder_text.cc
              offline/folder_view.cc host/host.cc net/listener.cc disk/members_file.cc peers/identity_text.cc peers/kept_cluster.cc peers/twins.cc base/memory.cc
-             host/meter.cc offline/offline.cc host/orders.cc host/stand_in.cc host/status.cc host/thrift.cc peers/mail.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc
+             host/limit_usage.cc host/meter.cc offline/offline.cc host/orders.cc host/stand_in.cc host/status.cc host/thrift.cc peers/mail.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc
              offline/recovery.cc base/seldom.cc healing/healer.cc healing/outvoted.cc healing/renewal.cc
              LIBS pawl_real_disk pawl_real_config pawl_identity pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
 # What of the Redis edge is pure: parsing, and how answers look.

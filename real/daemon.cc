@@ -60,6 +60,7 @@ node::Options node_options(const identity::Membership& membership, const Numbers
   options.raft.heartbeat_interval = milliseconds(numbers.heartbeat_ms);
   options.raft.log_entries_max = numbers.log_entries;
   options.raft.log_bytes_max = numbers.log_mb * kMegabyte;
+  options.lease_checkpoint_interval = seconds(1);
   options.forward_timeout = milliseconds(numbers.forward_ms);
   options.follow_requests = numbers.follow_requests;
   options.follow_for = seconds(numbers.follow_seconds);

@@ -48,6 +48,10 @@ Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& ch
     places_.push_back({.group = Group(options_of(id, options), std::move(boot), now, choices.of_group(id)),
                        .keep_until = now.monotonic});
   }
+  if (options.group_minimum) {
+    pools_.emplace(limits_in(options), *options.group_minimum, options.groups);
+    for (GroupId id; id.value < options.groups; id = id.next()) record_usage(id, {});
+  }
   // Who would be handed a group anyway has time to win it first.
   const Duration head_start =
       options.raft.election_timeout + kElectionWork * static_cast<std::int64_t>(options.groups);
@@ -173,6 +177,7 @@ void Node::step_due(Work& work) {
 
 void Node::step_group(GroupId id, std::vector<Input>&& inputs, Work& work) {
   Place& place = places_[id.value];
+  if (pools_) place.group.set_limits(pools_->limits_of(id));
   if (work.witness != nullptr) work.witness->before_step(id, inputs);
   const Shared shared{.seq = next_seq_, .liveness = id == kFirstGroup ? nullptr : &liveness_};
   Effects did = place.group.step(work.now, std::move(inputs), work.choices.of_group(id), shared);
@@ -184,7 +189,16 @@ void Node::step_group(GroupId id, std::vector<Input>&& inputs, Work& work) {
   recount(place.leads, role == raft::Role::Leader, led_count_);
   recount(place.campaigns, role == raft::Role::PreCandidate || role == raft::Role::Candidate,
           campaign_count_);
+  if (pools_) record_usage(id, did.persist ? did.persist->log.append : std::span<const raft::Entry>());
   gather(id, std::move(did), work);
+}
+
+void Node::record_usage(GroupId id, std::span<const raft::Entry> appended) {
+  Pools::Step step{.usage = group(id).usage(),
+                   .log_base = raft_of(id).log().base().index,
+                   .appended_entries = appended.size()};
+  for (const raft::Entry& entry : appended) step.appended_bytes += entry.bytes;
+  pools_->record(id, step);
 }
 
 void Node::gather(GroupId id, Effects&& did, Work& work) {

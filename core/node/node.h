@@ -133,6 +133,7 @@ class Node {
   void find_due(Instant now);
   void step_due(Work& work);
   void step_group(GroupId id, std::vector<Input>&& inputs, Work& work);
+  void record_usage(GroupId id, std::span<const raft::Entry> appended);
   void gather(GroupId id, Effects&& did, Work& work);
   static void post(Work& work);
   void finish_write(Work& work);
@@ -166,6 +167,8 @@ class Node {
 
   Options options_;
   std::vector<Place> places_;
+  /// None: each group has the limits to itself.
+  std::optional<Pools> pools_;
   /// Groups that take a step in this one, and those that need one soon (Options::groups_per_step).
   std::vector<GroupId> due_;
   std::deque<GroupId> later_;

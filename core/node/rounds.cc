@@ -57,6 +57,7 @@ void Node::make_rounds(Work& work) {
   for (std::uint64_t look = 0, steps = 0; look < looks && steps < options_.groups_per_step; ++look) {
     minded_ = {minded_.value % others + 1};
     if (minded_ != moving_ && places_[minded_.value].leads && mind(minded_, steward, now)) ++steps;
+    if (pools_ && pools_->has_excess_log(minded_)) leave_for_later(minded_);
   }
 }
 

@@ -248,6 +248,12 @@ class Raft {
   /// next call that is not const.
   std::span<const Progress> followers() const;
   const Options& options() const { return options_; }
+  const Log& log() const { return log_; }
+  /// Changes Options::log_entries_max and log_bytes_max.
+  void limit_log(std::uint64_t entries, std::uint64_t bytes) {
+    options_.log_entries_max = entries;
+    options_.log_bytes_max = bytes;
+  }
   /// All output was taken: what waits to be taken is in no view.
   View view() const;
 

@@ -230,6 +230,7 @@ void Host::step(Now now) {
   const Instant stepped = read_monotonic();
   meter_.stepped(stepped - now.monotonic, effects);
   perform(std::move(effects), stepped);
+  retention_.check(node_, options_.retention.time, stepped, log_);
 }
 
 void Host::send(const std::vector<node::Envelope>& envelopes, Instant now) {
@@ -269,7 +270,7 @@ void Host::perform(node::NodeEffects effects, Instant now) {
 /// A state is worth nothing once the entries behind it are dropped, and they are kept only so far.
 bool Host::is_log_running_away(GroupId group) const {
   const raft::Log& log = *node_.group(group).raft().view().log;
-  const raft::Options& limits = options_.raft;
+  const raft::Options& limits = node_.group(group).raft().options();
   const std::uint64_t times = limits.spared_logs / 2;
   return log.excess(limits.log_entries_max * times, limits.log_bytes_max * times) > log.base().index;
 }

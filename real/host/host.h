@@ -26,6 +26,7 @@
 #include "real/host/edge.h"
 #include "real/host/held_parts.h"
 #include "real/host/inbox.h"
+#include "real/host/limit_usage.h"
 #include "real/host/meter.h"
 #include "real/host/pacing.h"
 #include "real/host/state_rate.h"
@@ -238,6 +239,7 @@ class Host final : public Edge {
   /// All groups have the same disk, and what one has said of it the others need not.
   std::optional<node::DiskNews::What> disk_news_;
   Meter meter_;
+  RetentionWatch retention_;
   /// As it was when the node left; from then on any thread may look at it.
   NodeStatus last_status_;
 };

@@ -14,25 +14,9 @@ void add_counts(const node::Status& group, node::Status& all) {
   all.waiting_bytes += group.waiting_bytes + group.forwarded_bytes;
   all.sequences += group.sequences;
   all.timed_keys += group.timed_keys;
-  all.timed_keys_max += group.timed_keys_max;
   all.free_form_keys += group.free_form_keys;
   all.oldest_key = std::max(all.oldest_key, group.oldest_key);
   all.oldest_free_form_key = std::max(all.oldest_free_form_key, group.oldest_free_form_key);
-}
-
-/// Each group has its share of a limit: the one that has used most of it counts.
-void add_fills(const node::Group& group, const node::Status& status, const node::Options& options,
-               std::vector<Fill>& fills) {
-  const auto own = std::to_array<Fill>(
-      {{"waiting_requests", status.waiting_requests, options.waiting_count_max},
-       {"waiting_bytes", std::max(status.waiting_bytes, status.forwarded_bytes), options.waiting_bytes_max},
-       {"log_entries", status.raft.last.value - status.raft.base.index.value, options.raft.log_entries_max},
-       {"sequence_bytes", group.machine().sequence_bytes(), options.quota.sequence_bytes},
-       {"lock_bytes", group.machine().locks().bytes(), options.quota.lock_bytes},
-       {"remembered_keys", status.timed_keys, status.timed_keys_max},
-       {"free_form_keys", status.free_form_keys, options.retention.free_form_max}});
-  if (fills.empty()) fills.assign(own.begin(), own.end());
-  for (std::size_t i = 0; i < own.size(); ++i) fills[i].used = std::max(fills[i].used, own[i].used);
 }
 
 std::vector<NodeId> voting_nodes(const raft::Configuration& members) {
@@ -49,7 +33,6 @@ void Host::add_groups(NodeStatus& status) const {
     // People know nodes, not their folders.
     own.raft.leader = node_of(own.raft.leader);
     own.raft.voted_for = node_of(own.raft.voted_for);
-    add_fills(group, own, options_, status.fills);
     status.groups.push_back({.leader = own.raft.leader,
                              .term = own.raft.term,
                              .applied = own.applied,
@@ -73,6 +56,8 @@ void Host::add_groups(NodeStatus& status) const {
 NodeStatus Host::status() const {
   NodeStatus status{.cluster = settings_.cluster, .self = settings_.self, .node = {}, .members = {}};
   add_groups(status);
+  status.fills = limit_usage(node_, options_);
+  status.node.timed_keys_max = options_.retention.timed_max;
   status.replicas = replicas();
   for (const TurnHook* hook : hooks_) hook->add_fills(status.fills);
   for (const auto& [id, address] : settings_.members) {

@@ -38,6 +38,23 @@ TEST(Leases, EndWhereNobodyAsks) {
   EXPECT_EQ(cluster.node(leader).status().raft.last, before.next()) << "one is enough";
 }
 
+TEST(Leases, TheLogRecordsTheTimeOnlyWhileOneRuns) {
+  Options options;
+  options.lease_checkpoint_interval = seconds(1);
+  Cluster cluster(3, options);
+  const std::uint64_t leader = elect_and_lock(cluster, seconds(10));
+  const Status granted = cluster.node(leader).status();
+  cluster.pass(milliseconds(5500));
+  EXPECT_EQ(cluster.node(leader).status().applied, granted.applied.plus(5));
+  for (const std::uint64_t id : {1U, 2U, 3U})
+    EXPECT_GE(cluster.node(id).status().applied_time - granted.applied_time, seconds(5)) << id;
+  cluster.pass(seconds(6));
+  ASSERT_EQ(held_at(cluster, leader), 0U);
+  const LogIndex expired = cluster.node(leader).status().applied;
+  cluster.pass(seconds(3));
+  EXPECT_EQ(cluster.node(leader).status().applied, expired);
+}
+
 TEST(Leases, EndInTheirTimeWhoeverLeads) {
   Cluster cluster(3);
   const std::uint64_t first = elect_and_lock(cluster, seconds(2));

@@ -174,6 +174,7 @@ void AnsweredRequests::make_room(const ApplyContext& context, std::uint64_t want
     PAWL_SOMETIMES("machine.key-is-forgotten-for-the-count", before == taken());
     PAWL_SOMETIMES("machine.key-is-forgotten-for-there-is-less-room", before - taken() >= wanted);
     forget_first_timed(root);
+    ++eviction_count_;
   }
 }
 

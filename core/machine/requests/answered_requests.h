@@ -59,6 +59,10 @@ class AnsweredRequests {
   WallTime keys_expired_to() const { return keys_expired_to_; }
   WallTime keys_ahead_to() const { return keys_ahead_to_; }
   std::uint64_t timed_count() const { return requests_.timed_count(); }
+  /// What Retention::timed_max limits.
+  std::uint64_t timed_places() const { return requests_.timed_places().all(); }
+  /// Records that this replica evicted to stay within that limit. For monitoring; not part of the state.
+  std::uint64_t eviction_count() const { return eviction_count_; }
   std::uint64_t free_form_count() const { return requests_.free_form_count(); }
   std::vector<MachineHead::RootExpired> roots_expired() const;
   /// What these add to the digest of the head.
@@ -95,6 +99,7 @@ class AnsweredRequests {
   std::map<std::uint64_t, WallTime> roots_expired_to_;
   Digest expired_digest_;
   WallTime keys_ahead_to_;
+  std::uint64_t eviction_count_ = 0;
 
   /// Orders from here on are not on their way to the disk yet; these have their rows.
   std::uint64_t first_unsaved_ = 1;

@@ -273,6 +273,36 @@ bool Group::are_rows_due(Instant now) const {
   return are_old;
 }
 
+Resources limits_in(const Options& options) {
+  return {.waiting_requests = options.waiting_count_max,
+          .waiting_bytes = options.waiting_bytes_max,
+          .sequence_bytes = options.quota.sequence_bytes,
+          .lock_bytes = options.quota.lock_bytes,
+          .timed_keys = options.retention.timed_max,
+          .log_entries = options.raft.log_entries_max,
+          .log_bytes = options.raft.log_bytes_max};
+}
+
+void Group::set_limits(const Resources& limits) {
+  options_.waiting_count_max = limits.waiting_requests;
+  options_.waiting_bytes_max = limits.waiting_bytes;
+  options_.quota = {.sequence_bytes = limits.sequence_bytes, .lock_bytes = limits.lock_bytes};
+  options_.retention.timed_max = limits.timed_keys;
+  options_.raft.log_entries_max = limits.log_entries;
+  options_.raft.log_bytes_max = limits.log_bytes;
+  raft_.limit_log(limits.log_entries, limits.log_bytes);
+}
+
+Resources Group::usage() const {
+  return {.waiting_requests = count_waiting(),
+          .waiting_bytes = std::max(waiting_.bytes() + held_bytes_, forwarded_out_.waiting_bytes()),
+          .sequence_bytes = machine_.sequence_bytes(),
+          .lock_bytes = machine_.locks().bytes(),
+          .timed_keys = machine_.answered().timed_places(),
+          .log_entries = raft_.last_index().value - raft_.log().base().index.value,
+          .log_bytes = raft_.log().bytes()};
+}
+
 Status Group::status() const {
   return Status{
       .raft = raft_.status(),

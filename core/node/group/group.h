@@ -31,6 +31,7 @@
 #include "core/node/group/inquiry.h"
 #include "core/node/group/lease_book.h"
 #include "core/node/group/waiting.h"
+#include "core/node/pools.h"
 #include "core/raft/raft.h"
 
 namespace pawl::node {
@@ -38,7 +39,7 @@ namespace pawl::node {
 /// What an entry without content counts for.
 inline constexpr std::uint64_t kEntryBytesLeast = 64;
 
-/// Each limit holds for one group.
+/// Each limit holds for one group, except as `group_minimum` says.
 struct Options {
   raft::Options raft;
   /// What a leader writes on its entries.
@@ -92,7 +93,15 @@ struct Options {
   /// timeouts, and stays there for `follow_for` (workload.h); 0: never.
   std::uint64_t follow_requests = 0;
   Duration follow_for = seconds(60);
+  /// If set, the groups of a node share the limits that limits_in() returns, and each gets at least this
+  /// much.
+  std::optional<Resources> group_minimum{};
+  /// While a lease runs, the leader logs the cluster time at least this often. A restarted node continues
+  /// from the last logged time, so this bounds how much a restart extends a lease. Zero: never.
+  Duration lease_checkpoint_interval{};
 };
+
+Resources limits_in(const Options& options);
 
 /// What a group finds on its node's disk when that starts.
 struct Boot {
@@ -166,6 +175,9 @@ class Group {
     return waiting_.count() + awaiting_.count() + held_.size() + forwarded_out_.waiting_count();
   }
   bool rests() const { return rests_; }
+  Resources usage() const;
+  Resources limits() const { return limits_in(options_); }
+  void set_limits(const Resources& limits);
 
  private:
   /// Somebody's request or query that came in this step and is not yet decided upon.
@@ -291,6 +303,7 @@ class Group {
   // leases.cc
   Instant next_lease_end(Instant now) const;
   std::optional<ClusterTime> next_end_in_log() const;
+  std::optional<ClusterTime> next_lease_checkpoint() const;
   void end_leases(const Work& work);
   const machine::Lock* find_holder(const machine::LockRenew& renew) const;
   bool renew_in_memory(const machine::Request& request, const machine::Lock& holder, Instant now);

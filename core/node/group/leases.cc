@@ -28,6 +28,13 @@ std::optional<ClusterTime> Group::next_end_in_log() const {
   return ends_anyway ? std::nullopt : next;
 }
 
+/// When the leader logs the time although no lease ends. None while entries are in flight: they log it.
+std::optional<ClusterTime> Group::next_lease_checkpoint() const {
+  const Duration interval = options_.lease_checkpoint_interval;
+  if (interval == Duration{} || !machine_.locks().next_end() || raft_.last_index() > applied_) return {};
+  return applied_time_ + interval;
+}
+
 /// When the leader has to look after leases; kNever: it need not, as far as is known now.
 Instant Group::next_lease_end(Instant now) const {
   if (machine_.locks().count() == 0 && lease_book_.count() == 0) return kNever;
@@ -36,6 +43,7 @@ Instant Group::next_lease_end(Instant now) const {
   std::optional<ClusterTime> next = next_end_in_log();
   if (lease_book_.term() == raft_.term())
     if (const auto look = lease_book_.next_look(); look && (!next || *look < *next)) next = look;
+  if (const auto due = next_lease_checkpoint(); due && (!next || *due < *next)) next = due;
   return next ? now + (*next - clock_.read(now)) : kNever;
 }
 
@@ -48,7 +56,9 @@ void Group::end_leases(const Work& work) {
       lease_book_.take_over(ending.now, machine_.locks(), kEndedAtOnce);
   const std::optional<ClusterTime> next = next_end_in_log();
   const bool is_over_in_log = next && *next <= ending.now;
-  if (over.empty() && !is_over_in_log) return;
+  const std::optional<ClusterTime> checkpoint = next_lease_checkpoint();
+  const bool is_checkpoint_due = checkpoint && *checkpoint <= ending.now;
+  if (over.empty() && !is_over_in_log && !is_checkpoint_due) return;
   PAWL_SOMETIMES("node.lease-ends-though-nobody-asks", is_over_in_log);
   PAWL_SOMETIMES("node.lease-ends-before-the-log-would-end-it", !over.empty());
   std::uint64_t bytes = kEntryBytesLeast;
