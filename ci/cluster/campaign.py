@@ -16,7 +16,7 @@ from . import nodes
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 PATIENCE_S = 60
 # Of the clusters that stories are told on (--groups).
-groups = 1
+groups = None
 
 
 def require(holds, otherwise):
@@ -71,7 +71,7 @@ def main(program, description, make_stories, jobs=4):
     parser.add_argument("--draw", type=int, help="so many of them (all)")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="by which they are drawn (any)")
     parser.add_argument("--jobs", type=int, default=jobs, help=f"stories at the same time ({jobs})")
-    parser.add_argument("--groups", type=int, default=1, help="of each cluster (1)")
+    parser.add_argument("--groups", type=int, help="Raft groups of each cluster (pawld's default)")
     global groups
     try:
         asked = parser.parse_args()

@@ -1,5 +1,6 @@
 """Three pawld processes on loopback: their ports, their command lines, their logs."""
 
+import binascii
 import collections
 import ctypes
 import functools
@@ -15,6 +16,7 @@ LOOPBACK = "127.0.0.1"
 # Below the range from which Linux takes the ports of outgoing connections: a node that is down keeps its port free.
 PORTS = range(20000, 32000)
 PR_SET_PDEATHSIG = 1
+SLOTS = 16384
 
 
 class ClusterError(Exception):
@@ -114,9 +116,9 @@ def knows_groups(pawld):
 
 
 class Cluster:
-    """Nodes 1..count, each with its data and its log in `folder`. With one group there is one leader to kill."""
+    """Nodes 1..count, each with its data and its log in `folder`. They run with default flags, unless `groups` is given."""
 
-    def __init__(self, pawld, pawl, folder, count, groups=1, host_of=lambda _: LOOPBACK):
+    def __init__(self, pawld, pawl, folder, count, groups=None, host_of=lambda _: LOOPBACK):
         self.pawl = pawl
         self.folder = folder
         ports = free_ports(3 * count)
@@ -127,7 +129,6 @@ class Cluster:
             for i in range(count)
         ]
         # Earlier versions, which some compare with, have one group and may not know the flag.
-        # With groups=None the nodes use their default.
         for node in self.nodes if groups is not None and (groups > 1 or knows_groups(pawld)) else []:
             node.command[1:1] = ["--groups", str(groups)]
         self.endpoints = ",".join(node.grpc for node in self.nodes)
@@ -136,16 +137,44 @@ class Cluster:
         for node in self.nodes:
             node.start()
 
+    def ask(self, *words):
+        return subprocess.run([self.pawl, "--endpoints", self.endpoints, "--format", "json", *words],
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
+
+    def group_leaders(self):
+        """The id of each group's leader; empty while a group has none that runs."""
+        asked = self.ask("group", "list")
+        leaders = [group.get("leader") for group in json.loads(asked.stdout)["groups"]] if asked.returncode == 0 else []
+        return leaders if set(leaders) <= {node.id for node in self.nodes if node.is_running()} else []
+
+    def leader_of(self, partition_key, deadline_s):
+        """The node that leads the group of this partition key, once every group has a leader."""
+        give_up = time.monotonic() + deadline_s
+        while not (leaders := self.group_leaders()):
+            if time.monotonic() > give_up:
+                raise ClusterError(f"a group has no leader after {deadline_s} s:\n{self.log_tails()}")
+            time.sleep(0.05)
+        group = binascii.crc_hqx(partition_key.encode(), 0) % SLOTS * len(leaders) // SLOTS
+        return next(node for node in self.nodes if node.id == leaders[group])
+
+    def sole_leader(self, deadline_s):
+        """Raises the priority of one node until it leads every group, and returns that node."""
+        give_up = time.monotonic() + deadline_s
+        leader = self.leader(deadline_s)
+        while set(self.group_leaders()) != {leader.id}:
+            if time.monotonic() > give_up:
+                raise ClusterError(f"node {leader.id} does not lead every group after {deadline_s} s")
+            self.ask("leader", "priority", str(leader.id), "9")
+            time.sleep(0.2)
+        return leader
+
     def leader(self, deadline_s):
-        """The node that leads now, asked of the cluster until `deadline_s` have passed."""
+        """The node that leads group 0, asked of the cluster until `deadline_s` have passed."""
         give_up = time.monotonic() + deadline_s
         said = ""
         while time.monotonic() < give_up:
             self.check_alive()
-            asked = subprocess.run(
-                [self.pawl, "--endpoints", self.endpoints, "--format", "json", "status"],
-                stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60,
-            )
+            asked = self.ask("status")
             said = asked.stdout + asked.stderr
             leader_id = leader_in(asked.stdout) if asked.returncode == 0 else None
             for node in self.nodes:

@@ -1,6 +1,5 @@
 """For how long the clients of one sequence get no number when something strikes their leader."""
 
-import binascii
 import dataclasses
 import json
 import math
@@ -9,7 +8,7 @@ import time
 
 from . import nodes, probe
 
-NAME, SLOTS = "a", 16384
+NAME = "a"
 BEFORE_S, ROUND_S, HANDED_BACK_S, PATIENCE_S = 0.4, 1.8, 1.2, 5
 # A node that is asked to stop has ended by then.
 SOON_S = 0.05
@@ -27,7 +26,7 @@ def leader_of_name(cluster, groups):
     if groups == 1:
         return leader
     time.sleep(HANDED_BACK_S)
-    return cluster.nodes[groups_of(cluster)[binascii.crc_hqx(NAME.encode(), 0) % SLOTS * groups // SLOTS]["leader"] - 1]
+    return cluster.leader_of(NAME, 20)
 
 
 @dataclasses.dataclass

@@ -376,7 +376,7 @@ def leader_dies(folder):
     cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", folder, 3)
     try:
         cluster.start()
-        leader = cluster.leader(60)
+        cluster.leader(60)
         expect("create", 0, pawl(cluster.endpoints, ["create-sequence", "orders"])[0])
         expect("first", "r1 next orders 1\n", pawl(cluster.endpoints, ["next-sequence", "orders", "k1"])[1])
         for endpoint in cluster.endpoints.split(","):
@@ -384,7 +384,7 @@ def leader_dies(folder):
                 time.sleep(0.01)
             expect("the leader, as one node knows it", told["nodes"][0]["leader"], told["leader"])
             expect("digits of the cluster's name", 32, len(told["nodes"][0]["cluster_name"]))
-        leader.kill()
+        cluster.leader_of("orders", 60).kill()
         expect("after the leader died", "r2 next orders 2\n", pawl(cluster.endpoints, ["--timeout", "50", "next-sequence", "orders"])[1])
         expect("a repetition", "r1 next orders 1\n", pawl(cluster.endpoints, ["next-sequence", "orders", "k1"])[1])
         for node in cluster.nodes:
