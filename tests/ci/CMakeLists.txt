@@ -61,6 +61,9 @@ if(PAWL_REAL AND PAWL_SANITIZE STREQUAL "")
   add_test(NAME local_cluster_test
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/local_cluster_test.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(local_cluster_test PROPERTIES LABELS real TIMEOUT 180)
+  add_test(NAME default_cluster_test
+           COMMAND Python3::Interpreter ${CMAKE_SOURCE_DIR}/tests/real/default_cluster_test.py ${CMAKE_BINARY_DIR}/bin)
+  set_tests_properties(default_cluster_test PROPERTIES LABELS real TIMEOUT 180)
   add_test(NAME installed_test COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/installed_test.py ${CMAKE_BINARY_DIR})
   set_tests_properties(installed_test PROPERTIES LABELS package TIMEOUT 600)
 endif()
