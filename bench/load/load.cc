@@ -150,7 +150,7 @@ std::expected<void, std::string> create(const LoadOptions& options, Session& ses
   const auto& created = std::get<machine::Created>(*outcome);
   if (!options.history.empty() && created.sequence.current != created.sequence.parameters.initial) {
     return std::unexpected("the sequence '" + options.sequence +
-                           "' has handed out numbers already, so a history of this run alone says nothing: "
+                           "' has already issued values, so this run's history cannot be checked alone: "
                            "choose another --sequence");
   }
   return {};

@@ -25,14 +25,13 @@ void add_lock_options(CLI::App& app, LoadOptions& options) {
   CLI::Option* locks =
       app.add_option_function<std::string>(
              "--locks", [&options](const std::string& name) { options.locks = kLocksByName.at(name); },
-             "locks instead of numbers; apart: each client takes and gives back one of its own; one: all "
-             "want "
-             "the same; renew: they keep many")
+             "benchmark locks instead of sequences; apart: each client acquires and releases its own lock; "
+             "one: all clients contend for one lock; renew: clients renew many leases")
           ->check(CLI::IsMember(kLocksByName));
   for (const char* other : {"--ops", "--rate", "--history", "--sequence", "--mix", "--reserve-count"}) {
     locks->excludes(app.get_option(other));
   }
-  app.add_option("--leases", options.leases, "how many locks are kept with --locks renew")
+  app.add_option("--leases", options.leases, "number of locks to hold with --locks renew")
       ->needs(locks)
       ->check(CLI::Range(1, 1'000'000))
       ->capture_default_str();
@@ -56,7 +55,7 @@ std::expected<Mix, std::string> parse_mix(const std::string& text) {
       return std::unexpected("the weight in '" + part + "' is not a number from 0 to 1000");
     }
   }
-  if (mix.sum() == 0) return std::unexpected("all weights are 0: give one a weight, as in next=1");
+  if (mix.sum() == 0) return std::unexpected("all weights are 0: set at least one, as in next=1");
   return mix;
 }
 
@@ -66,31 +65,35 @@ std::expected<LoadOptions, LoadStop> read_load_options(int argc, const char* con
   double deadline_s = 10;
   std::string mix = "next=1";
   std::string keys = "on";
-  CLI::App app("Asks a pawl cluster for numbers, and measures how long that takes.", "pawl-load");
+  CLI::App app("Generates load on a pawl cluster and measures throughput and latency.", "pawl-load");
   app.set_version_flag("--version", "pawl-load " PAWL_VERSION);
   std::string endpoints = real::kDefaultGrpcAddress;
-  app.add_option("--endpoints", endpoints, "HOST:PORT of gRPC APIs, separated by commas")
+  app.add_option("--endpoints", endpoints, "comma-separated gRPC addresses (HOST:PORT)")
       ->capture_default_str();
-  app.add_option("--clients", options.clients, "clients, each with one call under way")
+  app.add_option("--clients", options.clients, "number of clients, each with one request in flight")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();
-  app.add_option("--seconds", time_s, "how long")->check(CLI::Range(0.01, 1e6))->capture_default_str();
-  app.add_option("--ops", options.ops, "stop after so many calls [no limit]");
+  app.add_option("--seconds", time_s, "duration of the run in seconds")
+      ->check(CLI::Range(0.01, 1e6))
+      ->capture_default_str();
+  app.add_option("--ops", options.ops, "stop after this many requests [no limit]");
   app.add_option("--rate", options.rate,
-                 "open loop: so many calls a second, whether or not earlier ones were answered; their time "
-                 "counts from when they were due [closed loop]")
+                 "open loop: requests per second, sent without waiting for responses; latency counts from "
+                 "the scheduled send time [closed loop]")
       ->check(CLI::Range(0, 10'000'000));
-  app.add_option("--history", options.history, "write what happened as a history (EDN) for pawl-check");
-  app.add_option("--sequence", options.sequence, "its name; it is created if need be")->capture_default_str();
-  app.add_option("--mix", mix, "weights of the calls, as in next=8,reserve=1,read=1")->capture_default_str();
-  app.add_option("--reserve-count", options.reserve_count, "values that one reserve asks for")
+  app.add_option("--history", options.history,
+                 "write the operation history (EDN) to this file, for pawl-check");
+  app.add_option("--sequence", options.sequence, "name of the sequence; created if it does not exist")
+      ->capture_default_str();
+  app.add_option("--mix", mix, "weights of the request types, as in next=8,reserve=1,read=1")
+      ->capture_default_str();
+  app.add_option("--reserve-count", options.reserve_count, "number of values per reserve request")
       ->check(CLI::Range(std::int64_t{1}, kReserveCountMax))
       ->capture_default_str();
-  app.add_option("--keys", keys,
-                 "on: every call has an idempotency key and is repeated safely; off: none has")
+  app.add_option("--keys", keys, "on: requests carry idempotency keys and are retried safely; off: no keys")
       ->check(CLI::IsMember({"on", "off"}))
       ->capture_default_str();
-  app.add_option("--timeout", deadline_s, "seconds for one call, repetitions included")
+  app.add_option("--timeout", deadline_s, "timeout per request in seconds, including retries")
       ->check(CLI::Range(0.01, 1e6))
       ->capture_default_str();
   app.add_flag("--json", options.json, "print the result as one JSON object");

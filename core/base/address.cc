@@ -6,7 +6,7 @@ namespace pawl {
 
 std::expected<Address, std::string> parse_address(std::string_view text) {
   const auto fail = [&](const char* why) {
-    return std::unexpected("'" + std::string(text) + "' is no address: " + why + "; write HOST:PORT");
+    return std::unexpected("'" + std::string(text) + "' is not a valid address: " + why + "; use HOST:PORT");
   };
   const std::size_t colon = text.rfind(':');
   if (colon == std::string_view::npos) return fail("the port is missing");
@@ -15,7 +15,7 @@ std::expected<Address, std::string> parse_address(std::string_view text) {
   if (host.starts_with('[') && host.ends_with(']')) {
     host = host.substr(1, host.size() - 2);
   } else if (host.find(':') != std::string_view::npos) {
-    return fail("an IPv6 number stands in brackets");
+    return fail("an IPv6 address must be in brackets");
   }
   if (host.empty()) return fail("the host is missing");
   if (host.size() > 255) return fail("the host is too long");
@@ -23,7 +23,7 @@ std::expected<Address, std::string> parse_address(std::string_view text) {
   Address address{.host = std::string(host)};
   const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), address.port);
   if (error != std::errc{} || end != port.data() + port.size())
-    return fail("the port is no number up to 65535");
+    return fail("the port must be a number from 0 to 65535");
   return address;
 }
 

@@ -20,7 +20,7 @@ Instant later(Instant from, Duration wait) {
 
 std::expected<void, Error> validate(const Call& call) {
   if (call.deadline.ns <= 0) {
-    return std::unexpected(Error{ErrorCode::InvalidArgument, "the deadline must be more than zero"});
+    return std::unexpected(Error{ErrorCode::InvalidArgument, "the deadline must be greater than zero"});
   }
   return std::visit([](const auto& content) { return machine::validate(content); }, call.content);
 }
@@ -92,7 +92,8 @@ void Client::transport_failed(Now now, AttemptId attempt, Sent sent, Choices& ch
     failed(now, *ended, {ErrorCode::NotLeader, endpoint + " cannot be reached: is it running?"}, choices);
   } else {
     failed(now, *ended,
-           {ErrorCode::TimedOut, "the connection to " + endpoint + " broke before an answer came"}, choices);
+           {ErrorCode::TimedOut, "the connection to " + endpoint + " was lost before a response arrived"},
+           choices);
   }
 }
 

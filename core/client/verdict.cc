@@ -48,22 +48,23 @@ Verdict judge(const Content& content, ErrorCode code) {
 
 Error ambiguous_end(const std::optional<Error>& ambiguous, const Error& last) {
   return {ambiguous ? ambiguous->code : ErrorCode::TimedOut,
-          "an earlier attempt may have taken effect; the last answer was " + quoted(last)};
+          "an earlier attempt may have taken effect; the last response was " + quoted(last)};
 }
 
 Error timed_out_end(const Content& content, std::uint32_t attempt_count, const std::optional<Error>& last) {
-  std::string detail = "no answer in time, " + attempts_text(attempt_count);
+  std::string detail = "no response before the deadline, " + attempts_text(attempt_count);
   if (const machine::Request* request = request_in(content)) {
-    detail += request->key.has_value()
-                  ? "; it may have taken effect: repeat it with the same idempotency key to learn the answer"
-                  : "; it may have taken effect: look before you repeat it, or use an idempotency key";
+    detail +=
+        request->key.has_value()
+            ? "; the request may have taken effect: retry with the same idempotency key to get the result"
+            : "; the request may have taken effect: check before retrying, or use an idempotency key";
   }
-  if (last) detail += "; the last that was heard is " + quoted(*last);
+  if (last) detail += "; the last error was " + quoted(*last);
   return {ErrorCode::TimedOut, std::move(detail)};
 }
 
 Error refused_end(const Error& last, std::uint32_t attempt_count) {
-  return {last.code, last.detail + " (" + attempts_text(attempt_count) + " until the deadline)"};
+  return {last.code, last.detail + " (" + attempts_text(attempt_count) + " before the deadline)"};
 }
 
 }  // namespace pawl::client

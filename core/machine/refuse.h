@@ -14,7 +14,7 @@ inline Outcome refuse(ErrorCode code, std::string detail) {
 }
 
 inline Outcome refuse_to_count_on() {
-  return refuse(ErrorCode::Exhausted, "its root has changed as often as can be counted");
+  return refuse(ErrorCode::Exhausted, "the revision counter of this partition key has reached its maximum");
 }
 
 }  // namespace pawl::machine

@@ -73,16 +73,16 @@ Outcome refuse_condition(const Condition& condition) {
   const auto* stands = std::get_if<SequenceStands>(&condition);
   PAWL_SOMETIMES("machine.transaction-finds-a-change", stands != nullptr);
   PAWL_SOMETIMES("machine.transaction-is-refused-by-a-compare", stands == nullptr);
-  const std::string why =
-      stands != nullptr ? stands->name + " has changed since it was looked at"
-                        : "a compare of " + std::get<SequenceCompare>(condition).name + " does not hold";
-  return std::unexpected(Error{ErrorCode::Conflict, why + "; nothing was done"});
+  const std::string why = stands != nullptr
+                              ? stands->name + " has changed since it was read"
+                              : "a comparison on " + std::get<SequenceCompare>(condition).name + " failed";
+  return std::unexpected(Error{ErrorCode::Conflict, why + "; nothing was changed"});
 }
 
 Outcome refuse_step(const Transacted& done, std::size_t count, std::string_view name, Error error) {
   std::string detail = done.branch == Branch::Else ? "else step " : "step ";
   detail += std::to_string(done.answers.size() + 1) + " of " + std::to_string(count) + " (";
-  detail.append(name).append("): ").append(error.detail).append("; nothing of the transaction was done");
+  detail.append(name).append("): ").append(error.detail).append("; the transaction was rolled back");
   return std::unexpected(Error{error.code, std::move(detail)});
 }
 

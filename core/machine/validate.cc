@@ -46,8 +46,8 @@ Valid validate_text(std::string_view what, std::string_view text, std::uint64_t 
   if (auto short_enough = validate_length(what, text, bytes_max); !short_enough) return short_enough;
   if (!holds_control(text)) return {};
   const auto bad = std::ranges::find_if(text, is_control);
-  return invalid(std::string(what) + " holds a control character at byte " +
-                 std::to_string(bad - text.begin()) + ": use any bytes but 0x00 to 0x1f and 0x7f");
+  return invalid(std::string(what) + " contains a control character at byte " +
+                 std::to_string(bad - text.begin()) + ": bytes 0x00 to 0x1f and 0x7f are not allowed");
 }
 
 Valid validate_name(std::string_view name, const RequestLimits& limits) {
@@ -59,11 +59,11 @@ Valid validate_name(std::string_view name, const RequestLimits& limits) {
 Valid validate_page(std::uint64_t limit, std::string_view prefix, std::string_view after,
                     const RequestLimits& limits) {
   if (limit < 1 || limit > limits.list_page_max) {
-    return invalid("the limit is " + std::to_string(limit) + ": ask for 1 to " +
-                   std::to_string(limits.list_page_max) + " names a page");
+    return invalid("the limit is " + std::to_string(limit) + ": request 1 to " +
+                   std::to_string(limits.list_page_max) + " names per page");
   }
   if (auto valid = validate_length("the prefix", prefix, limits.name_bytes_max); !valid) return valid;
-  return validate_length("the name to begin after", after, limits.name_bytes_max);
+  return validate_length("the 'after' name", after, limits.name_bytes_max);
 }
 
 namespace {
@@ -71,7 +71,7 @@ namespace {
 /// A blank key is refused instead of being taken for "no key": its sender means to be safe against repeats.
 Valid validate_key(std::string_view key, const RequestLimits& limits) {
   if (key.find_first_not_of(' ') == std::string_view::npos) {
-    return invalid("the idempotency key is blank: leave it out, or give a key that is unique to the request");
+    return invalid("the idempotency key is blank: omit it, or use a key that is unique to the request");
   }
   return validate_text("the idempotency key", key, limits.key_bytes_max);
 }
@@ -109,8 +109,8 @@ std::size_t answer_size_of(const Shown& it) {
 
 Valid validate_size(std::string_view what, std::size_t bytes, std::uint64_t bytes_max) {
   if (bytes <= bytes_max) return {};
-  return invalid(std::string(what) + " counts " + std::to_string(bytes) + " bytes, at most " +
-                 std::to_string(bytes_max) + " are allowed: make several of it");
+  return invalid(std::string(what) + " takes " + std::to_string(bytes) + " bytes, at most " +
+                 std::to_string(bytes_max) + " are allowed: split the transaction");
 }
 
 Valid validate_branch(const Transaction& transaction, Branch branch, const RequestLimits& limits) {
@@ -123,12 +123,12 @@ Valid validate_branch(const Transaction& transaction, Branch branch, const Reque
                      valid.error().detail);
     answer_bytes += std::visit([](const auto& it) { return answer_size_of(it); }, steps[i]);
   }
-  return validate_size("the answer to the transaction", answer_bytes, limits.transaction_answer_bytes_max);
+  return validate_size("the transaction's response", answer_bytes, limits.transaction_answer_bytes_max);
 }
 
 Valid validate_operation(const Transaction& transaction, const RequestLimits& limits) {
   if (transaction.steps.empty() && steps_of(transaction, Branch::Else).empty())
-    return invalid("the transaction is empty: give it something to do");
+    return invalid("the transaction is empty: add at least one step");
   if (auto valid = validate_size("the transaction", size_of(transaction), limits.transaction_bytes_max);
       !valid)
     return valid;
@@ -151,10 +151,10 @@ Valid validate(const Request& request, const RequestLimits& limits) {
   }
   if (request.guard) {
     if (auto valid = validate_name(request.guard->lock, limits); !valid)
-      return invalid("the lock that guards it: " + valid.error().detail);
+      return invalid("invalid guard lock: " + valid.error().detail);
     if (std::holds_alternative<LockRenew>(request.operation) ||
         std::holds_alternative<LockRelease>(request.operation))
-      return invalid("only a lock that is taken can depend on another one: leave the guard out");
+      return invalid("acquire is the only lock operation that takes a guard: omit the guard");
   }
   const auto* acquire = std::get_if<LockAcquire>(&request.operation);
   const bool lasts_with_session = request.guard && acquire != nullptr && acquire->lease == Duration{};

@@ -20,8 +20,8 @@ std::vector<PeerMessage>& mail_to(NodeId peer, std::vector<Envelope>& mail) {
 
 Error several_roots() {
   return {ErrorCode::InvalidArgument,
-          "its names, and the lock that guards it, must have one root where a cluster has several groups: "
-          "give them the same {tag}, or the same part before their first /"};
+          "in a cluster with several groups, all names in a request and its guard lock must share one "
+          "partition key: give them the same {tag}, or the same prefix before the first /"};
 }
 
 }  // namespace pawl::node

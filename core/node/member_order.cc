@@ -37,7 +37,7 @@ void set_address(raft::Configuration& members, NodeId node, const std::string& a
 Result no_member(const raft::Configuration& now, NodeId node) {
   std::string all;
   for (const NodeId member : nodes_of(now)) all += (all.empty() ? "" : ", ") + std::to_string(member.value);
-  return no_order(node_text(node) + " is no member; the members are " + all);
+  return no_order(node_text(node) + " is not a member; the members are " + all);
 }
 
 Result with_new(raft::Configuration members, const MemberOrder& order, std::uint64_t nodes_max) {
@@ -56,23 +56,23 @@ Result without(raft::Configuration members, NodeId node) {
   std::erase_if(members.learners, is_it);
   std::erase_if(members.addresses, [&](const raft::MemberAddress& it) { return it.node == node; });
   if (members.voters.empty())
-    return no_order(node_text(node) + " is the last one that votes: replace it by another, or stop it");
+    return no_order(node_text(node) + " is the last voter: replace it with another node, or stop it");
   return members;
 }
 
 Result with_vote(raft::Configuration members, NodeId node) {
   const NodeId learner = member_of(members.learners, node);
-  if (learner == kNobody) return no_order(node_text(node) + " votes already");
+  if (learner == kNobody) return no_order(node_text(node) + " is already a voter");
   std::erase(members.learners, learner);
   insert_member(members.voters, learner);
   return members;
 }
 
 Result with_successor(raft::Configuration members, const MemberOrder& order) {
-  if (order.node == order.successor) return no_order("a node cannot take its own place");
+  if (order.node == order.successor) return no_order("a node cannot replace itself");
   const bool is_there = member_of(members.voters, order.successor) != kNobody;
   if (!is_there && member_of(members.learners, order.successor) == kNobody)
-    return no_order(node_text(order.successor) + " is no member yet: add it first");
+    return no_order(node_text(order.successor) + " is not a member yet: add it first");
   const bool needs_vote = !is_there && member_of(members.voters, order.node) != kNobody;
   if (!needs_vote) return without(std::move(members), order.node);
   Result promoted = with_vote(std::move(members), order.successor);
@@ -102,7 +102,7 @@ Result members_after(const raft::Configuration& now, const MemberOrder& order, s
   const std::vector<NodeId> nodes = nodes_of(now);
   const bool is_member = std::ranges::binary_search(nodes, order.node);
   if (order.verb == MemberVerb::Add && is_member)
-    return no_order(node_text(order.node) + " is a member already");
+    return no_order(node_text(order.node) + " is already a member");
   if (order.verb != MemberVerb::Add && !is_member) return no_member(now, order.node);
   switch (order.verb) {
     case MemberVerb::Add: return with_new(now, order, nodes_max);
@@ -111,7 +111,7 @@ Result members_after(const raft::Configuration& now, const MemberOrder& order, s
     case MemberVerb::Replace: return with_successor(now, order);
     case MemberVerb::SetAddress: return with_address(now, order);
   }
-  return no_order("there is no such order");
+  return no_order("unknown membership change");
 }
 
 }  // namespace pawl::node

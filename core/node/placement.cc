@@ -251,15 +251,17 @@ std::string Placement::annex() const {
 std::expected<std::string, std::string> Placement::annex_after(const MoveGroup& order) const {
   const std::string group = "group " + std::to_string(order.group.value);
   if (order.group.value >= seats_.size())
-    return std::unexpected("there is no " + group + "; the last one is " + std::to_string(seats_.size() - 1));
-  if (order.group == kFirstGroup) return std::unexpected("group 0 lives on all nodes: it cannot move");
+    return std::unexpected("there is no " + group + "; the highest group is " +
+                           std::to_string(seats_.size() - 1));
+  if (order.group == kFirstGroup)
+    return std::unexpected("group 0 is replicated on all nodes and cannot be moved");
   for (const NodeId node : {order.from, order.to})
     if (seat_of(node) == 0) return no_member(node);
   // An order may be repeated.
   if (!has(order.group, order.from) && has(order.group, order.to)) return annex();
   if (!has(order.group, order.from) || has(order.group, order.to)) {
-    return std::unexpected(group + " lives on nodes " + list_of(nodes_of(order.group)) +
-                           ": it can move from one of these to another node");
+    return std::unexpected(group + " has replicas on nodes " + list_of(nodes_of(order.group)) +
+                           ": move it from one of these to a node without a replica");
   }
   Placement next = *this;
   for (const NodeId node : {order.from, order.to}) next.seats_[order.group.value] ^= seat_of(node);
@@ -267,10 +269,11 @@ std::expected<std::string, std::string> Placement::annex_after(const MoveGroup& 
 }
 
 std::expected<std::string, std::string> Placement::annex_after(const SetReplicas& order) const {
-  if (seats_.size() == 1) return std::unexpected("the cluster has one group, which lives on all nodes");
+  if (seats_.size() == 1)
+    return std::unexpected("the cluster has one group, which is replicated on all nodes");
   if (order.count < kReplicasMin || order.count > kNodesMax) {
-    return std::unexpected("a group lives on " + std::to_string(kReplicasMin) + " to " +
-                           std::to_string(kNodesMax) + " nodes, not on " + std::to_string(order.count));
+    return std::unexpected("a group must have " + std::to_string(kReplicasMin) + " to " +
+                           std::to_string(kNodesMax) + " replicas, not " + std::to_string(order.count));
   }
   if (order.count == replicas_) return annex();
   Placement next = *this;
@@ -284,7 +287,7 @@ std::expected<std::string, std::string> Placement::annex_after(const SetReplicas
 std::expected<std::string, std::string> Placement::annex_after(const SetPriority& order) const {
   if (seat_of(order.node) == 0) return no_member(order.node);
   if (order.priority > kPriorityMax) {
-    return std::unexpected("a priority is 0 to " + std::to_string(kPriorityMax) + ", not " +
+    return std::unexpected("the priority must be 0 to " + std::to_string(kPriorityMax) + ", not " +
                            std::to_string(order.priority));
   }
   if (order.priority == priority_of(order.node)) return annex();
@@ -295,7 +298,7 @@ std::expected<std::string, std::string> Placement::annex_after(const SetPriority
 }
 
 std::unexpected<std::string> Placement::no_member(NodeId node) const {
-  return std::unexpected("node " + std::to_string(node.value) + " is no member; the members are " +
+  return std::unexpected("node " + std::to_string(node.value) + " is not a member; the members are " +
                          list_of(members_));
 }
 

@@ -15,8 +15,8 @@ namespace {
 std::string_view impossible_entries(const AppendRequest& request) {
   LogPosition before = request.previous;
   for (const Entry& entry : request.entries) {
-    if (entry.index != before.index.next()) return "entries that do not follow each other";
-    if (entry.term < before.term || entry.term > request.term) return "entries whose terms are out of order";
+    if (entry.index != before.index.next()) return "entries are not consecutive";
+    if (entry.term < before.term || entry.term > request.term) return "entry terms are out of order";
     before = {entry.term, entry.index};
   }
   return {};
@@ -27,43 +27,44 @@ std::string_view impossible_entries(const AppendRequest& request) {
 template <class State>
 std::string_view Raft::impossible_state(NodeId from, const State& request) const {
   if (request.term < hard_.term) return {};
-  if (leads_another_term(from, request.term)) return "that it leads another's term";
-  if (request.last.term > request.term) return "a state of a later term than its own";
-  if (request.last.index.value > kNumberMax) return "a state beyond the last entry";
+  if (leads_another_term(from, request.term)) return "sender claims a term that has another leader";
+  if (request.last.term > request.term) return "snapshot term is later than the sender's term";
+  if (request.last.index.value > kNumberMax) return "snapshot index is out of range";
   if (request.members.is_bystander(options_.self) != std::is_same_v<State, StandBy>)
-    return "a state that its own members deny this node, or none where they name it";
+    return "snapshot type does not match this node's role in its membership";
   const std::optional<Term> known =
       request.last.index <= commit_ ? log_.term_at(request.last.index) : std::nullopt;
-  if (known && *known != request.last.term) return "another entry than the committed one";
+  if (known && *known != request.last.term) return "entry conflicts with a committed entry";
   return {};
 }
 
 std::string_view Raft::impossible(NodeId from, const Message& message) const {
   const Term term = term_of(message);
-  if (term.value > kNumberMax) return "a term beyond the last one";
+  if (term.value > kNumberMax) return "term is out of range";
   const auto* request = std::get_if<AppendRequest>(&message);
   const auto* state = std::get_if<SnapshotRequest>(&message);
   if (const auto* word = std::get_if<StandBy>(&message)) return impossible_state(from, *word);
   // Who leads was elected; who only wants to be may say any number.
   if (request == nullptr && state == nullptr && term.value > hard_.term.value + options_.terms_ahead_max)
-    return "a term out of all reach";
+    return "term is too far ahead";
   if (request != nullptr) return impossible_request(from, *request);
   if (state != nullptr) return impossible_state(from, *state);
   const auto* reply = std::get_if<AppendReply>(&message);
   const auto* leader = std::get_if<Leader>(&role_);
   if (const auto* hollow = std::get_if<StandingBy>(&message); hollow != nullptr && leader != nullptr)
-    if (term == hard_.term && hollow->base > log_.last_index()) return "a log that begins behind this one";
+    if (term == hard_.term && hollow->base > log_.last_index())
+      return "sender's log starts after the end of the leader's log";
   if (reply == nullptr || leader == nullptr || term != hard_.term) return {};
-  if (reply->match > log_.last_index()) return "an acknowledgement of entries that do not exist";
-  if (reply->read > leader->reads.newest()) return "an answer to what was not asked";
+  if (reply->match > log_.last_index()) return "acknowledgement of entries that do not exist";
+  if (reply->read > leader->reads.newest()) return "acknowledgement of a read that was not sent";
   return {};
 }
 
 std::string_view Raft::impossible_request(NodeId from, const AppendRequest& request) const {
   if (request.term < hard_.term) return {};
-  if (request.previous.index.value > kNumberMax) return "entries beyond the last one";
+  if (request.previous.index.value > kNumberMax) return "entry index is out of range";
   if (const auto wrong = impossible_entries(request); !wrong.empty()) return wrong;
-  if (leads_another_term(from, request.term)) return "that it leads another's term";
+  if (leads_another_term(from, request.term)) return "sender claims a term that has another leader";
   // Up to here this log can never change again: it is committed, or this leader has proved it equal to its
   // own.
   LogIndex settled = commit_;
@@ -74,9 +75,9 @@ std::string_view Raft::impossible_request(NodeId from, const AppendRequest& requ
     return known && *known != entry_term;
   };
   if (contradicts(request.previous.index, request.previous.term))
-    return "another entry than the committed one";
+    return "entry conflicts with a committed entry";
   for (const Entry& entry : request.entries)
-    if (contradicts(entry.index, entry.term)) return "another entry than the committed one";
+    if (contradicts(entry.index, entry.term)) return "entry conflicts with a committed entry";
   return {};
 }
 

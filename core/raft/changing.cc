@@ -28,28 +28,29 @@ std::string_view Raft::change_members(Instant now, Configuration target) {
 
 std::string_view Raft::refusal_of_members(const Configuration& target) const {
   const auto* leader = std::get_if<Leader>(&role_);
-  if (leader == nullptr) return "this node does not lead";
-  if (leader->transfer) return "leadership is being handed over";
+  if (leader == nullptr) return "this node is not the leader";
+  if (leader->transfer) return "a leadership transfer is in progress";
   return why_not(*leader, target);
 }
 
 /// Why the members cannot become those now; empty if they can.
 std::string_view Raft::why_not(const Leader& leader, const Configuration& target) const {
-  if (target.voters.empty()) return "nobody would be left to vote";
-  if (members().is_joint() || memberships_.newest_index() > commit_) return "another change is under way";
+  if (target.voters.empty()) return "no voters would remain";
+  if (members().is_joint() || memberships_.newest_index() > commit_)
+    return "another membership change is in progress";
   // Until then nobody knows which of an earlier leader's changes stands.
-  if (commit_ < leader.no_op) return "no entry of this term is committed yet";
-  if (target == members()) return "they are the members already";
+  if (commit_ < leader.no_op) return "the leader has not committed an entry in its term yet";
+  if (target == members()) return "the membership is already as requested";
   for (const NodeId voter : target.voters)
     if (options_.promotes_learners && !members().is_voter(voter) && !is_caught_up(leader, voter))
-      return "a new voter does not have the log yet: make it a learner first";
+      return "a new voter has not caught up with the log: add it as a learner first";
   const std::uint64_t heard = committed_position(target, [&](NodeId node) -> std::uint64_t {
     const Progress* follower = leader.find(node);
     const bool is_there = node == options_.self ||
                           (follower != nullptr && now_ < follower->heard_at + options_.election_timeout);
     return is_there ? 1 : 0;
   });
-  if (heard == 0) return "most of the new voters are not heard";
+  if (heard == 0) return "no majority of the new voters is reachable";
   return {};
 }
 

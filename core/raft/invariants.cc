@@ -48,10 +48,10 @@ Fact broken_role(const Present& present) {
       if (now.leader == self) return "A follower does not follow itself.";
       break;
     case Role::PreCandidate:
-      if (now.leader != kNobody) return "Who campaigns knows no leader.";
+      if (now.leader != kNobody) return "A candidate knows no leader.";
       break;
     case Role::Candidate:
-      if (now.leader != kNobody) return "Who campaigns knows no leader.";
+      if (now.leader != kNobody) return "A candidate knows no leader.";
       if (now.voted_for != self) return "A candidate voted for itself.";
       break;
     case Role::Leader:

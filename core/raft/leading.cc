@@ -178,13 +178,14 @@ std::string_view Raft::transfer_leadership_to(Instant now, NodeId successor) {
 
 std::string_view Raft::refusal_of_successor(NodeId successor) const {
   const auto* leader = std::get_if<Leader>(&role_);
-  if (leader == nullptr) return "this node does not lead";
-  if (leader->transfer) return "leadership is being handed over";
+  if (leader == nullptr) return "this node is not the leader";
+  if (leader->transfer) return "a leadership transfer is in progress";
   const Progress* follower = leader->find(successor);
   // One that is leaving would only have to hand over in its turn.
   const std::vector<NodeId>& voters = members().voters;
-  if (follower == nullptr || std::ranges::find(voters, successor) == voters.end()) return "it has no vote";
-  if (now_ >= follower->heard_at + options_.election_timeout) return "it is not heard";
+  if (follower == nullptr || std::ranges::find(voters, successor) == voters.end())
+    return "the target node is not a voter";
+  if (now_ >= follower->heard_at + options_.election_timeout) return "the target node is not responding";
   return {};
 }
 

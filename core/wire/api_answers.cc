@@ -48,8 +48,7 @@ void write_answer(const machine::Transacted& answer, v1::TransactReply& reply) {
                    [&](const machine::Deleted& it) { write_answer(it, *out.mutable_delete_()); },
                    [&](const machine::Found& it) { write_answer(it, *out.mutable_get()); },
                    [&](const machine::Missing&) {
-                     write_error({ErrorCode::NotFound, "there is no sequence of that name"}, {},
-                                 *out.mutable_error());
+                     write_error({ErrorCode::NotFound, "no such sequence"}, {}, *out.mutable_error());
                    },
                },
                each);
@@ -92,10 +91,10 @@ void write_error(const Error& error, const LeaderHint& leader, v1::Error& out) {
 
 std::expected<ApiError, WireError> read_error(const v1::Error& error) {
   const int number = error.code();
-  if (number < 1 || number > kErrorCodeCount) return wrong("Error.code is missing or of a later version");
+  if (number < 1 || number > kErrorCodeCount) return wrong("Error.code is missing or from a newer version");
   const auto code = static_cast<ErrorCode>(number - 1);
   if (error.certainty() != write_certainty(certainty(code))) {
-    return wrong("Error.certainty is not that of its code");
+    return wrong("Error.certainty does not match Error.code");
   }
   return ApiError{.error = {.code = code,
                             .detail = error.detail(),
@@ -112,11 +111,12 @@ std::expected<ApiOutcome, WireError> read_transact(const v1::TransactReply& repl
   machine::Transacted transacted;
   if (reply.took_else()) transacted.branch = machine::Branch::Else;
   for (const v1::Answer& each : reply.answers()) {
-    if (each.result_case() == v1::Answer::kTransact) return wrong("TransactReply: a transaction inside");
+    if (each.result_case() == v1::Answer::kTransact)
+      return wrong("TransactReply: contains a nested transaction");
     auto part = read_answer(each);
     if (!part) return std::unexpected(part.error());
     const bool is_missing = !part->outcome && part->outcome.error().code == ErrorCode::NotFound;
-    if (!part->outcome && !is_missing) return wrong("TransactReply: an error inside");
+    if (!part->outcome && !is_missing) return wrong("TransactReply: contains an error");
     if (is_missing) {
       transacted.answers.emplace_back(machine::Missing{});
       continue;
@@ -162,7 +162,7 @@ std::expected<ApiOutcome, WireError> read_answer(const v1::Answer& answer) {
     }
     case v1::Answer::RESULT_NOT_SET: break;
   }
-  return wrong("Answer.result is missing or of a later version");
+  return wrong("Answer.result is missing or from a newer version");
 }
 
 std::string encode_status_details(int grpc_code, const v1::Error& error) {
@@ -177,14 +177,14 @@ std::string encode_status_details(int grpc_code, const v1::Error& error) {
 
 std::expected<ApiError, WireError> decode_status_details(const std::string& details) {
   v1::StatusDetails from;
-  if (!from.ParseFromString(details)) return wrong("status details: damaged");
+  if (!from.ParseFromString(details)) return wrong("status details: corrupt");
   for (const v1::Packed& packed : from.details()) {
     if (packed.type_url() != kErrorTypeUrl) continue;
     v1::Error error;
-    if (!error.ParseFromString(packed.value())) return wrong("status details: damaged");
+    if (!error.ParseFromString(packed.value())) return wrong("status details: corrupt");
     return read_error(error);
   }
-  return wrong("status details: no pawl.v1.Error inside");
+  return wrong("status details: pawl.v1.Error is missing");
 }
 
 }  // namespace pawl::wire

@@ -78,8 +78,8 @@ std::expected<void, WireError> read_steps(Calls& from, std::vector<machine::Step
     auto step = read_step(std::move(call));
     if (!step) {
       return wrong(
-          "TransactRequest.calls: only Create, Next, Reserve, Get, Delete and Alter may stand there, "
-          "without keys and guards of their own");
+          "TransactRequest.calls: only Create, Next, Reserve, Get, Delete and Alter are allowed, without "
+          "their own idempotency keys or guards");
     }
     to.push_back(*std::move(step));
   }
@@ -120,7 +120,7 @@ std::expected<ApiAsk, WireError> read_call(v1::Call&& call) {
     case v1::Call::kListLocks: return read_call(std::move(*call.mutable_list_locks()));
     case v1::Call::REQUEST_NOT_SET: break;
   }
-  return wrong("Call.request is missing or of a later version");
+  return wrong("Call.request is missing or from a newer version");
 }
 
 std::expected<ApiCall, WireError> kind_of(const v1::Call& call) {
@@ -141,7 +141,7 @@ std::expected<ApiCall, WireError> kind_of(const v1::Call& call) {
     case v1::Call::kListLocks: return ApiCall::ListLocks;
     case v1::Call::REQUEST_NOT_SET: break;
   }
-  return wrong("Call.request is missing or of a later version");
+  return wrong("Call.request is missing or from a newer version");
 }
 
 v1::Call write_call(const node::Ask& content, node::WhenNotLeader when) {

@@ -29,7 +29,7 @@ std::expected<birth::Stage, WireError> read_stage(proto::BirthStage from) {
     case proto::BIRTH_STAGE_BORN: return birth::Stage::Born;
     case proto::BIRTH_STAGE_OPEN: return birth::Stage::Open;
     case proto::BIRTH_STAGE_GUEST: return birth::Stage::Guest;
-    default: return wrong("birth: its stage is missing or of a later version");
+    default: return wrong("bootstrap: stage is missing or from a newer version");
   }
 }
 
@@ -51,8 +51,8 @@ void write_incarnation(birth::Incarnation from, proto::Incarnation& to) {
 }
 
 std::expected<birth::Incarnation, WireError> read_incarnation(const proto::Incarnation& from) {
-  if (from.node() == 0 || from.number() == 0) return wrong("birth: a folder without its node or number");
-  if (!is_node({from.node()})) return wrong("birth: a number is too large");
+  if (from.node() == 0 || from.number() == 0) return wrong("bootstrap: node ID or storage ID is missing");
+  if (!is_node({from.node()})) return wrong("bootstrap: a number is too large");
   return birth::Incarnation{.node = {from.node()}, .number = from.number()};
 }
 
@@ -69,12 +69,13 @@ std::expected<birth::Record, WireError> read_record(const proto::BirthRecord& fr
   if (!stage) return std::unexpected(stage.error());
   birth::Record record{
       .version = from.version(), .stage = *stage, .founder = {}, .ballot = from.ballot(), .members = {}};
-  if (record.version > kNumberMax || record.ballot > kNumberMax) return wrong("birth: a number is too large");
+  if (record.version > kNumberMax || record.ballot > kNumberMax)
+    return wrong("bootstrap: a number is too large");
   const bool has_founder = *stage == birth::Stage::Promised || *stage == birth::Stage::Accepted;
   const bool has_members = *stage != birth::Stage::New && *stage != birth::Stage::Promised;
   if (from.has_founder() != has_founder || (record.ballot != 0) != (*stage == birth::Stage::Accepted) ||
       (from.members_size() != 0) != has_members) {
-    return wrong("birth: a record that does not fit its stage");
+    return wrong("bootstrap: record does not match its stage");
   }
   if (has_founder) {
     const auto founder = read_incarnation(from.founder());
@@ -86,7 +87,7 @@ std::expected<birth::Record, WireError> read_record(const proto::BirthRecord& fr
     if (!member) return std::unexpected(member.error());
     record.members.push_back(*member);
   }
-  if (!is_list(record.members, &birth::Incarnation::node)) return wrong("birth: its members are no list");
+  if (!is_list(record.members, &birth::Incarnation::node)) return wrong("bootstrap: invalid member list");
   return record;
 }
 
@@ -104,8 +105,9 @@ std::expected<birth::Word, WireError> read_word(const proto::BirthWord& from) {
   if (!record) return std::unexpected(record.error());
   birth::Word word{.from = *sender, .to = from.to(), .list = {}, .record = *std::move(record)};
   for (const std::uint64_t node : from.list()) word.list.push_back({node});
-  if (word.list.empty() || !is_list(word.list, std::identity{})) return wrong("birth: its list is no list");
-  if (!is_node(word.list.back())) return wrong("birth: a number is too large");
+  if (word.list.empty() || !is_list(word.list, std::identity{}))
+    return wrong("bootstrap: invalid initial node list");
+  if (!is_node(word.list.back())) return wrong("bootstrap: a number is too large");
   return word;
 }
 

@@ -90,12 +90,12 @@ std::expected<Texts, WireError> read_texts(const proto::Command& from) {
   texts.begins.push_back(0);
   for (const std::uint32_t bytes : from.text_bytes()) {
     // Any number of requests may point to one text, and each gets a copy.
-    if (bytes > 2 * std::max(kNameBytesMax, kKeyBytesMax)) return wrong("Command.text_bytes: far too long");
+    if (bytes > 2 * std::max(kNameBytesMax, kKeyBytesMax)) return wrong("Command.text_bytes: too long");
     begin += bytes;
-    if (begin > texts.all.size()) return wrong("Command.text_bytes: more than the texts hold");
+    if (begin > texts.all.size()) return wrong("Command.text_bytes: sum exceeds the text length");
     texts.begins.push_back(static_cast<std::uint32_t>(begin));
   }
-  if (begin != texts.all.size()) return wrong("Command.text_bytes: less than the texts hold");
+  if (begin != texts.all.size()) return wrong("Command.text_bytes: sum is less than the text length");
   return texts;
 }
 
@@ -121,12 +121,13 @@ class RequestReader {
 
   /// Whether the shorter columns had exactly as many elements as were read.
   std::expected<void, WireError> finish() const {
-    if (create_ != from_->parameters_size()) return wrong("Command.parameters: not one for each create");
-    if (alter_ != from_->alters_size()) return wrong("Command.alters: not one for each alter");
-    if (transaction_ != from_->transactions_size()) return wrong("Command.transactions: not one for each");
-    if (lock_ != from_->locks_size()) return wrong("Command.locks: not one for each");
-    if (!fits(from_->counts_size())) return wrong("Command.counts: not one for each reserve");
-    if (!fits(from_->on_missing_size())) return wrong("Command.on_missing: not one for each reserve");
+    if (create_ != from_->parameters_size()) return wrong("Command.parameters: expected one per create");
+    if (alter_ != from_->alters_size()) return wrong("Command.alters: expected one per alter");
+    if (transaction_ != from_->transactions_size())
+      return wrong("Command.transactions: expected one per transaction");
+    if (lock_ != from_->locks_size()) return wrong("Command.locks: expected one per lock operation");
+    if (!fits(from_->counts_size())) return wrong("Command.counts: expected one per reserve");
+    if (!fits(from_->on_missing_size())) return wrong("Command.on_missing: expected one per reserve");
     return {};
   }
 
@@ -144,27 +145,28 @@ class RequestReader {
       return {};
     }
     if (kind == proto::OPERATION_KIND_ALTER) {
-      if (alter_ >= from_->alters_size()) return wrong("Command.alters: not one for each alter");
+      if (alter_ >= from_->alters_size()) return wrong("Command.alters: expected one per alter");
       to.emplace<machine::SequenceAlter>(read_alter(from_->alters(alter_++))).name = name;
       return {};
     }
     if (kind == proto::OPERATION_KIND_TRANSACTION || kind == proto::OPERATION_KIND_COMPARING) {
-      if (transaction_ >= from_->transactions_size()) return wrong("Command.transactions: not one for each");
+      if (transaction_ >= from_->transactions_size())
+        return wrong("Command.transactions: expected one per transaction");
       auto transaction = read_transaction(*from_->mutable_transactions(transaction_++));
       if (!transaction) return std::unexpected(transaction.error());
       to.emplace<machine::Transaction>(*std::move(transaction));
       return {};
     }
     if (kind == proto::OPERATION_KIND_LOCK) {
-      if (lock_ >= from_->locks_size()) return wrong("Command.locks: not one for each");
+      if (lock_ >= from_->locks_size()) return wrong("Command.locks: expected one per lock operation");
       auto operation = read_lock_operation(*from_->mutable_locks(lock_++), std::string(name));
       if (!operation) return std::unexpected(operation.error());
       to = *std::move(operation);
       return {};
     }
-    if (kind != proto::OPERATION_KIND_CREATE) return wrong("Command.kinds: missing or of a later version");
+    if (kind != proto::OPERATION_KIND_CREATE) return wrong("Command.kinds: missing or from a newer version");
     const int at = create_++;
-    if (at >= from_->parameters_size()) return wrong("Command.parameters: not one for each create");
+    if (at >= from_->parameters_size()) return wrong("Command.parameters: expected one per create");
     auto& create = to.emplace<machine::SequenceCreate>();
     create.name = name;
     create.parameters = read_parameters(from_->parameters(at));
@@ -176,11 +178,11 @@ class RequestReader {
     reserve.count = 1;
     reserve.on_missing = machine::OnMissing::Refuse;
     if (from_->counts_size() > 0) {
-      if (at >= from_->counts_size()) return wrong("Command.counts: not one for each reserve");
+      if (at >= from_->counts_size()) return wrong("Command.counts: expected one per reserve");
       reserve.count = from_->counts(at);
     }
     if (from_->on_missing_size() == 0) return {};
-    if (at >= from_->on_missing_size()) return wrong("Command.on_missing: not one for each reserve");
+    if (at >= from_->on_missing_size()) return wrong("Command.on_missing: expected one per reserve");
     const auto on_missing = read_on_missing(from_->on_missing(at));
     if (!on_missing) return std::unexpected(on_missing.error());
     reserve.on_missing = *on_missing;
@@ -261,12 +263,12 @@ void write_columns(std::span<const machine::Request* const> from, proto::Command
 std::expected<std::vector<machine::Request>, WireError> read_columns(proto::Command& from) {
   const int count = from.kinds_size();
   if (static_cast<std::uint64_t>(count) > kEntryRequestsMax) return wrong("Command: too many requests");
-  if (from.names_size() != count) return wrong("Command.names: not one for each request");
+  if (from.names_size() != count) return wrong("Command.names: expected one per request");
   if (from.keys_size() != 0 && from.keys_size() != count) {
-    return wrong("Command.keys: not one for each request");
+    return wrong("Command.keys: expected one per request");
   }
   if (from.guards_size() != 0 && from.guards_size() != count) {
-    return wrong("Command.guards: not one for each request");
+    return wrong("Command.guards: expected one per request");
   }
   auto texts = read_texts(from);
   if (!texts) return std::unexpected(texts.error());

@@ -41,9 +41,9 @@ std::expected<machine::Condition, WireError> read_condition(Message& from) {
   const int what = static_cast<int>(from.compare().what());
   const int relation = static_cast<int>(from.compare().relation());
   if (what < 1 || what > static_cast<int>(machine::Compared::Incarnation) + 1)
-    return wrong("Compare.what is missing or of a later version");
+    return wrong("Compare.what is missing or from a newer version");
   if (relation < 1 || relation > static_cast<int>(machine::Relation::GreaterOrEqual) + 1)
-    return wrong("Compare.relation is missing or of a later version");
+    return wrong("Compare.relation is missing or from a newer version");
   return machine::SequenceCompare{.name = std::move(*from.mutable_name()),
                                   .what = static_cast<machine::Compared>(what - 1),
                                   .relation = static_cast<machine::Relation>(relation - 1),

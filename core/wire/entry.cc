@@ -42,7 +42,7 @@ std::expected<machine::Retention, WireError> read_retention(const proto::Command
   if (from.has_key_ahead_ns()) kept.key_ahead_max = {from.key_ahead_ns()};
   if (from.has_answer_bytes_max()) kept.answer_bytes_max = from.answer_bytes_max();
   if (kept.time < Duration{} || kept.key_ahead_max < Duration{} || kept.free_form_max > kRememberedMax)
-    return wrong("Command: nobody can remember so");
+    return wrong("Command: invalid idempotency retention settings");
   return kept;
 }
 
@@ -57,16 +57,16 @@ void write_origins(const Command& from, proto::Command& to) {
 
 std::expected<std::vector<Origin>, WireError> read_origins(const proto::Command& from,
                                                            std::uint64_t requests) {
-  if (from.origins_size() % kNumbersOfOrigin != 0) return wrong("Command: not five numbers for each origin");
+  if (from.origins_size() % kNumbersOfOrigin != 0) return wrong("Command: expected five numbers per origin");
   std::vector<Origin> origins;
   std::uint64_t unnamed = 0;
   for (int at = 0; at < from.origins_size(); at += kNumbersOfOrigin) {
     const std::uint64_t first_id = from.origins(at + 2);
     const std::uint64_t position = from.origins(at + 3);
     const std::uint64_t count = from.origins(at + 4);
-    if (first_id > kNumberMax) return wrong("Command: no node forwards so many");
+    if (first_id > kNumberMax) return wrong("Command: forwarded request ID is out of range");
     if (position < unnamed || position >= requests || count == 0 || count > requests - position)
-      return wrong("Command: an origin of requests that are not there, or have one");
+      return wrong("Command: origin ranges overlap or are out of bounds");
     unnamed = position + count;
     origins.push_back({.node = {from.origins(at)},
                        .life = from.origins(at + 1),
@@ -94,7 +94,7 @@ std::expected<Command, WireError> read_command(proto::Command& from) {
   if (!requests) return std::unexpected(std::move(requests.error()));
   for (const machine::Request& request : *requests) {
     if (const auto valid = machine::validate(request); !valid)
-      return wrong("Command: an invalid request: " + valid.error().detail);
+      return wrong("Command: invalid request: " + valid.error().detail);
   }
   const auto retention = read_retention(from);
   if (!retention) return std::unexpected(retention.error());
@@ -123,9 +123,9 @@ std::string encode_entry(const raft::Entry& entry) {
 }
 
 std::expected<raft::Entry, WireError> decode_entry(std::string_view bytes) {
-  if (bytes.size() > kEntryBytesMax) return wrong("Entry: larger than an entry may be");
+  if (bytes.size() > kEntryBytesMax) return wrong("Entry: too large");
   proto::Entry from;
-  if (!from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return wrong("Entry: damaged");
+  if (!from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return wrong("Entry: corrupt");
   if (from.term() == 0 || from.index() == 0) return wrong("Entry: no term or no index");
   raft::Entry entry{
       .term = {from.term()}, .index = {from.index()}, .bytes = from.bytes(), .command = nullptr};

@@ -92,7 +92,7 @@ std::uint64_t forwarded_bytes(std::span<const node::PeerMessage> messages) {
 std::expected<void, WireError> read_batch(proto::ForwardedRequests& from,
                                           std::vector<node::PeerMessage>& to) {
   const auto count = static_cast<std::size_t>(from.requests().kinds_size());
-  if (count > kBatchCountMax) return wrong("ForwardedRequests: too many");
+  if (count > kBatchCountMax) return wrong("ForwardedRequests: too many requests");
   auto requests = read_columns(*from.mutable_requests());
   if (!requests) return std::unexpected(std::move(requests.error()));
   std::uint64_t id = from.first_id();
@@ -104,9 +104,10 @@ std::expected<void, WireError> read_batch(proto::ForwardedRequests& from,
 
 std::expected<void, WireError> read_batch(const proto::ForwardedNumbers& from,
                                           std::vector<node::PeerMessage>& to) {
-  if (from.numbers_size() % kNumbersOfAnswer != 0) return wrong("ForwardedNumbers: not six for each answer");
+  if (from.numbers_size() % kNumbersOfAnswer != 0)
+    return wrong("ForwardedNumbers: expected six numbers per response");
   const auto count = static_cast<std::size_t>(from.numbers_size() / kNumbersOfAnswer);
-  if (count > kBatchCountMax) return wrong("ForwardedNumbers: too many");
+  if (count > kBatchCountMax) return wrong("ForwardedNumbers: too many responses");
   std::uint64_t id = from.first_id();
   for (int at = 0; at < from.numbers_size(); at += kNumbersOfAnswer) {
     const machine::Reserved answer{.first = from.numbers(at),

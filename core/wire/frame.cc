@@ -140,15 +140,15 @@ std::string encode_greeting(FrameOrigin origin, const Greeting& greeting) {
 }
 
 std::expected<FrameHeader, WireError> decode_header(std::string_view header) {
-  if (header.size() != kFrameHeaderBytes) return wrong("frame: the header is cut off");
+  if (header.size() != kFrameHeaderBytes) return wrong("frame: truncated header");
   if (!header.starts_with(kMagic)) {
-    return wrong("frame: does not begin like one; is the other side a member of a pawl cluster?");
+    return wrong("frame: bad magic number; is the peer a pawl node?");
   }
   const std::uint64_t payload_bytes = read_little(header, 8, 4);
   const std::uint64_t version = read_little(header, 12, 2);
   const std::uint64_t kind = read_little(header, 14, 2);
   if (version != kFrameVersion) {
-    return wrong("frame: version " + number(version) + ", this node speaks " + number(kFrameVersion));
+    return wrong("frame: version " + number(version) + ", this node supports " + number(kFrameVersion));
   }
   if (kind != static_cast<std::uint64_t>(FrameKind::Envelope) &&
       kind != static_cast<std::uint64_t>(FrameKind::Greeting)) {
@@ -168,8 +168,8 @@ std::expected<void, WireError> check_frame(ClusterId cluster, std::string_view h
                                            std::string_view payload) {
   const auto decoded = decode_header(header);
   if (!decoded) return std::unexpected(decoded.error());
-  if (decoded->payload_bytes != payload.size()) return wrong("frame: the payload is cut off");
-  if (decoded->checksum != checksum_of(header, payload)) return wrong("frame: wrong checksum");
+  if (decoded->payload_bytes != payload.size()) return wrong("frame: truncated payload");
+  if (decoded->checksum != checksum_of(header, payload)) return wrong("frame: checksum mismatch");
   if (decoded->origin.cluster != cluster) {
     return wrong("frame: from cluster " + number(decoded->origin.cluster.value) + ", this is cluster " +
                  number(cluster.value));
@@ -183,7 +183,7 @@ std::expected<ReceivedEnvelope, WireError> decode_envelope(const FrameHeader& he
   if (payload.size() > kFrameBytesMax) return wrong("frame: too large");
   proto::Envelope from;
   if (!from.ParseFromArray(payload.data(), static_cast<int>(payload.size())))
-    return wrong("Envelope: damaged");
+    return wrong("Envelope: corrupt");
   ReceivedEnvelope received{
       .input = {.from = header.origin.sender, .messages = {}}, .sent_at = from.sent_at(), .entries = {}};
   // Each may have an About before it.
@@ -194,15 +194,14 @@ std::expected<ReceivedEnvelope, WireError> decode_envelope(const FrameHeader& he
   std::uint64_t request_bytes = 0;
   std::uint64_t group = 0;
   for (proto::PeerMessage& one : *from.mutable_messages()) {
-    if (one.group() >= kGroupsMax) return wrong("PeerMessage.group: no cluster has so many");
+    if (one.group() >= kGroupsMax) return wrong("PeerMessage.group: out of range");
     if (std::exchange(group, one.group()) != one.group())
       received.input.messages.emplace_back(node::About{{group}});
     const std::size_t before = received.input.messages.size();
     if (auto read = read_into(one, received, request_bytes); !read) return std::unexpected(read.error());
     if (one.has_forwarded_requests())
       batched_bytes += forwarded_bytes(std::span(received.input.messages).subspan(before));
-    if (batched_bytes > kFrameBytesMax)
-      return wrong("Envelope: its batches stand for more than a frame may hold");
+    if (batched_bytes > kFrameBytesMax) return wrong("Envelope: decoded batches exceed the frame size limit");
   }
   return received;
 }
@@ -211,15 +210,15 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
   if (payload.size() > kFrameBytesMax) return wrong("frame: too large");
   proto::Greeting from;
   if (!from.ParseFromArray(payload.data(), static_cast<int>(payload.size())))
-    return wrong("Greeting: damaged");
+    return wrong("handshake: corrupt");
   if (from.grpc_address().size() > kAddressBytesMax || from.resp_address().size() > kAddressBytesMax ||
       from.peer_address().size() > kAddressBytesMax) {
-    return wrong("Greeting: an address is too long");
+    return wrong("handshake: an address is too long");
   }
-  if (from.further_groups() >= kGroupsMax) return wrong("Greeting: no cluster has so many groups");
+  if (from.further_groups() >= kGroupsMax) return wrong("handshake: too many groups");
   auto word = read_word(from.birth());
   if (!word) return std::unexpected(word.error());
-  if (word->from.node != header.origin.sender) return wrong("Greeting: of another node than its sender");
+  if (word->from.node != header.origin.sender) return wrong("handshake: node ID does not match the sender");
   Greeting greeting{.grpc_address = std::move(*from.mutable_grpc_address()),
                     .resp_address = std::move(*from.mutable_resp_address()),
                     .birth = *std::move(word),
@@ -236,7 +235,7 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
   if (from.has_members()) {
     auto members = read_members(from.members());
     if (!members) return std::unexpected(members.error());
-    if (from.members_since() > kNumberMax) return wrong("Greeting: an entry that no log reaches");
+    if (from.members_since() > kNumberMax) return wrong("handshake: log index is out of range");
     greeting.members = {.since = {from.members_since()}, .members = *std::move(members)};
   }
   return greeting;

@@ -56,23 +56,23 @@ std::expected<raft::Configuration, WireError> read_members(const proto::Configur
   if (members.voters.size() + members.outgoing.size() + members.learners.size() + members.bystanders.size() >
       kGroupMembersMax)
     return wrong("Configuration: too many members");
-  if (members.voters.empty()) return wrong("Configuration.voters: nobody votes");
+  if (members.voters.empty()) return wrong("Configuration.voters: empty");
   if (!is_list(members.voters) || !is_list(members.outgoing) || !is_list(members.learners) ||
       !is_list(members.bystanders))
-    return wrong("Configuration: a node stands twice or out of order");
+    return wrong("Configuration: duplicate or unsorted nodes");
   for (const NodeId learner : members.learners)
     if (std::ranges::binary_search(members.voters, learner))
-      return wrong("Configuration.learners: one of them votes");
+      return wrong("Configuration.learners: a learner is also a voter");
   for (const NodeId it : members.bystanders)
     if (std::ranges::binary_search(members.voters, it) || std::ranges::binary_search(members.learners, it))
-      return wrong("Configuration.bystanders: one of them gets the log");
+      return wrong("Configuration.bystanders: a non-replica node is also a voter or learner");
   if (static_cast<std::uint64_t>(from.addresses_size()) > kGroupMembersMax)
     return wrong("Configuration.addresses: too many");
   for (const proto::MemberAddress& it : from.addresses()) {
     const NodeId before = members.addresses.empty() ? kNobody : members.addresses.back().node;
-    if (it.node() <= before.value)
-      return wrong("Configuration.addresses: a node stands twice or out of order");
-    if (it.address().size() > kAddressBytesMax) return wrong("Configuration.addresses: one is too long");
+    if (it.node() <= before.value) return wrong("Configuration.addresses: duplicate or unsorted nodes");
+    if (it.address().size() > kAddressBytesMax)
+      return wrong("Configuration.addresses: an address is too long");
     members.addresses.push_back({.node = {it.node()}, .address = it.address()});
   }
   return members;
@@ -87,7 +87,7 @@ std::string encode_members(const raft::Configuration& members) {
 std::expected<raft::Configuration, WireError> decode_members(std::string_view bytes) {
   proto::Configuration from;
   if (bytes.size() > kFrameBytesMax || !from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())))
-    return wrong("Configuration: damaged");
+    return wrong("Configuration: corrupt");
   return read_members(from);
 }
 

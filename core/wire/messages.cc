@@ -34,7 +34,7 @@ proto::Round write_round(raft::Round from) {
 std::expected<raft::Round, WireError> read_round(proto::Round from) {
   if (from == proto::ROUND_PRE_VOTE) return raft::Round::PreVote;
   if (from == proto::ROUND_VOTE) return raft::Round::Vote;
-  return wrong("round is missing or of a later version");
+  return wrong("round is missing or from a newer version");
 }
 
 proto::Urgency write_urgency(raft::Urgency from) {
@@ -48,7 +48,7 @@ proto::Urgency write_urgency(raft::Urgency from) {
 std::expected<raft::Urgency, WireError> read_urgency(proto::Urgency from) {
   if (from == proto::URGENCY_PATIENT) return raft::Urgency::Patient;
   if (from == proto::URGENCY_LEADERSHIP_TRANSFER) return raft::Urgency::LeadershipTransfer;
-  return wrong("urgency is missing or of a later version");
+  return wrong("urgency is missing or from a newer version");
 }
 
 void write_append(const raft::AppendRequest& from, GroupId group, EntryCache& cache,
@@ -160,13 +160,13 @@ ReadMessage read_append(proto::AppendRequest& from, Entries& entries, std::uint6
     if (entry->index != message.previous.index.plus(message.entries.size() + 1)) {
       return wrong("AppendRequest.entries: not consecutive after `previous`");
     }
-    if (entry->term > message.term) return wrong("AppendRequest.entries: of a later term than the leader's");
+    if (entry->term > message.term) return wrong("AppendRequest.entries: term is later than the leader's");
     if (entry->command != nullptr)
       for (const machine::Request& request : entry->command->requests)
         request_bytes += machine::size_bytes(request);
     // Thousands of requests may share one long name. A leader has far less under way (raft::Options).
     if (request_bytes > kFrameBytesMax)
-      return wrong("AppendRequest.entries: they stand for more than a frame may hold");
+      return wrong("AppendRequest.entries: decoded entries exceed the frame size limit");
     entries.push_back({.entry = *entry, .encoded = std::make_shared<const std::string>(std::move(bytes))});
     message.entries.push_back(std::move(*entry));
   }
@@ -357,7 +357,7 @@ std::expected<node::PeerMessage, WireError> read_message(proto::PeerMessage& fro
     case proto::PeerMessage::kForwardedNumbers:
     case proto::PeerMessage::MESSAGE_NOT_SET: break;
   }
-  return wrong("PeerMessage.message is missing or of a later version");
+  return wrong("PeerMessage.message is missing or from a newer version");
 }
 
 }  // namespace pawl::wire

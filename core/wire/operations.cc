@@ -62,7 +62,7 @@ std::expected<machine::Operation, WireError> read_operation(proto::Request& from
     }
     case proto::Request::OPERATION_NOT_SET: break;
   }
-  return wrong("Request.operation is missing or of a later version");
+  return wrong("Request.operation is missing or from a newer version");
 }
 
 std::expected<machine::Step, WireError> read_step(proto::Step& from) {
@@ -75,7 +75,7 @@ std::expected<machine::Step, WireError> read_step(proto::Step& from) {
     case proto::Step::kGet: return machine::SequenceGet{std::move(*from.mutable_get()->mutable_name())};
     case proto::Step::STEP_NOT_SET: break;
   }
-  return wrong("Step.step is missing or of a later version");
+  return wrong("Step.step is missing or from a newer version");
 }
 
 std::expected<void, WireError> read_steps(google::protobuf::RepeatedPtrField<proto::Step>& from,
@@ -118,7 +118,7 @@ std::expected<machine::Query, WireError> read_any_query(proto::Query& from) {
     case proto::Query::kLocks: return read_query(*from.mutable_locks());
     case proto::Query::QUERY_NOT_SET: break;
   }
-  return wrong("Query.query is missing or of a later version");
+  return wrong("Query.query is missing or from a newer version");
 }
 
 }  // namespace
@@ -161,7 +161,7 @@ std::expected<node::Ask, WireError> read_ask(proto::Ask& from) {
     case proto::Ask::kQuery: return read_any_query(*from.mutable_query());
     case proto::Ask::ASK_NOT_SET: break;
   }
-  return wrong("Ask.ask is missing or of a later version");
+  return wrong("Ask.ask is missing or from a newer version");
 }
 
 }  // namespace pawl::wire

@@ -50,7 +50,7 @@ std::expected<machine::StepAnswer, WireError> read_step_answer(proto::StepAnswer
     case proto::StepAnswer::kMissing: return machine::Missing{};
     case proto::StepAnswer::ANSWER_NOT_SET: break;
   }
-  return wrong("StepAnswer.answer is missing or of a later version");
+  return wrong("StepAnswer.answer is missing or from a newer version");
 }
 
 std::expected<machine::Outcome, WireError> read_transacted(proto::Transacted& from, machine::Branch branch) {
@@ -73,7 +73,7 @@ std::expected<machine::Outcome, WireError> outcome_of(std::expected<Part, WireEr
 
 std::expected<machine::Outcome, WireError> read_error_of(proto::Error& from) {
   const int code = from.code();
-  if (code < 1 || code > kErrorCodeCount) return wrong("Error.code is missing or of a later version");
+  if (code < 1 || code > kErrorCodeCount) return wrong("Error.code is missing or from a newer version");
   // Not std::unexpected of the outer type: the outcome itself is the error.
   machine::Outcome outcome{std::unexpect, Error{.code = static_cast<ErrorCode>(code - 1),
                                                 .detail = std::move(*from.mutable_detail()),
@@ -111,7 +111,7 @@ std::expected<machine::Outcome, WireError> read_outcome(proto::Outcome& from) {
     case proto::Outcome::kError: return read_error_of(*from.mutable_error());
     case proto::Outcome::OUTCOME_NOT_SET: break;
   }
-  return wrong("Outcome.outcome is missing or of a later version");
+  return wrong("Outcome.outcome is missing or from a newer version");
 }
 
 }  // namespace pawl::wire

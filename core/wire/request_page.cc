@@ -68,7 +68,7 @@ std::optional<machine::RememberedNumbers> read_numbers(std::string_view request)
 std::expected<machine::RememberedRequest, WireError> read_other(std::string_view request) {
   proto::RememberedRequest from;
   if (!from.ParseFromArray(request.data(), static_cast<int>(request.size())))
-    return wrong("RememberedRequest: damaged");
+    return wrong("RememberedRequest: corrupt");
   return read_remembered(from);
 }
 
@@ -121,7 +121,7 @@ std::expected<std::string, WireError> change_page(std::string_view page,
   while (!page.empty()) {
     const auto request = take_request(page);
     const std::uint64_t order = request ? order_of(*request) : 0;
-    if (order == 0) return wrong("RequestPage: damaged");
+    if (order == 0) return wrong("RequestPage: corrupt");
     const auto before = next;
     write_up_to(order);
     const bool is_changed = next != before && std::prev(next)->order == order;
@@ -133,7 +133,7 @@ std::expected<std::string, WireError> change_page(std::string_view page,
 
 std::expected<void, WireError> PageReader::next() {
   const auto bytes = take_request(rest_);
-  if (!bytes) return wrong("RequestPage: damaged");
+  if (!bytes) return wrong("RequestPage: corrupt");
   other_.reset();
   numbers_ = read_numbers(*bytes);
   if (!numbers_) {
@@ -142,7 +142,8 @@ std::expected<void, WireError> PageReader::next() {
     other_ = *std::move(other);
   }
   const std::uint64_t order = numbers_ ? numbers_->order : other_->order;
-  if (order < least_ || order >= end_) return wrong("RequestPage: a request has no place there");
+  if (order < least_ || order >= end_)
+    return wrong("RequestPage: a record is out of order or on the wrong page");
   least_ = order + 1;
   return {};
 }

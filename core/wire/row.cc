@@ -179,7 +179,7 @@ std::expected<machine::Row, WireError> read_row(proto::Row& from) {
       return machine::Root{std::move(*from.mutable_root()->mutable_name()), from.root().counter()};
     case proto::Row::ROW_NOT_SET: break;
   }
-  return wrong("Row.row is missing or of a later version");
+  return wrong("Row.row is missing or from a newer version");
 }
 
 void write_row(const machine::Row& from, proto::Row& to) {
@@ -211,7 +211,7 @@ std::string encode_applied(const AppliedMark& mark) {
 std::expected<AppliedMark, WireError> decode_applied(std::string_view bytes) {
   proto::AppliedMark from;
   if (bytes.size() > INT32_MAX || !from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return wrong("AppliedMark: damaged");
+    return wrong("AppliedMark: corrupt");
   }
   return AppliedMark{.index = {from.index()},
                      .time = {from.time_ns()},
@@ -246,10 +246,10 @@ std::expected<machine::RowKey, WireError> decode_row_key(std::string_view bytes)
   if (bytes.size() == 1 && bytes.front() == kHead) return machine::HeadRowKey{};
   if (bytes.empty() || static_cast<unsigned char>(bytes.front()) < kSlotBit) return decode_kind({}, bytes);
   const std::size_t end = bytes.find('\0', 2);
-  if (end == std::string_view::npos) return wrong("row key: its root has no end");
+  if (end == std::string_view::npos) return wrong("row key: unterminated partition key");
   const std::string_view root = bytes.substr(2, end - 2);
   if (!bytes.starts_with(encode_slot(machine::slot_of_root(root))))
-    return wrong("row key: in another root's slot");
+    return wrong("row key: slot does not match the partition key");
   return decode_kind(root, bytes.substr(end + 1));
 }
 
@@ -300,7 +300,7 @@ std::expected<machine::Row, WireError> decode_row(std::string_view key, std::str
   if (!expected_key) return std::unexpected(expected_key.error());
   if (value.size() > INT32_MAX) return wrong("Row: too large");
   proto::Row from;
-  if (!from.ParseFromArray(value.data(), static_cast<int>(value.size()))) return wrong("Row: damaged");
+  if (!from.ParseFromArray(value.data(), static_cast<int>(value.size()))) return wrong("Row: corrupt");
   auto row = read_row(from);
   if (!row) return std::unexpected(row.error());
   auto* sequence = std::get_if<machine::Sequence>(&*row);
@@ -310,7 +310,7 @@ std::expected<machine::Row, WireError> decode_row(std::string_view key, std::str
     if (sequence->name.empty()) return wrong("Row: a sequence without a name");
     return row;
   }
-  if (machine::key_of(*row) != *expected_key) return wrong("Row: lies under another row's key");
+  if (machine::key_of(*row) != *expected_key) return wrong("Row: content does not match its key");
   return row;
 }
 

@@ -24,61 +24,58 @@ constexpr std::array<Usage, 25> kUsages{{
     {Verb::Create, "create-sequence",
      "NAME [INITIAL [INCREMENT [MAX]]] [--min N] [--max N] [--cycle] [--clock] [--guard LOCK:TOKEN] "
      "[--key KEY]",
-     "creates a sequence; its first value is INITIAL (0) + INCREMENT (1); with --clock alone its values are "
-     "times"},
+     "create a sequence whose first value is INITIAL (0) + INCREMENT (1); --clock, without other parameters, "
+     "creates a timestamp sequence"},
     {Verb::Next, "next-sequence", "NAME [KEY] [--create [--initial N]] [--guard LOCK:TOKEN]",
-     "hands out the next value; with --create a missing sequence is made in the same step, and its first "
-     "value is N (0) + 1; with --guard only while that lock is held under that token"},
+     "allocate the next value; --create atomically creates a missing sequence, with first value N (0) + 1; "
+     "--guard requires that LOCK is held under TOKEN"},
     {Verb::Reserve, "reserve-sequence", "NAME COUNT [KEY] [--create [--initial N]] [--guard LOCK:TOKEN]",
-     "hands out a range of values"},
+     "allocate a range of COUNT values"},
     {Verb::Batch, "batch-sequences", "NAME COUNT [NAME COUNT ...] [--guard LOCK:TOKEN] [--key KEY]",
-     "hands out values of several sequences in one step: all, or none"},
+     "allocate values from several sequences atomically"},
     {Verb::Transact, "transact",
      "[if NAME value|revision|incarnation RELATION N [and ...] then] STEP [and ...] [else [STEP [and ...]]] "
      "[--guard LOCK:TOKEN] [--key KEY]",
-     "does all steps of one branch, or none; without else it is refused where a compare does not hold. A "
-     "RELATION is = != < <= > >=, or eq ne lt le gt ge; a STEP is create-, next-, reserve-, get-, delete- or "
-     "alter-sequence, or timestamp, with its NAME"},
+     "run the steps of one branch atomically; without else, a failed comparison is an error. RELATION is = "
+     "!= < <= > >=, or eq ne lt le gt ge; STEP is create-, next-, reserve-, get-, delete- or alter-sequence, "
+     "or timestamp, followed by a NAME"},
     {Verb::Timestamp, "timestamp", "[NAME [KEY]] [--guard LOCK:TOKEN]",
-     "hands out a time, in microseconds since 1970, larger than every earlier one of that sequence; without "
-     "a "
-     "NAME of the sequence timestamps"},
-    {Verb::Get, "get-sequence", "NAME", "shows a sequence"},
-    {Verb::Delete, "delete-sequence", "NAME [KEY] [--guard LOCK:TOKEN]", "removes a sequence"},
+     "allocate a strictly increasing timestamp, in microseconds since 1970; NAME defaults to 'timestamps'"},
+    {Verb::Get, "get-sequence", "NAME", "show a sequence"},
+    {Verb::Delete, "delete-sequence", "NAME [KEY] [--guard LOCK:TOKEN]", "delete a sequence"},
     {Verb::Alter, "alter-sequence",
      "NAME [--restart N] [--increment N] [--min N] [--max N] [--cycle] [--no-cycle] [--guard LOCK:TOKEN] "
      "[--key KEY]",
-     "gives a sequence other parameters, or sets it back: the next value is then N"},
-    {Verb::List, "list-sequences", "[PREFIX]", "lists sequences, all or those that begin with PREFIX"},
+     "change a sequence's parameters; --restart N makes N the next value"},
+    {Verb::List, "list-sequences", "[PREFIX]", "list all sequences, or those that start with PREFIX"},
     {Verb::Lock, "lock",
      "NAME [LEASE-MS] [--wait MS] [--slots N] [--shared] [--owner OWNER] [--guard LOCK:TOKEN] [--key KEY] "
      "[-- COMMAND...]",
-     "takes a lock, for 30000 ms; with --wait it stands in line; with --slots N may hold it together, with "
-     "--shared all who say so; with --guard it is held for as long as that lock, unless a lease is given; "
-     "with a "
-     "COMMAND it keeps the lock while that runs, and gives it back"},
+     "acquire a lock (default lease 30000 ms); --wait queues for it; --slots allows N holders; --shared "
+     "shares it with other --shared holders; --guard attaches it to a session lock, and without LEASE-MS it "
+     "lasts as long as that lock; with COMMAND, hold the lock while COMMAND runs, then release it"},
     {Verb::Lock, kElect, "NAME [LEASE-MS] [--owner OWNER] -- COMMAND...",
-     "runs the COMMAND when this one is elected, however long that takes; watch-lock shows who is"},
+     "wait without a timeout to win the election NAME, then run COMMAND; watch-lock shows the winner"},
     {Verb::ExtendLock, "extend-lock", "NAME LEASE-MS [--token N] [--owner OWNER] [--key KEY]",
-     "goes on holding a lock, for a lease that begins now; with --owner under another name"},
-    {Verb::Unlock, "unlock", "NAME [--token N] [--key KEY]", "gives a lock back"},
-    {Verb::GetLock, "get-lock", "NAME", "shows who holds a lock, of several the first; list-locks shows all"},
+     "renew a lock's lease, starting now; --owner changes the owner name"},
+    {Verb::Unlock, "unlock", "NAME [--token N] [--key KEY]", "release a lock"},
+    {Verb::GetLock, "get-lock", "NAME", "show the first holder of a lock; list-locks shows all holders"},
     {Verb::WatchLock, "watch-lock", "NAME [--times N]",
-     "shows who holds a lock, and again whenever another one does or calls itself otherwise"},
+     "show the holder of a lock, then every change of holder or owner name"},
     {Verb::ListLocks, "list-locks", "[PREFIX]",
-     "shows who holds locks and who waits for them; `unlock NAME --token N` ends any of these"},
-    {Verb::Status, "status", "", "shows how each node stands"},
+     "list lock holders and waiters; `unlock NAME --token N` removes one"},
+    {Verb::Status, "status", "", "show the status of each node"},
     {Verb::Member, "member",
      "list | add ID | remove ID | promote ID | replace ID NEW-ID | set-address ID HOST:PORT",
-     "shows who belongs to the cluster, or changes it; a new node is started with --join first"},
+     "list or change the cluster's members; start a new node with --join before adding it"},
     {Verb::Leader, "leader", "transfer [--to ID] | priority ID N",
-     "lets another node lead, or says who is to whenever it can: one of the highest N, which is 1 at first"},
+     "transfer leadership, or set a node's priority (default 1); an available voter with the highest "
+     "priority becomes leader"},
     {Verb::Group, "group", "list | move GROUP FROM-ID TO-ID | replicas N",
-     "shows each group with its slots, its nodes and its leader, or says where groups are to live"},
-    {Verb::Inspect, "inspect", "FOLDER",
-     "reads and checks the data folder of a node that does not run; changes nothing"},
-    {Verb::Help, "help", "", "shows this"},
-    {Verb::Quit, "quit", "", "leaves the shell; exit and Ctrl-D do, too"},
+     "list Raft groups with their slots, nodes and leaders, move a replica, or set the replica count"},
+    {Verb::Inspect, "inspect", "DATA-DIR", "verify the data directory of a stopped node (read-only)"},
+    {Verb::Help, "help", "", "show the list of commands"},
+    {Verb::Quit, "quit", "", "exit the shell (also: exit, Ctrl-D)"},
     {Verb::Quit, "exit", "", ""},
 }};
 
@@ -89,7 +86,7 @@ const Usage* usage_of(std::string_view word) {
 
 std::unexpected<std::string> wrong(std::string text) { return std::unexpected(std::move(text)); }
 
-std::string how_to(const Usage& usage) { return fmt::format("write: {} {}", usage.word, usage.arguments); }
+std::string how_to(const Usage& usage) { return fmt::format("usage: {} {}", usage.word, usage.arguments); }
 
 /// The words of a command, sorted: what stands alone, and what an option names.
 struct Arguments {
@@ -120,7 +117,7 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
     const std::string& word = words[i];
     if (word == "--" && usage.verb == Verb::Lock) {
       const auto program = words.subspan(i + 1);
-      if (program.empty()) return wrong("behind -- stands the command that runs under the lock");
+      if (program.empty()) return wrong("-- must be followed by the command to run under the lock");
       sorted.program.assign(program.begin(), program.end());
       break;
     }
@@ -151,7 +148,7 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
     }
     const bool locks = usage.verb == Verb::Lock && usage.word != kElect;
     if ((word == "--shared" || word == "--slots") && locks && sorted.slots)
-      return wrong("how many may hold the lock together is said twice: give --slots N or --shared");
+      return wrong("the holder limit is given twice: use either --slots N or --shared");
     if (word == "--shared" && locks) {
       sorted.slots = std::to_string(kLockHoldersMax);
       continue;
@@ -172,7 +169,7 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
     if (word == "--token" && (usage.verb == Verb::ExtendLock || usage.verb == Verb::Unlock))
       value = &sorted.token;
     if (value == nullptr)
-      return wrong(fmt::format("{} knows no option {}; {}", usage.word, word, how_to(usage)));
+      return wrong(fmt::format("{} has no option {}; {}", usage.word, word, how_to(usage)));
     if (i + 1 == words.size() || words[i + 1] == "--") return wrong(fmt::format("{} needs a value", word));
     *value = words[++i];
   }
@@ -276,7 +273,7 @@ std::expected<std::vector<std::string>, std::string> split_words(std::string_vie
       words.back().push_back(c);
     }
   }
-  if (quote != 0) return wrong(fmt::format("a {} is opened and not closed", quote));
+  if (quote != 0) return wrong(fmt::format("missing closing quote ({})", quote));
   return words;
 }
 
@@ -286,16 +283,18 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
   const auto odd =
       std::find_if(words.begin(), behind, [](const std::string& it) { return wire::to_utf8(it) != it; });
   if (odd != behind && (usage == nullptr || usage->verb != Verb::Inspect))
-    return wrong(fmt::format("'{}' is not UTF-8, as all names here are; the Redis protocol takes any bytes",
+    return wrong(fmt::format("'{}' is not valid UTF-8; use the Redis protocol for names with other bytes",
                              wire::to_utf8(*odd)));
-  if (usage == nullptr) return wrong(fmt::format("there is no command '{}'; help shows all", words.front()));
+  if (usage == nullptr)
+    return wrong(fmt::format("unknown command '{}'; 'help' lists the commands", words.front()));
   if (usage->verb == Verb::Transact) return read_transact_words(words.subspan(1));
   auto arguments = sort_arguments(*usage, words);
   if (!arguments) return std::unexpected(arguments.error());
   std::vector<std::string>& plain = arguments->plain;
   const auto [least, most] = plain_count(usage->verb);
-  if (plain.size() < least) return wrong("something is missing; " + how_to(*usage));
-  if (plain.size() > most) return wrong(fmt::format("'{}' is too much; {}", plain[most], how_to(*usage)));
+  if (plain.size() < least) return wrong("missing argument; " + how_to(*usage));
+  if (plain.size() > most)
+    return wrong(fmt::format("unexpected argument '{}'; {}", plain[most], how_to(*usage)));
 
   Command command{
       .verb = usage->verb, .name = "", .parameters = {}, .alter = {}, .count = 1, .key = arguments->key};
@@ -325,8 +324,7 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
     if (!count) return std::unexpected(count.error());
     command.count = *count;
   }
-  if (arguments->initial && !arguments->create)
-    return wrong("--initial is for a sequence that is made: say --create, too");
+  if (arguments->initial && !arguments->create) return wrong("--initial requires --create");
   command.creates = arguments->create;
   if (auto read = read_number("--initial", arguments->initial, command.initial); !read)
     return std::unexpected(read.error());
@@ -339,17 +337,16 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
     command.lock.program = std::move(arguments->program);
     // It would be told too late that the other lock is over, and with it this one.
     if (arguments->guard && !command.lock.program.empty())
-      return wrong("--guard says nothing with a command: run it under the other lock");
+      return wrong("--guard cannot be used with a command: run the command under the guard lock instead");
     if (arguments->guard && usage->verb == Verb::Lock && plain.size() == 1) command.lock.lease = {};
     if (usage->word == kElect) {
       if (command.lock.program.empty())
-        return wrong("who is elected does something: write it behind --, as in elect " + plain.front() +
-                     " -- serve");
+        return wrong("elect requires a command after --, as in: elect " + plain.front() + " -- serve");
       command.lock.wait = kForYears;
     }
     // A repetition would be told of the first holding, which may be over.
     if (command.key && (command.lock.wait || !command.lock.program.empty()))
-      return wrong("--key says nothing with --wait or a command: each time is a request of its own");
+      return wrong("--key cannot be used with --wait or a command, which send several requests");
   }
   if (arguments->guard) {
     auto guard = read_guard(*arguments->guard);
@@ -359,7 +356,7 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
   if (arguments->times) {
     const auto times = parse_number("--times", *arguments->times);
     if (!times) return std::unexpected(times.error());
-    if (*times < 1) return wrong(fmt::format("--times is {}: ask for 1 answer or more", *times));
+    if (*times < 1) return wrong(fmt::format("--times is {}: must be at least 1", *times));
     command.lock.times = static_cast<std::uint64_t>(*times);
   }
   if (usage->verb == Verb::Timestamp) command.name = kTimestamps;
@@ -405,7 +402,7 @@ std::expected<std::int64_t, std::string> parse_number(std::string_view what, std
   const auto [stop, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
   if (error == std::errc{} && stop == digits.data() + digits.size()) return number;
   return wrong(
-      fmt::format("{} is '{}': write a whole number from {} to {}", what, text, INT64_MIN, INT64_MAX));
+      fmt::format("{} is '{}': expected an integer from {} to {}", what, text, INT64_MIN, INT64_MAX));
 }
 
 }  // namespace pawl::real::cli

@@ -41,7 +41,7 @@ struct Raw {
 };
 
 std::unexpected<Failure> usage_error(std::string text) {
-  return std::unexpected(Failure{kExitUsage, std::move(text) + "; pawl --help shows all"});
+  return std::unexpected(Failure{kExitUsage, std::move(text) + "; see pawl --help"});
 }
 
 std::vector<std::string> split_at_commas(const std::string& text) {
@@ -56,51 +56,51 @@ std::vector<std::string> split_at_commas(const std::string& text) {
 }
 
 std::string footer() {
-  std::string text =
-      "Commands of the shell; each can also stand on the command line (pawl next-sequence orders):\n";
+  std::string text = "Commands, for the shell or the command line (pawl next-sequence orders):\n";
   for (const Usage& usage : usages()) {
     if (usage.meaning.empty()) continue;
     text += fmt::format("  {} {}\n        {}\n", usage.word, usage.arguments, usage.meaning);
   }
-  text += "Those of locks can be written as flags, too: pawl --lock deploy 30000.\n";
+  text += "Lock commands can also be written as flags: pawl --lock deploy 30000.\n";
   text +=
-      "Exit codes: 0 done, 1 refused, 2 nobody knows whether it had effect, 3 done before, with an answer "
-      "too long to be remembered, 64 wrong usage, 69 no node "
-      "serves, 74 the answer could not be written.\n"
-      "Of a command under a lock its own, 127 if there is none of that name, 75 if the lock was lost.\n"
-      "A script on the standard input ends at its first command that fails, with that command's code.\n"
-      "Nothing is written in colour, whether NO_COLOR is set or not.\n";
+      "Exit codes: 0 success, 1 refused, 2 outcome unknown, 3 already done (response too large to store), 64 "
+      "usage error, 69 no node available, 74 cannot write the output.\n"
+      "With a command under a lock: the command's exit code, 127 if it is not found, 75 if the lock was "
+      "lost.\n"
+      "A script on standard input stops at the first failed command and exits with its code.\n"
+      "Output is never coloured, whether or not NO_COLOR is set.\n";
   return text;
 }
 
 void declare(CLI::App& app, Raw& raw) {
   app.add_option("--endpoints", raw.endpoints,
-                 "HOST:PORT of nodes, separated by commas; PAWL_ENDPOINTS says it, too")
+                 "comma-separated gRPC addresses (HOST:PORT); also read from PAWL_ENDPOINTS")
       ->capture_default_str();
-  app.add_flag("--keep-going", raw.keeps_going,
-               "a script on the standard input goes on behind a command that failed");
-  app.add_option("--format", raw.format, "text or json")
+  app.add_flag("--keep-going", raw.keeps_going, "continue a script on standard input after a command fails");
+  app.add_option("--format", raw.format, "output format: text or json")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
-  app.add_option("--timeout", raw.timeout_s, "seconds for one command, repetitions included")
+  app.add_option("--timeout", raw.timeout_s, "timeout per command in seconds, including retries")
       ->check(CLI::Range(0.01, 1e6))
       ->capture_default_str();
   app.add_option("--create-sequence", raw.create, "create this sequence");
-  app.add_option("--initial-value", raw.initial, "the value before its first one [0]");
-  app.add_option("--increment", raw.increment, "from one value to the next, not 0 [1]");
-  app.add_option("--min-value", raw.min, "no value is below [none]");
-  app.add_option("--max-value", raw.max, "no value is above [none]");
-  app.add_flag("--cycle", raw.cycle, "begin again after the last value");
-  app.add_option("--next-sequence", raw.next, "hand out the next value of this sequence");
-  app.add_option("--reserve-sequence", raw.reserve, "hand out a range of this sequence");
-  app.add_option("--count", raw.count, "how many values [1]");
+  app.add_option("--initial-value", raw.initial,
+                 "initial value of a new sequence; the first value is initial + increment [0]");
+  app.add_option("--increment", raw.increment, "step between values of a new sequence, not 0 [1]");
+  app.add_option("--min-value", raw.min, "minimum value of a new sequence [none]");
+  app.add_option("--max-value", raw.max, "maximum value of a new sequence [none]");
+  app.add_flag("--cycle", raw.cycle, "make a new sequence wrap around after its last value");
+  app.add_option("--next-sequence", raw.next, "allocate the next value of this sequence");
+  app.add_option("--reserve-sequence", raw.reserve, "allocate a range of values from this sequence");
+  app.add_option("--count", raw.count, "number of values for --reserve-sequence [1]");
   app.add_option("--get-sequence", raw.get, "show this sequence");
-  app.add_option("--delete-sequence", raw.remove, "remove this sequence");
-  app.add_option("--list-sequences", raw.list, "list sequences, all or those that begin with a PREFIX")
+  app.add_option("--delete-sequence", raw.remove, "delete this sequence");
+  app.add_option("--list-sequences", raw.list, "list all sequences, or those that start with a prefix")
       ->expected(0, 1);
-  app.add_option("--idempotency-key", raw.key,
-                 "the same key: the same answer, and no second effect [a new one]");
-  app.add_option("command", raw.words, "a command of the shell");
+  app.add_option(
+      "--idempotency-key", raw.key,
+      "a retry with the same key returns the original response and has no second effect [generated]");
+  app.add_option("command", raw.words, "a command from the list below");
   app.positionals_at_end();
 }
 
@@ -118,7 +118,7 @@ std::expected<std::optional<Command>, std::string> command_of(const Raw& raw) {
   if (!choose(Verb::Create, raw.create) || !choose(Verb::Next, raw.next) ||
       !choose(Verb::Reserve, raw.reserve) || !choose(Verb::Get, raw.get) ||
       !choose(Verb::Delete, raw.remove) || !choose(Verb::List, list)) {
-    return std::unexpected("two commands are given: give one");
+    return std::unexpected("more than one command given: use only one");
   }
   return command;
 }
@@ -127,7 +127,8 @@ std::expected<std::optional<Command>, std::string> command_of(const Raw& raw) {
 std::expected<void, std::string> check_belongings(const Raw& raw, const std::optional<Command>& command) {
   const auto belongs = [&](bool is_given, const char* flag, Verb verb) -> std::expected<void, std::string> {
     if (!is_given || (command && command->verb == verb)) return {};
-    return std::unexpected(fmt::format("{} says nothing here", flag));
+    return std::unexpected(fmt::format("{} requires {}", flag,
+                                       verb == Verb::Create ? "--create-sequence" : "--reserve-sequence"));
   };
   if (auto fits = belongs(raw.initial.has_value(), "--initial-value", Verb::Create); !fits) return fits;
   if (auto fits = belongs(raw.increment.has_value(), "--increment", Verb::Create); !fits) return fits;
@@ -136,7 +137,10 @@ std::expected<void, std::string> check_belongings(const Raw& raw, const std::opt
   if (auto fits = belongs(raw.cycle, "--cycle", Verb::Create); !fits) return fits;
   if (auto fits = belongs(raw.count.has_value(), "--count", Verb::Reserve); !fits) return fits;
   const bool takes_key = command && command->verb != Verb::Get && command->verb != Verb::List;
-  if (raw.key && !takes_key) return std::unexpected("--idempotency-key says nothing here");
+  if (raw.key && !takes_key)
+    return std::unexpected(
+        "--idempotency-key requires --create-sequence, --next-sequence, --reserve-sequence or "
+        "--delete-sequence (other commands take KEY or --key)");
   return {};
 }
 
@@ -173,7 +177,7 @@ std::expected<Flags, Failure> check(const Raw& raw) {
   if (!command) return usage_error(command.error());
   if (auto fits = check_belongings(raw, *command); !fits) return usage_error(fits.error());
   if (*command) {
-    if (!raw.words.empty()) return usage_error(fmt::format("'{}' says nothing here", raw.words.front()));
+    if (!raw.words.empty()) return usage_error(fmt::format("unexpected argument '{}'", raw.words.front()));
     if (auto read = read_numbers(raw, **command); !read) return usage_error(read.error());
   } else if (!raw.words.empty()) {
     auto parsed = parse_command(raw.words);
@@ -223,7 +227,8 @@ std::expected<Flags, Failure> read_flags(int argc, const char* const* argv) {
   if (const char* endpoints = std::getenv("PAWL_ENDPOINTS"); endpoints != nullptr && *endpoints != '\0')
     raw.endpoints = endpoints;
   CLI::App app(
-      "pawl hands out numbers: gap-free, strictly increasing, exactly once. Without a command it is a shell.",
+      "Command-line client for pawl: gap-free sequences, locks and cluster administration. Starts a shell if "
+      "no command is given.",
       "pawl");
   app.set_version_flag("--version", "pawl " PAWL_VERSION);
   declare(app, raw);

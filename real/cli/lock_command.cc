@@ -14,13 +14,13 @@ std::expected<Duration, std::string> read_time(std::string_view what, const std:
   const auto time = parse_number(what, text);
   if (time && *time >= 0 && *time <= kMost) return milliseconds(*time);
   return std::unexpected(
-      fmt::format("{} is '{}': write a whole number of milliseconds up to {}", what, text, kMost));
+      fmt::format("{} is '{}': expected a whole number of milliseconds up to {}", what, text, kMost));
 }
 
 std::expected<std::uint64_t, std::string> read_token(std::string_view what, const std::string& text) {
   const auto number = parse_number(what, text);
   if (number && *number > 0) return static_cast<std::uint64_t>(*number);
-  return std::unexpected(fmt::format("{} is '{}': write a whole number from 1 on", what, text));
+  return std::unexpected(fmt::format("{} is '{}': expected a positive integer", what, text));
 }
 
 }  // namespace
@@ -44,8 +44,7 @@ std::expected<LockCommand, std::string> read_lock_words(std::span<const std::str
     const auto number = parse_number("--slots", *slots);
     if (!number) return std::unexpected(number.error());
     if (*number < 1 || *number > std::int64_t{kLockHoldersMax})
-      return std::unexpected(
-          fmt::format("--slots is {}: 1 to {} may hold a lock together", *number, kLockHoldersMax));
+      return std::unexpected(fmt::format("--slots is {}: must be 1 to {}", *number, kLockHoldersMax));
     command.slots = static_cast<std::uint64_t>(*number);
   }
   if (!token) return command;
@@ -59,7 +58,7 @@ std::expected<machine::Guard, std::string> read_guard(const std::string& text) {
   // Names of locks may hold colons, tokens do not.
   const std::size_t colon = text.rfind(':');
   if (colon == std::string::npos || colon == 0)
-    return std::unexpected(fmt::format("--guard is '{}': write a lock and its token, as in deploy:17", text));
+    return std::unexpected(fmt::format("--guard is '{}': expected LOCK:TOKEN, as in deploy:17", text));
   const auto token = read_token("the token in --guard", text.substr(colon + 1));
   if (!token) return std::unexpected(token.error());
   return machine::Guard{.lock = text.substr(0, colon), .token = *token};

@@ -37,7 +37,7 @@ std::optional<std::uint64_t> read_count(const std::string& text) {
 
 std::expected<std::uint64_t, std::string> read_id(const std::string& text) {
   if (const auto id = read_count(text); id && *id != 0) return *id;
-  return std::unexpected(fmt::format("'{}' is no node: write its number", text));
+  return std::unexpected(fmt::format("'{}' is not a node ID: expected a positive integer", text));
 }
 
 }  // namespace
@@ -46,13 +46,12 @@ std::expected<MemberCommand, std::string> read_member_words(std::span<const std:
   const auto found = std::ranges::find(kActions, std::string_view(words.front()), &ActionWords::word);
   if (found == kActions.end()) {
     return std::unexpected(
-        fmt::format("'{}' is nothing that can be done with members: write list, add, remove, promote, "
-                    "replace or set-address",
+        fmt::format("unknown member subcommand '{}': use list, add, remove, promote, replace or set-address",
                     words.front()));
   }
   const std::size_t count = words.size() - 1;
   if (count < found->least || count > found->most)
-    return std::unexpected(fmt::format("write: member {} {}", found->word, found->arguments));
+    return std::unexpected(fmt::format("usage: member {} {}", found->word, found->arguments));
   MemberCommand command{.action = found->action, .node = 0, .successor = 0, .address = ""};
   if (count == 0) return command;
   const auto node = read_id(words[1]);
@@ -78,7 +77,7 @@ std::expected<MemberCommand, std::string> read_group_words(std::span<const std::
   const auto number =
       moves || (words.size() == 2 && words.front() == "replicas") ? read_count(words[1]) : std::nullopt;
   if (!number)
-    return std::unexpected("write: group list, group move GROUP FROM-ID TO-ID, or group replicas N");
+    return std::unexpected("usage: group list, group move GROUP FROM-ID TO-ID, or group replicas N");
   command.action = moves ? MemberAction::MoveGroup : MemberAction::SetReplicas;
   command.number = *number;
   if (!moves) return command;
@@ -95,7 +94,7 @@ std::expected<MemberCommand, std::string> read_leader_words(std::span<const std:
   const bool ranks = words.size() == 3 && words.front() == "priority" && !to;
   const auto priority = ranks ? read_count(words[2]) : std::nullopt;
   if (!priority && (words.size() != 1 || words.front() != "transfer"))
-    return std::unexpected("write: leader transfer [--to ID], or leader priority ID N");
+    return std::unexpected("usage: leader transfer [--to ID], or leader priority ID N");
   MemberCommand command{.action = ranks ? MemberAction::SetPriority : MemberAction::Transfer,
                         .node = 0,
                         .successor = 0,

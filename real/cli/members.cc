@@ -92,7 +92,7 @@ Step no_member(const View& view, std::uint64_t id) {
   std::vector<std::uint64_t> ids;
   for (const v1::Member& member : view.status.members()) ids.push_back(member.id());
   return {.done = {},
-          .refusal = fmt::format("node {} is no member; the members are {}", id, fmt::join(ids, ", ")),
+          .refusal = fmt::format("node {} is not a member; the members are {}", id, fmt::join(ids, ", ")),
           .change = {},
           .state = {}};
 }
@@ -108,7 +108,8 @@ Step next_of_add(const View& view, const MemberCommand& command) {
         "the first: add a third, and both will",
         command.node));
   }
-  return wait(fmt::format("node {} is a learner and lacks {} entries", command.node, view.lag(command.node)));
+  return wait(
+      fmt::format("node {} is a learner and is {} entries behind", command.node, view.lag(command.node)));
 }
 
 Step next_of_replace(const View& view, const MemberCommand& command, bool was_there) {
@@ -121,7 +122,7 @@ Step next_of_replace(const View& view, const MemberCommand& command, bool was_th
                    {.action = MemberAction::Add, .node = command.successor, .successor = 0, .address = ""});
   if (is_gone || view.status.changing() ||
       (view.learns(command.successor) && !view.has_log(command.successor))) {
-    return wait(fmt::format("node {} is a member and lacks {} entries; node {} is still one",
+    return wait(fmt::format("node {} is a member and is {} entries behind; node {} is not removed yet",
                             command.successor, view.lag(command.successor), command.node));
   }
   return ask_for(v1::REPLACE, command);
@@ -131,7 +132,7 @@ Step next_of_transfer(const View& view, const MemberCommand& command, std::uint6
   const std::uint64_t leader = view.status.node_id();
   if (command.node == 0 ? leader != first_leader : leader == command.node)
     return done(fmt::format("node {} leads", leader));
-  Step step = wait(fmt::format("node {} still leads", leader));
+  Step step = wait(fmt::format("node {} is still the leader", leader));
   step.transfer.emplace().set_to(command.node);
   return step;
 }
@@ -171,7 +172,7 @@ Step next_of_move(const View& view, const MemberCommand& command) {
 Step next_of_replicas(const View& view, const MemberCommand& command) {
   const v1::StatusReply& status = view.status;
   const auto moving = std::ranges::count_if(status.groups(), moves);
-  Step step = wait(fmt::format("{} of {} groups have still to move", moving, status.groups_size()));
+  Step step = wait(fmt::format("{} of {} groups still have to move", moving, status.groups_size()));
   if (status.replicas() != command.number || status.groups_size() <= 1) {
     step.replicas.emplace().set_replicas(command.number);
   } else if (moving == 0) {
@@ -210,12 +211,12 @@ Step next_step(const View& view, const MemberCommand& command, const Course& cou
       if (member == nullptr && course.was_there)
         return done(fmt::format("node {} is no member any more", command.node));
       if (member == nullptr) return no_member(view, command.node);
-      if (view.status.changing()) return wait(fmt::format("node {} is leaving", command.node));
+      if (view.status.changing()) return wait(fmt::format("node {} is being removed", command.node));
       return ask_for(v1::REMOVE, command);
     case MemberAction::Promote:
       if (member == nullptr) return no_member(view, command.node);
       if (view.votes(command.node)) return done(fmt::format("node {} votes", command.node));
-      if (view.status.changing()) return wait(fmt::format("node {} is about to vote", command.node));
+      if (view.status.changing()) return wait(fmt::format("node {} is being promoted", command.node));
       return ask_for(v1::PROMOTE, command);
     case MemberAction::SetAddress:
       if (member == nullptr) return no_member(view, command.node);
@@ -287,7 +288,8 @@ class Operator {
     if (status.ok()) return std::nullopt;
     if (const auto details = wire::decode_status_details(status.error_details())) return details->error;
     if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED)
-      return Error{ErrorCode::InvalidArgument, "the leader's version of pawld cannot do this yet"};
+      return Error{ErrorCode::InvalidArgument,
+                   "the leader's pawld version does not support this command; upgrade it"};
     return Error{ErrorCode::TimedOut, status.error_message()};
   }
 
@@ -372,11 +374,11 @@ MemberAnswer out_of_time(Format format, const std::string& refusal, const std::s
   if (state.empty()) {
     return answer_of(
         format, has_asked ? 2 : kExitUnavailable,
-        "no node leads: most of the voters must be there for this; pawl status shows who answers");
+        "no leader: this command needs a majority of the voters; pawl status shows which nodes respond");
   }
   return answer_of(format, 2,
-                   fmt::format("not done yet: {}; it goes on, and pawl {} list shows how far it is", state,
-                               is_of_groups ? "group" : "member"));
+                   fmt::format("not done yet: {}; the change continues, and pawl {} list shows its progress",
+                               state, is_of_groups ? "group" : "member"));
 }
 
 /// What was asked for may have come by itself since the look before: learners become voters so.

@@ -43,8 +43,8 @@ int write_out(const std::string& text, int code, bool is_change = false) {
   const std::size_t written = std::fwrite(text.data(), 1, text.size(), stdout);
   if (std::fflush(stdout) == 0 && written == text.size()) return code;
   const int why = errno;
-  fmt::print(stderr, "pawl: cannot write the answer: {}\n{}", std::strerror(why),
-             is_change && code == 0 ? "the command itself was done; its answer is\n" + text : "");
+  fmt::print(stderr, "pawl: cannot write the output: {}\n{}", std::strerror(why),
+             is_change && code == 0 ? "the command succeeded; its output is\n" + text : "");
   return kExitDisk;
 }
 
@@ -136,7 +136,7 @@ int Runner::run_groups() {
   const std::string text =
       render_groups(flags_.format, ask_status(flags_.endpoints, flags_.timeout, request));
   if (!text.empty()) return write_out(text, 0);
-  fmt::print(stderr, "no node of a cluster that has begun answers: pawl status shows why\n");
+  fmt::print(stderr, "no node of a bootstrapped cluster responded; run pawl status for details\n");
   return kExitUnavailable;
 }
 
@@ -159,7 +159,7 @@ int Runner::run_inspect(const Command& command) const {
   int status = 0;
   const int failed = ::posix_spawn(&child, pawld.c_str(), nullptr, nullptr, arguments.data(), environ);
   if (failed == 0 && ::waitpid(child, &status, 0) == child && WIFEXITED(status)) return WEXITSTATUS(status);
-  fmt::print(stderr, "pawl: cannot run {}: {}; say `pawld inspect {}` where it is\n", pawld,
+  fmt::print(stderr, "pawl: cannot run {}: {}; run `pawld inspect {}` where pawld is installed\n", pawld,
              std::strerror(failed), folder);
   return kExitUnavailable;
 }
@@ -184,7 +184,7 @@ int Runner::run_lock(Command command) {
   if (command.verb != Verb::Lock && !token) {
     const auto known = tokens_.find(command.name);
     if (known == tokens_.end() || known->second.empty()) {
-      fmt::print(stderr, "pawl: this shell has not taken the lock {}: say its token, --token N\n",
+      fmt::print(stderr, "pawl: this shell did not acquire the lock {}: pass its token with --token N\n",
                  command.name);
       return kExitUsage;
     }
@@ -230,7 +230,7 @@ int Runner::run_watch(const Command& command) {
       if (exit_code_of(outcome) == 1) return print(command, outcome);
       if (!std::exchange(is_silent, true)) {
         (void)print(command, outcome);
-        fmt::print(stderr, "pawl: it goes on trying\n");
+        fmt::print(stderr, "pawl: retrying\n");
       }
       session_.turn(read_monotonic() + kPause);
       continue;

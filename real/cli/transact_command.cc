@@ -51,19 +51,19 @@ std::expected<void, std::string> take_options(Unread& words, Command& command) {
 }
 
 std::expected<machine::SequenceCompare, std::string> take_compare(Unread& words) {
-  if (words.size() < 4) return std::unexpected("a compare has four words, as in: orders value lt 100");
+  if (words.size() < 4) return std::unexpected("a comparison has four words, as in: orders value lt 100");
   const Unread own = words.first(4);
   words = words.subspan(4);
   const auto what = place_among(kComparedWords, own[1]);
   if (!what)
     return std::unexpected(
-        fmt::format("'{}' cannot be compared: write value, revision or incarnation", own[1]));
+        fmt::format("'{}' cannot be compared: use value, revision or incarnation", own[1]));
   auto relation = place_among(kRelationSigns, own[2]);
   if (!relation) relation = place_among(kRelationWords, own[2]);
   if (!relation)
     return std::unexpected(
-        fmt::format("'{}' is no relation: write = != < <= > >=, or eq ne lt le gt ge", own[2]));
-  const auto number = parse_number("the number of a compare", own[3]);
+        fmt::format("unknown relation '{}': use = != < <= > >=, or eq ne lt le gt ge", own[2]));
+  const auto number = parse_number("the number in a comparison", own[3]);
   if (!number) return std::unexpected(number.error());
   return machine::SequenceCompare{.name = own[0],
                                   .what = static_cast<machine::Compared>(*what),
@@ -78,16 +78,17 @@ std::expected<void, std::string> take_compares(Unread& words, std::vector<machin
     if (!compare) return std::unexpected(compare.error());
     to.emplace_back(*std::move(compare));
   } while (take_word(words, "and"));
-  if (!take_word(words, "then")) return std::unexpected("behind a compare stands `and` or `then`");
+  if (!take_word(words, "then")) return std::unexpected("expected `and` or `then` after a comparison");
   return {};
 }
 
 std::expected<machine::Step, std::string> take_step(Unread& words) {
   if (words.size() < 2)
-    return std::unexpected("a step is a command with its name, as in: next-sequence orders");
+    return std::unexpected("a step needs a command and a name, as in: next-sequence orders");
   const auto usage = std::ranges::find(usages(), words.front(), &Usage::word);
   if (usage == usages().end() || std::ranges::find(kStepVerbs, usage->verb) == kStepVerbs.end())
-    return std::unexpected(fmt::format("'{}' cannot be a step; help shows what can", words.front()));
+    return std::unexpected(
+        fmt::format("'{}' cannot be a step; 'help' lists the allowed steps", words.front()));
   // The word behind the command is a name, even `and` or `else`.
   const auto end = std::find_if(words.begin() + 2, words.end(),
                                 [](const std::string& it) { return it == "and" || it == "else"; });
@@ -96,7 +97,7 @@ std::expected<machine::Step, std::string> take_step(Unread& words) {
   if (!command) return std::unexpected(command.error());
   if (command->key || command->guard)
     return std::unexpected(
-        "a step has no key and no guard of its own: write --key and --guard once, at the end");
+        "a step cannot have its own key or guard: give --key and --guard once, at the end");
   if (command->verb == Verb::Get) return machine::SequenceGet{command->name};
   return *machine::step_of(operation_of(*command));
 }
@@ -123,9 +124,9 @@ std::expected<Command, std::string> read_transact_words(std::span<const std::str
   if (read && !transaction.conditions.empty() && take_word(words, "else"))
     read = take_branch(words, transaction.else_steps.emplace());
   if (!read) return std::unexpected(read.error());
-  if (!words.empty()) return std::unexpected("`else` stands once, and only behind an `if`");
+  if (!words.empty()) return std::unexpected("`else` is allowed only once, after an `if`");
   if (transaction.steps.empty() && machine::steps_of(transaction, machine::Branch::Else).empty())
-    return std::unexpected("a step is missing; help shows how to write a transaction");
+    return std::unexpected("a step is missing; 'help' shows the transaction syntax");
   return command;
 }
 

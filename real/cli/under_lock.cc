@@ -97,7 +97,7 @@ class PatientAsker {
           is_given_up_())
         return outcome;
       if (!std::exchange(has_told_, true))
-        fmt::print(stderr, "pawl: no node serves: {}; it goes on trying\n{}\n", outcome.error().detail,
+        fmt::print(stderr, "pawl: no node available: {}; retrying\n{}\n", outcome.error().detail,
                    session_.troubles());
     }
   }
@@ -130,7 +130,8 @@ std::expected<Taken, Error> take_lock(api::Session& session, const Command& comm
         machine::LockAcquire{command.name, wanted.owner.value_or(""), wanted.lease, place, wanted.slots},
         command.guard);
   };
-  const Error held_by_others{ErrorCode::LockHeld, "others have held it all the time: try again later"};
+  const Error held_by_others{ErrorCode::LockHeld,
+                             "the lock was still held when the wait timed out: try again later"};
   const auto give_up = [&](std::uint64_t token) {
     (void)asker.change(machine::LockRelease{command.name, token});
     return std::unexpected(held_by_others);
@@ -181,9 +182,9 @@ int run_under(api::Session& session, const Taken& taken, const std::vector<std::
     const bool is_over = held.is_lost();
     const bool ends_soon = is_over || read_monotonic() >= held.until() - nanoseconds(taken.lock.lease.ns / 6);
     if (ends_soon && !std::exchange(is_told_to_end, true)) {
-      fmt::print(stderr, "pawl: the lock {} {}\n", taken.lock.name,
-                 is_over ? "is no longer held; what runs under it is killed"
-                         : "cannot be kept; what runs under it is told to end");
+      fmt::print(
+          stderr, "pawl: the lock {} {}\n", taken.lock.name,
+          is_over ? "is no longer held; killing the command" : "cannot be renewed; terminating the command");
       if (!is_over) ::kill(child, SIGTERM);
     }
     if (is_over) ::kill(child, kEndAll);

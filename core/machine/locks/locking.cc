@@ -14,13 +14,13 @@ namespace {
 
 Outcome refuse_held(const Lock& lock) {
   std::string who = lock.owner.empty() ? std::string("somebody") : lock.owner;
-  return refuse(ErrorCode::LockHeld, std::move(who) + " holds it under token " + std::to_string(lock.token) +
-                                         ": wait for it, or try again later");
+  return refuse(ErrorCode::LockHeld, std::move(who) + " holds the lock under token " +
+                                         std::to_string(lock.token) + ": wait for it, or try again later");
 }
 
 Outcome refuse_fenced(std::uint64_t token) {
   return refuse(ErrorCode::Fenced, "the lock is no longer held under token " + std::to_string(token) +
-                                       ": stop what it protects");
+                                       ": stop the work that it protects");
 }
 
 }  // namespace
@@ -64,14 +64,15 @@ std::optional<Outcome> StateMachine::refuse_under(const std::optional<Guard>& se
   PAWL_CHECK(claim != nullptr);
   PAWL_SOMETIMES("machine.session-stands-under-another", claim->session.has_value());
   if (claim->session.has_value())
-    return refuse(ErrorCode::Exhausted, "the lock " + session->lock +
-                                            " was itself taken under another one: " + "take this one under " +
-                                            claim->session->lock + " " +
-                                            std::to_string(claim->session->token) + ", too");
+    return refuse(ErrorCode::Exhausted,
+                  "the lock " + session->lock +
+                      " belongs to a session and cannot be one itself: " + "use the guard " +
+                      claim->session->lock + " " + std::to_string(claim->session->token) + " instead");
   if (locks_.count_under(key) < locks_under_one_max_) return std::nullopt;
   PAWL_SOMETIMES("machine.session-carries-no-more-locks");
-  return refuse(ErrorCode::Exhausted, std::to_string(locks_under_one_max_) + " locks were taken under " +
-                                          session->lock + " and that is the most: use several");
+  return refuse(ErrorCode::Exhausted, std::to_string(locks_under_one_max_) +
+                                          " locks are attached to session " + session->lock +
+                                          ", which is the maximum: use more sessions");
 }
 
 Outcome StateMachine::change(const LockAcquire& acquire, const std::optional<Guard>& session,
@@ -143,7 +144,7 @@ Outcome StateMachine::change(const LockRelease& release, Applying& applying) {
 Outcome StateMachine::look(const LockGet& get) const {
   const Lock* holder = locks_.first_holder(get.name);
   PAWL_SOMETIMES("machine.get-finds-a-lock", holder != nullptr);
-  if (holder == nullptr) return refuse(ErrorCode::NotFound, "nobody holds a lock of that name");
+  if (holder == nullptr) return refuse(ErrorCode::NotFound, "the lock is not held");
   return Locked{*holder};
 }
 

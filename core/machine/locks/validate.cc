@@ -7,7 +7,7 @@ namespace pawl::machine {
 Valid validate_lease(Duration lease, const RequestLimits& limits, std::string_view what) {
   if (lease >= limits.lease_min && lease <= limits.lease_max) return {};
   return invalid(std::string(what) + " is " + std::to_string(lease.ns / milliseconds(1).ns) +
-                 " ms: ask for " + std::to_string(limits.lease_min.ns / milliseconds(1).ns) + " to " +
+                 " ms: must be " + std::to_string(limits.lease_min.ns / milliseconds(1).ns) + " to " +
                  std::to_string(limits.lease_max.ns / milliseconds(1).ns));
 }
 
@@ -15,9 +15,9 @@ Valid validate_operation(const LockAcquire& acquire, const RequestLimits& limits
   if (auto valid = validate_name(acquire.name, limits); !valid) return valid;
   if (auto valid = validate_text("the owner", acquire.owner, limits.name_bytes_max); !valid) return valid;
   if (acquire.holders_max < 1 || acquire.holders_max > limits.lock_holders_max)
-    return invalid("the lock is for " + std::to_string(acquire.holders_max) +
-                   " holders together: ask for 1 to " + std::to_string(limits.lock_holders_max));
-  return acquire.wait == Duration{} ? Valid{} : validate_lease(acquire.wait, limits, "the time to wait");
+    return invalid("the lock's holder limit is " + std::to_string(acquire.holders_max) + ": must be 1 to " +
+                   std::to_string(limits.lock_holders_max));
+  return acquire.wait == Duration{} ? Valid{} : validate_lease(acquire.wait, limits, "the wait time");
 }
 
 Valid validate_operation(const LockRenew& renew, const RequestLimits& limits) {

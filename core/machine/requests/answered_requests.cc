@@ -73,21 +73,20 @@ std::optional<Outcome> AnsweredRequests::recognise(const ApplyContext& context, 
       return answer;
     }
     return refuse(ErrorCode::KeyReused,
-                  "the idempotency key was used for another request: take a new key for each new request");
+                  "the idempotency key was used for a different request: use a new key for each new request");
   }
   if (const std::optional<WallTime> time = time_of(asked.key)) {
     if (*time <= expired_to(root_in(asked.fingerprint))) {
       PAWL_SOMETIMES("machine.key-is-expired");
       return refuse(
           ErrorCode::KeyExpired,
-          "the idempotency key is older than what is remembered: find out whether the first attempt "
-          "succeeded, then take a new key");
+          "the idempotency key has expired: check whether the first attempt succeeded, then use a new key");
     }
     if (is_too_far_ahead(*time, context.wall, context.retention.key_ahead_max)) {
       PAWL_SOMETIMES("machine.key-is-from-the-future");
       return refuse(ErrorCode::KeyFromFuture,
-                    "the time inside the idempotency key lies ahead of the cluster's clocks: set the clock "
-                    "of the client and take a new key");
+                    "the idempotency key's timestamp is ahead of the cluster's clock: correct the client's "
+                    "clock and use a new key");
     }
   }
   if (!has_room(context, asked)) {
@@ -95,12 +94,12 @@ std::optional<Outcome> AnsweredRequests::recognise(const ApplyContext& context, 
     if (is_timed(asked.key) && next_order_ != kNumberMax) {
       PAWL_SOMETIMES("machine.no-room-for-a-key-that-is-ahead");
       return refuse(ErrorCode::KeysFull,
-                    "the time inside the idempotency key lies ahead of the cluster's clocks, and there is no "
-                    "more room for such keys: set the clock of the client and take a new key");
+                    "the idempotency key's timestamp is ahead of the cluster's clock, and the limit for such "
+                    "keys is reached: correct the client's clock and use a new key");
     }
     return refuse(ErrorCode::KeysFull,
-                  "no room to remember another idempotency key on this root that does not tell its time, and "
-                  "none may be forgotten yet: try later, or use keys that do (UUIDv7)");
+                  "the limit of free-form idempotency keys is reached for this partition key, and none has "
+                  "expired yet: retry later, or use UUIDv7 keys");
   }
   return std::nullopt;
 }

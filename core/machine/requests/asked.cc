@@ -25,13 +25,15 @@ bool had_another_key(const Request& request) {
 
 Outcome shortened(const Outcome& answer, std::uint64_t revision) {
   PAWL_SOMETIMES("machine.long-answer-is-remembered-as-its-revision", answer.has_value());
-  if (!answer) return refuse(answer.error().code, "it was refused so before; nothing was done");
+  if (!answer)
+    return refuse(answer.error().code,
+                  "an earlier attempt with this idempotency key failed with this error; nothing was changed");
   const auto* transacted = std::get_if<Transacted>(&*answer);
   const bool took_else = transacted != nullptr && transacted->branch == Branch::Else;
   std::string detail = "already done at revision " + std::to_string(revision);
-  detail += took_else ? ", by its else branch" : "";
-  return std::unexpected(Error{ErrorCode::AlreadyDone, detail + "; its answer was too long to be remembered",
-                               revision, took_else});
+  detail += took_else ? ", by the else branch" : "";
+  return std::unexpected(
+      Error{ErrorCode::AlreadyDone, detail + "; the response was too large to store", revision, took_else});
 }
 
 }  // namespace pawl::machine

@@ -14,12 +14,10 @@
 namespace pawl::machine {
 namespace {
 
-Outcome refuse_missing() {
-  return refuse(ErrorCode::NotFound, "there is no sequence of that name: create it first");
-}
+Outcome refuse_missing() { return refuse(ErrorCode::NotFound, "no such sequence: create it first"); }
 
 Outcome refuse_to_delete_missing() {
-  return refuse(ErrorCode::NotFound, "there is no sequence of that name: nothing to delete");
+  return refuse(ErrorCode::NotFound, "no such sequence: nothing to delete");
 }
 
 std::string bound_text(const std::optional<std::int64_t>& bound) {
@@ -27,28 +25,29 @@ std::string bound_text(const std::optional<std::int64_t>& bound) {
 }
 
 Outcome refuse_other_parameters(const SequenceParameters& existing) {
-  return refuse(ErrorCode::AlreadyExists, "it exists with initial " + std::to_string(existing.initial) +
-                                              " increment " + std::to_string(existing.increment) + " min " +
-                                              bound_text(existing.min) + " max " + bound_text(existing.max) +
-                                              " cycle " + (existing.cycle ? "yes" : "no") +
-                                              (existing.follows_clock ? ", and follows the clock" : "") +
-                                              ": use it as it is, or take another name");
+  return refuse(ErrorCode::AlreadyExists,
+                "the sequence exists with initial " + std::to_string(existing.initial) + " increment " +
+                    std::to_string(existing.increment) + " min " + bound_text(existing.min) + " max " +
+                    bound_text(existing.max) + " cycle " + (existing.cycle ? "yes" : "no") +
+                    (existing.follows_clock ? ", and follows the clock" : "") +
+                    ": use it as it is, or choose another name");
 }
 
 Outcome refuse_shortage(const Shortage& shortage, std::int64_t wanted) {
   const std::string left = std::to_string(shortage.left);
-  const std::string asked = ", " + std::to_string(wanted) + (wanted == 1 ? " was" : " were") + " asked for";
+  const std::string asked = ", " + std::to_string(wanted) + (wanted == 1 ? " was" : " were") + " requested";
   if (shortage.begins_again) {
     return refuse(ErrorCode::Exhausted,
-                  left + " left before the cycle begins again" + asked + ": ask for at most " + left);
+                  left + " left before the cycle restarts" + asked + ": request at most " + left);
   }
-  if (shortage.left == 0) return refuse(ErrorCode::Exhausted, "0 left" + asked + ": the sequence is used up");
-  return refuse(ErrorCode::Exhausted, left + " left" + asked + ": ask for at most " + left);
+  if (shortage.left == 0)
+    return refuse(ErrorCode::Exhausted, "0 left" + asked + ": the sequence is exhausted");
+  return refuse(ErrorCode::Exhausted, left + " left" + asked + ": request at most " + left);
 }
 
 Outcome refuse_times() {
   return refuse(ErrorCode::AlreadyExists,
-                "it is a sequence that counts, and has no times: take another name for those");
+                "the sequence is a counter, not a timestamp sequence: choose another name for timestamps");
 }
 
 /// A sequence that has just begun; before roots counted its revisions began at 0.
@@ -149,19 +148,19 @@ Outcome StateMachine::change(const SequenceAlter& alter, Applying& applying) {
   Sequence next = sequences_[place].copy();
   SequenceParameters& parameters = next.parameters;
   if (parameters.follows_clock)
-    return refuse(ErrorCode::Exhausted, "it follows the clock, and has nothing that could be altered");
+    return refuse(ErrorCode::Exhausted, "a timestamp sequence has no parameters to alter");
   parameters.increment = alter.increment.value_or(parameters.increment);
   if (alter.min) parameters.min = alter.min;
   if (alter.max) parameters.max = alter.max;
   parameters.cycle = alter.cycle.value_or(parameters.cycle);
   parameters.initial = next.current;
   if (alter.restart && __builtin_sub_overflow(*alter.restart, parameters.increment, &parameters.initial)) {
-    return refuse(ErrorCode::Exhausted, "no value of int64 lies one increment before the one to restart at");
+    return refuse(ErrorCode::Exhausted, "the restart value minus the increment overflows int64");
   }
   if (const auto valid = validate(parameters); !valid) {
     PAWL_SOMETIMES("machine.alter-does-not-fit");
-    return refuse(ErrorCode::Exhausted,
-                  "it would not go on: " + valid.error().detail + " (or say where to restart)");
+    return refuse(ErrorCode::Exhausted, "the altered sequence would be invalid: " + valid.error().detail +
+                                            " (or give a restart value)");
   }
   const auto incarnation = take_number({What::Begin, alter.name, place}, applying);
   if (!incarnation) return refuse_to_count_on();

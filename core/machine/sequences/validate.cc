@@ -9,7 +9,7 @@ namespace {
 
 Valid validate_count(std::int64_t count, const RequestLimits& limits) {
   if (count >= 1 && count <= limits.reserve_count_max) return {};
-  return invalid("the count is " + std::to_string(count) + ": ask for 1 to " +
+  return invalid("the count is " + std::to_string(count) + ": request 1 to " +
                  std::to_string(limits.reserve_count_max) + " values");
 }
 
@@ -17,18 +17,18 @@ Valid validate_count(std::int64_t count, const RequestLimits& limits) {
 
 Valid validate(const SequenceParameters& parameters) {
   if (parameters.follows_clock && parameters != SequenceParameters{.follows_clock = true})
-    return invalid("a sequence that follows the clock has no other parameters: leave them out");
-  if (parameters.increment == 0) return invalid("the increment is 0: give one above or below");
+    return invalid("a timestamp sequence takes no other parameters: omit them");
+  if (parameters.increment == 0) return invalid("the increment is 0: use a positive or negative value");
   const std::int64_t min = parameters.min.value_or(INT64_MIN);
   const std::int64_t max = parameters.max.value_or(INT64_MAX);
   if (min > max) {
     return invalid("min " + std::to_string(min) + " is above max " + std::to_string(max) +
-                   ": no value lies between");
+                   ": the range is empty");
   }
   const auto first = first_value(parameters);
   if (!first) {
     return invalid("the first value, initial " + std::to_string(parameters.initial) + " plus increment " +
-                   std::to_string(parameters.increment) + ", is beyond the limits of int64: choose others");
+                   std::to_string(parameters.increment) + ", overflows int64: choose other values");
   }
   if (*first < min || *first > max) {
     return invalid("the first value, initial plus increment, is " + std::to_string(*first) +
@@ -55,9 +55,9 @@ Valid validate_operation(const SequenceDelete& remove, const RequestLimits& limi
 /// What can be said without the sequence; the rest is said when it is applied.
 Valid validate_operation(const SequenceAlter& alter, const RequestLimits& limits) {
   if (!alter.restart && !alter.increment && !alter.min && !alter.max && !alter.cycle) {
-    return invalid("nothing to alter: say what is to be different");
+    return invalid("nothing to alter: give at least one parameter");
   }
-  if (alter.increment == 0) return invalid("the increment is 0: give one above or below");
+  if (alter.increment == 0) return invalid("the increment is 0: use a positive or negative value");
   return validate_name(alter.name, limits);
 }
 

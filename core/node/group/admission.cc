@@ -39,7 +39,7 @@ void Group::admit(Work& work) {
   if (is_retiring_) {
     PAWL_SOMETIMES("node.refuses-because-it-leaves");
     for (const Arrival& arrival : work.arrivals) {
-      refuse(arrival.waiter, ErrorCode::ShuttingDown, "this node is leaving; try another", work);
+      refuse(arrival.waiter, ErrorCode::ShuttingDown, "this node is shutting down; try another node", work);
     }
   } else if (status.role == raft::Role::Leader) {
     waiting_term_ = status.term;
@@ -77,7 +77,7 @@ void Group::add_query(const Draft& draft, WaitingQuery query, Work& work) {
     return work.queries.push_back(std::move(query));
   PAWL_SOMETIMES("node.refuses-a-query-too-many-wait");
   ++work.refused;
-  refuse(query.waiter, ErrorCode::Overloaded, "too many requests wait; try later", work);
+  refuse(query.waiter, ErrorCode::Overloaded, "too many pending requests; retry later", work);
 }
 
 /// Those of this step included, and those who are held back while leadership is handed over.
@@ -88,8 +88,8 @@ std::uint64_t Group::count_waiting(const Draft& draft, const Work& work) const {
 void Group::add_to_draft(Draft& draft, Arrival& arrival, Work& work) {
   auto& request = std::get<machine::Request>(arrival.content);
   if (raft_.last_index().value >= kRequestIndexMax) {
-    refuse(arrival.waiter, ErrorCode::Overloaded, "the log is at its end: nothing can be changed any more",
-           work);
+    refuse(arrival.waiter, ErrorCode::Overloaded,
+           "the Raft log index has reached its maximum: no more writes are possible", work);
     return;
   }
   if (auto valid = machine::validate(request, options_.request_limits); !valid) {
@@ -108,20 +108,18 @@ void Group::add_to_draft(Draft& draft, Arrival& arrival, Work& work) {
     PAWL_SOMETIMES("node.refuses-changes-its-disk-is-full", disk_.is_full());
     PAWL_SOMETIMES("node.refuses-changes-its-disk-is-behind", disk_.is_behind());
     refuse(arrival.waiter, ErrorCode::Overloaded,
-           disk_.is_full()
-               ? "nothing was changed: the disk of the node that leads is full; make room there"
-               : "nothing was changed: the disk of the node that leads does not keep up; try later",
+           disk_.is_full() ? "nothing was changed: the leader's disk is full; free disk space on the leader"
+                           : "nothing was changed: the leader's disk is too slow; retry later",
            work);
     return;
   }
   if (!machine_.has_room_for(request, options_.quota)) {
     PAWL_SOMETIMES("node.refuses-what-finds-no-room");
     ++work.refused;
-    refuse(
-        arrival.waiter, ErrorCode::Overloaded,
-        "nothing was changed: sequences or locks take as much memory as they may; delete some, or start the "
-        "nodes with a larger --quota-mb",
-        work);
+    refuse(arrival.waiter, ErrorCode::Overloaded,
+           "nothing was changed: the memory quota for sequences or locks is reached; delete some, or restart "
+           "the nodes with a larger --quota-mb",
+           work);
     return;
   }
   const std::uint64_t bytes = machine::size_bytes(request);
@@ -131,7 +129,7 @@ void Group::add_to_draft(Draft& draft, Arrival& arrival, Work& work) {
     PAWL_SOMETIMES("node.refuses-a-request-too-many-bytes-wait", is_too_much);
     PAWL_SOMETIMES("node.refuses-a-request-too-many-wait", waiting >= options_.waiting_count_max);
     ++work.refused;
-    refuse(arrival.waiter, ErrorCode::Overloaded, "too many requests wait; try later", work);
+    refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later", work);
     return;
   }
   const bool is_full =
@@ -195,7 +193,7 @@ void Group::admit_elsewhere(Arrival& arrival, const raft::Status& status, Work& 
     PAWL_SOMETIMES("node.refuses-to-forward-what-was-forwarded", arrival.waiter.peer != kNobody);
     PAWL_SOMETIMES("node.cannot-forward-without-a-leader",
                    arrival.when_not_leader == WhenNotLeader::Forward && status.leader == kNobody);
-    refuse(arrival.waiter, ErrorCode::NotLeader, "this node does not lead; try another", work);
+    refuse(arrival.waiter, ErrorCode::NotLeader, "this node is not the leader; try another node", work);
     return;
   }
   // On its way to the leader a request that no node takes may become one that all do: 0 is 1 where bytes
@@ -211,7 +209,7 @@ void Group::admit_elsewhere(Arrival& arrival, const raft::Status& status, Work& 
       forwarded_out_.waiting_bytes() + bytes_of(arrival.content) > options_.waiting_bytes_max) {
     PAWL_SOMETIMES("node.refuses-to-forward-too-many-wait");
     ++work.refused;
-    refuse(arrival.waiter, ErrorCode::Overloaded, "too many requests wait; try later", work);
+    refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later", work);
     return;
   }
   PAWL_SOMETIMES("node.forwards-a-query", std::holds_alternative<machine::Query>(arrival.content));

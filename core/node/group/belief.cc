@@ -26,8 +26,8 @@ std::string_view Group::impossible(const raft::AppendRequest& request) const {
     is_here = is_here && raft_.term_at(sent.index) == sent.term;
     const raft::Entry& entry = is_here ? *raft_.entry_at(sent.index) : sent;
     if (entry.command == nullptr) continue;
-    if (entry.command->now < newest) return "an entry from before the one in front of it";
-    if (entry.command->now > kLastClusterTime) return "an entry from beyond all time";
+    if (entry.command->now < newest) return "entry timestamp is earlier than the previous entry's";
+    if (entry.command->now > kLastClusterTime) return "entry timestamp is out of range";
     newest = entry.command->now;
   }
   return {};

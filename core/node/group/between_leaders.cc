@@ -88,7 +88,7 @@ void Group::hold_back(const raft::Status& status, Work& work) {
     if (!has_place || waiting_.count() + awaiting_.count() + held_.size() >= options_.waiting_count_max ||
         waiting_.bytes() + held_bytes_ + bytes > options_.waiting_bytes_max) {
       ++work.refused;
-      refuse(arrival.waiter, ErrorCode::Overloaded, "too many requests wait; try later", work);
+      refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later", work);
       continue;
     }
     PAWL_SOMETIMES("node.holds-a-request-until-another-leads");

@@ -104,8 +104,8 @@ void Group::compare_state(NodeId node, const StateDigest& state, Work& work) {
 void Group::answer(const Waiter& waiter, machine::Outcome&& outcome, Work& work) {
   if (is_outvoted_) {
     outcome = std::unexpected(Error{ErrorCode::LeadershipLost,
-                                    "this node's state is not that of the others, and it stops; the request "
-                                    "may have taken effect"});
+                                    "this node's state has diverged from the other replicas, so it is "
+                                    "stopping; the request may have taken effect"});
   }
   if (waiter.peer != kNobody) {
     PAWL_SOMETIMES("node.answers-a-node-that-forwarded");

@@ -53,14 +53,15 @@ void Group::give_up(const ForwardedOut::Unanswered& forwarded, Work& work) {
   const bool is_query = std::holds_alternative<machine::Query>(forwarded.content);
   if (forwarded.known == Known::Nothing) {
     PAWL_SOMETIMES("node.forwarded-request-times-out");
-    refuse(waiter, ErrorCode::TimedOut, "the leader did not answer in time; a change may have taken effect",
+    refuse(waiter, ErrorCode::TimedOut, "the leader did not respond in time; a write may have taken effect",
            work);
   } else if (forwarded.known == Known::NotDone || is_query) {
     PAWL_SOMETIMES("node.forwarded-query-loses-its-leader", is_query);
-    refuse(waiter, ErrorCode::NotLeader, "the leader is gone; try again", work);
+    refuse(waiter, ErrorCode::NotLeader, "the leader is unreachable; try again", work);
   } else {
     PAWL_SOMETIMES("node.forwarded-request-loses-its-leader");
-    refuse(waiter, ErrorCode::LeadershipLost, "the leader is gone; the request may have taken effect", work);
+    refuse(waiter, ErrorCode::LeadershipLost, "the leader is unreachable; the request may have taken effect",
+           work);
   }
 }
 

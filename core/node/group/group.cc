@@ -111,7 +111,7 @@ void Group::take(FromPeer& input, Work& work, Choices& choices) {
   for (PeerMessage& message : input.messages) {
     if (std::holds_alternative<About>(message)) {
       work.effects.events.emplace_back(
-          raft::Disbelieved{.node = input.from, .what = "of a group that there is not"});
+          raft::Disbelieved{.node = input.from, .what = "message for an unknown group"});
       return;
     }
     std::visit(Overloaded{[&](const raft::Message& it) { take(it, input.from, work, choices); },
@@ -139,7 +139,8 @@ void Group::take(const raft::Message& message, NodeId from, Work& work, Choices&
   // One write holds one state. The leader sends it again.
   if (part != nullptr && work.has_installed && part->last.index > applied_) return;
   std::string_view wrong = request == nullptr ? std::string_view{} : impossible(*request);
-  if (word != nullptr && options_.raft.promotes_learners) wrong = "that this node needs nothing of group 0";
+  if (word != nullptr && options_.raft.promotes_learners)
+    wrong = "request to drop this node's replica of group 0";
   if (wrong.empty()) {
     raft_.receive(work.now.monotonic, from, message, choices);
     if (part != nullptr) take_state(from, work);
@@ -158,7 +159,7 @@ void Group::take(ForwardedRequest& request, NodeId from, Work& work) {
     // copy.
     PAWL_SOMETIMES("node.forwarded-request-finds-a-later-life");
     return refuse(waiter, ErrorCode::LeadershipLost,
-                  "the leader has started again; the request may have taken effect", work);
+                  "the leader restarted; the request may have taken effect", work);
   }
   work.arrivals.emplace_back(waiter, std::move(request.content), WhenNotLeader::Refuse, raft_.term());
 }

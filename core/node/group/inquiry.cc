@@ -110,7 +110,8 @@ void Group::take(const HowFar& word, NodeId from, Work& work) {
                            word.reached->last.term <= word.reached->term &&
                            word.reached->last.index.value <= kNumberMax;
   if (is_possible) return inquiry_.hear(from, word);
-  work.effects.events.emplace_back(raft::Disbelieved{.node = from, .what = "that it has come so far"});
+  work.effects.events.emplace_back(
+      raft::Disbelieved{.node = from, .what = "impossible term or log position in a recovery response"});
 }
 
 void Group::inquire(Work& work, Choices& choices) {

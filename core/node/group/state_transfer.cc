@@ -54,14 +54,14 @@ void Group::discard_arriving(Work& work) {
 
 std::string_view Group::add_to_state(const raft::SnapshotRequest& part) {
   const StatePart& content = *part.content;
-  if (content.time < applied_time_) return "a state from before the present one";
-  if (content.time > kLastClusterTime) return "a state from beyond all time";
+  if (content.time < applied_time_) return "snapshot is older than the current state";
+  if (content.time > kLastClusterTime) return "snapshot timestamp is out of range";
   for (const machine::Row& row : content.rows) {
-    if (!arriving_->machine.restore(row)) return "a state that cannot be";
+    if (!arriving_->machine.restore(row)) return "snapshot contains an invalid record";
     arriving_->sum = arriving_->sum.plus(machine::digest_of(row));
   }
-  if (arriving_->sum != content.sum) return "a state of which a part is missing";
-  if (part.is_final && !arriving_->machine.is_whole()) return "a state that is not whole";
+  if (arriving_->sum != content.sum) return "snapshot checksum mismatch (missing chunk)";
+  if (part.is_final && !arriving_->machine.is_whole()) return "snapshot is incomplete";
   return {};
 }
 

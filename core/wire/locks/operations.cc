@@ -54,7 +54,7 @@ std::expected<machine::Operation, WireError> read_lock_operation(proto::LockOper
                                   .only_in_line = from.release().only_in_line()};
     case proto::LockOperation::OPERATION_NOT_SET: break;
   }
-  return wrong("LockOperation.operation is missing or of a later version");
+  return wrong("LockOperation.operation is missing or from a newer version");
 }
 
 void write_lock(const machine::Lock& from, proto::Lock& to) {

@@ -55,7 +55,7 @@ std::expected<machine::OnMissing, WireError> read_on_missing(proto::OnMissing fr
   if (from == proto::ON_MISSING_REFUSE) return machine::OnMissing::Refuse;
   if (from == proto::ON_MISSING_CREATE) return machine::OnMissing::Create;
   if (from == proto::ON_MISSING_CREATE_FOLLOWING_CLOCK) return machine::OnMissing::CreateFollowingClock;
-  return wrong("on_missing is missing or of a later version");
+  return wrong("on_missing is missing or from a newer version");
 }
 
 void write_alter(const machine::SequenceAlter& from, proto::SequenceAlter& to) {

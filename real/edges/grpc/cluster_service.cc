@@ -107,19 +107,19 @@ std::expected<Order, Error> read_change(const v1::ChangeMembersRequest& from) {
                           .folder = {},
                           .successor = {from.successor()},
                           .address = from.address()};
-  if (from.id() == 0) return wrong("no node is named");
+  if (from.id() == 0) return wrong("the node ID is missing");
   switch (from.change()) {
     case v1::ADD: break;
     case v1::REMOVE: order.verb = Verb::Remove; break;
     case v1::PROMOTE: order.verb = Verb::Promote; break;
     case v1::REPLACE: order.verb = Verb::Replace; break;
     case v1::SET_ADDRESS: order.verb = Verb::SetAddress; break;
-    default: return wrong("no change is named, or one of a later version");
+    default: return wrong("the membership change is missing or from a newer version");
   }
   if (order.address.empty() && order.verb != Verb::SetAddress) return order;
   const auto address = parse_address(order.address);
   if (!address || address->port == 0 || order.address.size() > kAddressBytesMax)
-    return wrong(fmt::format("'{}' is no address of a node; write HOST:PORT", order.address));
+    return wrong(fmt::format("'{}' is not a valid node address; use HOST:PORT", order.address));
   return order;
 }
 

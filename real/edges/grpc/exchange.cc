@@ -72,7 +72,7 @@ void Exchange::admit_message() {
     has_ended_ = true;
     end_status_ = status_of(
         {ErrorCode::Overloaded,
-         "a message is too large, or this node holds too much for others: send fewer calls at a time"},
+         "the message is too large, or this node's client buffers are full: send fewer calls at a time"},
         {});
     return give_back(request_, request_bytes_);
   }
@@ -125,8 +125,9 @@ void Exchange::take_calls() {
     }
     if (is_too_many) {
       // Behind so many it would be done when its client has given it up.
-      refuse(call.id(), lists(call),
-             {ErrorCode::Overloaded, "too many calls wait at this node: pause, and send fewer at a time"});
+      refuse(
+          call.id(), lists(call),
+          {ErrorCode::Overloaded, "too many pending calls on this node: back off, and send fewer at a time"});
     } else {
       submit(std::move(call));
     }
@@ -147,7 +148,7 @@ void Exchange::submit(v1::Call call) {
   auto ask = wire::read_call(std::move(call));
   if (is_page && !exchanges_.has_room())
     return refuse(id, is_page,
-                  {ErrorCode::Overloaded, "this node holds too much for its clients: list later"});
+                  {ErrorCode::Overloaded, "this node's client buffers are full: retry the listing later"});
   if (!kind || !ask)
     return refuse(id, is_page, {ErrorCode::InvalidArgument, ask ? kind.error().detail : ask.error().detail});
   entrance_.submit(std::move(ask->content), ask->when_not_leader,
@@ -269,7 +270,7 @@ void Exchange::end() {
   has_ended_ = true;
   // Whatever was taken up is answered and written before the end: what is not never ran, and the client may
   // ask another node for it.
-  end_status_ = status_of({ErrorCode::ShuttingDown, "this node is leaving; try another"}, {});
+  end_status_ = status_of({ErrorCode::ShuttingDown, "this node is shutting down; try another node"}, {});
   start_write();
   finish_if_over();
 }
@@ -278,7 +279,7 @@ void Exchange::OnCancel() {
   const std::lock_guard lock(mutex_);
   has_ended_ = true;
   is_cancelled_ = true;
-  end_status_ = {grpc::StatusCode::CANCELLED, "the client has gone"};
+  end_status_ = {grpc::StatusCode::CANCELLED, "the client disconnected"};
   finish_if_over();
 }
 

@@ -43,7 +43,7 @@ void write_error(const std::string& message) {
     return;
   }
   to.next = now + kInterval;
-  to.log->warn("gRPC says: {} ({} lines withheld since the last)", message, std::exchange(to.withheld, 0));
+  to.log->warn("gRPC library message: {} suppressed={}", message, std::exchange(to.withheld, 0));
 }
 
 #ifdef PAWL_GRPC_LOGS_THROUGH_ABSEIL

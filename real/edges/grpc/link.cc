@@ -117,7 +117,7 @@ class Stream {
     Link& link = *std::exchange(link_, nullptr);
     const std::set<std::uint64_t> lost(unanswered_.begin(), unanswered_.end());
     const client::Sent sent = ended_in_peace(status_) ? client::Sent::No : client::Sent::Maybe;
-    link.stream_is_over(status_.ok() ? "the node ended the stream" : status_.error_message());
+    link.stream_is_over(status_.ok() ? "the node closed the stream" : status_.error_message());
     for (const std::uint64_t attempt : lost) {
       link.events_.failed(link.endpoint_, attempt, sent);
     }

@@ -24,7 +24,7 @@ grpc::ServerUnaryReactor* serve_page(Entrance& entrance, grpc::CallbackServerCon
                                      const Request* request, Reply* reply) {
   if (entrance.begin_page()) return serve_by<Part>(new Page(entrance), entrance, *context, request, reply);
   grpc::ServerUnaryReactor* refusal = context->DefaultReactor();
-  refusal->Finish(status_of({ErrorCode::Overloaded, "too many listings are under way; try later"}, {}));
+  refusal->Finish(status_of({ErrorCode::Overloaded, "too many list requests in progress; retry later"}, {}));
   return refusal;
 }
 

@@ -73,8 +73,7 @@ std::expected<std::unique_ptr<Server>, Failure> Server::listen(const Settings& s
   builder.RegisterService(&server->elections_);
   builder.RegisterService(&server->cluster_);
   server->server_ = builder.BuildAndStart();
-  if (!server->server_)
-    return std::unexpected(Failure{kExitUnavailable, "gRPC does not start on this machine"});
+  if (!server->server_) return std::unexpected(Failure{kExitUnavailable, "cannot start the gRPC server"});
   server->set_serving(false);
   server->door_.open([grpc_server = server->server_.get()](int descriptor) {
     grpc::AddInsecureChannelFromFd(grpc_server, descriptor);

@@ -22,70 +22,73 @@ struct Figure {
 };
 
 constexpr std::array kFigures = std::to_array<Figure>({
-    {"pawl_is_leader", "gauge", "1 on the node that leads.",
+    {"pawl_is_leader", "gauge", "1 if this node is the leader of Raft group 0, otherwise 0.",
      [](const NodeStatus& it, const Meter&) -> std::uint64_t {
        return it.node.raft.role == raft::Role::Leader;
      }},
-    {"pawl_groups", "gauge",
-     "How many groups the cluster has. Leader, term and log here are those of group 0.",
+    {"pawl_groups", "gauge", "Number of Raft groups in the cluster.",
      [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.groups.size(); }},
-    {"pawl_groups_led", "gauge", "Of those, the ones that this node leads.",
+    {"pawl_groups_led", "gauge", "Number of Raft groups that this node leads.",
      [](const NodeStatus& it, const Meter&) { return count_led(it); }},
-    {"pawl_groups_leaderless", "gauge", "The ones of which it knows no leader.",
+    {"pawl_groups_leaderless", "gauge", "Number of Raft groups with no leader known to this node.",
      [](const NodeStatus& it, const Meter&) {
        return static_cast<std::uint64_t>(std::ranges::count(it.groups, kNobody, &GroupStatus::leader));
      }},
-    {"pawl_groups_resting", "gauge", "The ones that have no work and cost nothing.",
+    {"pawl_groups_resting", "gauge", "Number of quiesced Raft groups (idle, sending no heartbeats).",
      [](const NodeStatus& it, const Meter&) {
        return static_cast<std::uint64_t>(std::ranges::count_if(it.groups, &GroupStatus::rests));
      }},
-    {"pawl_term", "gauge", "The term that the node is in.",
+    {"pawl_term", "gauge", "Current Raft term of group 0 on this node.",
      [](const NodeStatus& it, const Meter&) { return it.node.raft.term.value; }},
-    {"pawl_leader_changes_total", "counter", "How often the node came to follow or to be a leader.",
+    {"pawl_leader_changes_total", "counter",
+     "Number of times this node became a leader or started following one.",
      [](const NodeStatus&, const Meter& it) { return it.leaders(); }},
-    {"pawl_log_last_index", "gauge", "The last entry of the log.",
+    {"pawl_log_last_index", "gauge", "Index of the last entry in this node's log of group 0.",
      [](const NodeStatus& it, const Meter&) { return it.node.raft.last.value; }},
-    {"pawl_log_durable_index", "gauge", "The last entry on this node's disk.",
+    {"pawl_log_durable_index", "gauge", "Index of the last log entry of group 0 synced to this node's disk.",
      [](const NodeStatus& it, const Meter&) { return it.node.raft.durable.value; }},
-    {"pawl_log_commit_index", "gauge", "The last entry that cannot be lost any more.",
+    {"pawl_log_commit_index", "gauge", "Index of the last log entry of group 0 known to be committed.",
      [](const NodeStatus& it, const Meter&) { return it.node.raft.commit.value; }},
-    {"pawl_log_applied_index", "gauge", "The last entry that this node's answers know of.",
+    {"pawl_log_applied_index", "gauge", "Index of the last log entry of group 0 applied on this node.",
      [](const NodeStatus& it, const Meter&) { return it.node.applied.value; }},
-    {"pawl_log_first_index", "gauge", "The first entry that this node still holds.",
+    {"pawl_log_first_index", "gauge", "Index of the oldest log entry of group 0 that this node retains.",
      [](const NodeStatus& it, const Meter&) { return it.node.raft.base.index.value + 1; }},
-    {"pawl_requests_applied_total", "counter", "Changes that were made, whoever asked for them.",
+    {"pawl_requests_applied_total", "counter",
+     "Number of write requests applied on this node, whichever node received them.",
      [](const NodeStatus&, const Meter& it) { return it.applied(); }},
-    {"pawl_requests_waiting", "gauge", "Requests that wait for their answer.",
+    {"pawl_requests_waiting", "gauge", "Number of pending requests on this node.",
      [](const NodeStatus& it, const Meter&) { return it.node.waiting_requests; }},
-    {"pawl_requests_waiting_bytes", "gauge", "Their size.",
+    {"pawl_requests_waiting_bytes", "gauge", "Total size of the pending requests on this node, in bytes.",
      [](const NodeStatus& it, const Meter&) { return it.node.waiting_bytes; }},
-    {"pawl_sequences", "gauge", "How many sequences there are.",
+    {"pawl_sequences", "gauge", "Number of sequences.",
      [](const NodeStatus& it, const Meter&) { return it.node.sequences; }},
-    {"pawl_remembered_requests", "gauge",
-     "Answered requests that are remembered, under keys that tell their time.",
+    {"pawl_remembered_requests", "gauge", "Number of idempotency records with timestamped (UUIDv7) keys.",
      [](const NodeStatus& it, const Meter&) { return it.node.timed_keys; }},
     {"pawl_remembered_requests_max", "gauge",
-     "How many there may be: then each new one takes the place of the oldest.",
+     "Capacity for idempotency records with timestamped keys; at capacity, new records evict old ones.",
      [](const NodeStatus& it, const Meter&) { return it.node.timed_keys_max; }},
-    {"pawl_remembered_seconds", "gauge", "For how long the oldest of them has been remembered.",
+    {"pawl_remembered_seconds", "gauge",
+     "Age of the oldest idempotency record with a timestamped key, in seconds.",
      [](const NodeStatus& it, const Meter&) {
        return static_cast<std::uint64_t>(it.node.oldest_key.ns) / static_cast<std::uint64_t>(kSecond);
      }},
-    {"pawl_remembered_free_form_requests", "gauge", "The same under all other keys, each for its whole time.",
+    {"pawl_remembered_free_form_requests", "gauge",
+     "Number of idempotency records with free-form keys, which are never evicted early.",
      [](const NodeStatus& it, const Meter&) { return it.node.free_form_keys; }},
-    {"pawl_remembered_free_form_seconds", "gauge", "For how long the oldest of these has been remembered.",
+    {"pawl_remembered_free_form_seconds", "gauge",
+     "Age of the oldest idempotency record with a free-form key, in seconds.",
      [](const NodeStatus& it, const Meter&) {
        return static_cast<std::uint64_t>(it.node.oldest_free_form_key.ns) /
               static_cast<std::uint64_t>(kSecond);
      }},
-    {"pawl_resident_memory_bytes", "gauge", "What the process holds in memory.",
+    {"pawl_resident_memory_bytes", "gauge", "Resident memory of the process, in bytes.",
      [](const NodeStatus&, const Meter&) { return resident_bytes(); }},
-    {"pawl_open_files", "gauge", "Files and connections that the process has open.",
+    {"pawl_open_files", "gauge", "Number of open file descriptors, including sockets.",
      [](const NodeStatus&, const Meter&) -> std::uint64_t { return count_descriptors().open; }},
-    {"pawl_open_files_max", "gauge", "How many it may have.",
+    {"pawl_open_files_max", "gauge", "Maximum number of open file descriptors.",
      [](const NodeStatus&, const Meter&) -> std::uint64_t { return count_descriptors().max; }},
     {"pawl_peers_refused_total", "counter",
-     "Connections on the members' port that were ended for what they said.",
+     "Number of peer connections closed because of an invalid handshake or message.",
      [](const NodeStatus& it, const Meter&) { return it.peers_refused; }},
 });
 
@@ -95,7 +98,8 @@ void add_head(std::string& text, std::string_view name, std::string_view type, s
 
 void add_answers(std::string& text, const Meter& meter) {
   constexpr std::string_view kName = "pawl_answers_total";
-  add_head(text, kName, "counter", "Answers to this node's clients: done, or why not.");
+  add_head(text, kName, "counter",
+           "Number of responses to this node's clients, by outcome (done or an error code).");
   text += fmt::format("{}{{outcome=\"done\"}} {}\n", kName, meter.done());
   for (int i = 0; i < kErrorCodeCount; ++i) {
     const auto code = static_cast<ErrorCode>(i);
@@ -105,8 +109,9 @@ void add_answers(std::string& text, const Meter& meter) {
 
 void add_asks(std::string& text, const Meter& meter) {
   constexpr std::string_view kName = "pawl_requests_total";
-  add_head(text, kName, "counter",
-           "What this node's clients asked; INCRs or GETs of one name that come together are one.");
+  add_head(
+      text, kName, "counter",
+      "Number of requests from this node's clients, by kind; merged INCRs or GETs of one name count once.");
   for (std::size_t kind = 0; kind < Meter::kKinds.size(); ++kind)
     text += fmt::format("{}{{kind=\"{}\"}} {}\n", kName, Meter::kKinds[kind], meter.asked(kind));
 }
@@ -121,7 +126,7 @@ void add_fills(std::string& text, const NodeStatus& status, std::string_view nam
 void add_lags(std::string& text, const NodeStatus& status) {
   constexpr std::string_view kName = "pawl_member_lag_entries";
   add_head(text, kName, "gauge",
-           "Entries of the log that a member is not known to have; only a leader says it.");
+           "Replication lag of a member in group 0, in log entries; reported only by the leader.");
   if (status.node.raft.role != raft::Role::Leader) return;
   for (const MemberStatus& member : status.members)
     text += fmt::format("{}{{member=\"{}\"}} {}\n", kName, member.id.value,
@@ -130,7 +135,7 @@ void add_lags(std::string& text, const NodeStatus& status) {
 
 void add_members(std::string& text, const NodeStatus& status) {
   constexpr std::string_view kName = "pawl_member_connected";
-  add_head(text, kName, "gauge", "1 if this node has a connection to the member.");
+  add_head(text, kName, "gauge", "1 if this node is connected to the member, otherwise 0.");
   for (const MemberStatus& member : status.members)
     text += fmt::format("{}{{member=\"{}\"}} {}\n", kName, member.id.value, member.is_connected ? 1 : 0);
 }
@@ -160,23 +165,26 @@ std::string metrics_text(const NodeStatus& status, const Meter& meter) {
   add_answers(text, meter);
   add_members(text, status);
   add_lags(text, status);
-  add_fills(text, status, "pawl_limit_used", "How much of each limit is used.", &Fill::used);
-  add_fills(text, status, "pawl_limit_max", "The limits.", &Fill::max);
+  add_fills(text, status, "pawl_limit_used", "Current usage of each resource limit.", &Fill::used);
+  add_fills(text, status, "pawl_limit_max", "Maximum of each resource limit.", &Fill::max);
   add_histogram(text, "pawl_request_seconds",
-                "From a request to its answer: for a change to append, commit and apply it.", meter.waits());
+                "Request latency in seconds; for a write, it includes append, commit and apply.",
+                meter.waits());
   add_histogram(text, "pawl_step_seconds",
-                "How long the node took for what came in one turn: mostly to apply entries.", meter.steps());
+                "Duration of a node step (processing one batch of inputs), in seconds.", meter.steps());
   add_histogram(text, "pawl_append_step_seconds",
-                "Those of the steps that appended entries, whatever else they did.", meter.appends());
-  add_histogram(text, "pawl_apply_step_seconds",
-                "Those that applied entries; one that did both counts in both.", meter.applies());
-  add_histogram(text, "pawl_log_write_seconds", "How long writes to the log took to become durable.",
+                "Duration of the node steps that appended log entries, in seconds.", meter.appends());
+  add_histogram(
+      text, "pawl_apply_step_seconds",
+      "Duration of the node steps that applied log entries, in seconds; a step can both append and apply.",
+      meter.applies());
+  add_histogram(text, "pawl_log_write_seconds", "Time for a log write to become durable, in seconds.",
                 meter.writes());
   return text;
 }
 
 Page readiness(const NodeStatus& status, const Meter& meter, Instant now) {
-  if (status.node.is_retiring) return {.status = 503, .body = "this node is leaving\n"};
+  if (status.node.is_retiring) return {.status = 503, .body = "this node is shutting down\n"};
   if (meter.can_serve(now)) return {.body = "ready\n"};
   if (!status.lineage.waiting.empty()) return {.status = 503, .body = status.lineage.waiting + "\n"};
   const auto is_there = [](const MemberStatus& member) { return member.is_connected; };
@@ -185,9 +193,10 @@ Page readiness(const NodeStatus& status, const Meter& meter, Instant now) {
                                              std::ranges::count(status.groups, kNobody, &GroupStatus::leader),
                                              status.groups.size())
                                : "";
-  return {.status = 503,
-          .body = fmt::format("no leader{}: this node hears {} of {} members, itself included\n", of_groups,
-                              std::ranges::count_if(status.members, is_there), status.members.size())};
+  return {
+      .status = 503,
+      .body = fmt::format("no leader{}: this node reaches {} of {} members, including itself\n", of_groups,
+                          std::ranges::count_if(status.members, is_there), status.members.size())};
 }
 
 }  // namespace
@@ -199,7 +208,7 @@ Page page_at(std::string_view target, const NodeStatus& status, const Meter& met
   if (path == "/metrics") {
     return {.type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_text(status, meter)};
   }
-  return {.status = 404, .body = "there are /livez, /readyz and /metrics\n"};
+  return {.status = 404, .body = "not found; use /livez, /readyz or /metrics\n"};
 }
 
 }  // namespace pawl::real::http

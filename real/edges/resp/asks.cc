@@ -253,7 +253,7 @@ void Asks::add_refusal(std::string& out, const Error& error, NodeId leader, cons
   std::string address = node_.address_of(leader);
   // Clients in cluster mode ask again by themselves after this one.
   if (address.empty() || !slot)
-    return add_error(out, "CLUSTERDOWN this node does not know yet who leads, ask again");
+    return add_error(out, "CLUSTERDOWN this node does not know the leader yet, try again");
   // Redis's clients look for the port behind the last colon, and take the rest as it is.
   std::erase_if(address, [](char c) { return c == '[' || c == ']'; });
   add_error(out, fmt::format("MOVED {} {}", *slot, address));

@@ -160,7 +160,7 @@ bool Session::say_clients(const std::vector<ClientFacts>& clients) {
   std::string text;
   for (const ClientFacts& client : clients) text += line_of(client);
   if (!asks_.budget().has_room(text.size()))
-    return say_error("ERR this node holds too much for its clients: ask for some by their ID, or try later");
+    return say_error("ERR this node's client buffers are full: list clients by ID, or retry later");
   say([&](std::string& out) { add_bulk(out, text); });
   return true;
 }

@@ -205,7 +205,7 @@ void add_commands(std::string& out, const Command& command, Protocol protocol) {
     return;
   }
   if (command.size() - 2 > kCommandsAskedMax)
-    return add_error(out, "ERR name at most 128 commands, or none for all of them");
+    return add_error(out, "ERR give at most 128 command names, or none for all commands");
   std::vector<const CommandFacts*> wanted;
   for (const std::string_view name : command.arguments().subspan(2)) wanted.push_back(find_named(name));
   out += text_of_commands(std::move(wanted), kTelling, protocol);
@@ -252,7 +252,7 @@ void add_command_answer(std::string& out, const Command& command, Protocol proto
   if (is_word(verb, "LIST")) return add_command_list(out, command);
   if (is_word(verb, "GETKEYS")) return add_command_keys(out, command.arguments().subspan(2));
   add_error(out, "ERR unknown subcommand '" + std::string(verb.substr(0, 64)) +
-                     "'. Write COMMAND [COUNT|LIST|INFO|DOCS|GETKEYS ...]");
+                     "'. Usage: COMMAND [COUNT|LIST|INFO|DOCS|GETKEYS ...]");
 }
 
 }  // namespace pawl::real::resp

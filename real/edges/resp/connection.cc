@@ -267,7 +267,7 @@ void Connection::check_deadlines(Instant now) {
   if (phase_ != Phase::Open) return;
   const bool is_half_sent = progress_ == Progress::NeedsBytes && begin_ < end_;
   if (is_overdue(half_sent_, is_half_sent, commands_moved_, now, surroundings_.patience.half_sent)) {
-    session_->refuse("Protocol error: the rest of the command did not come in time");
+    session_->refuse("Protocol error: timed out waiting for the rest of the command");
     progress_ = Progress::Closing;
     flush();
   }

@@ -31,7 +31,7 @@ bool Session::ping(const Command& command) {
   if (command.size() > 2) return say_error("ERR wrong number of arguments for 'ping' command");
   // Clients and their load balancers ask this way whether a server can be used.
   if (!is_echo && !transaction_ && !asks_.can_serve())
-    return say_error("LOADING no leader is known to this node: try another");
+    return say_error("LOADING no leader is known to this node: try another node");
   say([&](std::string& out) {
     const bool has_text = command.size() == 2;
     if (!is_echo && !subscribed_.empty() && protocol_ == Protocol::Resp2) {
@@ -106,7 +106,7 @@ bool Session::select(const Command& command) {
 bool Session::redirect(const Command& command) {
   const bool is_on = is_word(command[1], "ON");
   if (!is_on && !is_word(command[1], "OFF"))
-    return say_error("ERR write SEQ.REDIRECT ON or SEQ.REDIRECT OFF");
+    return say_error("ERR usage: SEQ.REDIRECT ON or SEQ.REDIRECT OFF");
   wants_redirect_ = is_on;
   return say_ok();
 }
@@ -126,7 +126,7 @@ void Session::confirm(std::string_view verb, std::optional<std::string_view> cha
 bool Session::subscribe(const Command& command) {
   for (const std::string_view channel : command.arguments().subspan(1)) {
     if (subscribed_.size() >= kSubscribedMax || channel.size() > kNameBytesMax)
-      return say_error("ERR so many subscriptions, or such long ones, are not kept");
+      return say_error("ERR too many subscriptions, or the channel name is too long");
     const bool is_pattern = command[0].front() == 'p' || command[0].front() == 'P';
     const bool is_heard = is_pattern ? is_like(kSwitchMaster, channel) : channel == kSwitchMaster;
     if (subscribed_.try_emplace({is_pattern, std::string(channel)}, is_heard).second)

@@ -48,7 +48,7 @@ bool NamePages::answer(const machine::Outcome& outcome, const Single& single, As
       asks.ask(single, query(page.sequences.back().name), node::WhenNotLeader::Forward);
       return false;
     }
-    add_error(out, "ERR more names fit than one answer may hold: use SCAN");
+    add_error(out, "ERR too many matching names for one response: use SCAN");
     return true;
   }
   add_array(out, count_);
@@ -73,7 +73,7 @@ bool SlotNames::answer(const machine::Outcome& outcome, const Single& single, As
     ++count_;
   }
   if (found_.size() >= asks.budget().each_max()) {
-    add_error(out, "ERR the names are more than one answer may hold: ask for fewer");
+    add_error(out, "ERR the names exceed the response size limit: request fewer");
     return true;
   }
   if (count_ < count_max_ && page.more && !page.sequences.empty()) {

@@ -45,12 +45,13 @@ bool LockWait::refused(const Error& error, const Single& single, Asks& asks, std
   }
   single.session->stands(name_, machine::Released{token_});
   if (error.code == ErrorCode::Fenced) {
-    add_error(out, Error{ErrorCode::LockHeld, "its turn has not come while it waited: try again"});
+    add_error(out, Error{ErrorCode::LockHeld, "the lock was not granted before the wait ended: try again"});
     return true;
   }
   // Its client does not know the token, and only under a key can it come back to its place.
   if (!has_key_) asks.left_lines().leave(name_, token_);
-  add_error(out, Error{ErrorCode::TimedOut, "no leader said whether its turn has come: " + error.detail});
+  add_error(out,
+            Error{ErrorCode::TimedOut, "no leader confirmed whether the lock was granted: " + error.detail});
   return true;
 }
 

@@ -12,9 +12,10 @@ ParseResult complete(std::size_t consumed) { return {ParseState::Complete, consu
 ParseResult malformed(std::string_view problem) { return {ParseState::Malformed, 0, 0, problem}; }
 ParseResult too_large(std::string_view problem) { return {ParseState::TooLarge, 0, 0, problem}; }
 
-constexpr std::string_view kTooManyBytes = "a command has at most 2097152 bytes: make several of it";
+constexpr std::string_view kTooManyBytes =
+    "a command has at most 2097152 bytes: split it into several commands";
 constexpr std::string_view kWrongLength = "Protocol error: invalid bulk length";
-constexpr std::string_view kWrongEnd = "Protocol error: an argument is longer than its length says";
+constexpr std::string_view kWrongEnd = "Protocol error: an argument is longer than its declared length";
 
 /// Nobody keeps more bytes than a command may have, so who waited for them would wait for ever. But the name
 /// is waited for.
@@ -70,7 +71,7 @@ ParseResult parse_array(std::string_view bytes, Command& command) {
   std::size_t at = count.next;
   for (std::size_t i = 0; i < count.value; ++i) {
     if (i == 1 && count.value > kWordsMax)
-      return too_large("a command has at most 131072 words: make several of it");
+      return too_large("a command has at most 131072 arguments: split it into several commands");
     const std::size_t rest_bytes_min = (count.value - i) * kArgumentBytesMin;
     if (at == bytes.size()) return incomplete(at + rest_bytes_min, command);
     if (bytes[at] != '$') {
@@ -155,7 +156,7 @@ ParseResult parse_inline(std::string_view bytes, Command& command) {
   std::string_view line = looked_at.substr(0, end);
   if (line.ends_with('\r')) line.remove_suffix(1);
   if (!std::ranges::all_of(line, is_text)) {
-    return malformed("Protocol error: this is no Redis protocol (TLS is not spoken here)");
+    return malformed("Protocol error: not the Redis protocol (TLS is not supported)");
   }
   if (end == std::string_view::npos) {
     return looked_at.size() == kInlineBytesMax ? malformed("Protocol error: too big inline request")

@@ -84,7 +84,8 @@ bool Session::info(const Command& command) {
 bool Session::config(const Command& command) {
   if (is_word(command[1], "RESETSTAT")) return say_ok();
   if (!is_word(command[1], "GET")) {
-    return say_error("ERR only CONFIG GET is served; a node is configured by its flags and its file");
+    return say_error(
+        "ERR only CONFIG GET is supported; configure a node with flags or its configuration file");
   }
   const std::string timeout = std::to_string(asks_.clients().idle_max().ns / seconds(1).ns);
   // Every answer is durable, and there are no snapshots in the foreground.
@@ -171,7 +172,7 @@ bool Session::topology(const Command& command) {
   const bool is_known = is_cluster ? add_cluster_answer(answer, command, status, protocol_)
                                    : add_sentinel_answer(answer, command, status, protocol_);
   if (!is_known) {
-    return say_error(fmt::format("ERR unknown subcommand '{}'. Write {} {}", command[1].substr(0, 64),
+    return say_error(fmt::format("ERR unknown subcommand '{}'. Usage: {} {}", command[1].substr(0, 64),
                                  upper(command[0]), find_command(command[0])->arguments));
   }
   say([&](std::string& out) { out += answer; });
@@ -210,7 +211,7 @@ bool Session::scan(const Command& command) {
   if (*cursor != 0) {
     const std::string* found = asks_.cursors().find(static_cast<std::uint64_t>(*cursor));
     if (found == nullptr)
-      return say_error("ERR this cursor is not known any more, or of another node: begin with 0");
+      return say_error("ERR the cursor has expired or belongs to another node: restart from 0");
     after = *found;
   }
   if (options->is_of_other_type) {

@@ -110,7 +110,7 @@ void Session::leave_out(const Command& command, std::string_view problem) {
 
 void Session::refuse_for_room(std::string_view bytes) {
   parse(bytes, asks_.command());
-  leave_out(asks_.command(), "this node holds too much for its clients: send shorter commands, or try later");
+  leave_out(asks_.command(), "this node's client buffers are full: send shorter commands, or retry later");
 }
 
 void Session::refuse(std::string_view problem) {
@@ -159,7 +159,8 @@ bool Session::run_own(const Command& command, const CommandFacts& facts) {
     last_command_ = subcommand->name;
   }
   if (last_command_ != "command|getkeys" && is_long(command))
-    return complain("ERR this command has at most 1024 words and 131072 bytes: make several of it");
+    return complain(
+        "ERR this command takes at most 1024 arguments and 131072 bytes: split it into several commands");
   const Instant began = read_monotonic();
   const Run runner = local_command(facts.name);
   const bool is_queued = transaction_ && facts.name != "quit" && facts.name != "reset";
@@ -262,7 +263,7 @@ bool Session::ask(SequenceCommand command) {
   const bool is_alone = command.more.empty() && command.join == Join::Each;
   if (query == nullptr && !is_alone && !command.is_apart) return ask_together(std::move(command));
   if (command.more.size() >= kPartsMax)
-    return say_error("ERR this command takes at most 16384 names: make several of it");
+    return say_error("ERR this command takes at most 16384 names: split it into several commands");
   if (query != nullptr) return ask_looks(std::move(command));
   if (asked_count_ >= kAskedMax || !may_change()) return false;
   asked_kind_ = Kind::Change;

@@ -343,7 +343,7 @@ bool add_sentinel_answer(std::string& out, const Command& command, const NodeSta
     add_bulk(out, leader->host);
     add_bulk(out, std::to_string(leader->port));
   } else if (is_word(verb, "MASTER")) {
-    leader == nullptr ? add_error(out, "ERR No leader is known: ask again")
+    leader == nullptr ? add_error(out, "ERR No leader is known: try again")
                       : add_fields(out, master_fields(command[2], topology), protocol);
   } else if (is_word(verb, "REPLICAS") || is_word(verb, "SLAVES")) {
     add_replicas(out, topology, protocol);

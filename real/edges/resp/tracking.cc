@@ -15,12 +15,12 @@ void Tracking::turn(std::string& out, const Command& command, Protocol protocol)
   for (const std::string_view word : command.arguments().subspan(3)) {
     if (is_word(word, "REDIRECT"))
       return add_error(out,
-                       "ERR REDIRECT is not served: on another connection an invalidation could overtake its "
-                       "answer. Say HELLO 3, and leave it out");
+                       "ERR REDIRECT is not supported: an invalidation on another connection could overtake "
+                       "the response. Use HELLO 3 without REDIRECT");
     if (is_word(word, "BCAST") || is_word(word, "PREFIX"))
-      return add_error(out,
-                       "ERR BCAST is not served: no node tells of changes, only what a connection has read "
-                       "is invalidated. Leave it out");
+      return add_error(
+          out,
+          "ERR BCAST is not supported: only names that a connection has read are invalidated. Omit BCAST");
     if (is_word(word, "NOLOOP")) {
       wanted.has_no_loop_ = true;
     } else if (!is_word(word, "OPTIN") && !is_word(word, "OPTOUT")) {
@@ -31,7 +31,7 @@ void Tracking::turn(std::string& out, const Command& command, Protocol protocol)
     }
   }
   if (is_wanted && protocol != Protocol::Resp3)
-    return add_error(out, "ERR version 2 of the protocol has no invalidations: say HELLO 3 first");
+    return add_error(out, "ERR tracking requires RESP3: send HELLO 3 first");
   *this = is_wanted ? wanted : Tracking{};
   add_simple(out, "OK");
 }

@@ -16,12 +16,11 @@ namespace {
 constexpr std::size_t kStepBytes = 256;
 
 machine::Outcome outcome_of(const machine::StepAnswer& answer) {
-  return std::visit(
-      Overloaded{[](const machine::Missing&) -> machine::Outcome {
-                   return std::unexpected(Error{ErrorCode::NotFound, "there is no sequence of that name"});
-                 },
-                 [](const auto& it) -> machine::Outcome { return it; }},
-      answer);
+  return std::visit(Overloaded{[](const machine::Missing&) -> machine::Outcome {
+                                 return std::unexpected(Error{ErrorCode::NotFound, "no such sequence"});
+                               },
+                               [](const auto& it) -> machine::Outcome { return it; }},
+                    answer);
 }
 
 const machine::Transacted& transacted(const machine::Outcome& outcome) {
@@ -59,9 +58,10 @@ std::expected<void, std::string> TransactionQueue::add(SequenceCommand command) 
   if (is_spoilt()) return {};
   for (node::Ask& ask : asks) {
     if (!take_options(ask))
-      return std::unexpected("ERR a MULTI has one KEY and one GUARD: name the same, or only one");
+      return std::unexpected(
+          "ERR a MULTI takes one KEY and one GUARD: repeat the same value, or give it once");
     auto step = step_of(std::move(ask));
-    if (!step) return std::unexpected("ERR a listing or a lock cannot stand in a MULTI");
+    if (!step) return std::unexpected("ERR list and lock commands are not allowed in a MULTI");
     held_bytes_ += kStepBytes + std::visit([](const auto& it) { return it.name.size(); }, *step);
     transaction_.steps.push_back(*std::move(step));
   }

@@ -81,7 +81,7 @@ bool Session::queue_own(const Command& command, Run runner) {
   if (std::ranges::count(kHarmless, last_command_) == 0 || (last_command_ == "select" && command[1] != "0")) {
     std::string name = upper(last_command_);
     std::ranges::replace(name, '|', ' ');
-    return complain("ERR " + name + " cannot stand in a MULTI: send it before or after");
+    return complain("ERR " + name + " is not allowed in a MULTI: send it before or after");
   }
   std::string text;
   said_in_multi_ = &text;
@@ -95,7 +95,8 @@ bool Session::queue_own(const Command& command, Run runner) {
 bool Session::confirm_queued(std::expected<void, std::string> queued) {
   if (queued && !asks_.budget().has_room(out_->size() + held_bytes())) {
     queued = std::unexpected(
-        "ERR the transaction is too large, or this node holds too much for others: less at a time");
+        "ERR the transaction is too large, or this node's client buffers are full: send fewer commands at a "
+        "time");
   }
   if (!queued) return complain(queued.error());
   say([](std::string& out) { add_simple(out, "QUEUED"); });
@@ -104,7 +105,7 @@ bool Session::confirm_queued(std::expected<void, std::string> queued) {
 
 void Session::drop_large_transaction() {
   if (transaction_ && transaction_->held_bytes() > Budget::kAlways)
-    transaction_->spoil("the time that it stood still: send a large one without a pause");
+    transaction_->spoil("an idle timeout: send a large transaction without pauses");
 }
 
 bool Session::exec() {
@@ -135,7 +136,7 @@ bool Session::exec() {
   }
   std::optional<std::string> key = transaction->take_key();
   // A repetition would watch what the first one has changed, and be another request.
-  if (key && !watched.empty()) return say_error("EXECABORT nothing was done: use KEY or WATCH, not both");
+  if (key && !watched.empty()) return say_error("EXECABORT nothing was changed: use KEY or WATCH, not both");
   whole.conditions = std::move(watched);
   return ask_transaction({std::move(key), std::move(whole), transaction->take_guard()},
                          std::make_shared<ExecAnswer>(std::move(plan)));
@@ -152,8 +153,8 @@ bool Session::watch_names(const Command& command) {
   }
   if (!is_sound || count > kWatchedMax) {
     watches_too_much_ = true;
-    return say_error(
-        fmt::format("ERR at most {} names of {} bytes are watched at a time", kWatchedMax, kNameBytesMax));
+    return say_error(fmt::format("ERR at most {} names of up to {} bytes can be watched at a time",
+                                 kWatchedMax, kNameBytesMax));
   }
   machine::Transaction looks;
   std::vector<std::string> names;
