@@ -18,7 +18,7 @@ TEST(Deadline, AnUnansweredRequestMayHaveHappened) {
   EXPECT_EQ(story.until_wake(), seconds(2));
   EXPECT_EQ(story.pass(milliseconds(1'999)), "");
   EXPECT_EQ(story.pass(milliseconds(1)), "done timed-out");
-  EXPECT_TRUE(says(story.done, "look before you repeat it")) << story.done.outcome.error().detail;
+  EXPECT_TRUE(says(story.done, "check before retrying")) << story.done.outcome.error().detail;
   EXPECT_EQ(story.client.wake_at(), kNever);
 }
 
@@ -30,7 +30,7 @@ TEST(Deadline, AnUnansweredRequestWithAKeyMayBeRepeatedWithIt) {
   EXPECT_EQ(story.last.timeout, milliseconds(500)) << "no attempt waits longer than its call";
   EXPECT_EQ(story.pass(milliseconds(500)), "done timed-out");
   EXPECT_TRUE(says(story.done, "3 attempts")) << story.done.outcome.error().detail;
-  EXPECT_TRUE(says(story.done, "repeat it with the same idempotency key"));
+  EXPECT_TRUE(says(story.done, "retry with the same idempotency key"));
 }
 
 TEST(Deadline, ACallThatWasOnlyRefusedEndsAsRefused) {
@@ -41,7 +41,7 @@ TEST(Deadline, ACallThatWasOnlyRefusedEndsAsRefused) {
     story.pass(story.until_wake());
   }
   EXPECT_EQ(Story::outcome_text(story.done.outcome), "overloaded");
-  EXPECT_TRUE(says(story.done, "attempts until the deadline")) << story.done.outcome.error().detail;
+  EXPECT_TRUE(says(story.done, "attempts before the deadline")) << story.done.outcome.error().detail;
 }
 
 TEST(Deadline, ACallThatReachedNobodySaysWhom) {

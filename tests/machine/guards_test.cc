@@ -97,10 +97,9 @@ TEST(Guards, NameALockAndAreForWhatIsNew) {
     return valid ? std::string("none") : valid.error().detail;
   };
   EXPECT_EQ(refusal(SequenceDelete{"s"}, {"a", 1}), "none");
-  EXPECT_TRUE(
-      refusal(SequenceDelete{"s"}, {"", 1}).starts_with("the lock that guards it: the name is empty"));
+  EXPECT_TRUE(refusal(SequenceDelete{"s"}, {"", 1}).starts_with("invalid guard lock: the name is empty"));
   EXPECT_EQ(refusal(LockRelease{"b", 2}, {"a", 1}),
-            "only a lock that is taken can depend on another one: leave the guard out");
+            "acquire is the only lock operation that takes a guard: omit the guard");
   EXPECT_EQ(refusal(LockAcquire{.name = "b", .owner = "", .lease = seconds(1)}, {"a", 1}), "none");
 }
 

@@ -68,7 +68,7 @@ TEST(Limits, Counts) {
   expect_valid(reserve(kReserveCountMax));
   expect_refused(reserve(0), "the count is 0");
   expect_refused(reserve(-1), "the count is -1");
-  expect_refused(reserve(kLowest), "ask for 1 to");
+  expect_refused(reserve(kLowest), "request 1 to");
 }
 
 TEST(Limits, Parameters) {
@@ -79,8 +79,8 @@ TEST(Limits, Parameters) {
   expect_valid(create({.initial = 9, .increment = 1, .min = 10, .max = 10}));
   expect_refused(create({.increment = 0}), "the increment is 0");
   expect_refused(create({.min = 2, .max = 1}), "min 2 is above max 1");
-  expect_refused(create({.initial = kHighest}), "beyond the limits of int64");
-  expect_refused(create({.initial = kLowest, .increment = -1}), "beyond the limits of int64");
+  expect_refused(create({.initial = kHighest}), "overflows int64");
+  expect_refused(create({.initial = kLowest, .increment = -1}), "overflows int64");
   expect_refused(create({.initial = 8, .increment = 1, .min = 10}), "is 9 and not between");
   expect_refused(create({.initial = 10, .increment = 1, .max = 10}), "is 11 and not between");
 }
@@ -89,7 +89,7 @@ TEST(Limits, Lists) {
   expect_valid(list(1));
   expect_valid(list(kListPageMax));
   expect_refused(list(0), "the limit is 0");
-  expect_refused(list(kListPageMax + 1), "ask for 1 to 1000 names");
+  expect_refused(list(kListPageMax + 1), "request 1 to 1000 names");
   expect_valid(Query{SequenceList{.prefix = std::string(kNameBytesMax, 'a')}});
   expect_refused(Query{SequenceList{.prefix = std::string(kNameBytesMax + 1, 'a')}}, "the prefix has 1025");
   expect_refused(Query{SequenceList{.prefix = "", .after = std::string(kNameBytesMax + 1, 'a')}},

@@ -137,11 +137,11 @@ TEST(Locks, AreRefusedOutsideTheirLimits) {
   EXPECT_EQ(refusal(LockAcquire{"a", "", kLeaseMin, {}}), "none");
   EXPECT_EQ(refusal(LockAcquire{"a", "", kLeaseMax, kLeaseMax}), "none");
   EXPECT_EQ(refusal(LockAcquire{"a", "", milliseconds(99), {}}),
-            "the lease is 99 ms: ask for 100 to 86400000");
+            "the lease is 99 ms: must be 100 to 86400000");
   EXPECT_EQ(refusal(LockRenew{"a", 1, kLeaseMax + milliseconds(1)}),
-            "the lease is 86400001 ms: ask for 100 to 86400000");
+            "the lease is 86400001 ms: must be 100 to 86400000");
   EXPECT_TRUE(refusal(LockRelease{"", 1}).starts_with("the name is empty"));
-  EXPECT_TRUE(refusal(LockAcquire{"a", "x\ny", seconds(1), {}}).starts_with("the owner holds a control"));
+  EXPECT_TRUE(refusal(LockAcquire{"a", "x\ny", seconds(1), {}}).starts_with("the owner contains a control"));
 }
 
 }  // namespace

@@ -51,10 +51,8 @@ TEST(Sequences, AMissingSequenceIsRefusedOrBegunAsAsked) {
   Story story;
   EXPECT_EQ(story.next("s"), "not-found");
   EXPECT_EQ(story.remove("s"), "not-found");
-  EXPECT_EQ(story.ask(SequenceReserve{"s", 1}).error().detail,
-            "there is no sequence of that name: create it first");
-  EXPECT_EQ(story.ask(SequenceDelete{"s"}).error().detail,
-            "there is no sequence of that name: nothing to delete");
+  EXPECT_EQ(story.ask(SequenceReserve{"s", 1}).error().detail, "no such sequence: create it first");
+  EXPECT_EQ(story.ask(SequenceDelete{"s"}).error().detail, "no such sequence: nothing to delete");
   EXPECT_EQ(story.machine.sequence_count(), 0U);
   EXPECT_EQ(text(story.ask(SequenceReserve{"s", 3, OnMissing::Create})), "r0 1..3");
   EXPECT_EQ(text(story.ask(SequenceReserve{"s", 1, OnMissing::Create})), "r1 4..4");
@@ -81,7 +79,7 @@ TEST(Sequences, ACycleIsNotTornAndSaysSo) {
   EXPECT_EQ(story.reserve("s", 2), "r1 1..2");
   const Outcome outcome = story.ask(SequenceReserve{"s", 2});
   ASSERT_EQ(text(outcome), "exhausted");
-  EXPECT_NE(outcome.error().detail.find("1 left before the cycle begins again"), std::string::npos)
+  EXPECT_NE(outcome.error().detail.find("1 left before the cycle restarts"), std::string::npos)
       << outcome.error().detail;
   EXPECT_EQ(story.next("s"), "r2 3..3");
   EXPECT_EQ(story.next("s"), "r3 1..1");

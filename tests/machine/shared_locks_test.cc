@@ -118,7 +118,7 @@ TEST(SharedLocks, AreRefusedForNobodyAndForTooMany) {
   for (const std::uint64_t most : {std::uint64_t{0}, kAll + 1}) {
     const auto valid = validate(Request{{}, LockAcquire{"a", "", seconds(1), {}, most}});
     ASSERT_FALSE(valid.has_value());
-    EXPECT_TRUE(valid.error().detail.ends_with("ask for 1 to 1000")) << valid.error().detail;
+    EXPECT_TRUE(valid.error().detail.ends_with("must be 1 to 1000")) << valid.error().detail;
   }
 }
 

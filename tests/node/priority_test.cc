@@ -88,7 +88,7 @@ TEST(Priority, StaysWithANodeAsLongAsItIsAMember) {
   raft::Configuration members{.voters = {{1}, {2}, {3}}, .outgoing = {}};
   EXPECT_EQ(Placement(members, 1, 3).annex_after(SetPriority{{2}, kPriorityUsual}), "");
   EXPECT_EQ(Placement(members, 1, 3).annex_after(SetPriority{{4}, 2}).error(),
-            "node 4 is no member; the members are 1, 2, 3");
+            "node 4 is not a member; the members are 1, 2, 3");
   members.annex = Placement(members, 1, 3).annex_after(SetPriority{{3}, kPriorityMax}).value();
   members.voters = {{2}, {3}, {4}};
   EXPECT_EQ(Placement(members, 1, 3).foremost(members.voters), std::vector<NodeId>{{3}});

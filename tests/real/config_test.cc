@@ -135,13 +135,13 @@ TEST(Config, RefusesWrongFlags) {
   expect_refused({"--cluster", "0"}, kExitUsage, "from 1 to");
   expect_refused({"--resp-mode", "both"}, kExitUsage, "write proxy or cluster");
   expect_refused({"--peer", "localhost"}, kExitUsage, "the port is missing");
-  expect_refused({"--peer", "localhost:"}, kExitUsage, "the port is no number");
-  expect_refused({"--peer", "localhost:65536"}, kExitUsage, "the port is no number");
+  expect_refused({"--peer", "localhost:"}, kExitUsage, "the port must be a number");
+  expect_refused({"--peer", "localhost:65536"}, kExitUsage, "the port must be a number");
   expect_refused({"--peer", ":1"}, kExitUsage, "the host is missing");
   expect_refused({"--peer", "::1:1"}, kExitUsage, "brackets");
-  expect_refused({"--grpc", "localhost"}, kExitUsage, "grpc: 'localhost' is no address");
-  expect_refused({"--resp", "localhost"}, kExitUsage, "resp: 'localhost' is no address");
-  expect_refused({"--members", "1=a"}, kExitUsage, "members: 'a' is no address");
+  expect_refused({"--grpc", "localhost"}, kExitUsage, "grpc: 'localhost' is not a valid address");
+  expect_refused({"--resp", "localhost"}, kExitUsage, "resp: 'localhost' is not a valid address");
+  expect_refused({"--members", "1=a"}, kExitUsage, "members: 'a' is not a valid address");
   expect_refused({"--members", "1=a:1,2=a:1"}, kExitUsage, "members 1 and 2 have the same address");
   expect_refused({"--quota-mb", "0"}, kExitUsage, "at least 1");
   expect_refused({"--quota-mb", "-1"}, kExitUsage, "--quota-mb");

@@ -46,11 +46,11 @@ TEST(Connections, TheLongestIdleGivesWay) {
   EXPECT_EQ(RawClient(resp).ask({"PING"}), "+PONG");
   EXPECT_EQ(idle.back()->ask({"PING"}), "+PONG");
   EXPECT_TRUE(idle.front()->rest().has_value());
-  EXPECT_TRUE(node.log_comes_to_hold("Redis clients are connected, which is the limit")) << node.log();
+  EXPECT_TRUE(node.log_comes_to_hold("Redis connection limit reached")) << node.log();
 
   idle.clear();
   for (int i = 0; i < 300; ++i) idle.push_back(std::make_unique<RawClient>(grpc));
-  EXPECT_TRUE(node.log_comes_to_hold("gRPC clients are connected, which is the limit")) << node.log();
+  EXPECT_TRUE(node.log_comes_to_hold("gRPC connection limit reached")) << node.log();
   EXPECT_TRUE(honest.ask({"INCR", "a"}).starts_with(":"));
   EXPECT_TRUE(node.is_running());
 }

@@ -174,8 +174,7 @@ TEST(DiskFull, WhileItServesItRefusesChangesAndHealsByItself) {
   int last = 1;
   std::string answer;
   while ((answer = client.ask({"INCR", "a"})).starts_with(':')) last = std::stoi(answer.substr(1));
-  EXPECT_TRUE(answer.starts_with("-OVERLOADED nothing was changed: the disk of the node that leads is full"))
-      << answer;
+  EXPECT_TRUE(answer.starts_with("-OVERLOADED nothing was changed: the leader's disk is full")) << answer;
   EXPECT_EQ(client.ask({"GET", "a"}), std::to_string(last));
   disk.make_room();
   ASSERT_TRUE(comes_true([&] { return client.ask({"INCR", "a"}) == ":" + std::to_string(last + 1); }));

@@ -93,7 +93,7 @@ TEST_F(GreedyClients, WhatIdleOnesHoldComesBack) {
   }
   for (int i = 0; i < 10; ++i) EXPECT_EQ(large.ask({"ECHO", long_text_}), "+QUEUED");
   EXPECT_TRUE(comes_true([&] { return held_bytes() < 40'000; })) << held_bytes();
-  EXPECT_TRUE(large.ask({"EXEC"}).contains("stood still"));
+  EXPECT_TRUE(large.ask({"EXEC"}).contains("idle timeout"));
   EXPECT_EQ(small.ask({"EXEC"}), "*1");
   EXPECT_EQ(small.line(), ":1");
   EXPECT_EQ(clients[2]->ask({"ECHO", long_text_}), long_text_);
@@ -199,7 +199,7 @@ TEST_F(GreedyClients, ALargeCommandThatFindsNoRoomIsRefusedAndItsConnectionGoesO
   RawClient hoarder(port_);
   EXPECT_EQ(hoarder.ask({"MULTI"}), "+OK");
   for (int i = 0; i < 60; ++i) EXPECT_EQ(hoarder.ask({"ECHO", long_text_}), "+QUEUED");
-  EXPECT_TRUE(client.ask(words).starts_with("-ERR this node holds too much"));
+  EXPECT_TRUE(client.ask(words).starts_with("-ERR this node's client buffers are full"));
   EXPECT_EQ(client.ask({"INCR", "a"}), ":1");
 }
 
@@ -249,7 +249,7 @@ TEST_F(GreedyClients, AProbeGetsInBesideThoseWhoOnlyConnect) {
   std::vector<std::unique_ptr<RawClient>> idle;
   for (int i = 0; i < 100; ++i) idle.push_back(std::make_unique<RawClient>(http_port_));
   EXPECT_TRUE(page("/livez").ends_with("alive\n"));
-  EXPECT_TRUE(node_->log_comes_to_hold("HTTP clients are connected, which is the limit"));
+  EXPECT_TRUE(node_->log_comes_to_hold("HTTP connection limit reached"));
 }
 
 }  // namespace

@@ -227,12 +227,12 @@ TEST_F(Groups, LiveWhereAnOperatorSaysAlsoAfterAllWereKilled) {
   const std::vector<int> before = nodes_of(2);
   const std::string from = std::to_string(before.back());
   const std::string to = std::to_string(others_than(before).back());
-  expect(1, "group move 0 1 2", 1, "group 0 lives on all nodes");
-  expect(1, "group move 7 1 2", 1, "there is no group 7; the last one is 6");
-  expect(1, "group move 2 " + from + " 8", 1, "node 8 is no member");
-  expect(1, "group move 2 " + from + " " + from, 1, "it can move from one of these to another node");
-  expect(1, "group move 2", 64, "write: group list, group move GROUP FROM-ID TO-ID");
-  expect(1, "group replicas 2", 1, "a group lives on 3 to 9 nodes, not on 2");
+  expect(1, "group move 0 1 2", 1, "group 0 is replicated on all nodes");
+  expect(1, "group move 7 1 2", 1, "there is no group 7; the highest group is 6");
+  expect(1, "group move 2 " + from + " 8", 1, "node 8 is not a member");
+  expect(1, "group move 2 " + from + " " + from, 1, "move it from one of these to a node without a replica");
+  expect(1, "group move 2", 64, "usage: group list, group move GROUP FROM-ID TO-ID");
+  expect(1, "group replicas 2", 1, "a group must have 3 to 9 replicas, not 2");
   for (int again = 0; again < 2; ++again)
     expect(1, "group move 2 " + from + " " + to, 0, "group 2 lives on nodes");
   const std::vector<int> after = nodes_of(2);

@@ -17,8 +17,8 @@ TEST_F(Operating, TheNodeOfTheHighestPriorityLeadsWheneverItIsThere) {
   };
   start_clients(4);
   wait_for_more();
-  expect(1, "leader priority 9 2", 1, "node 9 is no member");
-  expect(1, "leader priority 3 101", 1, "a priority is 0 to 100, not 101");
+  expect(1, "leader priority 9 2", 1, "node 9 is not a member");
+  expect(1, "leader priority 3 101", 1, "the priority must be 0 to 100, not 101");
   expect(1, "leader priority 2 2", 0, "node 2 has priority 2");
   expect(1, "leader priority 3 5", 0, "node 3 has priority 5");
   expect_leader(3);
@@ -87,8 +87,8 @@ TEST_F(Operating, AClusterGrowsMovesAndShrinksUnderLoad) {
 TEST_F(Operating, WhatCannotBeIsRefusedWithWhatToDo) {
   start(1, {"--alone"});
   expect(1, "member list", 0, peer(1));
-  expect(1, "member remove 7", 1, "refused: node 7 is no member; the members are 1");
-  expect(1, "member remove 1", 1, "node 1 is the last one that votes: replace it by another, or stop it");
+  expect(1, "member remove 7", 1, "refused: node 7 is not a member; the members are 1");
+  expect(1, "member remove 1", 1, "node 1 is the last voter: replace it with another node, or stop it");
   expect(1, "leader transfer", 1, "no other node votes");
   expect(1, "member promote 1", 0, "node 1 votes");
   expect(1, "--timeout 1 member add 2", 1, "node 2 is not there: start it with --id 2 --join");
@@ -102,7 +102,7 @@ TEST_F(Operating, WhatCannotBeIsRefusedWithWhatToDo) {
   start(1, {"--join", peer(2)});
   EXPECT_EQ(nodes_[1]->wait(), 65);
   EXPECT_NE(nodes_[1]->log().find("cannot join another"), std::string::npos) << logs();
-  expect(1, "--timeout 1 member list", 69, "no node leads");
+  expect(1, "--timeout 1 member list", 69, "no leader: this command needs");
 }
 
 TEST_F(Operating, ANodeThatIsSlowToGreetHasAllOfTheTimeout) {

@@ -34,7 +34,7 @@ TEST(Pages, ANodeIsReadyWhileItKnowsALeaderAndThroughAnElection) {
   EXPECT_EQ(page_at("/readyz", status, meter, kStart + seconds(101)).status, 200);
   const Page page = page_at("/readyz", status, meter, kStart + seconds(102));
   EXPECT_EQ(page.status, 503);
-  EXPECT_EQ(page.body, "no leader: this node hears 2 of 3 members, itself included\n");
+  EXPECT_EQ(page.body, "no leader: this node reaches 2 of 3 members, including itself\n");
 }
 
 TEST(Pages, OfSeveralGroupsEachNeedsALeaderAndEachHasItsTime) {
@@ -57,7 +57,7 @@ TEST(Pages, OfSeveralGroupsEachNeedsALeaderAndEachHasItsTime) {
   status.groups.resize(3);
   status.groups[0].leader = status.groups[1].leader = NodeId{1};
   EXPECT_EQ(page_at("/readyz", status, meter, kStart + seconds(18)).body,
-            "no leader in 1 of 3 groups: this node hears 2 of 3 members, itself included\n");
+            "no leader in 1 of 3 groups: this node reaches 2 of 3 members, including itself\n");
 }
 
 TEST(Pages, AStepCountsForWhatItDid) {
@@ -108,7 +108,7 @@ TEST(Pages, FiguresAreWhatHappened) {
 TEST(Pages, WhoIsLostIsToldWhatThereIs) {
   const Page page = page_at("/", three_nodes(), Meter{}, kStart);
   EXPECT_EQ(page.status, 404);
-  EXPECT_EQ(page.body, "there are /livez, /readyz and /metrics\n");
+  EXPECT_EQ(page.body, "not found; use /livez, /readyz or /metrics\n");
 }
 
 }  // namespace

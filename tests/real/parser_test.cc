@@ -83,7 +83,7 @@ TEST(Parser, RefusesWhatIsNoCommand) {
   expect_problem("*1\r\n$-1\r\n", "bulk length");
   expect_problem("*1\r\n$x\r\n", "bulk length");
   expect_problem("*1\r\n$18446744073709551615\r\n", "bulk length");
-  expect_problem("*1\r\n$4\r\nPINGX\r\n", "longer than its length");
+  expect_problem("*1\r\n$4\r\nPINGX\r\n", "longer than its declared length");
   for (const char* line : {"GET \"a\r\n", "GET a\"\r\n", "GET \"a\"b\r\n", "GET a'b\r\n", "GET \"a\\\"\r\n"})
     expect_problem(line, "unbalanced quotes");
 }
@@ -127,7 +127,7 @@ TEST(Parser, TellsOtherProtocolsWhatThisIs) {
   expect_problem("POST /x HTTP/1.1\r\n", "not HTTP");
   expect_problem("Host: localhost:7422\r\n", "not HTTP");
   // A TLS client's first bytes.
-  expect_problem(std::string("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 11), "TLS is not spoken");
+  expect_problem(std::string("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 11), "TLS is not supported");
   // gRPC clients begin with HTTP/2's preface.
   expect_problem("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "not HTTP");
 }

@@ -89,10 +89,10 @@ TEST_F(RedisCommands, ATransactionUnderAKeyIsDoneOnce) {
               "+OK|+QUEUED|+QUEUED|*2|:1|:1|");
   }
   EXPECT_EQ(lines(client, {"MULTI", "SEQ.NEXT a KEY one", "SEQ.NEXT b KEY other", "EXEC"}, 4),
-            "+OK|+QUEUED|-ERR a MULTI has one KEY and one GUARD: name the same, or only one|"
-            "-EXECABORT Transaction discarded because of previous errors.|");
+            "+OK|+QUEUED|-ERR a MULTI takes one KEY and one GUARD: repeat the same value, or give it "
+            "once|-EXECABORT Transaction discarded because of previous errors.|");
   EXPECT_EQ(lines(client, {"WATCH a", "MULTI", "SEQ.NEXT a KEY new", "EXEC", "GET a"}, 6),
-            "+OK|+OK|+QUEUED|-EXECABORT nothing was done: use KEY or WATCH, not both|$1|1|");
+            "+OK|+OK|+QUEUED|-EXECABORT nothing was changed: use KEY or WATCH, not both|$1|1|");
 }
 
 TEST_F(RedisCommands, WatchedNamesMustNotChange) {
@@ -232,7 +232,7 @@ TEST_F(RedisCommands, ConnectionsAreWhatClientsExpect) {
   EXPECT_TRUE(other.rest().has_value());
   EXPECT_NE(client.ask({"INFO", "server"}).find("redis_version:"), std::string::npos);
   EXPECT_EQ(client.ask({"INFO", "replication"}).find("redis_version:"), std::string::npos);
-  EXPECT_TRUE(client.ask({"DECR", "a"}).find("only grow") != std::string::npos);
+  EXPECT_TRUE(client.ask({"DECR", "a"}).find("cannot be decremented") != std::string::npos);
   EXPECT_EQ(client.ask({"INCR"}), "-ERR wrong number of arguments for 'incr' command");
 }
 
@@ -303,7 +303,7 @@ TEST_F(RedisCommands, ACommandMayBeAsLargeAsATransactionAndALargerOneCostsNoConn
   EXPECT_EQ(client.ask({"INCR", words.back()}), ":1");
   EXPECT_EQ(client.ask(words), ":1");
   words.resize(6000, words.back());
-  EXPECT_EQ(client.ask(words), "-ERR a command has at most 2097152 bytes: make several of it");
+  EXPECT_EQ(client.ask(words), "-ERR a command has at most 2097152 bytes: split it into several commands");
   for (std::size_t i = 1; i < words.size(); ++i) words[i].resize(20);
   EXPECT_EQ(client.ask(words), ":0");
 }

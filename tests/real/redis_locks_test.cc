@@ -93,7 +93,7 @@ TEST_F(RedisCommands, LeasesAreKeptAliveTogether) {
   EXPECT_EQ(
       lines(client, {"LEASE.GRANT a 60000 OWNER me", "LEASE.GRANT b 60000", "LEASE.GRANT a 60000 KEY k"}, 2),
       ":1|:1|");
-  EXPECT_TRUE(client.line().starts_with("-LOCKHELD me holds it"));
+  EXPECT_TRUE(client.line().starts_with("-LOCKHELD me holds the lock"));
   EXPECT_EQ(lines(client, {"LOCK.ACQUIRE c 0 GUARD a 1", "LEASE.TTL c", "LEASE.TTL nobody"}, 3),
             ":1|:-1|:-2|");
   EXPECT_EQ(lines(client, {"LEASE.KEEPALIVE 90000 a 1 b 7 b 1"}, 4), "*3|:1|:0|:1|");

@@ -162,7 +162,7 @@ TEST(LockCommand, SaysHowToWriteIt) {
                            "LOCK.GET a SEEN x me",
                            "LOCK.GET a KEY 7 me"}) {
     const std::string name = std::string(line).substr(0, std::string(line).find(' '));
-    EXPECT_TRUE(read(line).starts_with("ERR wrong arguments: write " + name)) << line << " -> " << read(line);
+    EXPECT_TRUE(read(line).starts_with("ERR wrong arguments: use " + name)) << line << " -> " << read(line);
   }
   for (const char* line :
        {"LOCK.ACQUIRE a soon", "LOCK.ACQUIRE a -1", "LOCK.RENEW a 7 x", "LOCK.RELEASE a x"})
@@ -178,7 +178,7 @@ TEST(SequenceCommand, SaysHowToWriteIt) {
         "SEQ.LIST LIMIT 99999999999999999999"}) {
     const std::string answer = read(line);
     const std::string name = std::string(line).substr(0, std::string(line).find(' '));
-    EXPECT_TRUE(answer.starts_with("ERR wrong arguments: write " + name)) << line << " -> " << answer;
+    EXPECT_TRUE(answer.starts_with("ERR wrong arguments: use " + name)) << line << " -> " << answer;
   }
   // Clients of Redis compare this text.
   for (const char* line : {"incr", "incr a b", "incrby a", "get", "seq.create", "seq.next", "seq.reserve a",

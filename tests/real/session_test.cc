@@ -85,7 +85,7 @@ TEST_F(Sessions, ACommandBeyondTheLimitsIsRefusedAndTheNextOneRead) {
   const std::string bytes = command_bytes(words) + "PING\n";
   std::string said;
   for (std::size_t at = 0; at < bytes.size(); at += 5003) said += one_.talk(bytes.substr(at, 5003));
-  EXPECT_EQ(readable(said), "-ERR a command has at most 2097152 bytes: make several of it +PONG");
+  EXPECT_EQ(readable(said), "-ERR a command has at most 2097152 bytes: split it into several commands +PONG");
   // What was meant to belong together is not done without it.
   EXPECT_THAT(readable(one_.talk("MULTI\nINCR a\n" + command_bytes(words) + "EXEC\n")),
               HasSubstr("-EXECABORT"));
@@ -103,11 +103,11 @@ TEST_F(Sessions, NamesThatAreAskedForOneByOneAndWordsOfOwnCommandsAreBounded) {
   words[0] = "INFO";
   EXPECT_EQ(readable(one_.talk(command_bytes(words))), "");
   words.emplace_back("a");
-  EXPECT_THAT(readable(one_.talk(command_bytes(words))), StartsWith("-ERR this command has at most 1024"));
+  EXPECT_THAT(readable(one_.talk(command_bytes(words))), StartsWith("-ERR this command takes at most 1024"));
 }
 
 TEST_F(Sessions, WhatWasReadIsInvalidatedAtOnce) {
-  EXPECT_THAT(say("CLIENT TRACKING ON"), HasSubstr("say HELLO 3 first"));
+  EXPECT_THAT(say("CLIENT TRACKING ON"), HasSubstr("send HELLO 3 first"));
   EXPECT_THAT(say("HELLO 3 AUTH default x"), HasSubstr("proto :3"));
   EXPECT_EQ(say("CLIENT TRACKING ON NOLOOP;CLIENT GETREDIR;CLIENT TRACKINGINFO"),
             "+OK :0 {flags [on noloop] redirect :0 prefixes []}");
@@ -126,8 +126,8 @@ TEST_F(Sessions, AClientMayChooseWhatIsTracked) {
   EXPECT_THAT(say("CLIENT CACHING NO"), HasSubstr("only valid when tracking is enabled in OPTOUT"));
   EXPECT_EQ(say("CLIENT TRACKING ON OPTOUT;CLIENT CACHING NO;GET a;GET a"),
             "+OK +OK nil nil <invalidate [a]>");
-  EXPECT_THAT(say("CLIENT TRACKING ON REDIRECT 1"), StartsWith("-ERR REDIRECT is not served: "));
-  EXPECT_THAT(say("CLIENT TRACKING ON BCAST"), StartsWith("-ERR BCAST is not served: "));
+  EXPECT_THAT(say("CLIENT TRACKING ON REDIRECT 1"), StartsWith("-ERR REDIRECT is not supported: "));
+  EXPECT_THAT(say("CLIENT TRACKING ON BCAST"), StartsWith("-ERR BCAST is not supported: "));
   EXPECT_THAT(say("CLIENT TRACKING ON OPTIN OPTOUT"), StartsWith("-ERR You can't"));
 }
 
@@ -190,7 +190,7 @@ TEST_F(Sessions, WhatChangesNothingMayStandInAMulti) {
   EXPECT_THAT(say("MULTI;TIME;EXEC"), StartsWith("+OK +QUEUED [["));
   for (const std::string command : {"DBSIZE", "CLIENT SETNAME x", "SELECT 1"})
     EXPECT_THAT(say("MULTI;" + command + ";EXEC"),
-                HasSubstr("cannot stand in a MULTI: send it before or after -EXECABORT"));
+                HasSubstr("is not allowed in a MULTI: send it before or after -EXECABORT"));
   EXPECT_EQ(say("CLIENT GETNAME"), "nil");
 }
 

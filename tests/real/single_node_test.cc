@@ -269,7 +269,7 @@ TEST_F(SingleNode, TellsOtherProtocolsOnTheRedisPort) {
   const std::vector<std::pair<std::string, std::string>> table = {
       {"GET / HTTP/1.1\r\nHost: x\r\n\r\n", "not HTTP"},
       {std::string("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", 11) + std::string(200, 'x'),
-       "TLS is not spoken"},
+       "TLS is not supported"},
       {"*1\r\n$-5\r\n", "invalid bulk length"},
       {"*9999999\r\n", "invalid multibulk length"},
       {std::string(8192, 'x'), "too big inline"},
@@ -306,7 +306,7 @@ TEST_F(SingleNode, AHalfSentCommandTimesOut) {
   EXPECT_EQ(other.ask({"INCR", "a"}), ":1");
   const auto answer = client.rest();
   ASSERT_TRUE(answer.has_value());
-  EXPECT_NE(answer->find("did not come in time"), std::string::npos) << *answer;
+  EXPECT_NE(answer->find("timed out waiting"), std::string::npos) << *answer;
 }
 
 TEST_F(SingleNode, AClientThatReadsNothingIsClosed) {

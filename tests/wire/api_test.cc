@@ -137,20 +137,20 @@ TEST(Api, AReserveLeavesItsCountToTheNode) {
 }
 
 TEST(Api, MissingAndUnknownPartsAreErrors) {
-  EXPECT_EQ(read_call(v1::Call{}).error().detail, "Call.request is missing or of a later version");
-  EXPECT_EQ(kind_of(v1::Call{}).error().detail, "Call.request is missing or of a later version");
-  EXPECT_EQ(read_answer(v1::Answer{}).error().detail, "Answer.result is missing or of a later version");
+  EXPECT_EQ(read_call(v1::Call{}).error().detail, "Call.request is missing or from a newer version");
+  EXPECT_EQ(kind_of(v1::Call{}).error().detail, "Call.request is missing or from a newer version");
+  EXPECT_EQ(read_answer(v1::Answer{}).error().detail, "Answer.result is missing or from a newer version");
   v1::Answer answer;
   answer.mutable_create();
   EXPECT_EQ(read_answer(answer).error().detail, "CreateReply.sequence is missing");
   answer.mutable_get();
   EXPECT_EQ(read_answer(answer).error().detail, "GetReply.sequence is missing");
   answer.mutable_error()->set_code(static_cast<v1::ErrorCode>(99));
-  EXPECT_EQ(read_answer(answer).error().detail, "Error.code is missing or of a later version");
+  EXPECT_EQ(read_answer(answer).error().detail, "Error.code is missing or from a newer version");
   answer.mutable_error()->set_code(v1::NOT_FOUND);
   answer.mutable_error()->set_certainty(v1::MAY_HAVE_HAPPENED);
-  EXPECT_EQ(read_answer(answer).error().detail, "Error.certainty is not that of its code");
-  EXPECT_EQ(decode_status_details("").error().detail, "status details: no pawl.v1.Error inside");
+  EXPECT_EQ(read_answer(answer).error().detail, "Error.certainty does not match Error.code");
+  EXPECT_EQ(decode_status_details("").error().detail, "status details: pawl.v1.Error is missing");
 }
 
 TEST(Api, ACompareSaysWhatAndHow) {
@@ -161,14 +161,14 @@ TEST(Api, ACompareSaysWhatAndHow) {
     return read ? "none" : read.error().detail;
   };
   condition.mutable_compare()->set_relation(v1::Compare::LESS);
-  EXPECT_EQ(refusal(), "Compare.what is missing or of a later version");
+  EXPECT_EQ(refusal(), "Compare.what is missing or from a newer version");
   condition.mutable_compare()->set_what(v1::Compare::VALUE);
   EXPECT_EQ(refusal(), "none");
   condition.set_revision(1);
   EXPECT_TRUE(refusal().ends_with("not both"));
   condition.clear_revision();
   condition.mutable_compare()->set_relation(static_cast<v1::Compare::Relation>(7));
-  EXPECT_EQ(refusal(), "Compare.relation is missing or of a later version");
+  EXPECT_EQ(refusal(), "Compare.relation is missing or from a newer version");
   condition.clear_compare();
   request.mutable_else_branch()->add_calls()->mutable_transact();
   EXPECT_TRUE(refusal().starts_with("TransactRequest.calls: only"));

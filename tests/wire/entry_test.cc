@@ -87,23 +87,23 @@ TEST(Entry, ColumnsMustFitTogether) {
   EXPECT_EQ(error_of(spoilable()), "no error");
   proto::Entry entry = spoilable();
   entry.mutable_command()->add_names(0);
-  EXPECT_EQ(error_of(entry), "Command.names: not one for each request");
+  EXPECT_EQ(error_of(entry), "Command.names: expected one per request");
   entry = spoilable();
   entry.mutable_command()->add_keys(0);
-  EXPECT_EQ(error_of(entry), "Command.keys: not one for each request");
+  EXPECT_EQ(error_of(entry), "Command.keys: expected one per request");
   entry = spoilable();
   entry.mutable_command()->add_counts(1);
-  EXPECT_EQ(error_of(entry), "Command.counts: not one for each reserve");
+  EXPECT_EQ(error_of(entry), "Command.counts: expected one per reserve");
   entry = spoilable();
   entry.mutable_command()->add_on_missing(proto::ON_MISSING_REFUSE);
   entry.mutable_command()->add_on_missing(proto::ON_MISSING_REFUSE);
-  EXPECT_EQ(error_of(entry), "Command.on_missing: not one for each reserve");
+  EXPECT_EQ(error_of(entry), "Command.on_missing: expected one per reserve");
   entry = spoilable();
   entry.mutable_command()->add_parameters();
-  EXPECT_EQ(error_of(entry), "Command.parameters: not one for each create");
+  EXPECT_EQ(error_of(entry), "Command.parameters: expected one per create");
   entry = spoilable();
   entry.mutable_command()->set_kinds(0, proto::OPERATION_KIND_CREATE);
-  EXPECT_EQ(error_of(entry), "Command.parameters: not one for each create");
+  EXPECT_EQ(error_of(entry), "Command.parameters: expected one per create");
 }
 
 TEST(Entry, OriginsNameEachOfItsRequestsOnceAtMost) {
@@ -112,10 +112,10 @@ TEST(Entry, OriginsNameEachOfItsRequestsOnceAtMost) {
     entry.mutable_command()->mutable_origins()->Add(numbers.begin(), numbers.end());
     return error_of(entry);
   };
-  const std::string not_there = "Command: an origin of requests that are not there, or have one";
+  const std::string not_there = "Command: origin ranges overlap or are out of bounds";
   EXPECT_EQ(with({2, 9, 40, 0, 1, 3, 9, 70, 1, 1}), "no error");
-  EXPECT_EQ(with({2, 9, 40, 0}), "Command: not five numbers for each origin");
-  EXPECT_EQ(with({2, 9, UINT64_MAX, 0, 2}), "Command: no node forwards so many");
+  EXPECT_EQ(with({2, 9, 40, 0}), "Command: expected five numbers per origin");
+  EXPECT_EQ(with({2, 9, UINT64_MAX, 0, 2}), "Command: forwarded request ID is out of range");
   EXPECT_EQ(with({2, 9, 40, 0, 0}), not_there);
   EXPECT_EQ(with({2, 9, 40, 1, 2}), not_there);
   EXPECT_EQ(with({2, 9, 40, 1, UINT64_MAX}), not_there);
@@ -134,26 +134,26 @@ TEST(Entry, TextsAreNeverReadBeyondTheirEnd) {
   EXPECT_EQ(error_of(entry), "Command.keys: no such text");
   entry = spoilable();
   entry.mutable_command()->set_text_bytes(0, UINT32_MAX);
-  EXPECT_EQ(error_of(entry), "Command.text_bytes: far too long");
+  EXPECT_EQ(error_of(entry), "Command.text_bytes: too long");
   entry.mutable_command()->set_text_bytes(0, 100);
-  EXPECT_EQ(error_of(entry), "Command.text_bytes: more than the texts hold");
+  EXPECT_EQ(error_of(entry), "Command.text_bytes: sum exceeds the text length");
   entry.mutable_command()->set_text_bytes(0, 1);
-  EXPECT_EQ(error_of(entry), "Command.text_bytes: less than the texts hold");
+  EXPECT_EQ(error_of(entry), "Command.text_bytes: sum is less than the text length");
 }
 
 TEST(Entry, WhatThisVersionDoesNotKnowIsAnError) {
   proto::Entry entry = spoilable();
   entry.mutable_command()->set_kinds(0, static_cast<proto::OperationKind>(99));
-  EXPECT_EQ(error_of(entry), "Command.kinds: missing or of a later version");
+  EXPECT_EQ(error_of(entry), "Command.kinds: missing or from a newer version");
   entry = spoilable();
   entry.mutable_command()->add_on_missing(static_cast<proto::OnMissing>(99));
-  EXPECT_EQ(error_of(entry), "on_missing is missing or of a later version");
+  EXPECT_EQ(error_of(entry), "on_missing is missing or from a newer version");
 }
 
 TEST(Entry, InvalidRequestsAreRefused) {
   proto::Entry entry = spoilable();
   entry.mutable_command()->set_counts(0, 0);
-  EXPECT_TRUE(error_of(entry).starts_with("Command: an invalid request: ")) << error_of(entry);
+  EXPECT_TRUE(error_of(entry).starts_with("Command: invalid request: ")) << error_of(entry);
 }
 
 TEST(Entry, AtMostSoManyRequests) {
@@ -174,9 +174,8 @@ TEST(Entry, AtMostSoManyRequests) {
 }
 
 TEST(Entry, AtMostSoManyBytes) {
-  EXPECT_EQ(decode_entry(std::string(kEntryBytesMax, '\0')).error().detail, "Entry: damaged");
-  EXPECT_EQ(decode_entry(std::string(kEntryBytesMax + 1, '\0')).error().detail,
-            "Entry: larger than an entry may be");
+  EXPECT_EQ(decode_entry(std::string(kEntryBytesMax, '\0')).error().detail, "Entry: corrupt");
+  EXPECT_EQ(decode_entry(std::string(kEntryBytesMax + 1, '\0')).error().detail, "Entry: too large");
 }
 
 TEST(EntryCache, EncodesOnceAndForgetsTheLowest) {

@@ -125,7 +125,7 @@ TEST(Frame, AFewBytesDoNotStandForGigabytes) {
   }
   const auto received = decode_envelope({.origin = kOrigin}, joined);
   ASSERT_FALSE(received.has_value());
-  EXPECT_EQ(received.error().detail, "Envelope: its batches stand for more than a frame may hold");
+  EXPECT_EQ(received.error().detail, "Envelope: decoded batches exceed the frame size limit");
 }
 
 TEST(Frame, AFewBytesOfEntriesDoNotEither) {
@@ -146,7 +146,7 @@ TEST(Frame, AFewBytesOfEntriesDoNotEither) {
   EXPECT_TRUE(send((raft::Options{}.inflight_bytes_max + kEntryBytesMax) >> 20U, 1).has_value());
   for (const auto& received : {send(1, 100), send(100, 1)}) {
     ASSERT_FALSE(received.has_value());
-    EXPECT_EQ(received.error().detail, "AppendRequest.entries: they stand for more than a frame may hold");
+    EXPECT_EQ(received.error().detail, "AppendRequest.entries: decoded entries exceed the frame size limit");
   }
 }
 
@@ -236,31 +236,31 @@ TEST(Frame, AGreetingThatCannotBeTrueIsRefused) {
   EXPECT_EQ(error(kWord), "no error");
   birth::Word word = kWord;
   word.from.node = {3};
-  EXPECT_EQ(error(word), "Greeting: of another node than its sender");
+  EXPECT_EQ(error(word), "handshake: node ID does not match the sender");
   word = kWord;
   word.from.number = 0;
-  EXPECT_EQ(error(word), "birth: a folder without its node or number");
+  EXPECT_EQ(error(word), "bootstrap: node ID or storage ID is missing");
   word = kWord;
   word.list = {{3}, {2}};
-  EXPECT_EQ(error(word), "birth: its list is no list");
+  EXPECT_EQ(error(word), "bootstrap: invalid initial node list");
   word.list.clear();
   for (std::uint64_t id = 1; id <= kMembersMax + 1; ++id) word.list.push_back({id});
-  EXPECT_EQ(error(word), "birth: its list is no list");
+  EXPECT_EQ(error(word), "bootstrap: invalid initial node list");
   word = kWord;
   word.record.members = {{{2}, 0xbeef}, {{2}, 0xcafe}};
-  EXPECT_EQ(error(word), "birth: its members are no list");
+  EXPECT_EQ(error(word), "bootstrap: invalid member list");
   word = kWord;
   word.record.stage = birth::Stage::Open;
-  EXPECT_EQ(error(word), "birth: a record that does not fit its stage");
+  EXPECT_EQ(error(word), "bootstrap: record does not match its stage");
   word = kWord;
   word.record.ballot = UINT64_MAX;
-  EXPECT_EQ(error(word), "birth: a number is too large");
+  EXPECT_EQ(error(word), "bootstrap: a number is too large");
   word = kWord;
   word.list.push_back({1ULL << 32U});
-  EXPECT_EQ(error(word), "birth: a number is too large");
+  EXPECT_EQ(error(word), "bootstrap: a number is too large");
   word = kWord;
   word.record.members.push_back({{1ULL << 32U}, 0xcafe});
-  EXPECT_EQ(error(word), "birth: a number is too large");
+  EXPECT_EQ(error(word), "bootstrap: a number is too large");
 }
 
 TEST(Frame, AGreetingTellsOfMembersThatCanBe) {
@@ -276,13 +276,11 @@ TEST(Frame, AGreetingTellsOfMembersThatCanBe) {
   };
   const std::string longest(kAddressBytesMax, 'a');
   EXPECT_EQ(error(kNumberMax, {{{1}, longest}, {{2}, ""}}), "no error");
-  EXPECT_EQ(error(kNumberMax + 1, {}), "Greeting: an entry that no log reaches");
-  EXPECT_EQ(error(1, {{{1}, longest + "a"}}), "Configuration.addresses: one is too long");
-  EXPECT_EQ(error(1, {{{2}, "a"}, {{1}, "b"}}),
-            "Configuration.addresses: a node stands twice or out of order");
-  EXPECT_EQ(error(1, {{{2}, "a"}, {{2}, "b"}}),
-            "Configuration.addresses: a node stands twice or out of order");
-  EXPECT_EQ(error(1, {{{0}, "a"}}), "Configuration.addresses: a node stands twice or out of order");
+  EXPECT_EQ(error(kNumberMax + 1, {}), "handshake: log index is out of range");
+  EXPECT_EQ(error(1, {{{1}, longest + "a"}}), "Configuration.addresses: an address is too long");
+  EXPECT_EQ(error(1, {{{2}, "a"}, {{1}, "b"}}), "Configuration.addresses: duplicate or unsorted nodes");
+  EXPECT_EQ(error(1, {{{2}, "a"}, {{2}, "b"}}), "Configuration.addresses: duplicate or unsorted nodes");
+  EXPECT_EQ(error(1, {{{0}, "a"}}), "Configuration.addresses: duplicate or unsorted nodes");
 }
 
 TEST(Frame, SaysWhatIsWrongWithIt) {
@@ -292,19 +290,18 @@ TEST(Frame, SaysWhatIsWrongWithIt) {
   EXPECT_EQ(error_of({78}, good), "frame: from cluster 77, this is cluster 78");
   std::string bad = good;
   bad[0] = 'P';
-  EXPECT_EQ(error_of({77}, bad),
-            "frame: does not begin like one; is the other side a member of a pawl cluster?");
+  EXPECT_EQ(error_of({77}, bad), "frame: bad magic number; is the peer a pawl node?");
   bad = good;
   bad[12] = 9;
-  EXPECT_EQ(error_of({77}, bad), "frame: version 9, this node speaks 7");
+  EXPECT_EQ(error_of({77}, bad), "frame: version 9, this node supports 7");
   bad = good;
   bad[14] = 9;
   EXPECT_EQ(error_of({77}, bad), "frame: unknown kind 9");
   bad = good;
   bad.back() = static_cast<char>(bad.back() + 1);
-  EXPECT_EQ(error_of({77}, bad), "frame: wrong checksum");
-  EXPECT_EQ(error_of({77}, good + "x"), "frame: the payload is cut off");
-  EXPECT_EQ(error_of({77}, good.substr(0, 20)), "frame: the header is cut off");
+  EXPECT_EQ(error_of({77}, bad), "frame: checksum mismatch");
+  EXPECT_EQ(error_of({77}, good + "x"), "frame: truncated payload");
+  EXPECT_EQ(error_of({77}, good.substr(0, 20)), "frame: truncated header");
 }
 
 TEST(Frame, AtMostSoManyBytes) {
@@ -358,13 +355,13 @@ std::string error_of(const proto::PeerMessage& message) {
 
 TEST(Message, MissingAndUnknownPartsAreErrors) {
   proto::PeerMessage message;
-  EXPECT_EQ(error_of(message), "PeerMessage.message is missing or of a later version");
+  EXPECT_EQ(error_of(message), "PeerMessage.message is missing or from a newer version");
   message.mutable_vote_request();
-  EXPECT_EQ(error_of(message), "round is missing or of a later version");
+  EXPECT_EQ(error_of(message), "round is missing or from a newer version");
   message.mutable_vote_request()->set_round(static_cast<proto::Round>(9));
-  EXPECT_EQ(error_of(message), "round is missing or of a later version");
+  EXPECT_EQ(error_of(message), "round is missing or from a newer version");
   message.mutable_vote_request()->set_round(proto::ROUND_VOTE);
-  EXPECT_EQ(error_of(message), "urgency is missing or of a later version");
+  EXPECT_EQ(error_of(message), "urgency is missing or from a newer version");
   message.mutable_vote_request()->set_urgency(proto::URGENCY_PATIENT);
   EXPECT_EQ(error_of(message), "VoteRequest.last is missing");
   message.mutable_vote_request()->mutable_last();
@@ -376,17 +373,17 @@ TEST(Message, MissingAndUnknownPartsAreErrors) {
   message.mutable_forwarded_request();
   EXPECT_EQ(error_of(message), "ForwardedRequest.content is missing");
   message.mutable_forwarded_request()->mutable_content();
-  EXPECT_EQ(error_of(message), "Ask.ask is missing or of a later version");
+  EXPECT_EQ(error_of(message), "Ask.ask is missing or from a newer version");
   message.mutable_forwarded_request()->mutable_content()->mutable_request();
-  EXPECT_EQ(error_of(message), "Request.operation is missing or of a later version");
+  EXPECT_EQ(error_of(message), "Request.operation is missing or from a newer version");
   message.mutable_forwarded_request()->mutable_content()->mutable_query();
-  EXPECT_EQ(error_of(message), "Query.query is missing or of a later version");
+  EXPECT_EQ(error_of(message), "Query.query is missing or from a newer version");
   message.mutable_forwarded_outcome();
   EXPECT_EQ(error_of(message), "ForwardedOutcome.outcome is missing");
   message.mutable_forwarded_outcome()->mutable_outcome();
-  EXPECT_EQ(error_of(message), "Outcome.outcome is missing or of a later version");
+  EXPECT_EQ(error_of(message), "Outcome.outcome is missing or from a newer version");
   message.mutable_forwarded_outcome()->mutable_outcome()->mutable_error();
-  EXPECT_EQ(error_of(message), "Error.code is missing or of a later version");
+  EXPECT_EQ(error_of(message), "Error.code is missing or from a newer version");
   message.mutable_forwarded_outcome()->mutable_outcome()->mutable_found();
   EXPECT_EQ(error_of(message), "Found.sequence is missing");
   message.mutable_forwarded_outcome()->mutable_outcome()->mutable_found()->mutable_sequence();
@@ -396,19 +393,19 @@ TEST(Message, MissingAndUnknownPartsAreErrors) {
 TEST(Message, BatchesThatDoNotFitAndOtherGroupsAreErrors) {
   proto::PeerMessage message;
   message.mutable_forwarded_numbers()->add_numbers(1);
-  EXPECT_EQ(error_of(message), "ForwardedNumbers: not six for each answer");
+  EXPECT_EQ(error_of(message), "ForwardedNumbers: expected six numbers per response");
   message.mutable_forwarded_numbers()->mutable_numbers()->Resize(6 * 4097, 1);
-  EXPECT_EQ(error_of(message), "ForwardedNumbers: too many");
+  EXPECT_EQ(error_of(message), "ForwardedNumbers: too many responses");
   proto::Command& requests = *message.mutable_forwarded_requests()->mutable_requests();
   requests.add_text_bytes(1'000'000);
-  EXPECT_EQ(error_of(message), "Command.text_bytes: far too long");
+  EXPECT_EQ(error_of(message), "Command.text_bytes: too long");
   requests.add_kinds(proto::OPERATION_KIND_RESERVE);
-  EXPECT_EQ(error_of(message), "Command.names: not one for each request");
+  EXPECT_EQ(error_of(message), "Command.names: expected one per request");
   requests.mutable_kinds()->Resize(4097, proto::OPERATION_KIND_RESERVE);
-  EXPECT_EQ(error_of(message), "ForwardedRequests: too many");
+  EXPECT_EQ(error_of(message), "ForwardedRequests: too many requests");
   message.mutable_campaign_now();
   message.set_group(16384);
-  EXPECT_EQ(error_of(message), "PeerMessage.group: no cluster has so many");
+  EXPECT_EQ(error_of(message), "PeerMessage.group: out of range");
 }
 
 TEST(Message, EntriesOfAnAppendAreConsecutiveAndNotOfALaterTerm) {
@@ -425,10 +422,10 @@ TEST(Message, EntriesOfAnAppendAreConsecutiveAndNotOfALaterTerm) {
   EXPECT_EQ(error_of(message), "AppendRequest.entries: not consecutive after `previous`");
   append.clear_entries();
   add(6, 11);
-  EXPECT_EQ(error_of(message), "AppendRequest.entries: of a later term than the leader's");
+  EXPECT_EQ(error_of(message), "AppendRequest.entries: term is later than the leader's");
   append.clear_entries();
   append.add_entries("nonsense");
-  EXPECT_EQ(error_of(message), "Entry: damaged");
+  EXPECT_EQ(error_of(message), "Entry: corrupt");
 }
 
 }  // namespace

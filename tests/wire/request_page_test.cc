@@ -116,7 +116,7 @@ TEST(RequestPage, NothingStandsOnAnothersPage) {
   const std::string bytes = encode_request(request);
   const std::string page = change_page({}, std::vector{PageChange{kFirst, bytes}}).value();
   PageReader other(kFirst + kPageOrders, page);
-  EXPECT_EQ(other.next().error().detail, "RequestPage: a request has no place there");
+  EXPECT_EQ(other.next().error().detail, "RequestPage: a record is out of order or on the wrong page");
   EXPECT_EQ(decode_page_key(encode_page_key(kFirst + 5)), kFirst);
   EXPECT_EQ(decode_page_key("k12345678"), std::nullopt);
 }

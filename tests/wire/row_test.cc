@@ -88,23 +88,23 @@ TEST(Row, WhatHasOneRootLiesTogetherInItsSlot) {
   EXPECT_LT(encode_row_key(machine::RequestRowKey{UINT64_MAX}), encode_slot(0));
   std::string misplaced = encode_row_key(machine::SequenceRowKey{"foo"});
   misplaced.replace(0, 2, encode_slot(1));
-  EXPECT_EQ(decode_row_key(misplaced).error().detail, "row key: in another root's slot");
-  EXPECT_EQ(decode_row_key(encode_slot(1) + "foo").error().detail, "row key: its root has no end");
+  EXPECT_EQ(decode_row_key(misplaced).error().detail, "row key: slot does not match the partition key");
+  EXPECT_EQ(decode_row_key(encode_slot(1) + "foo").error().detail, "row key: unterminated partition key");
 }
 
 TEST(Row, KindsDoNotMix) {
   const machine::Sequence orders{.name = "orders", .incarnation = 1};
   EXPECT_EQ(decode_row("s", encode_row(orders)).error().detail, "Row: a sequence without a name");
-  EXPECT_EQ(decode_row("h", encode_row(orders)).error().detail, "Row: lies under another row's key");
+  EXPECT_EQ(decode_row("h", encode_row(orders)).error().detail, "Row: content does not match its key");
   const std::string sequence = with_name(orders);
   EXPECT_TRUE(decode_row("sorders", sequence).has_value());
-  EXPECT_EQ(decode_row("sother", sequence).error().detail, "Row: lies under another row's key");
-  EXPECT_EQ(decode_row("h", sequence).error().detail, "Row: lies under another row's key");
+  EXPECT_EQ(decode_row("sother", sequence).error().detail, "Row: content does not match its key");
+  EXPECT_EQ(decode_row("h", sequence).error().detail, "Row: content does not match its key");
   EXPECT_EQ(decode_row("", sequence).error().detail, "row key: empty");
   EXPECT_EQ(decode_row("hx", sequence).error().detail, "row key: unknown kind or wrong length");
   EXPECT_EQ(decode_row("k1234567", sequence).error().detail, "row key: unknown kind or wrong length");
-  EXPECT_EQ(decode_row("sorders", "").error().detail, "Row.row is missing or of a later version");
-  EXPECT_EQ(decode_row("sorders", "\x0a\xff").error().detail, "Row: damaged");
+  EXPECT_EQ(decode_row("sorders", "").error().detail, "Row.row is missing or from a newer version");
+  EXPECT_EQ(decode_row("sorders", "\x0a\xff").error().detail, "Row: corrupt");
 }
 
 RC_GTEST_PROP(RowProperty, TheMarkComesBackEqual, ()) {

@@ -117,8 +117,8 @@ void Door::make_way() {
   if (now < tell_at_) return;
   tell_at_ = now + kTellInterval;
   log_.warn(
-      "gRPC connection limit reached: closing the longest idle connections; raise the open file limit to "
-      "allow more limit={} evicted_total={}",
+      "gRPC connection limit reached: closing the longest idle connections (raise the open file limit to "
+      "allow more) limit={} evicted_total={}",
       limit, gave_way_);
 }
 

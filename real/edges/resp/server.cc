@@ -106,8 +106,8 @@ void Server::tell_that_one_gave_way() {
   if (surroundings_.now < tell_at_) return;
   tell_at_ = surroundings_.now + kTellInterval;
   log_.warn(
-      "Redis connection limit reached: closing the longest idle connections; raise the open file limit to "
-      "allow more limit={} evicted={}",
+      "Redis connection limit reached: closing the longest idle connections (raise the open file limit to "
+      "allow more) limit={} evicted={}",
       connections_max_, counts_.gave_way - std::exchange(told_gave_way_, counts_.gave_way));
 }
 

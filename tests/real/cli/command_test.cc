@@ -28,7 +28,7 @@ TEST(Words, SplitAtBlanksAndKeepQuotedOnesTogether) {
   EXPECT_EQ(*split_words("  next-sequence\torders \r"), (Words{"next-sequence", "orders"}));
   EXPECT_EQ(*split_words("a 'b c' \"d 'e\" f''g ''"), (Words{"a", "b c", "d 'e", "fg", ""}));
   EXPECT_EQ(*split_words(""), Words{});
-  EXPECT_EQ(split_words("a 'b").error(), "a ' is opened and not closed");
+  EXPECT_EQ(split_words("a 'b").error(), "missing closing quote (')");
 }
 
 TEST(Command, ReadsATransaction) {
@@ -89,24 +89,23 @@ TEST(Command, TakesTheArgumentsOfTheTutorial) {
 TEST(Command, TakesWhatIsToBecomeOfALock) {
   Command command = parsed("lock nightly 5000 --owner worker-a --key k");
   EXPECT_EQ(parsed("lock nightly --wait 700").lock.wait, milliseconds(700));
-  EXPECT_TRUE(error_of("lock nightly --key k --wait 700").starts_with("--key says nothing with --wait"));
-  EXPECT_TRUE(error_of("lock nightly --key k -- date").starts_with("--key says nothing with --wait"));
+  EXPECT_TRUE(error_of("lock nightly --key k --wait 700").starts_with("--key cannot be used with --wait"));
+  EXPECT_TRUE(error_of("lock nightly --key k -- date").starts_with("--key cannot be used with --wait"));
   EXPECT_EQ(command.name, "nightly");
   EXPECT_EQ(command.lock.lease, seconds(5));
   EXPECT_EQ(command.lock.owner, "worker-a");
   EXPECT_EQ(command.key, "k");
   EXPECT_EQ(parsed("lock nightly --slots 3").lock.slots, 3U);
   EXPECT_EQ(parsed("lock nightly --shared -- date").lock.slots, 1000U);
-  EXPECT_EQ(error_of("lock nightly --slots 1001"), "--slots is 1001: 1 to 1000 may hold a lock together");
+  EXPECT_EQ(error_of("lock nightly --slots 1001"), "--slots is 1001: must be 1 to 1000");
   EXPECT_EQ(parsed("next-sequence a --guard x:y:7").guard, (machine::Guard{"x:y", 7}));
-  EXPECT_EQ(error_of("next-sequence a --guard 7"),
-            "--guard is '7': write a lock and its token, as in deploy:17");
+  EXPECT_EQ(error_of("next-sequence a --guard 7"), "--guard is '7': expected LOCK:TOKEN, as in deploy:17");
   EXPECT_EQ(error_of("delete-sequence a --guard x:"),
-            "the token in --guard is '': write a whole number from 1 on");
-  EXPECT_TRUE(error_of("get-sequence a --guard x:1").starts_with("get-sequence knows no option --guard"));
-  EXPECT_TRUE(error_of("lock nightly --shared --slots 3").ends_with("give --slots N or --shared"));
+            "the token in --guard is '': expected a positive integer");
+  EXPECT_TRUE(error_of("get-sequence a --guard x:1").starts_with("get-sequence has no option --guard"));
+  EXPECT_TRUE(error_of("lock nightly --shared --slots 3").ends_with("use either --slots N or --shared"));
   EXPECT_EQ(parsed("unlock --token 7 -- --odd").name, "--odd");
-  EXPECT_TRUE(error_of("get-lock \xfd").starts_with("'\xef\xbf\xbd' is not UTF-8"));
+  EXPECT_TRUE(error_of("get-lock \xfd").starts_with("'\xef\xbf\xbd' is not valid UTF-8"));
   command = parsed("lock nightly -- rsync --delete a b");
   EXPECT_EQ(command.lock.lease, seconds(30));
   EXPECT_EQ(command.lock.program, (Words{"rsync", "--delete", "a", "b"}));
@@ -114,13 +113,13 @@ TEST(Command, TakesWhatIsToBecomeOfALock) {
   EXPECT_FALSE(parsed("unlock nightly").lock.token.has_value());
   EXPECT_EQ(parsed("get-lock nightly").verb, Verb::GetLock);
   EXPECT_EQ(error_of("lock nightly soon"),
-            "the lease is 'soon': write a whole number of milliseconds up to 86400000");
+            "the lease is 'soon': expected a whole number of milliseconds up to 86400000");
   EXPECT_EQ(error_of("lock nightly 999999999999"),
-            "the lease is '999999999999': write a whole number of milliseconds up to 86400000");
-  EXPECT_EQ(error_of("lock nightly --"), "behind -- stands the command that runs under the lock");
-  EXPECT_EQ(error_of("unlock nightly --token 0"), "--token is '0': write a whole number from 1 on");
-  EXPECT_TRUE(error_of("extend-lock nightly").starts_with("something is missing; write: extend-lock"));
-  EXPECT_TRUE(error_of("get-lock nightly -- date").starts_with("'date' is too much"));
+            "the lease is '999999999999': expected a whole number of milliseconds up to 86400000");
+  EXPECT_EQ(error_of("lock nightly --"), "-- must be followed by the command to run under the lock");
+  EXPECT_EQ(error_of("unlock nightly --token 0"), "--token is '0': expected a positive integer");
+  EXPECT_TRUE(error_of("extend-lock nightly").starts_with("missing argument; usage: extend-lock"));
+  EXPECT_TRUE(error_of("get-lock nightly -- date").starts_with("unexpected argument 'date'"));
 }
 
 TEST(Command, TakesWhatIsToBecomeOfTheMembers) {
@@ -135,35 +134,36 @@ TEST(Command, TakesWhatIsToBecomeOfTheMembers) {
   EXPECT_EQ(parsed("leader priority 2 7").member.number, 7U);
   EXPECT_EQ(parsed("leader transfer").member.node, 0U);
   EXPECT_EQ(parsed("leader transfer --to 2").member.node, 2U);
-  EXPECT_EQ(error_of("member add"), "write: member add ID [HOST:PORT]");
-  EXPECT_EQ(error_of("member remove 1 2"), "write: member remove ID");
-  EXPECT_EQ(error_of("member add b:7421"), "'b:7421' is no node: write its number");
-  EXPECT_EQ(error_of("member set-address 3 c"), "'c' is no address: the port is missing; write HOST:PORT");
+  EXPECT_EQ(error_of("member add"), "usage: member add ID [HOST:PORT]");
+  EXPECT_EQ(error_of("member remove 1 2"), "usage: member remove ID");
+  EXPECT_EQ(error_of("member add b:7421"), "'b:7421' is not a node ID: expected a positive integer");
+  EXPECT_EQ(error_of("member set-address 3 c"),
+            "'c' is not a valid address: the port is missing; use HOST:PORT");
   EXPECT_EQ(error_of("member invite 4"),
-            "'invite' is nothing that can be done with members: write list, add, remove, promote, replace or "
-            "set-address");
+            "unknown member subcommand 'invite': use list, add, remove, promote, replace or set-address");
   for (const char* wrong :
        {"leader resign", "leader priority 2", "leader priority 2 high", "leader priority 2 3 --to 1"})
-    EXPECT_EQ(error_of(wrong), "write: leader transfer [--to ID], or leader priority ID N");
-  EXPECT_EQ(error_of("leader transfer --to nobody"), "'nobody' is no node: write its number");
+    EXPECT_EQ(error_of(wrong), "usage: leader transfer [--to ID], or leader priority ID N");
+  EXPECT_EQ(error_of("leader transfer --to nobody"),
+            "'nobody' is not a node ID: expected a positive integer");
 }
 
 TEST(Command, SaysWhatToWriteInstead) {
-  EXPECT_EQ(error_of("frobnicate"), "there is no command 'frobnicate'; help shows all");
+  EXPECT_EQ(error_of("frobnicate"), "unknown command 'frobnicate'; 'help' lists the commands");
   EXPECT_EQ(error_of("reserve-sequence orders"),
-            "something is missing; write: reserve-sequence NAME COUNT [KEY] [--create [--initial N]] "
-            "[--guard LOCK:TOKEN]");
-  EXPECT_EQ(error_of("get-sequence a b"), "'b' is too much; write: get-sequence NAME");
+            "missing argument; usage: reserve-sequence NAME COUNT [KEY] [--create [--initial N]] [--guard "
+            "LOCK:TOKEN]");
+  EXPECT_EQ(error_of("get-sequence a b"), "unexpected argument 'b'; usage: get-sequence NAME");
   EXPECT_EQ(error_of("reserve-sequence a b"),
-            "the count is 'b': write a whole number from -9223372036854775808 to 9223372036854775807");
+            "the count is 'b': expected an integer from -9223372036854775808 to 9223372036854775807");
   EXPECT_EQ(error_of("reserve-sequence a 9223372036854775808"),
-            "the count is '9223372036854775808': write a whole number from -9223372036854775808 to "
+            "the count is '9223372036854775808': expected an integer from -9223372036854775808 to "
             "9223372036854775807");
   EXPECT_EQ(error_of("create-sequence a 0 1 5 --max 6"), "the maximum is given twice");
   EXPECT_EQ(error_of("next-sequence a k --key k"), "the idempotency key is given twice");
   EXPECT_EQ(error_of("create-sequence a --min"), "--min needs a value");
   EXPECT_EQ(error_of("next-sequence a --cycle"),
-            "next-sequence knows no option --cycle; write: next-sequence NAME [KEY] [--create [--initial N]] "
+            "next-sequence has no option --cycle; usage: next-sequence NAME [KEY] [--create [--initial N]] "
             "[--guard LOCK:TOKEN]");
 }
 

@@ -210,7 +210,8 @@ def locks(folder):
     with one_node(folder) as endpoint:
         expect("lock", (0, "locked a token 1 lease 60000 ms\n", ""), pawl(endpoint, ["lock", "a", "60000"]))
         code, out, err = pawl(endpoint, ["lock", "a", "60000"])
-        expect("a lock that is held", (1, "", True), (code, out, err.startswith("lock-held: somebody holds it under token 1")))
+        expect("a lock that is held", (1, "", True),
+               (code, out, err.startswith("lock-held: somebody holds the lock under token 1")))
         code, _, err = pawl(endpoint, ["unlock", "a"])
         expect(f"unlock without a token: {err}", (64, True), (code, "--token" in err))
         code, out, _ = pawl(endpoint, ["get-lock", "a", "--format", "json"])
@@ -266,7 +267,7 @@ def elections(folder):
         pawl(endpoint, ["unlock", "chief", "--token", token])
         expect("ends with it", 1, pawl(endpoint, ["get-lock", "a"])[0])
         code, _, err = pawl(endpoint, ["lock", "a", "--guard", f"chief:{token}", "--", "true"])
-        expect(f"a command under two locks: {err}", (64, True), (code, "run it under the other lock" in err))
+        expect(f"a command under two locks: {err}", (64, True), (code, "run the command under the guard lock" in err))
 
 
 def times(folder):
@@ -297,7 +298,7 @@ def waiting_in_line(folder):
     with one_node(folder) as endpoint:
         expect("lock", 0, pawl(endpoint, ["lock", "a", "60000"])[0])
         code, _, err = pawl(endpoint, ["lock", "a", "1000", "--wait", "300"])
-        expect(f"a wait that is over: {err}", (1, True), (code, err.startswith("lock-held: others have held it")))
+        expect(f"a wait that is over: {err}", (1, True), (code, err.startswith("lock-held: the lock was still held")))
         waiting = []
         for number in (1, 2, 3):
             words = ["lock", "a", "1000", "--wait", "30000", "--owner", f"waits-{number}"]
@@ -332,7 +333,7 @@ def a_lost_lock_ends_its_command(folder):
             time.sleep(0.01)
         cluster.kill()
         _, err = holder.communicate(timeout=30)
-        expect(f"exit code when nobody renews the lock: {err}", (75, True), (holder.returncode, "cannot be kept" in err))
+        expect(f"exit code when nobody renews the lock: {err}", (75, True), (holder.returncode, "cannot be renewed" in err))
     finally:
         cluster.kill()
 

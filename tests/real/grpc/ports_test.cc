@@ -246,7 +246,7 @@ TEST_F(Ports, AThousandCallsOfAWrongContentTypeAreNotAThousandLines) {
     ASSERT_FALSE(byte.empty());
     heard += byte;
   }
-  EXPECT_TRUE(node.process->log_comes_to_hold("gRPC says")) << node.process->log();
+  EXPECT_TRUE(node.process->log_comes_to_hold("gRPC library message")) << node.process->log();
   EXPECT_LT(std::ranges::count(node.process->log(), '\n'), 50);
 }
 
