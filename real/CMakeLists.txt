@@ -2,6 +2,7 @@
 find_package(Boost 1.81 REQUIRED)
 find_package(RocksDB REQUIRED)
 find_package(fmt REQUIRED)
+find_package(spdlog REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(Threads REQUIRED)
@@ -21,7 +22,8 @@ add_library(pawl_real_proto STATIC ${CMAKE_CURRENT_BINARY_DIR}/options/config.pb
 target_include_directories(pawl_real_proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
 target_link_libraries(pawl_real_proto PUBLIC protobuf::libprotobuf)
 
-pawl_library(pawl_real_log base/log.cc LIBS pawl_base fmt::fmt)
+pawl_library(pawl_real_log base/log.cc base/log_message.cc LIBS pawl_base fmt::fmt)
+target_link_libraries(pawl_real_log PRIVATE spdlog::spdlog nlohmann_json::nlohmann_json Threads::Threads)
 pawl_library(pawl_real_config options/changes.cc options/config.cc
              LIBS pawl_real_log pawl_real_proto pawl_base fmt::fmt CLI11::CLI11)
 pawl_knows_version(options/config.cc)

@@ -42,7 +42,8 @@ constexpr std::uint64_t kMegabyte = 1U << 20U;
 
 /// The disk failed: nothing that this process believes of it may be acted on, not even by destructors.
 void stop_at_once(const Log& log, const Failure& failure) {
-  log.error("{}; the node stops", failure.what);
+  log.error("exiting exit_code={} error={}", failure.exit_code, failure.what);
+  flush_log();
   ::_exit(failure.exit_code);
 }
 
@@ -78,20 +79,24 @@ node::Options node_options(const identity::Membership& membership, const Numbers
   return options;
 }
 
-std::string what_is_in(const std::vector<node::Boot>& boots) {
+LogMessage loaded_message(const std::string& path, const std::vector<node::Boot>& boots, Duration opening,
+                          Duration reading) {
   std::uint64_t sequences = 0;
   std::uint64_t keys = 0;
   for (const node::Boot& boot : boots) {
     sequences += boot.state.sequences.count();
     keys += boot.state.requests.count();
   }
+  LogMessage message = log_message(
+      "loaded data directory path={} groups={} sequences={} idempotency_records={} open_ms={} read_ms={}",
+      path, boots.size(), sequences, keys, in_ms(opening), in_ms(reading));
+  if (boots.size() > 1) return message;
   const raft::Boot& first = boots.front().raft;
-  const std::string logs = boots.size() > 1
-                               ? fmt::format("{} groups", boots.size())
-                               : fmt::format("term {}, log {} to {}, rows at {}", first.hard.term.value,
-                                             first.base.index.value + 1,
-                                             first.base.index.value + first.log.size(), first.applied.value);
-  return fmt::format("{}, {} sequences, {} keys remembered", logs, sequences, keys);
+  const LogMessage position =
+      log_message("term={} first_index={} last_index={} checkpoint_index={}", first.hard.term.value,
+                  first.base.index.value + 1, first.base.index.value + first.log.size(), first.applied.value);
+  message.fields.insert(message.fields.end(), position.fields.begin(), position.fields.end());
+  return message;
 }
 
 /// The gRPC edge, unless it is switched off.
@@ -117,13 +122,15 @@ std::string advertised(const std::optional<Address>& told, const std::optional<A
 void warn_of_open_ports(const Config& config, const Address& peer, const Log& log) {
   const auto warn = [&](std::string_view flag, const std::optional<Address>& address, std::string_view can) {
     if (!address || is_loopback(*address)) return;
-    log.warn("{} {} is not loopback and asks nobody for a password: whoever reaches it can {}", flag,
-             text_of(*address), can);
+    log.warn(
+        "listening on a non-loopback address without authentication flag={} address={} risk=\"anyone who can "
+        "connect can {}\"",
+        flag, text_of(*address), can);
   };
-  warn("--peer", peer, "speak as a member; let a firewall close it to all but the members");
-  warn("--grpc", config.grpc, "change sequences, locks and members; close it to all but your programs");
-  warn("--resp", config.resp, "change sequences and locks; close it to all but your programs");
-  warn("--http", config.http, "read this node's figures");
+  warn("--peer", peer, "act as a member; use a firewall to allow only cluster members");
+  warn("--grpc", config.grpc, "change sequences, locks and members; allow only your own clients");
+  warn("--resp", config.resp, "change sequences and locks; allow only your own clients");
+  warn("--http", config.http, "read this node's metrics");
 }
 
 using ReadAgain = std::function<std::expected<Config, Failure>()>;
@@ -131,14 +138,15 @@ using ReadAgain = std::function<std::expected<Config, Failure>()>;
 /// Takes over what may change while the node runs, has it put into effect by `apply`, and says what may not.
 void reload(Config& running, const std::expected<Config, Failure>& fresh, const std::function<void()>& apply,
             const Log& log) {
-  if (!fresh) return log.error("SIGHUP: {}; nothing is changed", fresh.error().what);
+  if (!fresh)
+    return log.error("configuration reload failed: keeping the current settings error={}",
+                     fresh.error().what);
   const Changes changes = take_changes(running, *fresh);
   log.set_least(running.log);
   apply();
-  log.info("SIGHUP: the configuration was read again{}{}", changes.taken.empty() ? "" : "; from now on ",
-           fmt::join(changes.taken, ", "));
+  log.info("configuration reloaded on SIGHUP changed={}", fmt::join(changes.taken, ", "));
   if (!changes.left.empty())
-    log.warn("SIGHUP: this does not hold before the next start: {}", fmt::join(changes.left, ", "));
+    log.warn("some configuration changes require a restart settings={}", fmt::join(changes.left, ", "));
 }
 
 /// The terminal's end, or a log's rotation, ends nothing.
@@ -164,16 +172,15 @@ std::expected<std::optional<tcp::acceptor>, Failure> listen_if(boost::asio::io_c
 enum class End : std::uint8_t { Left, GaveUpFolder };
 
 std::expected<End, Failure> end_with_damage(const Folder& folder, const std::string& damage, const Log& log) {
-  log.error("the disk damaged {}; this node gives up its folder, and gets everything from the others",
-            damage);
+  log.error("corruption detected: setting the data aside to rebuild from peers location={}", damage);
   if (const auto given_up = give_up(folder, damage); !given_up) return std::unexpected(given_up.error());
   return End::GaveUpFolder;
 }
 
 std::string obstacle_to_healing(const Folder& folder, const Config& config) {
-  if (config.readmit == Readmit::Manual) return "it runs with --readmit manual";
+  if (config.readmit == Readmit::Manual) return "the node runs with --readmit manual";
   // The others would wait for this very folder at their next start.
-  if (config.confirm == Confirm::Always) return "it runs with --confirm always";
+  if (config.confirm == Confirm::Always) return "the node runs with --confirm always";
   return obstacle_to_renewal(folder);
 }
 
@@ -183,7 +190,7 @@ std::expected<End, Failure> heal_or_refuse(Failure failure, const Folder& folder
   if (failure.damage.empty()) return std::unexpected(std::move(failure));
   const std::string obstacle = obstacle_to_healing(folder, config);
   if (obstacle.empty()) return end_with_damage(folder, failure.damage, log);
-  failure.what += fmt::format(". It does not heal by itself, because {}", obstacle);
+  failure.what += fmt::format(". The node cannot rebuild from peers automatically because {}", obstacle);
   return std::unexpected(std::move(failure));
 }
 
@@ -191,10 +198,10 @@ std::expected<End, Failure> heal_or_refuse(Failure failure, const Folder& folder
 std::string healable(const std::string& damage, const Folder& folder, const Config& config, const Log& log) {
   if (damage.empty()) return {};
   if (const std::string obstacle = obstacle_to_healing(folder, config); !obstacle.empty()) {
-    log.warn("its folder is damaged and does not heal by itself, because {}", obstacle);
+    log.warn("data directory is corrupt and cannot be rebuilt automatically reason={}", obstacle);
     return {};
   }
-  log.warn("its folder is damaged: it heals by itself as soon as the others can do without it");
+  log.warn("data directory is corrupt: rebuilding from peers once the cluster can spare this node");
   return damage;
 }
 
@@ -209,8 +216,10 @@ std::expected<Folder, Failure> open_folder(const Config& config, const Log& log)
   const auto is_renewed = renew_if_given_up(*folder);
   if (!is_renewed) return std::unexpected(is_renewed.error());
   if (*is_renewed)
-    log.warn("what was damaged lies in {}: look after the disk, and remove that when this node votes again",
-             folder->path_of("damaged"));
+    log.warn(
+        "corrupt data was set aside: check the disk, and delete the corrupt data once this node is a voter "
+        "again path={}",
+        folder->path_of("damaged"));
   return folder;
 }
 
@@ -220,7 +229,8 @@ std::vector<Scrubber::Text> texts_of(Folder& folder, const KeptCluster& kept, bo
   const auto in_loop = [&loop, log](auto write) {
     return [&loop, log, write] {
       boost::asio::post(loop, [log, write] {
-        if (const auto written = write(); !written) log.warn("{}", written.error().what);
+        if (const auto written = write(); !written)
+          log.warn("cannot rewrite corrupt file error={}", written.error().what);
       });
     };
   };
@@ -271,17 +281,17 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   auto boot = store->boot(known.groups);
   if (!boot) return heal_or_refuse(boot.error(), *folder, config, log);
   if (folder->has_older_rows())
-    log.info("{} is of an earlier version: its rows are written anew, which may take a while", config.data);
+    log.info("upgrading the checkpoint format: this may take a while path={}", config.data);
   if (auto current = store->make_current(*folder); !current) return std::unexpected(current.error());
-  log.info("data in {}: {}; opened in {} ms, read in {} ms", config.data, what_is_in(*boot),
-           in_ms(opened - began), in_ms(read_monotonic() - opened));
+  log.write(LogLevel::Info, loaded_message(config.data, *boot, opened - began, read_monotonic() - opened));
 
   node::Options options = node_options(identity::Membership(known), config.numbers);
   options.raft.may_be_old =
       config.confirm == Confirm::Always || (is_moved && config.confirm == Confirm::Moved);
   const auto mark = [&folder, log, was_doubted = options.raft.may_be_old] {
-    if (const auto marked = mark_place(*folder); !marked) return log.warn("{}", marked.error().what);
-    if (was_doubted) log.info("its folder holds all that this node has promised, and belongs where it is");
+    if (const auto marked = mark_place(*folder); !marked)
+      return log.warn("cannot record the data directory fingerprint error={}", marked.error().what);
+    if (was_doubted) log.info("data directory confirmed up to date");
   };
   if (!options.raft.may_be_old) {
     mark();
@@ -290,8 +300,8 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   }
   if (is_moved && options.raft.may_be_old) {
     log.warn(
-        "{} was moved, or put back from a copy: what this node has done since, if anything, only the others "
-        "know",
+        "data directory was moved or restored from a copy: checking with the other members before voting "
+        "path={}",
         config.data);
   }
   const Address own = known.addresses.at(config.id);
@@ -314,24 +324,24 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   const auto failed = [log](const Failure& failure) { stop_at_once(log, failure); };
   Host host(loop, settings, options, *std::move(boot), *store, log, failed);
   giving_back.request_stop();
-  log.info("listens for peers on {}", text_of(local_address(*peer_acceptor)));
+  log.info("server listens for peers address={}", text_of(local_address(*peer_acceptor)));
   Peers peers(loop, settings, *std::move(peer_acceptor), log, *kept, host, failed);
   host.connect(peers);
   std::optional<resp::Server> resp_server;
   if (*resp_acceptor) {
-    log.info("listens for Redis clients on {}", text_of(local_address(**resp_acceptor)));
+    log.info("server listens for Redis clients address={}", text_of(local_address(**resp_acceptor)));
     resp_server.emplace(host, std::move(**resp_acceptor), edges.resp, log);
     host.add(*resp_server);
   }
   std::optional<http::Server> http_server;
   if (*http_acceptor) {
-    log.info("listens for HTTP clients on {}", text_of(local_address(**http_acceptor)));
+    log.info("server listens for HTTP clients address={}", text_of(local_address(**http_acceptor)));
     http_server.emplace(host, std::move(**http_acceptor), edges.http, log);
     // Who cannot serve yet must be able to say so.
     http_server->start();
   }
   if (api::Server* server = grpc_server->get()) {
-    log.info("listens for gRPC clients on {}", text_of(server->address()));
+    log.info("server listens for gRPC clients address={}", text_of(server->address()));
     host.add(*server);
   }
   warn_of_open_ports(config, peer, log);
@@ -355,9 +365,9 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
     host.retire(why);
   };
   signals.async_wait([retire](const boost::system::error_code& error, int) {
-    if (!error) retire("asked to stop");
+    if (!error) retire("received SIGTERM or SIGINT");
   });
-  Healer healer(host, peers, [retire] { retire("the others can do without its damaged folder"); });
+  Healer healer(host, peers, [retire] { retire("rebuilding the corrupt data directory"); });
   if (settings.readmits) host.add(healer);
   const auto tell_healer = [&](Scrubber::Found found) {
     found.what = healable(found.what, *folder, config, log);
@@ -369,7 +379,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   host.run();
   serving = nullptr;
   if (*grpc_server) (*grpc_server)->stop();
-  log.info("left in peace");
+  log.info("shutdown complete");
   if (known.is_removed) return std::unexpected(kept->failure_of(identity::Refusal::Removed));
   if (healer.left_for()) return end_with_damage(*folder, *healer.left_for(), log);
   return End::Left;
@@ -377,8 +387,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
 
 }  // namespace
 
-std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& read_again) {
-  const Log log(config.log, config.id);
+std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& read_again, const Log& log) {
   give_back_free_memory_in_time();
   Config running = config;
   // Signals mean the same between two lives as within one.

@@ -15,6 +15,7 @@ namespace pawl::real {
 /// process (real/healing). Errors: it could not start. A disk that fails later ends the process with
 /// kExitDisk at once.
 std::expected<void, Failure> run_daemon(const Config& config,
-                                        const std::function<std::expected<Config, Failure>()>& read_again);
+                                        const std::function<std::expected<Config, Failure>()>& read_again,
+                                        const Log& log);
 
 }  // namespace pawl::real

@@ -7,6 +7,7 @@
 
 #include <csignal>
 #include <cstdio>
+#include <exception>
 #include <span>
 
 #include "core/base/check.h"
@@ -15,10 +16,28 @@
 
 namespace {
 
+/// Set while the node runs; the offline commands have no log.
+constinit const pawl::real::Log* g_log = nullptr;
+
 void say_check(const pawl::CheckFailure& failure) {
-  const std::string text = fmt::format("pawld: our own bug: '{}' does not hold at {}:{}; the node stops\n",
-                                       failure.fact, failure.file, failure.line);
+  const auto message = pawl::real::log_message(
+      "aborting: an internal check failed; please report this bug check={} file={} line={}", failure.fact,
+      failure.file, failure.line);
+  if (g_log != nullptr) {
+    g_log->write(pawl::real::LogLevel::Error, message);
+    return pawl::real::flush_log();
+  }
+  const std::string text = fmt::format("pawld: {}\n", message.text());
   [[maybe_unused]] const ssize_t written = ::write(STDERR_FILENO, text.data(), text.size());
+}
+
+/// Keeps the lines that precede an uncaught exception.
+void flush_log_on_terminate() {
+  static const std::terminate_handler previous = std::get_terminate();
+  std::set_terminate([] {
+    pawl::real::flush_log();
+    previous();
+  });
 }
 
 /// Every client is a file: as many as this user may have.
@@ -50,6 +69,12 @@ int main(int argc, char** argv) {
   if (const auto done = run_offline(words.subspan(1))) return end_with(*done);
   const auto config = read_config(argc, argv);
   if (!config) return end_with(config.error());
-  const auto ended = run_daemon(*config, [&] { return read_config(argc, argv); });
-  return ended ? 0 : end_with(ended.error());
+  const Log log(config->log, config->id, config->log_format);
+  g_log = &log;
+  flush_log_on_terminate();
+  const auto ended = run_daemon(*config, [&] { return read_config(argc, argv); }, log);
+  g_log = nullptr;
+  if (!ended) log.error("exiting exit_code={} error={}", ended.error().exit_code, ended.error().what);
+  flush_log();
+  return ended ? 0 : ended.error().exit_code;
 }

@@ -16,13 +16,13 @@ std::string encode_header(const Record& record) {
 }
 
 std::expected<Record, std::string> decode_record(std::string_view bytes) {
-  if (bytes.size() < kRecordHeaderBytes) return std::unexpected("a record is cut off");
+  if (bytes.size() < kRecordHeaderBytes) return std::unexpected("truncated record header");
   const std::uint64_t content = wire::read_little(bytes, 0, 4);
   const std::uint64_t kind = wire::read_little(bytes, 4, 4);
-  if (content > bytes.size() - kRecordHeaderBytes) return std::unexpected("a record's content is cut off");
+  if (content > bytes.size() - kRecordHeaderBytes) return std::unexpected("truncated record content");
   if (kind < static_cast<std::uint64_t>(RecordKind::HardState) ||
       kind > static_cast<std::uint64_t>(RecordKind::Reset)) {
-    return std::unexpected("a record is of kind " + std::to_string(kind) + ", which a later version wrote");
+    return std::unexpected("unknown record type " + std::to_string(kind) + ", written by a newer version");
   }
   return Record{.kind = static_cast<RecordKind>(kind),
                 .group = {wire::read_little(bytes, 8, 8)},

@@ -99,7 +99,7 @@ class Recovery {
         const std::string contents = contents_of(*blocks, kBatchHeaderBytes + kRecordHeaderBytes);
         const auto record = decode_record(std::string_view(contents).substr(kBatchHeaderBytes));
         if (!record || record->kind != RecordKind::Segment) {
-          return unknown(id, 0, "the segment does not begin as one, which a later version wrote");
+          return unknown(id, 0, "unknown segment header, written by a newer version");
         }
         head.oldest = BatchNumber{record->number};
       }
@@ -119,7 +119,7 @@ class Recovery {
     for (const Head& head : heads_) {
       if (head.oldest && (newest == nullptr || head.written.most > newest->written.most)) newest = &head;
     }
-    if (newest == nullptr) return std::unexpected("no segment of the log has a sound beginning");
+    if (newest == nullptr) return std::unexpected("no journal segment has a valid header");
     oldest_ = *newest->oldest;
     for (const Head& head : heads_) {
       if (head.oldest && head.written.most >= oldest_) {
@@ -163,7 +163,7 @@ class Recovery {
     if (size > bytes.size() - found_.end) return damaged(segment.id, sector, "a batch exceeds its segment");
     const std::string_view sectors = bytes.substr(found_.end, size);
     const Written written = look_at(sectors, place);
-    if (written.damaged_sector) return damaged(segment.id, *written.damaged_sector, "a sector is damaged");
+    if (written.damaged_sector) return damaged(segment.id, *written.damaged_sector, "corrupt sector");
     if (written.least != written.most) return false;
     const std::string contents = contents_of(sectors, kBatchHeaderBytes + records);
     std::string_view rest = std::string_view(contents).substr(kBatchHeaderBytes);
@@ -187,12 +187,12 @@ class Recovery {
       const std::uint64_t sector = at / kSectorBytes;
       const auto batch = batch_of(bytes.substr(at, kSectorBytes), {id, sector});
       if (!batch && at == found_.end) {
-        return damaged(id, sector, "a sector is damaged, and an acknowledged batch may begin there");
+        return damaged(id, sector, "corrupt sector where an acknowledged batch may begin");
       }
       // A write that went too far may lie where the ones after it would tell that it is missing.
       if (!batch && was_meant_for_end(id, bytes.substr(at, kSectorBytes)))
         return damaged(id, sector,
-                       "batch " + std::to_string(next_.value) + " lies here, where it was not to go");
+                       "batch " + std::to_string(next_.value) + " was written at the wrong offset");
       if (!batch || *batch < next_) continue;
       if (*batch > next_) return damaged(id, sector, missing_before(*batch));
       torn_to = at;
@@ -209,8 +209,8 @@ class Recovery {
   }
 
   std::string missing_before(BatchNumber batch) const {
-    return "batch " + std::to_string(batch.value) + " is there, but batch " + std::to_string(next_.value) +
-           " is not whole";
+    return "batch " + std::to_string(batch.value) + " is present, but batch " + std::to_string(next_.value) +
+           " is incomplete";
   }
 
   /// The other segments: one that was being begun, or what no longer counts; else damage.
@@ -226,12 +226,12 @@ class Recovery {
         // Without a single sound sector nobody knows whether it counted.
         const bool is_known = head.written.least <= head.written.most;
         if (is_known && head.written.most < oldest_) continue;
-        return damaged(head.id, *head.written.damaged_sector, "a sector is damaged");
+        return damaged(head.id, *head.written.damaged_sector, "corrupt sector");
       }
       if (head.written.most > next_) return damaged(head.id, 0, missing_before(head.written.most));
       if (was_begun) found_.torn.push_back({.segment = head.id, .offset = 0, .bytes = kBlockBytes});
       if (!was_begun && head.written.most >= oldest_) {
-        return damaged(head.id, 0, "an acknowledged batch was written over by an older one");
+        return damaged(head.id, 0, "an acknowledged batch was overwritten by an older one");
       }
     }
     return {};

@@ -19,17 +19,17 @@ std::unexpected<std::string> does_not_follow(raft::LogPosition entry, raft::LogP
 std::expected<void, std::string> Replay::take(const Record& record) {
   switch (record.kind) {
     case RecordKind::HardState:
-      if (record.term < log_.hard.term) return std::unexpected("the term goes back");
+      if (record.term < log_.hard.term) return std::unexpected("the term decreases");
       log_.hard = {.term = record.term, .voted_for = {record.number}};
       return {};
     case RecordKind::Base:
-      if (record.number < log_.base.index.value) return std::unexpected("the log's beginning goes back");
+      if (record.number < log_.base.index.value) return std::unexpected("the log's base index decreases");
       log_.base = {.term = record.term, .index = {record.number}};
       log_.members = record.content;
       return {};
     case RecordKind::Truncate: return truncate(LogIndex{record.number});
     case RecordKind::Reset:
-      if (record.number < log_.base.index.value) return std::unexpected("the log's beginning goes back");
+      if (record.number < log_.base.index.value) return std::unexpected("the log's base index decreases");
       log_.entries.clear();
       log_.base = {.term = record.term, .index = {record.number}};
       log_.members = record.content;
@@ -56,7 +56,8 @@ std::expected<void, std::string> Replay::take_entry(const Record& record) {
 
 std::expected<void, std::string> Replay::truncate(LogIndex from) {
   if (from.value == 0 || (last_ && from > last_->next())) {
-    return std::unexpected("the log is cut at " + std::to_string(from.value) + ", where it does not reach");
+    return std::unexpected("the log is truncated at index " + std::to_string(from.value) +
+                           ", which is out of range");
   }
   while (!log_.entries.empty() && log_.entries.back().position.index >= from) log_.entries.pop_back();
   last_ = from.previous();

@@ -17,9 +17,10 @@ inline constexpr int kExitTryLater = 75;      ///< another process has the data 
 
 /// What helps against damage that a start finds.
 inline constexpr std::string_view kDamageAdvice =
-    "Keep this folder, out of the way. If most of the other members are there, start this node with a new "
-    "folder and --join: they bring it everything. Else put back a copy of the disk as it was when this node "
-    "last ran, never an older one: it would forget what this node has promised";
+    "Move this data directory aside and keep it. If a majority of the members is running, start this node "
+    "with an empty data directory and --join to rebuild it from its peers. Otherwise restore a copy of the "
+    "disk as it was when this node last ran; never use an older copy, which would lose votes and "
+    "acknowledged writes";
 
 struct Failure {
   int exit_code = kExitSoftware;

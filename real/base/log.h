@@ -1,6 +1,8 @@
 #pragma once
-// Log lines that a person can read, on stderr, one write a line so that lines of several threads never mix:
-//   2026-11-21T02:30:00.123456Z info  node 2: leads term 7
+// The node's log on stderr, as text or JSON (log_message.h describes the patterns):
+//   2026-11-21T02:30:00.123456Z info  node 2: became leader group=0 term=7
+// A background thread writes the lines from a bounded queue, so a stalled reader never blocks the node. When
+// the queue is full the oldest lines are dropped, and their number is logged once the reader resumes.
 // No two lines of a node have the same time, and those of several nodes may be sorted (shared_clock.h).
 
 #include <fmt/format.h>
@@ -14,19 +16,24 @@
 #include <utility>
 
 #include "core/base/ids.h"
+#include "real/base/log_message.h"
 #include "real/base/shared_clock.h"
 
 namespace pawl::real {
 
 enum class LogLevel : std::uint8_t { Debug, Info, Warn, Error };
+enum class LogFormat : std::uint8_t { Text, Json };
 
 /// Reads "debug", "info", "warn" or "error"; the error says so.
 std::expected<LogLevel, std::string> parse_log_level(std::string_view text);
 
+/// Waits until the lines queued so far are written, for at most a second. Call it before the process exits.
+void flush_log();
+
 /// Every part of a node holds a copy; all copies write from one level on. Safe in any thread.
 class Log {
  public:
-  Log(LogLevel least, NodeId node) : shared_(std::make_shared<Shared>(least)), node_(node) {}
+  Log(LogLevel least, NodeId node, LogFormat format = LogFormat::Text);
 
   bool writes(LogLevel level) const { return level >= least(); }
   LogLevel least() const { return shared_->least.load(std::memory_order_relaxed); }
@@ -51,13 +58,14 @@ class Log {
     line(LogLevel::Error, text, std::forward<Parts>(parts)...);
   }
 
-  /// Writes `text` whatever it holds; control characters are shown, not sent to the terminal.
-  void write(LogLevel level, std::string_view text) const;
+  void write(LogLevel level, const LogMessage& message) const;
+  /// The line that write() would queue now, including its newline.
+  std::string format_line(LogLevel level, const LogMessage& message) const;
 
  private:
   template <class... Parts>
   void line(LogLevel level, fmt::format_string<Parts...> text, Parts&&... parts) const {
-    if (writes(level)) write(level, fmt::format(text, std::forward<Parts>(parts)...));
+    if (writes(level)) write(level, log_message(text, std::forward<Parts>(parts)...));
   }
 
   struct Shared {
@@ -67,6 +75,7 @@ class Log {
   };
   std::shared_ptr<Shared> shared_;
   NodeId node_;
+  LogFormat format_;
 };
 
 }  // namespace pawl::real

@@ -1,7 +1,5 @@
 #include "real/base/seldom.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -16,12 +14,12 @@ constexpr std::size_t kLinesMax = 256;
 
 }  // namespace
 
-std::optional<std::string> Seldom::pass(const std::string& text, Instant now) {
+std::optional<LogMessage> Seldom::pass(LogMessage message, Instant now) {
   if (lines_.size() >= kLinesMax) lines_.clear();
-  Line& line = lines_[text];
+  Line& line = lines_[message.text()];
   if (++line.count <= kAtOnce) {
     line.next = now + kIntervals.front();
-    return text;
+    return message;
   }
   if (now < line.next) {
     ++line.withheld;
@@ -29,7 +27,9 @@ std::optional<std::string> Seldom::pass(const std::string& text, Instant now) {
   }
   line.told_late = std::min<std::uint32_t>(line.told_late + 1, kIntervals.size() - 1);
   line.next = now + kIntervals[line.told_late];
-  return fmt::format("{} (and {} times since this was said)", text, std::exchange(line.withheld, 0));
+  message.fields.push_back(
+      {.key = "suppressed", .value = std::to_string(std::exchange(line.withheld, 0)), .is_integral = true});
+  return message;
 }
 
 }  // namespace pawl::real

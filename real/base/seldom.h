@@ -9,13 +9,14 @@
 #include <string>
 
 #include "core/base/time.h"
+#include "real/base/log_message.h"
 
 namespace pawl::real {
 
 class Seldom {
  public:
   /// The line to write now, or nothing.
-  std::optional<std::string> pass(const std::string& text, Instant now);
+  std::optional<LogMessage> pass(LogMessage message, Instant now);
   /// Things are otherwise now: what comes next is news.
   void forget() { lines_.clear(); }
 

@@ -59,24 +59,22 @@ std::expected<Found, Failure> read_identity(const std::string& path, std::string
   const auto format = field(text, "format");
   if (!text.starts_with("pawl data folder\n") || !format) {
     return std::unexpected(
-        Failure{kExitData, fmt::format("{} is damaged or not pawl's; give another --data, or put back this "
-                                       "file from before; nothing was touched",
+        Failure{kExitData, fmt::format("{} is corrupt or is not a pawl file; use a different --data, or "
+                                       "restore this file from a backup; nothing was changed",
                                        path)});
   }
   if (*format > kFormat) {
-    return std::unexpected(Failure{
-        kExitData,
-        fmt::format("{} has format {}, this pawld knows up to {}; use the newer pawld; nothing was touched",
-                    path, *format, kFormat)});
+    return std::unexpected(Failure{kExitData, fmt::format("{} has format {}, but this pawld supports formats "
+                                                          "up to {}; use a newer pawld; nothing was changed",
+                                                          path, *format, kFormat)});
   }
   if (*format < kOldestFormat) {
     return std::unexpected(Failure{
-        kExitData,
-        fmt::format(
-            "{} has format {}, this pawld knows none before {}; go on with the pawld that wrote it; or stop "
-            "all its clients, note what `pawl list-sequences` says there, begin a new cluster in other "
-            "folders, and create each sequence with its current value as INITIAL; nothing was touched",
-            path, *format, kOldestFormat)});
+        kExitData, fmt::format("{} has format {}, but this pawld requires format {} or later; keep using the "
+                               "pawld that wrote it, or migrate: stop all clients, save the output of `pawl "
+                               "list-sequences`, bootstrap a new cluster in new data directories, and create "
+                               "each sequence with its current value as INITIAL; nothing was changed",
+                               path, *format, kOldestFormat)});
   }
   const auto cluster = field(text, "cluster");
   const auto node = field(text, "node");
@@ -87,15 +85,14 @@ std::expected<Found, Failure> read_identity(const std::string& path, std::string
   }
   return std::unexpected(Failure{
       kExitData,
-      fmt::format(
-          "{} is damaged (its checksum does not fit); put back this file from before; nothing was touched",
-          path)});
+      fmt::format("{} is corrupt (checksum mismatch); restore this file from a backup; nothing was changed",
+                  path)});
 }
 
 Failure belongs_to_another(const std::string& path, Identity found, Identity wanted) {
   return {kExitData,
-          fmt::format("{} says: node {} of cluster {}; this is node {} of cluster {}; "
-                      "give the folder that belongs to it, or a new one; nothing was touched",
+          fmt::format("{} belongs to node {} of cluster {}; this is node {} of cluster {}; use this node's "
+                      "own data directory or an empty one; nothing was changed",
                       path, found.node.value, found.cluster.value, wanted.node.value, wanted.cluster.value)};
 }
 
@@ -120,9 +117,10 @@ std::expected<int, Failure> lock_folder(const std::string& path, int flags) {
   const Failure failure = cannot("lock", file);
   ::close(lock);
   if (!is_taken) return std::unexpected(failure);
-  return std::unexpected(
-      Failure{kExitTryLater,
-              fmt::format("another process uses the data folder {}; stop it, or give another --data", path)});
+  return std::unexpected(Failure{
+      kExitTryLater,
+      fmt::format("another process is using the data directory {}; stop it, or use a different --data",
+                  path)});
 }
 
 }  // namespace
@@ -147,15 +145,15 @@ std::expected<Folder, Failure> Folder::open(const std::string& path, Identity id
   std::error_code error;
   std::filesystem::create_directories(path, error);
   if (error) {
-    return std::unexpected(
-        Failure{kExitCannotCreate, fmt::format("cannot make the data folder {}: {}", path, error.message())});
+    return std::unexpected(Failure{
+        kExitCannotCreate, fmt::format("cannot create the data directory {}: {}", path, error.message())});
   }
   auto found = read_file(identity_path);
   if (!found) return std::unexpected(found.error());
   if (!*found && !is_virgin(path)) {
     return std::unexpected(
-        Failure{kExitData, fmt::format("{} holds files but no identity: it is no data folder of pawl, "
-                                       "or its identity is lost; nothing was touched",
+        Failure{kExitData, fmt::format("{} is not empty and has no identity file: either it is not a pawl "
+                                       "data directory or the identity file was lost; nothing was changed",
                                        path)});
   }
   State state = State::New;
@@ -202,8 +200,8 @@ std::expected<Folder, Failure> Folder::look(const std::string& path) {
   const auto text = read_file(identity_path);
   if (!text) return std::unexpected(text.error());
   if (!*text) {
-    return std::unexpected(Failure{
-        kExitData, fmt::format("{} is no data folder of pawl: there is no file identity in it", path)});
+    return std::unexpected(
+        Failure{kExitData, fmt::format("{} is not a pawl data directory: it has no identity file", path)});
   }
   const auto known = read_identity(identity_path, **text);
   if (!known) return std::unexpected(known.error());
@@ -230,7 +228,7 @@ std::expected<std::string, Failure> Folder::read(const std::string& name) const 
   if (!text) return std::unexpected(text.error());
   if (!*text) {
     return std::unexpected(Failure{
-        kExitData, fmt::format("{} is missing; nothing was touched. {}", path_of(name), kDamageAdvice)});
+        kExitData, fmt::format("{} is missing; nothing was changed. {}", path_of(name), kDamageAdvice)});
   }
   return **std::move(text);
 }

@@ -23,16 +23,18 @@ constexpr std::size_t kSegmentsAtRest = 6;
 constexpr std::size_t kCarriedAtOnce = 1024;
 
 Failure damaged_log(const std::string& path, const journal::Damage& damage) {
-  return {kExitDisk,
-          fmt::format("the log in {} is damaged: {}; it is sound up to entry {}{}; nothing was changed. {}",
-                      path, damage.what, damage.sound_to.at(kFirstGroup).value,
-                      damage.sound_to.size() > 1 ? " of group 0" : "", kDamageAdvice)};
+  return {
+      kExitDisk,
+      fmt::format("the journal in {} is corrupt: {}; it is intact up to entry {}{}; nothing was changed. {}",
+                  path, damage.what, damage.sound_to.at(kFirstGroup).value,
+                  damage.sound_to.size() > 1 ? " of group 0" : "", kDamageAdvice)};
 }
 
 Failure of_later_version(const std::string& path, std::string_view what) {
   return {
       kExitDisk,
-      fmt::format("{}: {}; start the version that last ran on this folder; nothing was changed", path, what)};
+      fmt::format("{}: {}; start the pawld version that last used this data directory; nothing was changed",
+                  path, what)};
 }
 
 std::expected<raft::Boot, Failure> boot_of(const journal::StoredLog& log) {
@@ -40,9 +42,10 @@ std::expected<raft::Boot, Failure> boot_of(const journal::StoredLog& log) {
   if (!log.members.empty()) {
     auto members = wire::decode_members(log.members);
     if (!members) {
-      return std::unexpected(Failure{
-          kExitDisk, fmt::format("the log says wrongly who belongs to the cluster: {}; nothing was changed",
-                                 members.error().detail)});
+      return std::unexpected(
+          Failure{kExitDisk,
+                  fmt::format("the journal contains an invalid cluster membership: {}; nothing was changed",
+                              members.error().detail)});
     }
     boot.members = *std::move(members);
   }
@@ -51,13 +54,14 @@ std::expected<raft::Boot, Failure> boot_of(const journal::StoredLog& log) {
     auto entry = wire::decode_entry(bytes);
     std::string wrong;
     if (!entry) wrong = entry.error().detail;
-    if (entry && raft::LogPosition{entry->term, entry->index} != position) wrong = "it is another entry";
+    if (entry && raft::LogPosition{entry->term, entry->index} != position)
+      wrong = "its term or index does not match its journal record";
     if (!wrong.empty()) {
       return std::unexpected(Failure{
           kExitDisk,
-          fmt::format("log entry {} was written by another version of pawld, or wrongly: {}; nothing was "
-                      "changed",
-                      position.index.value, wrong)});
+          fmt::format(
+              "log entry {} is invalid or was written by a different pawld version: {}; nothing was changed",
+              position.index.value, wrong)});
     }
     boot.log.push_back(*std::move(entry));
   }
@@ -116,10 +120,9 @@ std::expected<std::vector<raft::Boot>, Failure> LogStore::boot(std::uint64_t gro
   for (auto& [group, log] : std::exchange(found_, {})) {
     if (group.value >= groups) {
       return std::unexpected(Failure{
-          kExitDisk,
-          fmt::format("the log has a group {}, and the file `members` says that there are {}: they are "
-                      "not of one folder; nothing was changed",
-                      group.value, groups)});
+          kExitDisk, fmt::format("the journal contains group {}, but the group count in the `members` file "
+                                 "is {}: they come from different data directories; nothing was changed",
+                                 group.value, groups)});
     }
     auto boot = boot_of(log);
     if (!boot) return std::unexpected(boot.error());

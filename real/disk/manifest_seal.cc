@@ -97,15 +97,15 @@ Status check_seal(const std::string& path) {
   if (Status read = rocksdb::ReadFileToString(&files(), path + "/CURRENT", &bytes); !read.ok()) return read;
   std::uint64_t current = 0;
   if (std::string_view text = bytes; !take(text, "MANIFEST-", current) || current < (*seal)->manifest)
-    return Status::Corruption(path + "/CURRENT",
-                              "it names neither the manifest that was sealed nor a later one");
+    return Status::Corruption(path + "/CURRENT", "does not name the sealed manifest or a later one");
   if (current > (*seal)->manifest) return {};
   const std::string manifest = (*seal)->manifest_path(path);
   if (Status read = rocksdb::ReadFileToString(&files(), manifest, &bytes); !read.ok()) return read;
   if (bytes.size() < (*seal)->bytes)
-    return Status::Corruption(manifest, fmt::format("it has {} bytes of {}", bytes.size(), (*seal)->bytes));
+    return Status::Corruption(manifest,
+                              fmt::format("truncated to {} of {} bytes", bytes.size(), (*seal)->bytes));
   if (wire::crc32c(0, std::string_view(bytes).substr(0, (*seal)->bytes)) != (*seal)->checksum)
-    return Status::Corruption(manifest, "its checksum does not fit");
+    return Status::Corruption(manifest, "checksum mismatch");
   return {};
 }
 

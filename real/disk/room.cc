@@ -57,10 +57,10 @@ std::expected<void, Failure> Room::prepare(const std::string& folder, int exit_c
   }
   // A node that has run before needs little to go on, even if it takes no changes then.
   if (is_enough && exit_code == kExitDisk) return {};
-  return std::unexpected(Failure{
-      exit_code, fmt::format("no room in the data folder {}: {}; a node starts with {} MiB free: make "
-                             "room and start again; nothing was lost",
-                             folder, std::strerror(refused), kReserveBytes >> 20U)});
+  return std::unexpected(
+      Failure{exit_code, fmt::format("not enough space in the data directory {}: {}; a node needs {} MiB "
+                                     "free to start; free disk space and restart; no data was lost",
+                                     folder, std::strerror(refused), kReserveBytes >> 20U)});
 }
 
 Room::Room(std::string folder, std::function<void(std::uint64_t)> told)

@@ -46,12 +46,13 @@ inline rocksdb::ReadOptions careful() {
 }
 
 inline Failure damaged(std::string_view what) {
-  return {kExitDisk, fmt::format("the rows are damaged: {}; nothing was changed. {}", what, kDamageAdvice)};
+  return {kExitDisk,
+          fmt::format("the checkpoint (rows/) is corrupt: {}; nothing was changed. {}", what, kDamageAdvice)};
 }
 
 inline Failure damaged(const rocksdb::Status& status) {
   Failure failure = damaged(status.ToString());
-  if (status.IsCorruption()) failure.damage = fmt::format("the rows ({})", status.ToString());
+  if (status.IsCorruption()) failure.damage = fmt::format("checkpoint ({})", status.ToString());
   return failure;
 }
 

@@ -172,7 +172,7 @@ std::expected<void, Failure> RowStore::read_rows(std::string_view begin, std::st
   const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(options));
   for (it->Seek(rocksdb::Slice(begin.data(), begin.size())); it->Valid(); it->Next()) {
     const auto [group, key] = split_key(view(it->key()));
-    if (group.value >= groups.size()) return std::unexpected(damaged("a key of a group that there is not"));
+    if (group.value >= groups.size()) return std::unexpected(damaged("a key belongs to an unknown group"));
     auto& [state, mark] = groups[group.value];
     if (key == kMark) {
       const auto read = wire::decode_applied(view(it->value()));
@@ -181,7 +181,7 @@ std::expected<void, Failure> RowStore::read_rows(std::string_view begin, std::st
       continue;
     }
     const bool is_row = !key.empty() && (key.front() == kFirstRange || key.front() == kSecondRange);
-    if (!is_row) return std::unexpected(damaged("a key of no kind"));
+    if (!is_row) return std::unexpected(damaged("a key has an unknown type"));
     // Left of a state that never became whole, or of the one before it.
     if ((key.front() == kSecondRange) != mark.is_second_range) continue;
     if (auto added = add_stored(key.substr(1), view(it->value()), state, numbers); !added) return added;

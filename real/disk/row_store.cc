@@ -78,18 +78,17 @@ std::expected<RowStore, Failure> RowStore::open(const std::string& path, OpenMod
         fmt::format("cannot create the database {}: {}; is the disk full?", path, status.ToString())});
   }
   if (status.IsNoSpace()) {
-    return std::unexpected(Failure{
-        kExitDisk,
-        fmt::format("cannot open the database {}: {}; free some space and start again; nothing is lost", path,
-                    status.ToString())});
+    return std::unexpected(
+        Failure{kExitDisk,
+                fmt::format("cannot open the database {}: {}; free disk space and restart; no data was lost",
+                            path, status.ToString())});
   }
   // A start writes, too; and a write that fails says nothing against what was written before.
   if (status.IsIOError() && !status.IsPathNotFound()) {
-    return std::unexpected(Failure{
-        kExitDisk,
-        fmt::format("the disk failed while the database {} was opened: {}; look after the disk and start "
-                    "again. If that does not help: {}",
-                    path, status.ToString(), kDamageAdvice)});
+    return std::unexpected(
+        Failure{kExitDisk, fmt::format("disk error while opening the database {}: {}; check the disk and "
+                                       "restart. If the error persists: {}",
+                                       path, status.ToString(), kDamageAdvice)});
   }
   return std::unexpected(damaged(status));
 }
@@ -308,7 +307,7 @@ std::expected<void, Failure> RowStore::flush() {
   if (auto written = write_pending(); !written) return written;
   rocksdb::Status status = database_->Flush(rocksdb::FlushOptions());
   if (status.ok()) status = seal_manifest(*database_);
-  if (!status.ok()) return std::unexpected(failed("flush its rows", status));
+  if (!status.ok()) return std::unexpected(failed("flush the checkpoint", status));
   return {};
 }
 

@@ -19,11 +19,12 @@ namespace {
 
 /// Its segments are used in turn.
 constexpr std::string_view kLogAdvice =
-    "Do not stop it before it says that the file is sound again: the log writes it over as it grows";
+    "Do not stop this node until it logs that the file is intact again; the journal overwrites the file as "
+    "it grows";
 /// All members hold the same rows, and the log here leads on from any that it still covers.
 constexpr std::string_view kRowsAdvice =
-    "It would not start again with this file. Unless it says that it heals: stop it and another member, put "
-    "a copy of that one's folder rows in the place of this one's, and start both";
+    "This node cannot restart with this file. Unless it logs that it is rebuilding from peers: stop it and "
+    "one other member, replace its rows/ directory with a copy of that member's, and start both";
 
 constexpr std::size_t kPieceBytes = 64U << 10U;
 /// 4 MiB a second.
@@ -32,9 +33,7 @@ constexpr std::chrono::microseconds kRestAfterPiece(15'625);
 constexpr int kLooks = 5;
 constexpr std::chrono::microseconds kRestBetweenLooks(20'000);
 
-std::string unreadable_from(std::uint64_t offset) {
-  return fmt::format("it cannot be read from byte {} on", offset);
-}
+std::string unreadable_from(std::uint64_t offset) { return fmt::format("unreadable from byte {}", offset); }
 
 /// What is read next of the files whose names begin so comes from the disk.
 void forget_cached(const std::string& folder, std::string_view beginning) {
@@ -189,7 +188,7 @@ void Scrubber::look_at_texts() {
     };
     // One read that fails says little.
     if (is_sound() || !rest(kRestBetweenLooks) || is_sound()) continue;
-    log_.error("the disk damaged {}; this node has in memory what was there, and writes it anew", text.path);
+    log_.error("scrub found a corrupt file: rewriting it from memory path={}", text.path);
     text.write_anew();
   }
 }
@@ -212,17 +211,17 @@ std::optional<Scrubber::Damage> Scrubber::damage_in(const RowStore::Table& table
   checksum->Finalize();
   // A table that went away meanwhile was merged into another.
   if (checksum->GetChecksum() == table.checksum || !std::filesystem::exists(table.path)) return std::nullopt;
-  return Damage{"its checksum"};
+  return Damage{"checksum mismatch"};
 }
 
 void Scrubber::note(const std::string& path, const std::optional<Damage>& damage, std::string_view advice) {
   // A file that was not read to its end is not sound.
   if (!rest({})) return;
   if (damage && damaged_.insert_or_assign(path, *damage).second) {
-    log_.error("the disk damaged {} ({}); this node has in memory what was there, and goes on. {}", path,
+    log_.error("scrub found a corrupt file: still serving from memory path={} detail={} remedy={}", path,
                damage->where, advice);
   } else if (!damage && damaged_.erase(path) > 0) {
-    log_.info("{} is sound again", path);
+    log_.info("file is intact again path={}", path);
   }
 }
 

@@ -24,7 +24,7 @@ constexpr std::string_view kUnfinished = ".new";
 
 Failure failed(std::string_view verb, const std::string& path) {
   const bool lacks_room = errno == ENOSPC || errno == EDQUOT;
-  const char* advice = lacks_room ? "; make room and start again; nothing acknowledged is lost" : "";
+  const char* advice = lacks_room ? "; free disk space and restart; no acknowledged write was lost" : "";
   return {kExitDisk, fmt::format("cannot {} {}: {}{}", verb, path, std::strerror(errno), advice), lacks_room};
 }
 

@@ -20,7 +20,7 @@ std::expected<LogStore, Failure> make_log(const Folder& folder) {
   std::filesystem::create_directory(folder.log_path(), error);
   if (error) {
     return std::unexpected(
-        Failure{kExitCannotCreate, fmt::format("cannot make {}: {}", folder.log_path(), error.message())});
+        Failure{kExitCannotCreate, fmt::format("cannot create {}: {}", folder.log_path(), error.message())});
   }
   auto log = LogStore::create(folder.log_path());
   if (!log) return std::unexpected(Failure{kExitCannotCreate, log.error().what});
@@ -36,8 +36,8 @@ std::expected<void, Failure> check_room_for_new_rows(const Folder& folder, const
   const std::uint64_t room = std::filesystem::space(folder.path(), error).available;
   if (error || room >= bytes) return {};
   return std::unexpected(Failure{
-      kExitDisk, fmt::format("{} is of an earlier version, and to write its rows anew takes {} MiB, of which "
-                             "the disk has {}; make room and start again, or go on with that version",
+      kExitDisk, fmt::format("{} has an older format; upgrading its checkpoint needs {} MiB, but only {} MiB "
+                             "are free; free disk space and restart, or keep using the previous version",
                              folder.path(), (bytes >> 20U) + 1, room >> 20U)});
 }
 
@@ -97,7 +97,7 @@ std::expected<void, Failure> Store::make_current(Folder& folder) {
   if (auto marked = folder.make_current(); !marked) return marked;
   auto given = rows_.make_current();
   if (!given && given.error().lacks_room)
-    given.error().what += "; make room and start again: nothing is lost, and the start goes on from here";
+    given.error().what += "; free disk space and restart to resume the upgrade; no data was lost";
   return given;
 }
 
@@ -153,8 +153,8 @@ std::expected<std::vector<node::Boot>, Failure> Store::read(std::uint64_t groups
     if (boot.raft.applied >= boot.raft.base.index && boot.raft.applied <= last) continue;
     return std::unexpected(Failure{
         kExitDisk,
-        fmt::format("the data folder is damaged: its rows{} stand at entry {}, its log covers {} to {}; "
-                    "nothing was changed. Log and rows belong together: put back neither alone",
+        fmt::format("the data directory is corrupt: the checkpoint{} is at entry {}, but the journal covers "
+                    "entries {} to {}; nothing was changed. Always restore log/ and rows/ together",
                     groups > 1 ? fmt::format(" of group {}", group.value) : "", boot.raft.applied.value,
                     boot.raft.base.index.value, last.value)});
   }
@@ -176,8 +176,9 @@ std::expected<std::optional<DiskWrite>, Failure> Store::begin_behind_state(const
     auto members = wire::decode_members(applied.members);
     if (!members) {
       return std::unexpected(Failure{
-          kExitDisk, fmt::format("the rows say wrongly who belongs to the cluster: {}; nothing was changed",
-                                 members.error().detail)});
+          kExitDisk,
+          fmt::format("the checkpoint contains an invalid cluster membership: {}; nothing was changed",
+                      members.error().detail)});
     }
     write.members = found.members = *std::move(members);
   }

@@ -23,7 +23,8 @@ class StopOnError : public rocksdb::EventListener {
   void OnBackgroundError(rocksdb::BackgroundErrorReason, rocksdb::Status* status) override {
     // Who writes rows hears of it, too, and waits for room.
     if (status->IsNoSpace()) return;
-    failed_(Failure{kExitDisk, fmt::format("the database failed in the background: {}", status->ToString())});
+    failed_(Failure{kExitDisk,
+                    fmt::format("background error in the checkpoint database: {}", status->ToString())});
   }
 
  private:

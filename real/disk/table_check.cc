@@ -46,7 +46,7 @@ rocksdb::Status check_table(const std::string& file, const std::string& wanted) 
     checksum = wire::crc32c(checksum, piece.ToStringView());
   } while (!piece.empty());
   if (as_in_manifest(checksum) == wanted) return {};
-  return rocksdb::Status::Corruption(file, "its checksum does not fit");
+  return rocksdb::Status::Corruption(file, "checksum mismatch");
 }
 
 }  // namespace

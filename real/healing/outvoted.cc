@@ -8,13 +8,15 @@ namespace {
 constexpr const char* kOutvotedFile = "outvoted";
 
 Failure with_advice(const Folder& folder, std::string_view what) {
-  return {kExitDisk,
-          fmt::format("{}, so it answers nothing from it; move its data folder away and start it with --join "
-                      "and the others' addresses: it gets their state. If its memory or another version was "
-                      "to blame, remove {} instead: it makes its state anew from its disk, and is compared "
-                      "again. If all members ended so, nobody knows who is right: remove that file of the "
-                      "one that you trust, and go on from its folder with pawld recover",
-                      what, folder.path_of(kOutvotedFile))};
+  return {
+      kExitDisk,
+      fmt::format(
+          "state diverged: {}, so the node refuses to serve; move its data directory aside and start it with "
+          "--join and the other members' addresses to rebuild it from its peers. If faulty memory or a "
+          "different pawld version was the cause, delete {} instead: the node then reloads its state from "
+          "disk and is compared again. If all members stopped this way, the correct state is unknown: delete "
+          "that file on the member you trust and run `pawld recover` on its data directory",
+          what, folder.path_of(kOutvotedFile))};
 }
 
 }  // namespace
@@ -24,7 +26,8 @@ Failure mark_outvoted(const Folder& folder, LogIndex index) {
       fmt::format("at entry {} this node's state was not that of the other members", index.value);
   Failure failure = with_advice(folder, what);
   if (const auto written = folder.write(kOutvotedFile, what + "\n"); !written)
-    failure.what += fmt::format(" (its next start will not know: {})", written.error().what);
+    failure.what +=
+        fmt::format(" (the divergence could not be recorded for the next start: {})", written.error().what);
   return failure;
 }
 

@@ -27,7 +27,7 @@ std::expected<KnownCluster, Failure> read_known(const Folder& folder, const std:
   if (!text) return std::unexpected(text.error());
   if (auto known = read_members_file(*text)) return *std::move(known);
   return std::unexpected(
-      Failure{kExitData, fmt::format("{} is damaged. {}", folder.path_of(name), kDamageAdvice)});
+      Failure{kExitData, fmt::format("{} is corrupt. {}", folder.path_of(name), kDamageAdvice)});
 }
 
 bool lies_within(const Folder& folder, const std::string& path) {
@@ -52,7 +52,7 @@ std::expected<void, Failure> keep_evidence(const Folder& folder) {
   if (*kept) return sync_folder(folder.path_of(kEvidenceToBe), kExitCannotCreate);
   for (const char* name : {"log", "rows", "marks"})
     if (::rename(folder.path_of(name).c_str(), folder.path_of(aside(name)).c_str()) != 0 && errno != ENOENT)
-      return std::unexpected(cannot("put aside", folder.path_of(name)));
+      return std::unexpected(cannot("move aside", folder.path_of(name)));
   auto done = sync_folder(folder.path(), kExitCannotCreate);
   if (done) done = copy_aside(folder, "members");
   if (done) done = copy_aside(folder, "identity");
@@ -71,12 +71,11 @@ std::expected<void, Failure> refuse_a_mixture(const Folder& folder, const std::s
   const bool was_moved =
       evidence == kEvidence && is_there(evidence + "/log") && !is_there(evidence + "/members");
   if (!(was_copied || was_moved) || !is_there("log")) return {};
-  return std::unexpected(Failure{
-      kExitData,
-      fmt::format("{} seems to be that of the folder which was given up. If its log and rows were put back "
-                  "with it, move {} "
-                  "out of the way; else start this node with a new folder and --join; nothing was touched",
-                  folder.path_of("members"), folder.path_of(evidence))});
+  return std::unexpected(
+      Failure{kExitData, fmt::format("{} appears to come from the corrupt data that was set aside. If log/ "
+                                     "and rows/ were restored with it, move {} elsewhere; otherwise start "
+                                     "this node with an empty data directory and --join; nothing was changed",
+                                     folder.path_of("members"), folder.path_of(evidence))});
 }
 
 /// The new incarnation comes first: an empty log never stands under the name of who has promised something.
@@ -94,22 +93,22 @@ std::expected<void, Failure> begin_anew(const Folder& folder) {
 
 std::string obstacle_to_renewal(const Folder& folder) {
   const auto known = read_known(folder, "members");
-  if (!known) return "it cannot read who its cluster is";
+  if (!known) return "the members file is unreadable";
   if (known->record.stage != birth::Stage::Open && known->record.stage != birth::Stage::Guest)
-    return "its cluster has not begun";
-  if (known->addresses.size() < 3) return "that takes two other members";
-  if (has_moved(folder)) return "it is a copy, which may not be complete";
+    return "the cluster has not finished bootstrapping";
+  if (known->addresses.size() < 3) return "a rebuild requires at least two other members";
+  if (has_moved(folder)) return "the data directory is a copy and may be incomplete";
   if (!lies_within(folder, folder.log_path()) || !lies_within(folder, folder.rows_path()))
-    return "its log or its rows are mounted or linked from elsewhere";
+    return "log/ or rows/ is a mount point or a symbolic link";
   if (::access(folder.path_of(kEvidence).c_str(), F_OK) == 0)
-    return fmt::format("this disk has damaged it before: replace the disk, or remove {}",
+    return fmt::format("this disk has corrupted data before: replace the disk, or remove {}",
                        folder.path_of(kEvidence));
   return {};
 }
 
 std::expected<void, Failure> give_up(const Folder& folder, const std::string& why) {
   if (::mkdir(folder.path_of(kEvidenceToBe).c_str(), 0700) != 0 && errno != EEXIST)
-    return std::unexpected(cannot("make", folder.path_of(kEvidenceToBe)));
+    return std::unexpected(cannot("create", folder.path_of(kEvidenceToBe)));
   if (auto synced = sync_folder(folder.path(), kExitCannotCreate); !synced) return synced;
   return write_aside(folder, "why", why + "\n");
 }

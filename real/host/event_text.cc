@@ -13,24 +13,23 @@ std::uint64_t number(NodeId member) { return node_of(member).value; }
 
 std::string nodes_text(const std::vector<NodeId>& members) {
   std::string text;
-  for (const NodeId member : members)
-    text += fmt::format("{}node {}", text.empty() ? "" : ", ", number(member));
+  for (const NodeId member : members) text += fmt::format("{}{}", text.empty() ? "" : ",", number(member));
   return text;
 }
 
-std::string role_text(const raft::RoleChanged& change, NodeId self) {
+LogMessage role_text(const raft::RoleChanged& change, NodeId self) {
+  const std::uint64_t term = change.term.value;
   switch (change.to) {
-    case raft::Role::Leader: return fmt::format("leads term {}", change.term.value);
+    case raft::Role::Leader: return log_message("became leader term={}", term);
     case raft::Role::PreCandidate:
-      return fmt::format("hears no leader of term {}; asks who would vote", change.term.value);
-    case raft::Role::Candidate: return fmt::format("campaigns for term {}", change.term.value);
+      return log_message("starting pre-vote: no contact with a leader term={}", term);
+    case raft::Role::Candidate: return log_message("starting election term={}", term);
     case raft::Role::Follower:
-      if (change.leader == kNobody || node_of(change.leader) == self) {
-        return fmt::format("follows nobody yet in term {}", change.term.value);
-      }
-      return fmt::format("follows node {} in term {}", number(change.leader), change.term.value);
+      if (change.leader == kNobody || node_of(change.leader) == self)
+        return log_message("became follower: no leader known term={}", term);
+      return log_message("following leader leader={} term={}", number(change.leader), term);
   }
-  return "?";
+  return log_message("unknown role");
 }
 
 EventLine line_of(const raft::Event& event, NodeId self) {
@@ -39,66 +38,61 @@ EventLine line_of(const raft::Event& event, NodeId self) {
           [&](const raft::RoleChanged& it) { return EventLine{LogLevel::Info, role_text(it, self)}; },
           [](const raft::TermAdopted& it) {
             return EventLine{LogLevel::Info,
-                             fmt::format("adopts term {} (was in {})", it.to.value, it.from.value)};
+                             log_message("term advanced term={} previous={}", it.to.value, it.from.value)};
           },
           [](const raft::VoteCast& it) {
-            return EventLine{
-                LogLevel::Info,
-                fmt::format("{} node {} {} for term {}", it.granted ? "grants" : "refuses",
-                            number(it.candidate),
-                            it.round == raft::Round::PreVote ? "a pre-vote" : "the vote", it.term.value)};
+            return EventLine{LogLevel::Info,
+                             log_message("{} {} candidate={} term={}", it.granted ? "granted" : "rejected",
+                                         it.round == raft::Round::PreVote ? "pre-vote" : "vote",
+                                         number(it.candidate), it.term.value)};
           },
           [](const raft::EntriesTruncated& it) {
-            return EventLine{LogLevel::Warn,
-                             fmt::format("drops its uncommitted entries {} to {}: another leader has "
-                                         "others there",
-                                         it.from.value, it.last.value)};
+            return EventLine{LogLevel::Warn, log_message("truncated uncommitted entries: they conflict with "
+                                                         "the leader's log first_index={} last_index={}",
+                                                         it.from.value, it.last.value)};
           },
           [](const raft::CommitAdvanced& it) {
-            return EventLine{LogLevel::Debug, fmt::format("knows entry {} to be committed", it.to.value)};
+            return EventLine{LogLevel::Debug, log_message("commit index advanced index={}", it.to.value)};
           },
           [](const raft::QuorumLost& it) {
             return EventLine{
                 LogLevel::Warn,
-                fmt::format("no longer hears a majority; gives up leading term {}", it.term.value)};
+                log_message("stepping down: lost contact with a majority term={}", it.term.value)};
           },
           [](const raft::LeaderGone& it) {
-            return EventLine{LogLevel::Info,
-                             fmt::format("node {}, which leads term {}, closed its connection: elects soon",
-                                         number(it.leader), it.term.value)};
+            return EventLine{
+                LogLevel::Info,
+                log_message("scheduling an early election: the leader disconnected leader={} term={}",
+                            number(it.leader), it.term.value)};
           },
           [](const raft::TransferStarted& it) {
-            return EventLine{LogLevel::Info, fmt::format("hands leadership of term {} to node {}",
+            return EventLine{LogLevel::Info, log_message("transferring leadership term={} target={}",
                                                          it.term.value, number(it.to))};
           },
           [](const raft::FollowerLostEntries& it) {
-            return EventLine{LogLevel::Error,
-                             fmt::format("node {} lost entries up to {}, which were on its disk: look after "
-                                         "that disk; the node is brought up to date",
-                                         number(it.follower), it.held.value)};
+            return EventLine{LogLevel::Error, log_message("follower lost persisted entries: resending them; "
+                                                          "check the follower's disk peer={} last_index={}",
+                                                          number(it.follower), it.held.value)};
           },
           [](const raft::MembersChanged& it) {
-            return EventLine{
-                LogLevel::Info,
-                fmt::format(
-                    "goes by {} voters and {} learners from entry {} on{}", it.members.voters.size(),
-                    it.members.learners.size(), it.index.value,
-                    it.members.is_joint() ? ", and for the time being by the former voters, too" : "")};
+            return EventLine{LogLevel::Info,
+                             log_message("membership changed voters={} learners={} index={} joint={}",
+                                         it.members.voters.size(), it.members.learners.size(), it.index.value,
+                                         it.members.is_joint())};
           },
           [](const raft::SnapshotBegun& it) {
-            return EventLine{LogLevel::Info,
-                             fmt::format("sends its state to node {}, which was away for longer than the log "
-                                         "goes back: it begins after entry {}",
-                                         number(it.follower), it.base.value)};
+            return EventLine{
+                LogLevel::Info,
+                log_message("sending snapshot: the follower needs compacted entries peer={} base_index={}",
+                            number(it.follower), it.base.value)};
           },
           [](const raft::SnapshotInstalled& it) {
-            return EventLine{LogLevel::Info,
-                             fmt::format("has taken its leader's state after entry {}", it.last.index.value)};
+            return EventLine{LogLevel::Info, log_message("installed snapshot index={}", it.last.index.value)};
           },
           // The end of its connection says it, once.
           [](const raft::Disbelieved& it) {
-            return EventLine{LogLevel::Debug,
-                             fmt::format("does not believe node {}: {}", number(it.node), it.what)};
+            return EventLine{LogLevel::Debug, log_message("rejected invalid message peer={} reason={}",
+                                                          number(it.node), it.what)};
           },
       },
       event);
@@ -110,20 +104,18 @@ EventLine line_of(const node::DiskNews& news) {
   const std::uint64_t left = news.room_bytes >> 20U;
   switch (news.what) {
     case What::Hangs:
-      return {LogLevel::Warn, fmt::format("the disk hangs: it has written nothing for {} ms", ms)};
-    case What::GoesOn: return {LogLevel::Warn, fmt::format("the disk goes on after {} ms", ms)};
+      return {LogLevel::Warn, log_message("disk stalled: writes are not completing stalled_ms={}", ms)};
+    case What::GoesOn: return {LogLevel::Warn, log_message("disk resumed stalled_ms={}", ms)};
     case What::HasLittleRoom:
-      return {LogLevel::Warn, fmt::format("the disk fills up: {} MiB are left; make room, or changes will be "
-                                          "refused",
-                                          left)};
+      return {LogLevel::Warn,
+              log_message("disk space low: free some space or writes will be rejected free_mib={}", left)};
     case What::IsFull:
-      return {LogLevel::Error,
-              fmt::format("the disk is full: {} MiB are left; no changes are taken until there "
-                          "is more, everything else goes on",
-                          left)};
-    case What::HasRoomAgain: return {LogLevel::Info, fmt::format("the disk has room again: {} MiB", left)};
+      return {
+          LogLevel::Error,
+          log_message("disk full: rejecting writes until space is freed; reads continue free_mib={}", left)};
+    case What::HasRoomAgain: return {LogLevel::Info, log_message("disk space recovered free_mib={}", left)};
   }
-  return {LogLevel::Error, "?"};
+  return {LogLevel::Error, log_message("unknown disk event")};
 }
 
 /// Cheap to tell before any text is made.
@@ -142,28 +134,37 @@ std::optional<EventLine> render(const node::Event& event, NodeId self, LogLevel 
           [&](const raft::Event& it) { return line_of(it, self); },
           [](const node::Applied& it) {
             return EventLine{LogLevel::Debug,
-                             fmt::format("applied entry {}: {} requests", it.index.value, it.requests)};
+                             log_message("applied entry index={} requests={}", it.index.value, it.requests)};
           },
           [](const node::Refused&) {
-            return EventLine{LogLevel::Warn, "refuses requests: too many wait, or memory ends (--quota-mb)"};
+            return EventLine{LogLevel::Warn,
+                             log_message("rejecting requests: too many are pending (--waiting-requests, "
+                                         "--waiting-mb) or the memory quota is reached (--quota-mb)")};
           },
           [](const node::DiskNews& it) { return line_of(it); },
           [](const node::FolderInQuestion& it) {
             if (it.awaited.empty())
-              return EventLine{LogLevel::Info, "all others have said how far they are: it takes part again"};
-            return EventLine{LogLevel::Warn,
-                             fmt::format("its data folder may be an old copy, so it has no vote before "
-                                         "all others have said how far they are: waits for {} (if no newer "
-                                         "copy has ever run, start it with --confirm never)",
-                                         nodes_text(it.awaited))};
+              return EventLine{
+                  LogLevel::Info,
+                  log_message("restore check complete: all other members reported their log positions")};
+            return EventLine{
+                LogLevel::Warn,
+                log_message("voting suspended until all other members report their log positions: the data "
+                            "directory may be an old copy waiting_for={} remedy=\"if no newer copy has ever "
+                            "run, restart with --confirm never\"",
+                            nodes_text(it.awaited))};
           },
           [](const node::StateDiffers& it) {
-            return EventLine{LogLevel::Error,
-                             fmt::format("node {} holds another state at entry {} than this one",
-                                         it.other.value, it.index.value)};
+            return EventLine{LogLevel::Error, log_message("state hash mismatch with a peer peer={} index={}",
+                                                          it.other.value, it.index.value)};
           },
       },
       event);
+}
+
+void add_group_field(LogMessage& message, GroupId group) {
+  message.fields.insert(message.fields.begin(),
+                        {.key = "group", .value = std::to_string(group.value), .is_integral = true});
 }
 
 }  // namespace pawl::real

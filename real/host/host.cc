@@ -196,7 +196,7 @@ Ordered Host::obey(const Order& order) {
   const NodeId leader = node_of(raft().status().leader);
   Ordered ordered{.refusal = {}, .leader = leader, .leader_addresses = client_addresses(leader)};
   if (retire_until_ || mail_ == nullptr) {
-    ordered.refusal = Error{ErrorCode::ShuttingDown, "this node is leaving; try another"};
+    ordered.refusal = Error{ErrorCode::ShuttingDown, "this node is shutting down; try another"};
     return ordered;
   }
   Decision decision = decide(order, node_, settings_.members, mail_->guests());
@@ -306,9 +306,10 @@ void Host::write_line(const node::Event& event, GroupId group) {
   if (news != nullptr && std::exchange(disk_news_, news->what) == news->what && group_count() > 1) return;
   const auto line = render(event, settings_.self, log_.least());
   if (!line) return;
-  const auto text = line->level == LogLevel::Debug ? line->text : seldom_.pass(line->text, read_monotonic());
-  const bool is_of_node = group == kFirstGroup || news != nullptr;
-  if (text) log_.write(line->level, is_of_node ? *text : fmt::format("group {}: {}", group.value, *text));
+  auto message =
+      line->level == LogLevel::Debug ? line->message : seldom_.pass(line->message, read_monotonic());
+  if (message && news == nullptr) add_group_field(*message, group);
+  if (message) log_.write(line->level, *message);
   const auto* inner = std::get_if<raft::Event>(&event);
   const auto* change = inner == nullptr ? nullptr : std::get_if<raft::RoleChanged>(inner);
   if (change != nullptr && change->leader != kNobody) seldom_.forget();
@@ -366,7 +367,7 @@ void Host::receive(wire::ReceivedEnvelope envelope) {
 
 void Host::retire(std::string_view why) {
   if (retire_until_) return;
-  log_.info("{}: finishes what is under way and hands over", why);
+  log_.info("shutting down: draining requests and transferring leadership reason={}", why);
   retire_until_ = read_monotonic() + kRetireMax;
   inputs_.emplace_back(node::Retire{});
 }
@@ -379,7 +380,7 @@ void Host::fail(Failure failure) {
 void Host::take_failure(Failure failure) {
   if (failure_) return;
   failure_ = std::move(failure);
-  if (!is_alone()) log_.warn("this node must stop: it hands over what it leads");
+  if (!is_alone()) log_.warn("fatal error: transferring leadership before exiting");
   retire_until_ = read_monotonic() + kFailedMax;
   inputs_.emplace_back(node::Retire{});
 }

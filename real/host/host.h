@@ -113,7 +113,7 @@ class Host final : public Edge {
   void run();
 
   /// Hands leadership over, finishes what is under way, at most for kRetireMax; then run() returns.
-  void retire(std::string_view why = "asked to stop");
+  void retire(std::string_view why = "shutdown requested");
   /// The disk failed, or what it holds is wrong: the node hands over and ends. Any thread.
   void fail(Failure failure);
 

@@ -17,8 +17,8 @@ Decision refuse(ErrorCode code, std::string why) {
 
 Decision wait_for_the_other_change() {
   return refuse(ErrorCode::Overloaded,
-                "another change of the members is under way: it ends by itself when most of the voters of "
-                "each group are there");
+                "another membership change is in progress; it completes once a majority of each group's "
+                "voters is reachable");
 }
 
 bool holds_node(const std::vector<NodeId>& members, NodeId node) {
@@ -44,27 +44,26 @@ raft::Configuration with_addresses(const raft::Configuration& members, const Add
 Decision hand_over(const node::HandOver& order, const raft::Raft& raft, const node::Placement& placement) {
   const std::vector<NodeId>& voters = raft.members().voters;
   if (voters.size() < 2)
-    return refuse(ErrorCode::InvalidArgument, "no other node votes: nobody can take over");
+    return refuse(ErrorCode::InvalidArgument, "there is no other voter to transfer leadership to");
   const NodeId self = raft.options().self;
   const auto would_hand_back = [&] {
-    return refuse(
-        ErrorCode::InvalidArgument,
-        fmt::format("node {0} has a higher priority, and would be given the lead again: lower it with "
-                    "`pawl leader priority {0} N`",
-                    node_of(self).value));
+    return refuse(ErrorCode::InvalidArgument,
+                  fmt::format("node {0} has a higher priority and would regain leadership; lower it with "
+                              "`pawl leader priority {0} N`",
+                              node_of(self).value));
   };
   if (order.to == kNobody && placement.foremost(voters) == std::vector{self}) return would_hand_back();
   if (order.to == kNobody) return {.input = order, .refusal = {}};
   const auto successor = std::ranges::find(voters, order.to, node_of);
   if (successor == voters.end())
     return refuse(ErrorCode::InvalidArgument,
-                  fmt::format("node {} has no vote: it cannot lead", order.to.value));
+                  fmt::format("node {} is not a voter and cannot become leader", order.to.value));
   if (*successor == self)
-    return refuse(ErrorCode::InvalidArgument, fmt::format("node {} leads already", order.to.value));
+    return refuse(ErrorCode::InvalidArgument, fmt::format("node {} is already the leader", order.to.value));
   if (placement.priority_of(*successor) < placement.priority_of(self)) return would_hand_back();
   if (const std::string_view why = raft.refusal_of_successor(*successor); !why.empty()) {
     return refuse(ErrorCode::Overloaded,
-                  fmt::format("node {} cannot take over now: {}", order.to.value, why));
+                  fmt::format("cannot transfer leadership to node {} now: {}", order.to.value, why));
   }
   return {.input = node::HandOver{*successor}, .refusal = {}};
 }
@@ -77,20 +76,20 @@ Decision change(node::MemberOrder order, const raft::Raft& raft, const AddressBo
   if (order.verb == Verb::Add && standing_of(now, order.node) == Standing::Guest) {
     const auto guest = std::ranges::find(guests, order.node, &Guest::node);
     if (guest == guests.end()) {
-      return refuse(ErrorCode::Overloaded,
-                    fmt::format("node {} is not there: start it with --id {} --join and the "
-                                "address of a member",
-                                order.node.value, order.node.value));
+      return refuse(
+          ErrorCode::Overloaded,
+          fmt::format(
+              "node {} is not waiting to join: start it with --id {} --join and the address of a member",
+              order.node.value, order.node.value));
     }
     order.folder = guest->folder;
     if (order.address.empty()) order.address = text_of(guest->address);
     for (const auto& [node, address] : addresses) {
       if (!is_no_place(address)) continue;
-      return refuse(
-          ErrorCode::InvalidArgument,
-          fmt::format("node {} is known at {}, where others cannot reach it: say where they can with "
-                      "`pawl member set-address {} HOST:PORT`",
-                      node.value, text_of(address), node.value));
+      return refuse(ErrorCode::InvalidArgument,
+                    fmt::format("node {} has the address {}, which other nodes cannot reach; set a reachable "
+                                "one with `pawl member set-address {} HOST:PORT`",
+                                node.value, text_of(address), node.value));
     }
   }
   auto target = node::members_after(now, order);
@@ -103,7 +102,8 @@ Decision change(node::MemberOrder order, const raft::Raft& raft, const AddressBo
     return {
         .input = node::HandOver{},
         .refusal = Error{ErrorCode::Overloaded,
-                         fmt::format("node {} leads, and hands over first: try again", order.node.value)}};
+                         fmt::format("node {} is the leader and is transferring leadership first; try again",
+                                     order.node.value)}};
   }
   if (const std::string_view why = raft.refusal_of_members(*target); !why.empty())
     return refuse(ErrorCode::Overloaded, std::string(why));
@@ -132,7 +132,8 @@ Decision decide(const Order& order, const node::Node& node, const AddressBook& a
                 const std::vector<Guest>& guests) {
   const raft::Raft& raft = node.group(kFirstGroup).raft();
   if (!raft.is_leader())
-    return refuse(ErrorCode::NotLeader, "this node does not lead, and only the leader changes the members");
+    return refuse(ErrorCode::NotLeader,
+                  "this node is not the leader; only the leader can change the membership");
   return std::visit(
       Overloaded{[&](const node::MemberOrder& it) { return change(it, raft, addresses, guests); },
                  [&](const node::HandOver& it) { return hand_over(it, raft, node.placement()); },

@@ -66,7 +66,8 @@ void Acceptor::work() {
     }
     ready_.push_back(turn.queue);
     if (error) {
-      if (!std::exchange(has_complained_, true)) log_.warn("cannot accept {}: {}", clients_, error.message());
+      if (!std::exchange(has_complained_, true))
+        log_.warn("cannot accept connections listener={} error={}", clients_, error.message());
       return pause(kPauseMax);
     }
     if (worked_ >= kWorkMax) return pause(std::min(std::exchange(worked_, {}) * kPauseTimes, kPauseMax));
@@ -124,12 +125,15 @@ void Acceptor::count(const boost::asio::ip::address& from, Turn turn) {
   for (std::size_t queue = known; queue < queues_.size(); ++queue) watch(queue);
   if (was_crowd || !crowds_.has(sender) || now < tell_at_) return;
   tell_at_ = now + kTellInterval;
-  const std::string outcome =
-      error ? "the others wait with them, for they cannot be set apart: " + error.message()
-            : "they wait apart, and the others go first";
-  log_.write(
-      error ? LogLevel::Warn : LogLevel::Info,
-      fmt::format("{} from {} connect faster than they are taken: {}", clients_, from.to_string(), outcome));
+  if (error) {
+    log_.warn(
+        "connection flood: cannot queue the source separately, so other clients are delayed listener={} "
+        "source={} error={}",
+        clients_, from.to_string(), error.message());
+  } else {
+    log_.info("connection flood: moved the source to a low-priority accept queue listener={} source={}",
+              clients_, from.to_string());
+  }
 }
 
 void Acceptor::pause(Duration duration) {

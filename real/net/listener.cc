@@ -13,7 +13,7 @@ std::expected<tcp::acceptor, Failure> listen(boost::asio::io_context& loop, cons
         Failure{kExitUnavailable,
                 fmt::format("cannot listen for {} on {}: {}; {}choose another address with {}", door.clients,
                             text_of(address), error.message(),
-                            is_taken ? "stop the program that has that port, or " : "", door.flag)});
+                            is_taken ? "stop the program that is using the port, or " : "", door.flag)});
   };
   tcp::resolver resolver(loop);
   const auto found = resolver.resolve(address.host, std::to_string(address.port),

@@ -18,12 +18,12 @@ std::string digest_text(const Digest& digest) {
 
 std::string stage_text(birth::Stage stage) {
   switch (stage) {
-    case birth::Stage::New: return "has met no other member";
+    case birth::Stage::New: return "has not contacted another member";
     case birth::Stage::Promised:
     case birth::Stage::Accepted:
-    case birth::Stage::Born: return "takes part in the birth of its cluster";
-    case birth::Stage::Open: return "founded its cluster";
-    case birth::Stage::Guest: return "came into its cluster later";
+    case birth::Stage::Born: return "bootstrap in progress";
+    case birth::Stage::Open: return "initial member";
+    case birth::Stage::Guest: return "joined after bootstrap";
   }
   return {};
 }
@@ -32,6 +32,13 @@ std::string standing_text(const raft::Configuration& members, NodeId node) {
   for (const NodeId member : members.members())
     if (node_of(member) == node) return members.is_voter(member) ? "votes" : "learns";
   return "is no member";
+}
+
+/// For people. The values of standing_text() are part of the JSON output and must not change.
+std::string_view member_role_text(const raft::Configuration& members, NodeId node) {
+  const std::string standing = standing_text(members, node);
+  if (standing == "votes") return "is a voter";
+  return standing == "learns" ? "is a learner" : "is not a member";
 }
 
 Json group_json(const GroupView& group) {
@@ -61,20 +68,20 @@ std::string group_text(const GroupView& group) {
   const NodeId vote = node_of(boot.raft.hard.voted_for);
   std::string text =
       fmt::format("term {}, {}\n", boot.raft.hard.term.value,
-                  vote == kNobody ? "no vote in it" : fmt::format("voted for node {}", vote.value));
+                  vote == kNobody ? "no vote cast" : fmt::format("voted for node {}", vote.value));
   if (is_elsewhere)
-    return text + fmt::format("nothing of it is here: after entry {} it lived on nodes {}\n",
+    return text + fmt::format("no local replica: as of entry {} the replicas were on nodes {}\n",
                               last.index.value, holders_text(members));
-  text += last.index.value < first
-              ? fmt::format("log: empty behind entry {} of term {}\n", last.index.value, last.term.value)
-              : fmt::format("log: entries {} to {}, the last of term {}\n", first, last.index.value,
-                            last.term.value);
-  text += fmt::format("rows: as after entry {}\n", boot.raft.applied.value);
-  return text +
-         fmt::format(
-             "after the last entry: {} sequences, {} claims on locks, {} remembered requests, digest {}\n",
-             state.sequence_count(), state.locks().count(), state.remembered_count(),
-             digest_text(state.digest()));
+  text +=
+      last.index.value < first
+          ? fmt::format("log: empty after entry {} of term {}\n", last.index.value, last.term.value)
+          : fmt::format("log: entries {} to {}, last term {}\n", first, last.index.value, last.term.value);
+  text += fmt::format("checkpoint: at entry {}\n", boot.raft.applied.value);
+  return text + fmt::format(
+                    "after the last entry: {} sequences, {} lock holders and waiters, {} idempotency "
+                    "records, digest {}\n",
+                    state.sequence_count(), state.locks().count(), state.remembered_count(),
+                    digest_text(state.digest()));
 }
 
 }  // namespace
@@ -101,17 +108,17 @@ std::string folder_json(const FolderView& view) {
 
 std::string folder_text(const FolderView& view) {
   const auto& [identity, known, member, groups] = view;
-  std::string text = fmt::format("node {} of cluster {}; its folder {} {}{}\n", identity.node.value,
+  std::string text = fmt::format("node {} of cluster {}; storage ID {}; {}{}\n", identity.node.value,
                                  identity.cluster.value, known.self.number, stage_text(known.record.stage),
-                                 known.is_removed ? ", and was removed from it" : "");
+                                 known.is_removed ? "; removed from the cluster" : "");
   if (const std::string name = cluster_name(known.record); !name.empty())
     text += fmt::format("cluster: {}\n", name);
   for (const auto& [node, address] : known.addresses)
     text += fmt::format("member {} at {} {}\n", node.value, text_of(address),
-                        standing_text(groups.front().members, node));
+                        member_role_text(groups.front().members, node));
   for (std::size_t id = 0; id < groups.size(); ++id)
     text += (groups.size() > 1 ? fmt::format("group {}: ", id) : "") + group_text(groups[id]);
-  return text + "sound: all of it was read and checked";
+  return text + "intact: all data was read and verified";
 }
 
 }  // namespace pawl::real

@@ -38,12 +38,12 @@ std::expected<FolderView, Failure> look_into(const std::string& path) {
   if (!folder) return std::unexpected(folder.error());
   if (folder->is_new())
     return no_data(fmt::format(
-        "{} is new: its node has not finished its first start, and nothing is lost with it", path));
+        "{} holds no data: its node never completed its first start, so it is safe to discard", path));
   if (const auto trusted = refuse_if_outvoted(*folder); !trusted) return std::unexpected(trusted.error());
   const auto text = folder->read("members");
   if (!text) return std::unexpected(text.error());
   auto known = read_members_file(*text);
-  if (!known) return no_data(fmt::format("{} is damaged. {}", folder->path_of("members"), kDamageAdvice));
+  if (!known) return no_data(fmt::format("{} is corrupt. {}", folder->path_of("members"), kDamageAdvice));
   auto boots = Store::look(*folder, known->groups);
   if (!boots) return std::unexpected(boots.error());
   const auto& founders = known->record.members;

@@ -13,7 +13,7 @@ namespace pawl::real {
 namespace {
 
 constexpr std::string_view kHowToInspect =
-    "write: pawld inspect [--format text|json] FOLDER, with the data folder of a node that does not run";
+    "usage: pawld inspect [--format text|json] DIR, where DIR is the data directory of a stopped node";
 
 Failure inspect(std::span<const char* const> words) {
   const auto wrong = [](std::string_view what) {
@@ -27,13 +27,13 @@ Failure inspect(std::span<const char* const> words) {
     if (word == "--format" && i + 1 < words.size()) {
       format = words[++i];
     } else if (word.starts_with("-") || !folder.empty()) {
-      return wrong(fmt::format("'{}' is not known here", word));
+      return wrong(fmt::format("unexpected argument '{}'", word));
     } else {
       folder = word;
     }
   }
-  if (folder.empty()) return wrong("no folder is given");
-  if (format != "text" && format != "json") return wrong(fmt::format("'{}' is no format", format));
+  if (folder.empty()) return wrong("no data directory given");
+  if (format != "text" && format != "json") return wrong(fmt::format("unknown format '{}'", format));
   const auto view = look_into(folder);
   if (!view) return view.error();
   return Failure{0, format == "json" ? folder_json(*view) : folder_text(*view)};

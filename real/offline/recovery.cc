@@ -19,7 +19,7 @@ namespace pawl::real {
 namespace {
 
 constexpr std::string_view kHowTo =
-    "write: pawld recover --into NEW-FOLDER FOLDER..., with the data folders that are left of the old "
+    "usage: pawld recover --into NEW-DIR DIR..., where each DIR is a surviving data directory of the old "
     "cluster";
 
 struct Source {
@@ -44,7 +44,7 @@ std::expected<Sources, Failure> look_into_all(const std::vector<std::string>& pa
     }
     // What a node that runs holds goes on changing.
     if (view.error().exit_code == kExitTryLater) return std::unexpected(view.error());
-    sources.left_out += fmt::format("left out: {}\n", view.error().what);
+    sources.left_out += fmt::format("skipped: {}\n", view.error().what);
     if (!first) first = view.error();
   }
   if (sources.sound.empty()) return std::unexpected(*first);
@@ -57,10 +57,9 @@ std::optional<Failure> find_stranger(const std::vector<Source>& sources) {
     if (other.view.identity.cluster != one.view.identity.cluster ||
         other.view.known.record.members != one.view.known.record.members ||
         other.view.groups.size() != one.view.groups.size())
-      return Failure{
-          kExitData,
-          fmt::format("{} and {} are of different clusters: give the folders of one; nothing was made",
-                      one.path, other.path)};
+      return Failure{kExitData, fmt::format("{} and {} belong to different clusters; use data directories of "
+                                            "one cluster only; nothing was created",
+                                            one.path, other.path)};
   return std::nullopt;
 }
 
@@ -95,17 +94,17 @@ std::vector<std::uint64_t> missed(const std::vector<Source>& sources, const raft
 std::string advice(const Source& best, const Recovery& recovery, const std::set<std::uint64_t>& missed) {
   const std::string certainty =
       missed.empty()
-          ? "Nothing that was acknowledged is missing: most of the old cluster's voters are here. That holds "
-            "if each folder is as its node left it last; of a backup from earlier nobody knows what it lacks."
+          ? "No acknowledged write is missing: the data covers a majority of the old cluster's voters. This "
+            "holds only if each data directory is as its node last left it; an earlier backup may lack "
+            "writes."
           : fmt::format(
-                "Something that was acknowledged may be missing: of the old cluster's voters {} {} not "
-                "here, and without them nobody knows. Numbers may be handed out again. So before "
-                "clients come back say of each sequence where it is to go on, behind all that anybody "
-                "has seen: pawl alter-sequence NAME --restart N",
-                fmt::join(missed, ", "), missed.size() == 1 ? "is" : "are");
+                "Acknowledged writes may be missing: there is no data from the old cluster's {1} {0}. "
+                "Sequence values may be issued twice. Before clients reconnect, restart each sequence beyond "
+                "every value it may have issued: pawl alter-sequence NAME --restart N",
+                fmt::join(missed, ", "), missed.size() == 1 ? "voter" : "voters");
   return fmt::format(
-      "{}\nStart it with: pawld --id {} --data {} (and the addresses it had); then add nodes with --join and "
-      "`pawl member add`. Keep the old folders, and start none of them again.",
+      "{}\nStart the node with: pawld --id {} --data {} (and its previous addresses); then add nodes with "
+      "--join and `pawl member add`. Keep the old data directories, but never start a node on them again.",
       certainty, best.view.identity.node.value, recovery.into);
 }
 
@@ -120,16 +119,16 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
     const std::string_view word = words[i];
     if (word == "--help" || word == "-h") return std::unexpected(Failure{0, std::string(kHowTo)});
     if (word == "--into") {
-      if (++i == words.size()) return wrong("--into needs a folder");
+      if (++i == words.size()) return wrong("--into requires a directory");
       recovery.into = words[i];
     } else if (word.starts_with("-")) {
-      return wrong(fmt::format("recover knows no {}", word));
+      return wrong(fmt::format("unknown option {}", word));
     } else {
       recovery.from.emplace_back(word);
     }
   }
-  if (recovery.into.empty()) return wrong("it is not said where the new cluster is to be");
-  if (recovery.from.empty()) return wrong("no folder is given to recover from");
+  if (recovery.into.empty()) return wrong("--into is required");
+  if (recovery.from.empty()) return wrong("no data directory given to recover from");
   return recovery;
 }
 
@@ -142,9 +141,10 @@ std::expected<std::string, Failure> recover(const Recovery& recovery) {
   auto folder = Folder::open(recovery.into, best.view.identity);
   if (!folder) return std::unexpected(folder.error());
   if (!folder->is_new())
-    return std::unexpected(Failure{
-        kExitData, fmt::format("{} holds a node's data already: give a new folder; nothing was touched",
-                               recovery.into)});
+    return std::unexpected(
+        Failure{kExitData,
+                fmt::format("{} already contains a node's data; use an empty directory; nothing was changed",
+                            recovery.into)});
   Config alone;
   alone.id = best.view.identity.node;
   alone.cluster = best.view.identity.cluster;
@@ -162,9 +162,10 @@ std::expected<std::string, Failure> recover(const Recovery& recovery) {
     for (const std::uint64_t node : missed(sources->sound, members)) absent.insert(node);
     GroupView& group = fullest_of(id, sources->sound);
     if (group.is_elsewhere)
-      sources->left_out +=
-          fmt::format("group {} begins EMPTY: it lived on nodes {}, and no folder here has it\n", id,
-                      holders_text(members));
+      sources->left_out += fmt::format(
+          "group {} starts EMPTY: its replicas were on nodes {}, and none of the given data directories has "
+          "one\n",
+          id, holders_text(members));
     ClusterTime time;
     const machine::StateMachine machine = replay(std::move(group.boot), time);
     sequences += machine.sequence_count();
@@ -174,11 +175,10 @@ std::expected<std::string, Failure> recover(const Recovery& recovery) {
   const raft::LogPosition last = states.front().last;
   const std::string whence =
       states.size() > 1
-          ? fmt::format("each of its {} groups from the folder that was furthest in it", states.size())
-          : fmt::format("as {} had them after entry {} of term {}", best.path, last.index.value,
-                        last.term.value);
+          ? fmt::format("with each of the {} groups taken from its most up-to-date replica", states.size())
+          : fmt::format("taken from {} at entry {} of term {}", best.path, last.index.value, last.term.value);
   if (auto filled = Store::fill(*folder, std::move(states)); !filled) return std::unexpected(filled.error());
-  return fmt::format("{}{} holds {} sequences and {} remembered requests, {}.\n{}", sources->left_out,
+  return fmt::format("{}{} holds {} sequences and {} idempotency records, {}.\n{}", sources->left_out,
                      recovery.into, sequences, remembered, whence, advice(best, recovery, absent));
 }
 

@@ -22,7 +22,7 @@ Changes take_changes(Config& running, const Config& fresh) {
   }
   Config rest = fresh;
   rest.numbers = running.numbers;
-  if (rest != running) changes.left.emplace_back("what is neither a limit nor the log's level");
+  if (rest != running) changes.left.emplace_back("settings other than limits and the log level");
   return changes;
 }
 

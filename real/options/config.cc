@@ -43,7 +43,7 @@ class FirstError : public google::protobuf::io::ErrorCollector {
   void AddWarning(int line, int column, const std::string& text) override { add(line, column, text); }
 #endif
   void add(int line, int column, const std::string& message) {
-    const char* advice = message.contains("boolean") ? " Write true or false." : "";
+    const char* advice = message.contains("boolean") ? " Use true or false." : "";
     if (text_.empty()) text_ = fmt::format("{}:{}:{}: {}{}", file_, line + 1, column + 1, message, advice);
   }
   const std::string& text() const { return text_; }
@@ -56,7 +56,7 @@ class FirstError : public google::protobuf::io::ErrorCollector {
 std::expected<ConfigFile, Failure> read_file(const std::string& path) {
   const auto cannot = [&](std::string_view verb, int why) {
     return std::unexpected(Failure{
-        kExitData, fmt::format("cannot {} the configuration {}: {}", verb, path, std::strerror(why))});
+        kExitData, fmt::format("cannot {} the configuration file {}: {}", verb, path, std::strerror(why))});
   };
   const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (file < 0) return cannot("open", errno);
@@ -70,7 +70,7 @@ std::expected<ConfigFile, Failure> read_file(const std::string& path) {
   // A folder opens, and reads like an empty file but for this.
   if (stream.GetErrno() != 0) return cannot("read", stream.GetErrno());
   if (!is_sound) {
-    return std::unexpected(Failure{kExitData, fmt::format("the configuration is damaged: {}",
+    return std::unexpected(Failure{kExitData, fmt::format("invalid configuration file: {}",
                                                           error.text().empty() ? path : error.text())});
   }
   return read;
@@ -79,7 +79,7 @@ std::expected<ConfigFile, Failure> read_file(const std::string& path) {
 /// The address that the flag or field `name` gives.
 std::expected<Address, std::string> parse_named(std::string_view name, std::string_view text) {
   auto address = parse_address(text);
-  if (!address) return std::unexpected(fmt::format("{}: {}", name, address.error()));
+  if (!address) return std::unexpected(fmt::format("--{}: {}", name, address.error()));
   return address;
 }
 
@@ -100,25 +100,30 @@ std::expected<std::vector<Address>, std::string> parse_doors(const std::vector<s
       const std::size_t comma = rest.find(',');
       auto address = parse_named("join", rest.substr(0, comma));
       if (!address) return std::unexpected(address.error());
-      if (address->port == 0) return std::unexpected("join: the port of a member must not be 0");
+      if (address->port == 0) return std::unexpected("--join: a member's port must not be 0");
       doors.push_back(*std::move(address));
       rest = comma == std::string_view::npos ? std::string_view{} : rest.substr(comma + 1);
     }
   }
-  if (doors.size() > kMembersMax) return std::unexpected("join: so many members no cluster has");
+  if (doors.size() > kMembersMax)
+    return std::unexpected(
+        fmt::format("--join: {} addresses given, the maximum is {}", doors.size(), kMembersMax));
   return doors;
 }
 
 /// Nobody could answer a node that does not say where, and nobody else may have its number.
 std::expected<void, std::string> check_join(const ConfigFile& given, const Config& config) {
   if (given.alone() && (!config.members.empty() || !config.join.empty()))
-    return std::unexpected("--alone begins a cluster of one: leave it out beside --members or --join");
+    return std::unexpected(
+        "--alone creates a single-node cluster and cannot be combined with --members or --join");
   if (config.join.empty()) return {};
   if (!config.members.empty())
-    return std::unexpected("--members founds a cluster and --join looks for one: give one of them");
-  if (!given.has_id()) return std::unexpected("--join needs --id: a number that no member has");
+    return std::unexpected(
+        "--members bootstraps a new cluster and --join joins an existing one; use only one of them");
+  if (!given.has_id()) return std::unexpected("--join requires --id with an ID that no other member uses");
   if (!given.has_peer() || config.peer.port == 0)
-    return std::unexpected("--join needs --peer HOST:PORT, where the members will find this node");
+    return std::unexpected(
+        "--join requires --peer HOST:PORT, the address at which the members can reach this node");
   return {};
 }
 
@@ -135,14 +140,15 @@ std::expected<Numbers, std::string> read_numbers(const ConfigFile& given) {
     if (!given.GetReflection()->HasField(given, field_of(option.name))) continue;
     const std::uint32_t value = given.GetReflection()->GetUInt32(given, field_of(option.name));
     if (value < option.min || value > option.max)
-      return std::unexpected(
-          fmt::format("{}: at least {} and at most {}, not {}", option.name, option.min, option.max, value));
+      return std::unexpected(fmt::format("--{}: must be at least {} and at most {}, got {}", option.name,
+                                         option.min, option.max, value));
     numbers.*option.value = value;
   }
   if (numbers.election_ms < 3 * numbers.heartbeat_ms) {
-    return std::unexpected(fmt::format(
-        "election-ms: at least three times heartbeat-ms ({}), or one late heartbeat begins an election",
-        numbers.heartbeat_ms));
+    return std::unexpected(
+        fmt::format("--election-ms: must be at least three times --heartbeat-ms ({}), or one late heartbeat "
+                    "would trigger an election",
+                    numbers.heartbeat_ms));
   }
   return numbers;
 }
@@ -150,16 +156,23 @@ std::expected<Numbers, std::string> read_numbers(const ConfigFile& given) {
 constexpr std::array<std::pair<std::string_view, Confirm>, 3> kConfirms{
     {{"moved", Confirm::Moved}, {"always", Confirm::Always}, {"never", Confirm::Never}}};
 
+std::expected<LogFormat, std::string> parse_log_format(const ConfigFile& given) {
+  if (!given.has_log_format() || given.log_format() == "text") return LogFormat::Text;
+  if (given.log_format() == "json") return LogFormat::Json;
+  return std::unexpected(
+      fmt::format("--log-format: invalid value '{}'; use text or json", given.log_format()));
+}
+
 /// The texts together mean a configuration, or they do not.
 std::expected<Config, std::string> assemble(const ConfigFile& given) {
   Config config;
   if (given.has_data()) config.data = given.data();
-  if (config.data.empty()) return std::unexpected("the data folder's name is empty");
+  if (config.data.empty()) return std::unexpected("--data: the data directory path is empty");
   if (given.has_id()) config.id = NodeId{given.id()};
   if (given.has_cluster()) config.cluster = ClusterId{given.cluster()};
   if (config.id.value == 0 || config.id.value > kIdMax || config.cluster.value == 0 ||
       config.cluster.value > kIdMax) {
-    return std::unexpected(fmt::format("the id and the cluster must be numbers from 1 to {}", kIdMax));
+    return std::unexpected(fmt::format("--id and --cluster must be numbers from 1 to {}", kIdMax));
   }
 
   auto members = parse_members({given.members().begin(), given.members().end()});
@@ -167,7 +180,7 @@ std::expected<Config, std::string> assemble(const ConfigFile& given) {
   config.members = *std::move(members);
   const auto self = config.members.find(config.id);
   if (!config.members.empty() && self == config.members.end()) {
-    return std::unexpected(fmt::format("this node's id {} is not among the members", config.id.value));
+    return std::unexpected(fmt::format("this node's --id {} is not listed in --members", config.id.value));
   }
   const std::string peer = given.has_peer()               ? given.peer()
                            : self != config.members.end() ? text_of(self->second)
@@ -183,7 +196,7 @@ std::expected<Config, std::string> assemble(const ConfigFile& given) {
   if (given.has_groups()) config.groups = given.groups();
   if (config.groups && (*config.groups < 1 || *config.groups > kGroupsMax))
     return std::unexpected(
-        fmt::format("groups: at least 1 and at most {}, not {}", kGroupsMax, *config.groups));
+        fmt::format("--groups: must be at least 1 and at most {}, got {}", kGroupsMax, *config.groups));
   config.may_begin_alone = given.alone() || (!given.has_id() && is_loopback(config.peer));
 
   auto grpc = parse_edge("grpc", given.has_grpc() ? given.grpc() : kDefaultGrpcAddress);
@@ -195,7 +208,7 @@ std::expected<Config, std::string> assemble(const ConfigFile& given) {
 
   const std::string mode = given.has_resp_mode() ? given.resp_mode() : "proxy";
   if (mode != "proxy" && mode != "cluster")
-    return std::unexpected(fmt::format("resp-mode: '{}' is none; write proxy or cluster", mode));
+    return std::unexpected(fmt::format("--resp-mode: invalid value '{}'; use proxy or cluster", mode));
   config.resp_mode = mode == "cluster" ? RespMode::Cluster : RespMode::Proxy;
 
   auto http = parse_edge("http", given.has_http() ? given.http() : "off");
@@ -216,18 +229,21 @@ std::expected<Config, std::string> assemble(const ConfigFile& given) {
   auto level = parse_log_level(given.has_log() ? given.log() : "info");
   if (!level) return std::unexpected(level.error());
   config.log = *level;
+  const auto log_format = parse_log_format(given);
+  if (!log_format) return std::unexpected(log_format.error());
+  config.log_format = *log_format;
   const auto numbers = read_numbers(given);
   if (!numbers) return std::unexpected(numbers.error());
   config.numbers = *numbers;
   const std::string readmit = given.has_readmit() ? given.readmit() : "auto";
   if (readmit != "auto" && readmit != "manual")
-    return std::unexpected(fmt::format("readmit: '{}' is none; write auto or manual", readmit));
+    return std::unexpected(fmt::format("--readmit: invalid value '{}'; use auto or manual", readmit));
   config.readmit = readmit == "manual" ? Readmit::Manual : Readmit::Auto;
   if (given.has_resp_create()) config.resp_create = given.resp_create();
   const std::string confirm = given.has_confirm() ? given.confirm() : "moved";
   const auto known = std::ranges::find(kConfirms, confirm, &std::pair<std::string_view, Confirm>::first);
   if (known == kConfirms.end())
-    return std::unexpected(fmt::format("confirm: '{}' is none; write moved, always or never", confirm));
+    return std::unexpected(fmt::format("--confirm: invalid value '{}'; use moved, always or never", confirm));
   config.confirm = known->second;
   return config;
 }
@@ -246,47 +262,51 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
     };
     app.add_option_function<std::vector<std::string>>("--" + name, set, about)->allow_extra_args(false);
   };
-  text("data", "the data folder [./pawl-data]");
+  text("data", "data directory [./pawl-data]");
   app.add_option_function<std::uint64_t>(
-      "--id", [&to](std::uint64_t it) { to.set_id(it); }, "this node's number among the members [1]");
-  text("peer", "HOST:PORT to listen on for the other members [its member address]");
+      "--id", [&to](std::uint64_t it) { to.set_id(it); }, "node ID, unique within the cluster [1]");
+  text("peer", "HOST:PORT to listen on for peers [this node's member address]");
   text("grpc", "HOST:PORT for gRPC clients, or off [127.0.0.1:7420]");
   text("resp", "HOST:PORT for Redis clients, or off [127.0.0.1:7422]");
   text("resp-mode",
-       "for Redis clients of a node that does not lead: proxy brings requests to the leader, cluster answers "
-       "MOVED [proxy]");
+       "how a follower handles Redis requests: proxy forwards them to the leader, cluster replies MOVED "
+       "[proxy]");
   app.add_option_function<bool>(
          "--resp-create", [&to](bool it) { to.set_resp_create(it); },
-         "yes or no: whether INCR makes a name that is not there, as Redis does [yes]")
-      ->check([](const std::string& word) { return std::string(word.empty() ? "write yes or no" : ""); });
+         "yes or no: whether INCR creates a missing sequence, as Redis does [yes]")
+      ->check([](const std::string& word) { return std::string(word.empty() ? "use yes or no" : ""); });
   text("http", "HOST:PORT for /livez, /readyz and /metrics (Prometheus), or off [off]");
   text("advertise-grpc",
-       "HOST:PORT where clients elsewhere find --grpc [where it listens, or this member's host]");
-  text("advertise-resp", "the same for --resp");
-  texts("members", "1=HOST:PORT,2=HOST:PORT,... whom a new folder founds a cluster with");
+       "gRPC HOST:PORT to advertise to clients [the --grpc address, with this member's host in place of a "
+       "wildcard]");
+  text("advertise-resp",
+       "Redis HOST:PORT to advertise to clients [the --resp address, with this member's host in place of a "
+       "wildcard]");
+  texts("members", "1=HOST:PORT,2=HOST:PORT,...: initial members for bootstrapping a new cluster");
   texts("join",
-        "HOST:PORT,... of members that there are: a new folder asks them for their cluster (pawl member add "
-        "takes it in)");
+        "HOST:PORT,...: peer addresses of an existing cluster to join with an empty data directory; then run "
+        "`pawl member add`");
   app.add_flag_callback(
       "--alone", [&to] { to.set_alone(true); },
-      "a new folder is a cluster of its own, though it has an --id or --peer");
-  text(
-      "readmit",
-      "who takes a member in again that comes back with an empty folder: auto, the leader; manual, whoever "
-      "says pawl member remove and add. With auto a damaged folder is put aside and replaced so, too [auto]");
+      "bootstrap a single-node cluster in an empty data directory, even with --id or --peer");
+  text("readmit",
+       "how a member that returns with an empty data directory is readmitted: auto (by the leader; a corrupt "
+       "data directory is also set aside and rebuilt from peers) or manual (with `pawl member remove` and "
+       "`pawl member add`) [auto]");
   text("confirm",
-       "when a start asks all other members how far they are before this one votes: moved, if its folder is "
-       "not where it was; always, where whole disks may be set back; never, if you know that no newer copy "
-       "has run [moved]");
-  text("log", "debug, info, warn or error [info]");
+       "when a starting node checks its log against all other members before it votes: moved (if its data "
+       "directory was moved or restored), always (use if whole disks can be rolled back) or never (only if "
+       "no newer copy of the data has ever run) [moved]");
+  text("log", "log level: debug, info, warn or error [info]");
+  text("log-format", "log format: text, or json for one object per line [text]");
   app.add_option_function<std::uint64_t>(
       "--cluster", [&to](std::uint64_t it) { to.set_cluster(it); },
-      "the cluster's number; no two clusters mix [1]");
+      "cluster ID; nodes with different cluster IDs reject each other [1]");
   app.add_option_function<std::uint64_t>(
       "--groups", [&to](std::uint64_t it) { to.set_groups(it); },
-      "into how many groups a new cluster shares out its names, each with a log and a leader of its own; the "
-      "same for all founders, and for ever. With several, the names of one transaction need one root [16 for "
-      "three founders or more, else 1]");
+      "number of Raft groups in a new cluster; must match on all initial members and cannot be changed "
+      "later. With more than one, all names in a transaction must share a partition key [16 for three or "
+      "more initial members, otherwise 1]");
   for (const NumberOption& option : kNumberOptions) {
     const auto set = [&to, name = option.name](std::uint32_t it) {
       to.GetReflection()->SetUInt32(&to, field_of(name), it);
@@ -308,44 +328,45 @@ std::expected<std::map<NodeId, Address>, std::string> parse_members(const std::v
       rest = comma == std::string_view::npos ? std::string_view{} : rest.substr(comma + 1);
       const std::size_t equals = one.find('=');
       if (equals == std::string_view::npos) {
-        return std::unexpected(fmt::format("'{}' is no member; write ID=HOST:PORT", one));
+        return std::unexpected(fmt::format("invalid member '{}'; use ID=HOST:PORT", one));
       }
       std::uint64_t id = 0;
       const auto [end, error] = std::from_chars(one.data(), one.data() + equals, id);
       if (error != std::errc{} || end != one.data() + equals || id == 0 || id > kIdMax) {
         return std::unexpected(
-            fmt::format("'{}' is no member: its id must be a number from 1 to {}", one, kIdMax));
+            fmt::format("invalid member '{}': the ID must be a number from 1 to {}", one, kIdMax));
       }
       auto address = parse_named("members", one.substr(equals + 1));
       if (!address) return std::unexpected(address.error());
       if (address->port == 0)
-        return std::unexpected(fmt::format("'{}' is no member: its port must not be 0", one));
+        return std::unexpected(fmt::format("invalid member '{}': the port must not be 0", one));
       for (const auto& [other, taken] : members) {
         if (taken == *address && other.value != id)
           return std::unexpected(fmt::format("members {} and {} have the same address", other.value, id));
       }
       if (!members.emplace(NodeId{id}, *std::move(address)).second) {
-        return std::unexpected(fmt::format("member {} is named twice", id));
+        return std::unexpected(fmt::format("member {} is listed twice", id));
       }
     }
   }
   if (members.size() > kMembersMax) {
     return std::unexpected(
-        fmt::format("{} members are too many; at most {} can vote", members.size(), kMembersMax));
+        fmt::format("--members: {} members given, the maximum is {}", members.size(), kMembersMax));
   }
   return members;
 }
 
 std::expected<Config, Failure> read_config(int argc, const char* const* argv) {
-  CLI::App app{"pawld: one node of a replicated sequencer. Without flags it is a whole cluster of one."};
+  CLI::App app{
+      "pawld: a node of the pawl coordination service. Without flags it runs a single-node cluster."};
   ConfigFile flags;
   std::string file;
   app.set_version_flag("--version", "pawld " PAWL_VERSION);
-  app.add_option("--config", file, "a file in protobuf text with fields named like these flags");
+  app.add_option("--config", file,
+                 "configuration file in protobuf text format, with fields named after these flags");
   app.footer(
-      "Of a node that does not run: `pawld inspect FOLDER` checks its data, `pawld recover` begins anew with "
-      "what is "
-      "left of a cluster.");
+      "Offline commands: `pawld inspect DIR` verifies a stopped node's data directory; `pawld recover` "
+      "creates a new cluster from surviving data directories after quorum loss.");
   declare_flags(app, flags);
   try {
     app.parse(argc, argv);

@@ -68,6 +68,7 @@ struct Config {
   bool resp_create = true;
   Confirm confirm = Confirm::Moved;
   LogLevel log = LogLevel::Info;
+  LogFormat log_format = LogFormat::Text;
   Numbers numbers;
   bool operator==(const Config&) const = default;
 };

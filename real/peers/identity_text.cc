@@ -22,7 +22,7 @@ std::string list_of(const std::vector<NodeId>& nodes) {
 
 std::string whose(const KnownCluster& known) {
   const std::vector<NodeId> nodes = identity::nodes_in(known.addresses);
-  return nodes.size() == 1 ? fmt::format("node {}, a cluster of its own", nodes.front().value)
+  return nodes.size() == 1 ? fmt::format("the single-node cluster of node {}", nodes.front().value)
                            : fmt::format("a cluster whose members are {}", list_of(nodes));
 }
 
@@ -32,13 +32,13 @@ std::string guest_text(const identity::Membership& membership) {
   if (!std::ranges::binary_search(node::nodes_of(membership.told_to_others().members), self)) {
     std::erase(others, self);
     return fmt::format(
-        "has found its cluster of members {}, and is no member yet: `pawl member add {}` makes it one",
+        "found the cluster with members {}, but this node is not a member yet: run `pawl member add {}`",
         list_of(others), self.value);
   }
   return fmt::format(
-      "the cluster of members {0} knows an earlier data folder of node {1}: this one has no vote until the "
-      "others have taken it in and it holds what they hold; that needs most of them, and where they run "
-      "with --readmit manual `pawl member remove {1}` and `pawl member add {1}`",
+      "the cluster with members {0} knows a previous data directory of node {1}: this node cannot vote until "
+      "it is readmitted and has caught up, which requires a majority of the members; if they use --readmit "
+      "manual, run `pawl member remove {1}` and `pawl member add {1}`",
       list_of(others), self.value);
 }
 
@@ -47,18 +47,17 @@ std::string birth_text(const identity::Membership& membership) {
   std::vector<std::string> parts;
   for (const auto& [node, reason] : membership.birth().awaited()) {
     if (const auto other = membership.other_groups().find(node); other != membership.other_groups().end()) {
-      parts.push_back(fmt::format("node {} (has --groups {}, and this one {})", node.value, other->second,
+      parts.push_back(fmt::format("node {} (has --groups {}, this node has {})", node.value, other->second,
                                   membership.known().groups));
       continue;
     }
-    const char* why = reason == Reason::Silent      ? "not heard yet"
-                      : reason == Reason::OtherList ? "was given other --members"
+    const char* why = reason == Reason::Silent      ? "no contact yet"
+                      : reason == Reason::OtherList ? "has different --members"
                                                     : "not ready yet";
     parts.push_back(fmt::format("node {} ({})", node.value, why));
   }
   if (parts.empty()) return {};
-  return fmt::format("a new cluster begins when all its members have met: waits for {}",
-                     fmt::join(parts, ", "));
+  return fmt::format("bootstrap requires all initial members: waiting for {}", fmt::join(parts, ", "));
 }
 
 }  // namespace
@@ -70,39 +69,41 @@ std::string refusal_text(identity::Refusal refusal, const std::string& path, con
   switch (refusal) {
     case NoCluster:
       return fmt::format(
-          "{} is a new folder, and nothing says whose node {} it is. If it was a member and has lost its "
-          "folder, give --join with the others' addresses, or the --members of its first start; if its "
-          "disk is not mounted, mount it; --alone begins a new cluster of one, whose numbers begin anew",
+          "{} is a new data directory, and no cluster is specified for node {}. If the node was a member and "
+          "lost its data, use --join with the other members' addresses, or its original --members; if its "
+          "disk is not mounted, mount it; to create a new single-node cluster whose sequences start over, "
+          "use --alone",
           path, line.id.value);
     case OtherNode:
-      return fmt::format("{} is damaged or another folder's; nothing was touched. {}", file, kDamageAdvice);
+      return fmt::format("{} is corrupt or belongs to another data directory; nothing was changed. {}", file,
+                         kDamageAdvice);
     case OtherMembers:
       return fmt::format(
-          "{} belongs to {}, but --members names {}: start it without --members, or give the folder that "
-          "belongs to them, or a new one; members of a cluster that there is are added and removed by `pawl "
-          "member`; nothing was touched",
+          "{} belongs to {}, but --members lists {}: start the node without --members, or use that cluster's "
+          "data directory or an empty one; use `pawl member` to change the members of an existing cluster; "
+          "nothing was changed",
           file, whose(known), list_of(identity::nodes_in(line.members)));
     case OtherGroups:
       return fmt::format(
-          "{} belongs to a cluster of {} groups, but --groups says {}: that is settled when a cluster "
-          "begins, so start it without --groups, or begin anew with new folders; nothing is lost",
+          "{} belongs to a cluster of {} groups, but --groups is {}: the group count is fixed at bootstrap, "
+          "so start the node without --groups, or bootstrap a new cluster in empty data directories; no data "
+          "was lost",
           path, known.groups, line.groups.value_or(0));
     case NoJoiner:
       return fmt::format(
-          "{} belongs to {}, so it cannot join another: start it without --join, or give the node a new "
-          "folder; nothing was touched",
+          "{} belongs to {}, so the node cannot join another cluster: start it without --join, or with an "
+          "empty data directory; nothing was changed",
           file, whose(known));
     case Removed:
       return fmt::format(
-          "node {} was removed from its cluster: its folder {} is of no more use, and it serves nobody. To "
-          "take it in again give it a new folder and start it with --join",
+          "node {} was removed from its cluster, and its data directory {} can no longer be used. To add the "
+          "node again, start it with an empty data directory and --join",
           line.id.value, path);
     case TakenForMember:
-      return "this node began alone, but a node of another cluster takes it for a member: clients would get "
-             "the "
-             "same numbers from both. If it has lost its folder, give it a new one and --join; if that "
-             "cluster "
-             "is to be no more, stop its nodes and start this one again";
+      return "this node bootstrapped a single-node cluster, but another cluster lists it as a member, so "
+             "both could issue the same sequence values. If this node lost its data, start it with an empty "
+             "data directory and --join; if the other cluster is obsolete, stop its nodes and restart this "
+             "one";
   }
   std::unreachable();
 }
@@ -110,13 +111,17 @@ std::string refusal_text(identity::Refusal refusal, const std::string& path, con
 std::string rebuff_text(identity::Rebuff rebuff, const birth::Word& word, const KnownCluster& known) {
   switch (rebuff) {
     case identity::Rebuff::OtherCluster:
-      return fmt::format("it is node {} of another cluster, {}, whose --members lead here; this one is {}",
-                         word.from.node.value, cluster_name(word.record), cluster_name(known.record));
+      return fmt::format(
+          "the peer is node {} of another cluster, {}, whose --members include this address; this cluster is "
+          "{}",
+          word.from.node.value, cluster_name(word.record), cluster_name(known.record));
     case identity::Rebuff::OtherGroups:
-      return "it takes this cluster for one of other groups: is its version of pawld an earlier one?";
+      return "the peer has a different group count; check whether it runs an older pawld";
     case identity::Rebuff::NoMember:
-      return fmt::format("it says to be node {}, which is no other member; a new one is started with --join",
-                         word.from.node.value);
+      return fmt::format(
+          "the peer claims to be node {}, which is not one of the other members; start a new node with "
+          "--join",
+          word.from.node.value);
   }
   std::unreachable();
 }
@@ -125,13 +130,12 @@ std::string waiting_text(const identity::Membership& membership) {
   if (membership.is_joining()) {
     std::vector<std::string> doors;
     for (const Address& door : membership.known().join) doors.push_back(text_of(door));
-    return fmt::format("looks for its cluster at {}", fmt::join(doors, ", "));
+    return fmt::format("contacting the cluster at {}", fmt::join(doors, ", "));
   }
   if (membership.was_member()) return {};
   if (membership.is_left_behind())
-    return "the others have begun their cluster, and this folder is from before that: if it stays so while "
-           "all of them "
-           "run, give this node a new folder";
+    return "this data directory predates the cluster's bootstrap; if this persists while all other members "
+           "are running, restart this node with an empty data directory";
   return membership.is_guest() ? guest_text(membership) : birth_text(membership);
 }
 

@@ -42,7 +42,7 @@ void Peers::hang_up(NodeId member, std::string_view what) {
   for (const auto& [number, reader] : readers_)
     if (reader.node == node_of(member)) its.push_back(reader.connection);
   refused_count_ += its.size();
-  for (const auto& connection : its) connection->end(fmt::format("it said what cannot be true: {}", what));
+  for (const auto& connection : its) connection->end(fmt::format("invalid message: {}", what));
 }
 
 ClientAddresses Peers::client_addresses(NodeId member) const {

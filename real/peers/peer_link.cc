@@ -34,7 +34,7 @@ bool says_gone(const boost::system::error_code& error) {
 
 PeerLink::PeerLink(boost::asio::io_context& loop, NodeId member, Address address,
                    std::function<std::string()> greeting, const Log& log, std::function<void()> gone)
-    : who_(member == kNobody ? "a member" : fmt::format("node {}", member.value)),
+    : who_(member.value),
       address_(std::move(address)),
       greeting_(std::move(greeting)),
       log_(log),
@@ -89,7 +89,7 @@ void PeerLink::on_connected(const boost::system::error_code& error) {
   end_when_silent(socket_);
   is_connected_ = true;
   if (!is_unwanted_) {
-    log_.info("connected to {} at {}", who_, text_of(address_));
+    log_.info("connected to peer peer={} address={}", who_, text_of(address_));
     has_complained_ = false;
   }
   timer_.expires_after(kHeld);
@@ -109,7 +109,7 @@ void PeerLink::drop_ahead() {
 }
 
 void PeerLink::on_held() {
-  if (is_unwanted_) log_.info("connected to {} at {}", who_, text_of(address_));
+  if (is_unwanted_) log_.info("connected to peer peer={} address={}", who_, text_of(address_));
   is_held_ = true;
   is_unwanted_ = false;
   has_complained_ = false;
@@ -182,11 +182,11 @@ void PeerLink::reconnect(const boost::system::error_code& error) {
 }
 
 void PeerLink::complain(const boost::system::error_code& error) {
-  const std::string_view what = !is_connected_ ? "cannot reach"
-                                : is_held_     ? "lost the connection to"
-                                               : "was sent away by";
-  log_.warn("{} {} at {}: {}; keeps trying{}", what, who_, text_of(address_), error.message(),
-            is_unwanted_ ? " (that node's log may say why)" : "");
+  const std::string_view what = !is_connected_ ? "cannot reach peer"
+                                : is_held_     ? "lost connection to peer"
+                                               : "rejected by peer";
+  log_.warn("{}: retrying{} peer={} address={} error={}", what, is_unwanted_ ? " (see the peer's log)" : "",
+            who_, text_of(address_), error.message());
   has_complained_ = true;
 }
 

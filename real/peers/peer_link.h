@@ -48,7 +48,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void reconnect(const boost::system::error_code& error);
   void complain(const boost::system::error_code& error);
 
-  std::string who_;
+  /// For the log; 0 for a seed address, whose node ID is unknown.
+  std::uint64_t who_;
   Address address_;
   std::function<std::string()> greeting_;
   Log log_;

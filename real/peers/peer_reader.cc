@@ -35,7 +35,7 @@ PeerReader::PeerReader(boost::asio::ip::tcp::socket socket, ClusterId cluster, P
 void PeerReader::start() {
   timer_.expires_after(kGreetingMax);
   timer_.async_wait([self = shared_from_this()](const boost::system::error_code& error) {
-    if (!error && !self->sender_) self->end("it did not introduce itself in time");
+    if (!error && !self->sender_) self->end("handshake timed out");
   });
   await_bytes();
 }
@@ -94,7 +94,7 @@ bool PeerReader::take_frame() {
   const std::size_t frame_bytes = wire::kFrameHeaderBytes + header->payload_bytes;
   if (bytes.size() < frame_bytes) {
     // A stranger gets no more memory than a greeting needs.
-    if (!sender_ && frame_bytes > kBufferBytes) problem_ = "it does not begin with a greeting";
+    if (!sender_ && frame_bytes > kBufferBytes) problem_ = "the first message is too large for a handshake";
     if (buffer_.size() < begin_ + frame_bytes) buffer_.resize(begin_ + frame_bytes);
     return false;
   }
@@ -114,7 +114,7 @@ void PeerReader::take(const wire::FrameHeader& header, std::string_view payload)
     if (!greeting) {
       problem_ = greeting.error().detail;
     } else if (sender_ && sender_ != header.origin.sender) {
-      problem_ = "it introduces itself again as another";
+      problem_ = "the peer repeated the handshake with a different node ID";
     } else if (auto taken = sink_.greeted(header.origin.sender, *std::move(greeting)); !taken) {
       problem_ = std::move(taken.error());
     } else {
@@ -124,7 +124,7 @@ void PeerReader::take(const wire::FrameHeader& header, std::string_view payload)
     return;
   }
   if (sender_ != header.origin.sender) {
-    problem_ = "it speaks before it introduced itself";
+    problem_ = "the peer sent a message before its handshake";
     return;
   }
   auto envelope = wire::decode_envelope(header, payload);

@@ -77,15 +77,16 @@ void Peers::make_way() {
   });
   const auto connection = going->second.connection;
   connection->end(going->second.node == kNobody
-                      ? "it said nothing, and others want to be heard"
-                      : "its node has many connections, and others want to be heard");
+                      ? "connection limit reached and this connection has sent no handshake"
+                      : "connection limit reached and this peer has too many connections");
 }
 
 std::expected<void, std::string> Peers::greeted(Connection connection, const wire::Greeting& greeting) {
   Reader& speaker = readers_.at(connection);
   if (const auto taken = others_.greeted(connection, greeting, speaker.host); !taken) {
     std::string why = rebuff_text(taken.error(), greeting.birth, kept_.known());
-    if (others_.refusal() == identity::Refusal::TakenForMember) log_.warn("{} calls: {}", speaker.host, why);
+    if (others_.refusal() == identity::Refusal::TakenForMember)
+      log_.warn("another cluster lists this node as a member remote={} reason={}", speaker.host, why);
     do_what_follows();
     return std::unexpected(std::move(why));
   }
@@ -101,7 +102,7 @@ void Peers::received(Connection connection, wire::ReceivedEnvelope envelope) {
   if (!heard) return;
   for (const Connection number : heard->overtaken) {
     const auto earlier = readers_.at(number).connection;
-    earlier->end("another process of that node has come with a copy of its folder, and takes its place");
+    earlier->end("replaced by another process of the same node that uses a copy of its data directory");
   }
   envelope.input.from = heard->member;
   host_.receive(std::move(envelope));
@@ -116,13 +117,13 @@ void Peers::ended(Connection connection, const std::string& remote, const std::s
   others_.ended(connection);
   if (has_greeted) do_what_follows();
   if (why.empty()) {
-    log_.debug("{} ended its connection", remote);
+    log_.debug("peer closed its connection remote={}", remote);
     return;
   }
   // Without the port: who tries again and again is named once.
   const std::string who = remote.substr(0, remote.rfind(':'));
   if (complaints_.size() >= kComplaintsMax || !complaints_.insert(who + why).second) return;
-  log_.warn("closed the peer connection of {}: {} (said once)", remote, why);
+  log_.warn("closed peer connection (repeats are not logged) remote={} reason={}", remote, why);
 }
 
 AddressBook Peers::follow(const raft::Configuration& newest, const raft::MembersSince& settled) {
@@ -194,10 +195,10 @@ void Peers::log_birth() {
   std::string text = waiting_text(others_.membership());
   if (text == logged_birth_) return;
   if (text.empty()) {
-    log_.info("{}", is_guest ? "is a member of its cluster now"
-                             : "the cluster has begun: all its members have met");
+    log_.info("{}", is_guest ? "joined the cluster" : "cluster bootstrap complete");
   } else {
-    log_.write(is_guest ? LogLevel::Warn : LogLevel::Info, text);
+    log_.write(is_guest ? LogLevel::Warn : LogLevel::Info,
+               log_message("waiting for cluster membership reason={}", text));
   }
   logged_birth_ = std::move(text);
 }

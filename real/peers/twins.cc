@@ -39,10 +39,10 @@ void Peers::look_for_twins(const Reader& speaker) {
 }
 
 void Peers::warn_of_twins(NodeId node, const std::string& one, const std::string& other) {
-  const std::string text = fmt::format(
-      "node {} is there twice: one process at {}, another at {}; stop one, or give it a number of its own",
+  const LogMessage message = log_message(
+      "two processes use the same node ID: stop one or give it its own --id peer={} first={} second={}",
       node.value, one, other);
-  if (const auto line = seldom_.pass(text, read_monotonic())) log_.warn("{}", *line);
+  if (const auto line = seldom_.pass(message, read_monotonic())) log_.write(LogLevel::Warn, *line);
 }
 
 /// A new folder calls itself by a member's number, and waits for an answer elsewhere.
@@ -51,12 +51,12 @@ void Peers::look_for_stranger(const Reader& speaker, const wire::Greeting& greet
   const auto known = addresses.find(speaker.node);
   const auto said = identity::place_of(greeting.peer_address, speaker.host);
   if (!greeting.is_joining || known == addresses.end() || !said || *said == known->second) return;
-  const std::string text = fmt::format(
-      "node {0} wants to join from {1}, but is a member at {2}: if it has moved, say `pawl member "
-      "set-address "
-      "{0} {1}`; if not, give the new node a number of its own",
+  const LogMessage message = log_message(
+      "joining node uses a member's ID at a different address peer={0} address={1} member_address={2} "
+      "remedy=\"if the member has moved, run `pawl member set-address {0} {1}`; otherwise give the new node "
+      "its own --id\"",
       speaker.node.value, text_of(*said), text_of(known->second));
-  if (const auto line = seldom_.pass(text, read_monotonic())) log_.warn("{}", *line);
+  if (const auto line = seldom_.pass(message, read_monotonic())) log_.write(LogLevel::Warn, *line);
 }
 
 }  // namespace pawl::real

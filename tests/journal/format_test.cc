@@ -40,7 +40,7 @@ TEST(Format, OfALaterVersionIsRefused) {
   const std::string sound = encode_header(entry(1, 1, ""));
   std::string kind = sound;
   kind[4] = 7;
-  EXPECT_EQ(decode_record(kind).error(), "a record is of kind 7, which a later version wrote");
+  EXPECT_EQ(decode_record(kind).error(), "unknown record type 7, written by a newer version");
 }
 
 TEST(Format, OfALaterVersionIsNotTakenForWhatADiskDid) {

@@ -15,6 +15,8 @@ target_compile_definitions(protocols_test PRIVATE PAWL_SOURCE_DIR="${CMAKE_SOURC
 
 pawl_library(pawld_process pawld_process.cc raw_client.cc)
 target_compile_definitions(pawld_process PRIVATE PAWL_BIN_DIR="${CMAKE_BINARY_DIR}/bin")
+pawl_test(real_log_test log_test.cc LIBS pawl_real_log pawld_process nlohmann_json::nlohmann_json LABELS threads)
+add_dependencies(real_log_test pawld)
 pawl_test(single_node_test single_node_test.cc LIBS pawld_process LABELS threads)
 pawl_test(redis_commands_test greedy_clients_test.cc redis_batches_test.cc redis_commands_test.cc redis_locks_test.cc LIBS pawld_process LABELS threads)
 pawl_test(resp_session_test session_test.cc LIBS pawl_real_resp pawld_process)

@@ -175,7 +175,8 @@ TEST_F(Cluster, ALeaderWhoseDiskFailsHandsOverAndStops) {
   nodes_[index(old_leader)]->fail_writes_beyond(64U << 10U);
   EXPECT_EQ(increment((old_leader + 1) % kNodes, "a"), ":41");
   EXPECT_EQ(nodes_[index(old_leader)]->wait(), 74) << logs();
-  EXPECT_NE(nodes_[index(old_leader)]->log().find("hands leadership of term"), std::string::npos) << logs();
+  EXPECT_NE(nodes_[index(old_leader)]->log().find("transferring leadership group=0 term="), std::string::npos)
+      << logs();
   EXPECT_EQ(increment((old_leader + 1) % kNodes, "a"), ":42");
   start(old_leader);
   EXPECT_EQ(increment(old_leader, "a"), ":43");
@@ -209,8 +210,8 @@ TEST_F(Cluster, AKilledLeaderIsReplacedAndComesBack) {
     const int old_leader = leader();
     ASSERT_GE(old_leader, 0);
     for (int i = 0; i < 20; ++i) EXPECT_TRUE(seen.insert(increment(i % kNodes, "a")).second);
-    const std::string leads =
-        "node " + std::to_string(old_leader + 1) + ", which leads term " + term(old_leader);
+    const std::string leads = "the leader disconnected group=0 leader=" + std::to_string(old_leader + 1) +
+                              " term=" + term(old_leader);
     nodes_[index(old_leader)]->send_signal(SIGKILL);
     ASSERT_EQ(nodes_[index(old_leader)]->wait(), 128 + SIGKILL);
     // Its connections say that it is gone: nobody waits for an election timeout.
@@ -231,7 +232,8 @@ TEST_F(Cluster, ALeaderThatIsToldToLeaveHandsOver) {
   const int old_leader = leader();
   nodes_[index(old_leader)]->send_signal(SIGTERM);
   EXPECT_EQ(nodes_[index(old_leader)]->wait(), 0) << logs();
-  EXPECT_NE(nodes_[index(old_leader)]->log().find("hands leadership"), std::string::npos) << logs();
+  EXPECT_NE(nodes_[index(old_leader)]->log().find("transferring leadership group=0"), std::string::npos)
+      << logs();
   EXPECT_EQ(increment((old_leader + 1) % kNodes, "a"), ":2");
 }
 
@@ -273,18 +275,22 @@ TEST_F(Cluster, AStrangersAndAnotherClustersFramesAreRefused) {
   PawldProcess other({"--data", folder_ / "other", "--id", "9", "--cluster", "2", "--resp", "off", "--grpc",
                       "off", "--members", "9=127.0.0.1:" + other_port + "," + members()},
                      folder_ / "log-other");
-  EXPECT_TRUE(nodes_[0]->log_comes_to_hold("closed the peer connection of 127.0.0.1")) << logs();
-  EXPECT_TRUE(comes_true([&] { return count_of("was sent away by", other.log()) >= 3; })) << other.log();
+  EXPECT_TRUE(
+      nodes_[0]->log_comes_to_hold("closed peer connection (repeats are not logged) remote=127.0.0.1"))
+      << logs();
+  EXPECT_TRUE(comes_true([&] { return count_of("rejected by peer", other.log()) >= 3; })) << other.log();
   // A node of this cluster that is no member.
   PawldProcess stranger({"--data", folder_ / "stranger", "--id", "8", "--peer", "127.0.0.1:0", "--resp",
                          "off", "--grpc", "off", "--members", "8=127.0.0.1:1," + members()},
                         folder_ / "log-stranger");
-  EXPECT_TRUE(nodes_[0]->log_comes_to_hold("it says to be node 8, which is no other member")) << logs();
+  EXPECT_TRUE(nodes_[0]->log_comes_to_hold("claims to be node 8, which is not one of the other members"))
+      << logs();
   EXPECT_EQ(increment(0, "a"), ":1");
   // It tries again ever more slowly, and says so once.
-  for (const std::string node : {"node 1", "node 2", "node 3"}) {
-    EXPECT_EQ(count_of("connected to " + node, other.log()), 1U) << other.log();
-    EXPECT_EQ(count_of("was sent away by " + node, other.log()), 1U) << other.log();
+  for (const std::string node : {"peer=1", "peer=2", "peer=3"}) {
+    EXPECT_EQ(count_of("connected to peer " + node, other.log()), 1U) << other.log();
+    EXPECT_EQ(count_of("rejected by peer: retrying (see the peer's log) " + node, other.log()), 1U)
+        << other.log();
   }
 }
 
@@ -294,13 +300,13 @@ TEST_F(Cluster, AFolderOfAnotherNodeOrClusterIsRefused) {
   flags.insert(flags.end(), rest.begin(), rest.end());
   const Ended node = run_pawld(flags, folder_ / "refused-1");
   EXPECT_EQ(node.exit_code, 65);
-  EXPECT_NE(node.log.find("says: node 1 of cluster 1; this is node 5 of cluster 1"), std::string::npos)
+  EXPECT_NE(node.log.find("belongs to node 1 of cluster 1; this is node 5 of cluster 1"), std::string::npos)
       << node.log;
   flags = {"--data", folder_ / "node-1", "--id", "1", "--cluster", "77"};
   flags.insert(flags.end(), rest.begin(), rest.end());
   const Ended cluster = run_pawld(flags, folder_ / "refused-2");
   EXPECT_EQ(cluster.exit_code, 65);
-  EXPECT_NE(cluster.log.find("nothing was touched"), std::string::npos) << cluster.log;
+  EXPECT_NE(cluster.log.find("nothing was changed"), std::string::npos) << cluster.log;
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ TEST(Config, SaysWhenOthersAreAskedWhetherTheFolderIsOld) {
   EXPECT_EQ(read({})->confirm, Confirm::Moved);
   EXPECT_EQ(read({"--confirm", "always"})->confirm, Confirm::Always);
   EXPECT_EQ(read({"--confirm", "never"})->confirm, Confirm::Never);
-  expect_refused({"--confirm", "no"}, kExitUsage, "write moved, always or never");
+  expect_refused({"--confirm", "no"}, kExitUsage, "use moved, always or never");
 }
 
 TEST(Config, EachNumberIsAFlagAndAFieldWithinItsRangeAndIsDocumented) {
@@ -74,7 +74,7 @@ TEST(Config, EachNumberIsAFlagAndAFieldWithinItsRangeAndIsDocumented) {
                                          option.max, at_sighup, option.about);
     EXPECT_TRUE(documented.contains(line)) << line;
   }
-  expect_refused({"--heartbeat-ms", "101"}, kExitUsage, "at least three times heartbeat-ms (101)");
+  expect_refused({"--heartbeat-ms", "101"}, kExitUsage, "at least three times --heartbeat-ms (101)");
 }
 
 TEST(Config, WhoHasANumberBeginsAloneOnlyIfItSaysSo) {
@@ -83,8 +83,8 @@ TEST(Config, WhoHasANumberBeginsAloneOnlyIfItSaysSo) {
   EXPECT_FALSE(read({"--peer", "10.0.0.1:7421"})->may_begin_alone);
   EXPECT_TRUE(read({"--peer", "127.0.0.1:7001"})->may_begin_alone);
   EXPECT_TRUE(read({"--id", "1", "--alone"})->may_begin_alone);
-  expect_refused({"--alone", "--members", "1=a:1"}, kExitUsage, "leave it out");
-  expect_refused({"--readmit", "no"}, kExitUsage, "write auto or manual");
+  expect_refused({"--alone", "--members", "1=a:1"}, kExitUsage, "cannot be combined");
+  expect_refused({"--readmit", "no"}, kExitUsage, "use auto or manual");
 }
 
 TEST(Config, ReadsEveryFlag) {
@@ -133,7 +133,7 @@ TEST(Config, RefusesWrongFlags) {
   expect_refused({"--id", "x"}, kExitUsage, "--id");
   expect_refused({"--id", "0"}, kExitUsage, "from 1 to");
   expect_refused({"--cluster", "0"}, kExitUsage, "from 1 to");
-  expect_refused({"--resp-mode", "both"}, kExitUsage, "write proxy or cluster");
+  expect_refused({"--resp-mode", "both"}, kExitUsage, "use proxy or cluster");
   expect_refused({"--peer", "localhost"}, kExitUsage, "the port is missing");
   expect_refused({"--peer", "localhost:"}, kExitUsage, "the port must be a number");
   expect_refused({"--peer", "localhost:65536"}, kExitUsage, "the port must be a number");
@@ -146,22 +146,23 @@ TEST(Config, RefusesWrongFlags) {
   expect_refused({"--quota-mb", "0"}, kExitUsage, "at least 1");
   expect_refused({"--quota-mb", "-1"}, kExitUsage, "--quota-mb");
   expect_refused({"--resp-create", "maybe"}, kExitUsage, "--resp-create");
-  expect_refused({"--resp-create", ""}, kExitUsage, "write yes or no");
-  expect_refused({"--groups", "0"}, kExitUsage, "groups: at least 1 and at most 16384");
-  expect_refused({"--groups", "16385"}, kExitUsage, "groups: at least 1 and at most 16384");
+  expect_refused({"--resp-create", ""}, kExitUsage, "use yes or no");
+  expect_refused({"--groups", "0"}, kExitUsage, "groups: must be at least 1 and at most 16384");
+  expect_refused({"--groups", "16385"}, kExitUsage, "groups: must be at least 1 and at most 16384");
+  expect_refused({"--log-format", "xml"}, kExitUsage, "use text or json");
   expect_refused({"--log", "loud"}, kExitUsage, "debug, info, warn or error");
   expect_refused({"--data", ""}, kExitUsage, "empty");
   expect_refused({"--members", "a:1"}, kExitUsage, "ID=HOST:PORT");
-  expect_refused({"--members", "1=a:1,1=b:2"}, kExitUsage, "named twice");
+  expect_refused({"--members", "1=a:1,1=b:2"}, kExitUsage, "listed twice");
   expect_refused({"--members", "1=a:0"}, kExitUsage, "must not be 0");
-  expect_refused({"--id", "4", "--members", "1=a:1"}, kExitUsage, "not among the members");
-  expect_refused({"--join", "a:1"}, kExitUsage, "--join needs --id");
-  expect_refused({"--join", "a:1", "--id", "4"}, kExitUsage, "--join needs --peer");
+  expect_refused({"--id", "4", "--members", "1=a:1"}, kExitUsage, "not listed in --members");
+  expect_refused({"--join", "a:1"}, kExitUsage, "--join requires --id");
+  expect_refused({"--join", "a:1", "--id", "4"}, kExitUsage, "--join requires --peer");
   expect_refused({"--join", "a:0", "--id", "4", "--peer", "b:1"}, kExitUsage, "must not be 0");
-  expect_refused({"--join", "a:1", "--id", "1", "--members", "1=a:1"}, kExitUsage, "give one of them");
+  expect_refused({"--join", "a:1", "--id", "1", "--members", "1=a:1"}, kExitUsage, "use only one of them");
   expect_refused({"--members", "1=a:1,2=a:2,3=a:3,4=a:4,5=a:5,6=a:6,7=a:7,8=a:8,9=a:9,10=a:10"}, kExitUsage,
-                 "at most 9");
-  expect_refused({"--config", "/nowhere"}, kExitData, "cannot open the configuration /nowhere");
+                 "the maximum is 9");
+  expect_refused({"--config", "/nowhere"}, kExitData, "cannot open the configuration file /nowhere");
 }
 
 TEST(Config, NamesLineAndColumnOfADamagedFile) {
@@ -172,7 +173,7 @@ TEST(Config, NamesLineAndColumnOfADamagedFile) {
   std::ofstream(path) << "id: \"one\"\n";
   expect_refused({"--config", path.c_str()}, kExitData, path + ":1:5: Expected integer");
   std::ofstream(path) << "resp_create: no\n";
-  expect_refused({"--config", path.c_str()}, kExitData, "Write true or false");
+  expect_refused({"--config", path.c_str()}, kExitData, "Use true or false");
   std::ofstream(path) << "data: \"unterminated\n";
   expect_refused({"--config", path.c_str()}, kExitData, path + ":1:");
   std::ofstream(path) << "peer: \"nowhere\"\n";

@@ -29,7 +29,7 @@ TEST(Connections, TheLongestIdleGivesWay) {
   PawldProcess node({"--data", folder / "d", "--peer", "127.0.0.1:" + std::to_string(free_port()), "--resp",
                      "127.0.0.1:" + std::to_string(resp), "--grpc", "127.0.0.1:" + std::to_string(grpc)},
                     folder / "log");
-  ASSERT_TRUE(node.log_comes_to_hold("leads term")) << node.log();
+  ASSERT_TRUE(node.log_comes_to_hold("became leader")) << node.log();
   RawClient honest(resp);
   EXPECT_EQ(honest.ask({"INCR", "a"}), ":1");
 

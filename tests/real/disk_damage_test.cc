@@ -63,7 +63,7 @@ class Damage : public ::testing::Test {
     flip(file, at);
     const Ended refused = run_pawld(flags(data_, port_), folder_ / "refused");
     EXPECT_EQ(refused.exit_code, 74) << refused.log;
-    EXPECT_NE(refused.log.find("put back a copy of the disk as it was when this node last ran"),
+    EXPECT_NE(refused.log.find("restore a copy of the disk as it was when this node last ran"),
               std::string::npos)
         << refused.log;
     std::filesystem::remove_all(data_);
@@ -102,8 +102,7 @@ TEST_F(Damage, OfTheRowsStopsAStartAndACopyOfTheDiskHelps) {
 TEST_F(Damage, WhatCannotBeReadIsNotTakenForTheEndOfItsFile) {
   with_node(SIGKILL, [&](PawldProcess& node, RawClient&) {
     std::filesystem::resize_file(data_ + "/log/000004.segment", 65536);
-    EXPECT_TRUE(node.log_comes_to_hold("000004.segment (it cannot be read from byte 65536 on)"))
-        << node.log();
+    EXPECT_TRUE(node.log_comes_to_hold("000004.segment detail=\"unreadable from byte 65536\"")) << node.log();
   });
 }
 
@@ -115,7 +114,7 @@ TEST_F(Damage, OfWhoANodeIsIsMendedWhileItRuns) {
       flip(file, 20);
       EXPECT_TRUE(comes_true([&] { return text_of(file) == sound; }, std::chrono::seconds(120)))
           << node.log();
-      EXPECT_TRUE(node.log().contains("the disk damaged " + file)) << node.log();
+      EXPECT_TRUE(node.log_comes_to_hold("rewriting it from memory path=" + file)) << node.log();
     }
   });
   with_node(SIGTERM, [](PawldProcess&, RawClient& client) { EXPECT_EQ(client.ask({"GET", "a"}), "1"); });
@@ -125,7 +124,8 @@ TEST_F(Damage, OfTheListOfTablesIsFoundByARunningNode) {
   with_node(SIGKILL, [&](PawldProcess& node, RawClient&) {
     for (const auto& file : std::filesystem::directory_iterator(data_ + "/rows"))
       if (file.path().filename().string().starts_with("MANIFEST")) flip(file.path(), 10);
-    EXPECT_TRUE(node.log_comes_to_hold("the disk damaged " + data_ + "/rows (Corruption")) << node.log();
+    EXPECT_TRUE(node.log_comes_to_hold("serving from memory path=" + data_ + "/rows detail=\"Corruption"))
+        << node.log();
   });
 }
 
@@ -134,7 +134,7 @@ TEST_F(Damage, FoundByARunningNodeIsWrittenOverAsItSays) {
   with_node(SIGKILL, [&](PawldProcess& node, RawClient& client) {
     EXPECT_EQ(client.ask({"INCR", "a"}), ":1");
     flip(data_ + "/log/000001.segment", 4096 + 40);
-    ASSERT_TRUE(node.log_comes_to_hold("Do not stop it before it says that the file is sound again"))
+    ASSERT_TRUE(node.log_comes_to_hold("Do not stop this node until it logs that the file is intact again"))
         << node.log();
     const std::string name(1000, 'n');
     last = 1;
@@ -145,7 +145,8 @@ TEST_F(Damage, FoundByARunningNodeIsWrittenOverAsItSays) {
           if (!client.send(pipeline)) return false;
           for (int i = 0; i < 500; ++i) (void)client.line();
           EXPECT_EQ(client.ask({"INCR", "a"}), ":" + std::to_string(++last));
-          return node.log().find("000001.segment is sound again") != std::string::npos;
+          return node.log().find("file is intact again path=" + data_ + "/log/000001.segment") !=
+                 std::string::npos;
         },
         std::chrono::seconds(600)))
         << node.log();

@@ -94,8 +94,8 @@ TEST(DiskFull, AFolderOfAnEarlierVersionStaysOneUntilThereIsRoomForItsRows) {
   Store store = Store::open(old, no_failure).value();
   ASSERT_TRUE(store.boot(1).has_value());
   disk.fill();
-  EXPECT_TRUE(
-      store.make_current(old).error().what.contains("make room and start again, or go on with that version"));
+  EXPECT_TRUE(store.make_current(old).error().what.contains(
+      "free disk space and restart, or keep using the previous version"));
   EXPECT_TRUE(old.read("identity")->starts_with(text));
   disk.make_room();
   EXPECT_TRUE(store.make_current(old).has_value());
@@ -114,7 +114,7 @@ TEST(DiskFull, AtTheFirstStartNothingIsLeftHalfDone) {
 
   disk.make_room();
   PawldProcess node(flags(folder / "disk/d", port), folder / "log-2");
-  ASSERT_TRUE(node.log_comes_to_hold("leads term")) << node.log();
+  ASSERT_TRUE(node.log_comes_to_hold("became leader")) << node.log();
   RawClient client(port);
   EXPECT_EQ(client.ask({"INCR", "a"}), ":1");
 }
@@ -126,7 +126,7 @@ TEST(DiskFull, AtALaterStartItServesWhatItCan) {
   const std::uint16_t port = free_port();
   {
     PawldProcess node(flags(folder / "disk/d", port), folder / "log-1");
-    ASSERT_TRUE(node.log_comes_to_hold("leads term")) << node.log();
+    ASSERT_TRUE(node.log_comes_to_hold("became leader")) << node.log();
     RawClient client(port);
     for (int i = 1; i <= 100; ++i) EXPECT_EQ(client.ask({"INCR", "a"}), ":" + std::to_string(i));
     node.send_signal(SIGKILL);
@@ -136,12 +136,12 @@ TEST(DiskFull, AtALaterStartItServesWhatItCan) {
   {
     // What was put by is enough to read, and to wait for room.
     PawldProcess node(flags(folder / "disk/d", port), folder / "log-2");
-    ASSERT_TRUE(node.log_comes_to_hold("the disk is full")) << node.log();
+    ASSERT_TRUE(node.log_comes_to_hold("disk full")) << node.log();
     RawClient client(port);
     EXPECT_EQ(client.ask({"GET", "a"}), "100");
     EXPECT_TRUE(client.ask({"INCR", "a"}).starts_with("-OVERLOADED nothing was changed"));
     disk.make_room();
-    ASSERT_TRUE(node.log_comes_to_hold("the disk has room again")) << node.log();
+    ASSERT_TRUE(node.log_comes_to_hold("disk space recovered")) << node.log();
     EXPECT_EQ(client.ask({"INCR", "a"}), ":101");
     node.send_signal(SIGKILL);
     (void)node.wait();
@@ -152,10 +152,10 @@ TEST(DiskFull, AtALaterStartItServesWhatItCan) {
   const Ended full = run_pawld(flags(folder / "disk/d", port), folder / "log-3");
   EXPECT_EQ(full.exit_code, 74) << full.log;
   EXPECT_NE(full.log.find("No space left on device"), std::string::npos) << full.log;
-  EXPECT_NE(full.log.find("make room and start again"), std::string::npos) << full.log;
+  EXPECT_NE(full.log.find("free disk space and restart"), std::string::npos) << full.log;
   disk.make_room();
   PawldProcess node(flags(folder / "disk/d", port), folder / "log-4");
-  ASSERT_TRUE(node.log_comes_to_hold("leads term")) << node.log();
+  ASSERT_TRUE(node.log_comes_to_hold("became leader")) << node.log();
   RawClient client(port);
   EXPECT_EQ(client.ask({"GET", "a"}), "101");
 }
@@ -166,8 +166,8 @@ TEST(DiskFull, WhileItServesItRefusesChangesAndHealsByItself) {
   ASSERT_TRUE(disk.is_mounted()) << kMayNotMount;
   const std::uint16_t port = free_port();
   PawldProcess node(flags(folder / "disk/d", port), folder / "log");
-  ASSERT_TRUE(node.log_comes_to_hold("leads term")) << node.log();
-  ASSERT_TRUE(node.log_comes_to_hold("the disk fills up")) << node.log();
+  ASSERT_TRUE(node.log_comes_to_hold("became leader")) << node.log();
+  ASSERT_TRUE(node.log_comes_to_hold("disk space low")) << node.log();
   RawClient client(port);
   EXPECT_EQ(client.ask({"INCR", "a"}), ":1");
   disk.fill();

@@ -89,7 +89,7 @@ TEST(Folder, ASecondProcessIsRefused) {
   make_used(temporary / "d");
   const auto first = Folder::open(temporary / "d", kSelf);
   ASSERT_TRUE(first.has_value());
-  expect_refused(temporary / "d", kSelf, kExitTryLater, "another process uses");
+  expect_refused(temporary / "d", kSelf, kExitTryLater, "another process is using");
 }
 
 TEST(Folder, AnotherClustersOrNodesIsRefused) {
@@ -110,9 +110,9 @@ TEST(Folder, AnotherFormatIsRefused) {
     return other.replace(text.find("format 7"), 8, "format " + format);
   };
   write_file(temporary / "d/identity", with_format("8"));
-  expect_refused(temporary / "d", kSelf, kExitData, "use the newer pawld");
+  expect_refused(temporary / "d", kSelf, kExitData, "use a newer pawld");
   write_file(temporary / "d/identity", with_format("1"));
-  expect_refused(temporary / "d", kSelf, kExitData, "go on with the pawld that wrote it");
+  expect_refused(temporary / "d", kSelf, kExitData, "keep using the pawld that wrote it");
 }
 
 TEST(Folder, ADamagedIdentityIsRefusedAtEveryBit) {
@@ -126,7 +126,7 @@ TEST(Folder, ADamagedIdentityIsRefusedAtEveryBit) {
     EXPECT_EQ(folder.error().exit_code, kExitData);
   }
   write_file(temporary / "d/identity", "");
-  expect_refused(temporary / "d", kSelf, kExitData, "nothing was touched");
+  expect_refused(temporary / "d", kSelf, kExitData, "nothing was changed");
 }
 
 TEST(Folder, DamagedMembersAreRefusedAtEveryBit) {
@@ -150,14 +150,14 @@ TEST(Folder, ReadsAllOfALongFile) {
 TEST(Folder, AFolderOfSomethingElseIsRefused) {
   const TemporaryFolder temporary;
   write_file(temporary / "thesis.tex", "a year of work");
-  expect_refused(temporary.path(), kSelf, kExitData, "no data folder of pawl");
+  expect_refused(temporary.path(), kSelf, kExitData, "not a pawl data directory");
 }
 
 TEST(Folder, AFolderWithoutItsIdentityIsRefused) {
   const TemporaryFolder temporary;
   make_used(temporary / "d");
   std::filesystem::remove(temporary / "d/identity");
-  expect_refused(temporary / "d", kSelf, kExitData, "its identity is lost");
+  expect_refused(temporary / "d", kSelf, kExitData, "the identity file was lost");
 }
 
 TEST(Folder, APlaceThatCannotBeMadeIsRefused) {

@@ -24,7 +24,7 @@ class GreedyClients : public ::testing::Test {
                   "127.0.0.1:" + std::to_string(port_), "--grpc", "off", "--http",
                   "127.0.0.1:" + std::to_string(http_port_), "--client-mb", "4", "--clients-mb", "4"});
     node_ = std::make_unique<PawldProcess>(flags, folder_ / "log");
-    ASSERT_TRUE(node_->log_comes_to_hold("leads term")) << node_->log();
+    ASSERT_TRUE(node_->log_comes_to_hold("became leader")) << node_->log();
   }
   std::string page(const std::string& path) const {
     RawClient client(http_port_);

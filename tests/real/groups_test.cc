@@ -82,14 +82,14 @@ TEST_F(Groups, FoundersMustSayTheSameAndNobodyChangesItLater) {
   start(1, {"--members", members(), "--groups", "7"});
   start(2, {"--members", members(), "--groups", "7"});
   start(3, {"--members", members()});
-  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("node 3 (has --groups 16, and this one 7)")) << logs();
+  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("node 3 (has --groups 16, this node has 7)")) << logs();
   stop(3);
   start(3, {"--members", members(), "--groups", "7"});
   expect_numbers(3, 1);
   stop(3);
   start(3, {"--groups", "8"});
   EXPECT_EQ(nodes_[3]->wait(), 65);
-  EXPECT_TRUE(nodes_[3]->log().contains("a cluster of 7 groups, but --groups says 8")) << logs();
+  EXPECT_TRUE(nodes_[3]->log().contains("a cluster of 7 groups, but --groups is 8")) << logs();
   start(3, {});
   expect_numbers(3, 2);
   start(4, {"--join", peer(1), "--groups", "8"});
@@ -100,7 +100,7 @@ TEST_F(Groups, FoundersMustSayTheSameAndNobodyChangesItLater) {
 
 TEST_F(Groups, ThreeFoundersGetSixteenAndServeAllFromTheFirstMoment) {
   for (int id = 1; id <= 3; ++id) start(id, {"--members", members(), "--election-ms", "1000"});
-  ASSERT_TRUE(nodes_[1]->log_comes_to_hold("the cluster has begun")) << logs();
+  ASSERT_TRUE(nodes_[1]->log_comes_to_hold("cluster bootstrap complete")) << logs();
   RawClient client(resp_port(1));
   ASSERT_TRUE(comes_true([&] { return client.ask({"GET", "a"}) == "$-1"; })) << logs();
   for (int name = 0; name < kNames; ++name)
@@ -257,8 +257,9 @@ TEST_F(Groups, ThatLiveElsewhereAreNotRecoveredFromWhoStoodBy) {
   for (const int id : others) EXPECT_TRUE(comes_true([&] { return ask(id, {"DBSIZE"}) == ":40"; }));
   for (int id = 1; id <= 5; ++id) stop(id);
   const std::string bystanders = folder_of(others[0]) + " " + folder_of(others[1]);
-  expect(1, "inspect " + folder_of(others[0]), 0, "nothing of it is here: after entry");
-  expect_recovery("--into " + folder_of(6) + " " + bystanders, 0, "group 2 begins EMPTY: it lived on nodes");
+  expect(1, "inspect " + folder_of(others[0]), 0, "no local replica: as of entry");
+  expect_recovery("--into " + folder_of(6) + " " + bystanders, 0,
+                  "group 2 starts EMPTY: its replicas were on nodes");
   expect_recovery(
       "--into " + folder_of(7) + " " + bystanders + " " + folder_of(holders[0]) + " " + folder_of(holders[1]),
       0, "holds 40 sequences");

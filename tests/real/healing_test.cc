@@ -30,7 +30,7 @@ class Healing : public Operating {
       const std::string log = nodes_[id]->log();
       std::size_t at = 0;
       for (int i = 0; i < times; ++i)
-        at = log.find("is a member of its cluster now", log.find("gives up its folder", at));
+        at = log.find("joined the cluster", log.find("setting the data aside", at));
       return at != std::string::npos;
     };
     EXPECT_TRUE(comes_true(is_member_again, std::chrono::seconds(180))) << logs();
@@ -67,7 +67,7 @@ TEST_F(Healing, WhatWasGivenUpCanBePutBackWholeAndNotInPart) {
   for (const int id : {2, 3}) stop(id);
   damage_log(2);
   start(2, {});
-  ASSERT_TRUE(nodes_[2]->log_comes_to_hold("knows an earlier data folder")) << logs();
+  ASSERT_TRUE(nodes_[2]->log_comes_to_hold("knows a previous data directory")) << logs();
   stop(2);
 
   const std::string data = folder_of(2);
@@ -131,15 +131,15 @@ TEST_F(Healing, WhoseRowsAreWrongUnderRightChecksumsIsOutvotedAndDoesAsItIsTold)
     EXPECT_EQ(std::filesystem::last_write_time(mark) == marked_at, time == "without serving")
         << "compared anew";
   }
-  EXPECT_TRUE(nodes_[2]->log().contains("move its data folder away and start it with --join")) << logs();
+  EXPECT_TRUE(nodes_[2]->log().contains("move its data directory aside and start it with --join")) << logs();
   const std::string wrong = folder_of(2) + ".wrong";
   std::filesystem::rename(folder_of(2), wrong);
   // Nor does a new cluster begin with it, unless a person says so.
-  expect_recovery("--into " + wrong + "-new " + wrong, 74, "remove that file of the one that you trust");
+  expect_recovery("--into " + wrong + "-new " + wrong, 74, "delete that file on the member you trust");
   std::filesystem::remove(wrong + "/outvoted");
   expect_recovery("--into " + wrong + "-new " + wrong, 0, "may be missing");
   start(2, {"--join", peer(1) + "," + peer(3)});
-  ASSERT_TRUE(nodes_[2]->log_comes_to_hold("is a member of its cluster now")) << logs();
+  ASSERT_TRUE(nodes_[2]->log_comes_to_hold("joined the cluster")) << logs();
   expect(1, "member promote 2", 0, "votes");
   stop(1);
   wait_for_more();
@@ -153,7 +153,7 @@ TEST_F(Healing, RunningNodesKeepTheirVotesWhileTheyAreNeededAndThenHealOneByOne)
   nodes_[3]->send_signal(SIGSTOP);
   for (const int id : {1, 2}) damage_log(id);
   for (const int id : {1, 2})
-    ASSERT_TRUE(nodes_[id]->log_comes_to_hold("as soon as the others can do without it")) << logs();
+    ASSERT_TRUE(nodes_[id]->log_comes_to_hold("once the cluster can spare this node")) << logs();
   // A new leader spares nobody at first.
   const std::chrono::nanoseconds long_enough((Sparing::kLeavingMax + seconds(4)).ns);
   EXPECT_FALSE(comes_true([&] { return has_given_up(1) || has_given_up(2); },

@@ -99,7 +99,7 @@ class Membership : public ::testing::Test {
 TEST_F(Membership, ANewClusterWaitsUntilAllHaveMet) {
   start_with(1, {1, 2, 3});
   start_with(2, {1, 2, 3});
-  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("waits for node 2 (not ready yet), node 3 (not heard yet)"))
+  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("waiting for node 2 (not ready yet), node 3 (no contact yet)"))
       << logs();
   EXPECT_TRUE(ask(1, {"INCR", "a"}).starts_with("-NOTLEADER")) << logs();
   start_with(3, {1, 2, 3});
@@ -129,7 +129,7 @@ TEST_F(Membership, AWipedNodeWithTheFlagsOfALaterStartIsNoClusterOfItsOwn) {
   const std::string own = "127.0.0.1:" + std::to_string(peer_port(2));
   start(2, {"--peer", own});
   EXPECT_EQ(nodes_[2]->wait(), 65);
-  EXPECT_TRUE(nodes_[2]->log().contains("give --join with the others' addresses")) << logs();
+  EXPECT_TRUE(nodes_[2]->log().contains("use --join with the other members' addresses")) << logs();
   start(2, {"--peer", own, "--join", "127.0.0.1:" + std::to_string(peer_port(1))});
   EXPECT_EQ(next(2), ":2");
 }
@@ -148,15 +148,15 @@ TEST_F(Membership, OtherMembersThanTheFoldersAreRefused) {
   kill(1);
   start_with(1, {1, 2, 3});
   EXPECT_EQ(nodes_[1]->wait(), 65);
-  EXPECT_NE(
-      nodes_[1]->log().find("belongs to node 1, a cluster of its own, but --members names 1, 2, 3: start it "
-                            "without --members"),
-      std::string::npos)
+  EXPECT_NE(nodes_[1]->log().find(
+                "belongs to the single-node cluster of node 1, but --members lists 1, 2, 3: start the node "
+                "without --members"),
+            std::string::npos)
       << logs();
   // The new ones wait for it, and found nothing without it.
   start_with(2, {1, 2, 3});
   start_with(3, {1, 2, 3});
-  EXPECT_TRUE(nodes_[3]->log_comes_to_hold("waits for node 1 (not heard yet)")) << logs();
+  EXPECT_TRUE(nodes_[3]->log_comes_to_hold("waiting for node 1 (no contact yet)")) << logs();
   EXPECT_TRUE(ask(2, {"INCR", "a"}).starts_with("-NOTLEADER")) << logs();
   // What the message says helps.
   start(1, {});
@@ -182,14 +182,15 @@ TEST_F(Membership, WipedNodesNeverMakeThoseForgetWhoStillKnow) {
   for (const int id : {2, 3}) {
     wipe(id);
     start_with(id, {1, 2, 3});
-    EXPECT_TRUE(nodes_[id]->log_comes_to_hold("knows an earlier data folder of node " + std::to_string(id)))
+    EXPECT_TRUE(
+        nodes_[id]->log_comes_to_hold("knows a previous data directory of node " + std::to_string(id)))
         << logs();
   }
   EXPECT_TRUE(ask(2, {"INCR", "a"}).starts_with("-NOTLEADER")) << logs();
   kill(1);
   EXPECT_TRUE(ask(2, {"INCR", "a"}).starts_with("-NOTLEADER")) << logs();
   start(1, {});
-  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("connected to node 2")) << logs();
+  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("connected to peer peer=2")) << logs();
   EXPECT_TRUE(ask(3, {"INCR", "a"}).starts_with("-NOTLEADER")) << logs();
 }
 
@@ -215,14 +216,14 @@ TEST_F(Membership, AnOldCopyOfAFolderNeverMakesThoseForgetWhoStillKnow) {
   std::filesystem::remove(log_path(2));
   start(2, {});
   start(3, {});
-  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("was moved, or put back from a copy")) << logs();
-  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("have said how far they are: waits for node 1")) << logs();
+  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("was moved or restored from a copy")) << logs();
+  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("may be an old copy group=0 waiting_for=1")) << logs();
   EXPECT_TRUE(ask(3, {"SEQ.NEXT", "a", "KEY", "too early"}).starts_with("-NOTLEADER")) << logs();
   start(1, {});
   EXPECT_EQ(next(3), ":21");
   EXPECT_EQ(next(2), ":22");
   // An answer through it may come before its own log is durable.
-  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("belongs where it is")) << logs();
+  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("confirmed up to date")) << logs();
   kill(2);
   start(2, {});
   kill(1);
@@ -240,15 +241,14 @@ TEST_F(Membership, AnOldCopyTakesPartThoughAllWhomItKnewAreReplaced) {
     wipe(id);
     start_with(id, {1, 2, 3});
     // It reads of earlier changes in the log, too; node 1 tells of each once.
-    EXPECT_TRUE(comes_true([&] { return times_said(1, "goes by 3 voters and 0 learners") >= 2 * (id - 1); }))
-        << logs();
+    EXPECT_TRUE(comes_true([&] { return times_said(1, "voters=3 learners=0") >= 2 * (id - 1); })) << logs();
     EXPECT_EQ(next(id), ":" + std::to_string(id));
   }
   kill(1);
   wipe(1);
   copy_folder(folder(1) + ".copy", folder(1));
   start(1, {});
-  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("takes part again")) << logs();
+  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("restore check complete")) << logs();
   EXPECT_EQ(next(1), ":4");
 }
 
@@ -261,11 +261,11 @@ TEST_F(Membership, AQuestionOfAnEarlierProcessShutsNobodyOut) {
   for (int i = 0; i < 2; ++i) {
     std::filesystem::remove(log_path(2));
     start(2, {"--confirm", "always"});
-    EXPECT_TRUE(nodes_[2]->log_comes_to_hold("waits for node 1 ")) << logs();
+    EXPECT_TRUE(nodes_[2]->log_comes_to_hold("waiting_for=1 ")) << logs();
     if (i == 0) kill(2);
   }
   nodes_[1]->send_signal(SIGCONT);
-  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("takes part again")) << logs();
+  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("restore check complete")) << logs();
   EXPECT_EQ(next(2), ":2");
 }
 
@@ -279,15 +279,15 @@ TEST_F(Membership, ACopyThatRunsElsewhereShutsNobodyOut) {
   const PawldProcess copy(
       {"--data", folder(4), "--id", "3", "--peer", "127.0.0.1:0", "--grpc", "off", "--resp", "off"},
       log_path(4));
-  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("node 3 is there twice")) << logs();
+  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("give it its own --id peer=3")) << logs();
   kill(2);
   EXPECT_EQ(next(3), ":3");
-  EXPECT_FALSE(logs().contains("takes its place")) << logs();
+  EXPECT_FALSE(logs().contains("replaced by another process")) << logs();
 }
 
 TEST_F(Membership, ACopyFromBeforeTheBirthThatCannotFollowSaysWhatHelps) {
   start_with(3, {1, 2, 3});
-  ASSERT_TRUE(nodes_[3]->log_comes_to_hold("a new cluster begins")) << logs();
+  ASSERT_TRUE(nodes_[3]->log_comes_to_hold("bootstrap requires all initial members")) << logs();
   kill(3);
   copy_folder(folder(3), folder(4));
   for (const int id : {1, 2, 3}) start_with(id, {1, 2, 3});
@@ -296,12 +296,12 @@ TEST_F(Membership, ACopyFromBeforeTheBirthThatCannotFollowSaysWhatHelps) {
   kill(2);
   wipe(2);
   start_with(2, {1, 2, 3});
-  EXPECT_TRUE(comes_true([&] { return times_said(2, "goes by 3 voters and 0 learners") >= 2; })) << logs();
+  EXPECT_TRUE(comes_true([&] { return times_said(2, "voters=3 learners=0") >= 2; })) << logs();
   kill(3);
   wipe(3);
   copy_folder(folder(4), folder(3));
   start_with(3, {1, 2, 3});
-  EXPECT_TRUE(nodes_[3]->log_comes_to_hold("give this node a new folder")) << logs();
+  EXPECT_TRUE(nodes_[3]->log_comes_to_hold("restart this node with an empty data directory")) << logs();
   kill(3);
   wipe(3);
   start_with(3, {1, 2, 3});
@@ -318,8 +318,8 @@ TEST_F(Membership, AnOperatorMayVouchForACopy) {
   start(2, {});
   // Node 3 never comes again. What its log says is to be done, is done.
   EXPECT_TRUE(
-      nodes_[2]->log_comes_to_hold("waits for node 3 (if no newer copy has ever run, start it with "
-                                   "--confirm never)"))
+      nodes_[2]->log_comes_to_hold("waiting_for=3 remedy=\"if no newer copy has ever run, restart with "
+                                   "--confirm never"))
       << logs();
   kill(2);
   start(2, {"--confirm", "never"});
@@ -335,7 +335,7 @@ TEST_F(Membership, TwoMachinesWithOneNumberAreNamedBeforeAClusterBegins) {
   const std::vector<std::string> flags{"--data", folder(4), "--id", "3",      "--members",
                                        other,    "--resp",  "off",  "--grpc", "127.0.0.1:0"};
   nodes_[4] = std::make_unique<PawldProcess>(flags, log_path(4));
-  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("node 3 is there twice")) << logs();
+  EXPECT_TRUE(nodes_[1]->log_comes_to_hold("give it its own --id peer=3")) << logs();
 }
 
 TEST_F(Membership, AClusterMayMoveAsAWhole) {
@@ -363,8 +363,8 @@ TEST_F(Membership, AWipedNodeIsTakenInAgain) {
     kill(id);
     wipe(id);
     start_with(id, {1, 2, 3});
-    EXPECT_TRUE(nodes_[id]->log_comes_to_hold("goes by 2 voters and 1 learners")) << logs();
-    EXPECT_TRUE(nodes_[id]->log_comes_to_hold("goes by 3 voters and 0 learners")) << logs();
+    EXPECT_TRUE(nodes_[id]->log_comes_to_hold("voters=2 learners=1")) << logs();
+    EXPECT_TRUE(nodes_[id]->log_comes_to_hold("voters=3 learners=0")) << logs();
     count_on(id % 3 + 1);
   }
   // They are whole members: any one may be away, and each goes on from its own folder.

@@ -89,12 +89,11 @@ TEST_F(Operating, WhatCannotBeIsRefusedWithWhatToDo) {
   expect(1, "member list", 0, peer(1));
   expect(1, "member remove 7", 1, "refused: node 7 is not a member; the members are 1");
   expect(1, "member remove 1", 1, "node 1 is the last voter: replace it with another node, or stop it");
-  expect(1, "leader transfer", 1, "no other node votes");
+  expect(1, "leader transfer", 1, "no other voter");
   expect(1, "member promote 1", 0, "node 1 votes");
-  expect(1, "--timeout 1 member add 2", 1, "node 2 is not there: start it with --id 2 --join");
+  expect(1, "--timeout 1 member add 2", 1, "node 2 is not waiting to join: start it with --id 2 --join");
   start(2, {"--join", peer(1)});
-  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("and is no member yet: `pawl member add 2` makes it one"))
-      << logs();
+  EXPECT_TRUE(nodes_[2]->log_comes_to_hold("is not a member yet: run `pawl member add 2`")) << logs();
   EXPECT_TRUE(
       comes_true([&] { return pawl(1, "member list").text.find("pawl member add 2") != std::string::npos; }));
   // A node that was never told of others cannot be made another cluster's.
@@ -125,7 +124,8 @@ TEST_F(Operating, ADamagedFolderIsReplacedAsItsNodeSays) {
   flip(folder_of(2) + "/log/000001.segment", 3 * 4096 + 40);
   start(2, {"--readmit", "manual"});
   EXPECT_EQ(nodes_[2]->wait(), 74) << logs();
-  EXPECT_NE(nodes_[2]->log().find("start this node with a new folder and --join"), std::string::npos)
+  EXPECT_NE(nodes_[2]->log().find("start this node with an empty data directory and --join"),
+            std::string::npos)
       << logs();
   std::filesystem::rename(folder_of(2), folder_of(2) + "-damaged");
   start(2, {"--join", peer(1) + "," + peer(3)});
@@ -146,7 +146,7 @@ TEST_F(Operating, WhereAPersonReadmitsAWipedNodeWaitsAndSaysForWhat) {
   start(2, flags);
   EXPECT_TRUE(nodes_[2]->log_comes_to_hold("`pawl member remove 2` and `pawl member add 2`")) << logs();
   // By itself a leader would have taken it in after two election timeouts.
-  EXPECT_FALSE(comes_true([&] { return logs().contains("1 learners"); }, std::chrono::seconds(3))) << logs();
+  EXPECT_FALSE(comes_true([&] { return logs().contains("learners=1"); }, std::chrono::seconds(3))) << logs();
   expect(1, "member remove 2", 0, "node 2");
   expect(1, "member add 2", 0, "node 2 is a member and votes");
   stop(3);
@@ -161,29 +161,29 @@ TEST_F(Operating, AClusterThatLostItsMajorityIsRecovered) {
   start_clients(2);
   wait_for_more();
   stop_clients();
-  expect(1, "inspect " + folder_of(1), 75, "another process uses the data folder");
+  expect(1, "inspect " + folder_of(1), 75, "another process is using the data directory");
   for (const int id : {1, 2, 3}) stop(id);
   const std::size_t numbers = count_of_numbers();
 
   // What a person sees of the folders that are left.
-  expect(1, "inspect " + folder_of(2), 0, "sound: all of it was read and checked");
-  expect(1, "inspect " + folder_of(2), 0, "member 3 at " + peer(3) + " votes");
+  expect(1, "inspect " + folder_of(2), 0, "intact: all data was read and verified");
+  expect(1, "inspect " + folder_of(2), 0, "member 3 at " + peer(3) + " is a voter");
   expect(1, "--format json inspect " + folder_of(2), 0, "\"sequences\":1");
-  expect(1, "inspect /tmp", 65, "/tmp is no data folder of pawl");
+  expect(1, "inspect /tmp", 65, "/tmp is not a pawl data directory");
 
   // Two of three hold all that was acknowledged; of one alone nobody knows.
   const std::string some = folder_of(2) + "-alone";
   const std::string all = folder_of(2) + "-new";
-  expect_recovery("--into " + some + " " + folder_of(3), 0, "of the old cluster's voters 1, 2 are not here");
+  expect_recovery("--into " + some + " " + folder_of(3), 0, "no data from the old cluster's voters 1, 2.");
   const Said advice =
       say(PAWL_BIN_DIR "/pawld recover --into " + all + " " + folder_of(2) + " " + folder_of(3));
   EXPECT_EQ(advice.exit_code, 0) << advice.text;
-  EXPECT_TRUE(advice.text.contains("Nothing that was acknowledged is missing")) << advice.text;
+  EXPECT_TRUE(advice.text.contains("No acknowledged write is missing")) << advice.text;
   // Node 3 goes farther if it got to lead before node 2 had left.
   const int best = advice.text.contains("pawld --id 3 ") ? 3 : 2;
-  expect_recovery("--into " + all + " " + folder_of(best), 65, "holds a node's data already");
-  expect_recovery("--into " + folder_of(2) + "-other /tmp", 65, "is no data folder of pawl");
-  expect_recovery(folder_of(2), 64, "it is not said where the new cluster is to be");
+  expect_recovery("--into " + all + " " + folder_of(best), 65, "already contains a node's data");
+  expect_recovery("--into " + folder_of(2) + "-other /tmp", 65, "is not a pawl data directory");
+  expect_recovery(folder_of(2), 64, "--into is required");
 
   std::filesystem::rename(folder_of(best), folder_of(best) + "-old");
   std::filesystem::rename(all, folder_of(best));

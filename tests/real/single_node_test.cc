@@ -19,7 +19,7 @@ class SingleNode : public ::testing::Test {
  protected:
   void SetUp() override {
     start();
-    ASSERT_TRUE(node_->log_comes_to_hold("leads term")) << node_->log();
+    ASSERT_TRUE(node_->log_comes_to_hold("became leader")) << node_->log();
   }
 
   std::vector<std::string> flags() const {
@@ -39,7 +39,7 @@ class SingleNode : public ::testing::Test {
     node_->send_signal(SIGTERM);
     ASSERT_EQ(node_->wait(), 0) << node_->log();
     start(more);
-    ASSERT_TRUE(node_->log_comes_to_hold("leads term")) << node_->log();
+    ASSERT_TRUE(node_->log_comes_to_hold("became leader")) << node_->log();
   }
   RawClient client() const { return RawClient(resp_port_); }
 
@@ -168,7 +168,7 @@ TEST_F(SingleNode, KeepsWhatItSaidWhenKilled) {
     node_->send_signal(SIGKILL);
     EXPECT_EQ(node_->wait(), 128 + SIGKILL);
     start();
-    ASSERT_TRUE(node_->log_comes_to_hold("leads term")) << node_->log();
+    ASSERT_TRUE(node_->log_comes_to_hold("became leader")) << node_->log();
     RawClient after(resp_port_);
     EXPECT_EQ(after.ask({"GET", "a"}), std::to_string(50 * round));
   }
@@ -180,7 +180,7 @@ TEST_F(SingleNode, LeavesInPeace) {
   node_->send_signal(SIGTERM);
   EXPECT_EQ(node_->wait(), 0) << node_->log();
   start();
-  ASSERT_TRUE(node_->log_comes_to_hold("leads term"));
+  ASSERT_TRUE(node_->log_comes_to_hold("became leader"));
   RawClient again(resp_port_);
   EXPECT_EQ(again.ask({"INCR", "a"}), ":2");
 }
@@ -217,12 +217,11 @@ TEST_F(SingleNode, MayBeToldThatIncrMakesNothing) {
 }
 
 TEST_F(SingleNode, WarnsOfAPortBeyondLoopback) {
-  EXPECT_FALSE(node_->log().contains("password")) << node_->log();
+  EXPECT_FALSE(node_->log().contains("without authentication")) << node_->log();
   PawldProcess open(
       {"--data", folder_ / "open", "--peer", "127.0.0.1:0", "--grpc", "off", "--resp", "0.0.0.0:0"},
       folder_ / "log-open");
-  EXPECT_TRUE(open.log_comes_to_hold("--resp 0.0.0.0:0 is not loopback and asks nobody for a password"))
-      << open.log();
+  EXPECT_TRUE(open.log_comes_to_hold("without authentication flag=--resp address=0.0.0.0:0")) << open.log();
 }
 
 TEST_F(SingleNode, ReadsItsConfigurationAgainAtSighup) {
@@ -237,9 +236,9 @@ TEST_F(SingleNode, ReadsItsConfigurationAgainAtSighup) {
   std::ofstream(file) << "log: \"warn\"\n";
   start({"--config", file});
   ASSERT_TRUE(comes_true([&] { return RawClient(resp_port_).is_connected(); }));
-  write_and_tell("log: \"info\"\n", "read again");
-  write_and_tell("log: \"info\"\nscrub_seconds: 7\n", "before the next start");
-  write_and_tell("log: \"loud\"\n", "nothing is changed");
+  write_and_tell("log: \"info\"\n", "configuration reloaded");
+  write_and_tell("log: \"info\"\nscrub_seconds: 7\n", "require a restart");
+  write_and_tell("log: \"loud\"\n", "keeping the current settings");
   expect_alive();
 }
 
@@ -295,7 +294,8 @@ TEST_F(SingleNode, ClosesStrangersOnThePeerPort) {
     client.send(bytes);
     EXPECT_EQ(client.rest(), "");
   }
-  EXPECT_TRUE(node_->log_comes_to_hold("closed the peer connection of 127.0.0.1")) << node_->log();
+  EXPECT_TRUE(node_->log_comes_to_hold("closed peer connection (repeats are not logged) remote=127.0.0.1"))
+      << node_->log();
   expect_alive();
 }
 
@@ -325,7 +325,7 @@ TEST_F(SingleNode, ASecondProcessOnOneFolderIsRefused) {
       run_pawld({"--data", folder_ / "d", "--peer", "127.0.0.1:0", "--resp", "off", "--grpc", "off"},
                 folder_ / "second");
   EXPECT_EQ(ended.exit_code, 75) << ended.log;
-  EXPECT_NE(ended.log.find("another process uses the data folder"), std::string::npos) << ended.log;
+  EXPECT_NE(ended.log.find("another process is using the data directory"), std::string::npos) << ended.log;
   expect_alive();
 }
 

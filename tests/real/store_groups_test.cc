@@ -112,7 +112,7 @@ TEST_F(StoreOfGroups, OneThatTheClusterDoesNotHaveIsRefused) {
   ASSERT_TRUE(start().has_value());
   write(appends({5}, 1, 1));
   const Failure refusal = start(5).error();
-  EXPECT_TRUE(refusal.what.contains("the log has a group 5")) << refusal.what;
+  EXPECT_TRUE(refusal.what.contains("the journal contains group 5")) << refusal.what;
   EXPECT_EQ(refusal.damage, "") << "nothing is healed";
 }
 

@@ -312,7 +312,7 @@ TEST(Store, RefusesADamagedLogAndLeavesItAsItIs) {
   const std::string segment = temporary / "d/log/000001.segment";
   for (const std::streamoff at : {0, 4096, 4100, 40'000, 21 * 4096, 21 * 4096 + 4, 22 * 4096 - 1}) {
     flip(segment, at);
-    expect_refused(temporary / "d", "is damaged: ");
+    expect_refused(temporary / "d", "is corrupt: ");
     flip(segment, at);
   }
   EXPECT_TRUE(boot(temporary / "d").has_value());
@@ -322,14 +322,14 @@ TEST(Store, RefusesALogThatLacksItsNewestSegment) {
   const TemporaryFolder temporary;
   make_killed(temporary / "d", 20);
   std::filesystem::remove(temporary / "d/log/000001.segment");
-  expect_refused(temporary / "d", "no segment of the log has a sound beginning");
+  expect_refused(temporary / "d", "no journal segment has a valid header");
 }
 
 TEST(Store, RefusesMissingRows) {
   const TemporaryFolder temporary;
   make_killed(temporary / "d", 20);
   std::filesystem::remove_all(temporary / "d/rows");
-  expect_refused(temporary / "d", "the rows are damaged");
+  expect_refused(temporary / "d", "the checkpoint (rows/) is corrupt");
 }
 
 TEST(Store, RefusesRowsThatAreAheadOfTheLog) {

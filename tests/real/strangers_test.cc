@@ -81,7 +81,7 @@ TEST_F(Strangers, TheLeaderOfAnotherClusterWithTheSameNumbersIsNotFollowed) {
   for (const std::string name : {"B1", "B2"}) start(name, {"--members", members({"B1", "B2", "A3"})});
   EXPECT_EQ(next("B1"), ":21");
   for (const std::string node : {"1", "2"})
-    EXPECT_TRUE(nodes_["A3"]->log_comes_to_hold("it is node " + node + " of another cluster"))
+    EXPECT_TRUE(nodes_["A3"]->log_comes_to_hold("the peer is node " + node + " of another cluster"))
         << nodes_["A3"]->log();
   // It is as good a member of its own cluster as before.
   nodes_.erase("A1");
@@ -94,7 +94,8 @@ TEST_F(Strangers, WhoBeganAloneInTheSeatOfAMemberStopsAndDoesAsItIsTold) {
   nodes_.erase("A3");
   start("B3", {"--alone", "--peer", address("A3")});
   EXPECT_EQ(nodes_["B3"]->wait(), 65);
-  EXPECT_TRUE(nodes_["B3"]->log().contains("give it a new one and --join")) << nodes_["B3"]->log();
+  EXPECT_TRUE(nodes_["B3"]->log().contains("start it with an empty data directory and --join"))
+      << nodes_["B3"]->log();
   start("C3", {"--peer", address("A3"), "--join", address("A1")});
   EXPECT_EQ(next("C3"), ":2");
 }
@@ -104,7 +105,8 @@ TEST_F(Strangers, ANewMachineWithANumberThatIsTakenCutsNobodyOff) {
   EXPECT_EQ(next("A1"), ":1");
   start("B2", {"--peer", address("B2"), "--join", address("A1") + "," + address("A3")});
   for (const std::string name : {"A1", "A3"})
-    EXPECT_TRUE(nodes_[name]->log_comes_to_hold("node 2 wants to join from")) << nodes_[name]->log();
+    EXPECT_TRUE(nodes_[name]->log_comes_to_hold("member's ID at a different address peer=2"))
+        << nodes_[name]->log();
   // Nothing goes without the true one now.
   nodes_.erase("A3");
   EXPECT_EQ(next("A1"), ":2");
@@ -115,7 +117,8 @@ TEST_F(Strangers, WhoIsAloneGoesOnWhereAnotherNodeIsLookedFor) {
   EXPECT_EQ(next("A1"), ":1");
   nodes_.erase("A3");
   start("B1", {"--alone", "--peer", address("A3")});
-  EXPECT_TRUE(nodes_["B1"]->log_comes_to_hold("it is node 2 of another cluster")) << nodes_["B1"]->log();
+  EXPECT_TRUE(nodes_["B1"]->log_comes_to_hold("the peer is node 2 of another cluster"))
+      << nodes_["B1"]->log();
   EXPECT_EQ(next("B1"), ":1");
 }
 
@@ -135,7 +138,7 @@ TEST_F(Strangers, ConnectionsThatStandIdleKeepNoMemberOut) {
     start("A2", {});
     EXPECT_EQ(next("A2"), said.empty() ? ":2" : ":3");
   }
-  EXPECT_TRUE(nodes_["A1"]->log().contains("its node has many connections")) << nodes_["A1"]->log();
+  EXPECT_TRUE(nodes_["A1"]->log_comes_to_hold("this peer has too many connections")) << nodes_["A1"]->log();
 }
 
 }  // namespace

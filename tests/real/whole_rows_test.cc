@@ -73,7 +73,8 @@ class WholeRows : public testing::Test {
     machine::StoredState state;
     auto rows = RowStore::open(path, OpenMode::MustExist, [](const Failure&) {});
     const auto mark = rows ? rows->read(state) : std::unexpected(rows.error());
-    ++starts_[name][!mark ? (mark.error().what.starts_with("the rows are damaged") ? "damaged" : "refused")
+    ++starts_[name][!mark ? (mark.error().what.starts_with("the checkpoint (rows/) is corrupt") ? "damaged"
+                                                                                                : "refused")
                     : mark->index == newest_ ? "whole"
                                              : "earlier"];
     if (!mark) return;

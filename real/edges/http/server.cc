@@ -49,7 +49,7 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
         request.method() == beast::http::verb::get || request.method() == beast::http::verb::head;
     const std::string_view target(request.target().data(), request.target().size());
     Page page = is_look ? page_at(target, host_.status(), host_.meter(), read_monotonic())
-                        : Page{.status = 405, .body = "only GET and HEAD are supported\n"};
+                        : Page{.status = 405, .body = "only GET and HEAD are served\n"};
     response_ = Response(static_cast<beast::http::status>(page.status), request.version());
     response_.set(beast::http::field::content_type, beast::string_view(page.type.data(), page.type.size()));
     response_.set(beast::http::field::cache_control, "no-store");
@@ -89,10 +89,10 @@ void Server::on_accepted(boost::asio::ip::tcp::socket socket) {
     idlest->lock()->close();
     connections_.erase(idlest);
     const auto line = seldom_.pass(
-        fmt::format("HTTP connection limit reached: closing the longest idle connection limit={}",
+        log_message("HTTP connection limit reached: closing the longest idle connection limit={}",
                     settings_.connections_max),
         read_monotonic());
-    if (line) log_.warn("{}", *line);
+    if (line) log_.write(LogLevel::Warn, *line);
   }
   end_when_gone(socket, settings_.keepalive);
   const auto connection = std::make_shared<Connection>(host_, settings_, std::move(socket));

@@ -220,8 +220,8 @@ TEST_F(Ports, LimitsChangeAtSighup) {
   node.process->send_signal(SIGHUP);
   EXPECT_TRUE(node.process->log_comes_to_hold(
       "from now on resp-connections 20, grpc-connections 21, clients-mb 8, idle-seconds 1"));
-  EXPECT_TRUE(
-      node.process->log_comes_to_hold("before the next start: log-mb 64, idle-seconds 1 for gRPC clients\n"));
+  EXPECT_TRUE(node.process->log_comes_to_hold(
+      "require a restart settings=\"log-mb 64, idle-seconds 1 for gRPC clients\"\n"));
   EXPECT_EQ(figure(node, "pawl_limit_max{limit=\"resp_connections\"}"), 20U);
   EXPECT_EQ(figure(node, "pawl_limit_max{limit=\"grpc_connections\"}"), 21U);
   for (const std::string port : {"resp", "grpc"})

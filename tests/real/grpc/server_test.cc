@@ -263,7 +263,7 @@ TEST_F(GrpcServer, TwoServersNeverShareAPort) {
   const auto second = Server::listen({.address = server_->address()}, Log(LogLevel::Error, NodeId{1}));
   ASSERT_FALSE(second.has_value());
   EXPECT_EQ(second.error().exit_code, kExitUnavailable);
-  EXPECT_NE(second.error().what.find("stop the program that has that port"), std::string::npos);
+  EXPECT_NE(second.error().what.find("stop the program that is using the port"), std::string::npos);
 }
 
 TEST_F(GrpcServer, StatusTellsWhatTheNodeKnows) {
