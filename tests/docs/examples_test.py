@@ -1,0 +1,81 @@
+"""Runs the `console` blocks of the README and the service's pages, on one node and on a default cluster of three.
+
+Each page gets a new cluster, and its blocks run in order. In a block:
+
+  $ COMMAND    runs in a shell; it must exit with 0, unless `$ echo $?` follows with another code
+  pawl> LINE   is standard input of that command
+  other lines  are its output, in which `...` stands for any text within a line
+
+tests/real/cli/recipes_test.py runs the scripts of docs/recipes.md.
+"""
+
+import dataclasses
+import os
+import re
+import subprocess
+import unittest
+
+from manual import BIN, ROOT, blocks, prose, read, running_cluster
+
+README = ROOT / "README.md"
+PAGES = [README, *sorted(ROOT.glob("docs/*.md")), *sorted(ROOT.glob("docs/reference/*.md"))]
+PROMPT = "pawl> "
+
+
+@dataclasses.dataclass
+class Example:
+    command: str
+    typed: str = ""
+    output_pattern: str = "(?s:.*)"
+    exit_code: int = 0
+
+
+def examples_in(text):
+    examples = []
+    for part in re.split(r"^\$ ", "".join(blocks(text, "console")), flags=re.MULTILINE)[1:]:
+        command, *lines = part.splitlines(keepends=True)
+        if command == "echo $?\n":
+            examples[-1].exit_code = int(lines[0])
+            continue
+        typed = "".join(line.removeprefix(PROMPT) for line in lines if line.startswith(PROMPT))
+        output = "".join(line for line in lines if not line.startswith(PROMPT))
+        examples.append(Example(command, typed, ".+".join(map(re.escape, output.split("...")))))
+    return examples
+
+
+class Examples(unittest.TestCase):
+    def check(self, example, directory, **variables):
+        # --no-raw makes redis-cli print as it does on a terminal.
+        command = re.sub(r"redis-cli( -p 7422)?", "redis-cli --no-raw -p $REDIS_PORT", example.command)
+        result = subprocess.run(["sh", "-c", command], input=example.typed, cwd=directory, text=True, timeout=120,
+                                env={**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}", **variables},
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.assertRegex(result.stdout, rf"\A{example.output_pattern}\Z", example.command)
+        self.assertEqual(example.exit_code, result.returncode, f"{example.command}\n{result.stdout}")
+
+    def check_pages(self, node_count):
+        by_page = {page: examples for page in PAGES if (examples := examples_in(read(page)))}
+        by_page[README] += [Example(command) for command in re.findall(r"`(pawl [^`]+)`", prose(read(README)))]
+        for page, examples in by_page.items():
+            with self.subTest(page=page.name), running_cluster(node_count) as cluster:
+                variables = {"PAWL_ENDPOINTS": cluster.endpoints, "REDIS_PORT": str(cluster.nodes[0].resp[1])}
+                # redis-cli does not retry, so its node must know a leader for every group first.
+                self.check(Example('until [ "$(redis-cli PING)" = PONG ]; do sleep 0.05; done'), ROOT, **variables)
+                for example in examples:
+                    self.check(example, cluster.folder, **variables)
+
+    def test_one_node(self):
+        self.check_pages(1)
+
+    def test_three_nodes(self):
+        self.check_pages(3)
+
+    def test_simulator_and_checker_in_the_readme(self):
+        commands = re.findall(r"^pawl-(?:sim|check) .*", "".join(blocks(read(README), "sh")), re.MULTILINE)
+        self.assertTrue(commands)
+        for command in commands:
+            self.check(Example(command), ROOT)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,54 @@
+"""The manual lists the metrics, flags and commands that the programs have.
+
+tests/real/config_test.cc checks the numeric flags, and tests/real/protocols_test.cc the Redis, gRPC and error tables.
+"""
+
+import contextlib
+import http.client
+import re
+import subprocess
+import unittest
+
+from manual import BIN, nodes, read, running_cluster
+
+
+def help_of(program):
+    return subprocess.run([BIN / program, "--help"], capture_output=True, text=True, check=True, timeout=60).stdout
+
+
+def first_column(page):
+    """The first word of each code span in the first column of the page's tables."""
+    cells = re.findall(r"^\| (.*?) \|", read(page), re.MULTILINE)
+    return {span.split()[0] for cell in cells for span in re.findall(r"`([^`]+)`", cell)}
+
+
+def scrape_metrics():
+    address = f"{nodes.LOOPBACK}:{nodes.free_ports(1)[0]}"
+    with running_cluster(1, "--http", address):
+        with contextlib.closing(http.client.HTTPConnection(address, timeout=60)) as connection:
+            connection.request("GET", "/metrics")
+            return connection.getresponse().read().decode()
+
+
+class Reference(unittest.TestCase):
+    def assert_listed(self, names, page):
+        self.assertTrue(names)
+        self.assertEqual(set(), set(names) - first_column(page), f"missing from {page}")
+
+    def test_metrics(self):
+        metrics = scrape_metrics()
+        self.assertEqual(set(re.findall(r"^# TYPE (\w+) (\w+)$", metrics, re.MULTILINE)),
+                         set(re.findall(r"^\| `(pawl_\w+)` \| (\w+) \|", read("docs/monitoring.md"), re.MULTILINE)))
+        self.assert_listed(re.findall(r'limit="(\w+)"', metrics), "docs/monitoring.md")
+
+    def test_server_flags(self):
+        declared = " ".join(re.findall(r"^  (-\S+)", help_of("pawld"), re.MULTILINE))
+        self.assertEqual(set(re.findall(r"--[\w-]+", declared)), first_column("docs/reference/flags.md"))
+
+    def test_client_commands(self):
+        commands = re.findall(r"^  ([a-z][a-z-]+)\b.*\n {8}\S", help_of("pawl"), re.MULTILINE)
+        self.assert_listed(commands, "docs/reference/cli.md")
+
+
+if __name__ == "__main__":
+    unittest.main()
