@@ -56,6 +56,14 @@ class Pages(unittest.TestCase):
         texts = [(page.relative_to(ROOT), read(page)) for page in pages()] + list(sources("ci", "bench"))
         self.assertEqual([], [f"{name}: {found}" for name, text in texts for found in HISTORY.findall(text)])
 
+    def test_documented_log_events_exist(self):
+        # Adjacent string literals are joined first.
+        code = re.sub(r'"\n\s*"', "", "".join(text for _, text in sources("real")))
+        cells = re.findall(r"^\| (.*?) \|", read("docs/monitoring.md").partition("### Log events")[2], re.MULTILINE)
+        events = re.findall(r"`([^`]+)`", " ".join(cells))
+        self.assertTrue(events)
+        self.assertEqual([], [event for event in events if event not in code])
+
     def test_the_checks_detect_faults(self):
         links = local_links("[a](LICENSE) [b](missing.md) [c](#pawl) ![d](README.md#missing) `[e](code)`")
         self.assertEqual([True, False, True, False], [resolves(ROOT / "README.md", link) for link in links])
