@@ -17,7 +17,8 @@ FENCE = re.compile(r"^ *```(\w*)\n(.*?)^ *```$", re.MULTILINE | re.DOTALL)
 
 
 def pages():
-    below = [page for name in ("docs", "bench", "scenarios", "tests") for page in (ROOT / name).rglob("*.md")]
+    below = [page for name in ("bench", "ci", "docs", "scenarios", "tests") for page in (ROOT / name).rglob("*.md")
+             if "node_modules" not in page.parts]
     return sorted([*ROOT.glob("*.md"), *below])
 
 
