@@ -20,9 +20,12 @@ pawl_library(pawl_sim
   client/fiber.cc client/session.cc
   evidence/evidence.cc evidence/timeline.cc ${CMAKE_BINARY_DIR}/sim/evidence/timeline.html.inc
   explore/small_bounds.cc
-  oracle/findings.cc
+  isolation/isolate.cc isolation/remote_run.cc isolation/shared_log.cc isolation/worker.cc
+  oracle/findings.cc oracle/history_check.cc
+  run/determinism.cc run/strings.cc
   run/campaign.cc run/floors.cc run/marks.cc run/report.cc run/results.cc run/run.cc run/story.cc run/strikes.cc run/trace.cc
   search/cause.cc search/cause_text.cc search/failure.cc search/hush.cc search/minimize.cc search/reduce.cc search/smallest.cc search/trials.cc
+  workload/history.cc workload/operation.cc
   world/event_queue.cc world/links.cc world/nemesis.cc
   LIBS pawl_search pawl_base pawl_marks pawl_checker pawl_checker_page Boost::context fmt::fmt Threads::Threads)
 

@@ -7,6 +7,8 @@
 #include <charconv>
 #include <string_view>
 
+#include "sim/run/strings.h"
+
 namespace pawl::sim {
 namespace {
 
@@ -110,7 +112,8 @@ std::string to_text(const ChoiceList& list) {
 std::expected<ChoiceList, std::string> list_of(const std::string& text) {
   ChoiceList list;
   bool has_rule = false;
-  std::string_view rest = text;
+  const std::string normalized = normalize_text_file(text);
+  std::string_view rest = normalized;
   for (std::uint64_t number = 1; !rest.empty(); ++number) {
     const std::size_t end = rest.find('\n');
     std::string_view line = rest.substr(0, end);

@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include "core/base/check.h"
+#include "sim/choice/redirect.h"
 
 namespace pawl::sim {
 namespace {
@@ -45,7 +46,11 @@ std::uint64_t quiet_place(Range range, Quiet quiet) {
   return 0;
 }
 
+constinit thread_local const ChoiceSink* t_choice_sink = nullptr;
+
 }  // namespace
+
+void redirect_recorded_choices(const ChoiceSink* sink) { t_choice_sink = sink; }
 
 std::uint64_t mix(std::uint64_t x) {
   x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9U;
@@ -114,7 +119,13 @@ std::uint64_t Stream::make_by_the_book(Line& line, std::uint64_t count, std::uin
                                        std::uint64_t quiet) {
   quiet = quiet_of(line, count, quiet);
   const std::uint64_t value = has_list_ ? listed(line, count, is_drawn(line) ? drawn : quiet) : drawn;
-  if (record_ != nullptr) record_->push_back({line.label, line.next, value, count, quiet});
+  if (record_ != nullptr) {
+    Choice made{line.label, line.next, value, count, quiet};
+    if (t_choice_sink != nullptr)
+      (*t_choice_sink)(title_, made);
+    else
+      record_->push_back(std::move(made));
+  }
   ++line.next;
   return value;
 }

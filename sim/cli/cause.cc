@@ -28,6 +28,7 @@ ExitCode cause(const Subject& subject, const FailingRun& asked) {
   const auto found = find(subject, asked);
   if (!found) return kDamaged;
   end_work_on_signals();
+  if (!is_repeatable(asked, *found)) return kViolation;
   CauseSettings settings;
   settings.trials = trials_of(asked, found->scenario);
   settings.start = found->start;

@@ -9,6 +9,7 @@
 #include "sim/cli/complain.h"
 #include "sim/cli/files.h"
 #include "sim/cli/interrupt.h"
+#include "sim/run/determinism.h"
 
 namespace pawl::sim {
 
@@ -23,6 +24,7 @@ std::vector<Option> options_of(FailingRun& run, const Subject& subject) {
       jobs_option(run.jobs),
   };
   add_evidence(options, run.evidence);
+  add_isolation(options, run.isolation);
   options.push_back({.name = "--seconds",
                      .about = "how long it may take, by the clock on the wall (60)",
                      .place = Bounded<double>{&run.seconds, kSecondsMin, kSecondsMax}});
@@ -44,7 +46,21 @@ std::optional<Found> find(const Subject& subject, const FailingRun& run) {
     }
     start.choices = std::make_shared<const ChoiceList>(std::move(*list));
   }
+  scenario->runs = isolate(scenario->runs, run.jobs + 1, run.isolation);
   return Found{std::move(*scenario), std::move(start)};
+}
+
+bool is_repeatable(const FailingRun& run, const Found& found) {
+  RunSettings settings;
+  settings.seed = run.seed;
+  settings.choices = found.start.choices.get();
+  settings.oracles_off = run.invocation.oracles_off;
+  settings.is_trial = true;
+  const RunResult result =
+      with_determinism_check(found.scenario.runs, [](std::uint64_t) { return true; })()(settings);
+  if (!is_nondeterministic(result)) return true;
+  fmt::print("{}", verdict_text(run.invocation, result));
+  return false;
 }
 
 std::chrono::nanoseconds seconds_of(const FailingRun& run) {

@@ -19,6 +19,7 @@ struct FailingRun {
   double seconds = 60;
   std::uint32_t jobs = 1;
   EvidencePlace evidence;
+  Isolation isolation{};
 };
 
 /// The options that name it.
@@ -30,6 +31,9 @@ struct Found {
   Trial start;
 };
 std::optional<Found> find(const Subject& subject, const FailingRun& run);
+
+/// Whether the run is the same each time, as every search requires. Prints the violation if it is not.
+bool is_repeatable(const FailingRun& run, const Found& found);
 
 std::chrono::nanoseconds seconds_of(const FailingRun& run);
 

@@ -19,6 +19,7 @@ struct AskedToHash {
   bool shows_checkpoints = false;
   std::uint64_t first_event = 0;
   std::uint64_t last_event = 0;
+  Isolation isolation;
 };
 
 std::string hex(const Digest& digest) { return fmt::format("{:016x}{:016x}", digest.high, digest.low); }
@@ -53,11 +54,12 @@ ExitCode hash_checkpoints(const AskedToHash& asked, const ScenarioFile& scenario
 }
 
 ExitCode hash(const Subject& subject, const AskedToHash& asked) {
-  const auto scenario = subject.read(asked.scenario);
+  auto scenario = subject.read(asked.scenario);
   if (!scenario) {
     complain(scenario.error());
     return kDamaged;
   }
+  scenario->runs = isolate(scenario->runs, asked.campaign.job_count, asked.isolation);
   if (asked.shows_checkpoints || asked.last_event != 0) return hash_checkpoints(asked, *scenario);
   const CampaignSum sum = run_campaign(scenario->runs, asked.campaign, [](const RunResult& result) {
     fmt::print("{} {}\n", result.seed, hex(result.hash));
@@ -90,6 +92,7 @@ Verb hash_verb(const Subject& subject) {
        .place = Bounded<std::uint64_t>{&asked->last_event, 0, kEventMax},
        .needs = "--from"},
   };
+  add_isolation(options, asked->isolation);
   return {"hash", "prints the hash of each run's trace: `seed hash`", std::move(options),
           [&subject, asked] { return hash(subject, *asked); }};
 }

@@ -11,6 +11,7 @@
 #include "sim/cli/interrupt.h"
 #include "sim/cli/verdict.h"
 #include "sim/evidence/evidence.h"
+#include "sim/run/strings.h"
 
 namespace pawl::sim {
 namespace {
@@ -22,7 +23,7 @@ constexpr std::uint64_t kShownMax = 60;
 
 void tell(std::FILE* out, const Minimized& minimized) {
   const Smallest& smallest = minimized.smallest;
-  fmt::print(out, "{}: {}\n", smallest.failure.oracle, smallest.result.violation->detail);
+  fmt::print(out, "{}: {}\n", smallest.failure.oracle, single_line(smallest.result.violation->detail));
   fmt::print(out, "{} choices, {} of them not quiet, {} events -> {} choices, {} events ({} runs{})\n",
              minimized.choices_at_first, minimized.size_at_first, minimized.events_at_first, smallest.size(),
              smallest.result.events, minimized.runs,
@@ -34,7 +35,7 @@ void tell(std::FILE* out, const Minimized& minimized) {
 std::string regression_text(const ScenarioFile& scenario, const Minimized& minimized) {
   const Smallest& smallest = minimized.smallest;
   return fmt::format("# Exactly one run: the choices at the end make it. It broke `{}`:\n# {}\n",
-                     smallest.failure.oracle, smallest.result.violation->detail) +
+                     smallest.failure.oracle, single_line(smallest.result.violation->detail)) +
          scenario.text_with(smallest.choices);
 }
 

@@ -39,6 +39,7 @@ ExitCode minimize_run(const Subject& subject, const AskedToMinimize& asked) {
   const auto found = find(subject, asked.run);
   if (!found) return kDamaged;
   end_work_on_signals();
+  if (!is_repeatable(asked.run, *found)) return kViolation;
   ExitCode code = leave_minimal(stdout, asked.run, *found, asked.save);
   if (code == kViolation && !is_interrupted()) code = leave_test_of_core(subject, asked);
   return is_interrupted() && code == kViolation ? interrupted_code() : code;

@@ -47,4 +47,15 @@ void add_evidence(std::vector<Option>& options, EvidencePlace& place) {
       {.name = "--no-evidence", .about = "violations leave no evidence", .place = &place.is_unwanted});
 }
 
+void add_isolation(std::vector<Option>& options, Isolation& isolation) {
+  options.push_back({.name = "--step-timeout",
+                     .about = "CPU seconds after which one step counts as endless (default 5)",
+                     .place = Bounded<double>{&isolation.step_timeout_seconds, 0.05, 1e6}});
+  options.push_back(
+      {.name = "--in-process",
+       .about = "use no worker processes, for debuggers and profilers; a fatal signal then ends the program",
+       .place = &isolation.is_in_process,
+       .excludes = "--step-timeout"});
+}
+
 }  // namespace pawl::sim

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "sim/cli/subject.h"
+#include "sim/isolation/isolate.h"
 
 namespace pawl::sim {
 
@@ -24,5 +25,7 @@ struct EvidencePlace {
   bool is_unwanted = false;
 };
 void add_evidence(std::vector<Option>& options, EvidencePlace& place);
+
+void add_isolation(std::vector<Option>& options, Isolation& isolation);
 
 }  // namespace pawl::sim

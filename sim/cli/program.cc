@@ -1,12 +1,15 @@
 #include "sim/cli/program.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <limits>
 #include <memory>
+#include <system_error>
 #include <type_traits>
 #include <utility>
 
 #include "core/base/overloaded.h"
+#include "sim/cli/complain.h"
 #include "sim/cli/verbs.h"
 
 namespace pawl::sim {
@@ -43,7 +46,7 @@ CLI::App* add_verb(CLI::App& app, const Verb& verb) {
     added->required(option.need == Option::Need::MustBeThere);
     if (option.complaint)
       added->check(CLI::Validator(
-          [complaint = option.complaint](std::string& words) { return complaint(words); }, "NAMES"));
+          [complaint = option.complaint](std::string& words) { return complaint(words); }, ""));
   }
   for (const Option& option : verb.options) {
     CLI::Option* added = command->get_option(option.name);
@@ -61,6 +64,10 @@ int simulate(const Subject& subject, int argc, char** argv) {
   app.footer(kExitCodes);
   app.require_subcommand(1);
   std::vector<Verb> verbs = verbs_of(subject, argv[0]);
+  // A system's own verb replaces a built-in one of the same name.
+  std::erase_if(verbs, [&](const Verb& verb) {
+    return std::ranges::count(subject.verbs, verb.name, &Verb::name) != 0;
+  });
   verbs.insert(verbs.end(), subject.verbs.begin(), subject.verbs.end());
   std::vector<CLI::App*> commands;
   for (const Verb& verb : verbs) commands.push_back(add_verb(app, verb));
@@ -75,8 +82,13 @@ int simulate(const Subject& subject, int argc, char** argv) {
     return app.exit(error) == 0 ? kWell : kUsage;
   }
   take_over_checks();
-  for (std::size_t i = 0; i < verbs.size(); ++i)
-    if (commands[i]->parsed()) return verbs[i].act();
+  try {
+    for (std::size_t i = 0; i < verbs.size(); ++i)
+      if (commands[i]->parsed()) return verbs[i].act();
+  } catch (const std::system_error& error) {
+    complain(std::string(error.what()) + "; try fewer --jobs, or --in-process");
+    return kUnknown;
+  }
   return kUsage;
 }
 

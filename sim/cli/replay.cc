@@ -9,6 +9,7 @@
 #include "sim/cli/files.h"
 #include "sim/cli/options.h"
 #include "sim/cli/verdict.h"
+#include "sim/run/determinism.h"
 
 namespace pawl::sim {
 namespace {
@@ -21,6 +22,7 @@ struct AskedToReplay {
   std::string sparse_out;
   std::string history_out;
   bool is_quiet = false;
+  Isolation isolation;
 };
 
 /// Tells how well the run's list fitted; false: so badly that the run says nothing.
@@ -53,6 +55,7 @@ ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings set
       fmt::print("  alone it proves too little; of a campaign's runs, {} % may be thin\n", kThinPercentMax);
     return kUnknown;
   }
+  if (is_nondeterministic(result)) return kViolation;
   settings.trace = nullptr;
   leave_evidence(stdout, runner, settings, asked.invocation,
                  place_of(asked.invocation, asked.seed, asked.evidence), {});
@@ -82,15 +85,15 @@ ExitCode replay(const Subject& subject, const AskedToReplay& asked) {
     list = std::move(*read);
     settings.choices = &list;
   }
-  const Runner runner = scenario->runs();
-  const RunResult result = runner(settings);
+  const RunnerSource source = isolate(scenario->runs, 2, asked.isolation);
+  const RunResult result = with_determinism_check(source, [](std::uint64_t) { return true; })()(settings);
   if (!tell_fit(asked, settings, result.fit)) return kDamaged;
   if (!asked.choices_out.empty() && !write_file(asked.choices_out, to_text(whole_list(record))))
     return kCannotWrite;
   if (!asked.sparse_out.empty() && !write_file(asked.sparse_out, to_text(sparse_list(record))))
     return kCannotWrite;
   if (!asked.history_out.empty() && !write_file(asked.history_out, result.edn)) return kCannotWrite;
-  return judge(asked, runner, settings, result);
+  return judge(asked, source(), settings, result);
 }
 
 }  // namespace
@@ -104,6 +107,7 @@ Verb replay_verb(const Subject& subject, const std::string& program) {
       oracles_off_option(asked->invocation.oracles_off, subject),
   };
   add_evidence(options, asked->evidence);
+  add_isolation(options, asked->isolation);
   const std::vector<Option> files{
       {.name = "--choices",
        .about = "makes the choices of this file, not the seed's; a list that begins with `sparse` may be "

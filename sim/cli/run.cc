@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <atomic>
+#include <charconv>
 #include <chrono>
 #include <cstdio>
-#include <ctime>
 #include <map>
 #include <memory>
 #include <optional>
@@ -17,7 +17,9 @@
 #include "sim/cli/interrupt.h"
 #include "sim/cli/minimal.h"
 #include "sim/cli/options.h"
+#include "sim/cli/totals.h"
 #include "sim/cli/verdict.h"
+#include "sim/run/determinism.h"
 #include "sim/run/results.h"
 
 namespace pawl::sim {
@@ -25,11 +27,9 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-/// Of a campaign's bad runs: how many are printed, how many of one oracle leave their evidence, how many the
-/// machine-readable results list.
+/// Of a campaign's bad runs: how many are printed, how many of one oracle leave their evidence.
 constexpr std::uint64_t kToldMax = 10;
 constexpr std::uint64_t kEvidenceMax = 3;
-constexpr std::size_t kListedMax = 1'000;
 constexpr double kSecondsToMinimize = 60;
 
 struct AskedToRun {
@@ -50,22 +50,58 @@ struct AskedToRun {
   std::string marks_out;
   std::string json_out;
   std::string junit_out;
+  std::string shard;
+  std::uint64_t rerun_every = 50;
+  Isolation isolation;
 };
+
+/// Parses I/N. Shard 0 is shard N, so that jobs may count from 0 or from 1.
+std::optional<Shard> parse_shard(std::string_view text) {
+  const auto parse = [](std::string_view digits, std::uint64_t& number) {
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
+    return error == std::errc() && end == digits.data() + digits.size();
+  };
+  const std::size_t slash = text.find('/');
+  Shard shard;
+  if (slash == std::string_view::npos || !parse(text.substr(0, slash), shard.index) ||
+      !parse(text.substr(slash + 1), shard.count))
+    return std::nullopt;
+  if (shard.count == 0 || shard.count > Shard::kCountMax || shard.index > shard.count) return std::nullopt;
+  if (shard.index == 0) shard.index = shard.count;
+  return shard;
+}
+
+/// The seeds of a scenario that this process runs.
+CampaignSettings own_seeds(const AskedToRun& asked, const ScenarioFile& scenario) {
+  const Shard shard = parse_shard(asked.shard).value_or(Shard{});
+  CampaignSettings settings = asked.campaign;
+  if (scenario.is_one_run) settings.run_count = 1;
+  settings.first_seed += shard.index - 1;
+  settings.seed_stride = shard.count;
+  settings.run_count = (settings.run_count + shard.count - shard.index) / shard.count;
+  return settings;
+}
 
 /// The runs of one scenario under way.
 class Campaign {
  public:
   Campaign(const AskedToRun& asked, const ScenarioFile& scenario,
            std::optional<std::chrono::nanoseconds> time)
-      : asked_(asked), scenario_(scenario), time_(time), bar_({asked.campaign.run_count, time}) {
+      : asked_(asked), scenario_(scenario), time_(time), bar_({own_seeds(asked, scenario).run_count, time}) {
     report_.invocation = {asked.program, scenario.path, asked.campaign.oracles_off, {}};
+    if (const auto shard = parse_shard(asked.shard))
+      report_.shard = Shard{shard->index, shard->count, asked.campaign.first_seed, asked.campaign.run_count};
+    if (scenario.text_with)
+      report_.scenario_hash = fmt::format("{:016x}", Hasher{}.add(scenario.text_with({})).finish().low);
+    // The spare runner repeats failures and makes their evidence.
+    scenario_.runs =
+        isolate(scenario.runs, asked.campaign.job_count * (asked.minimizes ? 2 : 1) + 1, asked.isolation);
   }
 
   CampaignReport run() {
     const Clock::time_point begin = Clock::now();
-    const std::clock_t processor_begin = std::clock();
-    CampaignSettings settings = asked_.campaign;
-    if (scenario_.is_one_run) settings.run_count = 1;
+    const auto processor_begin = cpu_time_with_workers();
+    CampaignSettings settings = own_seeds(asked_, scenario_);
     // The first run is made however little time there is, and however early the interrupt: a campaign without
     // runs would seem well.
     std::atomic<bool> has_begun = false;
@@ -74,7 +110,12 @@ class Campaign {
       return has_begun.exchange(true) && (is_late || is_interrupted());
     };
     CampaignSum so_far;
-    report_.sum = run_campaign(scenario_.runs, settings, [&](const RunResult& result) {
+    // The sample does not depend on the shard. Mixing spreads it evenly over any number of shards.
+    const RunnerSource checked = with_determinism_check(scenario_.runs, [this](std::uint64_t seed) {
+      return asked_.rerun_every != 0 &&
+             (seed == asked_.campaign.first_seed || mix(seed) % asked_.rerun_every == 0);
+    });
+    report_.sum = run_campaign(checked, settings, [&](const RunResult& result) {
       so_far.add(result);
       if (!is_good(result)) take(result);
       bar_.show(so_far.runs, progress_words(so_far));
@@ -82,8 +123,7 @@ class Campaign {
     bar_.clear();
     report_.was_interrupted = is_interrupted();
     report_.cost.wall = Clock::now() - begin;
-    report_.cost.processor = std::chrono::nanoseconds(
-        static_cast<std::int64_t>(std::clock() - processor_begin) * (1'000'000'000 / CLOCKS_PER_SEC));
+    report_.cost.processor = cpu_time_with_workers() - processor_begin;
     if (untold_ > 0) fmt::print(asked_.out, "... and {} more\n", untold_);
     return std::move(report_);
   }
@@ -103,14 +143,15 @@ class Campaign {
       tell_verdict(asked_.out, report_.invocation, result);
     else
       ++untold_;
-    if (is_kept) {
+    const bool is_examined = is_kept && !is_nondeterministic(result);
+    if (is_examined) {
       RunSettings settings;
       settings.seed = result.seed;
       settings.oracles_off = asked_.campaign.oracles_off;
       bad.evidence = leave_evidence(asked_.out, scenario_.runs(), settings, report_.invocation,
                                     place_of(report_.invocation, result.seed, asked_.evidence), {});
     }
-    if (is_kept && asked_.minimizes && kept_[result.violation->oracle] == 1 && !is_interrupted()) {
+    if (is_examined && asked_.minimizes && kept_[result.violation->oracle] == 1 && !is_interrupted()) {
       FailingRun failing;
       failing.invocation = report_.invocation;
       failing.seed = result.seed;
@@ -119,7 +160,8 @@ class Campaign {
       failing.evidence = asked_.evidence;
       leave_minimal(asked_.out, failing, {scenario_, {result.seed, nullptr, std::nullopt}}, {});
     }
-    if (report_.bad_runs.size() < kListedMax) report_.bad_runs.push_back(std::move(bad));
+    if ((result.violation ? violations_ : others_) <= kBadRunsListedMax)
+      report_.bad_runs.push_back(std::move(bad));
   }
 
   const AskedToRun& asked_;
@@ -152,32 +194,6 @@ std::optional<std::vector<ScenarioFile>> read_all(const Subject& subject,
     scenarios.push_back(std::move(*scenario));
   }
   return scenarios;
-}
-
-ExitCode exit_code(const std::vector<CampaignReport>& reports) {
-  bool is_unknown = false;
-  for (const CampaignReport& report : reports) {
-    if (report.sum.violations != 0) return kViolation;
-    is_unknown = is_unknown || report.sum.unknown != 0 || !report.sum.floors.below().empty();
-  }
-  if (is_interrupted()) return interrupted_code();
-  return is_unknown ? kUnknown : kWell;
-}
-
-/// Every campaign's sums together.
-std::string total_text(const std::vector<CampaignReport>& reports) {
-  std::uint64_t runs = 0;
-  std::uint64_t violations = 0;
-  std::uint64_t unknown = 0;
-  std::uint64_t below_floors = 0;
-  for (const CampaignReport& report : reports) {
-    runs += report.sum.runs;
-    violations += report.sum.violations;
-    unknown += report.sum.unknown;
-    below_floors += report.sum.floors.below().empty() ? 0 : 1;
-  }
-  return fmt::format("{} scenarios: {} runs, {} violations, {} unknown, {} campaigns below their floors\n",
-                     reports.size(), runs, violations, unknown, below_floors);
 }
 
 bool write_results(const Subject& subject, const AskedToRun& asked,
@@ -214,7 +230,8 @@ ExitCode run(const Subject& subject, const AskedToRun& asked) {
     const CampaignReport& report = reports.back();
     marks.add(report.sum.marks);
     if (report.was_interrupted)
-      fmt::print(asked.out, "interrupted before all {} runs were made\n", asked.campaign.run_count);
+      fmt::print(asked.out, "interrupted before all {} runs were made\n",
+                 own_seeds(asked, (*scenarios)[i]).run_count);
     fmt::print(asked.out, "{}", summary_text(report.invocation.scenario, report.sum, report.cost));
     std::fflush(asked.out);
     if (asked.campaign.stops_at_violation && report.sum.violations != 0) break;
@@ -272,7 +289,22 @@ Verb run_verb(const Subject& subject, const std::string& program) {
                 "scenarios share it",
        .place = Bounded<double, std::optional<double>>{&asked->seconds, kSecondsMin, kSecondsMax}},
       jobs_option(asked->campaign.job_count),
+      {.name = "--shard",
+       .about = "I/N: run only the I-th of N shares of the seeds, counting from 0 or 1; combine the results "
+                "with merge",
+       .place = &asked->shard,
+       .complaint =
+           [](const std::string& text) {
+             return parse_shard(text) ? ""
+                                      : fmt::format("'{}' is not I/N with I from 0 to N and N from 1 to {}",
+                                                    text, Shard::kCountMax);
+           }},
+      {.name = "--rerun-every",
+       .about = "check determinism by repeating the first seed and one in this many (default 50; 0: only "
+                "failing seeds)",
+       .place = Bounded<std::uint64_t>{&asked->rerun_every, 0, kCountMax}},
   };
+  add_isolation(options, asked->isolation);
   add_evidence(options, asked->evidence);
   const std::vector<Option> results = results_options(*asked);
   options.insert(options.end(), results.begin(), results.end());

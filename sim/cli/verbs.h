@@ -19,11 +19,17 @@ Verb minimize_verb(const Subject& subject, const std::string& program);
 Verb cause_verb(const Subject& subject, const std::string& program);
 /// The hash of each run's trace, to compare builds and machines by.
 Verb hash_verb(const Subject& subject);
+/// Combines the results of shards.
+Verb merge_verb();
 
 /// All of them.
 inline std::vector<Verb> verbs_of(const Subject& subject, const std::string& program) {
-  return {run_verb(subject, program), replay_verb(subject, program), minimize_verb(subject, program),
-          cause_verb(subject, program), hash_verb(subject)};
+  return {run_verb(subject, program),
+          replay_verb(subject, program),
+          minimize_verb(subject, program),
+          cause_verb(subject, program),
+          hash_verb(subject),
+          merge_verb()};
 }
 
 }  // namespace pawl::sim

@@ -15,7 +15,14 @@ void tell_verdict(std::FILE* out, const Invocation& invocation, const RunResult&
 std::string leave_evidence(std::FILE* out, const Runner& runner, const RunSettings& settings,
                            const Invocation& invocation, const EvidencePlace& place, const Insight& insight) {
   if (place.is_unwanted) return {};
-  const auto written = write_evidence(runner, settings, invocation, place.folder, insight);
+  const Runner checked = [&](const RunSettings& again) {
+    RunResult result = runner(again);
+    if (!result.violation && !again.stop_before_event)
+      complain(
+          "the violation did not repeat, so the evidence shows another run: the system is not deterministic");
+    return result;
+  };
+  const auto written = write_evidence(checked, settings, invocation, place.folder, insight);
   if (written)
     fmt::print(out, "  evidence: {} (open timeline.html)\n", place.folder);
   else

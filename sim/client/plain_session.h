@@ -64,6 +64,10 @@ class PlainSession : public Session {
     return call;
   }
   void ends(std::size_t call, const Reply& reply) { history().end(call, reply, now()); }
+  /// Ends a call that did not take effect and never will.
+  void fails(std::size_t call) { history().fail(call, now()); }
+  /// Ends a call whose outcome is unknown.
+  void times_out(std::size_t call) { history().time_out(call, now()); }
 
   const typename S::ClientPlan& plan() const { return plan_; }
   const typename S::Plan& run() const { return clients_->plan(); }

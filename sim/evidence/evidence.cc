@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <fstream>
 #include <set>
 #include <system_error>
@@ -9,14 +10,14 @@
 #include "checker/check.h"
 #include "checker/history/event_reader.h"
 #include "checker/page/page_of.h"
+#include "sim/oracle/builtin.h"
+#include "sim/oracle/history_check.h"
 
 namespace pawl::sim {
 namespace {
 
 namespace fs = std::filesystem;
 
-/// The checker's verdict on a long history may take a while; the evidence does not wait for ever.
-constexpr std::chrono::seconds kJudgingMax{20};
 constexpr std::chrono::seconds kExplainingMax{3};
 
 /// Files of one folder; remembers the first that could not be written.
@@ -47,6 +48,7 @@ struct Witnessed {
   std::string trace;
   Recording choices;
   Story story;
+  std::vector<SimTime> event_times;
 };
 
 Witnessed witness(const Runner& runner, RunSettings settings) {
@@ -55,6 +57,9 @@ Witnessed witness(const Runner& runner, RunSettings settings) {
   settings.record = &seen.choices;
   settings.story = &seen.story;
   settings.keep_history = true;
+  settings.progress = [&seen](const RunProgress& progress) {
+    if (progress.stage == RunProgress::Stage::Event) seen.event_times.push_back(progress.at);
+  };
   seen.result = runner(settings);
   return seen;
 }
@@ -65,10 +70,7 @@ struct Judged {
 };
 
 checker::CheckOptions options_of(const RunResult& run) {
-  checker::CheckOptions options;
-  options.model = run.checker_model;
-  options.deadline = kJudgingMax;
-  return options;
+  return checker_options(run.checker_model, run.checker_init);
 }
 
 std::expected<Judged, checker::Damage> judge_again(const RunResult& run) {
@@ -79,15 +81,31 @@ std::expected<Judged, checker::Damage> judge_again(const RunResult& run) {
   return Judged{std::move(*history), std::move(result)};
 }
 
-/// The calls of the contradiction that the checker found.
-std::set<CallName> calls_in_question(const Judged& judged) {
-  std::set<CallName> calls;
-  for (const checker::PartResult& part : judged.result->parts)
-    for (const std::uint32_t index : part.core) {
-      const checker::Operation& operation = judged.history.operations[index];
-      calls.insert({operation.process, SimTime{operation.call_ns}});
-    }
-  return calls;
+/// Marks the calls of the checker's counterexample. A violation of the history that was found only at the end
+/// of the run is shown where these calls end.
+void show_counterexample(const Judged& judged, const Witnessed& seen, TimelineInput& timeline) {
+  const Counterexample example = counterexample_of(judged.history, *judged.result, seen.story.calls());
+  for (const Story::Call& call : example.calls) timeline.calls_in_question.insert({call.process, call.from});
+  std::optional<Violation>& violation = timeline.violation;
+  if (example.calls.empty() || !violation || violation->oracle != kLinearizableRule.name ||
+      violation->node != kNoHost || violation->is_of_answer)
+    return;
+  violation->at = example.end;
+  violation->step = static_cast<std::uint64_t>(std::ranges::upper_bound(seen.event_times, example.end) -
+                                               seen.event_times.begin());
+}
+
+/// A story keeps only the end of a long run. If the violation lies earlier, the story has to end soon after
+/// it.
+void keep_story_around(std::uint64_t step, const Runner& runner, RunSettings settings, Witnessed& seen) {
+  constexpr std::uint64_t kEventsAfterMax = 5'000;
+  if (seen.result.events <= step + kEventsAfterMax) return;
+  settings.trace = nullptr;
+  settings.record = nullptr;
+  settings.story = &seen.story;
+  settings.stop_before_event = step + kEventsAfterMax;
+  settings.is_trial = true;
+  runner(settings);
 }
 
 std::string guide(const Witnessed& seen, const Invocation& invocation, std::string_view checker_says) {
@@ -107,15 +125,16 @@ std::string guide(const Witnessed& seen, const Invocation& invocation, std::stri
 }
 
 /// Lets the checker judge the clients' history once more, and keeps what it says.
-void add_judgement(const RunResult& run, Folder& folder, TimelineInput& timeline) {
+void add_judgement(const Witnessed& seen, Folder& folder, TimelineInput& timeline) {
+  const RunResult& run = seen.result;
   folder.write("history.edn", run.edn);
   const auto judged = judge_again(run);
   if (!judged) {
     timeline.checker_says = "not judged: " + judged.error().what;
     return;
   }
-  timeline.calls_in_question = calls_in_question(*judged);
-  timeline.checker_says = std::string(checker::verdict_text(judged->result->verdict));
+  show_counterexample(*judged, seen, timeline);
+  timeline.checker_says = checker::verdict_text(*judged->result);
   if (!judged->result->reason.empty()) timeline.checker_says += ": " + judged->result->reason;
   const checker::CheckOptions options = options_of(run);
   folder.write("history.html", checker::page_of({.history = judged->history,
@@ -135,7 +154,7 @@ fs::path evidence_folder(const Invocation& invocation, std::uint64_t seed, const
 std::expected<void, std::string> write_evidence(const Runner& runner, const RunSettings& settings,
                                                 const Invocation& invocation, const fs::path& path,
                                                 const Insight& insight) {
-  const Witnessed seen = witness(runner, settings);
+  Witnessed seen = witness(runner, settings);
   const std::string name = fs::path(invocation.scenario).stem().string();
   Folder folder(path);
   if (!folder.failed().empty()) return std::unexpected(folder.failed());
@@ -150,7 +169,8 @@ std::expected<void, std::string> write_evidence(const Runner& runner, const RunS
                          .calls_in_question = {},
                          .checker_says = {},
                          .insight = insight};
-  if (!seen.result.checker_model.empty()) add_judgement(seen.result, folder, timeline);
+  if (!seen.result.checker_model.empty()) add_judgement(seen, folder, timeline);
+  if (timeline.violation) keep_story_around(timeline.violation->step, runner, settings, seen);
   folder.write("timeline.html", timeline_page(timeline));
   folder.write("verdict.txt", guide(seen, invocation, timeline.checker_says));
   if (!folder.failed().empty()) return std::unexpected(folder.failed());

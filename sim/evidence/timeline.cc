@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "checker/history/value.h"
+#include "sim/run/strings.h"
 
 namespace pawl::sim {
 namespace {
@@ -39,7 +40,7 @@ class Json {
   void add(std::uint64_t number) { add(static_cast<std::int64_t>(number)); }
   void add(std::string_view words) {
     text_ += comma();
-    checker::append_json(text_, checker::Value::of(std::string(words)));
+    checker::append_json(text_, checker::Value::of(valid_utf8(words)));
     needs_comma_ = true;
   }
   template <class Text>

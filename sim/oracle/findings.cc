@@ -1,7 +1,10 @@
 #include "sim/oracle/findings.h"
 
+#include <algorithm>
 #include <array>
 #include <utility>
+
+#include "sim/oracle/builtin.h"
 
 namespace pawl::sim {
 namespace {
@@ -21,18 +24,22 @@ bool lists(std::string_view names, std::string_view name) {
   return false;
 }
 
-constexpr std::array<OracleRule, 5> kCommonRules{{
+constexpr std::array<OracleRule, 9> kCommonRules{{
     {oracle::kCheck, "No check inside the system fails."},
     {oracle::kAnswers, "Every call ends by its deadline, with an answer that fits what was asked."},
     {oracle::kRecovery, "Soon after the faults the cluster serves again."},
     {oracle::kConvergence, "Some time after the faults all nodes hold the same state."},
     {oracle::kSteadyLeader, "Without faults leadership does not change."},
+    kCrashRule,
+    kDeterminismRule,
+    kLinearizableRule,
+    kValidHistoryRule,
 }};
 
 }  // namespace
 
 std::string_view oracle::rule_of(std::string_view name, std::span<const OracleRule> own) {
-  for (const std::span<const OracleRule> rules : {std::span<const OracleRule>(kCommonRules), own})
+  for (const std::span<const OracleRule> rules : {own, std::span<const OracleRule>(kCommonRules)})
     for (const OracleRule& rule : rules)
       if (rule.name == name) return rule.text;
   return {};
@@ -47,8 +54,12 @@ std::string_view oracle::first_unknown(std::string_view names, std::span<const O
 
 std::string oracle::names_of(std::span<const OracleRule> own) {
   std::string names;
-  for (const std::span<const OracleRule> rules : {std::span<const OracleRule>(kCommonRules), own})
-    for (const OracleRule& rule : rules) names += (names.empty() ? "" : ", ") + std::string(rule.name);
+  const auto add = [&](const OracleRule& rule) {
+    names += (names.empty() ? "" : ", ") + std::string(rule.name);
+  };
+  for (const OracleRule& rule : kCommonRules)
+    if (std::ranges::count(own, rule.name, &OracleRule::name) == 0) add(rule);
+  for (const OracleRule& rule : own) add(rule);
   return names;
 }
 
@@ -59,7 +70,7 @@ void Findings::violated(std::string_view oracle, std::string detail, std::string
 }
 
 void Findings::violated(std::string_view oracle, std::string detail) {
-  if (violation_ || lists(off_, oracle) || (!judges_.empty() && !lists(judges_, oracle))) return;
+  if (violation_ || !is_enabled(oracle)) return;
   violation_ = Violation{.oracle = std::string(oracle),
                          .detail = std::move(detail),
                          .step = step_,
@@ -67,6 +78,10 @@ void Findings::violated(std::string_view oracle, std::string detail) {
                          .node = node_,
                          .is_of_answer = is_answer_,
                          .rule = std::string(oracle::rule_of(oracle, rules_))};
+}
+
+bool Findings::is_enabled(std::string_view oracle) const {
+  return oracle == kCrashRule.name || (!lists(off_, oracle) && (judges_.empty() || lists(judges_, oracle)));
 }
 
 }  // namespace pawl::sim

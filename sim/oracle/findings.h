@@ -56,6 +56,8 @@ class Findings {
   void say_where(const std::string& part) { violation_->detail.insert(0, part + ": "); }
   const std::optional<Violation>& violation() const { return violation_; }
   bool is_clean() const { return !violation_.has_value(); }
+  /// Whether a violation of this oracle would be recorded.
+  bool is_enabled(std::string_view oracle) const;
   /// The oracles that the system has beside everybody's; they live as long as the program.
   void know(std::span<const OracleRule> own) { rules_ = own; }
   /// A comma-separated list of oracles that shall keep silent, to see what the others find.

@@ -112,6 +112,7 @@ struct Pawl {
   static Digest fingerprint(const Folder& folder);
   static std::span<const AimRule<Pawl>> aims();
   static std::string checker_model() { return "sequencer"; }
+  static constexpr bool kChecksOwnHistory = true;
   static std::span<const OracleRule> rules() { return rules_of_pawl(); }
   static Message over_the_wire(HostId from, HostId to, const Message& message);
 

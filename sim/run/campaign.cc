@@ -21,7 +21,7 @@ class Desk {
       changed_.notify_one();
     }
     if (is_stopped_ || taken_ == settings_.run_count) return false;
-    seed = settings_.first_seed + taken_++;
+    seed = settings_.first_seed + taken_++ * settings_.seed_stride;
     return true;
   }
   void put(RunResult&& result) {
@@ -33,7 +33,7 @@ class Desk {
   /// Waits for the result of the next seed; false: all are out.
   bool next(RunResult& result) {
     std::unique_lock lock(mutex_);
-    const std::uint64_t seed = settings_.first_seed + given_;
+    const std::uint64_t seed = settings_.first_seed + given_ * settings_.seed_stride;
     changed_.wait(lock, [&] { return results_.contains(seed) || given_ == last(); });
     if (given_ == last()) return false;
     ++given_;
@@ -91,7 +91,7 @@ CampaignSum run_campaign(const RunnerSource& source, const CampaignSettings& set
   if (settings.job_count <= 1) {
     const Runner runner = source();
     for (std::uint64_t i = 0; i < settings.run_count && !settings.is_over(); ++i) {
-      const RunResult result = run_once(runner, settings, settings.first_seed + i);
+      const RunResult result = run_once(runner, settings, settings.first_seed + i * settings.seed_stride);
       account(result);
       if (result.violation && settings.stops_at_violation) break;
     }

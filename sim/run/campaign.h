@@ -22,6 +22,8 @@ struct CampaignSettings {
   bool stops_at_violation = false;
   /// Asked before every run, on any thread: whether to begin no more.
   std::function<bool()> is_over = [] { return false; };
+  /// The distance between consecutive seeds.
+  std::uint64_t seed_stride = 1;
 };
 
 /// What the runs came to, all together.

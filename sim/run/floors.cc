@@ -13,9 +13,19 @@ std::string below(const std::vector<Floor>& floors) {
 }
 
 void FloorSum::add(const std::vector<Floor>& floors_of_a_run) {
-  ++runs_;
-  if (!std::ranges::all_of(floors_of_a_run, &Floor::is_reached)) ++thin_runs_;
-  for (const Floor& floor : floors_of_a_run) {
+  add_totals(floors_of_a_run, 1, std::ranges::all_of(floors_of_a_run, &Floor::is_reached) ? 0 : 1);
+}
+
+std::vector<Floor> FloorSum::totals() const {
+  std::vector<Floor> totals;
+  for (const auto& [what, line] : lines_) totals.push_back({what, line.is, line.promised});
+  return totals;
+}
+
+void FloorSum::add_totals(const std::vector<Floor>& totals, std::uint64_t runs, std::uint64_t thin_runs) {
+  runs_ += runs;
+  thin_runs_ += thin_runs;
+  for (const Floor& floor : totals) {
     auto line = lines_.find(floor.what);
     if (line == lines_.end()) line = lines_.emplace(std::string(floor.what), Line{}).first;
     line->second.is += floor.is;

@@ -32,6 +32,10 @@ std::string below(const std::vector<Floor>& floors);
 class FloorSum {
  public:
   void add(const std::vector<Floor>& floors_of_a_run);
+  /// Adds the totals() of another campaign.
+  void add_totals(const std::vector<Floor>& totals, std::uint64_t runs, std::uint64_t thin_runs);
+  /// The names are valid as long as this object.
+  std::vector<Floor> totals() const;
   std::uint64_t thin_runs() const { return thin_runs_; }
   /// Why the runs together prove too little; empty: they do not.
   std::string below() const;

@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/marks.h"
@@ -26,6 +27,8 @@ class MarkSum {
   };
 
   MarkSum();
+  /// Totals read from a file. Nothing can be added to them.
+  explicit MarkSum(std::vector<Line> lines) : sums_(std::move(lines)) {}
 
   void add(const marks::Counts& counts_of_a_run, const Strikes::Counts& strikes_of_a_run);
   /// The runs of another campaign as well.

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "sim/run/strings.h"
+
 namespace pawl::sim {
 namespace {
 
@@ -20,9 +22,10 @@ std::string with_commas(std::uint64_t number) {
 }  // namespace
 
 std::string replay_command(const Invocation& invocation, std::uint64_t seed) {
-  std::string command = fmt::format("{} replay {} --seed {}", invocation.program, invocation.scenario, seed);
-  if (!invocation.choices.empty()) command += " --choices " + invocation.choices;
-  if (!invocation.oracles_off.empty()) command += " --oracles-off " + invocation.oracles_off;
+  std::string command = fmt::format("{} replay {} --seed {}", shell_word(invocation.program),
+                                    shell_word(invocation.scenario), seed);
+  if (!invocation.choices.empty()) command += " --choices " + shell_word(invocation.choices);
+  if (!invocation.oracles_off.empty()) command += " --oracles-off " + shell_word(invocation.oracles_off);
   return command;
 }
 
@@ -41,7 +44,7 @@ std::string verdict_text(const Invocation& invocation, const RunResult& result) 
   const Violation& violation = *result.violation;
   return fmt::format("VIOLATION seed {}: {} at step {} ({}.{:03} s): {}\n{}", result.seed, violation.oracle,
                      violation.step, violation.at.ns / 1'000'000'000, violation.at.ns / 1'000'000 % 1000,
-                     violation.detail, command);
+                     valid_utf8(violation.detail), command);
 }
 
 std::string summary_text(const std::string& scenario_path, const CampaignSum& sum, Cost cost) {

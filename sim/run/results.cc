@@ -5,13 +5,14 @@
 #include <string_view>
 
 #include "checker/history/value.h"
+#include "sim/run/strings.h"
 
 namespace pawl::sim {
 namespace {
 
 std::string json_text(std::string_view text) {
   std::string out;
-  checker::append_json(out, checker::Value::of(std::string(text)));
+  checker::append_json(out, checker::Value::of(valid_utf8(text)));
   return out;
 }
 
@@ -38,6 +39,23 @@ std::string json_of(const MarkSum& marks) {
   return '{' + text + '}';
 }
 
+/// The fields that `merge` needs.
+std::string merge_fields(const CampaignReport& report) {
+  std::vector<std::string> floors;
+  for (const Floor& floor : report.sum.floors.totals())
+    floors.push_back(fmt::format(R"({}: {{"total": {}, "expected": {}}})", json_text(floor.what), floor.is,
+                                 floor.promised));
+  std::string text = fmt::format(R"("program": {}, "scenario_hash": {}, "floors": {{{}}})",
+                                 json_text(report.invocation.program), json_text(report.scenario_hash),
+                                 fmt::join(floors, ", "));
+  if (const auto& shard = report.shard)
+    text +=
+        fmt::format(R"(, "shard": {{"index": {}, "count": {}, "campaign_seed": {}, "campaign_runs": {}}})",
+                    shard->index, shard->count, shard->campaign_seed, shard->campaign_runs);
+  if (!report.incomplete.empty()) text += ", \"incomplete\": " + json_text(report.incomplete);
+  return text;
+}
+
 std::string json_of(const CampaignReport& report) {
   const CampaignSum& sum = report.sum;
   std::string bad;
@@ -50,19 +68,21 @@ std::string json_of(const CampaignReport& report) {
       "    \"violations\": {}, \"unknown\": {}, \"thin\": {}, \"below_floors\": {},\n"
       "    \"events\": {}, \"acknowledged\": {}, \"simulated_ms\": {}, \"wall_s\": {:.3f}, "
       "\"processor_s\": {:.3f},\n"
+      "    {},\n"
       "    \"bad_runs\": [{}],\n"
       "    \"marks\": {}\n"
       "  }}",
       json_text(report.invocation.scenario), json_text(report.invocation.oracles_off), report.was_interrupted,
       sum.first_seed, sum.last_seed, sum.runs, sum.violations, sum.unknown, sum.floors.thin_runs(),
       json_text(sum.floors.below()), sum.events, sum.acknowledged, sum.simulated_ms,
-      seconds_of(report.cost.wall), seconds_of(report.cost.processor), bad, json_of(sum.marks));
+      seconds_of(report.cost.wall), seconds_of(report.cost.processor), merge_fields(report), bad,
+      json_of(sum.marks));
 }
 
 /// Text as XML takes it; what no XML may hold becomes a question mark.
 std::string escaped(std::string_view text) {
   std::string out;
-  for (const char c : text) {
+  for (const char c : valid_utf8(text)) {
     switch (c) {
       case '&': out += "&amp;"; break;
       case '<': out += "&lt;"; break;
@@ -91,14 +111,16 @@ std::string junit_of(const BadRun& run, const CampaignReport& report) {
 
 std::string junit_of(const CampaignReport& report) {
   const CampaignSum& sum = report.sum;
-  const std::string floors = sum.floors.below();
+  const std::string error = report.incomplete.empty() ? sum.floors.below() : report.incomplete;
   std::string text =
       fmt::format("  <testsuite name=\"{}\" tests=\"{}\" failures=\"{}\" errors=\"{}\" time=\"{:.3f}\">\n",
                   escaped(report.invocation.scenario), report.bad_runs.size() + 1, sum.violations,
-                  sum.unknown + (floors.empty() ? 0 : 1), seconds_of(report.cost.wall));
+                  sum.unknown + (error.empty() ? 0 : 1), seconds_of(report.cost.wall));
   text += fmt::format("    <testcase classname=\"{}\" name=\"all of {} runs, seeds {} to {}\">",
                       escaped(report.invocation.scenario), sum.runs, sum.first_seed, sum.last_seed);
-  if (!floors.empty()) text += fmt::format("<error type=\"floors\" message=\"{}\"/>", escaped(floors));
+  if (!error.empty())
+    text += fmt::format("<error type=\"{}\" message=\"{}\"/>",
+                        report.incomplete.empty() ? "floors" : "incomplete", escaped(error));
   text += "</testcase>\n";
   for (const BadRun& run : report.bad_runs) text += junit_of(run, report);
   return text + "  </testsuite>\n";

@@ -21,6 +21,19 @@ struct BadRun {
   std::string evidence;
 };
 
+/// Results list this many violations, and as many other bad runs.
+inline constexpr std::size_t kBadRunsListedMax = 1'000;
+
+/// Every `count`-th seed of a campaign, starting with its `index`-th.
+struct Shard {
+  static constexpr std::uint64_t kCountMax = 100'000;
+  std::uint64_t index = 1;
+  std::uint64_t count = 1;
+  /// --seed and --runs of the whole campaign.
+  std::uint64_t campaign_seed = 0;
+  std::uint64_t campaign_runs = 0;
+};
+
 /// One scenario's runs.
 struct CampaignReport {
   Invocation invocation;
@@ -29,6 +42,11 @@ struct CampaignReport {
   /// The first of them, in the order of their seeds; the sum says how many there were.
   std::vector<BadRun> bad_runs;
   bool was_interrupted = false;
+  std::optional<Shard> shard{};
+  /// Lets `merge` notice shards that ran different versions of a scenario.
+  std::string scenario_hash{};
+  /// Why a merged campaign lacks some of its runs; empty if it has all.
+  std::string incomplete{};
 };
 
 /// One object with one member `campaigns`, an array in the order of `reports`. Times are in seconds, or as

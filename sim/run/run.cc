@@ -1,6 +1,26 @@
 #include "sim/run/run.h"
 
+#include <cxxabi.h>
+#include <fmt/format.h>
+
+#include <cstdlib>
+#include <memory>
+#include <typeinfo>
+
+#include "sim/oracle/builtin.h"
+#include "sim/run/strings.h"
+
 namespace pawl::sim {
+namespace {
+
+std::string current_exception_type() {
+  const char* mangled = abi::__cxa_current_exception_type()->name();
+  const std::unique_ptr<char, void (*)(void*)> name(abi::__cxa_demangle(mangled, nullptr, nullptr, nullptr),
+                                                    std::free);
+  return name ? name.get() : mangled;
+}
+
+}  // namespace
 
 std::uint64_t RunResult::figure(std::string_view name) const {
   for (const Figure& it : figures)
@@ -10,6 +30,20 @@ std::uint64_t RunResult::figure(std::string_view name) const {
 
 void take_over_checks() {
   set_check_handler([](const CheckFailure& failure) { throw CheckFailed{failure}; });
+}
+
+void report_exception(Findings& findings) {
+  try {
+    throw;
+  } catch (const CheckFailed& failed) {
+    findings.violated(oracle::kCheck, fmt::format("{} ({}:{})", failed.failure.fact, failed.failure.file,
+                                                  failed.failure.line));
+  } catch (const std::exception& error) {
+    findings.violated(kCrashRule.name, fmt::format("uncaught exception {}: {}", current_exception_type(),
+                                                   single_line(error.what())));
+  } catch (...) {
+    findings.violated(kCrashRule.name, fmt::format("uncaught exception {}", current_exception_type()));
+  }
 }
 
 }  // namespace pawl::sim

@@ -35,6 +35,18 @@ struct Branch {
 /// A run that needs more events than this does not end by itself.
 inline constexpr std::uint64_t kEventsMax = 3'000'000;
 
+/// What a run is about to do.
+struct RunProgress {
+  enum class Stage : std::uint8_t { Start, Event, Check };
+  SimTime at{};
+  /// Part of the trace hash of everything before.
+  std::uint32_t hash = 0;
+  Stage stage = Stage::Start;
+  EventKind kind = EventKind::Phase;
+  std::uint8_t node = 0;
+  bool operator==(const RunProgress&) const = default;
+};
+
 /// How a run is to be done.
 struct RunSettings {
   std::uint64_t seed = 1;
@@ -52,6 +64,12 @@ struct RunSettings {
   CheckpointSink checkpoints;
   /// Where to tell the run's story; null: nowhere.
   Story* story = nullptr;
+  /// Called before startup, before each event, and before the whole run is checked.
+  std::function<void(const RunProgress&)> progress{};
+  /// Ends the run without a verdict just before this event. 0 is the startup of the nodes.
+  std::optional<std::uint64_t> stop_before_event{};
+  /// A search or a check makes this run: an isolated runner hides its standard error.
+  bool is_trial = false;
 };
 
 struct RunResult {
@@ -77,6 +95,8 @@ struct RunResult {
   std::string checker_model;
   /// How well `choices` fitted.
   ListFit fit;
+  /// The initial state of the checker model; absent: its default.
+  std::optional<std::int64_t> checker_init{};
 
   /// The figure of that name; 0 if there is none.
   std::uint64_t figure(std::string_view name) const;
@@ -96,5 +116,8 @@ void take_over_checks();
 struct CheckFailed {
   CheckFailure failure;
 };
+
+/// Records the exception being handled as a violation of `check` or `crash`. Call it in a catch block.
+void report_exception(Findings& findings);
 
 }  // namespace pawl::sim

@@ -9,6 +9,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "sim/run/told.h"
@@ -149,6 +150,11 @@ class Story {
   /// The kinds of a client's request and of its answer: after the system's own.
   std::uint8_t request_kind() const { return static_cast<std::uint8_t>(vocabulary_.kinds.size()); }
   std::uint8_t answer_kind() const { return static_cast<std::uint8_t>(request_kind() + 1); }
+  /// Everything that a finished story holds except its number of hosts, for copying it between processes.
+  auto contents() {
+    return std::tie(vocabulary_, standings_, before_, steps_, steps_dropped_, faults_, flights_, writes_,
+                    moments_, entries_, calls_, end_);
+  }
 
  private:
   /// A host as it is now.

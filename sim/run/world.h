@@ -19,6 +19,8 @@
 
 #include "core/base/check.h"
 #include "sim/client/clients.h"
+#include "sim/oracle/builtin.h"
+#include "sim/oracle/history_check.h"
 #include "sim/run/run.h"
 #include "sim/system/system.h"
 #include "sim/world/hosts.h"
@@ -38,9 +40,13 @@ class World {
 
  private:
   enum class Stage : std::uint8_t { Warmup, Faults, Recovering, Draining, Converging, Reading, Over };
+  static constexpr bool kHasEdn = requires(typename S::History& history) { history.to_edn(); };
+  /// A system whose `judge` calls the checker itself says so with kChecksOwnHistory.
+  static constexpr bool kUsesChecker = kHasEdn && !requires { requires S::kChecksOwnHistory; };
 
   template <class Draw>
   static typename S::Plan draw_plan(const Draw& draw, const RunSettings& settings, ChoiceBook& book) {
+    if (settings.progress) settings.progress({});
     if (settings.record != nullptr) book.record_to(settings.record);
     if (settings.choices != nullptr) book.follow(settings.choices);
     return draw(book.stream("knobs"));
@@ -63,6 +69,18 @@ class World {
     HostId host = kNoHost;
   };
   Apart apart() const;
+  void announce(RunProgress::Stage stage, const Event& event) {
+    if (!settings_.progress) return;
+    settings_.progress(
+        {event.at, static_cast<std::uint32_t>(trace_.hash().low), stage, event.kind, event.node});
+  }
+  static std::optional<std::int64_t> checker_init() {
+    if constexpr (requires { S::checker_init(); }) return S::checker_init();
+    return std::nullopt;
+  }
+  /// Both return why there is no verdict, or an empty string.
+  std::string run_checker();
+  std::string judge(RunResult& result);
   void sum_up(RunResult& result);
   std::vector<Floor> floors(const RunResult& result) const;
 
@@ -83,6 +101,8 @@ class World {
   Duration recovery_;
   std::uint32_t awaited_client_ = 0;
   std::string unknown_;
+  /// Kept only for the checker.
+  std::vector<SimTime> event_times_;
 };
 
 template <System S>
@@ -115,14 +135,40 @@ RunResult World<S>::run() {
   const marks::Counting counting(result.marks);
   const Strikes strikes(result.strikes);
   try {
-    go_on();
-  } catch (const CheckFailed& failed) {
-    findings_.violated(oracle::kCheck, fmt::format("{} ({}:{})", failed.failure.fact, failed.failure.file,
-                                                   failed.failure.line));
+    if (settings_.stop_before_event != 0U) go_on();
+  } catch (...) {
+    report_exception(findings_);
   }
+  announce(RunProgress::Stage::Check, Event{.at = queue_.now()});
   findings_.end_run();
   sum_up(result);
   return result;
+}
+
+template <System S>
+std::string World<S>::run_checker() {
+  if constexpr (kUsesChecker) {
+    if (!findings_.is_clean()) return {};
+    announce(RunProgress::Stage::Check, Event{.at = queue_.now()});
+    return check_history({history_.to_edn(), std::string(S::checker_model()), checker_init(),
+                          [this] { return S::calls_of(history_); }, event_times_},
+                         findings_);
+  }
+  return {};
+}
+
+template <System S>
+std::string World<S>::judge(RunResult& result) {
+  const std::string undecided = S::judge(history_, oracles_, plan_, findings_, result.figures);
+  if constexpr (requires {
+                  S::judge_service(history_, oracles_, plan_, nemesis_.story(), faults_ended_, findings_);
+                })
+    S::judge_service(history_, oracles_, plan_, nemesis_.story(), faults_ended_, findings_);
+  if (plan_.expect.one_leader_only && result.figure("leaders") > 1)
+    findings_.violated(oracle::kSteadyLeader, fmt::format("{} terms had a leader in a run without faults",
+                                                          result.figure("leaders")));
+  const std::string unchecked = run_checker();
+  return undecided.empty() ? unchecked : undecided;
 }
 
 template <System S>
@@ -143,14 +189,12 @@ void World<S>::sum_up(RunResult& result) {
                     {"crashes", hosts.crashes},
                     {"crashes between effects", hosts.deaths_between_effects},
                     {"writes lost", hosts.lost_writes}};
-  const std::string undecided = S::judge(history_, oracles_, plan_, findings_, result.figures);
-  if constexpr (requires {
-                  S::judge_service(history_, oracles_, plan_, nemesis_.story(), faults_ended_, findings_);
-                })
-    S::judge_service(history_, oracles_, plan_, nemesis_.story(), faults_ended_, findings_);
-  if (plan_.expect.one_leader_only && result.figure("leaders") > 1)
-    findings_.violated(oracle::kSteadyLeader, fmt::format("{} terms had a leader in a run without faults",
-                                                          result.figure("leaders")));
+  std::string undecided = "the run was stopped early";
+  try {
+    if (!settings_.stop_before_event) undecided = judge(result);
+  } catch (...) {
+    report_exception(findings_);
+  }
   result.seed = settings_.seed;
   result.violation = findings_.violation();
   if (findings_.is_clean()) {
@@ -163,16 +207,19 @@ void World<S>::sum_up(RunResult& result) {
   result.recovery = recovery_;
   result.fit = book_.fit();
   if (settings_.checkpoints.wants_end()) settings_.checkpoints.take(checkpoint(Event{.at = queue_.now()}));
-  if constexpr (requires { history_.to_edn(); }) {
+  if constexpr (kHasEdn) {
     if (settings_.keep_history) result.edn = history_.to_edn();
     result.checker_model = S::checker_model();
+    result.checker_init = checker_init();
   }
   if (settings_.story != nullptr) settings_.story->ended(queue_.now(), S::calls_of(history_));
 }
 
 template <System S>
 void World<S>::go_on() {
-  /// A run that needs more than this does not end by itself.
+  std::uint64_t early_check = 0;
+  if (settings_.choices != nullptr && settings_.choices->streams.contains(kEarlyCheckStream))
+    early_check = book_.stream(kEarlyCheckStream).choose(kEarlyCheckLabel, kEventsMax + 1, 0);
   for (std::uint64_t n = 1; n <= plan_.hosts; ++n) {
     if constexpr (requires { S::first_folder(plan_); })
       hosts_.replace_folder(HostId{n}, S::first_folder(plan_));
@@ -184,6 +231,9 @@ void World<S>::go_on() {
     PAWL_CHECK(!queue_.empty());
     if (settings_.branch && trace_.events() == settings_.branch->at) book_.branch(settings_.branch->seed);
     const Event event = queue_.pop();
+    if (settings_.stop_before_event == trace_.events() + 1) return;
+    announce(RunProgress::Stage::Event, event);
+    if constexpr (kUsesChecker) event_times_.push_back(event.at);
     trace_.happens(event);
     findings_.begin_step(trace_.events(), event);
     happens(event);
@@ -193,6 +243,7 @@ void World<S>::go_on() {
       begin_next_stage();
     }
     note(event);
+    if (trace_.events() == early_check && !settings_.stop_before_event) run_checker();
     if (trace_.events() >= settings_.events_max && stage_ != Stage::Over)
       unknown_ = fmt::format("the run did not end within {} events", settings_.events_max);
   }

@@ -7,6 +7,8 @@
 #include <sstream>
 #include <utility>
 
+#include "sim/run/strings.h"
+
 namespace pawl::sim {
 namespace {
 
@@ -42,7 +44,9 @@ std::expected<std::string, std::string> read_text(const std::string& path) {
   text << file.rdbuf();
   if (file.bad() || text.fail())
     return std::unexpected(fmt::format("{}: cannot be read; is it a file, and not empty?", path));
-  return text.str();
+  if (text.view().starts_with("\xff\xfe") || text.view().contains('\0'))
+    return std::unexpected(fmt::format("{}: the file is UTF-16 or binary; save it as UTF-8", path));
+  return normalize_text_file(text.view());
 }
 
 std::expected<void, std::string> parse_text(const std::string& file_name, const std::string& text,
@@ -52,7 +56,7 @@ std::expected<void, std::string> parse_text(const std::string& file_name, const 
   google::protobuf::TextFormat::Parser parser;
   parser.RecordErrorsTo(&errors);
   parser.WriteLocationsTo(&places);
-  if (!parser.ParseFromString(text, &message))
+  if (!parser.ParseFromString(normalize_text_file(text), &message))
     return std::unexpected(fmt::format("{} (the fields are described in {})", errors.text(), schema));
   return {};
 }
@@ -65,7 +69,8 @@ std::expected<std::shared_ptr<const ChoiceList>, std::string> choices_in(const s
 }
 
 std::string text_with(const std::string& old, const ChoiceList& choices) {
-  std::string text = old.substr(0, old.rfind("\nchoices:"));
+  std::string text = normalize_text_file(old);
+  text = text.substr(0, text.rfind("\nchoices:"));
   while (!text.empty() && text.back() == '\n') text.pop_back();
   text += "\nchoices:\n";
   std::istringstream lines(to_text(choices));

@@ -6,13 +6,14 @@
 #include <string_view>
 
 #include "checker/history/value.h"
+#include "sim/run/strings.h"
 
 namespace pawl::sim {
 namespace {
 
 std::string json_quoted(std::string_view text) {
   std::string out;
-  checker::append_json(out, checker::Value::of(std::string(text)));
+  checker::append_json(out, checker::Value::of(valid_utf8(text)));
   return out;
 }
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "sim/oracle/builtin.h"
 #include "sim/search/hush.h"
 #include "sim/search/reduce.h"
 
@@ -41,6 +42,29 @@ void descend(const MinimizeSettings& settings, Trials& trials, std::uint64_t& ne
   }
 }
 
+/// The checker sees a history only when the run is over. Finds, by bisection, the first event after which it
+/// rejects the history, and ends the run there.
+void cut_after_counterexample(Trials& trials, Smallest& smallest) {
+  std::uint64_t accepted = 0;
+  while (accepted + 1 < smallest.result.events) {
+    const std::uint64_t event = accepted + (smallest.result.events - accepted) / 2;
+    ChoiceList choices = smallest.choices;
+    choices.streams[kEarlyCheckStream][{kEarlyCheckLabel, 0}] = {event, 0};
+    Recording recording;
+    RunSettings prefix;
+    prefix.record = &recording;
+    prefix.events_max = event;
+    RunResult result = trials.run(trial_of(std::move(choices)), prefix);
+    if (!fails(result, smallest.failure)) {
+      accepted = event;
+      continue;
+    }
+    smallest.choices = sparse_list(recording);
+    smallest.recording = std::move(recording);
+    smallest.result = std::move(result);
+  }
+}
+
 }  // namespace
 
 std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings) {
@@ -73,6 +97,7 @@ std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings)
   if (settings.show) settings.show("bringing near", smallest, trials.run_count());
   bring_near(trials, smallest);
   minimized.was_cut_short = trials.is_over();
+  if (smallest.failure.about == kRejectedHistory) cut_after_counterexample(trials, smallest);
   minimized.runs = trials.run_count();
   minimized.smallest = std::move(smallest);
   return minimized;

@@ -71,6 +71,7 @@ RunSettings Trials::settings_of(const Trial& trial, RunSettings more) const {
   more.choices = trial.choices.get();
   more.branch = trial.branch;
   more.oracles_off = settings_.oracles_off;
+  more.is_trial = true;
   return more;
 }
 

@@ -70,8 +70,9 @@ LAYERS = {
     ),
     "sim": Layer(
         pawl=("core/base", "checker"),
-        headers=("boost/context/",) + PROTOBUF + FMT + COMMAND_LINE,
-        libraries=(r"Boost::(context|headers|boost)",) + PROTOBUF_LIB + FMT_LIB + COMMAND_LINE_LIB + THREADS_LIB,
+        headers=("boost/context/",) + PROTOBUF + FMT + COMMAND_LINE + JSON,
+        libraries=(r"Boost::(context|headers|boost)",) + PROTOBUF_LIB + FMT_LIB + COMMAND_LINE_LIB + JSON_LIB
+        + THREADS_LIB,
         system=True,
         forbidden=UNORDERED_HEADERS,
     ),

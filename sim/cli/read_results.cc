@@ -1,0 +1,107 @@
+#include "sim/cli/read_results.h"
+
+#include <fmt/format.h>
+
+#include <fstream>
+#include <nlohmann/json.hpp>
+#include <stdexcept>
+
+#include "sim/run/strings.h"
+
+namespace pawl::sim {
+namespace {
+
+using nlohmann::json;
+
+void require_field(bool is_valid, const char* field) {
+  if (!is_valid) throw std::invalid_argument(fmt::format("invalid value of '{}'", field));
+}
+
+std::uint64_t number_field(const json& object, const char* field) {
+  require_field(object.at(field).is_number_unsigned(), field);
+  return object.at(field).get<std::uint64_t>();
+}
+
+std::chrono::nanoseconds seconds_field(const json& object, const char* field) {
+  const std::chrono::duration<double> time(object.at(field).get<double>());
+  require_field(time.count() >= 0 && time.count() < 1e9, field);
+  return std::chrono::round<std::chrono::nanoseconds>(time);
+}
+
+BadRun read_bad_run(const json& in) {
+  BadRun run{.seed = number_field(in, "seed"),
+             .violation = {},
+             .unknown = in.value("unknown", ""),
+             .thin = in.value("thin", ""),
+             .evidence = in.value("evidence", "")};
+  if (in.contains("oracle"))
+    run.violation = Violation{.oracle = in.at("oracle").get<std::string>(),
+                              .detail = in.at("detail").get<std::string>(),
+                              .step = number_field(in, "step"),
+                              .at = SimTime{static_cast<std::int64_t>(number_field(in, "at_ns"))},
+                              .node = HostId{number_field(in, "node")}};
+  return run;
+}
+
+CampaignSum read_sum(const json& in) {
+  CampaignSum sum;
+  sum.runs = number_field(in, "runs");
+  sum.first_seed = number_field(in, "first_seed");
+  sum.last_seed = number_field(in, "last_seed");
+  sum.violations = number_field(in, "violations");
+  sum.unknown = number_field(in, "unknown");
+  sum.events = number_field(in, "events");
+  sum.acknowledged = number_field(in, "acknowledged");
+  sum.simulated_ms = static_cast<std::int64_t>(number_field(in, "simulated_ms"));
+  std::vector<Floor> floors;
+  for (const auto& floor : in.at("floors").items())
+    floors.push_back(
+        {intern(floor.key()), number_field(floor.value(), "total"), number_field(floor.value(), "expected")});
+  sum.floors.add_totals(floors, sum.runs, number_field(in, "thin"));
+  std::vector<MarkSum::Line> lines;
+  for (const auto& mark : in.at("marks").items())
+    lines.push_back(
+        {intern(mark.key()), number_field(mark.value(), "runs"), number_field(mark.value(), "hits")});
+  sum.marks = MarkSum(std::move(lines));
+  return sum;
+}
+
+CampaignReport read_campaign(const json& in) {
+  CampaignReport report;
+  in.at("program").get_to(report.invocation.program);
+  in.at("scenario").get_to(report.invocation.scenario);
+  in.at("oracles_off").get_to(report.invocation.oracles_off);
+  in.at("scenario_hash").get_to(report.scenario_hash);
+  in.at("interrupted").get_to(report.was_interrupted);
+  report.incomplete = in.value("incomplete", "");
+  report.sum = read_sum(in);
+  report.cost = {seconds_field(in, "wall_s"), seconds_field(in, "processor_s")};
+  for (const json& run : in.at("bad_runs")) report.bad_runs.push_back(read_bad_run(run));
+  if (!in.contains("shard")) return report;
+  const json& shard = in.at("shard");
+  report.shard = Shard{number_field(shard, "index"), number_field(shard, "count"),
+                       number_field(shard, "campaign_seed"), number_field(shard, "campaign_runs")};
+  require_field(report.shard->index >= 1 && report.shard->index <= report.shard->count &&
+                    report.shard->count <= Shard::kCountMax,
+                "shard");
+  return report;
+}
+
+}  // namespace
+
+std::expected<std::vector<CampaignReport>, std::string> read_results(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  if (!file) return std::unexpected(fmt::format("{}: cannot open the file; check the path", path));
+  try {
+    const json results = json::parse(file);
+    std::vector<CampaignReport> reports;
+    for (const json& campaign : results.at("campaigns")) reports.push_back(read_campaign(campaign));
+    require_field(!reports.empty(), "campaigns");
+    return reports;
+  } catch (const std::exception& error) {
+    return std::unexpected(fmt::format("{}: not a complete result of this version's `run --json`: {}", path,
+                                       single_line(error.what())));
+  }
+}
+
+}  // namespace pawl::sim

@@ -1,0 +1,17 @@
+#pragma once
+// The overall result of several campaigns, shared by `run` and `merge`.
+
+#include <string>
+#include <vector>
+
+#include "sim/cli/exit_code.h"
+#include "sim/run/results.h"
+
+namespace pawl::sim {
+
+ExitCode exit_code(const std::vector<CampaignReport>& reports);
+
+/// One line that adds up all campaigns.
+std::string total_text(const std::vector<CampaignReport>& reports);
+
+}  // namespace pawl::sim

@@ -1,0 +1,178 @@
+#include "sim/isolation/isolate.h"
+
+#include <fmt/format.h>
+#include <sys/resource.h>
+
+#include <algorithm>
+#include <condition_variable>
+#include <cstdio>
+#include <ctime>
+#include <deque>
+#include <memory>
+#include <mutex>
+#include <system_error>
+
+#include "sim/isolation/remote_run.h"
+#include "sim/oracle/builtin.h"
+#include "sim/run/strings.h"
+
+namespace pawl::sim {
+namespace {
+
+using isolation::Worker;
+
+std::atomic<std::int64_t> g_worker_cpu_ns = 0;
+
+/// The line in which a sanitizer, assert() or std::terminate says what went wrong; empty if there is none.
+std::string diagnostic_line(std::string_view text) {
+  for (const char* marker : {"SUMMARY: ", "runtime error: ", "Assertion ", "what(): ", "terminate called"}) {
+    const std::size_t at = text.rfind(marker);
+    if (at != std::string_view::npos) return single_line(text.substr(at, text.find('\n', at) - at));
+  }
+  return {};
+}
+
+std::string crash_detail(const Worker::Outcome& outcome, RunProgress::Stage stage) {
+  std::string detail = outcome.death.empty() ? "the worker's memory was corrupted" : outcome.death;
+  if (outcome.has_timed_out) detail = "a step did not finish within --step-timeout";
+  if (stage == RunProgress::Stage::Start) detail += " at startup";
+  if (stage == RunProgress::Stage::Check) detail += " while checking or cleaning up the run";
+  const std::string line = diagnostic_line(outcome.standard_error);
+  return line.empty() ? detail : fmt::format("{}: {}", detail, line);
+}
+
+RunResult empty_result(std::uint64_t seed) {
+  RunResult result;
+  result.seed = seed;
+  result.marks.resize(marks::names().size());
+  result.strikes.resize(marks::names().size() * kPhasesMax);
+  return result;
+}
+
+class WorkerPool {
+ public:
+  WorkerPool(const RunnerSource& source, std::uint32_t size, std::chrono::nanoseconds step_timeout)
+      : step_timeout_(step_timeout) {
+    const Worker::Job job = [source, runner = Runner()](std::string_view request,
+                                                        isolation::SharedLog& output,
+                                                        isolation::Heartbeat& heartbeat) mutable {
+      if (!runner) runner = source();
+      isolation::execute_request(runner, request, output, heartbeat);
+    };
+    for (std::uint32_t i = 0; i < size; ++i) idle_.push_back(&workers_.emplace_back(job));
+  }
+
+  Worker* acquire() {
+    std::unique_lock lock(mutex_);
+    released_.wait(lock, [this] { return !idle_.empty(); });
+    Worker* worker = idle_.back();
+    idle_.pop_back();
+    return worker;
+  }
+
+  void release(Worker* worker) {
+    worker->stop();
+    const std::scoped_lock lock(mutex_);
+    idle_.push_back(worker);
+    released_.notify_one();
+  }
+
+  RunResult run(Worker& worker, const RunSettings& settings) {
+    const Worker::Outcome outcome = submit(worker, settings);
+    isolation::RunOutput output = isolation::decode_output(outcome.output, settings);
+    if (output.result) return std::move(*output.result);
+    RunResult result = run_until_crash(worker, settings, output);
+    result.events = output.events;
+    result.simulated = output.last.at - SimTime{};
+    result.hash = {output.last.hash, output.events};
+    result.unknown.clear();
+    result.floors.clear();
+    result.fit = {};
+    result.violation = Violation{.oracle = std::string(kCrashRule.name),
+                                 .detail = crash_detail(outcome, output.last.stage),
+                                 .step = output.events,
+                                 .at = output.last.at,
+                                 .node = HostId{output.last.node},
+                                 .is_of_answer = output.last.kind == EventKind::ReplyArrives,
+                                 .rule = std::string(kCrashRule.text)};
+    return result;
+  }
+
+ private:
+  Worker::Outcome submit(Worker& worker, const RunSettings& settings) {
+    Worker::Outcome outcome = worker.run(isolation::encode_request(settings), timeout_of(settings));
+    g_worker_cpu_ns += outcome.cpu_time.count();
+    if (!settings.is_trial)
+      std::fwrite(outcome.standard_error.data(), 1, outcome.standard_error.size(), stderr);
+    const std::scoped_lock lock(mutex_);
+    has_seen_hang_ = has_seen_hang_ || outcome.has_timed_out;
+    slowest_step_ = std::max(slowest_step_, outcome.slowest_step);
+    return outcome;
+  }
+
+  /// Minimising a hang repeats it many times, so trials give up sooner once the full timeout has passed once.
+  std::chrono::nanoseconds timeout_of(const RunSettings& settings) {
+    const std::scoped_lock lock(mutex_);
+    if (!settings.is_trial || !has_seen_hang_) return step_timeout_;
+    return std::min(step_timeout_, slowest_step_ * 4 + std::chrono::milliseconds(60));
+  }
+
+  /// The story and the history died with the worker. A run that stops just before the crash recovers them.
+  RunResult run_until_crash(Worker& worker, const RunSettings& settings, const isolation::RunOutput& crash) {
+    if (settings.story == nullptr && !settings.keep_history) return empty_result(settings.seed);
+    RunSettings prefix = settings;
+    prefix.trace = nullptr;
+    prefix.progress = nullptr;
+    prefix.record = nullptr;
+    prefix.checkpoints = {};
+    prefix.is_trial = true;
+    prefix.stop_before_event = crash.events + (crash.last.stage == RunProgress::Stage::Check ? 1 : 0);
+    return isolation::decode_output(submit(worker, prefix).output, prefix)
+        .result.value_or(empty_result(settings.seed));
+  }
+
+  std::chrono::nanoseconds step_timeout_;
+  std::deque<Worker> workers_;
+  std::mutex mutex_;
+  std::condition_variable released_;
+  std::vector<Worker*> idle_;
+  bool has_seen_hang_ = false;
+  std::chrono::nanoseconds slowest_step_{};
+};
+
+/// Each worker takes three descriptors, which the usual soft limit does not cover for many jobs.
+void raise_descriptor_limit() {
+  rlimit limit{};
+  if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = limit.rlim_max;
+  setrlimit(RLIMIT_NOFILE, &limit);
+}
+
+}  // namespace
+
+RunnerSource isolate(const RunnerSource& source, std::uint32_t runners_max, const Isolation& isolation) {
+  if (isolation.is_in_process) return source;
+  raise_descriptor_limit();
+  const std::chrono::duration<double> timeout(isolation.step_timeout_seconds);
+  const auto pool = std::make_shared<WorkerPool>(
+      source, runners_max, std::chrono::duration_cast<std::chrono::nanoseconds>(timeout));
+  return [pool]() -> Runner {
+    const std::shared_ptr<Worker> worker(pool->acquire(), [pool](Worker* used) { pool->release(used); });
+    return [pool, worker](const RunSettings& settings) {
+      try {
+        return pool->run(*worker, settings);
+      } catch (const std::system_error& error) {
+        RunResult result = empty_result(settings.seed);
+        result.unknown = fmt::format("the run could not be made: {}", error.what());
+        return result;
+      }
+    };
+  };
+}
+
+std::chrono::nanoseconds cpu_time_with_workers() {
+  const std::int64_t own = static_cast<std::int64_t>(std::clock()) * (1'000'000'000 / CLOCKS_PER_SEC);
+  return std::chrono::nanoseconds(own + g_worker_cpu_ns);
+}
+
+}  // namespace pawl::sim

@@ -1,0 +1,125 @@
+#include "sim/isolation/remote_run.h"
+
+#include "sim/choice/redirect.h"
+#include "sim/isolation/codec.h"
+
+namespace pawl::sim::isolation {
+namespace {
+
+/// Bounds the recording of an endless step that keeps making choices.
+constexpr std::uint64_t kChoicesPerStepMax = 1'000'000;
+
+template <class... Values>
+void write_record(SharedLog& output, Record type, const Values&... values) {
+  encode(output, type);
+  (encode(output, values), ...);
+}
+
+void read_result(Decoder& in, const RunSettings& settings, RunOutput& output) {
+  auto result = in.next<RunResult>();
+  if (settings.record != nullptr) in.read(*settings.record);
+  if (settings.story != nullptr) {
+    Story story(in.next<std::uint32_t>());
+    std::apply([](auto&... member) { ((member = {}), ...); }, story.contents());
+    in.read(story);
+    *settings.story = std::move(story);
+  }
+  output.result = std::move(result);
+}
+
+void read_record(Decoder& in, const RunSettings& settings, RunOutput& output) {
+  const auto type = in.next<Record>();
+  if (type == Record::Progress) {
+    in.read(output.last);
+    if (output.last.stage == RunProgress::Stage::Event) ++output.events;
+    if (settings.progress) settings.progress(output.last);
+  } else if (type == Record::TraceLine && settings.trace) {
+    settings.trace(in.next<std::string>());
+  } else if (type == Record::Checkpoint && settings.checkpoints.take) {
+    settings.checkpoints.take(in.next<Checkpoint>());
+  } else if (type == Record::Choice && settings.record != nullptr) {
+    std::vector<Choice>& stream = (*settings.record)[in.next<std::string>()];
+    stream.push_back(in.next<Choice>());
+  } else if (type == Record::Result) {
+    read_result(in, settings, output);
+  } else {
+    throw Decoder::Truncated();
+  }
+}
+
+}  // namespace
+
+std::string encode_request(const RunSettings& settings) {
+  const RunRequest request{
+      .scalars = {.seed = settings.seed,
+                  .branch = settings.branch,
+                  .events_max = settings.events_max,
+                  .stop_before_event = settings.stop_before_event,
+                  .first_checkpoint = settings.checkpoints.first,
+                  .last_checkpoint = settings.checkpoints.last,
+                  .wants_checkpoints = settings.checkpoints.take != nullptr,
+                  .wants_trace = settings.trace != nullptr,
+                  .wants_recording = settings.record != nullptr,
+                  .wants_history = settings.keep_history,
+                  .wants_story = settings.story != nullptr},
+      .oracles_off = settings.oracles_off,
+      .choices = settings.choices != nullptr ? std::optional(*settings.choices) : std::nullopt};
+  std::string bytes;
+  encode(bytes, request);
+  return bytes;
+}
+
+void execute_request(const Runner& runner, std::string_view request, SharedLog& output,
+                     Heartbeat& heartbeat) {
+  const auto [asked, oracles_off, choices] = Decoder(request).next<RunRequest>();
+  Recording recording;
+  Story story;
+  RunSettings settings;
+  settings.seed = asked.seed;
+  settings.oracles_off = oracles_off;
+  settings.branch = asked.branch;
+  settings.events_max = asked.events_max;
+  settings.stop_before_event = asked.stop_before_event;
+  settings.keep_history = asked.wants_history;
+  if (choices) settings.choices = &*choices;
+  if (asked.wants_recording) settings.record = &recording;
+  if (asked.wants_story) settings.story = &story;
+  if (asked.wants_trace)
+    settings.trace = [&](const std::string& line) { write_record(output, Record::TraceLine, line); };
+  if (asked.wants_checkpoints)
+    settings.checkpoints = {[&](const Checkpoint& at) { write_record(output, Record::Checkpoint, at); },
+                            asked.first_checkpoint, asked.last_checkpoint};
+  std::uint64_t steps = 0;
+  std::uint64_t choices_in_step = 0;
+  settings.progress = [&](const RunProgress& progress) {
+    write_record(output, Record::Progress, progress);
+    choices_in_step = 0;
+    heartbeat.is_long_step.store(progress.stage == RunProgress::Stage::Check, std::memory_order_relaxed);
+    heartbeat.steps.store(++steps, std::memory_order_release);
+  };
+  const ChoiceSink sink = [&](std::string_view stream, const Choice& choice) {
+    if (steps == 0 || ++choices_in_step <= kChoicesPerStepMax)
+      write_record(output, Record::Choice, stream, choice);
+  };
+  redirect_recorded_choices(&sink);
+  const RunResult result = runner(settings);
+  redirect_recorded_choices(nullptr);
+  write_record(output, Record::Result, result);
+  if (asked.wants_recording) encode(output, recording);
+  if (!asked.wants_story) return;
+  encode(output, story.hosts());
+  encode(output, story);
+}
+
+RunOutput decode_output(std::string_view bytes, const RunSettings& settings) {
+  RunOutput output;
+  Decoder in(bytes);
+  try {
+    while (!output.result) read_record(in, settings, output);
+  } catch (const Decoder::Truncated&) {
+    return output;
+  }
+  return output;
+}
+
+}  // namespace pawl::sim::isolation

@@ -1,0 +1,222 @@
+#include "sim/isolation/worker.h"
+
+#include <fmt/format.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <ctime>
+#include <new>
+#include <system_error>
+#include <utility>
+
+namespace pawl::sim::isolation {
+namespace {
+
+constexpr std::chrono::milliseconds kPollInterval{20};
+/// Longer than the checker's deadline.
+constexpr std::chrono::seconds kLongStepExtra{30};
+/// A blocked step uses no CPU time. It times out after this many timeouts of waiting without any.
+constexpr int kBlockedFactor = 4;
+
+struct Packet {
+  enum class Kind : std::uint8_t { Failed, Start, Started, Run, Done, Stop, Exited, Killed };
+  Kind kind = Kind::Failed;
+  /// An errno, process ID, exit status or signal.
+  int value = EPIPE;
+
+  bool is_death() const { return kind == Kind::Exited || kind == Kind::Killed || kind == Kind::Failed; }
+};
+
+/// A failure shows at the next receive.
+void send_packet(int socket, Packet::Kind kind, int value = 0) {
+  const std::array<int, 2> words{static_cast<int>(kind), value};
+  while (send(socket, words.data(), sizeof words, MSG_NOSIGNAL) < 0 && errno == EINTR) {
+  }
+}
+
+Packet receive_packet(int socket) {
+  std::array<int, 2> words{};
+  while (true) {
+    const ssize_t count = recv(socket, words.data(), sizeof words, 0);
+    if (count > 0) return {static_cast<Packet::Kind>(words[0]), words[1]};
+    if (count == 0 || errno != EINTR) return {};
+  }
+}
+
+Packet receive_death(int socket) {
+  while (true)
+    if (const Packet packet = receive_packet(socket); packet.is_death()) return packet;
+}
+
+/// Forks a child that does not outlive this process.
+pid_t fork_dependent() {
+  const pid_t parent = getpid();
+  const pid_t child = fork();
+  if (child != 0) return child;
+  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (getppid() != parent) _exit(0);
+  return 0;
+}
+
+void reap(pid_t child) {
+  while (waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
+  }
+}
+
+std::string death_text(const Packet& death) {
+  if (death.kind == Packet::Kind::Exited) return fmt::format("exited with status {}", death.value);
+  const char* name = sigabbrev_np(death.value);
+  return name != nullptr ? fmt::format("killed by SIG{}", name)
+                         : fmt::format("killed by signal {}", death.value);
+}
+
+}  // namespace
+
+Worker::Worker(Job job)
+    : job_(std::move(job)), memory_(sizeof(Heartbeat)), heartbeat_(new(memory_.address()) Heartbeat) {
+  std::array<int, 2> ends{};
+  require_system_call(socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) == 0, "socketpair");
+  // Otherwise each worker would print the buffered output again.
+  std::fflush(nullptr);
+  supervisor_ = fork_dependent();
+  if (supervisor_ == 0) std::swap(ends[0], ends[1]);
+  socket_ = ends[0];
+  close(ends[1]);
+  if (supervisor_ < 0) close(socket_);
+  require_system_call(supervisor_ >= 0, "fork");
+  if (supervisor_ == 0) supervise();
+}
+
+Worker::~Worker() {
+  stop();
+  shutdown(socket_, SHUT_RDWR);
+  close(socket_);
+  reap(supervisor_);
+}
+
+void Worker::supervise() noexcept {
+  // Ctrl-C reaches the whole process group, and runs in progress should finish.
+  std::signal(SIGINT, SIG_IGN);
+  std::signal(SIGTERM, SIG_IGN);
+  std::signal(SIGCHLD, SIG_DFL);
+  // Minimising a crash repeats it hundreds of times.
+  const rlimit no_core_files{0, 0};
+  setrlimit(RLIMIT_CORE, &no_core_files);
+  while (true) {
+    const Packet::Kind kind = receive_packet(socket_).kind;
+    if (kind != Packet::Kind::Start && kind != Packet::Kind::Failed) continue;
+    // Reaped only now, so that its ID cannot be reused while the simulator may still kill it.
+    if (worker_ > 0) reap(worker_);
+    if (kind == Packet::Kind::Failed) _exit(0);
+    worker_ = fork_dependent();
+    if (worker_ == 0) serve();
+    if (worker_ < 0) {
+      send_packet(socket_, Packet::Kind::Failed, errno);
+      continue;
+    }
+    siginfo_t info{};
+    while (waitid(P_PID, static_cast<id_t>(worker_), &info, WEXITED | WNOWAIT) < 0 && errno == EINTR) {
+    }
+    send_packet(socket_, info.si_code == CLD_EXITED ? Packet::Kind::Exited : Packet::Kind::Killed,
+                info.si_status);
+  }
+}
+
+// NOLINTNEXTLINE(bugprone-exception-escape): std::terminate reports the exception, as a crash of the worker
+void Worker::serve() noexcept {
+  dup2(standard_error_.descriptor(), STDERR_FILENO);
+  send_packet(socket_, Packet::Kind::Started, getpid());
+  while (receive_packet(socket_).kind == Packet::Kind::Run) {
+    job_(log_.take(), log_, *heartbeat_);
+    std::fflush(nullptr);
+    send_packet(socket_, Packet::Kind::Done);
+  }
+  job_ = nullptr;
+  // Exit handlers write coverage data and report leaks. The alarm ends one that blocks.
+  alarm(30);
+  std::exit(0);  // NOLINT(concurrency-mt-unsafe): a worker has one thread
+}
+
+Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds step_timeout) {
+  if (worker_ == 0) {
+    send_packet(socket_, Packet::Kind::Start);
+    const Packet started = receive_packet(socket_);
+    if (started.kind != Packet::Kind::Started)
+      throw std::system_error(started.kind == Packet::Kind::Failed ? started.value : ECHILD,
+                              std::generic_category(), "starting a worker");
+    worker_ = started.value;
+  }
+  heartbeat_->steps = 0;
+  log_.append(request);
+  const auto cpu_before = cpu_time();
+  send_packet(socket_, Packet::Kind::Run);
+
+  Outcome outcome;
+  outcome.has_timed_out = !wait_for_job(step_timeout, outcome);
+  outcome.cpu_time = std::max(cpu_time(), cpu_before) - cpu_before;
+  if (outcome.has_timed_out) kill(worker_, SIGKILL);
+  const Packet end = outcome.has_timed_out ? receive_death(socket_) : receive_packet(socket_);
+  outcome.output = log_.take();
+  outcome.standard_error = standard_error_.take();
+  if (!end.is_death()) return outcome;
+  worker_ = 0;
+  if (end.kind == Packet::Kind::Failed)
+    throw std::system_error(end.value, std::generic_category(), "waiting for a worker");
+  // A worker that was killed while idle leaves the request unread.
+  if (outcome.output == request) outcome.output.clear();
+  outcome.death = death_text(end);
+  return outcome;
+}
+
+/// False if a step timed out. Counts CPU time and polls, so a busy or suspended machine causes no timeout.
+bool Worker::wait_for_job(std::chrono::nanoseconds step_timeout, Outcome& outcome) const {
+  std::uint64_t step = 0;
+  std::chrono::nanoseconds step_began{};
+  std::chrono::nanoseconds used{};
+  std::chrono::nanoseconds blocked{};
+  bool is_long = false;
+  while (true) {
+    pollfd readable{socket_, POLLIN, 0};
+    const bool has_ended = poll(&readable, 1, static_cast<int>(kPollInterval.count())) > 0;
+    if (has_ended || step == 0 || step != heartbeat_->steps) {
+      if (!is_long) outcome.slowest_step = std::max(outcome.slowest_step, used);
+      if (has_ended) return true;
+      step = heartbeat_->steps;
+      is_long = heartbeat_->is_long_step;
+      step_began = cpu_time();
+      used = blocked = {};
+      continue;
+    }
+    const auto used_before = std::exchange(used, cpu_time() - step_began);
+    // A loop that sleeps still uses a little.
+    blocked = used - used_before < kPollInterval / 10 ? blocked + kPollInterval : std::chrono::nanoseconds{};
+    const auto timeout = is_long ? step_timeout + kLongStepExtra : step_timeout;
+    if (used >= timeout || blocked >= timeout * kBlockedFactor + std::chrono::seconds(1)) return false;
+  }
+}
+
+std::chrono::nanoseconds Worker::cpu_time() const {
+  clockid_t clock{};
+  timespec time{};
+  if (clock_getcpuclockid(worker_, &clock) != 0 || clock_gettime(clock, &time) != 0) return {};
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
+void Worker::stop() {
+  if (std::exchange(worker_, 0) == 0) return;
+  send_packet(socket_, Packet::Kind::Stop);
+  receive_death(socket_);
+  std::fputs(standard_error_.take().c_str(), stderr);
+}
+
+}  // namespace pawl::sim::isolation

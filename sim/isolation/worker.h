@@ -1,0 +1,72 @@
+#pragma once
+// A worker process that is replaced when it dies. Internal.
+//
+// Forking is only safe while a process has one thread, and workers die while the simulator has many. So each
+// Worker forks a single-threaded supervisor at the start, which forks the worker processes on demand.
+
+#include <sys/types.h>
+
+#include <array>
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "sim/isolation/shared_log.h"
+
+namespace pawl::sim::isolation {
+
+/// Written by the worker process, read by the simulator.
+struct Heartbeat {
+  /// Steps begun in this job. The timeout applies from the first.
+  std::atomic<std::uint64_t> steps = 0;
+  /// The current step checks a whole run, and gets extra time.
+  std::atomic<bool> is_long_step = false;
+};
+
+class Worker {
+ public:
+  using Job = std::function<void(std::string_view request, SharedLog& output, Heartbeat& heartbeat)>;
+  struct Outcome {
+    std::string output;
+    std::string standard_error;
+    /// How the process ended, such as "killed by SIGSEGV"; empty if it completed the job.
+    std::string death;
+    bool has_timed_out = false;
+    std::chrono::nanoseconds cpu_time{};
+    /// Roughly the CPU time of the slowest ordinary step that ended.
+    std::chrono::nanoseconds slowest_step{};
+  };
+
+  /// `job` is called in worker processes only.
+  explicit Worker(Job job);
+  ~Worker();
+  Worker(const Worker&) = delete;
+  Worker& operator=(const Worker&) = delete;
+
+  Outcome run(std::string_view request, std::chrono::nanoseconds step_timeout);
+  /// Ends the worker process; the next job gets a new one.
+  void stop();
+
+ private:
+  [[noreturn]] void supervise() noexcept;
+  [[noreturn]] void serve() noexcept;
+  bool wait_for_job(std::chrono::nanoseconds step_timeout, Outcome& outcome) const;
+  std::chrono::nanoseconds cpu_time() const;
+
+  Job job_;
+  /// Carries the request to the worker, then its output back.
+  SharedLog log_;
+  MemoryFile standard_error_;
+  SharedMemory memory_;
+  Heartbeat* heartbeat_;
+  /// This process's end. The supervisor reads the other end only while it has no worker.
+  int socket_ = -1;
+  pid_t supervisor_ = 0;
+  pid_t worker_ = 0;
+};
+
+}  // namespace pawl::sim::isolation

@@ -1,0 +1,87 @@
+#include "sim/oracle/history_check.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+
+#include "checker/check.h"
+#include "checker/history/event_reader.h"
+#include "sim/oracle/builtin.h"
+
+namespace pawl::sim {
+namespace {
+
+/// Systems write their own EDN, which may renumber processes, leave out :time, or skip unanswered calls.
+const Story::Call* matching_call(const checker::History& history, std::size_t index,
+                                 const std::vector<Story::Call>& calls) {
+  const checker::Operation& operation = history.operations[index];
+  const bool has_every_call = history.operations.size() == calls.size();
+  if (history.operations.back().call_ns != 0) {
+    if (has_every_call && calls[index].from.ns == operation.call_ns) return &calls[index];
+    const Story::Call* found = nullptr;
+    for (const Story::Call& call : calls)
+      if (call.from.ns == operation.call_ns && (found == nullptr || call.process == operation.process))
+        found = &call;
+    if (found != nullptr) return found;
+  }
+  if (has_every_call) return &calls[index];
+  std::vector<const Story::Call*> answered;
+  for (const Story::Call& call : calls)
+    if (call.end == CallEnd::Done) answered.push_back(&call);
+  return answered.size() == history.operations.size() ? answered[index] : nullptr;
+}
+
+}  // namespace
+
+checker::CheckOptions checker_options(const std::string& model, std::optional<std::int64_t> init) {
+  checker::CheckOptions options;
+  options.model = model;
+  if (init) options.init = checker::Value::of(*init);
+  options.deadline = std::chrono::seconds(20);
+  return options;
+}
+
+Counterexample counterexample_of(const checker::History& history, const checker::Result& result,
+                                 const std::vector<Story::Call>& calls) {
+  Counterexample found;
+  const auto part =
+      std::ranges::find(result.parts, checker::Verdict::NotLinearizable, &checker::PartResult::verdict);
+  if (part == result.parts.end()) return found;
+  for (const std::uint32_t index : part->core) {
+    const Story::Call* call = matching_call(history, index, calls);
+    if (call == nullptr) continue;
+    found.calls.push_back(*call);
+    const bool has_result = call->end == CallEnd::Done || call->end == CallEnd::Refused;
+    found.end = std::max(found.end, has_result ? call->to : call->from);
+  }
+  return found;
+}
+
+std::string check_history(const HistoryCheck& input, Findings& findings) {
+  const OracleRule& rule =
+      checker::find_workload(input.model) != nullptr ? kValidHistoryRule : kLinearizableRule;
+  if (!findings.is_clean() || !findings.is_enabled(rule.name)) return {};
+  constexpr const char* kNoSuccess = "no client call succeeded, so the history proves nothing";
+  if (input.edn.empty()) return kNoSuccess;
+  auto history = checker::read_history(checker::ByteSource::memory(input.edn));
+  if (!history) return "the checker cannot read the history: " + history.error().what;
+  if (std::ranges::count(history->operations, checker::Outcome::Ok, &checker::Operation::outcome) == 0)
+    return kNoSuccess;
+  const auto result = checker::check(*history, checker_options(input.model, input.init));
+  if (!result) return "the checker cannot check the history: " + result.error().what;
+  if (result->verdict == checker::Verdict::Linearizable) return {};
+  if (result->verdict == checker::Verdict::Unknown) return "the checker has no verdict: " + result->reason;
+
+  const Counterexample example = counterexample_of(*history, *result, input.calls());
+  if (!example.calls.empty()) {
+    const auto step = std::ranges::upper_bound(input.event_times, example.end) - input.event_times.begin();
+    findings.begin_step(static_cast<std::uint64_t>(step), Event{.at = example.end});
+  }
+  findings.end_run();
+  findings.violated(rule.name, fmt::format("{}: {}", checker::verdict_text(*result), result->reason),
+                    std::string(kRejectedHistory));
+  return {};
+}
+
+}  // namespace pawl::sim

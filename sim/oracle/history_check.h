@@ -1,0 +1,49 @@
+#pragma once
+// Runs the history checker on what the clients of a run saw.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "sim/oracle/findings.h"
+#include "sim/run/story.h"
+
+namespace pawl::checker {
+struct CheckOptions;
+struct History;
+struct Result;
+}  // namespace pawl::checker
+
+namespace pawl::sim {
+
+struct HistoryCheck {
+  std::string edn;
+  std::string model;
+  /// The initial state; absent: the model's default.
+  std::optional<std::int64_t> init;
+  /// Called only if the history is rejected.
+  std::function<std::vector<Story::Call>()> calls;
+  /// The time of each event of the run.
+  std::span<const SimTime> event_times;
+};
+
+/// Reports a rejected history as a violation at the end of its counterexample. Returns why there is no
+/// verdict, or an empty string if there is one.
+std::string check_history(const HistoryCheck& input, Findings& findings);
+
+checker::CheckOptions checker_options(const std::string& model, std::optional<std::int64_t> init);
+
+struct Counterexample {
+  /// Empty if the history is accepted, or its operations cannot be matched to calls.
+  std::vector<Story::Call> calls;
+  SimTime end;
+};
+
+/// The counterexample of the object that the checker's reason is about.
+Counterexample counterexample_of(const checker::History& history, const checker::Result& result,
+                                 const std::vector<Story::Call>& calls);
+
+}  // namespace pawl::sim

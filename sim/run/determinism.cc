@@ -1,0 +1,117 @@
+#include "sim/run/determinism.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "sim/oracle/builtin.h"
+
+namespace pawl::sim {
+namespace {
+
+/// This many failures per runner are also repeated by a new runner, which has no state from earlier seeds.
+constexpr int kFreshRepeatsMax = 3;
+
+struct LoggedRun {
+  RunResult result;
+  std::vector<RunProgress> events;
+};
+
+LoggedRun run_logged(const Runner& runner, RunSettings settings) {
+  LoggedRun run;
+  settings.progress = [&run, outer = settings.progress](const RunProgress& progress) {
+    if (progress.stage == RunProgress::Stage::Event) run.events.push_back(progress);
+    if (outer) outer(progress);
+  };
+  run.result = runner(settings);
+  return run;
+}
+
+RunSettings without_outputs(RunSettings settings) {
+  settings.trace = nullptr;
+  settings.progress = nullptr;
+  settings.record = nullptr;
+  settings.story = nullptr;
+  settings.checkpoints = {};
+  settings.keep_history = false;
+  settings.is_trial = true;
+  return settings;
+}
+
+bool have_same_verdict(const RunResult& a, const RunResult& b) {
+  // The checker's deadline may pass in only one of the runs.
+  if (!a.unknown.empty() || !b.unknown.empty()) return true;
+  if (a.violation && b.violation) return a.violation->oracle == b.violation->oracle;
+  return !a.violation && !b.violation;
+}
+
+std::string event_text(const RunProgress& event) {
+  return fmt::format("{}{} at {} us", name_of(event.kind),
+                     event.node == 0 ? "" : fmt::format(" on n{}", event.node), event.at.ns / 1000);
+}
+
+std::string outcome_text(const RunResult& result) {
+  if (!result.violation) return "no violation";
+  return fmt::format("{}: {}", result.violation->oracle, result.violation->detail);
+}
+
+std::optional<Violation> first_difference(const LoggedRun& a, const LoggedRun& b) {
+  if (a.events == b.events && a.result.hash == b.result.hash && have_same_verdict(a.result, b.result))
+    return std::nullopt;
+  const auto [in_a, in_b] = std::ranges::mismatch(a.events, b.events);
+  auto step = static_cast<std::size_t>(in_a - a.events.begin());
+  std::string what = "the runs already differ when the nodes start";
+  if (in_a != a.events.end() && in_b != b.events.end() && in_a->hash == in_b->hash) {
+    ++step;
+    what = fmt::format("first differing event: {} is {} in one run and {} in the other", step,
+                       event_text(*in_a), event_text(*in_b));
+  } else if (step != 0) {
+    what = fmt::format("first differing event: {} ({}) has a different result", step,
+                       event_text(a.events[step - 1]));
+  }
+  if (a.result.violation || b.result.violation)
+    what += fmt::format("; first run: {}; second run: {}", outcome_text(a.result), outcome_text(b.result));
+  const RunProgress event = step == 0 ? RunProgress{} : a.events[step - 1];
+  return Violation{
+      .oracle = std::string(kDeterminismRule.name),
+      .detail = fmt::format("the system is not deterministic; {}; look for static variables, real clocks, "
+                            "random numbers, pointer order and uninitialized memory",
+                            what),
+      .step = step,
+      .at = event.at,
+      .node = HostId{event.node},
+      .rule = std::string(kDeterminismRule.text)};
+}
+
+}  // namespace
+
+RunnerSource with_determinism_check(RunnerSource source, std::function<bool(std::uint64_t seed)> is_sampled) {
+  return [source = std::move(source), is_sampled = std::move(is_sampled)]() -> Runner {
+    return [source, is_sampled, runner = source(), fresh_repeats = 0](const RunSettings& settings) mutable {
+      Findings oracles;
+      oracles.switch_off(settings.oracles_off);
+      if (!oracles.is_enabled(kDeterminismRule.name)) return runner(settings);
+      LoggedRun first = run_logged(runner, settings);
+      if (!first.result.violation && !is_sampled(settings.seed)) return std::move(first.result);
+      const RunSettings again = without_outputs(settings);
+      auto difference = first_difference(first, run_logged(runner, again));
+      if (!difference && first.result.violation && fresh_repeats < kFreshRepeatsMax) {
+        ++fresh_repeats;
+        difference = first_difference(first, run_logged(source(), again));
+      }
+      if (difference) {
+        first.result.violation = std::move(difference);
+        first.result.unknown.clear();
+        first.result.floors.clear();
+      }
+      return std::move(first.result);
+    };
+  };
+}
+
+bool is_nondeterministic(const RunResult& result) {
+  return result.violation && result.violation->oracle == kDeterminismRule.name;
+}
+
+}  // namespace pawl::sim

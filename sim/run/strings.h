@@ -1,0 +1,24 @@
+#pragma once
+// Text that comes from users' files and systems.
+
+#include <string>
+#include <string_view>
+
+namespace pawl::sim {
+
+/// Replaces each byte that is not valid UTF-8, or is part of U+FFFE or U+FFFF, by `\xNN`.
+std::string valid_utf8(std::string_view text);
+
+/// Like valid_utf8, and replaces control characters by spaces.
+std::string single_line(std::string_view text);
+
+/// Removes a UTF-8 byte order mark and converts CRLF and CR line ends to LF.
+std::string normalize_text_file(std::string_view text);
+
+/// Quotes a word for a POSIX shell, if it needs quoting.
+std::string shell_word(std::string_view word);
+
+/// Returns a copy that lives as long as the program. Thread-safe.
+std::string_view intern(std::string_view name);
+
+}  // namespace pawl::sim
