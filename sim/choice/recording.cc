@@ -13,7 +13,8 @@ namespace pawl::sim {
 namespace {
 
 constexpr std::array<std::string_view, 3> kRules{"whole", "sparse", "partial"};
-constexpr std::string_view kFirstLine = "choices begin with a line `whole`, `sparse` or `partial`";
+constexpr std::string_view kFirstLine =
+    "the first line of a choice list must be `whole`, `sparse` or `partial`";
 
 /// Takes the next word of the line; empty at its end.
 std::string_view next_word(std::string_view& line) {
@@ -46,8 +47,7 @@ std::expected<void, std::string> take_line(std::string_view line, ChoiceList& li
       (number.empty() || number.starts_with("1/"))) {
     ChoiceList::Hush hush{stream, place.label, 0};
     if ((!number.empty() && !parse_number(number.substr(2), hush.one_in)) || !next_word(line).empty())
-      return std::unexpected(
-          "not a label that is hushed; a line is `stream label` or `stream label 1/number`");
+      return std::unexpected("invalid label rule; expected `stream label` or `stream label 1/number`");
     list.hushed.push_back(std::move(hush));
     return {};
   }
@@ -55,12 +55,12 @@ std::expected<void, std::string> take_line(std::string_view line, ChoiceList& li
   const bool has_value = has_place && parse_number(next_word(line), made.value);
   const bool has_count = has_value && (!is_whole || parse_number(next_word(line), made.count));
   if (!has_count || !next_word(line).empty())
-    return std::unexpected(is_whole ? "not a choice; a line is `stream label number value count`"
-                                    : "not a choice; a line is `stream label number value`");
+    return std::unexpected(is_whole ? "not a choice; expected `stream label number value count`"
+                                    : "not a choice; expected `stream label number value`");
   if (is_whole && made.value >= made.count)
     return std::unexpected(fmt::format("the value {} is not below its count {}", made.value, made.count));
   if (!list.streams[stream].emplace(std::move(place), made).second)
-    return std::unexpected("this choice stands above already");
+    return std::unexpected("duplicate choice");
   return {};
 }
 

@@ -34,7 +34,7 @@ ExitCode cause(const Subject& subject, const FailingRun& asked) {
   settings.start = found->start;
   std::optional<ProgressBar> bar(std::in_place, Extent{0, seconds_of(asked)});
   settings.show = [&](std::uint64_t points, std::uint64_t runs) {
-    bar->show(0, fmt::format("{} moments, {} runs", points, runs));
+    bar->show(0, fmt::format("{} points, {} runs", points, runs));
   };
   const auto cause = find_cause(settings);
   bar.reset();
@@ -44,7 +44,7 @@ ExitCode cause(const Subject& subject, const FailingRun& asked) {
   }
   fmt::print("{}", chart(*cause));
   if (cause->was_cut_short)
-    fmt::print("The time was over before the step was found; --seconds gives more.\n");
+    fmt::print("The time limit was reached before the deciding step was found; raise --seconds.\n");
   if (!asked.evidence.is_unwanted) {
     RunSettings run;
     run.seed = asked.seed;
@@ -65,8 +65,8 @@ ExitCode cause(const Subject& subject, const FailingRun& asked) {
 Verb cause_verb(const Subject& subject, const std::string& program) {
   const auto asked = std::make_shared<FailingRun>();
   asked->invocation.program = program;
-  return {"cause", "says when a failing run's failure became inevitable, and by which step",
-          options_of(*asked, subject), [&subject, asked] { return cause(subject, *asked); }};
+  return {"cause", "find the step at which a run's failure became likely", options_of(*asked, subject),
+          [&subject, asked] { return cause(subject, *asked); }};
 }
 
 }  // namespace pawl::sim

@@ -37,7 +37,7 @@ class Line {
   void show(const Figures& it) {
     if (!is_terminal_ || it.time - shown_ < std::chrono::milliseconds(200)) return;
     shown_ = it.time;
-    fmt::print(stderr, "\r\x1b[K{} states, {} wait, depth {}, {:.1f} M steps/s, {} MB, {:.0f} s", it.states,
+    fmt::print(stderr, "\r\x1b[K{} states, {} queued, depth {}, {:.1f} M steps/s, {} MB, {:.0f} s", it.states,
                it.waiting, it.depth, per_second(it.transitions, it.time) / 1e6, it.bytes_now >> 20U,
                seconds_of(it.time));
     std::fflush(stderr);
@@ -61,9 +61,9 @@ std::string_view end_text(End end) {
   switch (end) {
     case End::Complete: return "complete: every state within the bounds was visited";
     case End::Violation: return "VIOLATION";
-    case End::States: return "not complete: as many states as were asked for";
-    case End::Time: return "not complete: the time is up";
-    case End::Memory: return "not complete: the memory is full";
+    case End::States: return "not complete: reached the --states limit";
+    case End::Time: return "not complete: reached the --seconds limit";
+    case End::Memory: return "not complete: reached the --memory limit";
     case End::Interrupted: return "not complete: interrupted";
   }
   return "?";
@@ -86,9 +86,8 @@ std::string summary_text(std::string_view name, const Expedition& world, const R
                       seconds_of(it.time), seconds_of(processor), per_second(it.states, processor),
                       per_second(it.transitions, processor));
   text += fmt::format("  {}\n", world.tables());
-  text +=
-      fmt::format("  memory: {} MB at most in tables, {} MB of the process; {} bytes a state that waits\n",
-                  it.bytes_most >> 20U, peak_kilobytes() >> 10U, it.packed_bytes);
+  text += fmt::format("  memory: peak {} MB in tables, {} MB resident; {} bytes per queued state\n",
+                      it.bytes_most >> 20U, peak_kilobytes() >> 10U, it.packed_bytes);
   return text;
 }
 
@@ -118,20 +117,20 @@ ExitCode explore_world(std::string_view name, const Expedition& world, const Exp
 std::vector<Option> options_of(ExpeditionOrder& order) {
   return {
       {.name = "worlds",
-       .about = "small worlds, which --list names (all, one after another)",
+       .about = "the bounded models to check; see --list (default: all)",
        .place = &order.names},
-      {.name = "--list", .about = "names all small worlds", .place = &order.wants_list},
+      {.name = "--list", .about = "list the bounded models", .place = &order.wants_list},
       {.name = "--bound",
-       .about = "another bound than the world's, like crashes=2 (any number of times)",
+       .about = "override a bound, for example crashes=2 (repeatable)",
        .place = &order.changes},
       {.name = "--states",
-       .about = "ends after so many states",
+       .about = "stop after this many states",
        .place = Bounded<std::uint64_t>{&order.states, 1, Limits{}.states}},
       {.name = "--seconds",
-       .about = "ends after so many seconds",
+       .about = "stop after this many seconds",
        .place = Bounded<double>{&order.seconds, kSecondsMin, kSecondsMax}},
       {.name = "--memory",
-       .about = "ends when the tables take so many megabytes (4096)",
+       .about = "stop when the state tables reach this many megabytes (default 4096)",
        .place = Bounded<std::uint64_t>{&order.megabytes, 16, std::uint64_t{1} << 20U}},
   };
 }
@@ -148,7 +147,7 @@ ExitCode explore_worlds(const ExpeditionOrder& order, const Atlas& atlas) {
   for (const std::string& name : names) {
     const auto entry = std::ranges::find(atlas.entries, name, &Atlas::Entry::name);
     if (entry == atlas.entries.end()) {
-      complain(fmt::format("there is no small world '{}'; these there are:\n{}", name, list_text(atlas)));
+      complain(fmt::format("unknown model '{}'; the models are:\n{}", name, list_text(atlas)));
       return kUsage;
     }
     const auto world = atlas.open(static_cast<std::size_t>(entry - atlas.entries.begin()), order.changes);

@@ -18,9 +18,10 @@ template <explore::SmallSystem S>
 Expedition expedition_of(const explore::SmallBounds& bounds, typename S::Plan plan) {
   const auto universe = std::make_shared<explore::SmallUniverse<S>>(bounds, std::move(plan));
   return expedition_into<explore::SmallWorld<S>>(universe, [universe] {
-    return fmt::format("nodes made {} steps, all others were known; {} hosts, {} messages, {} observers",
-                       universe->node_steps(), universe->hosts_known(), universe->messages_known(),
-                       universe->observers_known());
+    return fmt::format(
+        "{} node steps executed, the rest cached; {} distinct hosts, {} messages, {} observers",
+        universe->node_steps(), universe->hosts_known(), universe->messages_known(),
+        universe->observers_known());
   });
 }
 
@@ -34,11 +35,11 @@ Verb small_worlds_verb() {
   std::vector<Option> options = options_of(asked->order);
   if (!S::knobs().empty())
     options.push_back({.name = "--knob",
-                       .about = "a setting of the system, like " + std::string(S::knobs().front().name) +
-                                "=1 (any number of times)",
+                       .about = "set a knob of the system, for example " +
+                                std::string(S::knobs().front().name) + "=1 (repeatable)",
                        .place = &asked->knobs});
   return {
-      "explore", "visits everything that can happen in a small world", std::move(options), [asked] {
+      "explore", "model-check: visit every reachable state within small bounds", std::move(options), [asked] {
         Atlas atlas;
         for (const explore::SmallBounds& it : S::small_worlds()) atlas.entries.push_back({it.name, it.about});
         atlas.open = [&](std::size_t place,

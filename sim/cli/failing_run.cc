@@ -16,9 +16,9 @@ namespace pawl::sim {
 std::vector<Option> options_of(FailingRun& run, const Subject& subject) {
   std::vector<Option> options{
       scenario_option(run.invocation.scenario),
-      seed_option(run.seed, "the failing run's seed (1)"),
+      seed_option(run.seed, "seed of the failing run (default 1)"),
       {.name = "--choices",
-       .about = "the failing run's choices, in this file",
+       .about = "read the failing run's choices from this file",
        .place = &run.invocation.choices},
       oracles_off_option(run.invocation.oracles_off, subject),
       jobs_option(run.jobs),
@@ -26,7 +26,7 @@ std::vector<Option> options_of(FailingRun& run, const Subject& subject) {
   add_evidence(options, run.evidence);
   add_isolation(options, run.isolation);
   options.push_back({.name = "--seconds",
-                     .about = "how long it may take, by the clock on the wall (60)",
+                     .about = "wall-clock time limit in seconds (default 60)",
                      .place = Bounded<double>{&run.seconds, kSecondsMin, kSecondsMax}});
   return options;
 }

@@ -27,7 +27,8 @@ std::expected<std::vector<std::string>, std::string> scenario_files(const std::v
          at.increment(error))
       if (at->path().extension() == ".textproto") below.push_back(at->path().string());
     if (error) return std::unexpected(fmt::format("{}: {}", path, error.message()));
-    if (below.empty()) return std::unexpected(fmt::format("{}: no scenario (*.textproto) is below it", path));
+    if (below.empty())
+      return std::unexpected(fmt::format("{}: the directory contains no scenario (*.textproto)", path));
     std::ranges::sort(below);
     files.insert(files.end(), below.begin(), below.end());
   }
@@ -39,7 +40,7 @@ std::expected<ChoiceList, std::string> read_choices(const std::string& path) {
   std::ostringstream text;
   if (!file || !(text << file.rdbuf()))
     return std::unexpected(
-        fmt::format("{}: cannot be read; is the path right, and the file not empty?", path));
+        fmt::format("{}: cannot be read; check that the file exists and is not empty", path));
   auto list = list_of(text.str());
   if (!list) return std::unexpected(fmt::format("{}: {}", path, list.error()));
   return list;
@@ -54,7 +55,7 @@ bool write_file(const std::string& path, const std::string& text) {
   file << text;
   file.close();
   if (!file.fail()) return true;
-  complain(fmt::format("{}: cannot be written; is the folder there and writable?", path));
+  complain(fmt::format("{}: cannot be written; check that its directory exists and is writable", path));
   return false;
 }
 

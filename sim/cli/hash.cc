@@ -74,26 +74,26 @@ Verb hash_verb(const Subject& subject) {
   const auto asked = std::make_shared<AskedToHash>();
   std::vector<Option> options{
       scenario_option(asked->scenario),
-      seed_option(asked->campaign.first_seed, "the first seed (1)"),
+      seed_option(asked->campaign.first_seed, "first seed (default 1)"),
       oracles_off_option(asked->campaign.oracles_off, subject),
       {.name = "--runs",
-       .about = "how many seeds, one after another (1)",
+       .about = "number of consecutive seeds (default 1)",
        .place = Bounded<std::uint64_t>{&asked->campaign.run_count, 1, kCountMax}},
       jobs_option(asked->campaign.job_count),
       {.name = "--checkpoints",
-       .about = "before it, every 1,000 events, what goes into it: ci/first-difference reads them",
+       .about = "also print the hashes of trace, states, messages and choices every 1,000 events",
        .place = &asked->shows_checkpoints},
       {.name = "--from",
-       .about = "a checkpoint after each event from this one on",
+       .about = "first event of a range in which to print a checkpoint after every event",
        .place = Bounded<std::uint64_t>{&asked->first_event, 0, kEventMax},
        .needs = "--to"},
       {.name = "--to",
-       .about = "... to this one",
+       .about = "last event of the range that --from starts",
        .place = Bounded<std::uint64_t>{&asked->last_event, 0, kEventMax},
        .needs = "--from"},
   };
   add_isolation(options, asked->isolation);
-  return {"hash", "prints the hash of each run's trace: `seed hash`", std::move(options),
+  return {"hash", "print `seed hash` for each run, to compare builds and machines", std::move(options),
           [&subject, asked] { return hash(subject, *asked); }};
 }
 

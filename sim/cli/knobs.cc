@@ -32,8 +32,9 @@ std::expected<Knobs, std::string> knobs_of(std::span<const PlainKnob> knobs,
   }
   for (const std::string& it : settings)
     if (!set(set_knobs, it))
-      return std::unexpected(
-          fmt::format("--knob: '{}' sets no knob; these there are, as they stand:{}", it, known));
+      return std::unexpected(fmt::format(
+          "--knob: '{}' is not NAME=INTEGER for a known knob; the knobs and their defaults are:{}", it,
+          known));
   return set_knobs;
 }
 

@@ -27,14 +27,14 @@ void tell(std::FILE* out, const Minimized& minimized) {
   fmt::print(out, "{} choices, {} of them not quiet, {} events -> {} choices, {} events ({} runs{})\n",
              minimized.choices_at_first, minimized.size_at_first, minimized.events_at_first, smallest.size(),
              smallest.result.events, minimized.runs,
-             minimized.was_cut_short ? "; the time was over, --seconds gives more" : "");
+             minimized.was_cut_short ? "; time limit reached, raise --seconds to continue" : "");
   if (smallest.size() <= kShownMax) fmt::print(out, "{}", to_text(smallest.choices));
 }
 
 /// The scenario with these choices, and a word on what they show.
 std::string regression_text(const ScenarioFile& scenario, const Minimized& minimized) {
   const Smallest& smallest = minimized.smallest;
-  return fmt::format("# Exactly one run: the choices at the end make it. It broke `{}`:\n# {}\n",
+  return fmt::format("# The choices at the end reproduce exactly one run, which violated `{}`:\n# {}\n",
                      smallest.failure.oracle, single_line(smallest.result.violation->detail)) +
          scenario.text_with(smallest.choices);
 }

@@ -31,7 +31,8 @@ ExitCode leave_test_of_core(const Subject& subject, const AskedToMinimize& asked
   const auto failure = subject.blame_core(std::chrono::duration_cast<std::chrono::nanoseconds>(time));
   if (!failure) return kViolation;
   if (!write_file(file, failure->test)) return kCannotWrite;
-  fmt::print("  the core breaks a rule by itself, too: {}\n  test of the core: {}\n", failure->about, file);
+  fmt::print("  model checking also finds a violation in the core: {}\n  test of the core: {}\n",
+             failure->about, file);
   return kViolation;
 }
 
@@ -52,15 +53,13 @@ Verb minimize_verb(const Subject& subject, const std::string& program) {
   asked->run.invocation.program = program;
   std::vector<Option> options = options_of(asked->run, subject);
   options.push_back({.name = "--save",
-                     .about = "writes a scenario that makes exactly the small run into this file, to be kept",
+                     .about = "write a scenario that reproduces the minimised run to this file",
                      .place = &asked->save});
   if (subject.blame_core)
-    options.push_back(
-        {.name = "--test",
-         .about =
-             "searches the core alone, too; a rule that it breaks there is written into this file as a test",
-         .place = &asked->test});
-  return {"minimize", "makes a failing run small: the fewest choices that fail in the same way",
+    options.push_back({.name = "--test",
+                       .about = "also model-check the core, and write any violation to this file as a test",
+                       .place = &asked->test});
+  return {"minimize", "shrink a failing run to the fewest choices that fail in the same way",
           std::move(options), [&subject, asked] { return minimize_run(subject, *asked); }};
 }
 

@@ -10,7 +10,7 @@ namespace pawl::sim {
 
 Option scenario_option(std::string& path) {
   return {.name = "scenario",
-          .about = "a scenario (*.textproto)",
+          .about = "scenario file (*.textproto)",
           .place = &path,
           .need = Option::Need::MustBeThere};
 }
@@ -23,28 +23,30 @@ Option seed_option(std::uint64_t& seed, const std::string& about) {
 
 Option oracles_off_option(std::string& oracles_off, const Subject& subject) {
   return {.name = "--oracles-off",
-          .about = "oracles that keep silent, separated by commas, to see what the others find",
+          .about = "comma-separated oracles to disable",
           .place = &oracles_off,
           .complaint = [rules = subject.rules](const std::string& names) {
             const std::string_view unknown = oracle::first_unknown(names, rules);
             return unknown.empty() ? std::string()
-                                   : fmt::format("there is no oracle '{}'; these there are: {}", unknown,
+                                   : fmt::format("there is no oracle '{}'; the oracles are: {}", unknown,
                                                  oracle::names_of(rules));
           }};
 }
 
 Option jobs_option(std::uint32_t& jobs) {
   return {.name = "--jobs",
-          .about = fmt::format("runs at the same time ({})", jobs),
+          .about = fmt::format("number of parallel runs (default {})", jobs),
           .place = Bounded<std::uint32_t>{&jobs, 1, 256}};
 }
 
 void add_evidence(std::vector<Option>& options, EvidencePlace& place) {
-  options.push_back({.name = "--out",
-                     .about = "the folder in which violations leave their evidence (./pawl-failures)",
-                     .place = &place.folder});
   options.push_back(
-      {.name = "--no-evidence", .about = "violations leave no evidence", .place = &place.is_unwanted});
+      {.name = "--out",
+       .about = "directory for the timelines, traces and histories of violations (default ./pawl-failures)",
+       .place = &place.folder});
+  options.push_back({.name = "--no-evidence",
+                     .about = "do not write timelines, traces or histories of violations",
+                     .place = &place.is_unwanted});
 }
 
 void add_isolation(std::vector<Option>& options, Isolation& isolation) {

@@ -21,7 +21,7 @@ CLI::Option* add_number(CLI::App& command, const Option& option, const Bounded<V
   // CLI11's own check would name the largest double, in 309 digits.
   const auto digits_alone = [](const std::string& word) {
     const bool is_number = !word.empty() && word.find_first_not_of("0123456789") == std::string::npos;
-    return is_number ? std::string() : "'" + word + "' is no whole number from 0 on";
+    return is_number ? std::string() : "'" + word + "' is not a non-negative integer";
   };
   if (std::is_integral_v<Value> && number.min == Value{} && number.max == std::numeric_limits<Value>::max())
     return added->check(CLI::Validator(digits_alone, ""));

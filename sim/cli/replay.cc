@@ -31,14 +31,13 @@ bool tell_fit(const AskedToReplay& asked, const RunSettings& settings, const Lis
   const std::uint64_t amiss = fit.unknown + fit.unused;
   if (settings.choices->rule == ChoiceList::Rule::Whole && amiss != 0) {
     complain(
-        fmt::format("{}: {} of its choices do not fit: it was recorded with another scenario or another "
-                    "program, and says "
-                    "nothing about this one; a list that begins with `sparse` may be edited",
+        fmt::format("{}: {} of its choices do not fit this run; use the scenario and program version that "
+                    "recorded it, or a `sparse` list, which tolerates changes",
                     asked.invocation.choices, amiss));
     return false;
   }
   if (fit.unused != 0)
-    fmt::print("{} of the {} choices were never asked for\n", fit.unused, settings.choices->size());
+    fmt::print("{} of the {} choices were not used by this run\n", fit.unused, settings.choices->size());
   return true;
 }
 
@@ -52,7 +51,8 @@ ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings set
   tell_verdict(stdout, asked.invocation, result);
   if (!result.violation) {
     if (result.unknown.empty())
-      fmt::print("  alone it proves too little; of a campaign's runs, {} % may be thin\n", kThinPercentMax);
+      fmt::print("  this run had too little activity to pass; a campaign may have up to {} % of such runs\n",
+                 kThinPercentMax);
     return kUnknown;
   }
   if (is_nondeterministic(result)) return kViolation;
@@ -103,29 +103,27 @@ Verb replay_verb(const Subject& subject, const std::string& program) {
   asked->invocation.program = program;
   std::vector<Option> options{
       scenario_option(asked->invocation.scenario),
-      seed_option(asked->seed, "its seed (1)"),
+      seed_option(asked->seed, "seed of the run (default 1)"),
       oracles_off_option(asked->invocation.oracles_off, subject),
   };
   add_evidence(options, asked->evidence);
   add_isolation(options, asked->isolation);
   const std::vector<Option> files{
       {.name = "--choices",
-       .about = "makes the choices of this file, not the seed's; a list that begins with `sparse` may be "
-                "edited: what is not in it is quiet",
+       .about = "take the choices from this file instead of the seed; a `sparse` list may be edited, and "
+                "choices missing from it take their default",
        .place = &asked->invocation.choices},
-      {.name = "--save-choices",
-       .about = "records every choice into this file",
-       .place = &asked->choices_out},
+      {.name = "--save-choices", .about = "write every choice to this file", .place = &asked->choices_out},
       {.name = "--save-sparse",
-       .about = "records the choices that are not the quiet ones into this file",
+       .about = "write the non-default choices to this file",
        .place = &asked->sparse_out},
       {.name = "--history",
-       .about = "writes the clients' history (EDN) into this file",
+       .about = "write the client history to this file as EDN",
        .place = &asked->history_out},
-      {.name = "--quiet", .about = "figures and verdict only", .place = &asked->is_quiet},
+      {.name = "--quiet", .about = "print only the statistics and the verdict", .place = &asked->is_quiet},
   };
   options.insert(options.end(), files.begin(), files.end());
-  return {"replay", "runs one seed and prints its trace", std::move(options),
+  return {"replay", "run one seed and print its trace", std::move(options),
           [&subject, asked] { return replay(subject, *asked); }};
 }
 

@@ -243,26 +243,26 @@ ExitCode run(const Subject& subject, const AskedToRun& asked) {
 std::vector<Option> results_options(AskedToRun& asked) {
   return {
       {.name = "--stop",
-       .about = "begin no more runs after a violation",
+       .about = "start no more runs after a violation",
        .place = &asked.campaign.stops_at_violation},
       {.name = "--keep-going",
-       .about = "go on after a violation, whose evidence is kept (so it is anyway)",
+       .about = "continue after a violation (the default)",
        .place = &asked.goes_on,
        .excludes = "--stop"},
       {.name = "--minimize",
-       .about = "makes the first violation of each oracle small, too, for a minute at most (see minimize)",
+       .about = "also minimise the first violation of each oracle, for up to a minute each",
        .place = &asked.minimizes},
       {.name = "--json",
-       .about = "writes what came of it into this file, as JSON; -: shows it",
+       .about = "write the results to this file as JSON (- for standard output)",
        .place = &asked.json_out},
       {.name = "--junit",
-       .about = "writes the same into this file as JUnit's XML",
+       .about = "write the results to this file as JUnit XML (- for standard output)",
        .place = &asked.junit_out},
       {.name = "--marks",
-       .about = "shows which marks the runs hit, and which none did",
+       .about = "print which coverage points the runs hit and missed",
        .place = &asked.shows_marks},
       {.name = "--marks-out",
-       .about = "writes a line `mark TAB runs TAB hits` for each mark into this file",
+       .about = "write `name TAB runs TAB hits` for each coverage point to this file",
        .place = &asked.marks_out},
   };
 }
@@ -274,19 +274,16 @@ Verb run_verb(const Subject& subject, const std::string& program) {
   asked->program = program;
   std::vector<Option> options{
       {.name = "scenarios",
-       .about = "scenarios (*.textproto), and folders: all scenarios below them",
+       .about = "scenario files (*.textproto), or directories to search for them",
        .place = &asked->paths,
        .need = Option::Need::MustBeThere},
-      seed_option(asked->campaign.first_seed, "the first seed (1)"),
+      seed_option(asked->campaign.first_seed, "first seed (default 1)"),
       oracles_off_option(asked->campaign.oracles_off, subject),
       {.name = "--runs",
-       .about =
-           "how many seeds of each scenario, one after another (1); at most so many if there is a budget "
-           "of time",
+       .about = "number of consecutive seeds per scenario (default 1); a maximum if --seconds is given",
        .place = Bounded<std::uint64_t, std::optional<std::uint64_t>>{&asked->runs, 1, kCountMax}},
       {.name = "--seconds",
-       .about = "a budget of time, by the clock on the wall: begins no more runs when it is used up; several "
-                "scenarios share it",
+       .about = "start no more runs after this many wall-clock seconds, shared among all scenarios",
        .place = Bounded<double, std::optional<double>>{&asked->seconds, kSecondsMin, kSecondsMax}},
       jobs_option(asked->campaign.job_count),
       {.name = "--shard",
@@ -308,7 +305,8 @@ Verb run_verb(const Subject& subject, const std::string& program) {
   add_evidence(options, asked->evidence);
   const std::vector<Option> results = results_options(*asked);
   options.insert(options.end(), results.begin(), results.end());
-  return {"run", "runs many seeds of scenarios and sums them up", std::move(options), [&subject, asked] {
+  return {"run", "run many seeds of one or more scenarios and summarise the results", std::move(options),
+          [&subject, asked] {
             if (asked->json_out == "-" || asked->junit_out == "-") asked->out = stderr;
             asked->campaign.run_count = asked->runs.value_or(asked->seconds ? kCountMax : 1);
             return run(subject, *asked);

@@ -26,7 +26,7 @@ std::string leave_evidence(std::FILE* out, const Runner& runner, const RunSettin
   if (written)
     fmt::print(out, "  evidence: {} (open timeline.html)\n", place.folder);
   else
-    complain(written.error() + "; --out names another folder, --no-evidence wants none");
+    complain(written.error() + "; choose another directory with --out, or pass --no-evidence");
   std::fflush(out);
   return written ? place.folder : "";
 }

@@ -224,8 +224,8 @@ bool Clients<S>::finds_later(std::uint32_t client, const Event& event) {
   PAWL_STRIKES("fault.paused-client-leaves-an-answer-unread", is_answer);
   PAWL_STRIKES("fault.paused-client-has-a-timer-due", !is_answer && session.is_due());
   parts_.trace.tell(now(), kNoHost, [&] {
-    return fmt::format("client {} stands still: {}", client,
-                       is_answer ? "an answer lies unread" : "a timer fires late");
+    return fmt::format("client {} is paused: {}", client,
+                       is_answer ? "a response is unread" : "a timer fires late");
   });
   parts_.queue.plan(session.still_until(), event.kind, event.node, event.slot, event.tag);
   return true;

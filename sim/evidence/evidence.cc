@@ -111,16 +111,16 @@ void keep_story_around(std::uint64_t step, const Runner& runner, RunSettings set
 std::string guide(const Witnessed& seen, const Invocation& invocation, std::string_view checker_says) {
   std::string text = verdict_text(invocation, seen.result);
   if (!checker_says.empty())
-    text += fmt::format("\npawl-check says of the clients' history: {}\n", checker_says);
-  text += "\ntimeline.html  the run as a picture; begin here\n";
+    text += fmt::format("\nChecker verdict on the client history: {}\n", checker_says);
+  text += "\ntimeline.html  interactive timeline of the run; start here\n";
   if (!checker_says.empty())
     text +=
-        "history.html   the clients' history and the checker's reasons\n"
-        "history.edn    the same for pawl-check\n";
+        "history.html   the client history and the checker's explanation\n"
+        "history.edn    the client history as input for pawl-check\n";
   return text +
          "trace.txt      every event, line by line\n"
          "choices.txt    every choice, for replay --choices\n"
-         "sparse.txt     the choices that are not the quiet ones, for the same; may be edited\n\n" +
+         "sparse.txt     the non-default choices, for replay --choices; may be edited\n\n" +
          figures_text(seen.result);
 }
 
@@ -130,7 +130,7 @@ void add_judgement(const Witnessed& seen, Folder& folder, TimelineInput& timelin
   folder.write("history.edn", run.edn);
   const auto judged = judge_again(run);
   if (!judged) {
-    timeline.checker_says = "not judged: " + judged.error().what;
+    timeline.checker_says = "not checked: " + judged.error().what;
     return;
   }
   show_counterexample(*judged, seen, timeline);

@@ -39,7 +39,7 @@ std::expected<void, std::string> change_by_name(Bounds& bounds, std::string_view
     return {};
   }
   return std::unexpected(
-      fmt::format("'{}' is no bound; these there are, and how far they go:{}", assignment, known));
+      fmt::format("'{}' is not a valid bound; the bounds and their limits are:{}", assignment, known));
 }
 
 }  // namespace pawl::sim::explore

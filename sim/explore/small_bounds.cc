@@ -9,9 +9,9 @@ namespace pawl::sim::explore {
 namespace {
 
 constexpr std::array kUsual = {
-    SmallBounds{.name = "crash", .about = "a request, slow disks, and a host that dies", .crashes = 1},
+    SmallBounds{.name = "crash", .about = "a request, slow disks, and a host that crashes", .crashes = 1},
     SmallBounds{.name = "pause",
-                .about = "two requests, and a host that stands still for an hour",
+                .about = "two requests, and a host that pauses for an hour",
                 .requests = 2,
                 .pauses = 1,
                 .writes = 0},

@@ -229,9 +229,8 @@ auto SmallUniverse<S>::run(const Scene& scene) -> Record {
     record.sent_begin = static_cast<Number>(sent_.size());
     record.sent_count = static_cast<Number>(played.sent.size());
     sent_.insert(sent_.end(), played.sent.begin(), played.sent.end());
-  } catch (const CheckFailed& failed) {
-    findings_.violated(oracle::kCheck, fmt::format("{} ({}:{})", failed.failure.fact, failed.failure.file,
-                                                   failed.failure.line));
+  } catch (...) {
+    report_exception(findings_);
   }
   if (const auto& found = findings_.violation()) {
     record.wrong = static_cast<Number>(wrongs_.size());
@@ -252,14 +251,14 @@ void SmallUniverse<S>::compare(const Scene& scene, const Play& played) {
     is_same = findings_.is_clean() && again.sent == played.sent &&
               fingerprint_of(again.host) == fingerprint_of(played.host) &&
               fingerprint_of(again.observer) == fingerprint_of(played.observer);
-  } catch (const CheckFailed&) {
+  } catch (...) {
     // Then it is not the same.
   }
   findings_ = {};
   if (!is_same)
     findings_.violated("fingerprint",
-                       fmt::format("it leaves out what matters: two states of n{} that it takes for one do "
-                                   "different things in the last step",
+                       fmt::format("the fingerprint omits relevant state: two states of n{} with the same "
+                                   "fingerprint behave differently in the last step",
                                    played.host.id.value));
 }
 
@@ -268,7 +267,7 @@ std::vector<Answer<S>> SmallUniverse<S>::answers_in(const Scene& scene) {
   std::vector<Answer<S>> answers;
   try {
     answers = play(scene, hosts_[scene.host]).answers;
-  } catch (const CheckFailed&) {
+  } catch (...) {
     // Whoever makes the step hears of it.
   }
   findings_ = {};

@@ -210,19 +210,19 @@ std::string SmallWorld<S>::describe(Action action) const {
     case Incident::Deliver:
     case Incident::DeliverAndKeep: {
       const auto& it = universe_->message(scene.argument);
-      text += fmt::format("hears from n{}: {}", it.from.value, S::words_of(it.message));
-      if (scene.incident == Incident::DeliverAndKeep) text += " (a copy stays under way)";
+      text += fmt::format("receives from n{}: {}", it.from.value, S::words_of(it.message));
+      if (scene.incident == Incident::DeliverAndKeep) text += " (a duplicate stays in flight)";
       break;
     }
-    case Incident::Sync: text += "has on its disk: " + S::words_of(host.waiting.front().content); break;
+    case Incident::Sync: text += "makes durable: " + S::words_of(host.waiting.front().content); break;
     case Incident::Timer: text += "is woken by its timer"; break;
-    case Incident::Pause: text += "stands still for an hour"; break;
+    case Incident::Pause: text += "pauses for an hour"; break;
     case Incident::Crash:
-      text += fmt::format("dies and starts again; {} of its {} last writes are lost",
+      text += fmt::format("crashes and restarts; {} of its {} last writes are lost",
                           host.waiting.size() - scene.argument, host.waiting.size());
       break;
     case Incident::Ask:
-      text += "is asked by a client: " + S::words_of(universe_->requests()[scene.argument & 0xffU]);
+      text += "receives a client request: " + S::words_of(universe_->requests()[scene.argument & 0xffU]);
       break;
   }
   for (const Answer<S>& it : universe_->answers_in(scene))

@@ -26,7 +26,7 @@ bool lists(std::string_view names, std::string_view name) {
 
 constexpr std::array<OracleRule, 9> kCommonRules{{
     {oracle::kCheck, "No check inside the system fails."},
-    {oracle::kAnswers, "Every call ends by its deadline, with an answer that fits what was asked."},
+    {oracle::kAnswers, "Every call ends by its deadline, with a response that matches its request."},
     {oracle::kRecovery, "Soon after the faults the cluster serves again."},
     {oracle::kConvergence, "Some time after the faults all nodes hold the same state."},
     {oracle::kSteadyLeader, "Without faults leadership does not change."},

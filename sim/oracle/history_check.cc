@@ -61,7 +61,7 @@ Counterexample counterexample_of(const checker::History& history, const checker:
 std::string check_history(const HistoryCheck& input, Findings& findings) {
   const OracleRule& rule =
       checker::find_workload(input.model) != nullptr ? kValidHistoryRule : kLinearizableRule;
-  if (!findings.is_clean() || !findings.is_enabled(rule.name)) return {};
+  if (input.model.empty() || !findings.is_clean() || !findings.is_enabled(rule.name)) return {};
   constexpr const char* kNoSuccess = "no client call succeeded, so the history proves nothing";
   if (input.edn.empty()) return kNoSuccess;
   auto history = checker::read_history(checker::ByteSource::memory(input.edn));

@@ -15,12 +15,13 @@ int main(int argc, char** argv) {
     return read_text(path).value_or("").contains(kSiteHeader) ? read_site_scenario(path)
                                                               : read_scenario(path);
   };
-  const Subject subject{.version = "pawl-sim " PAWL_VERSION,
-                        .about = "pawl-sim runs a simulated cluster under faults, and judges it.",
-                        .read = read,
-                        .rules = rules_of_pawl(),
-                        .phases = phase_names(),
-                        .blame_core = blame_raft,
-                        .verbs = {explore_verb()}};
+  const Subject subject{
+      .version = "pawl-sim " PAWL_VERSION,
+      .about = "pawl-sim runs a simulated pawl cluster under faults and checks its guarantees.",
+      .read = read,
+      .rules = rules_of_pawl(),
+      .phases = phase_names(),
+      .blame_core = blame_raft,
+      .verbs = {explore_verb()}};
   return simulate(subject, argc, argv);
 }

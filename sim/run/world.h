@@ -313,7 +313,7 @@ void World<S>::too_late() {
       const auto [why, host] = apart();
       if (why == nullptr) break;
       const std::string what =
-          fmt::format("the nodes did not come to stand equal within {} ms", ms(plan_.span.converge));
+          fmt::format("the nodes did not converge within {} ms", ms(plan_.span.converge));
       const std::string who = host == kNoHost ? "" : fmt::format("n{} ", host.value);
       findings_.violated(oracle::kConvergence, fmt::format("{}: {}{}", what, who, why), "no convergence");
       break;
@@ -354,7 +354,9 @@ void World<S>::end_faults() {
   if (plan_.hosts > 2 && choices.chance("end.away", plan_.span.minority_away_ppm)) {
     how = static_cast<Absence>(choices.choose("end.how", kAbsenceCount));
     away = draw_minority(choices);
-    trace_.tell(queue_.now(), away.front(), [] { return std::string("stays away, and maybe others"); });
+    trace_.tell(queue_.now(), away.front(), [] {
+      return std::string("stays impaired until service resumes, possibly with other nodes");
+    });
   }
   nemesis_.end(away, how);
   clients_.become_perfect();
@@ -406,7 +408,7 @@ void World<S>::begin_next_stage() {
 template <System S>
 typename World<S>::Apart World<S>::apart() const {
   // A system need not have leaders.
-  if (hosts_.has_had_a_leader() && hosts_.leader() == kNoHost) return {"nobody leads"};
+  if (hosts_.has_had_a_leader() && hosts_.leader() == kNoHost) return {"there is no leader"};
   std::optional<Digest> all;
   for (std::uint64_t n = 1; n <= plan_.hosts; ++n) {
     if (!hosts_.is_there(HostId{n})) continue;
@@ -414,7 +416,7 @@ typename World<S>::Apart World<S>::apart() const {
     const std::optional<Digest> one = S::settled(hosts_.node(HostId{n}));
     if (one == Digest{}) continue;
     if (!one) return {"is not settled", HostId{n}};
-    if (all && *all != *one) return {"differs from those before it", HostId{n}};
+    if (all && *all != *one) return {"differs from the lower-numbered nodes", HostId{n}};
     all = one;
   }
   return {};

@@ -22,18 +22,18 @@ Complaint check_clients(const proto::PlainScenario& scenario, const Spot& top, c
   if (scenario.clients().empty())
     return complaint_at(
         top, "title", -1,
-        fmt::format("no clients: nobody would notice a wrong answer; add `clients {{ script: \"{}\" }}`",
+        fmt::format("no clients: a scenario needs at least one; add `clients {{ script: \"{}\" }}`",
                     words.scripts.empty() ? "" : words.scripts.front()));
   std::uint32_t clients = 0;
   for (int i = 0; i < scenario.clients_size(); ++i) {
     const proto::PlainClients& group = scenario.clients(i);
     if (place_of(words.scripts, group.script()) == words.scripts.size())
       return complaint_at(top, "clients", i,
-                          fmt::format("clients: there is no script '{}'; these there are: {}", group.script(),
+                          fmt::format("clients: there is no script '{}'; the scripts are: {}", group.script(),
                                       fmt::join(words.scripts, ", ")));
     clients += largest_of(group.count(), 1);
     if (clients > kClientsMax)
-      return complaint_at(top, "clients", i, fmt::format("clients: more than {} in all", kClientsMax));
+      return complaint_at(top, "clients", i, fmt::format("clients: more than {} in total", kClientsMax));
   }
   return std::nullopt;
 }
@@ -45,9 +45,9 @@ Complaint check_knobs(const proto::PlainScenario& scenario, const Spot& top, con
   for (int i = 0; i < scenario.knob_size(); ++i) {
     const proto::Knob& knob = scenario.knob(i);
     if (place_of(names, knob.name()) == names.size())
-      return complaint_at(top, "knob", i,
-                          fmt::format("knob: the system has none called '{}'; these there are: {}",
-                                      knob.name(), fmt::join(names, ", ")));
+      return complaint_at(
+          top, "knob", i,
+          fmt::format("knob: there is no knob '{}'; the knobs are: {}", knob.name(), fmt::join(names, ", ")));
     if (knob.min() > knob.max())
       return complaint_at(top, "knob", i,
                           fmt::format("knob: min {} is above max {}; swap them", knob.min(), knob.max()));

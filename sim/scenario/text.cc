@@ -39,11 +39,11 @@ class FirstError final : public google::protobuf::io::ErrorCollector {
 
 std::expected<std::string, std::string> read_text(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
-  if (!file) return std::unexpected(fmt::format("{}: cannot be read; is the path right?", path));
+  if (!file) return std::unexpected(fmt::format("{}: cannot be read; check the path", path));
   std::ostringstream text;
   text << file.rdbuf();
   if (file.bad() || text.fail())
-    return std::unexpected(fmt::format("{}: cannot be read; is it a file, and not empty?", path));
+    return std::unexpected(fmt::format("{}: cannot be read; check that it is a file and is not empty", path));
   if (text.view().starts_with("\xff\xfe") || text.view().contains('\0'))
     return std::unexpected(fmt::format("{}: the file is UTF-16 or binary; save it as UTF-8", path));
   return normalize_text_file(text.view());

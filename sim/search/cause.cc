@@ -16,7 +16,7 @@ class CauseSearch {
 
   std::expected<Cause, std::string> search() {
     const RunResult failing = trials_.run(settings_.start, {});
-    if (!failing.violation) return std::unexpected("the run breaks no promise: there is nothing to explain");
+    if (!failing.violation) return std::unexpected("the run has no violation: there is nothing to explain");
     cause_.violation = *failing.violation;
     cause_.failure = failure_of(*failing.violation);
     look_around(failing);

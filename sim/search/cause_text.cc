@@ -47,7 +47,7 @@ std::string json_of(const CausePoint& point) {
 
 std::string chart(const Cause& cause) {
   std::string text = fmt::format(
-      "{} at step {}: how many of the runs that leave this one's path after an event fail in the same way\n"
+      "{} at step {}: share of runs that fail in the same way when reseeded after an event\n"
       "    event        time\n",
       cause.violation.oracle, cause.violation.step);
   for (const CausePoint& point : cause.points) text += line_of(cause, point);
@@ -61,7 +61,7 @@ std::string chart(const Cause& cause) {
                  : fmt::format("in the events {} to {}", cause.before_jump.event + 1, cause.after_jump.event),
       time_text(cause.after_jump.at));
   for (const std::string& line : cause.lines) text += "  " + line + '\n';
-  if (cause.lines.empty()) text += "  (nothing that the trace tells)\n";
+  if (cause.lines.empty()) text += "  (this event has no trace lines)\n";
   return text;
 }
 

@@ -30,10 +30,10 @@ void descend(const MinimizeSettings& settings, Trials& trials, std::uint64_t& ne
   for (int stuck = 0; !trials.is_over() && trials.run_count() < gained_at + kRunsInVainMax;) {
     const std::uint64_t size = smallest.size();
     trials.end_at(settings.trials.spent() + kTurn);
-    if (settings.show) settings.show("searching again", smallest, trials.run_count());
+    if (settings.show) settings.show("trying simpler runs", smallest, trials.run_count());
     search_hushed(trials, next_seed, smallest);
     trials.end_at(smallest.size() > kLeftOutQuickly ? settings.trials.spent() + kTurn : 1);
-    if (settings.show) settings.show("leaving out", smallest, trials.run_count());
+    if (settings.show) settings.show("removing choices", smallest, trials.run_count());
     if (smallest.size() <= kWorthLeavingOut || stuck == 1) leave_out(trials, smallest);
     trials.end_at(1);
     stuck = smallest.size() == size ? stuck + 1 : 0;
@@ -72,7 +72,7 @@ std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings)
   Smallest smallest;
   smallest.result = trials.record(settings.start, smallest.recording);
   if (!smallest.result.violation)
-    return std::unexpected("the run breaks no promise: there is nothing to minimise");
+    return std::unexpected("the run has no violation: there is nothing to minimise");
   smallest.seed = settings.start.seed;
   smallest.failure = failure_of(*smallest.result.violation);
   smallest.choices = sparse_list(smallest.recording);
@@ -94,7 +94,7 @@ std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings)
     descend(settings, trials, next_seed, other);
     if (other.size() < smallest.size()) smallest = std::move(other);
   }
-  if (settings.show) settings.show("bringing near", smallest, trials.run_count());
+  if (settings.show) settings.show("shrinking values", smallest, trials.run_count());
   bring_near(trials, smallest);
   minimized.was_cut_short = trials.is_over();
   if (smallest.failure.about == kRejectedHistory) cut_after_counterexample(trials, smallest);

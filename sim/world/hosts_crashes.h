@@ -33,7 +33,7 @@ void Hosts<S>::die(Host& host, Duration down) {
   if (host.disk.is_damaged() && can_heal) {
     PAWL_SOMETIMES("disk.damage-is-healed-by-the-others");
     parts_.trace.tell(parts_.queue.now(), host.id,
-                      [] { return std::string("its folder is damaged, and put aside"); });
+                      [] { return std::string("its data directory is corrupt and is set aside"); });
     renew_folder(host);
   }
   host.inbox.clear();

@@ -19,6 +19,12 @@ if(NOT PAWL_SANITIZE)
 endif()
 add_dependencies(sim_program_test pawl-sim)
 
+pawl_program(faulty-sim faulty_system.cc LIBS pawl_sim_cli pawl_sim_scenario)
+pawl_cold(faulty-sim)
+add_dependencies(threaded_tests faulty-sim)
+add_test(NAME sim_faulty_system_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/faulty_system_test.py $<TARGET_FILE:faulty-sim>)
+set_tests_properties(sim_faulty_system_test PROPERTIES LABELS "sim;threads" TIMEOUT 900)
+
 # The timeline as a person meets it, in a real browser (ci/install test); without one this test fails.
 add_test(NAME sim_timeline_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/timeline_test.py $<TARGET_FILE:pawl-sim>)
 set_tests_properties(sim_timeline_test PROPERTIES LABELS page TIMEOUT 300)

@@ -184,7 +184,7 @@ TEST(AnySystem, ManyAnswersComeInOrderAndTheirClientLearnsHowTheyEnded) {
 TEST(AnySystem, WhoKeepsTheNodesFromStandingEqualIsNamed) {
   const Runner run = runner_of("");
   diary.are_apart = true;
-  EXPECT_TRUE(run({}).violation.value().detail.ends_with(": n2 differs from those before it"));
+  EXPECT_TRUE(run({}).violation.value().detail.ends_with(": n2 differs from the lower-numbered nodes"));
 }
 
 TEST(AnySystem, AReplayTellsWhatWasLostAndWhatIsDurable) {

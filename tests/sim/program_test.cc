@@ -87,7 +87,7 @@ TEST(Program, ARunBelowTheFloorExitsTwoAndSaysHowToReplay) {
   EXPECT_TRUE(contains(said.text, "replay: ")) << said.text;
   const Said again = pawl_sim("replay --quiet " + path);
   EXPECT_EQ(again.code, 2) << again.text;
-  EXPECT_TRUE(contains(again.text, "alone it proves too little")) << again.text;
+  EXPECT_TRUE(contains(again.text, "too little activity to pass")) << again.text;
 }
 
 TEST(Program, ACampaignWithTooManyThinRunsExitsTwo) {
@@ -126,7 +126,7 @@ TEST(Program, AViolationLeavesItsEvidence) {
 
   EXPECT_TRUE(contains(text_of(folder / "verdict.txt"), "serves-again"));
   EXPECT_TRUE(
-      contains(text_of(folder / "verdict.txt"), "pawl-check says of the clients' history: linearizable"));
+      contains(text_of(folder / "verdict.txt"), "Checker verdict on the client history: linearizable"));
   EXPECT_TRUE(contains(text_of(folder / "timeline.html"), "serves-again"));
   EXPECT_TRUE(contains(text_of(folder / "history.html"), "linearizable"));
   EXPECT_TRUE(contains(text_of(folder / "history.edn"), ":f :create"));
@@ -167,7 +167,7 @@ TEST(Program, WrongUsageExits64) {
   EXPECT_EQ(pawl_sim("run " + kQuiet + " --runs 0").code, 64);
   const Said seed = pawl_sim("run " + kQuiet + " --seed many");
   EXPECT_EQ(seed.code, 64);
-  EXPECT_TRUE(contains(seed.text, "--seed: 'many' is no whole number from 0 on")) << seed.text;
+  EXPECT_TRUE(contains(seed.text, "--seed: 'many' is not a non-negative integer")) << seed.text;
   EXPECT_EQ(pawl_sim("run " + kQuiet + " --seed -1").code, 64);
   const Said oracle = pawl_sim("run " + kQuiet + " --oracles-off linearizable,delphi");
   EXPECT_EQ(oracle.code, 64);

@@ -46,6 +46,7 @@ const PROBES = {
     seen.painted = new Set(canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height).data).size;
     seen.sideways = document.documentElement.scrollWidth > innerWidth;
   },
+  counterexample(seen) { seen.core = calls.filter(it => it.core).map(it => view.from <= it.at && it.end <= view.to); seen.window = [view.from, view.to]; seen.faults = seenFaults.length; },
   reads(seen) { seen.pale = pale(); seen.isDark = document.documentElement.classList.contains('dark'); },
   async counts(seen) {
     press('0'); setCone(false); await pause();

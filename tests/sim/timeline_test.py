@@ -153,7 +153,7 @@ def check_whole_run(html, trace):
     terms = moments_of_terms(trace)[:6]
     commits = moments_of_commits(trace)[-1:20:-40][:5]
     seen = look(html, ["opens", "counts", "scrubs", "links", "picks"], (1280, 900), wanted=[known[:2] for known in terms + commits])
-    assert seen["what"] == "steady-leader" and "leader" in seen["detail"] and seen["rule"], seen
+    assert seen["what"] == "steady-leader violated" and "leader" in seen["detail"] and seen["rule"], seen
     assert seen["culprits"] == [] and not seen["hasCone"] and "whole run" in seen["facts"][0] and seen["hasBad"] and not seen["lanes"], seen
     assert seen["whole"] and seen["inView"] and seen["drawMs"] < 2000, seen
     sends = {line.split(":")[0] for line in trace.splitlines() if re.match(r" *\d+\.\d{6} n\d+ -> n\d+:", line)}
@@ -190,7 +190,7 @@ def check_step(html):
         for dark in (False, True):
             probes = ["opens", "reads"] + (["cone", "curve"] if size[0] == 1280 and not dark else [])
             seen = look(page, probes, size, dark)
-            assert seen["what"] == "test-oracle" and seen["hasBad"] and seen["painted"] > 8 and not seen["sideways"], (size, dark, seen)
+            assert seen["what"] == "test-oracle violated" and seen["hasBad"] and seen["painted"] > 8 and not seen["sideways"], (size, dark, seen)
             assert seen["culprits"] == [data["violation"]["node"]], seen
             assert not seen["hidden"] and not seen["labels"] and not seen["lanes"], (size, dark, seen)
             assert seen["lastMessages"] >= 5 and seen["faultsShown"] == seen["faultsStand"] >= 1, seen
@@ -229,7 +229,22 @@ def check_answer(html):
     for flight in (last, other):
         data["calls"][flight[FLIGHT_CALL]][CALL_CORE] = 1
     seen = look(with_data(html, dict(data, end=at, violation=dict(violation, isOfAnswer=0))), ["opens"], (500, 900))
-    assert seen["culprits"] == [last[FLIGHT_FROM], other[FLIGHT_FROM]] and sum("in question" in fact for fact in seen["facts"]) == 2, seen
+    assert seen["culprits"] == [last[FLIGHT_FROM], other[FLIGHT_FROM]] and sum("counterexample" in fact for fact in seen["facts"]) == 2, seen
+
+
+def check_counterexample(html):
+    """A rejected history opens at the calls of its counterexample and the fault before them, not at the end of the run."""
+    data = json.loads(DATA.search(html).group(2))
+    fault = next(row for row in data["faults"] if row[2] > row[1])
+    core = [call for call in data["calls"] if fault[2] < call[1] < call[2]][:2]
+    for call in core:
+        call[CALL_CORE] = 1
+    at = max(call[2] for call in core)
+    data["violation"] = {"oracle": "linearizable", "detail": "not linearizable: a stale read", "step": 1, "at": at, "node": 0}
+    seen = look(with_data(html, data), ["opens", "counterexample"], (1280, 900))
+    assert (seen["what"], seen["detail"]) == ("not linearizable", "a stale read"), seen
+    assert seen["core"] == [True, True] and seen["faults"] >= 1 and seen["window"][1] < data["end"], seen
+    assert any("ms earlier" in fact for fact in seen["facts"]), seen
 
 
 def main():
@@ -248,6 +263,7 @@ def main():
     check_whole_run(html, trace)
     check_step(html)
     check_answer(html)
+    check_counterexample(html)
     print(f"the timeline is as expected, {len(html)} bytes")
 
 

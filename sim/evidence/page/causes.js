@@ -62,6 +62,7 @@ function coneOf(places) {
 const cone = coneOf(roots);
 for (const place of roots) for (const it of steps[place].made) cone.things.add(it);
 for (const it of guilty) { cone.things.add(it); cone.things.add(calls[it.call]); }
+for (const call of calls) if (call.core) for (const it of [call, ...call.flights]) cone.things.add(it);
 for (const it of faults) cone.things.add(it);
 if (badThing) cone.things.add(badThing);
 const coneFlights = flights.filter(it => cone.things.has(it)).length;

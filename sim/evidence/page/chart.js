@@ -30,7 +30,7 @@ function inView(list) {
 
 const isOf = (it, node) => it.node === node || it.to === node || it.type === 'call' && it.flights.some(f => f.to === node || f.node === node);
 const isHit = it => (view.query === '' || it.text.toLowerCase().includes(view.query) || who(it.node) === view.query) && (!view.only || isOf(it, view.only));
-const isShown = it => it.type !== 'flight' || view.kinds[it.kind] || it === view.selected || view.linked.has(it);
+const isShown = it => it.type !== 'flight' || view.kinds[it.kind] || calls[it.call]?.core || it === view.selected || view.linked.has(it);
 const isDim = it => view.linked.size ? !view.linked.has(it) : view.cone && !cone.things.has(it);
 const alphaOf = it => it === view.selected ? 1 : !isHit(it) ? .07 : isDim(it) ? .14 : 1;
 
@@ -84,7 +84,7 @@ function drawCurve(g, w) {
   g.stroke(); g.lineWidth = 1;
   for (const it of data.cause) g.fillRect(curveX(it[1]) - 2, y(it) - 2, 4, 4);
   g.fillStyle = color.soft; g.font = '10px system-ui'; g.fillText('100%', 4, top + 2); g.fillText('0%', 4, low - 2);
-  words(g, 'chance to fail from there on, over the whole run', LEFT + 6, AXIS + 9, w, color.soft);
+  words(g, 'failure probability from each point of the whole run', LEFT + 6, AXIS + 9, w, color.soft);
   if (jump) { g.setLineDash([3, 3]); g.strokeStyle = color.select; g.beginPath(); g.moveTo(curveX(jump[1]), AXIS); g.lineTo(curveX(jump[1]), AXIS + CURVE); g.stroke(); g.setLineDash([]); }
 }
 
@@ -116,7 +116,7 @@ function drawBands(g, w) {
     if (!isIn(it)) continue;
     const x = Math.max(LEFT, toX(it.at)), end = Math.min(w, toX(it.end)), y = bandY(it.node), tint = ROLES[it.role].tint + '-band';
     g.fillStyle = color[tint]; g.fillRect(x, y, Math.max(1.5, end - x), BAND);
-    words(g, it.role === DEAD ? 'dead' : ROLES[it.role].name + ' · ' + data.epoch + ' ' + it.epoch, x + 5, y + BAND / 2 + .5, end - x - 7, it.role === DEAD ? color['on-dead'] : color['on-band']);
+    words(g, roleText(it), x + 5, y + BAND / 2 + .5, end - x - 7, it.role === DEAD ? color['on-dead'] : color['on-band']);
   }
 }
 /// In a crowd what ends on the same pixel as the one before it in its row is not drawn again.
@@ -163,7 +163,9 @@ function drawCalls(g, w, h) {
     const isBad = it.core && !view.linked.has(it);
     g.globalAlpha = Math.max(.25, alphaOf(it)); g.fillStyle = it === view.selected ? color.select : isBad ? color.bad : color[CALL_COLORS[it.outcome]];
     g.fillRect(x, y, Math.max(2, end - x), CALL - 2);
-    words(g, it.text, x + 3, y + CALL / 2 - .5, end - x - 5, it === view.selected || isBad ? color['on-bad'] : color['on-call']); g.globalAlpha = 1;
+    const width = pinned.includes(it) ? g.measureText(it.text).width + 6 : 0;
+    if (width > end - x) words(g, it.text, end + width < w ? end + 5 : Math.max(LEFT, x - width), y + CALL / 2 - .5, width, color.bad);
+    else words(g, it.text, x + 3, y + CALL / 2 - .5, end - x - 5, it === view.selected || isBad ? color['on-bad'] : color['on-call']); g.globalAlpha = 1;
   }
   if (scrollMost() > 0) { const room = h - place.calls, whole = callRows * CALL + 14; g.fillStyle = color.soft; g.fillRect(w - 5, place.calls + room * view.top / whole, 4, Math.max(12, room * room / whole)); }
   g.fillStyle = color.panel; g.fillRect(0, place.calls + 1, LEFT - 2, h); g.fillStyle = color.soft; g.font = '11px system-ui'; g.fillText('calls', 5, place.calls + 12);
@@ -177,7 +179,7 @@ function drawBad(g, w) {
   if (jump && toX(jump[1]) >= LEFT) { g.setLineDash([3, 3]); g.strokeStyle = color.select; g.beginPath(); g.moveTo(toX(jump[1]), place.lanes); g.lineTo(toX(jump[1]), place.calls); g.stroke(); g.setLineDash([]); }
   g.strokeStyle = color.bad; g.lineWidth = 2; for (const n of culprits) { const spot = spotOf(n); if (spot >= LEFT) g.strokeRect(spot - 8, bandY(n) - 5, 16, BAND + 10); } g.lineWidth = 1;
   g.font = '600 11px system-ui';
-  const text = x > w ? bad.oracle + ' →' : x < LEFT ? '← ' + bad.oracle : bad.oracle, width = g.measureText(text).width + 12, left = Math.max(LEFT, Math.min(x, w - width));
+  const text = x > w ? headline + ' →' : x < LEFT ? '← ' + headline : headline, width = g.measureText(text).width + 12, left = Math.max(LEFT, Math.min(x, w - width));
   g.fillRect(left, 2, width, AXIS - 5); g.fillStyle = color['on-bad']; g.fillText(text, left + 6, AXIS / 2);
 }
 /// Where on its lane a culprit did it: in its guilty step.

@@ -5,8 +5,8 @@ function drawSoon() {
   clearTimeout(listTimer); listTimer = setTimeout(fillList, 60);
 }
 function show(from, to) {
-  const span = Math.max(20, Math.min(to - from, data.end * 1.05 + 1000));
-  from = Math.max(-data.end * .02 - 500, Math.min(from, data.end * 1.03 + 500 - span));
+  const span = Math.max(20, Math.min(to - from, data.end * 1.2 + 1000));
+  from = Math.max(-data.end * .02 - 500, Math.min(from, data.end * 1.12 + 500 - span));
   view.from = from; view.to = from + span;
   drawSoon();
 }
@@ -33,13 +33,23 @@ function showBad() {
   if (!bad) return show(0, data.end);
   const rootAt = roots.length ? Math.max(...roots.map(it => steps[it].at)) : bad.at, core = calls.filter(it => it.core);
   goTo(roots.length ? stopOfStep(Math.max(...roots)) : stopAt(bad.at));
+  if (isOfHistory && core.length) return showCounterexample(core);
   if (!roots.length) return show(Math.max(0, bad.at - 4e6), bad.at * 1.01);
-  const telling = flights.filter(it => it.kind > 0 && it.kind < REQUEST && it.at <= rootAt);
+  const telling = flights.filter(it => (it.kind > 0 || REQUEST === 1) && it.kind < REQUEST && it.at <= rootAt);
   const since = last => bad.at - (telling.length ? telling[Math.max(0, telling.length - last)].at : 0);
   // After a long silence the last few messages alone are the story.
   let span = Math.min(1e6, Math.max(5e3, since(20) > 12 * since(6) ? 2 * since(6) : since(20)));
   if (core.length) { const begin = Math.min(...core.map(it => it.at)); if (bad.at - begin < 3e6) span = Math.max(span, (bad.at - begin) * 1.06); view.top = Math.max(0, Math.min(...core.map(it => it.row)) * CALL - CALL); }
   show(bad.at - span, bad.at + span * .09);
+}
+/// All calls of the counterexample, and the last fault before their end if the calls stay readable beside it.
+function showCounterexample(core) {
+  let from = Math.min(...core.map(it => it.at));
+  const reach = Math.max(3e5, 4 * (bad.at - from)), fault = standingFaults().sort(byTime).pop() || earlierFaults()[0];
+  if (fault) from = Math.min(from, [fault.at, fault.end].find(at => from - at <= reach) ?? from);
+  const span = Math.max(2e3, bad.at - from);
+  view.top = 0;
+  show(from - span * .08, bad.at + span * .12);
 }
 function step(by) { const i = listed.indexOf(view.selected), next = listed[i < 0 ? (by > 0 ? 0 : listed.length - 1) : i + by]; if (next) select(next, true); }
 function nextHit() {
@@ -91,7 +101,7 @@ $('on').onclick = () => goTo(view.stop + 1);
 function setCone(isOn) {
   view.cone = isOn && roots.length > 0;
   $('cone').setAttribute('aria-pressed', view.cone); $('cone').disabled = !roots.length;
-  $('cone').title = roots.length ? 'dims what cannot have led to the violation; ' + count(coneFlights) + ' of ' + count(flights.length) + ' messages can have (c)' : 'no single step: it concerns the whole run';
+  $('cone').title = roots.length ? 'dims what cannot have led to the violation; ' + count(coneFlights) + ' of ' + count(flights.length) + ' messages may have contributed (c)' : 'the violation concerns the whole run';
   drawSoon();
 }
 function setDark(isDark) { document.documentElement.classList.toggle('dark', isDark); $('theme').textContent = isDark ? 'light' : 'dark'; readColors(); drawSoon(); }

@@ -3,7 +3,12 @@ const data = JSON.parse(document.getElementById('data').textContent);
 const $ = id => document.getElementById(id);
 const OPEN = -1, NONE = -1, LOST = 2, UNHEARD = 3, HOSTS = data.nodes;
 const bad = data.violation.oracle ? data.violation : null;
-const DEAD = data.roles.length, ROLES = [...data.roles, ['dead', 'dead']].map(([name, tint]) => ({ name, tint }));
+const isOfHistory = !!bad && ['linearizable', 'valid-history'].includes(bad.oracle);
+// An oracle's name states what should hold, so it cannot be the headline by itself.
+const headline = !bad ? 'no violation' : { linearizable: 'not linearizable', 'valid-history': 'not valid', crash: 'crash', check: 'check failed' }[bad.oracle] || bad.oracle + ' violated';
+const badDetail = !bad ? '' : bad.detail.startsWith(headline + ': ') ? bad.detail.slice(headline.length + 2) : bad.detail;
+const roleText = it => ROLES[it.role].name + (it.role !== DEAD && (data.epoch || it.epoch) ? ' · ' + (data.epoch || 'epoch') + ' ' + it.epoch : '');
+const DEAD = data.roles.length, ROLES = [...data.roles, ['down', 'dead']].map(([name, tint]) => ({ name, tint }));
 const REQUEST = data.kinds.length, ANSWER = REQUEST + 1;
 const KINDS = [...data.kinds, ['request', 'grey'], ['answer', 'grey']].map(([name, tint]) => ({ name, tint }));
 const VALUES = data.values.map(([name, isPlace]) => ({ name, isPlace }));
@@ -24,8 +29,8 @@ function firstOf(list, isAfter) {
 
 function fateWords(fate, end, at) {
   if (fate === LOST) return ' (lost)';
-  if (fate === UNHEARD) return ' (nobody there)';
-  return end === OPEN ? ' (under way)' : '';
+  if (fate === UNHEARD) return ' (receiver down)';
+  return end === OPEN ? ' (in flight)' : '';
 }
 
 const steps = data.steps.map(([node, at, event, isFirst, changes, log]) => ({ node, at, event, isFirst, changes, log, heard: [], made: [] }));
@@ -44,8 +49,8 @@ const moments = data.moments.map(([node, at, step, text]) => ({ type: 'moment', 
 const faults = data.faults.map(([node, at, end, name]) => ({ type: 'fault', node, at, end: endOf(end), text: name.replaceAll('_', ' ').toLowerCase() + (node ? ' ' + who(node) : '') }));
 const standings = data.standings.map(([node, at, end, role, epoch]) => ({ node, at, end: endOf(end), role, epoch }));
 const entries = data.entries.map(([step, index, number, requests]) => ({ type: 'entry', node: 0, step: placeOf(step), index, number, requests, calls: [],
-  text: 'entry ' + index + ' of ' + data.epoch + ' ' + number + ': ' + (requests.length ? requests.join('; ') : 'nothing in it') }));
-const badThing = bad && { type: 'bad', node: bad.node, at: bad.at, end: bad.at, text: bad.oracle + ': ' + bad.detail };
+  text: 'entry ' + index + ' of ' + data.epoch + ' ' + number + ': ' + (requests.length ? requests.join('; ') : 'empty') }));
+const badThing = bad && { type: 'bad', node: bad.node, at: bad.at, end: bad.at, text: headline + ': ' + badDetail };
 
 for (const it of entries) { const step = steps[it.step]; it.at = it.end = step ? step.at : 0; it.node = step ? step.node : 0; }
 for (const it of flights) { if (calls[it.call]) calls[it.call].flights.push(it); if (steps[it.heard]) steps[it.heard].heard.push(it); if (steps[it.step]) steps[it.step].made.push(it); }
@@ -85,7 +90,9 @@ function stack(things) {
 }
 const lives = new Map();
 for (const call of calls) { const life = lives.get(call.process); if (life) { life.end = Math.max(life.end, call.end); life.own.push(call); } else lives.set(call.process, { at: call.at, end: call.end, own: [call] }); }
-const callRows = stack([...lives.values()]);
-for (const life of lives.values()) for (const call of life.own) call.row = life.row;
+// The first calls of a counterexample each get a row at the top, with room for a label.
+const pinned = calls.filter(it => it.core).slice(0, 6);
+const callRows = pinned.length + stack([...lives.values()]);
+for (const life of lives.values()) for (const call of life.own) call.row = pinned.includes(call) ? pinned.indexOf(call) : pinned.length + life.row;
 for (let n = 1; n <= HOSTS; n++) stack(writes.filter(it => it.node === n));
 for (const list of [flights, writes, moments, calls]) { list.sort(byTime); list.longest = list.reduce((most, it) => Math.max(most, it.end - it.at), 0); }

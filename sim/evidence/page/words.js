@@ -37,42 +37,45 @@ function reachWords(from, to) {
   }
   const groups = new Map();
   for (let n = 1; n <= HOSTS; n++) groups.set(find(n), [...(groups.get(find(n)) || []), who(n)]);
-  if (heard.size && groups.size > 1) return '; who heard whom: ' + [...groups.values()].map(names => names.join(' ')).join(' | ');
+  if (heard.size && groups.size > 1) return '; connected groups: ' + [...groups.values()].map(names => names.join(' ')).join(' | ');
   const silent = [...sent].filter(([way, lost]) => lost > 1 && !heard.has(way)).map(([way]) => way);
-  return silent.length ? '; all was lost on ' + silent.slice(0, 6).join(' ') + (silent.length > 6 ? ' …' : '') : '';
+  return silent.length ? '; all messages lost on ' + silent.slice(0, 6).join(' ') + (silent.length > 6 ? ' …' : '') : '';
 }
 const standingFaults = () => faults.filter(it => it.at <= bad.at && bad.at <= it.end);
+/// The faults that ended before the violation, the latest first.
+const earlierFaults = () => faults.filter(it => it.end < bad.at).sort((a, b) => b.end - a.end);
 const shareWords = it => it ? Math.round(it[2] / Math.max(1, it[3]) * 100) + '%' + (it === jumpPoint() ? '' : ' before, now ') : '';
 function fillFacts() {
   const add = (className, ...inside) => $('facts').append(element('li', className, ...inside));
   culprits.forEach((n, i) => {
-    const it = standingAt(n, bad.at), what = bad.node ? ' is to blame: ' : i ? ' answered before: ' : culprits.length > 1 ? ' answered last: ' : ' gave the answer: ';
-    add('culprit', link(who(n), showBad), what + (it.role === DEAD ? 'dead' : ROLES[it.role].name + ', ' + data.epoch + ' ' + it.epoch));
+    const it = standingAt(n, bad.at), what = bad.node ? ' failed here: ' : i ? ' responded earlier: ' : culprits.length > 1 ? ' responded last: ' : ' responded: ';
+    add('culprit', link(who(n), showBad), what + (it ? roleText(it) : 'starting'));
   });
-  if (!culprits.length) add('', 'no single node: it concerns the whole run');
+  if (!culprits.length) add('', 'the violation concerns the whole run');
   const standing = standingFaults();
-  for (const it of standing) add('fault', link(it.text, () => select(it, true)), ' stands since ' + ms(it.at) + ' ms' + reachWords(it.at, bad.at));
-  if (!standing.length) add('', 'no fault stood then');
+  for (const it of standing) add('fault', link(it.text, () => select(it, true)), ' active since ' + ms(it.at) + ' ms' + reachWords(it.at, bad.at));
+  if (!standing.length) add('', 'no fault was active');
+  if (isOfHistory) for (const it of earlierFaults().slice(0, 2)) add('fault', link(it.text, () => select(it, true)), ' ended ' + ms(bad.at - it.end) + ' ms earlier');
   const core = calls.filter(it => it.core);
-  for (const it of core.slice(0, 3)) add('', 'in question: ', link(short(it.text, 70), () => select(it, true)));
+  for (const it of core.slice(0, 3)) add('', 'counterexample: ', link(short(it.text, 70), () => select(it, true)));
   if (core.length > 3) add('', 'and ' + (core.length - 3) + ' more calls');
   const jump = jumpPoint();
   if (jump) add('', link('became likely', () => { show(jump[1] - 50e3, jump[1] + 50e3); goTo(stopAt(jump[1])); }), ' at event ' + count(data.jump) + ': ' + shareWords(data.cause[data.cause.indexOf(jump) - 1]) + shareWords(jump) + ' of the branches fail');
 }
 function fillHead() {
-  document.title = data.title + (bad ? ' - ' + bad.oracle : '');
+  document.title = data.title + (bad ? ' - ' + headline : '');
   $('head').classList.toggle('good', !bad);
-  $('what').textContent = bad ? bad.oracle : 'no violation';
-  $('detail').textContent = bad ? bad.detail : '';
-  $('rule').textContent = bad && bad.rule ? 'The rule: ' + bad.rule : '';
+  $('what').textContent = headline;
+  $('detail').textContent = badDetail;
+  $('rule').textContent = bad && bad.rule ? 'Violated rule: ' + bad.rule : '';
   if (bad) fillFacts();
   const about = $('about'), say = (...inside) => about.append(element('span', '', ...inside)), file = name => { const it = element('a', '', name); it.href = name; return it; };
   say(data.title + (bad ? ' · step ' + count(bad.step) + ' at ' + ms(bad.at) + ' ms' : ''));
   // Not every system's history can be judged by a checker.
-  if (data.checker) say('checker: ' + data.checker);
+  if (data.checker && !(bad && data.checker === bad.detail)) say('checker: ' + data.checker);
   say(...(data.checker ? [file('history.html'), ' '] : []), file('trace.txt'), ' ', file('sparse.txt'));
   about.append(copyButton('copy replay command', data.replay));
-  if (data.minimised) about.append(copyButton('copy minimised list', data.minimised));
+  if (data.minimised) about.append(copyButton('copy minimised choices', data.minimised));
   const command = element('code', '', data.replay); command.title = data.replay; about.append(command);
 }
 
@@ -109,21 +112,21 @@ function fillHosts() {
   for (let n = 1; n <= HOSTS; n++) {
     const state = states[n], standing = standingAt(n, stop.at), isDead = !standing || standing.role === DEAD, isNow = stop.node === n && state.step === stop.stepCount - 1;
     const card = element('div', 'host' + (culprits.includes(n) ? ' blame' : '') + (stop.node === n ? ' now' : ''));
-    const role = element('span', 'role', isDead ? 'dead' : ROLES[standing.role].name + ' · ' + data.epoch + ' ' + standing.epoch);
+    const role = element('span', 'role', isDead ? 'down' : roleText(standing));
     role.style.background = 'var(--' + (isDead ? 'dead' : ROLES[standing.role].tint) + '-band)'; if (isDead) role.style.color = 'var(--on-dead)';
     const step = steps[state.step];
     card.append(element('div', '', element('b', '', who(n)), role, element('span', 'since', step ? 'step ' + count(step.event) + ' at ' + ms(step.at) : '')), ...(hasLog ? [logStrip(states, n, high)] : []));
     const values = element('div', 'values');
     VALUES.forEach((value, i) => { if (state.values[i] === '') return; const it = element('span', isNow && state.changed.includes(i) ? 'changed' : '', value.name + ' ', element('b', '', state.values[i])); values.append(it, ' '); });
     const open = writes.filter(it => it.node === n && it.at <= stop.at && it.end > stop.at).length;
-    if (open) values.append(element('span', '', 'writes under way ', element('b', '', String(open))));
+    if (open) values.append(element('span', '', 'pending writes ', element('b', '', String(open))));
     card.append(values);
     card.dataset.node = n;
     cards.push(card);
   }
   box.replaceChildren(...cards);
   const step = steps[stop.stepCount - 1], ofStep = step && step.node === stop.node && !stop.dies;
-  $('moment').textContent = ms(stop.at) + ' ms · ' + (stop.dies ? who(stop.node) + ' dies' : ofStep ? who(stop.node) + ' step ' + count(step.event) : '');
+  $('moment').textContent = ms(stop.at) + ' ms · ' + (stop.dies ? who(stop.node) + ' crashes' : ofStep ? who(stop.node) + ' step ' + count(step.event) : '');
   const scrub = $('scrub'); scrub.max = stops.length - 1; scrub.value = view.stop; scrub.setAttribute('aria-valuetext', $('moment').textContent);
 }
 
@@ -137,15 +140,15 @@ function fillPicked() {
   box.append(time + who(it.node) + '  ' + it.text);
   const list = element('ul', ''), add = (...inside) => list.append(element('li', '', ...inside));
   const goStep = (words, place) => { if (place >= 0) add(words, link(who(steps[place].node) + ' step ' + count(steps[place].event), () => goTo(stopOfStep(place)))); };
-  goStep(it.type === 'write' ? 'wanted by ' : it.type === 'entry' ? 'added by ' : 'made by ', it.step ?? NONE);
-  goStep(it.type === 'write' ? 'told to ' : 'taken in by ', it.heard ?? NONE);
+  goStep(it.type === 'write' ? 'issued by ' : it.type === 'entry' ? 'added by ' : 'produced by ', it.step ?? NONE);
+  goStep(it.type === 'write' ? 'acknowledged to ' : 'received by ', it.heard ?? NONE);
   if (bad && roots.length && it.type !== 'bad' && it.type !== 'fault' && it.type !== 'entry') add(cone.things.has(it) ? 'may have led to the violation' : 'cannot have led to the violation');
   const offer = (words, others) => { for (const other of others.slice(0, 12)) add(words, link(short(other.text), () => select(other, true))); if (others.length > 12) add('and ' + count(others.length - 12) + ' more'); };
   if (it.type === 'call') { offer('sent: ', it.flights.filter(f => f.kind === REQUEST)); offer('answered: ', it.flights.filter(f => f.kind === ANSWER)); offer('in ', it.entries); }
   if (it.type === 'call' && view.linked.size > 1) add(count([...view.linked].filter(f => f.type === 'flight' && f.kind < REQUEST).length) + ' messages and ' + count([...view.linked].filter(f => f.type === 'write').length) + ' writes carried it');
   if (it.type === 'flight' && calls[it.call]) offer('of ', [calls[it.call]]);
   if (it.type === 'flight' && it.kind < REQUEST || it.type === 'write') offer('', entriesIn(it).slice(-8));
-  if (it.type === 'entry') offer('asked by ', it.calls);
+  if (it.type === 'entry') offer('requested by ', it.calls);
   box.append(list);
 }
 

@@ -22,8 +22,9 @@ std::optional<CoreFailure> blame_raft(std::chrono::nanoseconds time) {
     const Result result = Search(RaftWorld(universe), limits, watch).run();
     if (result.end == End::Interrupted) return std::nullopt;
     if (result.end != End::Violation) continue;
-    return CoreFailure{fmt::format("{} after {} steps of a small world", result.violation, result.way.size()),
-                       story_of(universe, result.way, result.violation)};
+    return CoreFailure{
+        fmt::format("{} after {} steps of model checking", result.violation, result.way.size()),
+        story_of(universe, result.way, result.violation)};
   }
   return std::nullopt;
 }

@@ -28,14 +28,14 @@ ExitCode leave_story(Universe& universe, const Result& result, const std::string
     return kViolation;
   }
   if (!write_file(file, story_of(universe, result.way, result.violation))) return kCannotWrite;
-  fmt::print("  story: {} (raft_interaction_test {} tells it)\n", file, file);
+  fmt::print("  story: {} (raft_interaction_test {} replays it)\n", file, file);
   return kViolation;
 }
 
 Expedition expedition(const Bounds& bounds, const Asked& asked) {
   const auto universe = std::make_shared<Universe>(bounds, !asked.has_no_memory);
   Expedition it = expedition_into<RaftWorld>(universe, [universe] {
-    return fmt::format("the core made {} steps, all others were known; {} nodes, {} messages",
+    return fmt::format("{} core steps executed, the rest cached; {} distinct nodes, {} messages",
                        universe->core_steps(), universe->nodes_known(), universe->messages_known());
   });
   it.aftermath = [universe, file = asked.story](const Result& result) {
@@ -63,13 +63,12 @@ Verb explore_verb() {
   const auto asked = std::make_shared<Asked>();
   std::vector<Option> options = options_of(asked->order);
   options.push_back({.name = "--story",
-                     .about = "writes a violation as a text test for tests/raft into this file",
+                     .about = "write a violation to this file as a text test for tests/raft",
                      .place = &asked->story});
-  options.push_back(
-      {.name = "--no-memory",
-       .about = "the core makes each step anew, even one that it has made before, and is compared",
-       .place = &asked->has_no_memory});
-  return {"explore", "visits everything that can happen in a small world of Raft", std::move(options),
+  options.push_back({.name = "--no-memory",
+                     .about = "execute every step again and compare it with the cached result",
+                     .place = &asked->has_no_memory});
+  return {"explore", "model-check Raft: visit every reachable state within small bounds", std::move(options),
           [asked] { return explore_raft(*asked); }};
 }
 
