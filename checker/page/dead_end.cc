@@ -71,7 +71,7 @@ std::string why_not(const Machine& machine, const States& states, const Operatio
   unanswered.result = Value{};
   unanswered.witness = Rare<Witness>{};
   const bool is_answered = operation.outcome == Outcome::Ok && !operation.result.is_nil();
-  const bool has_other_answer = is_answered && machine.fit(unanswered).kind != Fit::Kind::Refuse &&
+  const bool has_other_answer = is_answered && machine.fit(unanswered).kind == Fit::Kind::Use &&
                                 !after(machine, states, unanswered).empty();
   const std::string state = show(machine, states);
   if (has_other_answer || (is_answered && operation.result != operation.argument))
