@@ -128,16 +128,19 @@ std::string guide(const Witnessed& seen, const Invocation& invocation, std::stri
 void add_judgement(const Witnessed& seen, Folder& folder, TimelineInput& timeline) {
   const RunResult& run = seen.result;
   folder.write("history.edn", run.edn);
-  const auto judged = judge_again(run);
+  auto judged = judge_again(run);
   if (!judged) {
     timeline.checker_says = "not checked: " + judged.error().what;
     return;
   }
+  checker::History shown = judged->history;
+  if (run.violation && run.violation->about == kRejectedHistory)
+    narrow_to_first_violation(shown, *judged->result, options_of(run));
   show_counterexample(*judged, seen, timeline);
   timeline.checker_says = checker::verdict_text(*judged->result);
   if (!judged->result->reason.empty()) timeline.checker_says += ": " + judged->result->reason;
   const checker::CheckOptions options = options_of(run);
-  folder.write("history.html", checker::page_of({.history = judged->history,
+  folder.write("history.html", checker::page_of({.history = shown,
                                                  .result = *judged->result,
                                                  .options = options,
                                                  .title = timeline.title,

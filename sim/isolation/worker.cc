@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
@@ -24,7 +25,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kPollInterval{20};
 /// Longer than the checker's deadline.
-constexpr std::chrono::seconds kLongStepExtra{30};
+constexpr std::chrono::seconds kLongStepExtra{60};
 /// A blocked step uses no CPU time. It times out after this many timeouts of waiting without any.
 constexpr int kBlockedFactor = 4;
 

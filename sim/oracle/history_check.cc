@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "checker/check.h"
 #include "checker/history/event_reader.h"
@@ -32,7 +33,49 @@ const Story::Call* matching_call(const checker::History& history, std::size_t in
   return answered.size() == history.operations.size() ? answered[index] : nullptr;
 }
 
+/// The history as it was before event `end`. Operations keep their indexes.
+checker::History prefix_of(checker::History history, checker::EventNumber end) {
+  std::erase_if(history.operations,
+                [&](const checker::Operation& operation) { return operation.call >= end; });
+  std::erase_if(history.errors, [&](const auto& error) { return error.first >= history.operations.size(); });
+  std::erase_if(history.marks, [&](const auto& mark) { return mark.first > end; });
+  for (checker::Operation& operation : history.operations) {
+    if (operation.ret < end) continue;
+    operation.outcome = checker::Outcome::Unknown;
+    operation.result = {};
+    operation.ret = checker::kNever;
+    operation.ret_ns = 0;
+    operation.ret_line = 0;
+  }
+  history.event_count = end;
+  return history;
+}
+
 }  // namespace
+
+void narrow_to_first_violation(checker::History& history, checker::Result& result,
+                               checker::CheckOptions options) {
+  const bool is_about_linearizability = !result.levels && checker::find_workload(result.model) == nullptr;
+  if (result.verdict != checker::Verdict::NotLinearizable || !is_about_linearizability) return;
+  // The first check has already taken the keys out of the values.
+  options.tuples = checker::Tuples::No;
+  options.deadline = std::chrono::seconds(2);
+  options.explain = false;
+  checker::EventNumber accepted = 0;
+  checker::EventNumber rejected = history.event_count;
+  while (accepted + 1 < rejected) {
+    const checker::EventNumber middle = accepted + (rejected - accepted) / 2;
+    const auto checked = checker::check(prefix_of(history, middle), options);
+    if (!checked || !checked->budget.empty()) break;
+    (checked->verdict == checker::Verdict::NotLinearizable ? rejected : accepted) = middle;
+  }
+  options.explain = true;
+  checker::History prefix = prefix_of(history, rejected);
+  auto explained = checker::check(prefix, options);
+  if (!explained || explained->verdict != checker::Verdict::NotLinearizable) return;
+  history = std::move(prefix);
+  result = std::move(*explained);
+}
 
 checker::CheckOptions checker_options(const std::string& model, std::optional<std::int64_t> init) {
   checker::CheckOptions options;
@@ -68,11 +111,14 @@ std::string check_history(const HistoryCheck& input, Findings& findings) {
   if (!history) return "the checker cannot read the history: " + history.error().what;
   if (std::ranges::count(history->operations, checker::Outcome::Ok, &checker::Operation::outcome) == 0)
     return kNoSuccess;
-  const auto result = checker::check(*history, checker_options(input.model, input.init));
+  const checker::CheckOptions options = checker_options(input.model, input.init);
+  auto result = checker::check(*history, options);
   if (!result) return "the checker cannot check the history: " + result.error().what;
   if (result->verdict == checker::Verdict::Linearizable) return {};
   if (result->verdict == checker::Verdict::Unknown) return "the checker has no verdict: " + result->reason;
 
+  checker::History prefix = *history;
+  narrow_to_first_violation(prefix, *result, options);
   const Counterexample example = counterexample_of(*history, *result, input.calls());
   if (!example.calls.empty()) {
     const auto step = std::ranges::upper_bound(input.event_times, example.end) - input.event_times.begin();

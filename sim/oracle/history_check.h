@@ -36,6 +36,11 @@ std::string check_history(const HistoryCheck& input, Findings& findings);
 
 checker::CheckOptions checker_options(const std::string& model, std::optional<std::int64_t> init);
 
+/// The checker may explain any of a history's violations. This replaces a history that is not linearizable,
+/// and its result, by the shortest prefix that is not, so that the explanation is of the first violation.
+void narrow_to_first_violation(checker::History& history, checker::Result& result,
+                               checker::CheckOptions options);
+
 struct Counterexample {
   /// Empty if the history is accepted, or its operations cannot be matched to calls.
   std::vector<Story::Call> calls;

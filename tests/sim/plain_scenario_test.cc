@@ -65,9 +65,9 @@ TEST(PlainScenario, AFaultWithoutAimsHasAll) {
 
 TEST(PlainScenario, WhatTheSystemDoesNotKnowIsAnErrorWithItsPlace) {
   EXPECT_EQ(error_of("clients { script: \"steal\" }"),
-            "f.textproto:3:1: clients: there is no script 'steal'; these there are: pay, ask");
+            "f.textproto:3:1: clients: there is no script 'steal'; the scripts are: pay, ask");
   EXPECT_EQ(error_of("knob { name: \"luck\" min: 0 max: 1 }"),
-            "f.textproto:3:1: knob: the system has none called 'luck'; these there are: batch, patience");
+            "f.textproto:3:1: knob: there is no knob 'luck'; the knobs are: batch, patience");
   EXPECT_EQ(error_of("knob { name: \"batch\" min: 2 max: 1 }"),
             "f.textproto:3:1: knob: min 2 is above max 1; swap them");
   EXPECT_EQ(error_of("fault { kind: CRASH aim: VOTE }"),

@@ -231,7 +231,7 @@ TEST(Runs, AClientThatStandsStillFindsItsAnswersWhenItGoesOn) {
   RunSettings settings;
   std::uint64_t unread = 0;
   settings.trace = [&](const std::string& line) {
-    unread += line.find("stands still: an answer lies unread") == std::string::npos ? 0U : 1U;
+    unread += line.find("is paused: a response is unread") == std::string::npos ? 0U : 1U;
   };
   EXPECT_EQ(
       oracle_of("clients { script: NEXT count: 2 pause_permille: 300 pause_ms { min: 4000 max: 4000 } }",

@@ -154,10 +154,10 @@ TEST_F(SmallWorlds, tell_the_way_and_go_it_again) {
   const Result result = Search(SmallWorld<Notes>(universe), {}, {}).run();
   ASSERT_EQ(result.way.size(), 2U);
   SmallWorld<Notes> world(universe);
-  EXPECT_EQ(world.describe(result.way[0]), "n1 is asked by a client: 7");
+  EXPECT_EQ(world.describe(result.way[0]), "n1 receives a client request: 7");
   world.apply(result.way[0]);
   EXPECT_EQ(world.violation(), "");
-  EXPECT_EQ(world.describe(result.way[1]), "n1 dies and starts again; 1 of its 1 last writes are lost");
+  EXPECT_EQ(world.describe(result.way[1]), "n1 crashes and restarts; 1 of its 1 last writes are lost");
   world.apply(result.way[1]);
   EXPECT_EQ(world.violation(), result.violation);
 }
