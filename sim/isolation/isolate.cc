@@ -114,7 +114,7 @@ class WorkerPool {
   std::chrono::nanoseconds timeout_of(const RunSettings& settings) {
     const std::scoped_lock lock(mutex_);
     if (!settings.is_trial || !has_seen_hang_) return step_timeout_;
-    return std::min(step_timeout_, slowest_step_ * 4 + std::chrono::milliseconds(60));
+    return std::min(step_timeout_, slowest_step_ * 4 + std::chrono::milliseconds(100));
   }
 
   /// The story and the history died with the worker. A run that stops just before the crash recovers them.

@@ -25,6 +25,14 @@ template <Workload kWorkload>
 struct WorkloadHistory : PlainHistory<WorkloadTypes> {
   using PlainHistory::PlainHistory;
   std::string to_edn() const { return edn_of(kWorkload, *this); }
+  /// Shows a read that returned nothing as "empty" instead of "ok".
+  std::vector<Story::Call> told() const {
+    std::vector<Story::Call> shown = PlainHistory::told();
+    for (std::size_t i = 0; i < shown.size(); ++i)
+      if (calls()[i].request.op == Op::Read && shown[i].answer == to_text(Response{}))
+        shown[i].answer = "empty";
+    return shown;
+  }
 };
 
 }  // namespace pawl::sim
