@@ -142,7 +142,7 @@ Scan EventReader::tuple(RawEvent& event, Names& names, char closer) {
       case 1: scan = type(event); break;
       case 2: scan = function(event, names); break;
       case 3: scan = any_run(event.value_run, event, complaint_); break;
-      case 4: scan = form_ == Form::Log ? logged_error(event) : shown_run(event.error_run, event); break;
+      case 4: scan = closer == '\n' ? logged_error(event) : shown_run(event.error_run, event); break;
       default: return lexer_.bad("a tuple has at most five items: process type f value error");
     }
     if (scan != Scan::Ok) return scan;

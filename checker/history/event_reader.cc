@@ -226,13 +226,4 @@ EventReader::Step EventReader::enclosed(RawEvent& event, Names& names) {
   return Step::Event;
 }
 
-EventReader::Step EventReader::bare(RawEvent& event, Names& names) {
-  if (Scan scan = lexer_.skip_space(); scan != Scan::Ok) return fail(scan);
-  if (lexer_.is_at_end()) return is_last_ ? Step::End : Step::More;
-  event_begin_ = lexer_.at();
-  event.place = place_of(event_begin_);
-  if (Scan scan = tuple(event, names, '\n'); scan != Scan::Ok) return fail(scan);
-  return Step::Event;
-}
-
 }  // namespace pawl::checker

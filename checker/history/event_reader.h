@@ -112,8 +112,9 @@ class EventReader {
   bool is_closed_ = false;
   bool is_last_ = false;
   bool has_events_ = false;
-  std::int64_t alone_count_ = 0;       ///< completions without a process
-  bool has_no_functions_ = false;      ///< every event without :f is a transaction
+  bool is_after_error_ = false;    ///< the last bare tuple had an error, which may continue on the next lines
+  std::int64_t alone_count_ = 0;   ///< completions without a process
+  bool has_no_functions_ = false;  ///< every event without :f is a transaction
   const char* event_begin_ = nullptr;  ///< where the present event begins
   const char* p_ = nullptr;
   std::uint64_t line_ = 1;         ///< of p_

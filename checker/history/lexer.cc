@@ -275,11 +275,15 @@ Scan Lexer::number_atom(Atom& atom) {
   }
   const char* p = p_ + 1;
   while (is_digit(*p)) ++p;
-  if (is_delimiter(*p) || *p == 'N') {
-    atom.kind = AtomKind::Integer;
-    return integer(atom.number);
-  }
-  return other_number(atom);
+  if (!is_delimiter(*p) && *p != 'N') return other_number(atom);
+  const char* const end = *p == 'N' ? p + 1 : p;
+  if (end == end_ && !is_last_) return Scan::More;
+  if (!is_delimiter(*end)) return bad("an integer should stand here");
+  const bool fits = std::from_chars(*p_ == '+' ? p_ + 1 : p_, p, atom.number).ec == std::errc();
+  atom.kind = fits ? AtomKind::Integer : AtomKind::BigInteger;
+  if (!fits) atom.text = {p_, p};
+  p_ = end;
+  return Scan::Ok;
 }
 
 // A number that is no integer of digits alone. A ratio is its text: Clojure writes each in one way only.

@@ -1,6 +1,6 @@
 // Operations in the log of a test: `... jepsen.util - 1 :invoke :write 3`, or `...: 1 :invoke :write 3`
 // behind a date, as Jepsen has written them over the years. All other lines are of other programs, and
-// counted.
+// counted. Also history.txt, which has the same operations without the prefix.
 
 #include <algorithm>
 #include <string_view>
@@ -52,7 +52,46 @@ bool has_lines_inside(std::string_view line) {
   return operation_at(rest) < rest.size();
 }
 
+// Whether a line of history.txt starts an operation. A process may also be a bare word there.
+bool starts_operation(std::string_view line) {
+  if (is_operation(line, true)) return true;
+  line.remove_prefix(end_of_word(line));
+  line.remove_prefix(std::min(line.find_first_not_of(" \t:\""), line.size()));
+  const std::string_view second = line.substr(0, line.find_first_of(" \t,\""));
+  return std::ranges::any_of(kTypes, [&](std::string_view type) { return type.substr(1) == second; });
+}
+
+// Whether taking this text as an error message would hide an operation.
+bool hides_operation(std::string_view text) {
+  while (!is_operation(text, false)) {
+    const std::size_t end = text.find('\r');
+    if (end == std::string_view::npos) return false;
+    text.remove_prefix(end + 1);
+  }
+  return true;
+}
+
 }  // namespace
+
+EventReader::Step EventReader::bare(RawEvent& event, Names& names) {
+  if (Scan scan = lexer_.skip_space(); scan != Scan::Ok) return fail(scan);
+  if (lexer_.is_at_end()) return is_last_ ? Step::End : Step::More;
+  if (is_after_error_) {
+    const Lexer::Mark begin = lexer_.mark();
+    lexer_.skip_line();
+    if (lexer_.is_at_end() && !is_last_) return Step::More;
+    if (!starts_operation({begin.at, lexer_.at()})) {
+      ++account_.log_line_count;
+      return Step::Skipped;
+    }
+    lexer_.back_to(begin);
+  }
+  event_begin_ = lexer_.at();
+  event.place = place_of(event_begin_);
+  if (Scan scan = tuple(event, names, '\n'); scan != Scan::Ok) return fail(scan);
+  is_after_error_ = event.error_run.count > 0;
+  return Step::Event;
+}
 
 EventReader::Step EventReader::log_line(RawEvent& event, Names& names) {
   lexer_.skip_lines_of_blanks();
@@ -87,10 +126,15 @@ EventReader::Step EventReader::log_line(RawEvent& event, Names& names) {
 // An error is what is left of its line, whatever it holds.
 Scan EventReader::logged_error(RawEvent& event) {
   const Lexer::Mark begin = lexer_.mark();
-  if (Scan scan = shown_run(event.error_run, event); scan == Scan::More) return scan;
+  lexer_.skip_line();
+  if (lexer_.is_at_end() && !is_last_) return Scan::More;
+  const std::string_view rest(begin.at, lexer_.at());
+  lexer_.back_to(begin);
+  if (hides_operation(rest)) return lexer_.bad("several operations on one line: end each with a newline");
+  const Scan scan = shown_run(event.error_run, event);
   lexer_.skip_blanks();
-  const bool is_one_form =
-      lexer_.newlines() == begin.newlines && (lexer_.peek() == '\n' || lexer_.is_at_end());
+  const bool is_one_form = scan == Scan::Ok && lexer_.newlines() == begin.newlines &&
+                           (lexer_.peek() == '\n' || lexer_.is_at_end());
   if (is_one_form) return Scan::Ok;
   lexer_.back_to(begin);
   lexer_.skip_line();

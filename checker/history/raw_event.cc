@@ -84,6 +84,7 @@ Value leaf_of(const Atom& atom) {
     case AtomKind::True: return Value{true};
     case AtomKind::False: return Value{false};
     case AtomKind::Integer: return Value{atom.number};
+    case AtomKind::BigInteger: return Value::big(atom.text);
     case AtomKind::Real: return Value{std::strtod(std::string(atom.text).c_str(), nullptr)};
     case AtomKind::Text: return Value{atom.has_escape ? unescape(atom.text) : std::string(atom.text)};
     case AtomKind::Keyword: return Value{Value::Keyword{std::string(atom.text)}};

@@ -27,6 +27,7 @@ enum class AtomKind : std::uint8_t {
   CloseList,  ///< of sets too
   OpenMap,
   CloseMap,
+  BigInteger,  ///< outside the 64-bit range; text holds the sign and the digits
 };
 
 /// One token of a value.

@@ -123,6 +123,13 @@ Value::Value(Map entries) : kind_(Kind::Map) {
   held_.map = new Map(std::move(once));
 }
 
+Value Value::big(std::string_view decimal) {
+  const std::size_t first = std::min(decimal.find_first_not_of("+-0"), decimal.size());
+  Value value(fmt::format("{}{}", decimal.starts_with('-') ? "-" : "", decimal.substr(first)));
+  value.kind_ = Kind::BigInteger;
+  return value;
+}
+
 Value Value::set(std::vector<Value> items) {
   std::ranges::sort(items, [](const Value& a, const Value& b) { return order_of(a, b) < 0; });
   const auto repeated = std::ranges::unique(items);
@@ -151,6 +158,7 @@ void Value::List::free(List* list) {
 
 void Value::copy_heap() {
   switch (kind_) {
+    case Kind::BigInteger:
     case Kind::Text: held_.text = new std::string(*held_.text); break;
     case Kind::Keyword: held_.keyword = new Keyword(*held_.keyword); break;
     case Kind::List:
@@ -162,6 +170,7 @@ void Value::copy_heap() {
 
 void Value::free_heap() {
   switch (kind_) {
+    case Kind::BigInteger:
     case Kind::Text: delete held_.text; break;
     case Kind::Keyword: delete held_.keyword; break;
     case Kind::List:
@@ -177,6 +186,7 @@ bool Value::is_equal(const Value& other) const {
     case Kind::Boolean: return held_.truth == other.held_.truth;
     case Kind::Integer: return held_.number == other.held_.number;
     case Kind::Real: return order_of_reals(held_.real, other.held_.real) == 0;
+    case Kind::BigInteger:
     case Kind::Text: return *held_.text == *other.held_.text;
     case Kind::Keyword: return *held_.keyword == *other.held_.keyword;
     case Kind::List:
@@ -193,6 +203,7 @@ std::weak_ordering order_of(const Value& a, const Value& b) {
     case Value::Kind::Boolean: return *a.boolean() <=> *b.boolean();
     case Value::Kind::Integer: return *a.integer() <=> *b.integer();
     case Value::Kind::Real: return order_of_reals(*a.real(), *b.real());
+    case Value::Kind::BigInteger: return *a.big_integer() <=> *b.big_integer();
     case Value::Kind::Text: return *a.text() <=> *b.text();
     case Value::Kind::Keyword: return a.keyword()->name <=> b.keyword()->name;
     case Value::Kind::List:
@@ -211,6 +222,7 @@ std::uint64_t hash_of(const Value& value) {
     return mix(hash, *number == 0 ? 0 : std::bit_cast<std::uint64_t>(*number));
   }
   if (const auto* text = value.text()) return mix(hash, hash_text(*text));
+  if (const auto* digits = value.big_integer()) return mix(hash, hash_text(*digits));
   if (const auto* word = value.keyword()) return mix(hash, hash_text(word->name));
   if (const auto* items = value.items()) {
     for (const Value& item : *items) hash = mix(hash, hash_of(item));
@@ -227,6 +239,8 @@ void append_edn(std::string& out, const Value& value) {
     out += *truth ? "true" : "false";
   } else if (const auto* number = value.integer()) {
     fmt::format_to(std::back_inserter(out), "{}", *number);
+  } else if (const auto* digits = value.big_integer()) {
+    out += *digits;
   } else if (const auto* real = value.real()) {
     append_double(out, *real, false);
   } else if (const auto* text = value.text()) {

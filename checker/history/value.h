@@ -27,7 +27,7 @@ concept WholeNumber =
 /// are equal. A tagged literal is its value without the tag.
 class Value {
  public:
-  enum class Kind : std::uint8_t { Nil, Boolean, Integer, Real, Text, Keyword, List, Set, Map };
+  enum class Kind : std::uint8_t { Nil, Boolean, Integer, Real, Text, Keyword, List, Set, Map, BigInteger };
   struct Keyword {
     std::string name;
     bool operator==(const Keyword&) const = default;
@@ -68,12 +68,16 @@ class Value {
   static Value list(std::vector<Value> items) { return Value(std::span(items)); }
   /// A set of the items, in whatever order; equal ones are one.
   static Value set(std::vector<Value> items);
+  /// An integer outside the 64-bit range, from decimal digits with an optional sign. It can be compared for
+  /// equality but not used in arithmetic.
+  static Value big(std::string_view decimal);
 
   Kind kind() const { return kind_; }
   bool is_nil() const { return kind_ == Kind::Nil; }
   /// What the value holds if it is of that kind, else null.
   const bool* boolean() const { return kind_ == Kind::Boolean ? &held_.truth : nullptr; }
   const std::int64_t* integer() const { return kind_ == Kind::Integer ? &held_.number : nullptr; }
+  const std::string* big_integer() const { return kind_ == Kind::BigInteger ? held_.text : nullptr; }
   const double* real() const { return kind_ == Kind::Real ? &held_.real : nullptr; }
   const std::string* text() const { return kind_ == Kind::Text ? held_.text : nullptr; }
   const Keyword* keyword() const { return kind_ == Kind::Keyword ? held_.keyword : nullptr; }
