@@ -228,8 +228,16 @@ std::optional<int> judge_log(EventReader& reader, const Arguments& arguments, Li
   leave(static_cast<int>(judged.verdict));
 }
 
+// Whether the history is invalid whatever is appended to it.
+bool is_final_violation(const Result& result) {
+  if (result.verdict != Verdict::NotLinearizable) return false;
+  return result.tallies.empty() || std::ranges::any_of(result.tallies, [](const Tally& tally) {
+           return tally.count > 0 && tally.weight == Weight::Wrong && !tally.is_provisional;
+         });
+}
+
 // A model without a live procedure is asked again whenever the file rests, and not more often than
-// asking takes. A violation of what there is remains one. Each asking has the deadline for itself.
+// asking takes. Each asking has the deadline for itself.
 int follow_whole(const Arguments& arguments, const BroughtModel& own, Limits& limits) {
   auto source = open(arguments.file, ByteSource::Growth::Growing);
   if (!source) return source.error();
@@ -261,7 +269,7 @@ int follow_whole(const Arguments& arguments, const BroughtModel& own, Limits& li
     if (!result) return damaged(arguments.file, result.error());
     next_check = Clock::now() + (Clock::now() - begin);
     has_news = false;
-    if (!is_over && result->verdict != Verdict::NotLinearizable) continue;
+    if (!is_over && !is_final_violation(*result)) continue;
     print(report({.history = history, .result = *result, .notes = notes_of(history, *result, options)},
                  arguments.output),
           limits);

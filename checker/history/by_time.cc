@@ -56,6 +56,8 @@ std::expected<void, Damage> check_processes(const History& history) {
 void move_beside(History& history, const std::vector<std::uint32_t>& new_index,
                  const std::vector<Moment>& moments) {
   for (auto& [operation, error] : history.errors) operation = new_index[operation];
+  for (auto& [operation, value] : history.partial_results) operation = new_index[operation];
+  for (auto& [operation, log] : history.rebalances) operation = new_index[operation];
   for (auto& [number, mark] : history.marks) {
     const auto after = std::ranges::upper_bound(moments, mark.time_ns, {}, &Moment::time_ns);
     number = static_cast<EventNumber>(after - moments.begin());

@@ -13,6 +13,15 @@ std::unexpected<Damage> damage(const RawEvent& event, std::string what) {
   return std::unexpected(Damage{.place = event.place, .what = std::move(what)});
 }
 
+void keep_log_fields(const RawEvent& completion, std::uint32_t operation, History& history) {
+  if (completion.rebalances_run.count > 0)
+    history.rebalances.emplace_back(operation, value_of(completion.run(completion.rebalances_run)));
+  if (completion.type == EventType::Ok) return;
+  Value value = value_of(completion.value());
+  if (value.list() && value != history.operations[operation].argument)
+    history.partial_results.emplace_back(operation, std::move(value));
+}
+
 }  // namespace
 
 std::expected<void, Damage> HistoryBuilder::add(const RawEvent& event) {
@@ -23,6 +32,7 @@ std::expected<void, Damage> HistoryBuilder::add(const RawEvent& event) {
   if (history_.event_count >= kEventCountMax) {
     return damage(event, "more than 4294967294 events: split the history by key and check the parts");
   }
+  history_.lacks_values = event.value_run.count == 0 && (history_.lacks_values || history_.event_count == 0);
   return event.type == EventType::Invoke ? invoke(event) : complete(event);
 }
 
@@ -116,6 +126,8 @@ std::expected<void, Damage> HistoryBuilder::complete(const RawEvent& event) {
     history_.errors.emplace_back(slot.operation, std::move(error));
   }
   note_witness(event, operation.witness);
+  if (event.f == f::Send || event.f == f::Poll || event.f == f::Txn)
+    keep_log_fields(event, slot.operation, history_);
   switch (event.type) {
     case EventType::Ok:
       operation.outcome = Outcome::Ok;

@@ -69,6 +69,13 @@ struct History {
   bool has_guessed_tuples = false;
   /// What its file has beside; empty of a history made in memory.
   Account account;
+  /// By operation index: the value of a :fail or :info completion of a send, poll or txn, if it differs from
+  /// the invocation's. A Kafka transaction reports offsets and polled records even if it aborts.
+  std::vector<std::pair<std::uint32_t, Value>> partial_results = {};
+  /// By operation index: the completion's :rebalance-log.
+  std::vector<std::pair<std::uint32_t, Value>> rebalances = {};
+  /// The history was built from events, and none of them has a value field.
+  bool lacks_values = false;
 
   std::string_view f_name(const Operation& operation) const { return names.text(operation.f); }
   /// The name of the process, or its number in digits.

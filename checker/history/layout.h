@@ -59,6 +59,7 @@ enum class Field : std::uint8_t {
   Token,
   Revision,
   Incarnation,
+  Rebalances,
   Other,
   End,
 };

@@ -134,7 +134,7 @@ void RawEvent::clear() {
   has_time = false;
   index = -1;
   has_token = has_revision = has_incarnation = false;
-  value_run = key_run = idem_run = group_run = error_run = {};
+  value_run = key_run = idem_run = group_run = error_run = rebalances_run = {};
   atoms.clear();
 }
 

@@ -63,6 +63,7 @@ struct RawEvent {
   AtomRun value_run, key_run, idem_run, group_run, error_run;
   Place place;
   std::vector<Atom> atoms;
+  AtomRun rebalances_run = {};  ///< Kafka's :rebalance-log
 
   std::span<const Atom> run(AtomRun run) const { return std::span(atoms).subspan(run.begin, run.count); }
   std::span<const Atom> value() const { return run(value_run); }

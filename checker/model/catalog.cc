@@ -201,6 +201,9 @@ std::optional<std::string_view> guess_by_values(const History& history, const st
 std::optional<std::string_view> guess_model(const History& history) {
   std::set<Symbol> seen;
   for (const Operation& operation : history.operations) seen.insert(operation.f);
+  std::erase_if(seen, [&](Symbol f) { return history.names.text(f) == "debug-topic-partitions"; });
+  if (std::ranges::any_of(seen, [&](Symbol f) { return history.names.text(f) == "broadcast"; }))
+    return "set-full";
   if (const auto guessed = guess_by_values(history, seen)) return guessed;
   for (const Guess& guess : guesses()) {
     const auto tells = [&](Symbol f) { return std::ranges::find(guess.telling, f) != guess.telling.end(); };

@@ -3,6 +3,8 @@ pawl_library(pawl_checker_workloads
   bank.cc
   counter_bounds.cc
   kafka.cc
+  log_clients.cc
+  log_cycle.cc
   long_fork.cc
   partitions.cc
   set_full.cc

@@ -25,6 +25,10 @@ struct Balances {
   }
 };
 
+bool has_accounts(const Value& read) {
+  return (read.map() && !read.map()->empty()) || (read.list() && read.list()->size() > 0);
+}
+
 bool is_of_balances(const Value& read) {
   const auto is_balance = [](const Value& value) { return value.is_nil() || value.integer(); };
   if (read.map()) {
@@ -58,12 +62,17 @@ class Bank {
       : question_(question), accounts_(named_by_transfers(question)), total_(question.total) {}
 
   WorkloadAnswer judge() {
+    std::vector<std::uint32_t> empty_reads;  // checked last, so that they do not define the total
     for (const std::uint32_t index : question_.members) {
       const Operation& op = question_[index];
-      if (op.f == f::Read && op.outcome == Outcome::Ok && !op.result.is_nil()) look_at(index, op.result);
+      if (op.f != f::Read || op.outcome != Outcome::Ok) continue;
+      has_accounts(op.result) ? look_at(index, op.result) : empty_reads.push_back(index);
     }
+    const bool was_read = reads_.count > 0;
+    for (const std::uint32_t index : empty_reads) look_at(index, question_[index].result);
     WorkloadAnswer answer{.tallies = {wrong_total_, negative_, nil_, unexpected_, reads_}};
-    if (reads_.count == 0) answer.open = "the accounts were never read";
+    if (reads_.count == 1 && !question_.total) answer.open = "a single read can only be checked with --total";
+    if (!was_read) answer.open = "the accounts were never read";
     if (!question_.total && total_) {
       answer.remarks.push_back(fmt::format(
           "the total of the first read, {}, was taken for the right one: --total says which is", *total_));

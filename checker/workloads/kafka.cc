@@ -1,13 +1,14 @@
 // Logs in partitions, written by `send` and read by `poll`: every record has one offset, what was
-// acknowledged is polled by somebody once later records are, and each client goes on where it was. In the
+// acknowledged is polled by the end, and each client goes on where it was. In the
 // stricter `gapless-log` offsets also leave out no number, and grow in real time.
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
-#include <utility>
+#include <unordered_map>
 
+#include "checker/workloads/log_clients.h"
+#include "checker/workloads/log_cycle.h"
 #include "checker/workloads/partitions.h"
 #include "checker/workloads/steps.h"
 
@@ -25,15 +26,18 @@ class Kafka {
     for (const LogPartition& partition : partitions_.all()) {
       look_at_offsets(partition);
       look_at_values(partition);
-      look_for_unseen(partition);
       if (offsets == Offsets::HaveNone) {
         look_for_gaps(partition);
         look_at_times(partition);
       }
     }
-    follow_clients();
-    WorkloadAnswer answer{.tallies = {lost_, inconsistent_, duplicate_, aborted_, unexpected_, skipped_,
-                                      back_, falling_, gaps_, late_, unseen_, polled_}};
+    look_for_unseen();
+    const LogClientFindings clients = follow_log_clients(question_, partitions_);
+    WorkloadAnswer answer{.tallies = {lost_, inconsistent_, duplicate_, aborted_, unexpected_, precommitted_,
+                                      find_log_cycle(question_, partitions_), clients.poll_skip,
+                                      clients.nonmonotonic_poll, clients.int_poll_skip,
+                                      clients.int_nonmonotonic_poll, clients.nonmonotonic_send, gaps_, late_,
+                                      unseen_, polled_}};
     if (polled_.count == 0) answer.open = "nothing was polled";
     return answer;
   }
@@ -43,6 +47,9 @@ class Kafka {
     return fmt::format("offset {} of partition {}", offset, to_edn(partition.key));
   }
   std::string text(const Record& record) const { return to_edn(partitions_.value(record.value)); }
+  bool is_delivery(const Record& record) const {
+    return record.is_polled && question_[record.operation].outcome == Outcome::Ok;
+  }
 
   void look_at_offsets(const LogPartition& partition) {
     for (std::size_t i = 1; i < partition.records.size(); ++i) {
@@ -56,17 +63,21 @@ class Kafka {
   }
 
   void look_at_values(const LogPartition& partition) {
-    std::vector<const Record*> record_of(partition.values.size());
+    std::unordered_map<std::uint32_t, const Record*> record_of;
     for (const Record& record : partition.records) {
       const Value& value = partitions_.value(record.value);
       const SentValue& sent = partition.values[record.value];
-      if (record.is_polled) ++polled_.count;
-      if (record.is_polled && !sent.was_sent()) {
+      if (is_delivery(record)) ++polled_.count;
+      if (is_delivery(record) && !sent.was_sent()) {
         (sent.has_failed ? aborted_ : unexpected_).note(value, {record.operation}, [&] {
           return fmt::format("{} was polled, and {}", to_edn(value),
                              sent.has_failed ? "the send of it had failed" : "nobody can have sent it");
         });
-      } else if (record.is_polled && question_[sent.first_send].call > question_[record.operation].ret) {
+      } else if (record.is_polled && sent.first_send == record.operation) {
+        precommitted_.note(value, {record.operation}, [&] {
+          return fmt::format("a transaction polled its own send of {} before it committed", to_edn(value));
+        });
+      } else if (is_delivery(record) && question_[sent.first_send].call > question_[record.operation].ret) {
         unexpected_.note(value, {record.operation, sent.first_send},
                          [&] { return fmt::format("{} was polled before it was sent", to_edn(value)); });
       }
@@ -80,24 +91,34 @@ class Kafka {
     }
   }
 
-  // Records that were acknowledged and never polled: lost if somebody polled a later one.
-  void look_for_unseen(const LogPartition& partition) {
-    const std::vector<Record>& records = partition.records;
-    const auto last = std::ranges::find(records.rbegin(), records.rend(), true, &Record::is_polled);
-    for (std::size_t begin = 0, end = 0; begin < records.size(); begin = end) {
-      while (end < records.size() && records[end].offset == records[begin].offset) ++end;
-      if (records[end - 1].is_polled) continue;  // those stand last
-      const Record& record = records[begin];
-      const Value& value = partitions_.value(record.value);
-      if (last == records.rend() || last->offset < record.offset) {
-        unseen_.note(value);
-        continue;
+  // A committed value that no poll delivered is lost if polls reached its offset, and otherwise unseen.
+  void look_for_unseen() {
+    std::vector<const Record*> last_delivery;  // by partition
+    for (const LogPartition& partition : partitions_.all()) {
+      const Record*& last = last_delivery.emplace_back();
+      for (const Record& record : partition.records) {
+        if (is_delivery(record)) last = &record;
       }
-      lost_.note(value, {record.operation, last->operation}, [&] {
-        return fmt::format(
-            "{} is lost: it was acknowledged at {}, and nobody polled it, though later ones were",
-            to_edn(value), at(partition, record.offset));
-      });
+    }
+    for (const LogSend& send : partitions_.sends()) {
+      const LogPartition& partition = partitions_.all()[send.partition];
+      if (!send.is_committed || partition.values[send.value].was_delivered) continue;
+      const Value& value = partitions_.value(send.value);
+      const Record* const last = last_delivery[send.partition];
+      if (last && send.offset && *send.offset <= last->offset) {
+        lost_.note(value, {send.operation, last->operation}, [&] {
+          return fmt::format(
+              "{} is lost: it was written at {} and never polled, although polls reached offset {}",
+              to_edn(value), at(partition, *send.offset), last->offset);
+        });
+      } else if (question_[send.operation].outcome == Outcome::Ok) {
+        unseen_.note(value, {send.operation}, [&] {
+          return fmt::format(
+              "{} was acknowledged in partition {} and never polled: either it is lost, or the test did not "
+              "finish by polling every partition to its end",
+              to_edn(value), to_edn(partition.key));
+        });
+      }
     }
   }
 
@@ -145,103 +166,19 @@ class Kafka {
     }
   }
 
-  /// Where a client is in a partition.
-  struct Position {
-    std::int64_t offset = 0;
-    std::uint32_t operation = 0;
-  };
-  using Positions = std::map<std::pair<std::int64_t, std::uint32_t>, Position>;
-
-  void follow_clients() {
-    Positions polled;
-    Positions sent;
-    for (const std::uint32_t index : question_.members) {
-      const Operation& op = question_[index];
-      if (op.outcome != Outcome::Ok) continue;
-      if (op.f == f::Assign || op.f == f::Subscribe || op.f == f::Crash) {
-        // Where it goes on from here is not its choice alone, and with subscriptions that may change at any
-        // time.
-        if (op.f == f::Subscribe) skipped_.weight = back_.weight = Weight::Told;
-        const auto begin = polled.lower_bound({op.process, 0});
-        polled.erase(begin, polled.lower_bound({op.process + 1, 0}));
-        continue;
-      }
-      if (const Value::List* steps = steps_of(op)) {
-        for (const Value& step : *steps) follow(index, step, polled, sent);
-      }
-    }
-  }
-
-  void follow(std::uint32_t index, const Value& step, Positions& polled, Positions& sent) {
-    const std::int64_t process = question_[index].process;
-    if (const Value::Map* records = polled_in(step)) {
-      for (const auto& [key, of_key] : *records) {
-        if (!of_key.list()) continue;
-        const std::uint32_t number = partitions_.number_of_key(key);
-        for (const Value& record : *of_key.list())
-          move(polled, {process, number}, {*record.pair()->front().integer(), index}, back_, "polled");
-      }
-    }
-    if (word_of(step) != "send") return;
-    const Value::List* const told = step.list()->back().pair();
-    if (!told || !told->front().integer()) return;
-    const std::uint32_t number = partitions_.number_of_key((*step.list())[1]);
-    move(sent, {process, number}, {*told->front().integer(), index}, falling_, "was given");
-  }
-
-  void move(Positions& positions, std::pair<std::int64_t, std::uint32_t> who, Position to, Tally& backwards,
-            std::string_view did) {
-    const auto [at_now, is_new] = positions.try_emplace(who, to);
-    if (is_new) return;
-    const Position from = std::exchange(at_now->second, to);
-    const LogPartition& partition = partitions_.all()[who.second];
-    if (to.offset <= from.offset) {
-      backwards.note(Value::of(to.offset), {from.operation, to.operation}, [&] {
-        return fmt::format("one client {} {} after offset {}", did, at(partition, to.offset), from.offset);
-      });
-    } else if (&backwards == &back_) {
-      look_for_skipped(partition, from, to);
-    }
-  }
-
-  void look_for_skipped(const LogPartition& partition, Position from, Position to) {
-    if (to.offset == from.offset + 1) return;
-    const auto next = std::ranges::upper_bound(partition.records, from.offset, {}, &Record::offset);
-    if (next == partition.records.end() || next->offset >= to.offset) return;
-    skipped_.note(Value::of(next->offset), {from.operation, to.operation, next->operation}, [&] {
-      return fmt::format("one client polled {} right after offset {}, and passed over offset {}",
-                         at(partition, to.offset), from.offset, next->offset);
-    });
-  }
-
   const WorkloadQuestion& question_;
   LogPartitions partitions_;
-  Tally lost_{.word = "lost-write", .weight = Weight::Wrong};
+  Tally lost_{.word = "lost-write", .weight = Weight::Wrong, .is_provisional = true};
   Tally inconsistent_{.word = "inconsistent-offsets", .weight = Weight::Wrong};
   Tally duplicate_{.word = "duplicate", .weight = Weight::Wrong};
   Tally aborted_{.word = "G1a", .weight = Weight::Wrong};
   Tally unexpected_{.word = "unexpected", .weight = Weight::Wrong};
-  Tally skipped_{.word = "poll-skip", .weight = Weight::Wrong};
-  Tally back_{.word = "nonmonotonic-poll", .weight = Weight::Wrong};
-  Tally falling_{.word = "nonmonotonic-send", .weight = Weight::Wrong};
+  Tally precommitted_{.word = "precommitted-read", .weight = Weight::Wrong};
   Tally gaps_{.word = "gap", .weight = Weight::Wrong};
   Tally late_{.word = "late-offset", .weight = Weight::Wrong};
-  Tally unseen_{.word = "unseen"};
+  Tally unseen_{.word = "unseen", .weight = Weight::Wrong, .is_provisional = true};
   Tally polled_{.word = "polled"};
 };
-
-bool is_record(const Value& value) { return value.pair() && value.pair()->front().integer(); }
-
-bool is_step(const Value& step) {
-  const std::string_view word = word_of(step);
-  if (word == "send") return step.list()->size() == 3;
-  if (word != "poll" || step.list()->size() == 1) return word == "poll";
-  const Value::Map* const polled = step.list()->back().map();
-  return polled && std::ranges::all_of(*polled, [](const auto& of_key) {
-           return of_key.second.is_nil() ||
-                  (of_key.second.list() && std::ranges::all_of(*of_key.second.list(), is_record));
-         });
-}
 
 std::string misfit_of_kafka(const History& history, const Operation& op) {
   if (op.f != f::Send && op.f != f::Poll && op.f != f::Txn) {
@@ -251,7 +188,7 @@ std::string misfit_of_kafka(const History& history, const Operation& op) {
     return "a log has send, poll, txn, assign, subscribe and crash only";
   }
   const Value::List* const steps = steps_of(op);
-  if (steps && std::ranges::all_of(*steps, is_step)) return {};
+  if (steps && std::ranges::all_of(*steps, is_log_step)) return {};
   return "a send is [[:send partition value]], answered by [[:send partition [offset value]]]; a poll "
          "[[:poll]], "
          "answered by [[:poll {partition [[offset value] ...]}]]";

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <unordered_set>
 
 #include "checker/workloads/steps.h"
 
@@ -12,20 +13,67 @@ const Value::Map* polled_in(const Value& step) {
   return has_records ? step.list()->back().map() : nullptr;
 }
 
+bool is_log_step(const Value& step) {
+  const std::string_view word = word_of(step);
+  if (word == "send") return step.list()->size() == 3;
+  if (word != "poll" || step.list()->size() == 1) return word == "poll";
+  const auto is_record = [](const Value& value) { return value.pair() && value.pair()->front().integer(); };
+  const Value::Map* const polled = step.list()->back().map();
+  return polled && std::ranges::all_of(*polled, [&](const auto& of_key) {
+           return of_key.second.is_nil() ||
+                  (of_key.second.list() && std::ranges::all_of(*of_key.second.list(), is_record));
+         });
+}
+
 LogPartitions::LogPartitions(const WorkloadQuestion& question) : question_(question) {
+  for (const auto& [operation, value] : question.history.partial_results) {
+    if (std::ranges::all_of(*value.list(), is_log_step)) partial_steps_.emplace(operation, value.list());
+  }
   for (const std::uint32_t index : question.members) {
-    const Value::List* const steps = steps_of(question[index]);
-    if (!steps) continue;
-    for (const Value& step : *steps) {
+    const Value::List* const all = steps(index);
+    if (!all) continue;
+    for (const Value& step : *all) {
       if (word_of(step) == "send") note_send(index, step);
-      if (question[index].outcome != Outcome::Ok) continue;
       if (const Value::Map* polled = polled_in(step)) note_poll(index, *polled);
     }
   }
+  record_committed_sends();
   for (LogPartition& partition : partitions_) {
     std::ranges::sort(partition.records, {}, [](const Record& record) {
       return std::tuple(record.offset, record.is_polled, record.operation);
     });
+    for (const Record& record : partition.records) {
+      SentValue& value = partition.values[record.value];
+      if (!value.offset) value.offset = record.offset;
+    }
+  }
+  for (LogSend& send : sends_) {
+    LogPartition& partition = partitions_[send.partition];
+    if (!send.offset) send.offset = partition.values[send.value].offset;
+    if (!send.offset) partition.loose_sends.push_back(question[send.operation].call);
+  }
+}
+
+const Value::List* LogPartitions::steps(std::uint32_t operation) const {
+  const Operation& op = question_[operation];
+  if (op.f != f::Send && op.f != f::Poll && op.f != f::Txn) return nullptr;
+  const auto partial = partial_steps_.find(operation);
+  return partial == partial_steps_.end() ? steps_of(op) : partial->second;
+}
+
+// The offset that a send reports counts only if its operation is known to have committed.
+void LogPartitions::record_committed_sends() {
+  std::unordered_set<std::uint32_t> observed;
+  for (const LogSend& send : sends_) {
+    const bool was_delivered = partitions_[send.partition].values[send.value].was_delivered;
+    if (!send.is_committed && was_delivered) observed.insert(send.operation);
+  }
+  for (LogSend& send : sends_) {
+    if (observed.contains(send.operation)) send.is_committed = true;
+    if (!send.is_committed) send.offset.reset();
+    if (!send.offset) continue;
+    partitions_[send.partition].records.push_back(
+        {.offset = *send.offset, .value = send.value, .operation = send.operation, .is_polled = false});
   }
 }
 
@@ -37,10 +85,9 @@ LogPartition& LogPartitions::partition_of(const Value& key) {
   return partitions_[at->second];
 }
 
-std::uint32_t LogPartitions::number_of(LogPartition& partition, const Value& value) {
+std::uint32_t LogPartitions::number_of(const Value& value) {
   const std::uint32_t number = value_numbers_.of(value);
   if (number == values_.size()) values_.push_back(&value);
-  if (number >= partition.values.size()) partition.values.resize(number + 1);
   return number;
 }
 
@@ -50,20 +97,19 @@ void LogPartitions::note_send(std::uint32_t operation, const Value& step) {
   const bool is_ok = op.outcome == Outcome::Ok;
   LogPartition& partition = partition_of((*step.list())[1]);
   const Value& sent = step.list()->back();
-  const Value::List* const told = is_ok ? sent.pair() : nullptr;
-  const std::uint32_t number = number_of(partition, told ? told->back() : sent);
+  const Value::List* const told = is_ok || partial_steps_.contains(operation) ? sent.pair() : nullptr;
+  const std::uint32_t number = number_of(told ? told->back() : sent);
   SentValue& value = partition.values[number];
   if (op.outcome == Outcome::Fail) {
     value.has_failed = true;
     return;
   }
   if (!value.was_sent()) value.first_send = operation;
-  if (told && told->front().integer()) {
-    partition.records.push_back(
-        {.offset = *told->front().integer(), .value = number, .operation = operation, .is_polled = false});
-  } else {
-    partition.loose_sends.push_back(op.call);
-  }
+  sends_.push_back({.operation = operation,
+                    .partition = static_cast<std::uint32_t>(&partition - partitions_.data()),
+                    .value = number,
+                    .is_committed = is_ok});
+  if (told && told->front().integer()) sends_.back().offset = *told->front().integer();
 }
 
 void LogPartitions::note_poll(std::uint32_t operation, const Value::Map& polled) {
@@ -71,8 +117,10 @@ void LogPartitions::note_poll(std::uint32_t operation, const Value::Map& polled)
     LogPartition& partition = partition_of(key);
     if (!records.list()) continue;
     for (const Value& record : *records.list()) {
+      const std::uint32_t number = number_of(record.pair()->back());
+      if (question_[operation].outcome == Outcome::Ok) partition.values[number].was_delivered = true;
       partition.records.push_back({.offset = *record.pair()->front().integer(),
-                                   .value = number_of(partition, record.pair()->back()),
+                                   .value = number,
                                    .operation = operation,
                                    .is_polled = true});
     }

@@ -30,8 +30,8 @@ class SetFull {
   WorkloadAnswer judge() {
     for (const std::uint32_t index : question_.members) {
       const Operation& op = question_[index];
-      if (op.f == f::Add && op.outcome != Outcome::Fail) note_add(index);
-      if (op.f != f::Add && op.outcome == Outcome::Ok) reads_.push_back(index);
+      if (op.f != f::Read && op.outcome != Outcome::Fail) note_add(index);
+      if (op.f == f::Read && op.outcome == Outcome::Ok) reads_.push_back(index);
     }
     for (std::size_t i = reads_.size(); i-- > 0;) note_read(reads_[i], reads_.size() - 1 - i);
     for (const Element& element : elements_) classify(element);
@@ -101,7 +101,9 @@ class SetFull {
     const std::uint32_t without = last_without(element);
     const bool was_missed = element.known_by != kNobody && without != kNobody &&
                             question_[without].call > end_of(element.known_by);
-    if (was_missed && (!was_seen || question_[without].call > end_of(element.seen_by))) {
+    // As in Jepsen, the read that was invoked last decides, even if it overlaps reads that have the element.
+    const bool is_in_last_read = element.reads_since > 0;
+    if (was_missed && !is_in_last_read) {
       lost_.note(value, {element.known_by, without}, [&] {
         return fmt::format(
             "{} is lost: it was {}, a read that began after that lacks it, and no read that ended later has "
@@ -110,7 +112,7 @@ class SetFull {
       });
       return;
     }
-    if (!was_seen) {
+    if (!was_seen || (!is_in_last_read && end_of(without) > question_[element.add].call)) {
       never_read_.note(value);
       return;
     }
@@ -128,7 +130,7 @@ class SetFull {
   NumberedValues numbers_;
   std::vector<Element> elements_;  ///< by number of the value
   std::vector<std::uint32_t> reads_;
-  Tally lost_{.word = "lost", .weight = Weight::Wrong};
+  Tally lost_{.word = "lost", .weight = Weight::Wrong, .is_provisional = true};
   Tally unexpected_{.word = "unexpected", .weight = Weight::Wrong};
   Tally duplicated_{.word = "duplicated", .weight = Weight::Wrong};
   Tally stale_{.word = "stale"};
@@ -137,8 +139,8 @@ class SetFull {
   Tally stable_{.word = "stable"};
 };
 
-std::string misfit_of_set_full(const History&, const Operation& op) {
-  if (op.f != f::Add && op.f != f::Read)
+std::string misfit_of_set_full(const History& history, const Operation& op) {
+  if (op.f != f::Add && op.f != f::Read && history.f_name(op) != "broadcast")
     return "set-full has add and read only; where something is removed, --model set judges";
   if (op.f == f::Read && op.outcome == Outcome::Ok && !op.result.is_nil() && !op.result.items())
     return "a read of a set answers all its elements";

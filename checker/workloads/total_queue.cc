@@ -1,6 +1,6 @@
 // What goes in must come out: of the acknowledged elements of a queue none is lost, and none comes from
-// nowhere. They may come in any order, and more than once. Whether one is lost can be said once somebody
-// found the queue empty: a `drain` answers all that it took until then.
+// nowhere. They may come in any order, and more than once. As in Jepsen, an element that never came out makes
+// the history invalid; the findings say whether it is certainly lost. A `drain` returns all that it took.
 
 #include <fmt/format.h>
 
@@ -94,7 +94,8 @@ class TotalQueue {
       const std::uint32_t enqueue = element.acknowledged[i];
       const bool was_missed = was_empty_ && question_[empty_by_].call > question_[enqueue].ret;
       if (!was_missed) {
-        left_.note(value);
+        left_.note(value, {enqueue},
+                   [&] { return fmt::format("{} was acknowledged and never dequeued", to_edn(value)); });
         continue;
       }
       lost_.note(value, {enqueue, empty_by_}, [&] {
@@ -107,16 +108,25 @@ class TotalQueue {
 
   WorkloadAnswer answer() {
     // Each dequeue that nobody had an answer of can have taken one of them, a drain all.
-    Tally taken{.word = "perhaps-taken"};
+    Tally taken{.word = "perhaps-taken", .weight = Weight::Wrong, .is_provisional = true};
     if (lost_drains_ > 0 || lost_.count <= lost_dequeues_) {
       std::swap(taken.count, lost_.count);
       std::swap(taken.first, lost_.first);
+      taken.operations = lost_.operations;
+      taken.reason = lost_.reason + "; a dequeue with unknown outcome may have removed it";
     } else if (lost_dequeues_ > 0) {
       lost_.reason +=
           fmt::format("; of {} such elements, {} dequeues of unknown outcome can have taken one each",
                       lost_.count, lost_dequeues_);
     }
+    // Jepsen gives no verdict after a crashed drain.
+    if (lost_drains_ > 0) taken.weight = left_.weight = Weight::Told;
     WorkloadAnswer answer{.tallies = {lost_, unexpected_, duplicated_, recovered_, taken, left_}};
+    if (lost_drains_ > 0) {
+      answer.open = "a drain has an unknown outcome, so the history does not show what the queue held";
+    } else if (std::ranges::none_of(elements_, [](const Queued& each) { return each.dequeued_count > 0; })) {
+      answer.open = "no element was dequeued";
+    }
     if (left_.count > 0) {
       answer.remarks.emplace_back(
           "elements that are left may be lost or still in the queue: a drain behind all enqueues would tell");
@@ -131,11 +141,11 @@ class TotalQueue {
   std::uint64_t lost_drains_ = 0;
   bool was_empty_ = false;
   std::uint32_t empty_by_ = 0;  ///< who found it empty, and began last
-  Tally lost_{.word = "lost", .weight = Weight::Wrong};
+  Tally lost_{.word = "lost", .weight = Weight::Wrong, .is_provisional = true};
   Tally unexpected_{.word = "unexpected", .weight = Weight::Wrong};
   Tally duplicated_{.word = "duplicated"};
   Tally recovered_{.word = "recovered"};
-  Tally left_{.word = "left"};
+  Tally left_{.word = "left", .weight = Weight::Wrong, .is_provisional = true};
 };
 
 std::string misfit_of_total_queue(const History&, const Operation& op) {

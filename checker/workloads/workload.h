@@ -24,6 +24,7 @@ struct Tally {
   std::vector<Value> first = {};               ///< the first of them, at most kTalliedMax
   std::string reason = {};                     ///< the first one in a sentence
   std::vector<std::uint32_t> operations = {};  ///< those that show the first one
+  bool is_provisional = false;  ///< later operations can clear it, so it counts only in a complete history
 
   static constexpr std::size_t kTalliedMax = 10;
 
