@@ -24,7 +24,7 @@ add_subdirectory(transactions)
 add_subdirectory(workloads)
 
 pawl_library(pawl_checker
-  check.cc judge_transactions.cc judge_workload.cc kept_parts.cc listings.cc notes.cc model/catalog.cc model/key_value.cc model/transactions.cc search/configuration.cc search/explain.cc search/judge.cc search/optional_cuts.cc search/problem.cc search/search.cc search/timeline.cc
+  check.cc evidence.cc judge_transactions.cc judge_workload.cc kept_parts.cc listings.cc notes.cc model/catalog.cc model/key_value.cc model/transactions.cc search/configuration.cc search/explain.cc search/judge.cc search/optional_cuts.cc search/problem.cc search/search.cc search/timeline.cc
   search/verify.cc search/visited.cc
   LIBS pawl_checker_decide pawl_checker_transactions pawl_checker_workloads pawl_checker_history Threads::Threads)
 
@@ -33,7 +33,7 @@ add_subdirectory(page)
 add_subdirectory(knossos)
 
 pawl_library(pawl_checker_cli
-  cli/arguments.cc cli/brief.cc cli/brought_model.cc cli/extras.cc cli/levels.cc cli/limits.cc cli/live.cc cli/long_transactions.cc cli/memory_limit.cc cli/option_words.cc cli/progress.cc cli/report.cc cli/tallies.cc
+  cli/arguments.cc cli/brief.cc cli/brought_model.cc cli/cgroup.cc cli/extras.cc cli/junit.cc cli/levels.cc cli/limits.cc cli/live.cc cli/long_transactions.cc cli/memory_limit.cc cli/option_words.cc cli/progress.cc cli/report.cc cli/tallies.cc
   LIBS pawl_checker pawl_checker_own pawl_checker_page pawl_checker_knossos)
 pawl_knows_version(cli/arguments.cc)
 pawl_program(pawl-check cli/pawl_check.cc LIBS pawl_checker_cli)

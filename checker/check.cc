@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "checker/decide/decide.h"
+#include "checker/evidence.h"
 #include "checker/judge_transactions.h"
 #include "checker/judge_workload.h"
 #include "checker/kept_parts.h"
@@ -162,6 +163,7 @@ std::expected<Result, Damage> check_parts(const History& history, const MachineF
   result.model = options.model;
   result.object_count = partitions.size();
   result.operation_count = history.operations.size();
+  weigh_evidence(history, options, result);
   return result;
 }
 
@@ -186,6 +188,7 @@ std::expected<Result, Damage> check(History&& history, const CheckOptions& optio
 }
 
 std::expected<Result, Damage> check(History& history, const CheckOptions& asked) {
+  if (auto values = require_values(history); !values) return std::unexpected(values.error());
   CheckOptions options = asked;
   const Workload* workload = find_workload(options.model);
   const bool is_told = is_of_transactions(options.model) || (workload && workload->is_of_transactions);

@@ -79,6 +79,8 @@ struct CheckOptions {
   /// Called once it is certain that a part, and so the history, is not linearizable, before a core of it is
   /// looked for; may be empty.
   std::function<void(const PartResult& part, std::string_view model)> on_refuted;
+  /// Turns a vacuous pass (Result::vacuous) into Unknown.
+  bool requires_evidence = false;
 };
 
 struct Result {
@@ -100,6 +102,8 @@ struct Result {
   /// In order of first appearance of the key. Without CheckOptions::keep_all what is linearizable is left
   /// out, and of what is unknown there is the first alone: keys may be millions.
   std::vector<PartResult> parts;
+  /// For a pass that says nothing about the system, for example because no read succeeded: why. Else empty.
+  std::string vacuous = {};
 };
 
 /// Judges the history. Keys of tuples are lifted in place, transactions under other names are called so;

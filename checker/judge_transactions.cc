@@ -111,6 +111,25 @@ PartResult timeless_part(Level asked) {
 
 }  // namespace
 
+LevelPlan plan_levels(const TransactionLog& log, Level asked, const CheckOptions& options,
+                      const Budget& budget) {
+  const auto now = Budget::Clock::now();
+  const auto end = budget.end();
+  const Budget half = end ? budget.until(now + (*end - now) / 2) : budget;
+  const auto announce = [&log, asked, &options](const LevelReport& report) {
+    if (!options.on_refuted || report.of(asked) != Standing::Refuted) return;
+    PartResult part;
+    part.verdict = Verdict::NotLinearizable;
+    part.decided_by = "transactions";
+    part.reason = explain(log, *report.refutation_of(asked));
+    options.on_refuted(part, options.model);
+  };
+  return {.first = options.level.value_or(Level::StrictSerializable),
+          .wants_others = !options.level,
+          .on_decided = announce,
+          .is_over = [half] { return half.is_over(); }};
+}
+
 PartResult judge_levels(const History& history, Members members, const MachineFactory& make,
                         const CheckOptions& options, const Budget& budget, LevelSummary& summary) {
   const auto begin = Budget::Clock::now();
@@ -118,7 +137,7 @@ PartResult judge_levels(const History& history, Members members, const MachineFa
       log_of(history, options.init ? *options.init : Value{}, options.nil_read == NilRead::Any);
   const Level plain = history.has_calls ? Level::StrictSerializable : Level::Serializable;
   const Level asked = options.level.value_or(plain);
-  LevelReport judged = judge_transactions(log);
+  LevelReport judged = judge_transactions(log, plan_levels(log, asked, options, budget));
   if (!history.has_calls) forget_time(judged);
   summary = summary_of(log, std::move(judged), asked);
   const LevelReport& report = summary.report;

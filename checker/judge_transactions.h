@@ -11,4 +11,9 @@ namespace pawl::checker {
 PartResult judge_levels(const History& history, Members members, const MachineFactory& make,
                         const CheckOptions& options, const Budget& budget, LevelSummary& summary);
 
+/// Decides the level of `options` first. The others get at most half of the budget. Borrows `log` and
+/// `options`.
+LevelPlan plan_levels(const TransactionLog& log, Level asked, const CheckOptions& options,
+                      const Budget& budget);
+
 }  // namespace pawl::checker

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "checker/evidence.h"
 #include "checker/kept_parts.h"
 #include "checker/search/judge.h"
 
@@ -60,7 +61,8 @@ std::expected<Result, Damage> judge_workload(const History& history, const Workl
       return std::unexpected(
           at_operation(operation, fmt::format("{}: {}", describe(history, operation), why)));
   }
-  const Partitions partitions = Partitions::by_key(history);
+  const Partitions partitions =
+      history.operations.empty() ? Partitions::whole(history) : Partitions::by_key(history);
   KeptParts kept(options.keep_all);
   std::vector<Tally> tallies;
   std::vector<std::string> remarks;
@@ -84,6 +86,9 @@ std::expected<Result, Damage> judge_workload(const History& history, const Workl
   result.operation_count = history.operations.size();
   result.tallies = std::move(tallies);
   result.remarks = std::move(remarks);
+  CheckOptions strict = options;
+  strict.requires_evidence = true;
+  weigh_evidence(history, strict, result);
   return result;
 }
 

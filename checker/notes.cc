@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "checker/evidence.h"
 #include "checker/search/judge.h"
 
 namespace pawl::checker {
@@ -18,20 +19,6 @@ const PartResult* first_of(const Result& result, Verdict verdict) {
 namespace {
 
 using Notes = std::vector<std::string>;
-
-// A verdict on operations that never happened says little, and looks like one that says much.
-void note_no_success(const History& history, Notes& notes) {
-  const auto count = [&](Outcome outcome) {
-    return std::ranges::count(history.operations, outcome, &Operation::outcome);
-  };
-  if (count(Outcome::Ok) > 0) return;
-  if (history.operations.empty()) {
-    notes.emplace_back("no client did anything: this verdict says nothing");
-    return;
-  }
-  notes.push_back(fmt::format("nothing succeeded: {} operations failed, {} are of unknown outcome",
-                              count(Outcome::Fail), count(Outcome::Unknown)));
-}
 
 // Two operations of which the order of lines says that one ended before the other began, and :time that they
 // overlapped.
@@ -126,7 +113,7 @@ Notes notes_of(const History& history, const Result& result, const CheckOptions&
   Account without_times = history.account;
   without_times.backward = {};
   Notes notes = notes_of(without_times);
-  note_no_success(history, notes);
+  if (!result.vacuous.empty()) notes.insert(notes.begin(), vacuous_warning(result.vacuous));
   if (!history.has_calls) {
     notes.emplace_back(
         "this history is completions alone: no level with an order of processes or real time is judged");

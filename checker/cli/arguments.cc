@@ -7,12 +7,13 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
-#include <fstream>
+#include <filesystem>
 #include <string_view>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "checker/cli/cgroup.h"
 #include "checker/cli/option_words.h"
 #include "checker/history/event_reader.h"
 #include "checker/model/catalog.h"
@@ -70,10 +71,7 @@ std::expected<void, std::string> settle_words(const Words& words, Arguments& arg
 std::uint64_t half_of_the_machine() {
   const auto machine = static_cast<std::uint64_t>(::sysconf(_SC_PHYS_PAGES)) *
                        static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-  std::uint64_t container = machine;
-  // Without a bound it says "max".
-  if (!(std::ifstream("/sys/fs/cgroup/memory.max") >> container)) container = machine;
-  return std::min(machine, container) / 2;
+  return std::min(machine, cgroup_memory_limit("/proc/self/cgroup", "/sys/fs/cgroup")) / 2;
 }
 
 // What the flags say in text becomes what check() takes.
@@ -92,6 +90,13 @@ std::expected<void, std::string> settle(Arguments& arguments, double deadline_s)
                                          value.error().place.column, value.error().what));
     }
     arguments.options.init = std::move(*value);
+  }
+  for (const std::string& output : {arguments.junit, arguments.page}) {
+    std::error_code error;
+    if (output.empty() || !std::filesystem::is_regular_file(output, error)) continue;
+    if (std::filesystem::equivalent(output, arguments.file, error) ||
+        std::filesystem::equivalent(output, arguments.model_file, error))
+      return std::unexpected(fmt::format("{} is an input file: choose another name for the report", output));
   }
   const auto names = model_names();
   if (!arguments.options.model.empty() && std::ranges::find(names, arguments.options.model) == names.end())
@@ -126,7 +131,7 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
   Arguments arguments;
   CheckOptions& options = arguments.options;
   double deadline_s = kDeadlineSeconds;
-  arguments.memory_bytes = std::min(kMemoryBytes, half_of_the_machine());
+  arguments.memory_bytes = std::clamp(half_of_the_machine(), kMemoryBytesMin, kMemoryBytes);
   bool is_json = false;
   bool is_edn = false;
   bool is_whole = false;
@@ -179,6 +184,9 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
   app.add_flag("--edn", is_edn, "the result as the EDN map that Knossos prints")->excludes(json);
   app.add_option("--html", arguments.page, "write the history and the verdict as one HTML page")
       ->type_name("PAGE");
+  app.add_option("--junit", arguments.junit, "write the result as a JUnit XML report")->type_name("FILE");
+  app.add_flag("--require-evidence", options.requires_evidence,
+               "report a vacuous pass, such as one without a successful read, as unknown");
   app.add_flag("--follow", arguments.follows, "judge a file while it grows; interrupt to have the verdict");
   app.add_option("--second-opinion", arguments.second_opinion, "ask another checker too: knossos")
       ->check(CLI::IsMember({"knossos"}).description(""))

@@ -34,6 +34,7 @@ struct Arguments {
   Order order = Order::Lines;
   bool follows = false;
   bool is_quiet = false;
+  std::string junit = {};  ///< where to write the JUnit report; empty: nowhere
 };
 
 /// The arguments, or the exit code if there is nothing left to do; what was wrong is said on standard error.

@@ -5,6 +5,8 @@
 #include <iterator>
 #include <string_view>
 
+#include "checker/evidence.h"
+
 namespace pawl::checker {
 namespace {
 
@@ -28,6 +30,7 @@ std::string as_edn(const Brief& brief) {
   if (!brief.key.empty()) out += ", :key " + brief.key;
   append_edn_field(out, is_unknown ? "cause" : "reason", brief.reason);
   append_edn_field(out, "note", brief.note);
+  if (!brief.vacuous.empty()) out += ", :vacuous? true";
   return out + "}\n";
 }
 
@@ -39,6 +42,7 @@ std::string as_json(const Brief& brief) {
   append_json_field(out, "reason", brief.reason);
   append_json_field(out, "budget", brief.budget);
   append_json_field(out, "note", brief.note);
+  if (!brief.vacuous.empty()) out += R"(,"vacuous":true)";
   return out + "}\n";
 }
 
@@ -51,6 +55,7 @@ std::string as_text(const Brief& brief) {
   }
   out += '\n';
   if (!brief.key.empty()) out += fmt::format("key {}\n", brief.key);
+  if (!brief.vacuous.empty()) out += vacuous_warning(brief.vacuous) + '\n';
   for (const std::string& line : {brief.reason, brief.note}) {
     if (!line.empty()) out += line + '\n';
   }

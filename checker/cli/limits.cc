@@ -1,5 +1,6 @@
 #include "checker/cli/limits.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <signal.h>
 #include <unistd.h>
@@ -104,6 +105,8 @@ void Limits::end_now(const Ending& ending, Limit limit, bool says_out) const {
   write_all(STDERR_FILENO, clearing_);
   if (says_out) write_all(STDOUT_FILENO, words.out);
   write_all(STDERR_FILENO, words.err);
+  if (!words.file.empty())
+    write_all(::open(words.file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666), words.file_text);
   if (!ending.unfinished_file.empty()) ::unlink(ending.unfinished_file.c_str());
   ::_exit(ending.exit_code);
 }

@@ -25,8 +25,10 @@ enum class Limit : std::uint8_t { Deadline, Memory };
 
 /// What is said when a limit ends the process.
 struct LastWords {
-  std::string out = {};  ///< for standard output
-  std::string err = {};  ///< for standard error
+  std::string out = {};   ///< for standard output
+  std::string err = {};   ///< for standard error
+  std::string file = {};  ///< a report file to overwrite with `file_text`; empty: none
+  std::string file_text = {};
 };
 
 class Limits {

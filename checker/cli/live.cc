@@ -55,6 +55,7 @@ std::expected<LiveResult, Damage> judge_live(EventReader& reader, std::int64_t i
       progress(static_cast<double>(reader.bytes_read()) / static_cast<double>(reader.bytes_total()));
     }
     if (event.is_client) {
+      if (event.type == EventType::Ok) result.has_success = true;
       if (std::exchange(is_first, false)) lifts = is_tuple(event);
       if (lifts && !lift(event)) {
         result.reason = "not all values are tuples of a key and a value";

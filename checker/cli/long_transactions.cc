@@ -1,7 +1,9 @@
 #include "checker/cli/long_transactions.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "checker/judge_transactions.h"
 #include "checker/transactions/log_builder.h"
 
 namespace pawl::checker {
@@ -30,6 +32,8 @@ Result result_of(const TransactionLog& log, LevelReport report, const CheckOptio
 
 std::expected<std::optional<Result>, Damage> judge_long_transactions(
     EventReader& reader, const CheckOptions& options, const std::function<void(double)>& progress) {
+  std::optional<Budget::Clock::time_point> end;
+  if (options.deadline) end = Budget::Clock::now() + *options.deadline;
   const Value init = options.init ? *options.init : Value{};
   if (!init.is_nil() && !init.map()) return std::nullopt;
   TransactionLogBuilder builder(init, options.nil_read == NilRead::Any);
@@ -43,8 +47,15 @@ std::expected<std::optional<Result>, Damage> judge_long_transactions(
       progress(static_cast<double>(reader.bytes_read()) / static_cast<double>(reader.bytes_total()));
   }
   TransactionLog log = builder.take();
-  LevelReport report = judge_transactions(log);
-  if (report.of(options.level.value_or(Level::StrictSerializable)) == Standing::Open) return std::nullopt;
+  const auto reads_data = [](const Step& step) {
+    return is_read(step) && (step.kind == StepKind::Read ? step.value : step.count) != 0;
+  };
+  const bool has_evidence = std::ranges::any_of(log.steps, reads_data);
+  const Level asked = options.level.value_or(Level::StrictSerializable);
+  LevelReport report =
+      judge_transactions(log, plan_levels(log, asked, options, Budget(end, options.memory_bytes_max)));
+  if (report.of(asked) == Standing::Open) return std::nullopt;
+  if (report.of(asked) == Standing::Holds && !has_evidence) return std::nullopt;  // check() explains that
   return result_of(log, std::move(report), options);
 }
 

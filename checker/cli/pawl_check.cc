@@ -19,6 +19,7 @@
 #include "checker/cli/brief.h"
 #include "checker/cli/brought_model.h"
 #include "checker/cli/extras.h"
+#include "checker/cli/junit.h"
 #include "checker/cli/limits.h"
 #include "checker/cli/live.h"
 #include "checker/cli/long_transactions.h"
@@ -56,20 +57,22 @@ volatile std::sig_atomic_t was_interrupted = 0;
   std::_Exit(code);
 }
 
-int damaged(const std::string& path, const Damage& damage) {
-  const std::string name = path == "-" ? "standard input" : path;
-  if (damage.place.line == 0) {
-    fmt::print(stderr, "{}: {}\n", name, damage.what);
-  } else {
-    fmt::print(stderr, "{}:{}:{}: {}\n", name, damage.place.line, damage.place.column, damage.what);
-  }
+void report_error(const Arguments& arguments, const std::string& message) {
+  fmt::print(stderr, "{}\n", message);
+  write_junit(arguments, JunitOutcome::Error, message);
+}
+
+int damaged(const Arguments& arguments, const Damage& damage) {
+  std::string place = arguments.file == "-" ? "standard input" : arguments.file;
+  if (damage.place.line != 0) place += fmt::format(":{}:{}", damage.place.line, damage.place.column);
+  report_error(arguments, place + ": " + damage.what);
   return kExitDamaged;
 }
 
-std::expected<ByteSource, int> open(const std::string& path, ByteSource::Growth growth) {
-  auto source = ByteSource::open(path, growth);
+std::expected<ByteSource, int> open(const Arguments& arguments, ByteSource::Growth growth) {
+  auto source = ByteSource::open(arguments.file, growth);
   if (source) return std::move(*source);
-  fmt::print(stderr, "pawl-check: {}\n", source.error());
+  report_error(arguments, "pawl-check: " + source.error());
   return std::unexpected(kExitDamaged);
 }
 
@@ -93,16 +96,23 @@ std::expected<History, Damage> read_all(EventReader& reader, const Limits& limit
   }
 }
 
+LastWords last_words(const Brief& brief, const Arguments& arguments) {
+  LastWords words{.out = report_brief(brief, arguments.output), .file = arguments.junit};
+  if (!words.file.empty())
+    words.file_text = junit_xml(arguments.file, junit_outcome(brief), report_brief(brief, Output::Text));
+  return words;
+}
+
 // Until the next time: a limit that ends while no verdict is known.
 void prepare_unknown(Limits& limits, const Arguments& arguments, std::string_view doing) {
   limits.prepare(static_cast<int>(Verdict::Unknown), [&](Limit limit, const std::string& name) {
     const bool is_memory = limit == Limit::Memory;
-    return LastWords{.out = report_brief({.verdict = Verdict::Unknown,
-                                          .model = arguments.options.model,
-                                          .reason = fmt::format("{} ended while {}{}", name, doing,
-                                                                is_memory ? kMoreMemory : ""),
-                                          .budget = is_memory ? "memory" : "deadline"},
-                                         arguments.output)};
+    return last_words(
+        {.verdict = Verdict::Unknown,
+         .model = arguments.options.model,
+         .reason = fmt::format("{} ended while {}{}", name, doing, is_memory ? kMoreMemory : ""),
+         .budget = is_memory ? "memory" : "deadline"},
+        arguments);
   });
 }
 
@@ -111,7 +121,7 @@ void prepare_cut(Limits& limits, const Arguments& arguments, const Brief& brief)
   limits.prepare(static_cast<int>(brief.verdict), [&](Limit, const std::string& name) {
     Brief cut = brief;
     cut.note = fmt::format("{} ended before more could be said", name);
-    return LastWords{.out = report_brief(cut, arguments.output)};
+    return last_words(cut, arguments);
   });
 }
 
@@ -130,36 +140,56 @@ void print(const std::string& text, Limits& limits) {
   std::fflush(stdout);
 }
 
+// The options with what is left of the limits. A violation is reported even if a limit is reached later.
+CheckOptions bounded_options(const Arguments& arguments, Limits& limits) {
+  CheckOptions options = arguments.options;
+  options.deadline = limits.time_left();
+  options.memory_bytes_max = limits.memory_left() / kSearchShare;
+  options.on_refuted = [&](const PartResult& part, std::string_view model) {
+    prepare_cut(limits, arguments, brief_of(part, std::string(model)));
+  };
+  return options;
+}
+
+// Prints the report and writes the JUnit file. Returns the exit code.
+int publish(const Report& whole, const Arguments& arguments, Limits& limits) {
+  const Result& result = whole.result;
+  const Brief brief{.verdict = result.verdict,
+                    .model = result.model,
+                    .reason = result.reason,
+                    .budget = result.budget,
+                    .vacuous = result.vacuous};
+  prepare_cut(limits, arguments, brief);
+  const std::string text = arguments.junit.empty() ? "" : report(whole, Output::Text);
+  print(report(whole, arguments.output), limits);
+  return write_junit(arguments, junit_outcome(brief), text) ? static_cast<int>(result.verdict) : kExitUsage;
+}
+
 int judge_whole(EventReader& reader, const Arguments& arguments, const BroughtModel& own, Limits& limits,
                 Progress& progress) {
   prepare_unknown(limits, arguments, "reading");
   auto history = read_all(reader, limits, progress);
   progress.clear();
-  if (!history) return damaged(arguments.file, history.error());
+  if (!history) return damaged(arguments, history.error());
   if (arguments.order == Order::Time) {
-    if (auto ordered = order_by_time(*history); !ordered) return damaged(arguments.file, ordered.error());
+    if (auto ordered = order_by_time(*history); !ordered) return damaged(arguments, ordered.error());
     history->account.backward = {};
   }
-  prepare_unknown(limits, arguments, "judging");
-  CheckOptions options = arguments.options;
-  options.deadline = limits.time_left();
-  options.memory_bytes_max = limits.memory_left() / kSearchShare;
+  prepare_unknown(limits, arguments, "checking");
+  CheckOptions options = bounded_options(arguments, limits);
   options.progress = [&](double fraction) { progress.show("searching", fraction); };
-  options.on_refuted = [&](const PartResult& part, std::string_view model) {
-    prepare_cut(limits, arguments, brief_of(part, std::string(model)));
-  };
   auto result = own.check_and_confirm(*history, options);
   progress.clear();
-  if (!result) return damaged(arguments.file, result.error());
-  prepare_cut(limits, arguments,
-              {.verdict = result->verdict, .model = result->model, .reason = result->reason});
-  print(report({.history = *history, .result = *result, .notes = notes_of(*history, *result, options)},
-               arguments.output),
-        limits);
-  int code = static_cast<int>(result->verdict);
+  if (!result) return damaged(arguments, result.error());
+  int code = publish({.history = *history, .result = *result, .notes = notes_of(*history, *result, options)},
+                     arguments, limits);
   if (!arguments.page.empty() && !write_page(arguments, *history, *result, own, limits)) code = kExitUsage;
-  if (!arguments.second_opinion.empty() && !agrees_with_second_opinion(arguments, *history, *result, limits))
+  if (!arguments.second_opinion.empty() &&
+      !agrees_with_second_opinion(arguments, *history, *result, limits)) {
+    write_junit(arguments, JunitOutcome::Error,
+                "the second opinion differs from the verdict: " + verdict_text(*result));
     code = kExitDisagreement;
+  }
   leave(code);
 }
 
@@ -168,20 +198,27 @@ bool wait_for_more() {
   return was_interrupted == 0;
 }
 
-Brief brief_of(const LiveResult& live) {
+Brief brief_of(const LiveResult& live, const CheckOptions& options) {
   const bool is_good = live.kind == LiveResult::Kind::Linearizable;
-  return {.verdict = is_good ? Verdict::Linearizable : Verdict::NotLinearizable,
-          .model = "sequencer",
-          .procedure = "sequencer-stream",
-          .event_count = live.event_count,
-          .key = live.key,
-          .reason = live.reason,
-          .note = fmt::format("{}", fmt::join(notes_of(live.account), "\n"))};
+  Brief brief{.verdict = is_good ? Verdict::Linearizable : Verdict::NotLinearizable,
+              .model = "sequencer",
+              .procedure = "sequencer-stream",
+              .event_count = live.event_count,
+              .key = live.key,
+              .reason = live.reason,
+              .note = fmt::format("{}", fmt::join(notes_of(live.account), "\n"))};
+  if (!is_good || live.has_success) return brief;
+  (options.requires_evidence ? brief.reason : brief.vacuous) = "no operation succeeded";
+  if (options.requires_evidence) {
+    brief.verdict = Verdict::Unknown;
+    brief.budget = "evidence";
+  }
+  return brief;
 }
 
 // The operations of a live core, drawn: another pass over the file.
 std::string draw_core(const LiveResult& live, const std::string& file) {
-  auto again = open(file, ByteSource::Growth::Fixed);
+  auto again = ByteSource::open(file, ByteSource::Growth::Fixed);
   if (!again) return {};
   EventReader second_pass(std::move(*again));
   const auto core = collect_core(second_pass, live.core);
@@ -198,17 +235,18 @@ std::optional<int> judge_while_reading(EventReader& reader, const Arguments& arg
   const Value* init = arguments.options.init ? &*arguments.options.init : nullptr;
   const std::int64_t initial = init && init->integer() ? *init->integer() : 0;
   auto live = judge_live(reader, initial, wait_for_more,
-                         [&](double fraction) { progress.show("judging", fraction); });
+                         [&](double fraction) { progress.show("checking", fraction); });
   progress.clear();
-  if (!live) return damaged(arguments.file, live.error());
+  if (!live) return damaged(arguments, live.error());
   if (live->kind == LiveResult::Kind::NeedsWhole) return std::nullopt;
-  const Brief brief = brief_of(*live);
+  const Brief brief = brief_of(*live, arguments.options);
   prepare_cut(limits, arguments, brief);
   std::string text = report_brief(brief, arguments.output);
   if (!live->core.empty() && arguments.output == Output::Text && arguments.file != "-") {
     text += draw_core(*live, arguments.file);
   }
   print(text, limits);
+  if (!write_junit(arguments, junit_outcome(brief), report_brief(brief, Output::Text))) return kExitUsage;
   return static_cast<int>(brief.verdict);
 }
 
@@ -216,16 +254,13 @@ std::optional<int> judge_while_reading(EventReader& reader, const Arguments& arg
 std::optional<int> judge_log(EventReader& reader, const Arguments& arguments, Limits& limits,
                              Progress& progress) {
   prepare_unknown(limits, arguments, "judging what was read so far");
-  auto result = judge_long_transactions(reader, arguments.options,
+  auto result = judge_long_transactions(reader, bounded_options(arguments, limits),
                                         [&](double fraction) { progress.show("reading", fraction); });
   progress.clear();
-  if (!result) return damaged(arguments.file, result.error());
+  if (!result) return damaged(arguments, result.error());
   if (!*result) return std::nullopt;
-  const Result& judged = **result;
-  print(
-      report({.history = History{}, .result = judged, .notes = notes_of(reader.account())}, arguments.output),
-      limits);
-  leave(static_cast<int>(judged.verdict));
+  leave(publish({.history = History{}, .result = **result, .notes = notes_of(reader.account())}, arguments,
+                limits));
 }
 
 // Whether the history is invalid whatever is appended to it.
@@ -239,7 +274,7 @@ bool is_final_violation(const Result& result) {
 // A model without a live procedure is asked again whenever the file rests, and not more often than
 // asking takes. Each asking has the deadline for itself.
 int follow_whole(const Arguments& arguments, const BroughtModel& own, Limits& limits) {
-  auto source = open(arguments.file, ByteSource::Growth::Growing);
+  auto source = open(arguments, ByteSource::Growth::Growing);
   if (!source) return source.error();
   EventReader reader(std::move(*source));
   HistoryBuilder builder;
@@ -248,17 +283,17 @@ int follow_whole(const Arguments& arguments, const BroughtModel& own, Limits& li
   Clock::time_point next_check = Clock::now();
   for (;;) {
     const Next next = reader.next(raw, builder.names());
-    if (next == Next::Damaged) return damaged(arguments.file, reader.damage());
+    if (next == Next::Damaged) return damaged(arguments, reader.damage());
     if (next == Next::Event) {
       has_news = true;
-      if (auto added = builder.add(raw); !added) return damaged(arguments.file, added.error());
+      if (auto added = builder.add(raw); !added) return damaged(arguments, added.error());
       continue;
     }
     const bool is_over = !wait_for_more();
     if (!is_over && (!has_news || Clock::now() < next_check)) continue;
     const auto begin = Clock::now();
     if (is_over) {
-      prepare_unknown(limits, arguments, "judging");
+      prepare_unknown(limits, arguments, "checking");
       limits.start();
     }
     History history = builder.copy();
@@ -266,14 +301,12 @@ int follow_whole(const Arguments& arguments, const BroughtModel& own, Limits& li
     CheckOptions options = arguments.options;
     options.memory_bytes_max = limits.memory_left() / kSearchShare;
     const auto result = own.check_and_confirm(history, options);
-    if (!result) return damaged(arguments.file, result.error());
+    if (!result) return damaged(arguments, result.error());
     next_check = Clock::now() + (Clock::now() - begin);
     has_news = false;
     if (!is_over && !is_final_violation(*result)) continue;
-    print(report({.history = history, .result = *result, .notes = notes_of(history, *result, options)},
-                 arguments.output),
-          limits);
-    leave(static_cast<int>(result->verdict));
+    leave(publish({.history = history, .result = *result, .notes = notes_of(history, *result, options)},
+                  arguments, limits));
   }
 }
 
@@ -288,11 +321,13 @@ int run(const Arguments& arguments) {
   if (!arguments.follows) limits.start();
   prepare_unknown(limits, arguments, "opening the file");
   const auto own = BroughtModel::read(arguments);
-  if (!own) return own.error();
+  if (!own) {
+    write_junit(arguments, JunitOutcome::Error, "cannot load the custom model: see standard error");
+    return own.error();
+  }
   const bool may_be_sequencer =
       !own->is_there() && (arguments.options.model.empty() || arguments.options.model == "sequencer");
-  auto source =
-      open(arguments.file, arguments.follows ? ByteSource::Growth::Growing : ByteSource::Growth::Fixed);
+  auto source = open(arguments, arguments.follows ? ByteSource::Growth::Growing : ByteSource::Growth::Fixed);
   if (!source) return source.error();
   // An order is as long as the history: who asks for it has the whole held.
   const bool wants_little = arguments.output != Output::Json && arguments.page.empty() &&
@@ -317,9 +352,9 @@ int run(const Arguments& arguments) {
     if (again) reader.emplace(std::move(*again));
   }
   if (reader) return judge_whole(*reader, arguments, *own, limits, progress);
-  fmt::print(stderr,
-             "pawl-check: this history must be judged as a whole, and a pipe can be read only once: write it "
-             "to a file\n");
+  report_error(
+      arguments,
+      "pawl-check: this history needs a second pass, but a pipe can be read only once: write it to a file");
   return static_cast<int>(Verdict::Unknown);
 }
 
@@ -329,6 +364,7 @@ int main(int argc, char** argv) {
   put_heap_on_large_pages();
   const auto arguments = read_arguments(argc, argv);
   if (!arguments) return arguments.error();
+  if (!start_junit(*arguments)) return kExitUsage;
   if (arguments->follows) {
     std::signal(SIGINT, [](int) { was_interrupted = 1; });
     std::signal(SIGTERM, [](int) { was_interrupted = 1; });

@@ -193,6 +193,7 @@ std::string report_json(const Report& report) {
     append_json(out, Value::of(result.reason));
   }
   if (!result.budget.empty()) fmt::format_to(std::back_inserter(out), R"(,"budget":"{}")", result.budget);
+  if (!result.vacuous.empty()) out += R"(,"vacuous":true)";
   if (!report.notes.empty()) {
     out += R"(,"notes":)";
     append_json(out, list_of(report.notes));
@@ -209,6 +210,7 @@ std::string report_json(const Report& report) {
 }
 
 void append_notes_edn(std::string& out, const Report& report) {
+  if (!report.result.vacuous.empty()) out += ", :vacuous? true";
   if (report.notes.empty()) return;
   out += ", :notes ";
   append_edn(out, list_of(report.notes));

@@ -68,6 +68,8 @@ Utf8Extent utf8_extent(const char* bytes, std::size_t count) {
 
 }  // namespace
 
+std::size_t utf8_prefix_size(std::string_view text) { return utf8_extent(text.data(), text.size()).good; }
+
 std::expected<ByteSource, std::string> ByteSource::open(const std::string& path, Growth growth) {
   ByteSource source;
   source.growth_ = growth;

@@ -87,4 +87,7 @@ class ByteSource {
   bool is_pipe_ = false;
 };
 
+/// The length in bytes of the longest prefix that is valid UTF-8.
+std::size_t utf8_prefix_size(std::string_view text);
+
 }  // namespace pawl::checker

@@ -292,6 +292,7 @@ std::string data_of(const PageInput& input) {
   };
   field("verdict", verdict_text(input.result));
   field("reason", input.result.reason);
+  field("vacuous", input.result.vacuous);
   field("model", input.result.model);
   field("title", input.title);
   out += "\"notes\":[";

@@ -22,7 +22,8 @@ constexpr Level kStrongestFirst[] = {Level::StrictSerializable,       Level::Ses
 
 class Judge {
  public:
-  explicit Judge(TransactionLog& log) : log_(log), versions_(log), graph_(log, versions_) {
+  Judge(TransactionLog& log, const LevelPlan& plan)
+      : log_(log), plan_(plan), versions_(log), graph_(log, versions_) {
     report_.standing.fill(Standing::Open);
   }
 
@@ -39,10 +40,11 @@ class Judge {
     }
     // What has no cycle most likely is of the strongest level, and then nothing is left to be asked of the
     // others.
-    if (is_any) find_weaker_orders();
+    const bool tries_weaker_first = is_any || plan_.first != Level::StrictSerializable;
+    if (tries_weaker_first) find_weaker_orders();
     settle_simple();
     settle_open();
-    if (!is_any) find_weaker_orders();
+    if (!tries_weaker_first) find_weaker_orders();
     return std::move(report_);
   }
 
@@ -114,18 +116,42 @@ class Judge {
     for (TxnId txn = 0; txn < log_.all.size(); ++txn) {
       if (versions_.is_committed[txn]) members.push_back(txn);
     }
+    if (implies(plan_.first, Level::SnapshotIsolation)) settle_by_order(members, plan_.first);
+    // Failing that, a stronger level that holds or a weaker one that is refuted decides it.
+    const auto is_related = [&](Level level) {
+      return implies(level, plan_.first) || implies(plan_.first, level);
+    };
     for (const Level level : kStrongestFirst) {
-      if (report_.of(level) == Standing::Open && !is_doubtful(level)) settle_by_order(members, level);
+      if (report_.of(plan_.first) == Standing::Open && is_related(level)) settle_by_order(members, level);
+    }
+    if (plan_.on_decided && report_.of(plan_.first) != Standing::Open) plan_.on_decided(report_);
+    settle_others(members);
+  }
+
+  void settle_others(std::span<const TxnId> members) {
+    constexpr std::size_t kShortHistory = 200;
+    constexpr std::uint64_t kBriefWork = std::uint64_t{1} << 22;
+    if (!plan_.wants_others) {
+      if (members.size() > kShortHistory) return;
+      limits_.work_max = kBriefWork;
+    }
+    limits_.is_over = plan_.is_over;
+    for (const Level level : kStrongestFirst) {
+      if (plan_.is_over && plan_.is_over()) return;
+      settle_by_order(members, level);
     }
   }
 
   void settle_by_order(std::span<const TxnId> members, Level level) {
+    if (report_.of(level) != Standing::Open || is_doubtful(level) || !searched_.insert(level).second) return;
+    WriteOrderLimits near_real_time = limits_;
+    near_real_time.stray_max = 1000;
     // Most histories of a level without real time are near it all the same.
     constexpr std::size_t kMany = 4000;
     if (members.size() > kMany && !relation_of(level).has_time)
-      settle_by(order_writes(log_, versions_, members, level, {.stray_max = 1000}), members, level);
+      settle_by(order_writes(log_, versions_, members, level, near_real_time), members, level);
     if (report_.of(level) == Standing::Open)
-      settle_by(order_writes(log_, versions_, members, level, {}), members, level);
+      settle_by(order_writes(log_, versions_, members, level, limits_), members, level);
   }
 
   void settle_by(const WriteOrder& found, std::span<const TxnId> members, Level level) {
@@ -172,9 +198,12 @@ class Judge {
   bool is_doubtful(Level level) const { return is_doubtful_[static_cast<std::size_t>(level)]; }
 
   TransactionLog& log_;
+  const LevelPlan& plan_;
+  WriteOrderLimits limits_;
   Versions versions_;
   Graph graph_;
   LevelReport report_;
+  std::set<Level> searched_;
   std::array<bool, 8> is_doubtful_{};
 };
 
@@ -218,6 +247,8 @@ void LevelReport::settle(Level level, Standing to) {
   }
 }
 
-LevelReport judge_transactions(TransactionLog& log) { return Judge(log).run(); }
+LevelReport judge_transactions(TransactionLog& log) { return judge_transactions(log, {}); }
+
+LevelReport judge_transactions(TransactionLog& log, const LevelPlan& plan) { return Judge(log, plan).run(); }
 
 }  // namespace pawl::checker

@@ -3,6 +3,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -43,5 +44,17 @@ struct LevelReport {
 /// Judges the log at all levels. Its reads are brought into the form of their keys. An order and every
 /// contradiction has passed the verifier; one that did not would be left out.
 LevelReport judge_transactions(TransactionLog& log);
+
+/// Where to spend the expensive search for a write order. The linear-time checks always cover every level.
+struct LevelPlan {
+  Level first = Level::StrictSerializable;  ///< decided before all others
+  bool wants_others = true;  ///< false: other levels are searched only in short histories, briefly
+  /// Called when `first` is decided, before the other levels are searched. May be empty.
+  std::function<void(const LevelReport&)> on_decided = {};
+  /// Ends the search of the other levels. May be empty.
+  std::function<bool()> is_over = {};
+};
+
+LevelReport judge_transactions(TransactionLog& log, const LevelPlan& plan);
 
 }  // namespace pawl::checker

@@ -272,6 +272,7 @@ class Orderer {
         is_right = choose(last.second, last.first);
       }
       if (reach_->work() + comparisons_ > limits_.work_max) return {};
+      if (limits_.is_over && limits_.is_over()) return {};
     }
     return found();
   }

@@ -4,6 +4,7 @@
 // What is still open then is tried in the order of time, and taken back where that goes wrong.
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <vector>
@@ -32,6 +33,8 @@ struct WriteOrderLimits {
   /// Where the level has no time: only orders are looked for that stray from it by so many events at most.
   /// That is less work; what is impossible then may be possible all the same.
   std::optional<EventNumber> stray_max = {};
+  /// The search gives up once this returns true. May be empty.
+  std::function<bool()> is_over = {};
 };
 
 /// `members` took effect and are sorted; the level is one of snapshots or serial.

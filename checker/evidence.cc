@@ -1,0 +1,103 @@
+#include "checker/evidence.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "checker/workloads/steps.h"
+
+namespace pawl::checker {
+namespace {
+
+bool writes_value(const Operation& op) {
+  return op.f == f::Write || op.f == f::Put || op.f == f::Append || op.f == f::Add || op.f == f::Enqueue ||
+         op.f == f::Push;
+}
+
+bool is_read_of_value(const Value& step) {
+  const std::string_view word = word_of(step);
+  if (word != "r" && word != "read") return word == "poll";
+  const Value& value = step.list()->back();
+  return value.list() ? value.list()->size() > 0 : !value.is_nil();
+}
+
+// Whether the response of a successful operation could have been wrong.
+bool reveals_state(const Operation& op, bool nil_counts) {
+  if (op.witness->revision) return true;
+  switch (op.f) {
+    case f::Read:
+    case f::Get:
+    case f::Dequeue:
+    case f::Pop: return nil_counts || !op.result.is_nil();
+    case f::Txn: return op.result.list() && std::ranges::any_of(*op.result.list(), is_read_of_value);
+    case f::Add:
+    case f::Inc:
+    case f::Dec: return op.result.integer() && op.result != op.argument;
+    case f::Remove:
+    case f::Delete: return false;
+    default: return !writes_value(op);
+  }
+}
+
+std::string missing_evidence(const History& history, const CheckOptions& options) {
+  const auto& all = history.operations;
+  if (all.empty()) return "the history has no client operations";
+  const auto is_ok = [](const Operation& op) { return op.outcome == Outcome::Ok; };
+  if (std::ranges::none_of(all, is_ok)) {
+    const auto failed = std::ranges::count(all, Outcome::Fail, &Operation::outcome);
+    return fmt::format("no operation succeeded ({} failed, {} with unknown outcome)", failed,
+                       std::ssize(all) - failed);
+  }
+  const auto names = model_names();
+  if (std::ranges::find(names, options.model) == names.end()) {
+    // In a custom model any operation may depend on the state.
+    const bool expects_values = history.lacks_values && std::ranges::any_of(all, [](const Operation& op) {
+                                  return op.f == f::Read || op.f == f::Get || writes_value(op);
+                                });
+    return expects_values ? "no event has a \"value\" field" : "";
+  }
+  const bool nil_counts =
+      options.nil_read == NilRead::Value && std::ranges::any_of(all, [&](const Operation& op) {
+        return is_ok(op) && writes_value(op) && !op.argument.is_nil();
+      });
+  const bool has_evidence = std::ranges::any_of(
+      all, [&](const Operation& op) { return is_ok(op) && reveals_state(op, nil_counts); });
+  return has_evidence ? "" : "no successful read returned data in its \"value\" field";
+}
+
+}  // namespace
+
+std::expected<void, Damage> require_values(const History& history) {
+  if (!history.lacks_values) return {};
+  const auto write = std::ranges::find_if(history.operations, writes_value);
+  if (write == history.operations.end()) return {};
+  return std::unexpected(
+      at_operation(*write, fmt::format("{} needs a value, but no event has a \"value\" field: record "
+                                       "arguments and results under that name, in lower case",
+                                       history.f_name(*write))));
+}
+
+void weigh_evidence(const History& history, const CheckOptions& options, Result& result) {
+  if (result.verdict != Verdict::Linearizable) return;
+  std::string why = missing_evidence(history, options);
+  if (why.empty()) return;
+  if (!options.requires_evidence) {
+    result.vacuous = std::move(why);
+    return;
+  }
+  const auto make_unknown = [&](auto& answer) {
+    answer.verdict = Verdict::Unknown;
+    answer.reason = why;
+    answer.budget = "evidence";
+  };
+  make_unknown(result);
+  std::ranges::for_each(result.parts, make_unknown);
+  result.undecided_count = result.object_count;
+}
+
+std::string vacuous_warning(std::string_view why) {
+  return fmt::format("warning: vacuous pass: {}; use --require-evidence to report this as unknown", why);
+}
+
+}  // namespace pawl::checker
