@@ -49,19 +49,18 @@ std::string which_model(const History& history, CheckOptions options) {
     if (misfits == 0 || misfits >= misfits_min) continue;
     misfits_min = misfits;
     const Operation& first = *std::ranges::find_if(history.operations, is_misfit);
-    nearest = fmt::format(". The nearest is {}, which objects to line {}: {}", name, first.call_line,
+    nearest = fmt::format(". The closest model is {}, which rejects line {}: {}", name, first.call_line,
                           machine.fit(first).why);
   }
   const std::string functions = functions_of(history);
-  if (functions.empty()) return "no client did anything: name the model with --model";
+  if (functions.empty()) return "the history has no client operations: choose a model with --model";
   if (fitting.empty()) {
     return fmt::format(
-        "no one model has the functions {} with these values: name the model with --model (--help has all), "
-        "or "
-        "bring your own with --model-file{}",
+        "no built-in model supports the functions {} with these values: choose a model with --model (see "
+        "--help), or supply one with --model-file{}",
         functions, nearest);
   }
-  return fmt::format("the functions {} alone do not tell the model: name the model with --model, {}{}",
+  return fmt::format("cannot infer the model from the functions {}: choose a model with --model, {}{}",
                      functions, fitting.size() == 1 ? "perhaps " : "one of ", fmt::join(fitting, ", "));
 }
 
@@ -141,7 +140,7 @@ std::expected<Result, Damage> check_parts(const History& history, const MachineF
     if (place > first_refuted.value()) return;
     const std::size_t index = order[place];
     if (budget.is_over()) {
-      kept.add(place, index, not_looked_at(index, "deadline", "not looked at: the deadline ended before"));
+      kept.add(place, index, not_looked_at(index, "deadline", "not checked: the deadline was reached"));
       return;
     }
     PartResult part = judge_part(partitions[index], of_part, budget);
@@ -155,9 +154,8 @@ std::expected<Result, Damage> check_parts(const History& history, const MachineF
   // not depend on that.
   kept.forget_after(first_refuted.value());
   for (std::size_t place = first_refuted.value() + 1; options.keep_all && place < order.size(); ++place) {
-    kept.add(
-        place, order[place],
-        not_looked_at(order[place], "first violation", "not looked at: another key is not linearizable"));
+    kept.add(place, order[place],
+             not_looked_at(order[place], "first violation", "not checked: another key is not linearizable"));
   }
   Result result = kept.take();
   result.model = options.model;
@@ -208,9 +206,9 @@ std::expected<Result, Damage> check(History& history, const CheckOptions& asked)
   if (asks_of_levels && (!has_levels || !options.use_decisions)) {
     return std::unexpected(Damage{
         .place = {},
-        .what = fmt::format("the level {} is asked of transactions, and is not left to the search alone: the "
-                            "model is {}",
-                            level_name(*options.level), options.model)});
+        .what = fmt::format(
+            "--level {} requires a transaction model and cannot be combined with --search (the model is {})",
+            level_name(*options.level), options.model)});
   }
   if (workload) return judge_workload(history, *workload, options);
   std::optional<Listings> listings;

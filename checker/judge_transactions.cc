@@ -59,9 +59,7 @@ PartResult unknown_part(const LevelSummary& summary) {
   part.decided_by = "transactions";
   part.budget = "order of writes";
   part.reason = fmt::format(
-      "whether the history is one of {} depends on an order of writes that its reads leave open, and not "
-      "every "
-      "such order was tried",
+      "{} depends on a write order that the reads do not determine, and the search could not try every order",
       level_name(summary.asked));
   return part;
 }
@@ -81,9 +79,7 @@ PartResult search_part(const History& history, Members members, const MachineFac
     part = judge(timeless, members, make, plain, budget);
     part.core.clear();
     if (part.verdict == Verdict::NotLinearizable)
-      part.reason =
-          "no serial order of the transactions was found to explain all reads, in any order of time: there "
-          "is none";
+      part.reason = "no serial order of the transactions explains all reads, even ignoring real time";
   }
   if (part.verdict == Verdict::Linearizable) summary.report.settle(level, Standing::Holds);
   if (part.verdict == Verdict::NotLinearizable) summary.report.settle(level, Standing::Refuted);
@@ -103,8 +99,7 @@ PartResult timeless_part(Level asked) {
   part.decided_by = "transactions";
   part.budget = "evidence";
   part.reason = fmt::format(
-      "{} is about when transactions began, and completions alone do not say that: record an event of type "
-      "invoke before each",
+      "{} depends on start times, but the history has only completions: record an invoke event before each",
       level_name(asked));
   return part;
 }

@@ -93,21 +93,21 @@ std::string Listings::missing(const Name& name, const Operation& listing,
   const Span* const deleted = name.possible_deletes.last_ended_of_begun(listing.ret);
   if (deleted && deleted->end > shown->begin) return {};
   shown_by = {shown->operation};
-  return fmt::format("a listing lacks {}, which was there all the time", to_edn(name.key));
+  return fmt::format("a listing omits {}, which existed throughout the call", to_edn(name.key));
 }
 
 std::string Listings::listed(const Name& name, const Value& group, const Operation& listing,
                              std::vector<std::uint32_t>& shown_by) const {
   if (!name.has_moved && !name.group.is_nil() && name.group != group)
-    return fmt::format("a listing of group {} has {}, which is of group {}", to_edn(group), to_edn(name.key),
-                       to_edn(name.group));
+    return fmt::format("a listing of group {} contains {}, which belongs to group {}", to_edn(group),
+                       to_edn(name.key), to_edn(name.group));
   const Span* const made = name.makers.last_ended_of_begun(listing.ret);
   if (!made && name.is_created)
-    return fmt::format("a listing has {}, which nobody had created yet", to_edn(name.key));
+    return fmt::format("a listing contains {}, which had not been created yet", to_edn(name.key));
   const Span* const deleted = name.deletes.last_begun_of_ended(listing.call);
   if (!deleted || (made && made->end > deleted->begin)) return {};
   shown_by = {deleted->operation};
-  return fmt::format("a listing has {}, which had been deleted", to_edn(name.key));
+  return fmt::format("a listing contains {}, which had been deleted", to_edn(name.key));
 }
 
 PartResult Listings::judge(Members listings) const {

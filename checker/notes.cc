@@ -38,8 +38,8 @@ std::string overlapping(const History& history, const PartResult& part) {
 void note_backward_times(const Account& account, std::string_view contradiction, Notes& notes) {
   if (account.backward.count == 0) return;
   notes.push_back(fmt::format(
-      "{}:time runs backwards at {} events, by {} ns at most, first in line {}: the order of the lines was "
-      "judged; --order time judges by :time",
+      "{}:time runs backwards at {} events, by up to {} ns, first on line {}: events were checked in line "
+      "order; use --order time to order them by :time",
       contradiction, account.backward.count, account.backward_ns_max, account.backward.first_line));
 }
 
@@ -72,10 +72,9 @@ void note_first_value(const History& history, const PartResult& part, const Resu
   if (options.init || std::ranges::find(kModels, result.model) == std::end(kModels)) return;
   const auto value = first_value(history, part.key);
   if (!value || (result.model == "counter" && *value == Value::of(std::int64_t{0}))) return;
-  notes.push_back(fmt::format(
-      "if the object begins with {0}, say --init {0}: the value was read before any write of it could "
-      "have begun",
-      to_edn(*value)));
+  notes.push_back(
+      fmt::format("if the initial value is {0}, use --init {0}: it was read before any write of it started",
+                  to_edn(*value)));
 }
 
 // How much of the history is open, and what may help.
@@ -89,11 +88,11 @@ void note_undecided(const History& history, const PartResult& part, const Result
     if (operation.outcome == Outcome::Unknown) ++unknown_count;
   }
   notes.push_back(
-      fmt::format("{} of {} objects undecided; this one has {} operations, {} of them of unknown outcome",
+      fmt::format("{} of {} objects undecided; this one has {} operations, {} with unknown outcome",
                   result.undecided_count, result.object_count, count, unknown_count));
-  notes.push_back(fmt::format("what may help: {}, fewer operations of unknown outcome, a shorter history{}",
+  notes.push_back(fmt::format("try {}, fewer operations with unknown outcome, a shorter history{}",
                               result.budget == "memory" ? "more memory (--memory)" : "more time (--deadline)",
-                              is_whole ? ", several keys (each is judged alone)" : ""));
+                              is_whole ? ", more keys (each is checked separately)" : ""));
 }
 
 }  // namespace
@@ -101,7 +100,7 @@ void note_undecided(const History& history, const PartResult& part, const Result
 Notes notes_of(const Account& account) {
   std::string all;
   for (const NotJudged& passed : not_judged(account)) {
-    all += fmt::format("{}{} {}", all.empty() ? "not judged: " : ", ", passed.count, passed.what);
+    all += fmt::format("{}{} {}", all.empty() ? "ignored: " : ", ", passed.count, passed.what);
   }
   Notes notes;
   if (!all.empty()) notes.push_back(std::move(all));
@@ -115,8 +114,7 @@ Notes notes_of(const History& history, const Result& result, const CheckOptions&
   Notes notes = notes_of(without_times);
   if (!result.vacuous.empty()) notes.insert(notes.begin(), vacuous_warning(result.vacuous));
   if (!history.has_calls) {
-    notes.emplace_back(
-        "this history is completions alone: no level with an order of processes or real time is judged");
+    notes.emplace_back("the history has only completions, so session and real-time levels were not checked");
   }
   const PartResult* const part = first_of(result, result.verdict);
   const bool is_refuted = result.verdict == Verdict::NotLinearizable && part != nullptr;
@@ -128,7 +126,7 @@ Notes notes_of(const History& history, const Result& result, const CheckOptions&
   if (has_ended && part) note_undecided(history, *part, result, notes);
   if (result.verdict != Verdict::Linearizable && history.has_guessed_tuples) {
     notes.emplace_back(
-        "values were taken for [key value] tuples of independent objects: if they are none, say --tuples no");
+        "values were read as [key value] tuples of independent objects: if they are not, use --tuples no");
   }
   return notes;
 }

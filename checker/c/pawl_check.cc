@@ -70,7 +70,7 @@ void keep_words(pawl_check& check, const char* words) noexcept {
   try {
     check.error = words;
   } catch (const std::bad_alloc&) {
-    check.error = "no memory";
+    check.error = "out of memory";
   }
 }
 
@@ -80,11 +80,11 @@ T kept_in(pawl_check& check, T failed, const Act& act) noexcept {
   try {
     return act();
   } catch (const std::bad_alloc&) {
-    check.error = "no memory";  // short enough to need none
+    check.error = "out of memory";  // short enough to need none
   } catch (const std::exception& exception) {
     keep_words(check, exception.what());
   } catch (...) {
-    keep_words(check, "something was thrown");
+    keep_words(check, "unexpected exception");
   }
   return failed;
 }
@@ -133,17 +133,15 @@ Done set(pawl_check& check, std::string_view option, const char* value) {
     const std::string_view text = value;
     const auto read = std::from_chars(text.data(), text.data() + text.size(), seconds);
     if (read.ptr != text.data() + text.size() || !(seconds > 0) || seconds > 1e8)
-      return refused(PAWL_CHECK_USAGE,
-                     "the deadline is a number of seconds, more than 0 and at most 100000000");
+      return refused(PAWL_CHECK_USAGE, "deadline must be greater than 0 and at most 100000000 seconds");
     check.options.deadline = std::chrono::nanoseconds(static_cast<std::int64_t>(seconds * 1e9));
     return {};
   }
   if (!is_option_of_words(option)) {
-    return refused(
-        PAWL_CHECK_USAGE,
-        fmt::format("there is no option {}; there are model, model-file, table, init, nil-read, cas-fail, "
-                    "tuples, level and deadline",
-                    option));
+    return refused(PAWL_CHECK_USAGE,
+                   fmt::format("unknown option {}; the options are model, model-file, table, init, nil-read, "
+                               "cas-fail, tuples, level and deadline",
+                               option));
   }
   if (auto chosen = set_option(check.options, option, value); !chosen)
     return refused(PAWL_CHECK_USAGE, std::move(chosen.error()));
@@ -164,7 +162,7 @@ Remembered::Answer ask(pawl_check_step step, void* context, const Question& ques
   const int code = step(context, state.c_str(), &operation, &following);
   if (code != 0) return std::unexpected(fmt::format("the model returned {} for {}", code, to_json(question)));
   if (following.error.empty()) return std::move(following.all);
-  return std::unexpected(fmt::format("for {} the model said {}", to_json(question), following.error));
+  return std::unexpected(fmt::format("for {} the model returned {}", to_json(question), following.error));
 }
 
 std::expected<int, Refusal> judge(pawl_check& check) {
@@ -193,12 +191,12 @@ std::string page_of(const pawl_check& check) {
 }
 
 std::expected<std::string, Refusal> report_as(const pawl_check& check, std::string_view form) {
-  if (!check.result) return refused(PAWL_CHECK_USAGE, "nothing was judged yet");
+  if (!check.result) return refused(PAWL_CHECK_USAGE, "no result yet: call pawl_check_judge first");
   if (form == "html") return page_of(check);
   constexpr Choice<Output> kForms[] = {
       {"text", Output::Text}, {"json", Output::Json}, {"edn", Output::Edn}, {"html", Output::Text}};
   Output output = Output::Text;
-  if (auto chosen = choose<Output>("the form of a report", form, kForms, output); !chosen)
+  if (auto chosen = choose<Output>("the report format", form, kForms, output); !chosen)
     return refused(PAWL_CHECK_USAGE, chosen.error());
   return report({.history = *check.history,
                  .result = *check.result,
@@ -227,8 +225,9 @@ int pawl_check_set_step(pawl_check* check, const char* first_state, pawl_check_s
   return kept_in(*check, int{PAWL_CHECK_FAILED}, [&] {
     auto initial = read_json(first_state);
     if (!initial) {
-      return code_of(*check, refused(PAWL_CHECK_USAGE, fmt::format("the first state {} is no JSON: {}",
-                                                                   first_state, initial.error().what)));
+      return code_of(*check,
+                     refused(PAWL_CHECK_USAGE, fmt::format("the initial state {} is not valid JSON: {}",
+                                                           first_state, initial.error().what)));
     }
     const auto remembered = std::make_shared<Remembered>(
         [step, context](const Question& question) { return ask(step, context, question); });
@@ -249,7 +248,8 @@ void pawl_check_follows(pawl_check_following* following, const char* state, cons
       if (!text && !place) continue;
       auto value = read_json(text ? text : "");
       if (!value) {
-        following->error = fmt::format("'{}', which is no JSON: {}", text ? text : "", value.error().what);
+        following->error =
+            fmt::format("'{}', which is not valid JSON: {}", text ? text : "", value.error().what);
         return;
       }
       if (place) {
@@ -260,7 +260,7 @@ void pawl_check_follows(pawl_check_following* following, const char* state, cons
     }
     following->all.push_back(std::move(possible));
   } catch (const std::exception&) {
-    following->error = "no memory";
+    following->error = "out of memory";
   }
 }
 

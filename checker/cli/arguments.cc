@@ -29,9 +29,9 @@ constexpr std::uint64_t kMemoryBytesMax = std::uint64_t{1} << 50;
 constexpr std::uint64_t kMemoryBytes = std::uint64_t{4} << 30;
 
 constexpr const char* kExplanation =
-    "Reads EDN as Jepsen writes it (lines, a vector, tuples), JSON, JSON lines and logs of tuples.\n"
-    "Exit: 0 linearizable, 1 not, 2 unknown (a budget ended), 3 the second opinion differs,\n"
-    "64 wrong usage, 65 the file is damaged, or a model of your own.";
+    "Input formats: Jepsen's history.edn, history.txt and jepsen.log; JSON; JSON Lines.\n"
+    "Exit codes: 0 pass, 1 violation, 2 unknown (limit reached or too little evidence),\n"
+    "3 the second opinion differs, 64 usage error, 65 invalid history or custom model.";
 
 // The models by what is asked of them, for the end of the help.
 std::string explanation() {
@@ -40,9 +40,11 @@ std::string explanation() {
   std::vector<std::string_view> workloads;
   for (const std::string_view name : model_names())
     (find_workload(name) ? workloads : is_of_transactions(name) ? transactions : objects).push_back(name);
-  return fmt::format("Models of objects: {}\nof transactions: {}\nof Jepsen's workloads: {}\n\n{}",
-                     fmt::join(objects, ", "), fmt::join(transactions, ", "), fmt::join(workloads, ", "),
-                     kExplanation);
+  return fmt::format(
+      "Object models: {}\n"
+      "Transaction models: {}\n"
+      "Jepsen workloads: {}\n\n{}",
+      fmt::join(objects, ", "), fmt::join(transactions, ", "), fmt::join(workloads, ", "), kExplanation);
 }
 
 // Flags that choose one of several words.
@@ -77,11 +79,11 @@ std::uint64_t half_of_the_machine() {
 // What the flags say in text becomes what check() takes.
 std::expected<void, std::string> settle(Arguments& arguments, double deadline_s) {
   if (!(deadline_s > 0) || deadline_s > kDeadlineSecondsMax) {
-    return std::unexpected("--deadline is a number of seconds, more than 0 and at most 100000000");
+    return std::unexpected("--deadline must be greater than 0 and at most 100000000 seconds");
   }
   arguments.options.deadline = std::chrono::nanoseconds(static_cast<std::int64_t>(deadline_s * 1e9));
   if (arguments.memory_bytes < kMemoryBytesMin || arguments.memory_bytes > kMemoryBytesMax) {
-    return std::unexpected("--memory is at least 16MB and at most 1PB");
+    return std::unexpected("--memory must be between 16MB and 1PB");
   }
   if (!arguments.init.empty()) {
     auto value = read_value(arguments.init);
@@ -107,20 +109,19 @@ std::expected<void, std::string> settle(Arguments& arguments, double deadline_s)
       arguments.options.level.value_or(Level::StrictSerializable) != Level::StrictSerializable;
   if (is_own_model && asks_of_named) {
     return std::unexpected(
-        "--init, --level and --second-opinion are for the models that --model names: your own says itself "
-        "what "
-        "its first state is");
+        "--init, --level and --second-opinion require a built-in model; a custom model defines its own "
+        "initial state");
   }
   if (!arguments.second_opinion.empty() && arguments.file == "-") {
     return std::unexpected("--second-opinion needs a file: standard input can be read only once");
   }
   if (arguments.order == Order::Time && (arguments.follows || !arguments.second_opinion.empty())) {
     return std::unexpected(
-        "--order time goes with neither --follow nor --second-opinion: both go by the order of the lines");
+        "--order time cannot be combined with --follow or --second-opinion, which use line order");
   }
   if (arguments.follows && (!arguments.page.empty() || !arguments.second_opinion.empty())) {
     return std::unexpected(
-        "--follow goes with neither --html nor --second-opinion: ask them when the file is done");
+        "--follow cannot be combined with --html or --second-opinion: run those on the finished file");
   }
   return {};
 }
@@ -139,66 +140,73 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
   bool has_no_core = false;
   Words words;
   options.jobs = std::max(1U, std::thread::hardware_concurrency());
-  CLI::App app("Is this history linearizable?", "pawl-check");
+  CLI::App app(
+      "Checks a history for linearizability, transaction isolation or a Jepsen workload's invariants.",
+      "pawl-check");
   app.set_version_flag("--version", "pawl-check " PAWL_VERSION);
   app.footer(explanation());
-  app.add_option("file", arguments.file, "the history, or - for standard input")
+  app.add_option("file", arguments.file, "history file, or - for standard input")
       ->required()
       ->type_name("FILE");
-  auto* model =
-      app.add_option("--model", options.model, "one of those below; guessed from the functions if absent")
-          ->type_name("M");
+  auto* model = app.add_option("--model", options.model,
+                               "built-in model, listed below (default: inferred from the history)")
+                    ->type_name("M");
   auto* model_file =
-      app.add_option("--model-file", arguments.model_file, "your own model, a table in EDN or JSON")
+      app.add_option("--model-file", arguments.model_file, "custom model: a transition table in EDN or JSON")
           ->excludes(model)
           ->type_name("TABLE");
   app.add_option("--model-command", arguments.model_command,
-                 "your own model, a program that answers each line with a line: 'python3 model.py'")
+                 "custom model: a program that speaks JSON Lines, such as 'python3 model.py'")
       ->excludes(model)
       ->excludes(model_file)
       ->type_name("COMMAND");
-  app.add_option("--init", arguments.init, "the first state, as EDN: 0, nil, \"\", {:x 0}")->type_name("V");
-  app.add_option("--nil-read", words.nil_read, "a read of nil means: value = there is none, any = nothing")
+  app.add_option("--init", arguments.init, "initial state as EDN, such as 0, nil, \"\" or {:x 0}")
+      ->type_name("V");
+  app.add_option("--nil-read", words.nil_read,
+                 "meaning of a nil read: value = the object is empty (default), any = matches every state")
       ->type_name("value|any");
   app.add_option("--cas-fail", words.cas_fail,
-                 "a failed cas means: drop = nothing, differs = the value was another")
+                 "meaning of a failed cas: drop = ignore it (default), differs = the comparison failed")
       ->type_name("drop|differs");
-  app.add_option("--tuples", words.tuples, "whether values are [key value] of independent objects")
+  app.add_option("--tuples", words.tuples,
+                 "whether values are [key value] tuples of independent objects (default: guess)")
       ->type_name("guess|yes|no");
-  app.add_option("--order", words.order, "events happened in the order of the lines, or of their :time")
+  app.add_option("--order", words.order, "order events by line (default) or by their :time field")
       ->type_name("lines|time");
   app.add_option("--level", words.level,
-                 "of transactions: what is asked, read-uncommitted to strict-serializable, which is "
-                 "linearizable")
+                 "isolation level to check, from read-uncommitted to strict-serializable (default)")
       ->type_name("L");
-  app.add_option("--total", options.total, "what all accounts of a bank have together; absent: as first read")
+  app.add_option("--total", options.total,
+                 "expected sum of all balances in the bank model (default: the sum in the first read)")
       ->type_name("N");
-  app.add_option("--deadline", deadline_s, "seconds for deciding and explaining together")
+  app.add_option("--deadline", deadline_s, "time limit for the whole run, in seconds")
       ->type_name("S")
       ->default_val(kDeadlineSeconds);
   app.add_option("--memory", arguments.memory_bytes,
-                 "what the process may hold at most: 64MB, 2GB; half of the machine if absent, at most 4GB")
+                 "memory limit, such as 64MB (default: half of the RAM or cgroup limit, at most 4GB)")
       ->transform(CLI::AsSizeValue(false).description(""))
       ->type_name("M");
-  auto* json = app.add_flag("--json", is_json, "the result as JSON, with the order or the core");
-  app.add_flag("--edn", is_edn, "the result as the EDN map that Knossos prints")->excludes(json);
-  app.add_option("--html", arguments.page, "write the history and the verdict as one HTML page")
+  auto* json = app.add_flag("--json", is_json,
+                            "print the result as JSON, with the linearization or the counterexample");
+  app.add_flag("--edn", is_edn, "print the result as an EDN map in the format of Knossos")->excludes(json);
+  app.add_option("--html", arguments.page, "write the history and the verdict as a self-contained HTML page")
       ->type_name("PAGE");
   app.add_option("--junit", arguments.junit, "write the result as a JUnit XML report")->type_name("FILE");
   app.add_flag("--require-evidence", options.requires_evidence,
                "report a vacuous pass, such as one without a successful read, as unknown");
-  app.add_flag("--follow", arguments.follows, "judge a file while it grows; interrupt to have the verdict");
-  app.add_option("--second-opinion", arguments.second_opinion, "ask another checker too: knossos")
+  app.add_flag("--follow", arguments.follows,
+               "check a file while it grows; send SIGINT to get the final verdict");
+  app.add_option("--second-opinion", arguments.second_opinion, "also run Knossos and compare the verdicts")
       ->check(CLI::IsMember({"knossos"}).description(""))
       ->type_name("knossos");
   app.add_option("--jobs", options.jobs,
-                 "threads that judge different keys; the memory is shared out among them")
+                 "threads that check keys in parallel and share the memory limit (default: one per CPU)")
       ->check(CLI::Range(1, 1024).description(""))
       ->type_name("J");
-  app.add_flag("--whole", is_whole, "judge all keys of a key/value store as one object");
-  app.add_flag("--search", searches_only, "do not use the near-linear decisions, only the search");
-  app.add_flag("--no-core", has_no_core, "do not look for a minimal core");
-  app.add_flag("--quiet", arguments.is_quiet, "no progress bar");
+  app.add_flag("--whole", is_whole, "check all keys of the kv model as one object");
+  app.add_flag("--search", searches_only, "use only the general search, not the specialised algorithms");
+  app.add_flag("--no-core", has_no_core, "do not minimise the counterexample");
+  app.add_flag("--quiet", arguments.is_quiet, "hide the progress bar");
   try {
     app.parse(argc, argv);
   } catch (const CLI::RequiredError& error) {

@@ -42,7 +42,8 @@ bool write_page(const Arguments& arguments, const History& history, const Result
   limits.prepare(
       static_cast<int>(result.verdict),
       [](Limit, const std::string& name) {
-        return LastWords{.err = fmt::format("pawl-check: {} ended before the page was written\n", name)};
+        return LastWords{.err =
+                             fmt::format("pawl-check: {} was reached before the page was written\n", name)};
       },
       part == arguments.page ? "" : part);
   const std::string page = page_of({.history = history,
@@ -66,7 +67,7 @@ bool write_page(const Arguments& arguments, const History& history, const Result
 bool agrees_with_second_opinion(const Arguments& arguments, const History& history, const Result& result,
                                 Limits& limits) {
   if (history.names.named_process_count() > 0) {
-    fmt::print(stderr, "second opinion: none: Knossos is asked only where every process is an integer\n");
+    fmt::print(stderr, "second opinion: none: Knossos requires integer process IDs\n");
     return true;
   }
   CheckOptions options = arguments.options;

@@ -101,7 +101,7 @@ std::string contradictions_text(const LevelSummary& levels) {
       out += fmt::format("    {}\n", found.transactions[i].second);
   }
   if (told.size() < levels.found.size())
-    out += fmt::format("({} more of these kinds; --json has all)\n", levels.found.size() - told.size());
+    out += fmt::format("({} more anomalies; --json lists all)\n", levels.found.size() - told.size());
   return out;
 }
 

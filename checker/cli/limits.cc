@@ -62,7 +62,7 @@ void Limits::start() {
       ::sigaction(SIGALRM, &action, nullptr) == 0 && ::timer_create(CLOCK_MONOTONIC, &event, &timer_) == 0;
   const itimerspec when{.it_interval = {}, .it_value = timespec_of(deadline_ + kGrace)};
   if (has_timer_ && ::timer_settime(timer_, 0, &when, nullptr) == 0) return;
-  fmt::print(stderr, "pawl-check: no timer, so the deadline is kept by the search alone: {}\n",
+  fmt::print(stderr, "pawl-check: cannot create a timer, so --deadline applies only to the search: {}\n",
              std::strerror(errno));
 }
 
@@ -96,7 +96,7 @@ std::chrono::nanoseconds Limits::time_left() const {
 std::string Limits::name(Limit limit) const {
   if (limit == Limit::Deadline)
     return fmt::format("the deadline of {:g} s", std::chrono::duration<double>(deadline_).count());
-  return fmt::format("the memory of {} (--memory)", text_of_bytes(memory_bytes_));
+  return fmt::format("the memory limit of {} (--memory)", text_of_bytes(memory_bytes_));
 }
 
 // Only what a signal may do.

@@ -48,7 +48,7 @@ void allow(rlim_t bytes) {
   rlimit limit = allowed();
   limit.rlim_cur = bytes;
   if (::setrlimit(RLIMIT_DATA, &limit) == 0) return;
-  fmt::print(stderr, "pawl-check: --memory bounds the search alone, the system refuses: {}\n",
+  fmt::print(stderr, "pawl-check: setrlimit failed, so --memory applies only to the search: {}\n",
              std::strerror(errno));
 }
 

@@ -25,7 +25,7 @@ std::expected<void, std::string> choose(std::string_view flag, std::string_view 
     chosen = value;
     return {};
   }
-  return std::unexpected(std::string(flag) + " is one of " + all + ", not '" + std::string(word) + "'");
+  return std::unexpected(std::string(flag) + " must be one of " + all + ", not '" + std::string(word) + "'");
 }
 
 /// Whether nil-read, cas-fail, tuples or level is meant.

@@ -47,7 +47,7 @@ constexpr std::size_t kOperationsExpectedMax = std::size_t{1} << 24;
 constexpr std::uint64_t kExpectedShare = 2;
 // A table that grows is there twice for a moment, the second time twice as long.
 constexpr std::uint64_t kSearchShare = 4;
-constexpr const char* kMoreMemory = ": give it more, or judge the keys in several files";
+constexpr const char* kMoreMemory = ": raise the limit, or split the history by key";
 
 volatile std::sig_atomic_t was_interrupted = 0;
 
@@ -110,7 +110,7 @@ void prepare_unknown(Limits& limits, const Arguments& arguments, std::string_vie
     return last_words(
         {.verdict = Verdict::Unknown,
          .model = arguments.options.model,
-         .reason = fmt::format("{} ended while {}{}", name, doing, is_memory ? kMoreMemory : ""),
+         .reason = fmt::format("{} was reached while {}{}", name, doing, is_memory ? kMoreMemory : ""),
          .budget = is_memory ? "memory" : "deadline"},
         arguments);
   });
@@ -120,7 +120,7 @@ void prepare_unknown(Limits& limits, const Arguments& arguments, std::string_vie
 void prepare_cut(Limits& limits, const Arguments& arguments, const Brief& brief) {
   limits.prepare(static_cast<int>(brief.verdict), [&](Limit, const std::string& name) {
     Brief cut = brief;
-    cut.note = fmt::format("{} ended before more could be said", name);
+    cut.note = fmt::format("{} was reached before the report was complete", name);
     return last_words(cut, arguments);
   });
 }
@@ -231,7 +231,7 @@ std::string draw_core(const LiveResult& live, const std::string& file) {
 // Prints the verdict of a pass over the file. Nothing: the whole history is needed.
 std::optional<int> judge_while_reading(EventReader& reader, const Arguments& arguments, Limits& limits,
                                        Progress& progress) {
-  prepare_unknown(limits, arguments, "judging what was read so far");
+  prepare_unknown(limits, arguments, "reading and checking");
   const Value* init = arguments.options.init ? &*arguments.options.init : nullptr;
   const std::int64_t initial = init && init->integer() ? *init->integer() : 0;
   auto live = judge_live(reader, initial, wait_for_more,
@@ -253,7 +253,7 @@ std::optional<int> judge_while_reading(EventReader& reader, const Arguments& arg
 // Prints the verdict on a long history of transactions. Nothing: it must be judged as a whole.
 std::optional<int> judge_log(EventReader& reader, const Arguments& arguments, Limits& limits,
                              Progress& progress) {
-  prepare_unknown(limits, arguments, "judging what was read so far");
+  prepare_unknown(limits, arguments, "reading and checking");
   auto result = judge_long_transactions(reader, bounded_options(arguments, limits),
                                         [&](double fraction) { progress.show("reading", fraction); });
   progress.clear();

@@ -140,16 +140,11 @@ std::string moment_of_core(const History& history, const PartResult& part) {
 }
 
 std::string claim_of_core(const History& history, const PartResult& part) {
-  if (!part.is_core_sufficient) return "These operations have a part in it:\n";
+  if (!part.is_core_sufficient) return "Operations involved:\n";
   return fmt::format(
-      "From the beginning {} these operations contradict each other, whatever the others did: of every other "
-      "one that\n"
-      "began by then it is left open when it took effect, whether it did, and what it answered. (Those that "
-      "failed\n"
-      "took no effect, by definition.) {}:\n",
-      moment_of_core(history, part),
-      part.is_core_minimal ? "If any one of these is left open as well, there is an order"
-                           : "It was not shown that all of these are needed");
+      "Counterexample (from the start {}): these operations contradict each other,\n"
+      "whatever the timing and results of the other operations that did not fail.\n{}:\n",
+      moment_of_core(history, part), part.is_core_minimal ? "It is minimal" : "It may not be minimal");
 }
 
 std::string verdict_and_core(const Report& report) {
@@ -165,12 +160,12 @@ std::string verdict_and_core(const Report& report) {
   const bool has_contradictions = result.levels && !result.levels->found.empty();
   out += has_contradictions ? contradictions_text(*result.levels) : fmt::format("{}\n", result.reason);
   if (!part || part->core.empty()) return out;
-  out += result.tallies.empty() ? claim_of_core(report.history, *part) : "These operations show it:\n";
+  out += result.tallies.empty() ? claim_of_core(report.history, *part) : "Operations involved:\n";
   std::vector<std::uint32_t> shown = part->core;
   std::ranges::sort(shown);
   const std::size_t hidden = shown.size() > kCoreShown ? shown.size() - kCoreShown : 0;
   if (hidden > 0) shown.erase(shown.begin(), shown.begin() + static_cast<std::ptrdiff_t>(hidden));
-  if (hidden > 0) out += fmt::format("  ({} earlier ones are left out here; --json has all)\n", hidden);
+  if (hidden > 0) out += fmt::format("  ({} earlier operations omitted; --json lists all)\n", hidden);
   return out + diagram(report.history, shown);
 }
 

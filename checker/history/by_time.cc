@@ -28,24 +28,20 @@ std::unexpected<Damage> at_line(std::uint64_t line, std::string what) {
 // Within a process the order of lines and that of times must agree.
 std::expected<void, Damage> check_processes(const History& history) {
   if (!history.has_calls) {
-    return at_line(1, "completions alone do not say when anything began: leave out --order time");
+    return at_line(1, "the history has only completions, so start times are unknown: omit --order time");
   }
   std::unordered_map<std::int64_t, const Operation*> last_of;
   for (const Operation& operation : history.operations) {
     if (operation.ret_line != 0 && operation.ret_ns < operation.call_ns) {
-      return at_line(
-          operation.ret_line,
-          fmt::format("by :time process {} completes before it invoked in line {}: these times say "
-                      "nothing, leave out --order time",
-                      history.process_text(operation), operation.call_line));
+      return at_line(operation.ret_line, fmt::format("by :time, process {} completes before its invocation "
+                                                     "on line {}: fix the timestamps or omit --order time",
+                                                     history.process_text(operation), operation.call_line));
     }
     const Operation*& last = last_of[operation.process];
     if (last && last->ret_ns > operation.call_ns) {
-      return at_line(
-          operation.call_line,
-          fmt::format("by :time process {} invokes before it completed in line {}: these times say "
-                      "nothing, leave out --order time",
-                      history.process_text(operation), last->ret_line));
+      return at_line(operation.call_line, fmt::format("by :time, process {} invokes before its completion on "
+                                                      "line {}: fix the timestamps or omit --order time",
+                                                      history.process_text(operation), last->ret_line));
     }
     last = &operation;
   }
@@ -70,7 +66,7 @@ std::expected<void, Damage> order_by_time(History& history) {
   auto& operations = history.operations;
   if (history.account.untimed.count > 0) {
     return at_line(history.account.untimed.first_line,
-                   "this event has no :time that is an integer, so it has no place in the order of time");
+                   "this event has no integer :time, which --order time requires");
   }
   if (auto checked = check_processes(history); !checked) return checked;
   std::vector<Moment> moments;

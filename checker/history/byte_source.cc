@@ -78,7 +78,7 @@ std::expected<ByteSource, std::string> ByteSource::open(const std::string& path,
   struct stat status = {};
   if (::fstat(source.descriptor_, &status) == 0) {
     if (S_ISDIR(status.st_mode))
-      return std::unexpected(path + " is a directory: name the history file in it");
+      return std::unexpected(path + " is a directory: pass the history file inside it");
     source.is_pipe_ = !S_ISREG(status.st_mode);
     if (S_ISREG(status.st_mode)) source.bytes_total_ = static_cast<std::uint64_t>(status.st_size);
   }

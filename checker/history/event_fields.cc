@@ -59,7 +59,7 @@ Scan EventReader::map(RawEvent& event, Names& names) {
     if (Scan scan = lexer_.skip_space(); scan != Scan::Ok) return scan;
   }
   if (lexer_.is_at_end() && !is_last_) return Scan::More;
-  if (lexer_.peek() != '{') return lexer_.bad("an event in braces should stand here");
+  if (lexer_.peek() != '{') return lexer_.bad("expected an event in braces");
   lexer_.step();
   for (Field last = Field::None;;) {
     Field next = lexer_.take(layout_, last);
@@ -173,7 +173,7 @@ Scan EventReader::type(RawEvent& event) {
     event.type = named.type;
     return Scan::Ok;
   }
-  return lexer_.bad(fmt::format("type {} is none of invoke, ok, fail, info", text));
+  return lexer_.bad(fmt::format("unknown type {}: expected invoke, ok, fail or info", text));
 }
 
 // Few functions come again and again: a text that was read before has its number at hand.
@@ -196,10 +196,10 @@ Scan EventReader::function(RawEvent& event, Names& names) {
     const Atom atom = event.atoms[count];
     event.atoms.resize(count);
     if (atom.kind != AtomKind::Nil && atom.kind != AtomKind::Word)
-      return lexer_.bad("f is a name such as :read");
+      return lexer_.bad("f must be a name such as :read");
     text = atom.kind == AtomKind::Nil ? std::string_view("nil") : atom.text;
   }
-  if (names.is_full()) return lexer_.bad(fmt::format("more than {} different f", kNameCountMax));
+  if (names.is_full()) return lexer_.bad(fmt::format("more than {} distinct values of f", kNameCountMax));
   event.f = names.intern(text);
   const std::string_view whole(begin, static_cast<std::size_t>(lexer_.at() - begin));
   if (is_name && whole.size() <= ShortText::kBytesMax && whole.find('\n') == std::string_view::npos)
@@ -215,7 +215,7 @@ Scan EventReader::witness(std::int64_t& number, bool& is_there) {
   RawEvent ignored;
   if (Scan scan = run(run_of_nil, ignored); scan != Scan::Ok) return scan;
   if (ignored.atoms.front().kind == AtomKind::Nil) return Scan::Ok;
-  return lexer_.bad("a token, revision or incarnation is an integer");
+  return lexer_.bad("token, revision and incarnation must be integers");
 }
 
 Scan EventReader::run(AtomRun& form, RawEvent& event) {
@@ -248,7 +248,7 @@ std::expected<Value, Damage> read_value(std::string_view edn) {
   std::vector<Atom> atoms;
   Scan scan = lexer.form(atoms);
   if (scan == Scan::Ok) scan = lexer.skip_space();
-  if (scan == Scan::Ok && !lexer.is_at_end()) scan = lexer.bad("one value only should stand here");
+  if (scan == Scan::Ok && !lexer.is_at_end()) scan = lexer.bad("expected a single value");
   if (scan == Scan::Ok) return value_of(atoms);
   const auto column = static_cast<std::uint32_t>(lexer.at() - text.data() + 1);
   return std::unexpected(Damage{.place = {.line = 1, .column = column}, .what = lexer.what()});

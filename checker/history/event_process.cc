@@ -10,7 +10,7 @@ namespace pawl::checker {
 namespace {
 
 constexpr const char* kWhatIsRead =
-    "what is read are invocations and completions, in the order of time, such as "
+    "expected invocations and completions in time order, such as "
     R"({"process":1,"type":"invoke","f":"write","value":3} and {"process":1,"type":"ok","f":"write","value":3})";
 
 // Whether a value is a list of [:r k v], [:w k v], [:append k v].
@@ -34,9 +34,9 @@ Scan EventReader::process(RawEvent& event, Names& names) {
   if (Scan scan = run(number, event); scan != Scan::Ok) return scan;
   const Atom& atom = event.atoms[number.begin];
   if (atom.kind != AtomKind::Integer)
-    return lexer_.bad("a process is an integer, or a name such as \"client-1\" or :nemesis");
+    return lexer_.bad("process must be a 64-bit integer or a name such as \"client-1\" or :nemesis");
   if (atom.number < kNamedProcessesEnd)
-    return lexer_.bad(fmt::format("a process is {} at least", kNamedProcessesEnd));
+    return lexer_.bad(fmt::format("process must be at least {}", kNamedProcessesEnd));
   event.process = atom.number;
   return Scan::Ok;
 }
@@ -50,16 +50,15 @@ Scan EventReader::named_process(RawEvent& event, Names& names) {
   event.atoms.resize(count);
   if (atom.kind == AtomKind::Nil) {
     return lexer_.bad(
-        "a process of nil is nobody: give each client a number or a name, and what is no client's the name "
-        ":nemesis");
+        "process is nil: give each client a number or a name, and use :nemesis for other events");
   }
   if (atom.kind != AtomKind::Keyword && atom.kind != AtomKind::Text && atom.kind != AtomKind::Word)
-    return lexer_.bad("a process is an integer, or a name such as \"client-1\" or :nemesis");
+    return lexer_.bad("process must be a 64-bit integer or a name such as \"client-1\" or :nemesis");
   event.is_client = atom.text != "nemesis";
   if (!event.is_client) return Scan::Ok;
   event.process_name = {begin, static_cast<std::size_t>(lexer_.at() - begin)};
   event.process = names.intern_process(event.process_name);
-  if (event.process == kNamedProcessesEnd) return lexer_.bad("too many processes with a name");
+  if (event.process == kNamedProcessesEnd) return lexer_.bad("too many named processes");
   return Scan::Ok;
 }
 
@@ -95,21 +94,21 @@ Scan EventReader::incomplete(const RawEvent& event) {
   const std::string_view text(event_begin_, static_cast<std::size_t>(lexer_.at() - event_begin_));
   const auto says = [&](std::string_view name) { return text.find(name) != std::string_view::npos; };
   if ((says("Call") && says("Return")) || (says("call") && says("return"))) {
-    return lexer_.bad(fmt::format(
-        "this is an operation with the times of its call and its return, as Porcupine has them; {}",
-        kWhatIsRead));
+    return lexer_.bad(
+        fmt::format("this looks like a Porcupine operation with call and return times; {}", kWhatIsRead));
   }
   if (says("Kind") && says("Id"))
-    return lexer_.bad(fmt::format("this is an event of Porcupine; {}", kWhatIsRead));
+    return lexer_.bad(fmt::format("this looks like a Porcupine event; {}", kWhatIsRead));
   if ((fields_ & kHasProcess) == 0) {
     if (!has_events_ && (fields_ & kHasType) != 0 && event.type != EventType::Invoke)
       return lexer_.bad(fmt::format("this event has no process; {}", kCompletionsAlone));
     return lexer_.bad(
-        fmt::format("this event has no process: whose is it?{}",
-                    says("Process") ? " Names are written small: process, type, f, value" : ""));
+        fmt::format("this event has no process field{}",
+                    says("Process") ? " (field names are lower case: process, type, f, value)" : ""));
   }
-  if ((fields_ & kHasType) == 0) return lexer_.bad("this event has no type: one of invoke, ok, fail, info");
-  return lexer_.bad("this event has no f: what was done, such as :read?");
+  if ((fields_ & kHasType) == 0)
+    return lexer_.bad("this event has no type field: expected invoke, ok, fail or info");
+  return lexer_.bad("this event has no f field: expected a function name such as :read");
 }
 
 // Of an event that has no time, or an earlier one than some line before.

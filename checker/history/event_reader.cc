@@ -20,12 +20,12 @@ struct Signature {
 
 // What is often given to a checker of histories and is none.
 constexpr Signature kSignatures[] = {
-    {"JEPSEN", "this is Jepsen's binary file of a test: give history.edn or jepsen.log of the same folder"},
-    {"\x1f\x8b", "this is compressed by gzip: unpack it first, as in zcat FILE | pawl-check -"},
-    {"\x28\xb5\x2f\xfd", "this is compressed by zstd: unpack it first, as in zstdcat FILE | pawl-check -"},
-    {"PK\x03\x04", "this is a zip archive: give the history in it"},
-    {"\xff\xfe", "this text is UTF-16: write it as UTF-8"},
-    {"\xfe\xff", "this text is UTF-16: write it as UTF-8"},
+    {"JEPSEN", "this is Jepsen's binary test file: pass history.edn or jepsen.log from the same directory"},
+    {"\x1f\x8b", "the file is gzip-compressed: use zcat FILE | pawl-check -"},
+    {"\x28\xb5\x2f\xfd", "the file is zstd-compressed: use zstdcat FILE | pawl-check -"},
+    {"PK\x03\x04", "the file is a zip archive: extract the history first"},
+    {"\xff\xfe", "the file is UTF-16: convert it to UTF-8"},
+    {"\xfe\xff", "the file is UTF-16: convert it to UTF-8"},
 };
 
 const char* known_as(std::string_view beginning) {
@@ -71,7 +71,7 @@ Next EventReader::next(RawEvent& event, Names& names) {
       return Next::Event;
     }
     if (found == Step::End) {
-      if (!has_events_) return damaged("the input holds no event: is this a history?", bytes_read());
+      if (!has_events_) return damaged("the input contains no events", bytes_read());
       return Next::End;
     }
   }
@@ -85,11 +85,11 @@ Next EventReader::refill(const char* keep_from) {
     case Refill::End: is_last_ = true; return Next::Event;
     case Refill::Later: return Next::Later;
     case Refill::TooLong:
-      return damaged(fmt::format("one event is longer than {} bytes", kEventBytesMax), bytes_read());
+      return damaged(fmt::format("an event is longer than {} bytes", kEventBytesMax), bytes_read());
     case Refill::NotUtf8: {
       const char* const kind = bytes_read() == 0 ? known_as(source_.first_bytes()) : nullptr;
       if (kind) return damaged(kind, 0);
-      return damaged("a byte that is not UTF-8: this is no text", source_.bad_offset());
+      return damaged("invalid UTF-8: a history must be a text file", source_.bad_offset());
     }
     case Refill::Failed:
       return damaged(fmt::format("reading failed: {}", std::strerror(errno)), bytes_read());
@@ -184,7 +184,7 @@ EventReader::Step EventReader::detect() {
   } else if ((first >= 'A' && first <= 'Z') || (first >= 'a' && first <= 'z')) {
     form_ = Form::Log;
   } else {
-    lexer_.bad("this is no history: EDN maps, JSON objects, tuples or a log of operations are expected");
+    lexer_.bad("unrecognised format: expected EDN maps, JSON objects, tuples or a log of operations");
     return Step::Bad;
   }
   return Step::Skipped;
@@ -195,12 +195,11 @@ EventReader::Step EventReader::enclosed(RawEvent& event, Names& names) {
   if (lexer_.is_at_end()) {
     if (!is_last_) return Step::More;
     if (closer_ == 0 || is_closed_) return Step::End;
-    lexer_.bad(
-        fmt::format("the input ends before the '{}' that closes the history: it was cut off", closer_));
+    lexer_.bad(fmt::format("truncated input: the '{}' that closes the history is missing", closer_));
     return Step::Bad;
   }
   if (is_closed_) {
-    lexer_.bad("something follows after the end of the history");
+    lexer_.bad("unexpected data after the end of the history");
     return Step::Bad;
   }
   if (closer_ != 0 && lexer_.peek() == closer_) {
@@ -213,7 +212,7 @@ EventReader::Step EventReader::enclosed(RawEvent& event, Names& names) {
   if (form_ == Form::Tuples) {
     const char opener = lexer_.peek();
     if (opener != '[' && opener != '(') {
-      lexer_.bad("a tuple [process type f value] should stand here");
+      lexer_.bad("expected a tuple [process type f value]");
       return Step::Bad;
     }
     lexer_.step();

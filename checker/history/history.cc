@@ -65,25 +65,24 @@ void HistoryBuilder::part_calls(History& history) {
 
 std::expected<void, Damage> HistoryBuilder::invoke(const RawEvent& event) {
   if (!history_.has_calls) {
-    return damage(
-        event, fmt::format("an invocation stands behind completions that have none; {}", kCompletionsAlone));
+    return damage(event, fmt::format("an invocation follows completions that had no invocation; {}",
+                                     kCompletionsAlone));
   }
   Open& slot = processes_[event.process];
   if (slot.is_retired) {
     return damage(
         event,
-        fmt::format("process {} appears again after its :info: the worker must go on as a new process, {}",
+        fmt::format("process {} appears again after its :info: the worker must continue as a new process, {}",
                     process_text(event),
                     event.process < kNamedProcessesEnd ? "with another name"
                                                        : "usually process + number of workers"));
   }
   if (slot.is_open) {
-    return damage(
-        event, fmt::format("process {} invokes {} while its {} of line {} is still open: a process has one "
-                           "operation at a time",
-                           process_text(event), names().text(event.f),
-                           history_.f_name(history_.operations[slot.operation]),
-                           history_.operations[slot.operation].call_line));
+    return damage(event, fmt::format("process {} invokes {} while its {} on line {} is still open: a process "
+                                     "runs one operation at a time",
+                                     process_text(event), names().text(event.f),
+                                     history_.f_name(history_.operations[slot.operation]),
+                                     history_.operations[slot.operation].call_line));
   }
   slot.is_open = true;
   slot.operation = static_cast<std::uint32_t>(history_.operations.size());
@@ -114,7 +113,7 @@ std::expected<void, Damage> HistoryBuilder::complete(const RawEvent& event) {
   Open& slot = found->second;
   Operation& operation = history_.operations[slot.operation];
   if (operation.f != event.f) {
-    return damage(event, fmt::format("process {} completes {} but its open operation of line {} is {}",
+    return damage(event, fmt::format("process {} completes {} but its open operation on line {} is {}",
                                      process_text(event), names().text(event.f), operation.call_line,
                                      history_.f_name(operation)));
   }

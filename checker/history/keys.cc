@@ -97,7 +97,8 @@ Damage at_operation(const Operation& operation, std::string what) {
 
 std::expected<void, Damage> lift_keys(History& history, Tuples tuples) {
   if (tuples == Tuples::No || (tuples == Tuples::Guess && !are_tuples(history))) return {};
-  const char* const way_out = tuples == Tuples::Guess ? "; if none of them is a tuple, say --tuples no" : "";
+  const char* const way_out =
+      tuples == Tuples::Guess ? "; if the values are not tuples, use --tuples no" : "";
   history.has_guessed_tuples = tuples == Tuples::Guess;
   for (Operation& operation : history.operations) {
     if (operation.f == f::List) continue;
@@ -107,7 +108,7 @@ std::expected<void, Damage> lift_keys(History& history, Tuples tuples) {
     if (!called || (has_result && !returned)) {
       return std::unexpected(
           Damage{.place = {.line = called ? operation.ret_line : operation.call_line, .column = 1},
-                 .what = fmt::format("the value of this {} is no [key value] tuple as the others are{}",
+                 .what = fmt::format("the value of this {} is not a [key value] tuple like the others{}",
                                      history.f_name(operation), way_out)});
     }
     if (has_result && returned->front() != called->front()) {

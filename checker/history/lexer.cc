@@ -35,9 +35,9 @@ Scan Lexer::bad(std::string what) {
 }
 
 Scan Lexer::end_or_more() {
-  if (p_ != end_) return bad("a NUL byte: this is no text");
+  if (p_ != end_) return bad("unexpected NUL byte: a history must be a text file");
   if (!is_last_) return Scan::More;
-  return bad("the input ends in the middle of an event: it was cut off");
+  return bad("truncated input: it ends in the middle of an event");
 }
 
 void Lexer::skip_blanks() {
@@ -111,15 +111,15 @@ Scan Lexer::integer(std::int64_t& number) {
   while (is_digit(*p)) sum = sum * 10 + static_cast<std::uint64_t>(*p++ - '0');
   if (p == digits) {
     if (*p == '\0' && p == end_) return end_or_more();
-    return bad("an integer should stand here");
+    return bad("expected an integer");
   }
   if (p == end_ && !is_last_) return Scan::More;
   if (*p == 'N') ++p;
-  if (!is_delimiter(*p)) return bad("an integer should stand here");
+  if (!is_delimiter(*p)) return bad("expected an integer");
   if (p - digits > 18) {
     const char* const from = *p_ == '+' ? p_ + 1 : p_;
     const auto parsed = std::from_chars(from, p, number);
-    if (parsed.ec != std::errc()) return bad("an integer beyond 64 bits");
+    if (parsed.ec != std::errc()) return bad("this integer must fit in 64 bits");
   } else {
     number = is_negative ? -static_cast<std::int64_t>(sum) : static_cast<std::int64_t>(sum);
   }
@@ -132,7 +132,7 @@ Scan Lexer::word(std::string_view& text) {
     const char* p = ++p_;
     while (!is_delimiter(*p)) ++p;
     if (p == end_ && !is_last_) return Scan::More;
-    if (p == p_) return bad("a keyword without a name");
+    if (p == p_) return bad("empty keyword");
     text = {p_, static_cast<std::size_t>(p - p_)};
     p_ = p;
     return Scan::Ok;
@@ -144,9 +144,9 @@ Scan Lexer::word(std::string_view& text) {
     return scan;
   }
   if (*p_ == '\0') return end_or_more();
-  if (*p_ == '\'') return bad("names and texts stand in double quotes: this is neither JSON nor EDN");
-  return bad(syntax == Syntax::Edn ? "a keyword such as :type should stand here"
-                                   : "a string such as \"type\" should stand here");
+  if (*p_ == '\'') return bad("JSON and EDN strings need double quotes");
+  return bad(syntax == Syntax::Edn ? "expected a keyword such as :type"
+                                   : "expected a string such as \"type\"");
 }
 
 Scan Lexer::form(std::vector<Atom>& atoms) {
@@ -202,12 +202,13 @@ Scan Lexer::open(std::vector<Atom>& atoms, char closer, AtomKind kind) {
 }
 
 Scan Lexer::close(std::vector<Atom>& atoms, char closer) {
-  if (depth_ == depth_floor_) return bad(fmt::format("a value should stand before '{}'", closer));
+  if (depth_ == depth_floor_) return bad(fmt::format("expected a value before '{}'", closer));
   const char opened = closers_[depth_ - 1];
   const char expected = opened == kSetCloser ? '}' : opened;
-  if (expected != closer) return bad(fmt::format("'{}' stands where '{}' should close", closer, expected));
+  if (expected != closer)
+    return bad(fmt::format("mismatched bracket: found '{}', expected '{}'", closer, expected));
   const bool is_map = opened == '}';
-  if (is_map && items_[depth_ - 1] % 2 != 0) return bad("a map with a key that has no value");
+  if (is_map && items_[depth_ - 1] % 2 != 0) return bad("a map key has no value");
   --depth_;
   ++p_;
   const AtomKind kind = is_map ? AtomKind::CloseMap : AtomKind::CloseList;
@@ -217,7 +218,7 @@ Scan Lexer::close(std::vector<Atom>& atoms, char closer) {
 
 // What follows a `#`: a set, a regular expression, a symbolic number, or a tag, which is passed over.
 Scan Lexer::dispatch(std::vector<Atom>& atoms) {
-  if (syntax == Syntax::Json) return bad("'#' has no place in JSON");
+  if (syntax == Syntax::Json) return bad("'#' is not valid in JSON");
   ++p_;
   if (*p_ == '{') {
     ++p_;
@@ -228,17 +229,17 @@ Scan Lexer::dispatch(std::vector<Atom>& atoms) {
     return text_atom(atoms.emplace_back());
   }
   if (*p_ == '^' || *p_ == '\'') return Scan::Ok;  // metadata as it was once written; the name of a variable
-  if (*p_ == '<') return bad("an object that Clojure printed and cannot read back: write its value instead");
+  if (*p_ == '<') return bad("unreadable Clojure object (#<...>): record its value instead");
   if (*p_ == '#') ++p_;
   const char* const tag = p_;
   while (!is_delimiter(*p_)) ++p_;
   if (p_ == end_) return end_or_more();
-  if (p_ == tag) return bad("a tag without a name");
+  if (p_ == tag) return bad("empty tag");
   const std::string_view name(tag, static_cast<std::size_t>(p_ - tag));
   if (tag[-1] == '#' && tag[-2] == '#') {
     if (depth_ > depth_floor_) ++items_[depth_ - 1];
     const bool is_known = name == "NaN" || name == "Inf" || name == "-Inf";
-    if (!is_known) return bad("an unknown symbolic number");
+    if (!is_known) return bad("unknown symbolic number: expected ##NaN, ##Inf or ##-Inf");
     atoms.push_back({.kind = AtomKind::Real, .has_escape = false, .number = 0, .text = name});
     return Scan::Ok;
   }
@@ -278,7 +279,7 @@ Scan Lexer::number_atom(Atom& atom) {
   if (!is_delimiter(*p) && *p != 'N') return other_number(atom);
   const char* const end = *p == 'N' ? p + 1 : p;
   if (end == end_ && !is_last_) return Scan::More;
-  if (!is_delimiter(*end)) return bad("an integer should stand here");
+  if (!is_delimiter(*end)) return bad("expected an integer");
   const bool fits = std::from_chars(*p_ == '+' ? p_ + 1 : p_, p, atom.number).ec == std::errc();
   atom.kind = fits ? AtomKind::Integer : AtomKind::BigInteger;
   if (!fits) atom.text = {p_, p};
@@ -298,7 +299,7 @@ Scan Lexer::other_number(Atom& atom) {
     std::int64_t number = 0;
     const auto parsed = std::from_chars(digits + 2, p, number, 16);
     if (parsed.ec != std::errc() || parsed.ptr != p || *(digits + 2) == '-')
-      return bad("this is no hexadecimal number of at most 63 bits");
+      return bad("expected a hexadecimal number of at most 63 bits");
     atom = {
         .kind = AtomKind::Integer, .has_escape = false, .number = *p_ == '-' ? -number : number, .text = {}};
     p_ = p;
@@ -315,7 +316,7 @@ Scan Lexer::other_number(Atom& atom) {
   double number = 0;
   const char* const to = p[-1] == 'M' ? p - 1 : p;
   const auto parsed = std::from_chars(from, to, number);
-  if (parsed.ptr != to) return bad("this is no number");
+  if (parsed.ptr != to) return bad("invalid number");
   atom = {.kind = AtomKind::Real, .has_escape = false, .number = 0, .text = {}};
   atom.text = {p_, static_cast<std::size_t>(to - p_)};
   p_ = p;
@@ -331,7 +332,7 @@ Scan Lexer::bare_atom(Atom& atom) {
   while (!is_delimiter(*p) || (p == from + 1 && *from == '\\' && p != end_)) ++p;
   if (p == end_ && !is_last_) return Scan::More;
   const std::string_view text(from, static_cast<std::size_t>(p - from));
-  if (text.empty()) return bad("a value should stand here");
+  if (text.empty()) return bad("expected a value");
   atom = {.kind = AtomKind::Word, .has_escape = false, .number = 0, .text = text};
   if (is_keyword) {
     atom.kind = AtomKind::Keyword;
@@ -344,7 +345,7 @@ Scan Lexer::bare_atom(Atom& atom) {
   } else if (syntax == Syntax::Json && (text == "NaN" || text == "Infinity" || text == "-Infinity")) {
     atom.kind = AtomKind::Real;  // no JSON, and what many programs write
   } else if (syntax == Syntax::Json) {
-    return bad(fmt::format("'{}' is no JSON value", text));
+    return bad(fmt::format("'{}' is not a JSON value", text));
   }
   p_ = p;
   return Scan::Ok;

@@ -40,9 +40,9 @@ Scan Lexer::pass_form() {
 }
 
 Scan Lexer::pass_bracket(std::string& closers) {
-  if (closers.empty()) return bad(fmt::format("a value should stand before '{}'", *p_));
+  if (closers.empty()) return bad(fmt::format("expected a value before '{}'", *p_));
   if (closers.back() != *p_)
-    return bad(fmt::format("'{}' stands where '{}' should close", *p_, closers.back()));
+    return bad(fmt::format("mismatched bracket: found '{}', expected '{}'", *p_, closers.back()));
   closers.pop_back();
   ++p_;
   return Scan::Ok;
@@ -86,8 +86,7 @@ Scan Lexer::pass_dispatch(int& forms) {
     case '<': {
       int depth = 0;
       do {
-        if (*p_ == '\0' || *p_ == '\n')
-          return p_ == end_ ? end_or_more() : bad("the '>' of an object is missing");
+        if (*p_ == '\0' || *p_ == '\n') return p_ == end_ ? end_or_more() : bad("missing '>' after #<");
         depth += *p_ == '<' ? 1 : *p_ == '>' ? -1 : 0;
         ++p_;
       } while (depth > 0);
@@ -112,7 +111,7 @@ Scan Lexer::pass_word() {
   if (*p == '\\' && p + 1 != end_) p += 2;
   while (!is_delimiter(*p)) ++p;
   if (p == end_ && !is_last_) return Scan::More;
-  if (p == p_) return bad("a value should stand here");
+  if (p == p_) return bad("expected a value");
   p_ = p;
   return Scan::Ok;
 }

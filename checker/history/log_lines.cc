@@ -104,7 +104,7 @@ EventReader::Step EventReader::log_line(RawEvent& event, Names& names) {
   const std::string_view line(begin.at, static_cast<std::size_t>(lexer_.at() - begin.at));
   if (has_lines_inside(line)) {
     lexer_.back_to(begin);
-    lexer_.bad("lines end in a carriage return alone: end them in a newline, as tr '\\r' '\\n' does");
+    lexer_.bad("lines end in a bare carriage return: convert them with tr '\\r' '\\n'");
     return Step::Bad;
   }
   const std::size_t found = operation_at(line);
@@ -119,7 +119,7 @@ EventReader::Step EventReader::log_line(RawEvent& event, Names& names) {
   if (is_on_its_line && scan == Scan::Ok) return Step::Event;
   if (is_on_its_line) return fail(scan);
   lexer_.back_to(begin);
-  lexer_.bad("this operation does not end on its line: it was cut off");
+  lexer_.bad("truncated operation: it does not end on its line");
   return Step::Bad;
 }
 

@@ -94,8 +94,8 @@ bool is_step_name(std::string_view name);
 
 /// Why a history that has no invocations is not judged.
 inline constexpr std::string_view kCompletionsAlone =
-    "a history of completions alone does not say when anything began: record an event of type invoke before "
-    "each, with the process that it is of";
+    "a history with only completions has no start times: record an invoke event, with its process, before "
+    "each completion";
 
 /// Copies out what the event witnesses; what `witness` has beside stays.
 void note_witness(const RawEvent& raw, Rare<Witness>& witness);

@@ -174,7 +174,7 @@ std::expected<void, std::string> HistoryFile::flush() {
   const std::lock_guard lock(state_->mutex);
   state_->drain();
   if (std::fflush(state_->file) != 0 || state_->has_failed) {
-    return std::unexpected(std::string("the history is not all written: ") + std::strerror(errno));
+    return std::unexpected(std::string("the history was not written completely: ") + std::strerror(errno));
   }
   return {};
 }

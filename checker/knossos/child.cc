@@ -74,9 +74,10 @@ std::expected<ChildResult, std::string> run_child(const std::vector<std::string>
                                                   std::chrono::milliseconds deadline) {
   Pipe out;
   Pipe err;
-  if (!out.open() || !err.open()) return std::unexpected(std::string("no pipe: ") + std::strerror(errno));
+  if (!out.open() || !err.open())
+    return std::unexpected(std::string("cannot create a pipe: ") + std::strerror(errno));
   const pid_t child = ::fork();
-  if (child < 0) return std::unexpected(std::string("no process: ") + std::strerror(errno));
+  if (child < 0) return std::unexpected(std::string("cannot create a process: ") + std::strerror(errno));
   if (child == 0) become(command, folder, out, err);
   ::setpgid(child, child);  // here, too: whichever comes first, a kill at the deadline finds the group
   out.close_end(1);

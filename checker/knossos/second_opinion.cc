@@ -17,8 +17,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::string_view kHowToGet =
     "set KNOSSOS_CLASSPATH to a Java class path with Clojure and Knossos 0.3 or later, or install the "
-    "Clojure "
-    "CLI, which fetches both as checker/knossos/deps.edn says";
+    "Clojure CLI, which fetches both using checker/knossos/deps.edn";
 
 /// Where deps.edn and src/ lie: PAWL_KNOSSOS_DIR, else where they were built from.
 std::string knossos_folder() {
@@ -90,7 +89,8 @@ std::expected<KnossosOpinion, std::string> read_answer(const std::string& text) 
 
 std::expected<KnossosOpinion, std::string> ask_knossos(const KnossosQuestion& question) {
   if (!has_knossos_model(question.options.model)) {
-    return std::unexpected(fmt::format("Knossos has no model {} here", question.options.model));
+    return std::unexpected(
+        fmt::format("the Knossos runner does not support the model {}", question.options.model));
   }
   const Clock::time_point end = Clock::now() + question.deadline;
   std::vector<std::string> command = clojure_with_knossos(end);

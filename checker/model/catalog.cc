@@ -34,7 +34,7 @@ Made make_sequencer(const CheckOptions& options) {
   SequencerModel model;
   if (options.init) {
     if (!options.init->integer())
-      return std::unexpected("the sequencer's --init is the last number handed out");
+      return std::unexpected("--init for a sequencer must be an integer: the last value issued");
     model.start = *options.init->integer();
   }
   return [model] { return make_machine(model); };
@@ -53,7 +53,7 @@ Made make_key_value(const CheckOptions& options) {
 
 Made make_transactions(const CheckOptions& options) {
   if (options.init && !options.init->map() && !options.init->is_nil()) {
-    return std::unexpected("the first state of several registers is a map, such as {:x 0, :y 0}");
+    return std::unexpected("--init for transactions must be a map, such as {:x 0, :y 0}");
   }
   const Value init = options.init ? *options.init : Value{};
   return [init, nil_read = options.nil_read] {
@@ -67,7 +67,7 @@ Made make_transactions(const CheckOptions& options) {
 Made make_counter(const CheckOptions& options) {
   CounterModel model;
   if (options.init) {
-    if (!options.init->integer()) return std::unexpected("the first state of a counter is an integer");
+    if (!options.init->integer()) return std::unexpected("--init for a counter must be an integer");
     model.init = *options.init->integer();
   }
   return [model] { return make_machine(model); };
@@ -75,8 +75,7 @@ Made make_counter(const CheckOptions& options) {
 
 template <class M>
 Made make_plain(const CheckOptions& options) {
-  if (options.init && !options.init->is_nil())
-    return std::unexpected("this model has no other first state than its own");
+  if (options.init && !options.init->is_nil()) return std::unexpected("this model does not support --init");
   return [] { return make_machine(M{}); };
 }
 
@@ -170,7 +169,7 @@ std::string no_such_model(std::string_view name) {
   const auto nearest = std::ranges::min_element(
       names, {}, [&](std::string_view other) { return count_of_slips(name, other); });
   const bool is_near = count_of_slips(name, *nearest) <= 1 + name.size() / 4;
-  return fmt::format("there is no model '{}'{}; there are: {}", name,
+  return fmt::format("unknown model '{}'{}; available models: {}", name,
                      is_near ? fmt::format(" (did you mean {}?)", *nearest) : "", fmt::join(names, ", "));
 }
 

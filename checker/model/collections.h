@@ -41,12 +41,13 @@ struct Elements {
 struct SetModel : Elements {
   Fit fit(const Operation& op) const {
     if (op.f != f::Add && op.f != f::Remove && op.f != f::Read)
-      return Fit::refuse("a set has add, remove and read only");
+      return Fit::refuse("a set supports only add, remove and read");
     if (op.outcome == Outcome::Fail) return Fit::drop();
     if (op.f != f::Read) return Fit::use();
     if (op.outcome != Outcome::Ok) return Fit::drop();
-    return op.result.items() || op.result.is_nil() ? Fit::use()
-                                                   : Fit::refuse("a read of a set answers its elements");
+    return op.result.items() || op.result.is_nil()
+               ? Fit::use()
+               : Fit::refuse("a set read must return a collection of elements");
   }
 
   void step(const State& state, const Operation& op, std::vector<State>& following) const {
@@ -109,7 +110,8 @@ struct SetModel : Elements {
 /// What queues and stacks share.
 struct QueueElements : Elements {
   Fit fit(const Operation& op) const {
-    if (op.f != f::Enqueue && op.f != f::Dequeue) return Fit::refuse("a queue has enqueue and dequeue only");
+    if (op.f != f::Enqueue && op.f != f::Dequeue)
+      return Fit::refuse("a queue supports only enqueue and dequeue");
     return op.outcome == Outcome::Fail ? Fit::drop() : Fit::use();
   }
 
@@ -135,7 +137,7 @@ struct QueueElements : Elements {
 /// `:f :generate` answers an id that nobody else was given; the state is the ids given, ascending.
 struct UniqueIdsModel : Elements {
   Fit fit(const Operation& op) const {
-    if (op.f != f::Generate) return Fit::refuse("unique ids have generate only");
+    if (op.f != f::Generate) return Fit::refuse("unique-ids supports only generate");
     return op.outcome == Outcome::Ok ? Fit::use() : Fit::drop();
   }
   void step(const State& state, const Operation& op, std::vector<State>& following) const {
@@ -182,7 +184,7 @@ struct FifoQueueModel : QueueElements {
 /// The elements, the last to come at the end. A pop of unknown outcome took what was on top.
 struct StackModel : QueueElements {
   Fit fit(const Operation& op) const {
-    if (op.f != f::Push && op.f != f::Pop) return Fit::refuse("a stack has push and pop only");
+    if (op.f != f::Push && op.f != f::Pop) return Fit::refuse("a stack supports only push and pop");
     return op.outcome == Outcome::Fail ? Fit::drop() : Fit::use();
   }
   void step(const State& state, const Operation& op, std::vector<State>& following) const {

@@ -21,16 +21,17 @@ struct CounterModel {
 
   Fit fit(const Operation& op) const {
     if (op.f != f::Add && op.f != f::Inc && op.f != f::Dec && !is_read(op)) {
-      return Fit::refuse("a counter has add, inc, dec and read only");
+      return Fit::refuse("a counter supports only add, inc, dec and read");
     }
     if (op.outcome == Outcome::Fail) return Fit::drop();
     if (is_read(op)) {
       if (op.outcome != Outcome::Ok) return Fit::drop();
-      return op.result.integer() ? Fit::use() : Fit::refuse("a read of a counter answers an integer");
+      return op.result.integer() ? Fit::use() : Fit::refuse("a counter read must return a 64-bit integer");
     }
-    if (op.f == f::Add && !op.argument.integer()) return Fit::refuse("an add has an integer as value");
+    if (op.f == f::Add && !op.argument.integer())
+      return Fit::refuse("the value of an add must be a 64-bit integer");
     if (!op.argument.is_nil() && !op.argument.integer())
-      return Fit::refuse("inc and dec have an integer or nil");
+      return Fit::refuse("the value of inc and dec must be a 64-bit integer or nil");
     return Fit::use();
   }
 

@@ -15,11 +15,11 @@ bool begins_one_of(const std::set<std::string>& texts, const std::string& text) 
 Fit KeyValueModel::fit(const Operation& op) const {
   const bool is_put = op.f == f::Put || op.f == f::Write;
   if (!is_get(op) && !is_put && op.f != f::Append && op.f != f::Cas && op.f != f::Delete) {
-    return Fit::refuse("a key/value store has get, put, append, cas and delete only");
+    return Fit::refuse("a key/value store supports only get, put, append, cas and delete");
   }
   if (op.f == f::Append && !op.argument.text()) return Fit::refuse("an append needs a string");
   if (op.f == f::Append && !missing.is_nil() && !missing.text()) {
-    return Fit::refuse("appends need a string or nil as first value");
+    return Fit::refuse("append needs a string or nil as the initial value");
   }
   if (op.f == f::Cas && !op.argument.pair()) return Fit::refuse("a cas needs the value [old new]");
   if (is_get(op)) {
@@ -137,7 +137,7 @@ std::string KeyValueModel::show(const State& state) const {
   for (const Entry& entry : state) {
     if (!text.empty()) text += ", ";
     if (state.size() > 1) text += to_edn(pool->value(entry.key)) + "=";
-    text += entry.value == kUnseen ? "(a value that nothing reads)" : to_edn(pool->value(entry.value));
+    text += entry.value == kUnseen ? "(a value that is never read)" : to_edn(pool->value(entry.value));
   }
   return text;
 }

@@ -22,7 +22,8 @@ struct MutexModel {
 
   State initial() const { return is_held; }
   Fit fit(const Operation& op) const {
-    if (op.f != f::Acquire && op.f != f::Release) return Fit::refuse("a mutex has acquire and release only");
+    if (op.f != f::Acquire && op.f != f::Release)
+      return Fit::refuse("a mutex supports only acquire and release");
     return op.outcome == Outcome::Fail ? Fit::drop() : Fit::use();
   }
   std::optional<State> step(State held, const Operation& op) const {
@@ -84,12 +85,12 @@ struct FencingLockModel {
 
   Fit fit(const Operation& op) const {
     if (op.f != f::Acquire && op.f != f::Renew && op.f != f::Release) {
-      return Fit::refuse("a fencing lock has acquire, renew and release only");
+      return Fit::refuse("a fencing lock supports only acquire, renew and release");
     }
     if (op.outcome == Outcome::Fail) return Fit::drop();
     const bool needs_token = op.f != f::Acquire || op.outcome == Outcome::Ok;
     if (needs_token && !token_of(op))
-      return Fit::refuse("a token is missing: put it into :token or the value");
+      return Fit::refuse("missing token: record a 64-bit integer in :token or :value");
     if (op.f == f::Renew && op.outcome == Outcome::Unknown) return Fit::drop();
     return Fit::use();
   }

@@ -34,7 +34,7 @@ struct RegisterModel {
     const bool is_read = op.f == f::Read || op.f == f::Get;
     const bool is_write = op.f == f::Write || op.f == f::Put;
     if (!is_read && !is_write && op.f != f::Cas)
-      return Fit::refuse("a register has read, write and cas only");
+      return Fit::refuse("a register supports only read, write and cas");
     if (op.f == f::Cas && !op.argument.pair()) return Fit::refuse("a cas needs the value [old new]");
     if (is_read) {
       const bool says_nothing = op.outcome != Outcome::Ok || (nil_read == NilRead::Any && op.result.is_nil());

@@ -70,24 +70,25 @@ struct SequencerModel {
     if (op.f == f::List) return Fit::drop();  // of a whole group: judged apart
     const bool is_known = op.f == f::Next || op.f == f::Reserve || op.f == f::Create || op.f == f::Delete;
     if (!is_known && !is_read(op))
-      return Fit::refuse("a sequencer has next, reserve, read, create, delete and list only");
+      return Fit::refuse("a sequencer supports only next, reserve, read, create, delete and list");
     // What was refused may have been asked for wrongly.
     if (op.outcome == Outcome::Fail) return Fit::drop();
     if (op.f == f::Reserve) {
       const Value::List* asked = op.argument.pair();
       const std::int64_t* count = asked ? asked->front().integer() : nullptr;
-      if (!count || *count < 1) return Fit::refuse("a reserve is invoked with [count nil], count at least 1");
+      if (!count || *count < 1)
+        return Fit::refuse("reserve must be invoked with [count nil] and a count of at least 1");
     }
     if (op.f == f::Create && !read_parameters(op.argument, start)) {
-      return Fit::refuse("a create has a map of :initial, :increment (not 0), :min, :max, :cycle, or nil");
+      return Fit::refuse("create takes nil or a map of :initial, :increment (not 0), :min, :max and :cycle");
     }
     if (op.outcome == Outcome::Unknown) return is_read(op) ? Fit::drop() : Fit::use();
-    if (op.f == f::Next && !op.result.integer()) return Fit::refuse("a next answers an integer");
+    if (op.f == f::Next && !op.result.integer()) return Fit::refuse("next must return a 64-bit integer");
     if (is_read(op) && !op.result.is_nil() && !op.result.integer()) {
-      return Fit::refuse("a read answers an integer, or nil where there is no sequence");
+      return Fit::refuse("read must return a 64-bit integer, or nil if the sequence does not exist");
     }
     if (op.f == f::Reserve && !answered_range(op))
-      return Fit::refuse("a reserve answers [count [first last]]");
+      return Fit::refuse("reserve must return [count [first last]]");
     return Fit::use();
   }
 

@@ -54,17 +54,18 @@ TransactionsModel::State TransactionsModel::initial() const {
 }
 
 Fit TransactionsModel::fit(const Operation& op) const {
-  if (op.f != f::Txn) return Fit::refuse("transactions are of :f :txn");
+  if (op.f != f::Txn) return Fit::refuse("a transaction must have :f :txn");
   for (const Value* value : {&op.argument, &op.result}) {
     if (value == &op.result && (op.outcome != Outcome::Ok || op.result.is_nil())) continue;
     const Value::List* steps = value->list();
-    if (!steps) return Fit::refuse("a transaction's value is a list of [:r k v], [:w k v], [:append k v]");
+    if (!steps)
+      return Fit::refuse("a transaction's value must be a list of [:r k v], [:w k v] or [:append k v]");
     if (steps->size() > kTransactionStepsMax) {
       return Fit::refuse(fmt::format("a transaction has at most {} steps", kTransactionStepsMax));
     }
     for (const Value& step : *steps) {
       if (kind_of(step) == Kind::Other)
-        return Fit::refuse(to_edn(step) + " is no [:r k v], [:w k v] or [:append k v]");
+        return Fit::refuse(to_edn(step) + " is not [:r k v], [:w k v] or [:append k v]");
     }
   }
   if (op.outcome == Outcome::Fail) return Fit::drop();

@@ -18,7 +18,7 @@ std::expected<Value, Damage> read_as(Syntax syntax, std::string_view form) {
   Scan scan = lexer.skip_space();
   if (scan == Scan::Ok) scan = lexer.form(atoms);
   if (scan == Scan::Ok) scan = lexer.skip_space();
-  if (scan == Scan::Ok && !lexer.is_at_end()) scan = lexer.bad("one value only should stand here");
+  if (scan == Scan::Ok && !lexer.is_at_end()) scan = lexer.bad("expected a single value");
   if (scan == Scan::Ok) return value_of(atoms);
   const char* line_begin = lexer.line_begin() ? lexer.line_begin() : text.data();
   return std::unexpected(Damage{.place = {.line = lexer.newlines() + 1,

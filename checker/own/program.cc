@@ -71,11 +71,11 @@ std::expected<void, std::string> ModelProgram::confirm() {
 
 std::expected<Value, std::string> ModelProgram::reply_to(const std::string& line) {
   const auto reply = talk_.ask(line, patience_);
-  if (!reply) return std::unexpected(fmt::format("asked {}: {}", line, reply.error()));
+  if (!reply) return std::unexpected(fmt::format("request {}: {}", line, reply.error()));
   auto value = read_json(*reply);
   if (value) return std::move(*value);
-  return std::unexpected(
-      fmt::format("asked {} it answered '{}', which is no JSON: {}", line, *reply, value.error().what));
+  return std::unexpected(fmt::format("request {} got the response '{}', which is not valid JSON: {}", line,
+                                     *reply, value.error().what));
 }
 
 Remembered::Answer ModelProgram::step(const Question& question) {

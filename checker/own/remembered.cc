@@ -24,12 +24,12 @@ std::expected<Possible, std::string> one_possible(const Value& reply) {
       } else if (is_word(key, "answer")) {
         possible.answer = value;
       } else {
-        return std::unexpected(fmt::format("{} is not known here", to_json(key)));
+        return std::unexpected(fmt::format("unexpected {}", to_json(key)));
       }
     }
   }
   if (has_state) return possible;
-  return std::unexpected(std::string("the state that follows is missing"));
+  return std::unexpected(std::string("the next state is missing"));
 }
 
 }  // namespace
@@ -60,10 +60,10 @@ std::expected<void, std::string> Remembered::ask_again(std::size_t count_max) {
     if (!answer) return std::unexpected(answer.error());
     const std::vector<Possible>& before = answers_.at(question);
     if (*answer == before) continue;
-    return std::unexpected(fmt::format(
-        "asked {} it said {}, and {} when it was asked again: what follows may depend on the question alone, "
-        "so keep nothing between two questions",
-        to_json(question), to_json(before), to_json(*answer)));
+    return std::unexpected(
+        fmt::format("request {} got the response {} and later {}: a response must depend only on its "
+                    "request, so keep no state between requests",
+                    to_json(question), to_json(before), to_json(*answer)));
   }
   return {};
 }

@@ -120,7 +120,7 @@ constexpr std::array<Field, 5> kFields{{{"in", &Row::in},
                                         {"answer", &Row::answer},
                                         {"then", &Row::then}}};
 constexpr std::string_view kStepHas =
-    "a step has `do`, and if they matter `in`, `with`, `by`, `answer` and `then`";
+    "a step needs `do` and may have `in`, `with`, `by`, `answer` and `then`";
 
 std::expected<Row, std::string> row_of(const Value& step) {
   if (!step.map()) return Refused(fmt::format("is {}, but {}", to_json(step), kStepHas));
@@ -128,8 +128,7 @@ std::expected<Row, std::string> row_of(const Value& step) {
   for (const auto& [key, value] : *step.map()) {
     const std::string name = key.text() ? *key.text() : to_json(key);
     if (name == "do") {
-      if (!value.text())
-        return Refused(fmt::format("`do` is the name of a function, not {}", to_json(value)));
+      if (!value.text()) return Refused(fmt::format("`do` must be a function name, not {}", to_json(value)));
       row.f = *value.text();
       continue;
     }
@@ -137,7 +136,7 @@ std::expected<Row, std::string> row_of(const Value& step) {
     if (field == kFields.end()) return Refused(fmt::format("has `{}`, but {}", name, kStepHas));
     row.*(field->place) = value;
   }
-  if (row.f.empty()) return Refused(fmt::format("says no function: {}", kStepHas));
+  if (row.f.empty()) return Refused(fmt::format("has no function: {}", kStepHas));
   if (row.then && row.in && *row.then == *row.in) row.then = std::nullopt;
   std::string unbound;
   if (row.then) {
@@ -150,9 +149,10 @@ std::expected<Row, std::string> row_of(const Value& step) {
     });
   }
   if (unbound.empty()) return row;
-  return Refused(fmt::format(
-      "has {0} in `then`, so {0} must stand in `in`, `with` or `by`, too: an answer is not always known",
-      unbound));
+  return Refused(
+      fmt::format("uses {0} in `then`, so {0} must also appear in `in`, `with` or `by`: the result of an "
+                  "operation may be unknown",
+                  unbound));
 }
 
 // A state that no step leads to is a word written in two ways.
@@ -179,7 +179,7 @@ std::string functions_of(const std::vector<Row>& rows) {
 }
 
 std::expected<OwnModel, std::string> model_of(const Value& table, std::string name) {
-  constexpr std::string_view kTableHas = "a table is a map with `start`, `steps` and perhaps a `name`";
+  constexpr std::string_view kTableHas = "a table must be a map with `start`, `steps` and an optional `name`";
   if (!table.map()) return Refused(std::string(kTableHas));
   OwnModel model{.name = std::move(name)};
   auto rows = std::make_shared<std::vector<Row>>();
@@ -198,7 +198,7 @@ std::expected<OwnModel, std::string> model_of(const Value& table, std::string na
         rows->push_back(std::move(*row));
       }
     } else {
-      return Refused(fmt::format("`{}` is not right: {}", field, kTableHas));
+      return Refused(fmt::format("invalid field `{}`: {}", field, kTableHas));
     }
   }
   if (!has_start || rows->empty()) return Refused(std::string(kTableHas));
@@ -217,7 +217,7 @@ std::expected<OwnModel, std::string> model_of(const Value& table, std::string na
   };
   model.refusal = [rows](const std::string& f) -> std::optional<std::string> {
     if (std::ranges::find(*rows, f, &Row::f) != rows->end()) return std::nullopt;
-    return fmt::format("no step of the table does {}; they do {}", f, functions_of(*rows));
+    return fmt::format("the table has no step for {}; its functions are {}", f, functions_of(*rows));
   };
   return model;
 }

@@ -64,7 +64,7 @@ std::expected<Talk, std::string> Talk::start(const std::string& command) {
   close_all({questions[1], answers[1]});
   if (child > 0) return Talk(child, questions[0], answers[0]);
   close_all({questions[0], answers[0]});
-  return std::unexpected(fmt::format("no process for it: {}", std::strerror(error)));
+  return std::unexpected(fmt::format("cannot create its process: {}", std::strerror(error)));
 }
 
 Talk::Talk(Talk&& other) noexcept
@@ -94,7 +94,7 @@ bool Talk::wait_for(int descriptor, short event, Until until) {
 
 // How the child ended, which closed its output.
 std::string Talk::ended() {
-  const std::string after = fmt::format("after {} answers", answer_count_);
+  const std::string after = fmt::format("after {} responses", answer_count_);
   int status = 0;
   const Until until = std::chrono::steady_clock::now() + kEndTime;
   pid_t seen = 0;
@@ -103,9 +103,8 @@ std::string Talk::ended() {
   if (seen != child_) return fmt::format("it closed its output {}", after);
   child_ = -1;
   if (WIFSIGNALED(status)) return fmt::format("it was killed by signal {} {}", WTERMSIG(status), after);
-  if (WEXITSTATUS(status) == kCannotStart) return "it cannot be started: is the command right?";
-  return fmt::format("it ended with exit code {} {}: what it wrote to standard error stands above",
-                     WEXITSTATUS(status), after);
+  if (WEXITSTATUS(status) == kCannotStart) return "it cannot be started: check the command";
+  return fmt::format("it exited with code {} {}: see its standard error above", WEXITSTATUS(status), after);
 }
 
 std::expected<std::string, std::string> Talk::ask(const std::string& line,
@@ -113,15 +112,13 @@ std::expected<std::string, std::string> Talk::ask(const std::string& line,
   const Until until = std::chrono::steady_clock::now() + patience;
   const auto silent = [&] {
     return std::unexpected(
-        fmt::format("it gave no answer within {:.3g} s: it must write a line for every line, and flush its "
-                    "output each time",
+        fmt::format("no response within {:.3g} s: it must write and flush one line for every request",
                     std::chrono::duration<double>(patience).count()));
   };
   if (!read_.empty())
-    return std::unexpected(
-        fmt::format("it wrote more than one line for a question, at last '{}': what is not the answer "
-                    "belongs to standard error",
-                    read_.substr(0, read_.find('\n'))));
+    return std::unexpected(fmt::format(
+        "it wrote more than one line for a request, ending with '{}': write diagnostics to standard error",
+        read_.substr(0, read_.find('\n'))));
   const std::string question = line + '\n';
   for (std::size_t sent = 0; sent < question.size();) {
     const ssize_t count =
@@ -142,7 +139,7 @@ std::expected<std::string, std::string> Talk::ask(const std::string& line,
       ++answer_count_;
       return answer;
     }
-    if (read_.size() > kLineBytesMax) return std::unexpected(std::string("its answer has no end"));
+    if (read_.size() > kLineBytesMax) return std::unexpected(std::string("its response is too long"));
     if (!wait_for(from_, POLLIN, until)) return silent();
     std::array<char, 4096> buffer;
     const ssize_t count = ::read(from_, buffer.data(), buffer.size());

@@ -51,10 +51,15 @@ function drawLines(g) {
   }
 }
 
-function drawWords(g, i, y, from, to, color, a) {
-  if (to - from < 5) return;
+// Shortens in the middle, because the result is at the end.
+function elide(words, width) {
+  const letters = Math.floor(width / LETTER), head = Math.floor(letters / 3);
+  return words.length <= letters ? words : letters < 4 ? '' : words.slice(0, head) + '…' + words.slice(head + 1 - letters);
+}
+function drawWords(g, words, y, from, to, color, x) {
+  if (to <= from) return;
   g.save(); g.beginPath(); g.rect(from, y, to - from, BAR); g.clip();
-  g.fillStyle = color; g.fillText(label(i), Math.max(a, nameWidth()) + 5, y + BAR / 2 + 1); g.restore();
+  g.fillStyle = color; g.fillText(words, x, y + BAR / 2 + 1); g.restore();
 }
 // `next`: where the next operation of the lane begins; words may go on up to there.
 function drawBar(g, i, y, next) {
@@ -69,8 +74,10 @@ function drawBar(g, i, y, next) {
   }
   if (i === view.selected) { g.strokeStyle = colors.select; g.lineWidth = 2; g.strokeRect(a - 2, y - 2, width + 4, BAR + 4); g.lineWidth = 1; }
   const inside = outcome[i] === FAIL ? colors.ink : colors['ok-ink'];
-  if (width > 14) drawWords(g, i, y, a, a + width, inside, a);
-  if (!isOpen && next - a > 26) drawWords(g, i, y, a + width, next - 4, colors.ink, a);
+  const x = Math.max(a, nameWidth()) + 5, end = Math.min(canvas.clientWidth, isOpen ? b : Math.max(b, next - 4));
+  if (end - x < 4 * LETTER) return;
+  const words = elide(label(i), end - x);
+  drawWords(g, words, y, a, a + width, inside, x); drawWords(g, words, y, a + width, end, colors.ink, x);
 }
 // A pin where each operation takes effect, and its number in the order where there is room.
 function drawOrder(g, order) {

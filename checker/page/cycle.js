@@ -1,10 +1,10 @@
 // A cycle of transactions: each must come after the one before it, and the first after the last.
 const EDGES = {
-  ww: (key, before, after) => `wrote ${key} ${before || 'first'}, then came ${after}`,
+  ww: (key, before, after) => `wrote ${key} ${before || 'first'}, followed by ${after}`,
   wr: (key, before, after) => `wrote ${key} ${after}, which was read`,
-  rw: (key, before, after) => before ? `read ${key} as ${before}, then came ${after}` : `read ${key} before ${after} was there`,
-  process: () => 'same process, one after the other',
-  realtime: () => 'ended before the next one began',
+  rw: (key, before, after) => before ? `read ${key} as ${before}, followed by ${after}` : `read ${key} before ${after} was written`,
+  process: () => 'earlier in the same process',
+  realtime: () => 'completed before the next one started',
 };
 const ROW_MAX = 3; // nodes that stand side by side
 const cyclic = (data.levels?.found || []).find(found => found.cycle.length > 0);
@@ -29,7 +29,7 @@ function showCycle() {
   if (!cyclic) return;
   const box = $('cycle'), ring = cyclic.cycle.map(link => link.from), nodes = document.createElement('div'); nodes.id = 'nodes';
   const title = document.createElement('h2'); title.textContent = cyclic.name;
-  const told = document.createElement('p'); told.className = 'soft'; told.textContent = 'Each of these must come after the one before it, and the first after the last: no order can do that.';
+  const told = document.createElement('p'); told.className = 'soft'; told.textContent = 'Each arrow means "must come before". The arrows form a cycle, so no valid order exists.';
   nodes.append(...ring.map(nodeOf));
   box.append(title, told, nodes); box.hidden = false; drawEdges(); addEventListener('resize', drawEdges);
 }

@@ -65,7 +65,8 @@ std::string show(const Machine& machine, const States& states) {
 
 std::string why_not(const Machine& machine, const States& states, const Operation& operation, bool is_stuck) {
   if (!after(machine, states, operation).empty())
-    return is_stuck ? "it cannot be put here in time" : "it could follow, but that does not help";
+    return is_stuck ? "real-time order does not allow it here"
+                    : "it is legal here, but leads to no complete order";
   Operation unanswered = operation;
   unanswered.outcome = Outcome::Unknown;
   unanswered.result = Value{};
@@ -75,7 +76,7 @@ std::string why_not(const Machine& machine, const States& states, const Operatio
                                 !after(machine, states, unanswered).empty();
   const std::string state = show(machine, states);
   if (has_other_answer || (is_answered && operation.result != operation.argument))
-    return fmt::format("it cannot answer {} when the state is {}", to_edn(operation.result), state);
+    return fmt::format("it cannot return {} when the state is {}", to_edn(operation.result), state);
   return fmt::format("it is not possible when the state is {}", state);
 }
 

@@ -11,7 +11,7 @@ data.ret.forEach((length, i) => { if (length !== NONE) { data.ret[i] = data.call
 
 const { call, ret, lane, process, f, outcome, key: keyOf } = data;
 const count = call.length;
-const OUTCOMES = ['answered', 'failed', 'unknown'];
+const OUTCOMES = ['ok', 'failed', 'unknown'];
 const [OK, FAIL, UNKNOWN] = [0, 1, 2];
 const text = i => i === NONE ? '' : data.texts[i];
 const who = i => data.processes[process[i]];
@@ -19,8 +19,9 @@ const keyText = part => part.key === NONE ? '' : text(data.keys[part.key]);
 const core = new Set(data.parts.flatMap(part => part.core));
 const refuted = data.parts.find(part => part.verdict === 'not linearizable');
 
+const READS = new Set(['read', 'get', 'dequeue', 'pop']); // for these, nil is a result
 function label(i) {
-  const asked = text(data.argument[i]), answered = text(data.result[i]);
+  const asked = text(data.argument[i]), answered = text(data.result[i]) || (outcome[i] === OK && READS.has(data.names[f[i]]) ? 'nil' : '');
   if (data.levels) return `T${i} ` + (answered || asked) + (outcome[i] === UNKNOWN ? ' ?' : ''); // the steps say it all
   return data.names[f[i]] + (asked ? ' ' + asked : '') + (answered && answered !== asked ? ' → ' + answered : '') + (outcome[i] === UNKNOWN ? ' ?' : '');
 }
@@ -32,14 +33,15 @@ for (let i = 0; i < count; i++) (lanes[lane[i]] ||= []).push(i);
 // One object is looked at, or all.
 const view = { from: 0, to: 1, top: 0, byTime: false, key: NONE, f: '', outcome: '', process: '', query: '', selected: NONE, onlyCore: false };
 const isOfKey = i => view.key === NONE || keyOf[i] === view.key;
+const isPlaced = i => isOfKey(i) && (!view.onlyCore || core.has(i));
 
 // The place of every event in a picture that gives each operation that is looked at the room that its words need.
 const LETTER = 7.3, LABEL_MAX = 420, EVENT = 7;
-const wordsWidth = i => Math.min(LABEL_MAX, label(i).length * LETTER + 12);
+const wordsWidth = i => Math.min(core.has(i) ? room() - 24 : LABEL_MAX, label(i).length * LETTER + 12);
 const column = new Float64Array(data.events + 2);
 function placeEvents() {
   const begins = new Int32Array(data.events + 2).fill(NONE), ends = new Int32Array(data.events + 2).fill(NONE);
-  for (let i = 0; i < count; i++) if (isOfKey(i)) { begins[call[i]] = i; if (ret[i] !== NONE) ends[ret[i]] = i; }
+  for (let i = 0; i < count; i++) if (isPlaced(i)) { begins[call[i]] = i; if (ret[i] !== NONE) ends[ret[i]] = i; }
   const freeFrom = new Float64Array(lanes.length);
   let x = 0;
   for (let event = 0; event < column.length; event++) {

@@ -8,7 +8,7 @@ const showAll = () => show(0, axisEnd());
 function zoom(factor, x) { const at = toPlace(x); show(at - (at - view.from) * factor, at + (view.to - at) * factor); }
 function scrollTo(top) { view.top = Math.max(0, Math.min(top, rows.length * ROW + TOP + 4 - canvas.clientHeight)); drawSoon(); }
 function refilter() { filter(); size(); }
-function pickKey(key) { view.key = key; placeEvents(); placePoints(); refilter(); begin(); }
+function pickKey(key) { view.key = key; showOnlyCore(false); begin(); }
 // As high as its rows need, as long as the window has room.
 function size() {
   const least = TOP + 3 * ROW, most = Math.max(least, innerHeight * (innerWidth > 900 ? .72 : .6));
@@ -16,38 +16,41 @@ function size() {
   scrollTo(view.top); drawAll();
 }
 
+// Goes to the counterexample at a readable scale, or to its end if it is too wide. Returns whether all of it fits.
 function showCore() {
-  const members = [...core].filter(isOfKey); if (!members.length) return;
+  const members = [...core].filter(isOfKey); if (!members.length) return true;
   let a = Infinity, b = -Infinity, top = Infinity, bottom = 0;
   for (const i of members) {
     a = Math.min(a, startOf(i)); b = Math.max(b, ret[i] === NONE ? startOf(i) + (view.byTime ? 0 : wordsWidth(i)) : endOf(i));
     top = Math.min(top, rowOf[lane[i]]); bottom = Math.max(bottom, rowOf[lane[i]]);
   }
-  const pad = view.byTime ? (b - a) * .1 + 1000 : 40, span = Math.max(b - a + 2 * pad, view.byTime ? 0 : room());
-  show((a + b - span) / 2, (a + b + span) / 2); scrollTo(((top + bottom + 1) * ROW + TOP - canvas.clientHeight) / 2);
+  const pad = view.byTime ? (b - a) * .1 + 1000 : 8, span = view.byTime ? b - a + 2 * pad : room(), to = Math.max((a + b + span) / 2, b + pad);
+  show(to - span, to); scrollTo(((top + bottom + 1) * ROW + TOP - canvas.clientHeight) / 2);
+  return b - a + 2 * pad <= span && (bottom - top + 1) * ROW + TOP <= canvas.clientHeight;
 }
 function detailRows(i) {
   const part = data.parts.find(p => p.key === keyOf[i]) || data.parts[0], rows = [['operation', label(i)], ['process', who(i)], ['outcome', OUTCOMES[outcome[i]]]];
   if (keyOf[i] !== NONE) rows.push(['key', text(data.keys[keyOf[i]])]);
   const moment = (event, ns, line) => (line ? 'line ' + line : 'event ' + event) + (ns ? ', at ' + (ns / 1e6).toFixed(3) + ' ms' : '');
-  rows.push(['began', moment(call[i], data.call_ns[i], data.call_line[i])]);
-  rows.push(['ended', ret[i] === NONE ? 'nobody knows: it may take effect at any time, or never' : moment(ret[i], data.ret_ns[i], 0)]);
-  if (data.witness[i] !== NONE) rows.push(['it also said', text(data.witness[i])]);
+  rows.push(['invoked', moment(call[i], data.call_ns[i], data.call_line[i])]);
+  rows.push(['completed', ret[i] === NONE ? 'unknown: it may take effect at any time, or never' : moment(ret[i], data.ret_ns[i], 0)]);
+  if (data.witness[i] !== NONE) rows.push(['metadata', text(data.witness[i])]);
   if (position[i] !== NONE) {
     const order = orders[orderOf[i]], before = position[i] > 0 ? text(data.state_after[order[position[i] - 1]]) : text(data.initial_state);
     rows.push(['in the order', `number ${position[i] + 1} of ${order.length}`]);
     if (text(data.state_after[i])) { rows.push(['state before', before]); rows.push(['state after', text(data.state_after[i])]); }
-  } else if (part && part.order.length && outcome[i] !== OK) rows.push(['in the order', 'left out: it never took effect']);
+  } else if (part && part.order.length && outcome[i] !== OK) rows.push(['in the order', 'omitted: it never took effect']);
   const next = data.dead_end ? data.dead_end.next.indexOf(i) : NONE;
   if (next !== NONE) rows.push(['why not next', text(data.dead_end.why[next])]);
-  if (core.has(i)) rows.push(['part of', (part && part.reason) || data.reason]);
+  if (core.has(i)) rows.push(['violation', (part && part.reason) || data.reason]);
   return rows;
 }
 function select(i, isCentered) {
   if (i !== NONE && !isOfKey(i)) pickKey(keyOf[i]);
+  if (i !== NONE && !isPlaced(i)) { showOnlyCore(false); show(startOf(i), startOf(i) + (view.byTime ? view.to - view.from : room())); }
   view.selected = i; $('detail').replaceChildren();
   for (const row of document.querySelectorAll('[data-operation]')) row.classList.toggle('on', +row.dataset.operation === i);
-  if (i === NONE) { add($('detail'), 'span', 'Click an operation: its values, its place in the order, the state before and after.', 'soft'); drawSoon(); return; }
+  if (i === NONE) { add($('detail'), 'span', 'Click an operation to see its values, its position in the order, and the state before and after.', 'soft'); drawSoon(); return; }
   if (isCentered) {
     const a = startOf(i), b = ret[i] === NONE ? a : endOf(i), span = Math.max(view.to - view.from, (b - a) * 1.2);
     if (a < view.from || b > view.to) show((a + b - span) / 2, (a + b + span) / 2);
@@ -99,7 +102,7 @@ function miniTo(e) { const at = e.offsetX / mini.clientWidth * axisEnd(), half =
 mini.addEventListener('pointerdown', e => { miniTo(e); mini.setPointerCapture(e.pointerId); mini.onpointermove = miniTo; });
 mini.addEventListener('pointerup', () => { mini.onpointermove = null; });
 
-$('search').addEventListener('input', e => { view.query = e.target.value; refilter(); });
+$('search').addEventListener('input', e => { view.query = e.target.value; if (view.onlyCore) showHistory(); else refilter(); });
 $('search').addEventListener('keydown', e => {
   if (e.key === 'Enter') nextHit(); if (e.key === 'Escape') { e.target.value = ''; view.query = ''; refilter(); canvas.focus(); } e.stopPropagation();
 });
@@ -107,7 +110,7 @@ function offer(id, first, names) {
   const list = $(id); list.add(new Option(first, '')); names.forEach((name, n) => { if (name) list.add(new Option(name, n)); }); list.hidden = list.length < 3 || count < 30;
   list.addEventListener('change', e => { view[id] = e.target.value; refilter(); });
 }
-offer('f', 'every function', data.names); offer('outcome', 'every outcome', OUTCOMES.map((name, n) => outcome.includes(n) && name)); offer('process', 'every process', data.processes.slice(0, 2000).map(name => 'process ' + name));
+offer('f', 'all functions', data.names); offer('outcome', 'all outcomes', OUTCOMES.map((name, n) => outcome.includes(n) && name)); offer('process', 'all processes', data.processes.slice(0, 2000).map(name => 'process ' + name));
 
 function flipAxis() {
   if (!data.end_ns) return;
@@ -115,12 +118,14 @@ function flipAxis() {
 }
 function dress(isDark) { document.documentElement.classList.toggle('dark', isDark); $('theme').textContent = isDark ? 'light' : 'dark'; readColors(); drawAll(); }
 const flipTheme = () => dress(!document.documentElement.classList.contains('dark'));
-function flipCore() { view.onlyCore = !view.onlyCore; $('core').classList.toggle('on', view.onlyCore); refilter(); showCore(); }
+function showOnlyCore(isOn) { view.onlyCore = isOn; $('core').classList.toggle('on', isOn); placeEvents(); placePoints(); refilter(); }
+function flipCore() { showOnlyCore(!view.onlyCore); showCore(); }
+function showHistory() { showOnlyCore(false); showAll(); }
 const flipHelp = () => $('help').classList.toggle('on');
-$('axis').onclick = flipAxis; $('theme').onclick = flipTheme; $('core').onclick = flipCore; $('all').onclick = showAll; $('ask').onclick = flipHelp; $('help').onclick = flipHelp;
+$('axis').onclick = flipAxis; $('theme').onclick = flipTheme; $('core').onclick = flipCore; $('all').onclick = showHistory; $('ask').onclick = flipHelp; $('help').onclick = flipHelp;
 const move = part => { const d = (view.to - view.from) * part; show(view.from + d, view.to + d); };
 const KEYS = { '+': () => zoom(.6, canvas.clientWidth / 2), '=': () => zoom(.6, canvas.clientWidth / 2), '-': () => zoom(1.6, canvas.clientWidth / 2),
-  n: () => step(1), p: () => step(-1), c: showCore, t: flipAxis, d: flipTheme, 0: showAll, '/': () => $('search').focus(), '?': flipHelp,
+  n: () => step(1), p: () => step(-1), c: showCore, t: flipAxis, d: flipTheme, 0: showHistory, '/': () => $('search').focus(), '?': flipHelp,
   ArrowLeft: () => move(-.15), ArrowRight: () => move(.15), ArrowUp: () => scrollTo(view.top - 3 * ROW), ArrowDown: () => scrollTo(view.top + 3 * ROW),
   Escape: () => { $('help').classList.remove('on'); select(NONE); } };
 addEventListener('keydown', e => {
@@ -129,16 +134,22 @@ addEventListener('keydown', e => {
 });
 addEventListener('resize', size);
 
-// All of it where its words can be read then, else the contradiction, else the beginning.
+// Opens at a readable scale: on the counterexample, alone if it does not fit otherwise, or at the start.
 function begin() {
-  if (view.byTime || axisEnd() <= room() * 1.25) showAll(); else if ([...core].some(isOfKey)) showCore(); else show(0, room());
+  if (view.byTime) showAll();
+  else if (![...core].some(isOfKey)) show(0, room());
+  else if (!showCore()) { showOnlyCore(true); showCore(); }
 }
 const capital = words => words[0].toUpperCase() + words.slice(1);
-$('verdict').textContent = capital(data.verdict); $('verdict').className = data.verdict.startsWith('not ') ? 'not' : data.verdict === 'unknown' ? 'unknown' : 'holds';
-$('about').textContent = `${count.toLocaleString('en')} operation${count === 1 ? '' : 's'} of ${data.processes.length.toLocaleString('en')} process${data.processes.length === 1 ? '' : 'es'}, model ${data.model}, ${data.title.split('/').pop()}`;
-$('meaning').textContent = data.levels || data.verdict === 'unknown' ? '' : data.verdict === 'linearizable'
-  ? 'There is an order of the operations, each at one moment between its begin and its end, that explains every answer.'
-  : 'No order of the operations, each at one moment between its begin and its end, explains every answer.';
+$('verdict').textContent = capital(data.verdict) + (data.vacuous ? ' (vacuous)' : ''); $('verdict').className = data.verdict.startsWith('not ') ? 'not' : data.verdict === 'unknown' || data.vacuous ? 'unknown' : 'holds';
+$('about').textContent = `${count.toLocaleString('en')} operation${count === 1 ? '' : 's'}, ${data.processes.length.toLocaleString('en')} process${data.processes.length === 1 ? '' : 'es'}, model ${data.model}, ${data.title.split('/').pop()}`;
+const MEANINGS = {
+  linearizable: 'Some order of the operations respects real time and explains every result.',
+  'not linearizable': 'No order of the operations both respects real time and explains every result.',
+  valid: 'The history satisfies the invariants of the workload.',
+  'not valid': 'The history violates an invariant of the workload.',
+};
+$('meaning').textContent = data.vacuous ? 'This history shows nothing about the system under test.' : MEANINGS[data.verdict] ?? '';
 document.title = `${data.title.split('/').pop()}: ${data.verdict}`;
 $('core').hidden = !core.size; $('axis').hidden = !data.end_ns;
 if (refuted && data.parts.length > 1) view.key = refuted.key;

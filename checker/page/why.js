@@ -19,41 +19,41 @@ const CORE_SHOWN = 100, ORDER_SHOWN = 6, ORDER_WHOLE = 60, NEXT_SHOWN = 5;
 function tellCore(box) {
   if (!refuted || !refuted.core.length) return;
   const members = [...refuted.core].sort((a, b) => call[a] - call[b]), key = keyText(refuted);
-  add(box, 'h2', refuted.core_is_sufficient ? `These contradict each other${key ? ' (key ' + key + ')' : ''}` : 'These have a part in it');
+  add(box, 'h2', refuted.core_is_sufficient ? `Counterexample${key ? ' (key ' + key + ')' : ''}` : 'Operations involved');
   for (const i of members.slice(0, CORE_SHOWN)) addOperation(box, i, 'var(--core)');
   if (members.length > CORE_SHOWN) add(box, 'p', `and ${members.length - CORE_SHOWN} more`, 'soft');
   if (refuted.core_is_sufficient) {
-    add(box, 'p', 'Whatever all others did: when they took effect, whether they did, and what they answered is left open.' +
-      (refuted.core_is_minimal && members.length > 1 ? ' Without any one of these there is an order.' : ''), 'soft small');
+    add(box, 'p', 'No order explains these results, whatever the timing and results of the other operations.' +
+      (refuted.core_is_minimal && members.length > 1 ? ' The counterexample is minimal.' : ''), 'soft small');
   }
 }
 function tellOrder(box, order, from) {
-  if (from > 0) add(box, 'p', `${from} before these`, 'soft small');
+  if (from > 0) add(box, 'p', `${from} earlier operations`, 'soft small');
   for (let n = from; n < order.length; n++) {
-    const state = text(data.state_after[order[n]]); addOperation(box, order[n], n + 1, state && stateWords('then', state));
+    const state = text(data.state_after[order[n]]); addOperation(box, order[n], n + 1, state && stateWords('state', state));
   }
 }
 // The longest order, and why nothing can follow.
 function tellDeadEnd(box) {
   const end = data.dead_end; if (!end) return;
   const isNothing = end.order.length === 0;
-  add(box, 'h2', isNothing ? 'Nothing can come first' : `The longest order that can be built (${end.order.length})`);
+  add(box, 'h2', isNothing ? 'No operation can be first' : `Longest valid order (${end.order.length})`);
   if (!isNothing) tellOrder(box, end.order, Math.max(0, end.order.length - ORDER_SHOWN));
-  box.append(stateWords(isNothing ? 'The state at the beginning is' : 'So the state is', text(end.state)));
-  add(box, 'h2', 'What would come next, and why it cannot');
+  box.append(stateWords(isNothing ? 'Initial state:' : 'Resulting state:', text(end.state)));
+  add(box, 'h2', 'Why no operation can come next');
   end.next.slice(0, NEXT_SHOWN).forEach((i, n) => add(addOperation(box, i, n === 0 ? 'var(--core)' : 'var(--fail)').lastChild, 'div', text(end.why[n]), 'small'));
-  if (end.next.length > NEXT_SHOWN) add(box, 'p', `and ${end.next.length - NEXT_SHOWN} more, which tell it when they are clicked`, 'soft small');
-  add(box, 'p', 'Other orders of the same operations end no better.', 'soft small');
+  if (end.next.length > NEXT_SHOWN) add(box, 'p', `and ${end.next.length - NEXT_SHOWN} more: click an operation to see its reason`, 'soft small');
+  add(box, 'p', 'No other order of these operations gets further.', 'soft small');
 }
 function tellLevels(box) {
   if (!data.levels) return;
-  add(box, 'h2', 'Levels');
+  add(box, 'h2', 'Isolation levels');
   const table = add(box, 'table'), marks = { holds: ['✓ holds', 'var(--good)'], refuted: ['✗ refuted', 'var(--bad)'], unknown: ['? unknown', 'var(--open)'] };
   for (const [level, standing] of Object.entries(data.levels.standing)) {
     const row = table.insertRow(), cell = row.insertCell(); cell.textContent = level; const mark = row.insertCell(); [mark.textContent, mark.style.color] = marks[standing];
   }
   const others = data.levels.found.filter(found => found !== cyclic);
-  if (others.length) add(box, 'h2', 'Found');
+  if (others.length) add(box, 'h2', 'Anomalies');
   const byName = new Map(); // the first of each kind
   for (const found of others) byName.set(found.name, [...(byName.get(found.name) || []), found]);
   for (const [name, all] of byName) {
@@ -68,10 +68,10 @@ function tellWhy() {
   for (const note of data.notes) add(box, 'p', note, 'note small');
   tellCore(box); tellDeadEnd(more); tellLevels(more);
   if (data.verdict === 'linearizable' && data.parts.length === 1 && orders.length === 1) {
-    const order = orders[0]; add(more, 'h2', 'An order that explains every answer');
-    add(more, 'p', 'Each takes effect between its begin and its end, where the pin with its number stands.', 'soft small');
+    const order = orders[0]; add(more, 'h2', 'Linearization');
+    add(more, 'p', 'Each operation takes effect at its numbered marker in the chart.', 'soft small');
     tellOrder(more, order.slice(0, ORDER_WHOLE), 0);
-    if (order.length > ORDER_WHOLE) add(more, 'p', `and ${order.length - ORDER_WHOLE} more: n and p go through them`, 'soft small');
+    if (order.length > ORDER_WHOLE) add(more, 'p', `and ${order.length - ORDER_WHOLE} more: press n and p to step through them`, 'soft small');
   }
 }
 
@@ -84,7 +84,7 @@ function tellLists() {
   const box = $('more'), rank = { 'not linearizable': 0, unknown: 1, linearizable: 2 };
   const dots = { linearizable: 'var(--good)', 'not linearizable': 'var(--bad)', unknown: 'var(--open)' };
   if (data.parts.length > 1) {
-    add(box, 'h2', `${data.parts.length.toLocaleString('en')} keys, each judged by itself`);
+    add(box, 'h2', `${data.parts.length.toLocaleString('en')} keys, checked separately`);
     const buttons = [], pick = key => row => { for (const r of buttons) r.classList.toggle('on', r === row); pickKey(key); };
     buttons.push(addChoice(box, '', 'all', pick(NONE))); buttons[0].classList.toggle('on', view.key === NONE);
     for (const part of [...data.parts].sort((a, b) => rank[a.verdict] - rank[b.verdict]).slice(0, 1000))
@@ -92,17 +92,17 @@ function tellLists() {
     for (const button of buttons) if (refuted && button.textContent.startsWith(`${keyText(refuted)}  (`)) button.classList.add('on');
   }
   if (data.gaps.length) {
-    add(box, 'h2', 'Numbers that nobody is known to have got');
-    add(box, 'p', data.verdict === 'linearizable' ? 'Operations of unknown outcome can have got them.' : 'Perhaps operations of unknown outcome did.', 'soft small');
+    add(box, 'h2', 'Gaps in the returned values');
+    add(box, 'p', data.verdict === 'linearizable' ? 'Operations with unknown outcome account for them.' : 'Operations with unknown outcome may have received them.', 'soft small');
     for (const gap of data.gaps.slice(0, 200)) addChoice(box, 'var(--unknown)', text(gap.text), () => select(gap.after, true));
   }
 }
 function tellLegend() {
   const box = $('legend'), has = kind => outcome.includes(kind);
   const entry = (color, words) => { const span = add(box, 'span'); add(span, 'i').style.background = color; span.append(words); };
-  if (has(OK)) entry('var(--ok)', 'answered');
-  if (has(UNKNOWN)) entry('var(--unknown)', 'outcome unknown: takes effect at any time from then on, or never');
+  if (has(OK)) entry('var(--ok)', 'ok');
+  if (has(UNKNOWN)) entry('var(--unknown)', 'outcome unknown: may take effect at any later time, or never');
   if (has(FAIL)) entry('var(--fail)', 'failed: never took effect');
-  if (core.size) entry('var(--core)', 'part of the contradiction');
-  if (orders.length) { const span = add(box, 'span'); span.append('▾ takes effect here, as number n of the order'); }
+  if (core.size) entry('var(--core)', 'counterexample');
+  if (orders.length) { const span = add(box, 'span'); span.append('▾ linearization point, with its position in the order'); }
 }

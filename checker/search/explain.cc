@@ -131,7 +131,7 @@ void explain_stuck(const History& history, const BuiltProblem& built, const Mach
   }
   part.reason = fmt::format("no order of the operations lets {} take effect before it returns",
                             describe(history, stuck));
-  if (!states.empty()) part.reason += fmt::format("; the state before that could be: {}", states);
+  if (!states.empty()) part.reason += fmt::format("; possible states before it: {}", states);
   part.core = {built.problem.items[found.stuck_item].operation};
 }
 

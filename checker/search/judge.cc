@@ -82,9 +82,10 @@ PartResult out_of_budget(PartResult part, std::string_view budget, const SearchR
                          const Operation& stuck, const History& history) {
   part.verdict = Verdict::Unknown;
   part.reason = fmt::format(
-      "the {} ended after {} configurations, undecided: there are orders up to {} of {} answers, the next "
-      "would be {}",
-      budget, part.configurations, found.returns_passed, found.return_count, describe(history, stuck));
+      "the search reached its {} limit after {} configurations: it linearized {} of {} responses and stopped "
+      "at {}",
+      budget == "deadline" ? "time" : budget, part.configurations, found.returns_passed, found.return_count,
+      describe(history, stuck));
   part.budget = budget;
   return part;
 }
@@ -187,7 +188,7 @@ PartResult judge(const History& history, std::span<const std::uint32_t> members,
   part.order.reserve(found.order.size());
   for (const std::uint32_t item : found.order) part.order.push_back(built.problem.items[item].operation);
   if (!is_proved(history, used, part.order, make)) {
-    part.reason = "the search found an order that its verifier refuses, which is a fault of this checker";
+    part.reason = "internal error in pawl-check: the verifier rejected the order that the search found";
     part.budget = "verifier";
     return part;
   }

@@ -38,19 +38,19 @@ std::expected<void, std::string> verify_order(const History& history, std::span<
     const std::size_t place = find_near(members, index, hint);
     if (place == members.size() || is_placed[place]) {
       return std::unexpected(
-          fmt::format("operation {} stands in the order twice or does not belong there", index));
+          fmt::format("operation {} appears twice in the order or does not belong in it", index));
     }
     is_placed[place] = true;
     hint = place;
     const Operation& operation = history.operations[index];
     if (!is_first && operation.ret < latest_call) {
       return std::unexpected(
-          fmt::format("operation {} stands behind one that was called after its return", index));
+          fmt::format("operation {} is ordered after one that started after it completed", index));
     }
     is_first = false;
     latest_call = std::max(latest_call, operation.call);
     if (!machine.advance(operation)) {
-      return std::unexpected(fmt::format("operation {} is not possible where it stands", index));
+      return std::unexpected(fmt::format("operation {} is not legal at its position", index));
     }
   }
   for (std::size_t i = 0; i < members.size(); ++i) {

@@ -9,7 +9,7 @@ namespace pawl::checker {
 namespace {
 
 std::string value_text(const TransactionLog& log, std::uint32_t value) {
-  return value == kNoValue ? "the value before all" : to_edn(log.values.value(value));
+  return value == kNoValue ? "the initial value" : to_edn(log.values.value(value));
 }
 
 std::string_view plain_name(Anomaly anomaly) {
@@ -47,17 +47,19 @@ std::string link_text(const TransactionLog& log, const Link& link) {
                      key(), link.to);
       break;
     case Dependency::Anti:
-      fmt::format_to(into, "T{} read {} of key {} before T{} wrote {}", link.from,
+      fmt::format_to(into, "T{} read {} from key {} before T{} wrote {}", link.from,
                      value_text(log, link.before), key(), link.to, value_text(log, link.after));
       break;
     case Dependency::Process:
-      fmt::format_to(into, "process {} ended T{} before it began T{}",
+      fmt::format_to(into, "process {} completed T{} before it started T{}",
                      log.names.process_text(log.all[link.from].process), link.from, link.to);
       break;
-    case Dependency::Realtime: fmt::format_to(into, "T{} ended before T{} began", link.from, link.to); break;
+    case Dependency::Realtime:
+      fmt::format_to(into, "T{} completed before T{} started", link.from, link.to);
+      break;
   }
   if (link.is_by_time && link.evidence.size() == 2) {
-    fmt::format_to(into, " (the one before the other, for T{} ended before T{} began)", link.evidence[0],
+    fmt::format_to(into, " (in this order because T{} completed before T{} started)", link.evidence[0],
                    link.evidence[1]);
   }
   return text;
@@ -69,32 +71,33 @@ std::string pair_text(const TransactionLog& log, const Contradiction& found) {
   const std::string value = value_text(log, found.value);
   switch (found.anomaly) {
     case Anomaly::UnwrittenValue:
-      return fmt::format("T{} read {} of key {}, which nobody wrote", all[0], value, key);
+      return fmt::format("T{} read {} from key {}, but no transaction wrote it", all[0], value, key);
     case Anomaly::DuplicateElements:
-      return fmt::format("T{} read a list of key {} that has {} twice", all[0], key, value);
+      return fmt::format("T{} read a list from key {} that contains {} twice", all[0], key, value);
     case Anomaly::Internal:
       if (all.size() > 1)
-        return fmt::format("T{} saw the appends of T{} to key {} in another order than they were made, at {}",
-                           all[1], all[0], key, value);
-      return fmt::format("T{} does not see its own writes to key {} as it made them, at {}", all[0], key,
+        return fmt::format("T{} saw the appends of T{} to key {} out of order, at {}", all[1], all[0], key,
+                           value);
+      return fmt::format("T{} made a read that contradicts its own writes to key {}, at {}", all[0], key,
                          value);
     case Anomaly::IncompatibleOrder:
-      return fmt::format("T{} and T{} read key {} as two lists, none of which begins with the other", all[0],
-                         all[1], key);
+      return fmt::format("T{} and T{} read two lists from key {}, and neither is a prefix of the other",
+                         all[0], all[1], key);
     case Anomaly::AbortedRead:
-      return fmt::format("T{} read {} of key {}, written by T{}, which failed", all[1], value, key, all[0]);
+      return fmt::format("T{} read {} from key {}, written by T{}, which failed", all[1], value, key, all[0]);
     case Anomaly::IntermediateRead:
-      return fmt::format("T{} read {} of key {}, which T{} wrote over itself", all[1], value, key, all[0]);
+      return fmt::format("T{} read {} from key {}, an intermediate value of T{}", all[1], value, key, all[0]);
     case Anomaly::DirtyUpdate:
-      return fmt::format("T{} appended to key {} behind {}, written by T{}, which failed (T{} read it)",
+      return fmt::format("T{} appended to key {} after {}, written by T{}, which failed (T{} read it)",
                          all[1], key, value, all[0], all[2]);
     case Anomaly::NonRepeatableRead:
       return fmt::format("T{} read key {} twice and saw the writes of two transactions", all[0], key);
     case Anomaly::LostUpdate:
-      return fmt::format("T{} and T{} both read {} of key {} and wrote it", all[0], all[1], value, key);
+      return fmt::format("T{} and T{} both read {} from key {} and then wrote that key", all[0], all[1],
+                         value, key);
     case Anomaly::NoOrder:
-      return fmt::format("{} transactions, of which no order explains what they read, whoever wrote first{}",
-                         all.size(), found.steps);
+      return fmt::format("every write order of these {} transactions contradicts their reads{}", all.size(),
+                         found.steps);
     default: return "";
   }
 }
@@ -139,7 +142,7 @@ std::string transaction_text(const TransactionLog& log, TxnId txn) {
   } else if (each.call_line > 0) {
     fmt::format_to(std::back_inserter(text), ", line {}", each.call_line);
   }
-  if (each.outcome == Outcome::Unknown) text += ", of unknown outcome";
+  if (each.outcome == Outcome::Unknown) text += ", outcome unknown";
   if (each.outcome == Outcome::Fail) text += ", failed";
   text += ") [";
   bool is_first = true;

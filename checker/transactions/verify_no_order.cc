@@ -168,10 +168,10 @@ class Trial {
 std::expected<void, std::string> verify_no_order(const TransactionLog& log, std::span<const TxnId> few,
                                                  Level level) {
   if (few.empty() || few.size() > kFewMax || !implies(level, Level::SnapshotIsolation))
-    return std::unexpected("there are too many transactions to try all orders of");
+    return std::unexpected("too many transactions to try every order");
   const bool all_count = std::ranges::all_of(few, [&](TxnId txn) { return took_effect(log, txn); });
   if (!all_count) return std::unexpected("a transaction need not have taken effect");
-  if (Trial(log, few, level).finds_order()) return std::unexpected("there may be an order of them");
+  if (Trial(log, few, level).finds_order()) return std::unexpected("the transactions may have a valid order");
   return {};
 }
 

@@ -136,8 +136,8 @@ std::expected<void, std::string> verify_snapshots(const TransactionLog& log, std
   SnapshotReplay replay(log, level);
   for (const Moment& moment : order) {
     if (moment.is_begin ? replay.begin(moment.txn) : replay.end(moment.txn)) continue;
-    return std::unexpected(fmt::format("transaction {} cannot {} where it does", moment.txn,
-                                       moment.is_begin ? "read what it read" : "take effect"));
+    return std::unexpected(fmt::format("transaction {} cannot {} at its position", moment.txn,
+                                       moment.is_begin ? "make its reads" : "take effect"));
   }
   if (!replay.has_all()) return std::unexpected("a transaction is missing");
   return {};
@@ -159,17 +159,18 @@ std::expected<void, std::string> verify_order(const TransactionLog& log, std::sp
     const Transaction& each = log.all[txn];
     EventNumber& latest = latest_of_process[each.process];
     if (keeps_time && each.ret < latest_call)
-      return std::unexpected(fmt::format("transaction {} ended before one ahead of it was called", txn));
+      return std::unexpected(
+          fmt::format("transaction {} is ordered after one that started after it completed", txn));
     if (keeps_processes && each.ret < latest)
-      return std::unexpected(fmt::format("transaction {} stands behind a later one of its process", txn));
+      return std::unexpected(fmt::format("transaction {} is ordered after a later one of its process", txn));
     latest_call = std::max(latest_call, each.call);
     latest = std::max(latest, each.call);
     if (!run(log, txn, state, Reads::Checked))
-      return std::unexpected(fmt::format("transaction {} reads something else where it stands", txn));
+      return std::unexpected(fmt::format("transaction {} would read a different value at its position", txn));
   }
   for (TxnId txn = 0; txn < log.all.size(); ++txn) {
     if (!is_placed[txn] && log.all[txn].outcome == Outcome::Ok)
-      return std::unexpected(fmt::format("transaction {} was answered but is not in the order", txn));
+      return std::unexpected(fmt::format("transaction {} committed but is not in the order", txn));
   }
   return {};
 }

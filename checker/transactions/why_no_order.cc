@@ -157,7 +157,7 @@ class Reasoner {
     follow(first, second, [&](std::size_t from, std::size_t to, std::string_view kind) {
       link(from, to, kind, steps_.size());
     });
-    steps_.push_back({.text = fmt::format("{}T{} wrote before T{}, for otherwise {}", on_key,
+    steps_.push_back({.text = fmt::format("{}T{} wrote before T{}, because otherwise {}", on_key,
                                           name(end(first.writer)), name(end(second.writer)), excluded.text),
                       .needs = std::move(excluded.steps)});
     return false;

@@ -75,7 +75,7 @@ class Bank {
     if (!was_read) answer.open = "the accounts were never read";
     if (!question_.total && total_) {
       answer.remarks.push_back(fmt::format(
-          "the total of the first read, {}, was taken for the right one: --total says which is", *total_));
+          "assuming that the total of the first read, {}, is correct: use --total to set it", *total_));
     }
     return answer;
   }
@@ -92,7 +92,7 @@ class Bank {
       if (is_first) accounts_.insert(plain_key(account));
       if (!accounts_.contains(plain_key(account))) {
         unexpected_.note(account, {index}, [&] {
-          return fmt::format("account {} was read, of which neither the first read nor a transfer knows",
+          return fmt::format("a read returned account {}, which is in neither the first read nor a transfer",
                              to_edn(account));
         });
         return;
@@ -111,7 +111,7 @@ class Bank {
     if (!total_) total_ = sum;
     if (total != *total_) {
       wrong_total_.note(Value::of(sum), {index}, [&] {
-        return fmt::format("the accounts of one read have {} together, and should have {}", sum, *total_);
+        return fmt::format("the balances of a read sum to {}, expected {}", sum, *total_);
       });
     } else if (overdrawn) {
       negative_.note(*overdrawn, {index},
@@ -131,9 +131,9 @@ class Bank {
 
 std::string misfit_of_bank(const History&, const Operation& op) {
   if (op.f != f::Transfer && op.f != f::Read)
-    return "a bank has transfer, of {:from a, :to b, :amount n}, and read only";
+    return "bank supports only read, and transfer with {:from a, :to b, :amount n}";
   if (op.f == f::Read && op.outcome == Outcome::Ok && !op.result.is_nil() && !is_of_balances(op.result))
-    return "a read of a bank answers the balances of all accounts, such as {0 10, 1 90}: integers";
+    return "a bank read must return the 64-bit integer balances of all accounts, such as {0 10, 1 90}";
   return {};
 }
 

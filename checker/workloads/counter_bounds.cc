@@ -70,11 +70,8 @@ class CounterBounds {
     ++reads_.count;
     if (least <= seen && seen <= most_) return;
     errors_.note(question_[index].result, {index}, [&] {
-      return fmt::format(
-          "a read answered {}; by what was surely added before it and can have been until it ended, it is {} "
-          "at "
-          "least and {} at most",
-          seen, text_of(least), text_of(most_));
+      return fmt::format("a read returned {}, but the acknowledged and attempted adds allow only {} to {}",
+                         seen, text_of(least), text_of(most_));
     });
   }
 
@@ -89,12 +86,13 @@ class CounterBounds {
 std::string misfit_of_counter_bounds(const History&, const Operation& op) {
   if (is_read(op)) {
     const bool fits = op.outcome != Outcome::Ok || op.result.integer();
-    return fits ? "" : "a read of a counter answers an integer";
+    return fits ? "" : "a counter read must return a 64-bit integer";
   }
-  if (op.f != f::Add && op.f != f::Inc && op.f != f::Dec) return "a counter has add, inc, dec and read only";
+  if (op.f != f::Add && op.f != f::Inc && op.f != f::Dec)
+    return "a counter supports only add, inc, dec and read";
   return op.argument.integer() || (op.f != f::Add && op.argument.is_nil())
              ? ""
-             : "what is added to a counter is an integer";
+             : "the amount added to a counter must be a 64-bit integer";
 }
 
 }  // namespace

@@ -70,8 +70,8 @@ class Kafka {
       if (is_delivery(record)) ++polled_.count;
       if (is_delivery(record) && !sent.was_sent()) {
         (sent.has_failed ? aborted_ : unexpected_).note(value, {record.operation}, [&] {
-          return fmt::format("{} was polled, and {}", to_edn(value),
-                             sent.has_failed ? "the send of it had failed" : "nobody can have sent it");
+          return fmt::format("{} was polled, but {}", to_edn(value),
+                             sent.has_failed ? "its send failed" : "it was never sent");
         });
       } else if (record.is_polled && sent.first_send == record.operation) {
         precommitted_.note(value, {record.operation}, [&] {
@@ -85,7 +85,7 @@ class Kafka {
       if (!first) first = &record;
       if (first->offset == record.offset) continue;
       duplicate_.note(value, {first->operation, record.operation}, [&] {
-        return fmt::format("{} stands at offsets {} and {} of partition {}", to_edn(value), first->offset,
+        return fmt::format("{} appears at offsets {} and {} of partition {}", to_edn(value), first->offset,
                            record.offset, to_edn(partition.key));
       });
     }
@@ -144,8 +144,10 @@ class Kafka {
       if (filled <= begun) continue;
       filled = begun;
       gaps_.note(Value::of(records[i - 1].offset + 1), {records[i - 1].operation, witness}, [&] {
-        return fmt::format("{} and up to {} are missing: nobody who can have got them had begun in time",
-                           at(partition, records[i - 1].offset + 1), records[i].offset - 1);
+        return fmt::format(
+            "records are missing from {} to offset {}, and too few sends with unknown offsets had started to "
+            "fill the gap",
+            at(partition, records[i - 1].offset + 1), records[i].offset - 1);
       });
     }
   }
@@ -157,7 +159,7 @@ class Kafka {
       if (record.is_polled) continue;
       if (last_begun && question_[record.operation].ret < question_[last_begun->operation].call) {
         late_.note(Value::of(record.offset), {record.operation, last_begun->operation}, [&] {
-          return fmt::format("{} was acknowledged before the send began that got offset {}",
+          return fmt::format("{} was acknowledged before the start of the send that got offset {}",
                              at(partition, record.offset), last_begun->offset);
         });
       }
@@ -185,13 +187,12 @@ std::string misfit_of_kafka(const History& history, const Operation& op) {
     const bool is_known = op.f == f::Assign || op.f == f::Subscribe || op.f == f::Crash ||
                           history.f_name(op) == "debug-topic-partitions";
     if (is_known) return {};
-    return "a log has send, poll, txn, assign, subscribe and crash only";
+    return "a log supports only send, poll, txn, assign, subscribe and crash";
   }
   const Value::List* const steps = steps_of(op);
   if (steps && std::ranges::all_of(*steps, is_log_step)) return {};
-  return "a send is [[:send partition value]], answered by [[:send partition [offset value]]]; a poll "
-         "[[:poll]], "
-         "answered by [[:poll {partition [[offset value] ...]}]]";
+  return "expected [[:send partition value]] returning [[:send partition [offset value]]], or [[:poll]] "
+         "returning [[:poll {partition [[offset value] ...]}]]";
 }
 
 }  // namespace

@@ -38,7 +38,7 @@ class LongFork {
     for (auto& [keys, reads] : groups_) compare(reads);
     WorkloadAnswer answer{.tallies = {forks_, unexpected_, multiple_, early_, late_, reads_}};
     if (multiple_.count > 0) {
-      answer.open = fmt::format("{}: --model rw-register judges such histories", multiple_.reason);
+      answer.open = fmt::format("{}: use --model rw-register for such histories", multiple_.reason);
     } else if (reads_.count == 0) {
       answer.open = "no group of keys was read";
     }
@@ -73,7 +73,7 @@ class LongFork {
       read.seen.push_back(number);
       if (number >= written_.size() || !written_[number] || *written_[number] != value) {
         unexpected_.note(value, {index}, [&] {
-          return fmt::format("{} was read from {}, and nobody can have written it", to_edn(value),
+          return fmt::format("{} was read from {}, but no write of it can have taken effect", to_edn(value),
                              to_edn(key));
         });
       }
@@ -104,10 +104,8 @@ class LongFork {
       const std::string second = keys_.text(theirs.front());
       forks_.note(Value::of(fmt::format("{} {}", first, second)), {one.operation, other.operation}, [&] {
         return fmt::format(
-            "a long fork: one read saw the write of {0} and not yet that of {1}, another that of {1} and not "
-            "yet "
-            "that of {0}",
-            first, second);
+            "long fork: one read saw the write to {0} but not to {1}, and another saw {1} but not {0}", first,
+            second);
       });
     }
   }
@@ -134,8 +132,8 @@ std::string misfit_of_long_fork(const History&, const Operation& op) {
     writes += is_write(word_of(step)) ? 1 : 0;
   }
   if (fits && (writes == 0 || steps->size() == 1)) return {};
-  return "long-fork has transactions of one write, [[:w k v]], or of reads, [[:r k v] [:r k2 v2]]; --model "
-         "rw-register judges all others";
+  return "long-fork supports only single writes, [[:w k v]], and read-only transactions, [[:r k v] [:r k2 "
+         "v2]]; use --model rw-register for others";
 }
 
 }  // namespace

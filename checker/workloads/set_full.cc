@@ -38,7 +38,7 @@ class SetFull {
     WorkloadAnswer answer{
         .tallies = {lost_, unexpected_, duplicated_, stale_, never_read_, recovered_, stable_}};
     if (stable_.count == 0)
-      answer.open = reads_.empty() ? "the set was never read" : "no element was seen in any read";
+      answer.open = reads_.empty() ? "the set was never read" : "the last read contains no element";
     return answer;
   }
 
@@ -67,7 +67,7 @@ class SetFull {
       Element& element = element_of(value);
       if (element.counted_by == index) {
         duplicated_.note(value, {index},
-                         [&] { return fmt::format("{} stands twice in one read", to_edn(value)); });
+                         [&] { return fmt::format("{} appears twice in one read", to_edn(value)); });
         continue;
       }
       element.counted_by = index;
@@ -88,13 +88,13 @@ class SetFull {
     const bool was_seen = element.seen_by != kNobody;
     if (was_seen && element.add == kNobody) {
       unexpected_.note(value, {element.known_by}, [&] {
-        return fmt::format("{} was read, and nobody can have added it", to_edn(value));
+        return fmt::format("{} was read, but no add of it can have taken effect", to_edn(value));
       });
       return;
     }
     if (was_seen && question_[element.add].call > end_of(element.known_by)) {
       unexpected_.note(value, {element.add, element.known_by}, [&] {
-        return fmt::format("{} was read before the first add of it began", to_edn(value));
+        return fmt::format("{} was read before any add of it started", to_edn(value));
       });
       return;
     }
@@ -106,8 +106,7 @@ class SetFull {
     if (was_missed && !is_in_last_read) {
       lost_.note(value, {element.known_by, without}, [&] {
         return fmt::format(
-            "{} is lost: it was {}, a read that began after that lacks it, and no read that ended later has "
-            "it",
+            "{} is lost: it was {} before the last read started, but that read does not contain it",
             to_edn(value), element.known_by == element.add ? "acknowledged" : "read");
       });
       return;
@@ -120,7 +119,7 @@ class SetFull {
     if (question_[element.add].outcome == Outcome::Unknown) recovered_.note(value);
     if (was_missed) {
       stale_.note(value, {element.known_by, without, element.seen_by}, [&] {
-        return fmt::format("{} came late: a read that began after it was known to be there lacks it",
+        return fmt::format("stale read: {} is missing from a read that started after it was added",
                            to_edn(value));
       });
     }
@@ -141,9 +140,9 @@ class SetFull {
 
 std::string misfit_of_set_full(const History& history, const Operation& op) {
   if (op.f != f::Add && op.f != f::Read && history.f_name(op) != "broadcast")
-    return "set-full has add and read only; where something is removed, --model set judges";
+    return "set-full supports only add, broadcast and read; use --model set for histories with remove";
   if (op.f == f::Read && op.outcome == Outcome::Ok && !op.result.is_nil() && !op.result.items())
-    return "a read of a set answers all its elements";
+    return "a set read must return a collection of elements";
   return {};
 }
 

@@ -75,13 +75,13 @@ class TotalQueue {
     if (element.dequeued_count > 0) {
       if (element.enqueued_count == 0) {
         unexpected_.note(value, {element.dequeue}, [&] {
-          return fmt::format("{} was dequeued, and nobody can have enqueued it", to_edn(value));
+          return fmt::format("{} was dequeued, but no enqueue of it can have taken effect", to_edn(value));
         });
         return;
       }
       if (question_[element.enqueue].call > question_[element.dequeue].ret) {
         unexpected_.note(value, {element.dequeue, element.enqueue}, [&] {
-          return fmt::format("{} was dequeued before the first enqueue of it began", to_edn(value));
+          return fmt::format("{} was dequeued before any enqueue of it started", to_edn(value));
         });
         return;
       }
@@ -100,7 +100,7 @@ class TotalQueue {
       }
       lost_.note(value, {enqueue, empty_by_}, [&] {
         return fmt::format(
-            "{} is lost: it was acknowledged, nobody dequeued it, and after that the queue was found empty",
+            "{} is lost: it was acknowledged and never dequeued, and the queue was later found empty",
             to_edn(value));
       });
     }
@@ -116,7 +116,7 @@ class TotalQueue {
       taken.reason = lost_.reason + "; a dequeue with unknown outcome may have removed it";
     } else if (lost_dequeues_ > 0) {
       lost_.reason +=
-          fmt::format("; of {} such elements, {} dequeues of unknown outcome can have taken one each",
+          fmt::format("; {} elements are missing, and dequeues with unknown outcome explain at most {}",
                       lost_.count, lost_dequeues_);
     }
     // Jepsen gives no verdict after a crashed drain.
@@ -129,7 +129,7 @@ class TotalQueue {
     }
     if (left_.count > 0) {
       answer.remarks.emplace_back(
-          "elements that are left may be lost or still in the queue: a drain behind all enqueues would tell");
+          "elements counted as left are lost or still queued: end the test with a drain");
     }
     return answer;
   }
@@ -150,9 +150,9 @@ class TotalQueue {
 
 std::string misfit_of_total_queue(const History&, const Operation& op) {
   if (op.f != f::Enqueue && op.f != f::Dequeue && op.f != f::Drain)
-    return "total-queue has enqueue, dequeue and drain only";
+    return "total-queue supports only enqueue, dequeue and drain";
   if (op.f == f::Drain && op.outcome == Outcome::Ok && !op.result.is_nil() && !op.result.items())
-    return "a drain answers all elements that it took";
+    return "drain must return a collection of the removed elements";
   return {};
 }
 

@@ -70,12 +70,15 @@ std::optional<DecidedPart> adapt_counter(const AdapterInput& input) {
         return std::nullopt;
       }
       if (offset % *amount != 0) {
-        return translate("counter",
-                         impossible(Finding::OffGrid,
-                                    fmt::format("{} was read of a counter that begins at {} and goes by {}",
-                                                *seen, initial, *amount),
-                                    0, op.ret),
-                         input.members.subspan(i, 1));
+        return translate(
+            "counter",
+            impossible(
+                Finding::OffGrid,
+                fmt::format(
+                    "a read returned {}, which is impossible for a counter that starts at {} with step {}",
+                    *seen, initial, *amount),
+                0, op.ret),
+            input.members.subspan(i, 1));
       }
       item.kind = CounterOp::Kind::Read;
       item.seen = offset / *amount;

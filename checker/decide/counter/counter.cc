@@ -67,9 +67,10 @@ std::optional<Failure> Decider::build_levels() {
     return std::tuple(ops_[a].seen, ops_[a].start) < std::tuple(ops_[b].seen, ops_[b].start);
   });
   if (!reads.empty() && ops_[reads[0]].seen < initial_) {
-    return Failure{Finding::OffGrid,
-                   fmt::format("{} was read though the counter began at {}", ops_[reads[0]].seen, initial_),
-                   reads[0]};
+    return Failure{
+        Finding::OffGrid,
+        fmt::format("a read returned {}, but the counter started at {}", ops_[reads[0]].seen, initial_),
+        reads[0]};
   }
   for (OpIndex read : reads) {
     if (levels_.empty() || levels_.back().seen != ops_[read].seen) {
@@ -91,10 +92,10 @@ std::optional<Failure> Decider::build_levels() {
       levels_[i].deadline = std::min(levels_[i].deadline, ops_[read].end);
     }
     if (levels_[i].deadline < levels_[i].latest_start_below) {
-      return Failure{
-          Finding::InvertedPair,
-          fmt::format("a read of {} or more had ended before a read of less began", levels_[i].seen),
-          levels_[i].reads.front()};
+      return Failure{Finding::InvertedPair,
+                     fmt::format("a read of {} or more completed before a read of a smaller value started",
+                                 levels_[i].seen),
+                     levels_[i].reads.front()};
     }
   }
   return std::nullopt;
@@ -127,9 +128,9 @@ std::optional<Failure> Decider::assign() {
     if (last_level(ops_[i]) < first) {
       return Failure{
           Finding::Count,
-          fmt::format("an add began after a read of {} had ended, and ended before another read of no "
-                      "more began",
-                      levels_[first - 1].seen),
+          fmt::format(
+              "an add ran after a read of {}, but a read that started after the add does not include it",
+              levels_[first - 1].seen),
           i};
     }
     arriving.emplace_back(first, i);
@@ -146,9 +147,10 @@ std::optional<Failure> Decider::assign() {
       waiting.emplace(ops_[arriving[next].second].end, arriving[next].second);
     }
     if (!is_last && level.adds > static_cast<std::int64_t>(waiting.size())) {
-      return Failure{Finding::Count,
-                     fmt::format("{} was read, and fewer adds can have happened before that", level.seen),
-                     level.reads.front()};
+      return Failure{
+          Finding::Count,
+          fmt::format("a read returned {}, but too few adds could have taken effect by then", level.seen),
+          level.reads.front()};
     }
     here.clear();
     while (!waiting.empty()) {
@@ -160,9 +162,10 @@ std::optional<Failure> Decider::assign() {
       waiting.pop();
     }
     if (!is_last && !waiting.empty() && last_level(ops_[waiting.top().second]) <= i) {
-      return Failure{Finding::Count,
-                     fmt::format("{} was read, and more adds must have happened before that", level.seen),
-                     level.reads.front()};
+      return Failure{
+          Finding::Count,
+          fmt::format("a read returned {}, but more adds must have taken effect by then", level.seen),
+          level.reads.front()};
     }
     std::ranges::sort(here, {}, [&](OpIndex op) { return ops_[op].start; });
     order_.insert(order_.end(), here.begin(), here.end());

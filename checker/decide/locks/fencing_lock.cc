@@ -91,9 +91,9 @@ std::optional<Decision> Decider::find_inversion() const {
   }
   return violation(
       Finding::InvertedPair,
-      fmt::format("an operation under token {} had ended before the one under token {} began that "
-                  "comes first",
-                  at(inverted->later).token, at(inverted->earlier).token),
+      fmt::format(
+          "an operation with token {} completed before the start of one with token {} that must precede it",
+          at(inverted->later).token, at(inverted->earlier).token),
       {known_[inverted->later], known_[inverted->earlier]});
 }
 
@@ -103,7 +103,7 @@ std::optional<Decision> Decider::walk() {
   for (std::size_t i = 0; i < known_.size(); ++i) {
     const FencingOp& op = at(i);
     if (op.token < rules_.first_token) {
-      return violation(Finding::OffGrid, fmt::format("token {} lies before the first", op.token),
+      return violation(Finding::OffGrid, fmt::format("token {} is below the first valid token", op.token),
                        {known_[i]});
     }
     if (i > 0 && at(i - 1).token == op.token) {
@@ -163,13 +163,12 @@ std::optional<Decision> Decider::end_grant(std::size_t before) {
   if (can_expire && ops_[promise].lease_until <= deadline(before)) {
     return std::nullopt;
   }
-  return violation(
-      Finding::Exclusion,
-      fmt::format("an operation under token {} had ended while token {} was still held: nobody can "
-                  "have released it by then{}",
-                  at(earliest_[before]).token, last.token,
-                  can_expire ? ", and its lease had not run out" : ""),
-      {promise, known_[earliest_[before]]});
+  return violation(Finding::Exclusion,
+                   fmt::format("an operation with token {} completed while token {} was still held: no "
+                               "release could have taken effect by then{}",
+                               at(earliest_[before]).token, last.token,
+                               can_expire ? ", and its lease had not expired" : ""),
+                   {promise, known_[earliest_[before]]});
 }
 
 /// Dense tokens: those in [from, to) were granted to acquires of unknown outcome, and have ended.
@@ -196,9 +195,9 @@ std::optional<Decision> Decider::skip_tokens(std::size_t before, std::int64_t fr
   }
   return violation(
       Finding::Exclusion,
-      fmt::format("token {} was granted, token {} before it to nobody known, and nobody can have "
-                  "released that",
-                  to, token),
+      fmt::format(
+          "token {} was granted, but the earlier token {} has no known holder and cannot have been released",
+          to, token),
       {known_[before]});
 }
 
@@ -236,8 +235,8 @@ std::optional<Decision> Decider::fill_acquires() {
   const std::size_t candidates = core.size() - 1;
   return violation(
       Finding::Gap,
-      fmt::format("by the end of an operation under token {}, tokens had been granted that no known "
-                  "acquire received, and the {} acquires of unknown outcome that had begun are too few",
+      fmt::format("an operation with token {} completed, but more tokens are unaccounted for than the {} "
+                  "acquires with unknown outcome started by then could have received",
                   at(earliest_[before]).token, candidates),
       std::move(core));
 }

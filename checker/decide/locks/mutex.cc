@@ -102,8 +102,7 @@ Decision decide_mutex(std::span<const MutexOp> ops, MutexBegin begin) {
   const bool is_acquire = ops[*result.stuck].kind == Kind::Acquire;
   Decision decision = violation(
       Finding::Exclusion,
-      fmt::format("{} ended, and in every order that was left the mutex was {} and no {} that could "
-                  "change that had begun",
+      fmt::format("{} completed, but in every possible order the mutex was {} and no {} was in progress",
                   is_acquire ? "an acquire" : "a release", is_acquire ? "held" : "free",
                   is_acquire ? "release" : "acquire"),
       {*result.stuck});

@@ -61,10 +61,9 @@ std::optional<Decision> taken_too_often(std::span<const QueueOp> ops, const Traf
     // All puts that had begun by then may have happened: with one take less there would be enough of them.
     found = minimal_violation(
         ops, first == 0 ? Finding::UnwrittenValue : Finding::Duplicate,
-        first == 0
-            ? fmt::format("{} was taken out, and nobody had begun to put it in", text)
-            : fmt::format("{} had been taken out {} times when it can have been put in {} times at most",
-                          text, first + 1, first),
+        first == 0 ? fmt::format("{} was removed before any insert of it started", text)
+                   : fmt::format("{} was removed {} times but inserted at most {} times by then", text,
+                                 first + 1, first),
         std::vector<OpIndex>(takes.begin(), takes.begin() + static_cast<std::ptrdiff_t>(first) + 1));
   });
   return found;
@@ -89,7 +88,7 @@ std::expected<PairedElements, Decision> elements_of(std::span<const QueueOp> ops
       is_repeated = true;
     }
   });
-  if (is_repeated) return std::unexpected(undecided("an element that was taken may have been put in twice"));
+  if (is_repeated) return std::unexpected(undecided("a removed element may have been inserted twice"));
   std::ranges::sort(elements.left, {}, &Element::put_end);
   return elements;
 }

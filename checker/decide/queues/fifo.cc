@@ -147,8 +147,8 @@ class FifoDecider {
       core.insert(core.end(), {later.put, later.take});
       return left_violation(
           ops_, Finding::CrossedElements,
-          fmt::format("{} was put in before {} and is still there when that was taken out, and too few "
-                      "operations of unknown outcome can have taken it",
+          fmt::format("{} was enqueued before {} but was still queued when the latter was dequeued; too few "
+                      "dequeues with unknown outcome could have removed it",
                       text_of(elements_.left[gone_count_]), text_of(later)),
           std::move(core), late.deadline);
     }
@@ -160,7 +160,7 @@ class FifoDecider {
     const Element& second = elements[pair.second];
     return minimal_violation(
         ops_, Finding::CrossedElements,
-        fmt::format("{} was put in before {} and taken out after it", text_of(first), text_of(second)),
+        fmt::format("{} was enqueued before {} but dequeued after it", text_of(first), text_of(second)),
         {first.put, second.put, second.take, first.take});
   }
 

@@ -71,11 +71,13 @@ Decision occupied(std::span<const QueueOp> ops, const Traffic& traffic, const Pa
     }
     return minimal_violation(
         ops, Finding::Occupied,
-        fmt::format("nothing was found, and all the time {} must have been there", texts), std::move(core));
+        fmt::format("an operation found the collection empty, but throughout it the collection held {}",
+                    texts),
+        std::move(core));
   }
   std::string reason =
-      "nothing was found, and more elements must have been there than operations of unknown outcome can have "
-      "taken";
+      "an operation found the collection empty, but it held more elements than operations with unknown "
+      "outcome could have removed";
   const auto taker_count = static_cast<std::size_t>(
       std::ranges::count_if(traffic.takers, [&](OpIndex op) { return ops[op].start < look.end; }));
   const auto left_count = static_cast<std::size_t>(

@@ -44,7 +44,7 @@ class StackDecider {
       if (takers) decision = with_takers(*takers, *moments);
       if (decision.is_linearizable()) return decision;
     }
-    return undecided("which pop of unknown outcome took which element was not found");
+    return undecided("could not match the pops with unknown outcome to elements");
   }
 
  private:
@@ -61,7 +61,7 @@ class StackDecider {
       is_known = is_known && elements[i].take != kNobody && ops_[elements[i].take].is_known();
     }
     std::string reason = fmt::format(
-        "{} lay one over the other, and none of them can have come before and gone after the others", texts);
+        "{} overlap on the stack, but none of them can have been pushed first and popped last", texts);
     // Of two that cross every operation is needed.
     if (chain.size() == 2 && is_known)
       return minimal_violation(ops_, Finding::CrossedElements, std::move(reason), std::move(core));
@@ -99,11 +99,12 @@ class StackDecider {
     for (std::size_t i = 0; i < due.size(); ++i) {
       const bool has_taker = i < traffic_.takers.size();
       if (has_taker && ops_[traffic_.takers[i]].start < deadlines_[due[i]]) continue;
-      return violation(Finding::CrossedElements,
-                       fmt::format("{} was pushed onto what was taken from below it, and too few pops of "
-                                   "unknown outcome can have taken it",
-                                   text_of(elements_.left[due[i]])),
-                       {elements_.left[due[i]].put});
+      return violation(
+          Finding::CrossedElements,
+          fmt::format(
+              "an element below {} was popped, and too few pops with unknown outcome could have uncovered it",
+              text_of(elements_.left[due[i]])),
+          {elements_.left[due[i]].put});
     }
     return std::nullopt;
   }

@@ -143,7 +143,7 @@ std::optional<Decision> Builder::find_unwritten() const {
              (op.kind == Kind::CompareAndSet && op.expected == value);
     };
     const auto observer = static_cast<OpIndex>(std::ranges::find_if(ops_, observes) - ops_.begin());
-    return violation(Finding::UnwrittenValue, fmt::format("{} was observed and nobody wrote it", text(value)),
+    return violation(Finding::UnwrittenValue, fmt::format("{} was observed but never written", text(value)),
                      {observer});
   }
   return std::nullopt;
@@ -244,11 +244,11 @@ std::optional<Decision> Builder::append(RegisterChain& chain, OpIndex op, const 
   const Position start = ops_[op].start;
   const Position end = ops_[op].end;
   if (end < before.last_start) {
-    return violation(
-        Finding::InvertedPair,
-        fmt::format("an operation on {} had ended before the one on {} began that its value comes from",
-                    text(ops_[op].value), text(ops_[before.last_starter].value)),
-        {op, before.last_starter});
+    return violation(Finding::InvertedPair,
+                     fmt::format("an operation on {} completed before the start of the operation on {} from "
+                                 "which its value derives",
+                                 text(ops_[op].value), text(ops_[before.last_starter].value)),
+                     {op, before.last_starter});
   }
   if (end < chain.first_end) {
     chain.first_end = end;
@@ -280,8 +280,7 @@ Decision Builder::explain_cycle(std::uint32_t value) const {
   }
   return violation(
       Finding::UnwrittenValue,
-      fmt::format("compare-and-sets form a circle through {}: each value comes from the other, and "
-                  "nobody wrote the first",
+      fmt::format("compare-and-set operations form a cycle through {}, and no write starts the cycle",
                   text(value)),
       std::move(core));
 }

@@ -52,7 +52,7 @@ class Decider {
 
   std::string name(const VersionedOp& op) const {
     const std::int64_t version = version_of(op);
-    return version == kOfBeginning ? "the first version" : fmt::format("version {}", version);
+    return version == kOfBeginning ? "the initial version" : fmt::format("version {}", version);
   }
   void find_initial_version();
   void sort();
@@ -107,7 +107,7 @@ std::optional<Decision> Decider::find_inversion() const {
     return std::nullopt;
   }
   return violation(Finding::InvertedPair,
-                   fmt::format("an operation with {} had ended before the one with {} began",
+                   fmt::format("an operation with {} completed before one with {} started",
                                name(at(inverted->later)), name(at(inverted->earlier))),
                    {known_[inverted->later], known_[inverted->earlier]});
 }
@@ -216,13 +216,11 @@ Decision Decider::explain_missing(const Demand& demand) const {
     core.push_back(i);
     ++candidates;
   }
-  return violation(
-      Finding::Gap,
-      fmt::format(
-          "{} was in place at version {} without a known write, and the {} unknown writes of it that had "
-          "begun by then are too few",
-          text(demand.value), at(demand.before).version, candidates),
-      std::move(core));
+  return violation(Finding::Gap,
+                   fmt::format("{} was the value at version {} without an acknowledged write, and the {} "
+                               "writes of it with unknown outcome started by then are too few",
+                               text(demand.value), at(demand.before).version, candidates),
+                   std::move(core));
 }
 
 std::vector<OpIndex> Decider::build_order() const {

@@ -78,20 +78,18 @@ Decision Decider::explain_zones(const RegisterChain& a, const RegisterChain& b) 
   if (a.first_ender == kBeginning || b.first_ender == kBeginning) {
     const RegisterChain& first = a.first_ender == kBeginning ? a : b;
     const RegisterChain& other = a.first_ender == kBeginning ? b : a;
-    return violation(
-        Finding::ZonePair,
-        fmt::format("an operation saw {}, which comes from the initial value, though one on {} had "
-                    "ended before it began",
-                    value_at(first.last_starter), value_at(other.first_ender)),
-        std::move(core));
+    return violation(Finding::ZonePair,
+                     fmt::format("stale value: an operation saw {}, which is or derives from the initial "
+                                 "value, although an operation on {} completed before it started",
+                                 value_at(first.last_starter), value_at(other.first_ender)),
+                     std::move(core));
   }
-  return violation(
-      Finding::ZonePair,
-      fmt::format("{} must come before {}, and {} before {}: each was in place at an operation that "
-                  "ended before one of the other began",
-                  value_at(a.first_ender), value_at(b.last_starter), value_at(b.first_ender),
-                  value_at(a.last_starter)),
-      std::move(core));
+  return violation(Finding::ZonePair,
+                   fmt::format("{} must come before {}, and {} before {}: an operation on each value "
+                               "completed before an operation on the other started",
+                               value_at(a.first_ender), value_at(b.last_starter), value_at(b.first_ender),
+                               value_at(a.last_starter)),
+                   std::move(core));
 }
 
 std::vector<OpIndex> Decider::build_order() const {

@@ -164,7 +164,7 @@ class Adapter {
       if (rules_.life == Life::Created) {
         is_outside_ = true;
       }
-      reject("a read answered nil, and nobody ever deleted the sequence", source);
+      reject("a read returned nil, but the sequence was never deleted", source);
       return;
     }
     item.last = ordinal(op.result, source);
@@ -178,7 +178,7 @@ class Adapter {
     }
     const std::optional<std::int64_t> found = parameters_.ordinal_of(*number);
     if (!found) {
-      reject(fmt::format("{} is no number of a sequence that begins after {} and goes by {}", *number,
+      reject(fmt::format("{} is not a value of a sequence that starts after {} with increment {}", *number,
                          parameters_.initial, parameters_.increment),
              source);
     }
@@ -216,8 +216,7 @@ std::optional<DecidedPart> adapt_sequencer(const AdapterInput& input) {
     Decision decision = violation(
         Finding::Duplicate,
         fmt::format(
-            "one operation was answered with incarnation {}, another with {}, and nobody ever deleted the "
-            "sequence",
+            "one operation returned incarnation {} and another {}, but the sequence was never deleted",
             *input.at(one).witness->incarnation, *input.at(other).witness->incarnation),
         {one, other});
     Shrinking& shrinking = decision.shrinking.emplace();

@@ -117,11 +117,11 @@ std::optional<Decision> Decider::place_replays() {
                                                      units_.known.begin());
       if (low > life_end) {
         const SequencerUnit& later = units_.known[earliest_[life_end]];
-        return violation(Finding::InvertedPair,
-                         fmt::format("an operation that {} had ended before one began that was answered with "
-                                     "incarnation {}",
-                                     what(later), unit.incarnation),
-                         {later.ender, replay.op});
+        return violation(
+            Finding::InvertedPair,
+            fmt::format("an operation that {} completed before the start of one that returned incarnation {}",
+                        what(later), unit.incarnation),
+            {later.ender, replay.op});
       }
     }
     replays_.push_back({.before = low, .start = replay.start, .op = replay.op});
@@ -202,26 +202,23 @@ Decision Decider::explain_gap(const std::vector<Gap>& gaps, const std::vector<Ga
   }
   const std::size_t candidates = core.size() - 1;
   const std::string had_begun =
-      candidates == 1
-          ? "the one operation of unknown outcome that had begun by then"
-          : fmt::format("the {} operations of unknown outcome that had begun by then", candidates);
+      candidates == 1 ? "the one operation with unknown outcome started by then"
+                      : fmt::format("the {} operations with unknown outcome started by then", candidates);
   if (rules_.life == SequencerRules::Life::Created || rules_.begin == SequencerRules::Begin::AtZero) {
     failed_gap_ = {.witness = witness.ender, .base = witness.base()};
   }
   if (&gaps != &gaps_.values) {
-    return violation(
-        Finding::Gap,
-        fmt::format("an operation that {} had ended, {} of the sequence must have come before it that "
-                    "nobody known made, and {} cannot account for that",
-                    what(witness), &gaps == &gaps_.creates ? "a create" : "a delete", had_begun),
-        std::move(core));
+    return violation(Finding::Gap,
+                     fmt::format("an operation that {} requires {} of the sequence before it, but none was "
+                                 "acknowledged and {} cannot account for it",
+                                 what(witness), &gaps == &gaps_.creates ? "a create" : "a delete", had_begun),
+                     std::move(core));
   }
-  return violation(
-      Finding::Gap,
-      fmt::format("an operation that {} had ended, {} given to no known operation, and {} cannot "
-                  "account for exactly that",
-                  what(witness), missing_numbers(gaps, failed), had_begun),
-      std::move(core));
+  return violation(Finding::Gap,
+                   fmt::format("an operation that {} completed, but {} not returned by any operation, and {} "
+                               "cannot fill that gap exactly",
+                               what(witness), missing_numbers(gaps, failed), had_begun),
+                   std::move(core));
 }
 
 /// `7 was`, `7 to 9 were`, or how many and the last of them.

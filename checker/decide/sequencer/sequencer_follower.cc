@@ -71,9 +71,9 @@ std::expected<SequencerFollower::Status, Damage> SequencerFollower::add(const Ra
   }
   Process& process = process_of(event.process);
   if (process.state == Process::State::Retired) {
-    return broken_rule(event,
-                       fmt::format("process {} appears again after an :info; give the worker a new number",
-                                   process_text(event)));
+    return broken_rule(
+        event, fmt::format("process {} appears again after its :info: give the worker a new process number",
+                           process_text(event)));
   }
   auto status = event.type == EventType::Invoke ? invoke(event, process) : complete(event, process);
   ++events_;
@@ -138,11 +138,11 @@ std::expected<SequencerFollower::Status, Damage> SequencerFollower::complete(con
         event, fmt::format("process {} completes an operation that it never invoked", process_text(event)));
   }
   if (process.f != event.f) {
-    return broken_rule(event,
-                       fmt::format("process {} completes another :f than it invoked", process_text(event)));
+    return broken_rule(
+        event, fmt::format("process {} completes a different :f than it invoked", process_text(event)));
   }
   if (sequences_[process.sequence].key.empty() && !text_of(event.key()).empty()) {
-    return need_whole("a key is named at the end of an operation only");
+    return need_whole("a key appears only in a completion");
   }
   SequencerStream& stream = sequences_[process.sequence].stream;
   const Process done = process;
@@ -164,22 +164,22 @@ SequencerFollower::Status SequencerFollower::answer(const RawEvent& event, const
   if (process.is_reserve) {
     const auto range = range_of(value);
     if (!range) {
-      return need_whole("a reserve is not answered with [count [first last]]");
+      return need_whole("a reserve does not return [count [first last]]");
     }
     first = parameters_.ordinal_of(range->first);
     last = parameters_.ordinal_of(range->second);
   } else {
     if (value.size() != 1 || !is_integer(value[0])) {
-      return need_whole("an answer is no integer");
+      return need_whole("a result is not an integer");
     }
     first = last = parameters_.ordinal_of(value[0].number);
   }
   if (!first || !last) {
-    return need_whole("a number is beyond what a stream counts");
+    return need_whole("a number is out of range for the streaming check");
   }
   if (event.has_incarnation &&
       event.incarnation != sequences_[process.sequence].incarnation.value_or(event.incarnation)) {
-    return need_whole("answers name several incarnations");
+    return need_whole("responses have different incarnations");
   }
   if (event.has_incarnation) {
     sequences_[process.sequence].incarnation = event.incarnation;

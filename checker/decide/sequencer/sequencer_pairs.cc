@@ -28,7 +28,7 @@ std::optional<Decision> find_overlap(const SequencerUnits& units, const Sequence
       if (unit.kind == Kind::Allocate && unit.base() < holder->last) {
         return violation(
             Finding::Duplicate,
-            fmt::format("{} was handed out twice: one operation {}, another {}", grid.value_of(unit.first),
+            fmt::format("{} was issued twice: one operation {}, another {}", grid.value_of(unit.first),
                         describe(*holder, grid), describe(unit, grid)),
             {holder->ender, unit.ender});
       }
@@ -65,7 +65,7 @@ std::optional<Decision> find_inversion(const SequencerUnits& units, const Sequen
     core.push_back(earlier.ender);
   }
   return violation(Finding::InvertedPair,
-                   fmt::format("an operation that {} had ended before the one that {} began",
+                   fmt::format("an operation that {} completed before the one that {} started",
                                describe(later, grid), describe(earlier, grid)),
                    std::move(core));
 }

@@ -38,17 +38,17 @@ void SequencerStream::allocated(Ticket ticket, Position end, std::int64_t first,
   land(ticket);
   if (first < 1 || last > rules_.ordinal_max || last - first + 1 != flight.count) {
     conclude(violation(Finding::OffGrid,
-                       fmt::format("{} to {} is no range of {} numbers of the sequence", value_of(first),
+                       fmt::format("{} to {} is not a range of {} values of the sequence", value_of(first),
                                    value_of(last), flight.count),
                        {static_cast<OpIndex>(flight.start)}));
     return;
   }
   if (first <= flight.floor) {
-    conclude(
-        violation(Finding::InvertedPair,
-                  fmt::format("an operation that showed {} had ended before the one that received {} began",
-                              value_of(flight.floor), value_of(first)),
-                  {static_cast<OpIndex>(flight.floor_op), static_cast<OpIndex>(flight.start)}));
+    conclude(violation(
+        Finding::InvertedPair,
+        fmt::format("an operation that returned {} completed before the one that received {} started",
+                    value_of(flight.floor), value_of(first)),
+        {static_cast<OpIndex>(flight.floor_op), static_cast<OpIndex>(flight.start)}));
     return;
   }
   if (first > highest_) {
@@ -66,15 +66,16 @@ void SequencerStream::read(Ticket ticket, Position end, std::int64_t seen) {
   const Flight flight = flights_[ticket];
   land(ticket);
   if (seen < 0 || seen > rules_.ordinal_max) {
-    conclude(violation(Finding::OffGrid, fmt::format("{} is no number of the sequence", value_of(seen)),
+    conclude(violation(Finding::OffGrid, fmt::format("{} is not a value of the sequence", value_of(seen)),
                        {static_cast<OpIndex>(flight.start)}));
     return;
   }
   if (seen < flight.floor) {
-    conclude(violation(Finding::InvertedPair,
-                       fmt::format("an operation that showed {} had ended before the one that read {} began",
-                                   value_of(flight.floor), value_of(seen)),
-                       {static_cast<OpIndex>(flight.floor_op), static_cast<OpIndex>(flight.start)}));
+    conclude(
+        violation(Finding::InvertedPair,
+                  fmt::format("an operation that returned {} completed before the one that read {} started",
+                              value_of(flight.floor), value_of(seen)),
+                  {static_cast<OpIndex>(flight.floor_op), static_cast<OpIndex>(flight.start)}));
     return;
   }
   if (seen > highest_ || !is_begun_) {
@@ -144,11 +145,11 @@ void SequencerStream::raise(std::int64_t base, std::int64_t last, Position op, P
 void SequencerStream::take(const Flight& flight, std::int64_t first, std::int64_t last) {
   const auto gap = gaps_.lower_bound(Gap{.last = first});
   if (gap == gaps_.end() || gap->first > first || gap->last < last) {
-    conclude(
-        violation(Finding::Duplicate,
-                  fmt::format("{} to {} was handed out in part by another operation, or read from within",
-                              value_of(first), value_of(last)),
-                  {static_cast<OpIndex>(flight.start)}));
+    conclude(violation(
+        Finding::Duplicate,
+        fmt::format("the range {} to {} overlaps another allocation, or a read returned a value inside it",
+                    value_of(first), value_of(last)),
+        {static_cast<OpIndex>(flight.start)}));
     return;
   }
   Gap below = *gap;
@@ -219,9 +220,8 @@ void SequencerStream::close_final_gaps() {
         conclude(violation(
             Finding::Gap,
             fmt::format(
-                "an operation that saw beyond had ended, {} to {} were given to no known operation, and the "
-                "{} operations of unknown outcome left that had begun by then cannot account for exactly "
-                "these",
+                "a later value was returned, but {} to {} were not returned by any operation, and the {} "
+                "remaining operations with unknown outcome started by then cannot fill that gap exactly",
                 value_of(gap.first), value_of(gap.last), eligible_),
             {static_cast<OpIndex>(gap.witness)}));
         return;

@@ -24,16 +24,16 @@ std::optional<Decision> find_impossible_answer(const SequencerOp& op, OpIndex in
   };
   const std::int64_t least = op.kind == Kind::Allocate ? op.first : op.last + 1;
   if (least < 1) {
-    return reject(fmt::format("{} lies before the first number {} of the sequence",
+    return reject(fmt::format("{} is before the first value {} of the sequence",
                               rules.grid.value_of(least - (op.kind == Kind::Read ? 1 : 0)),
                               rules.grid.value_of(1)));
   }
   if (op.last > rules.ordinal_max) {
-    return reject(fmt::format("{} lies beyond the last number {} of the sequence",
-                              rules.grid.value_of(op.last), rules.grid.value_of(rules.ordinal_max)));
+    return reject(fmt::format("{} is beyond the last value {} of the sequence", rules.grid.value_of(op.last),
+                              rules.grid.value_of(rules.ordinal_max)));
   }
   if (op.kind == Kind::Allocate && op.last - op.first + 1 != op.count) {
-    return reject(fmt::format("{} numbers were asked for and {} to {} were given", op.count,
+    return reject(fmt::format("{} values were requested, but {} to {} were returned", op.count,
                               rules.grid.value_of(op.first), rules.grid.value_of(op.last)));
   }
   return std::nullopt;
@@ -74,7 +74,8 @@ void add_attempts(std::span<const SequencerOp> ops, std::span<const OpIndex> att
   if (ender == nullptr) {
     const auto other = [&](OpIndex a) { return ops[a].count != ops[attempts[0]].count; };
     if (std::ranges::any_of(attempts, other)) {
-      units.decision = undecided("attempts of unknown outcome under one key asked for different counts");
+      units.decision =
+          undecided("attempts with unknown outcome and the same idempotency key requested different counts");
       return;
     }
     add_unknown(ops[attempts[0]], attempts[0], units);
@@ -90,7 +91,7 @@ void add_attempts(std::span<const SequencerOp> ops, std::span<const OpIndex> att
     if (op.kind == Kind::Allocate && op.is_known() && differs) {
       units.decision =
           violation(Finding::KeyConflict,
-                    fmt::format("attempts under one idempotency key were given {} to {} and {} to {}",
+                    fmt::format("attempts with the same idempotency key returned {} to {} and {} to {}",
                                 rules.grid.value_of(answered.first), rules.grid.value_of(answered.last),
                                 rules.grid.value_of(op.first), rules.grid.value_of(op.last)),
                     {*ender, attempt});

@@ -62,8 +62,8 @@ class GrowingSet {
         const OpIndex add = known_[element].first_add;
         if (add != kNoOp && ops_[add].start < ops_[read].end) continue;
         return impossible(Finding::UnwrittenValue,
-                          fmt::format("{} was read, and nobody had begun to add it", rules_.text(element)),
-                          read, ops_[read].end);
+                          fmt::format("{} was read before any add of it started", rules_.text(element)), read,
+                          ops_[read].end);
       }
     }
     return std::nullopt;
@@ -117,7 +117,7 @@ class GrowingSet {
   }
 
   Decision incomparable(OpIndex a, OpIndex b) const {
-    return with_core(Finding::CrossedElements, "each of two reads has something that the other has not",
+    return with_core(Finding::CrossedElements, "two reads each contain an element that the other lacks",
                      {a, b});
   }
 
@@ -178,8 +178,8 @@ class GrowingSet {
     if (latest_read_ != kNoOp && ops_[op].end < ops_[latest_read_].start) {
       return with_core(Finding::InvertedPair,
                        ops_[op].kind == Kind::Read
-                           ? std::string("a read had ended before one began that has less")
-                           : fmt::format("{} had been added before a read began that has it not",
+                           ? std::string("a read completed before the start of a read with fewer elements")
+                           : fmt::format("{} is missing from a read that started after it was added",
                                          rules_.text(ops_[op].elements.front())),
                        {op, latest_read_});
     }
@@ -191,11 +191,11 @@ class GrowingSet {
       const bool adds_it = ops_[i].kind == Kind::Add && ops_[i].elements.front() == element;
       if (adds_it && ops_[i].start < ops_[read].end) core.push_back(i);
     }
-    Decision decision =
-        with_core(Finding::InvertedPair,
-                  fmt::format("{} had been added before anybody began to add {}, which was read without it",
-                              rules_.text(ops_[op].elements.front()), rules_.text(element)),
-                  std::move(core));
+    Decision decision = with_core(
+        Finding::InvertedPair,
+        fmt::format("{} was added before any add of {} started, but a read contains only the latter",
+                    rules_.text(ops_[op].elements.front()), rules_.text(element)),
+        std::move(core));
     decision.until = ops_[read].end;
     return decision;
   }

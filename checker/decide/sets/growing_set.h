@@ -1,6 +1,6 @@
 #pragma once
 // A set that only grows: elements are added, and all of them are read at once. Decided in O(n log n), n being
-// all elements that were read, with any number of unknown outcomes. docs/checker/proofs.md, "Set".
+// all elements that were read, with any number of unknown outcomes. docs/checker/proofs.md, "Sets".
 
 #include <functional>
 #include <span>
