@@ -63,7 +63,7 @@ enum class Field : std::uint8_t {
   Other,
   End,
 };
-inline constexpr std::size_t kFieldCount = 16;
+inline constexpr std::size_t kFieldCount = static_cast<std::size_t>(Field::End) + 1;
 
 /// What followed after the value of each field when it was last read; after None: when an event began.
 class Layout {

@@ -50,7 +50,7 @@ std::expected<std::unique_ptr<ModelProgram>, std::string> ModelProgram::start(
   program->model_.name = command;
   if (read_start(*reply, program->model_)) return program;
   return program->named(fmt::format(
-      R"(asked for its first state it answered {}: say {{"state":S}}, with "sees":["answer","process"] if steps depend on these)",
+      R"(the start request got the response {}: expected {{"state":S}}, with "sees":["answer","process"] if steps depend on these)",
       to_json(*reply)));
 }
 
@@ -85,7 +85,7 @@ Remembered::Answer ModelProgram::step(const Question& question) {
   auto possible = possible_of(*reply);
   if (possible) return possible;
   return std::unexpected(fmt::format(
-      R"(asked {} it answered {}: {}; say {{"state":S}}, with "answer":A if there is only one, a list of such if several, or [] if it is not possible)",
+      R"(request {} got the response {}: {}; expected {{"state":S}} with an optional "answer":A, a list of these, or [] for an illegal operation)",
       line, to_json(*reply), possible.error()));
 }
 

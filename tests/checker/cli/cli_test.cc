@@ -88,7 +88,7 @@ TEST_F(PawlCheck, RefusesWrongUsage) {
   EXPECT_THAT(run("--no-such-flag").text, HasSubstr("--no-such-flag"))
       << "though the file is missing as well";
   EXPECT_THAT(run("--nil-read maybe " + good_).text,
-              HasSubstr("--nil-read is one of value, any, not 'maybe'"));
+              HasSubstr("--nil-read must be one of value, any, not 'maybe'"));
 }
 
 TEST_F(PawlCheck, NamesThePlaceOfDamage) {
@@ -159,10 +159,10 @@ TEST_F(PawlCheck, JudgesCompletionsAlone) {
     const Outcome plain = run(good);
     EXPECT_EQ(plain.code, 0) << plain.text;
     EXPECT_THAT(plain.text, HasSubstr("serializable: 2 operations"));
-    EXPECT_THAT(plain.text, HasSubstr("this history is completions alone"));
+    EXPECT_THAT(plain.text, HasSubstr("the history has only completions"));
     const Outcome strict = run("--level strict-serializable " + good);
     EXPECT_EQ(strict.code, 2) << strict.text;
-    EXPECT_THAT(strict.text, HasSubstr("completions alone do not say that"));
+    EXPECT_THAT(strict.text, HasSubstr("depends on start times"));
   }
   const std::string skewed =
       write("skewed.edn",

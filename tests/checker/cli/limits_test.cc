@@ -62,7 +62,7 @@ TEST(LimitsDeathTest, AreNamed) {
     std::get_new_handler()();
   };
   EXPECT_EXIT(full(), ExitedWithCode(7),
-              R"(^cleared the memory of 1.5 GB \(--memory\), not the deadline of 1.5 s$)");
+              R"(^cleared the memory limit of 1.5 GB \(--memory\), not the deadline of 1.5 s$)");
 }
 
 TEST(LimitsDeathTest, AreHeldWhileAVerdictIsPrinted) {
@@ -143,12 +143,12 @@ TEST_F(Deadlines, LeaveAWholePageOrNone) {
     const bool is_whole = text.str().find("</html>") != std::string::npos;
     EXPECT_EQ(is_whole, std::filesystem::exists(page)) << deadline;
     // A deadline may fall between the verdict and its report, too.
-    if (outcome.text.contains("ended before more could be said")) {
+    if (outcome.text.contains("was reached before the report was complete")) {
       EXPECT_THAT(outcome.text, HasSubstr("linearizable: sequencer"));
       EXPECT_FALSE(is_whole);
     } else if (outcome.code == 0 && !is_whole) {
       EXPECT_THAT(outcome.text, HasSubstr("linearizable: 200000 operations"));
-      EXPECT_THAT(outcome.text, HasSubstr("ended before the page was written"));
+      EXPECT_THAT(outcome.text, HasSubstr("was reached before the page was written"));
     }
   }
   EXPECT_TRUE(std::filesystem::exists(page)) << "a minute is enough";

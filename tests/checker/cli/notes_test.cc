@@ -28,10 +28,10 @@ TEST_F(Notes, SayWhatWasNotJudged) {
   const std::string nemesis = "{:process :nemesis, :type :info, :f :kill}\n";
   const std::string ok =
       "{:process \"a\", :type :invoke, :f :next}\n{:process \"a\", :type :ok, :f :next, :value 1}\n";
-  const std::string told = "not judged: 2 events of the nemesis";
+  const std::string told = "ignored: 2 nemesis events";
   for (const std::string flag : {"", "--json", "--edn"})
     EXPECT_THAT(check(flag, nemesis + ok + nemesis).text, HasSubstr(told));
-  EXPECT_THAT(check("", ok).text, Not(HasSubstr("not judged")));
+  EXPECT_THAT(check("", ok).text, Not(HasSubstr("ignored")));
   const Outcome named = check("", ok +
                                       "{:process \"b\", :type :invoke, :f :next}\n"
                                       "{:process \"b\", :type :ok, :f :next, :value 1}\n" +
@@ -44,28 +44,28 @@ TEST_F(Notes, SayWhatWasNotJudged) {
 
 TEST_F(Notes, SayThatNothingSucceeded) {
   EXPECT_THAT(check("--model register", "[0 :invoke :read] [0 :fail :read] [1 :invoke :read]").text,
-              HasSubstr("nothing succeeded: 1 operations failed, 1 are of unknown outcome"));
-  EXPECT_THAT(check("--model register", "[:nemesis :info :kill]").text, HasSubstr("no client did anything"));
+              HasSubstr("no operation succeeded (1 failed, 1 with unknown outcome)"));
+  EXPECT_THAT(check("--model register", "[:nemesis :info :kill]").text, HasSubstr("no client operations"));
   EXPECT_THAT(check("--model register", "[0 :invoke :read] [0 :ok :read nil]").text,
-              Not(HasSubstr("nothing")));
+              Not(HasSubstr("no operation succeeded")));
 }
 
 TEST_F(Notes, AskForTheFirstValue) {
   const std::string read_first = "[1 :invoke :read] [1 :ok :read 7] [2 :invoke :write 5] [2 :ok :write 5]";
-  EXPECT_THAT(check("", read_first).text, HasSubstr("say --init 7"));
+  EXPECT_THAT(check("", read_first).text, HasSubstr("use --init 7"));
   EXPECT_EQ(check("--init 7", read_first).code, 0);
-  EXPECT_THAT(check("--init 6", read_first).text, Not(HasSubstr("say --init")));
+  EXPECT_THAT(check("--init 6", read_first).text, Not(HasSubstr("use --init")));
   EXPECT_THAT(
       check("", "[1 :invoke :get [:x nil]] [1 :ok :get [:x 7]] [2 :invoke :put [:y 7]] [2 :ok :put [:y 7]]")
           .text,
-      HasSubstr("say --init 7"))
+      HasSubstr("use --init 7"))
       << "another key was written";
   EXPECT_THAT(check("", "[2 :invoke :write 5] [2 :ok :write 5] [1 :invoke :read] [1 :ok :read 7]").text,
-              Not(HasSubstr("say --init")))
+              Not(HasSubstr("use --init")))
       << "5 was written before";
   EXPECT_THAT(
       check("--model counter", "[1 :invoke :read] [1 :ok :read 3] [1 :invoke :add 2] [1 :ok :add nil]").text,
-      HasSubstr("say --init 3"));
+      HasSubstr("use --init 3"));
 }
 
 TEST_F(Notes, SayThatTimesRunBackwards) {
@@ -80,7 +80,7 @@ TEST_F(Notes, SayThatTimesRunBackwards) {
   EXPECT_EQ(by_line.code, 1);
   EXPECT_THAT(
       by_line.text,
-      AllOf(HasSubstr("overlapped. :time runs backwards at 1 events, by 30 ns at most, first in line 5"),
+      AllOf(HasSubstr("overlapped. :time runs backwards at 1 events, by up to 30 ns, first on line 5"),
             HasSubstr("--order time")));
   const Outcome in_time = check("--order time", read_early);
   EXPECT_EQ(in_time.code, 0) << in_time.text;
@@ -95,15 +95,15 @@ TEST_F(Notes, NameTheModelsThatCouldBeMeant) {
               HasSubstr("one of fifo-queue, unordered-queue"));
   EXPECT_THAT(check("", "[1 :invoke :create] [2 :invoke :read]").text, HasSubstr("perhaps sequencer"));
   EXPECT_THAT(check("", "[1 :invoke :nonsense 1]").text,
-              HasSubstr("no one model has the functions :nonsense"));
+              HasSubstr("no built-in model supports the functions :nonsense"));
 }
 
 TEST_F(Notes, SayThatValuesWereTakenForTuples) {
   const std::string tuples = "[1 :invoke :read [5 nil]] [1 :ok :read [5 1]] ";
-  EXPECT_THAT(check("--model register", tuples).text, HasSubstr("say --tuples no"));
+  EXPECT_THAT(check("--model register", tuples).text, HasSubstr("use --tuples no"));
   EXPECT_THAT(check("--model register --tuples yes", tuples).text, Not(HasSubstr("--tuples no")));
   EXPECT_THAT(check("--model register", tuples + "[1 :invoke :read [5 nil]] [1 :ok :read 1]").text,
-              AllOf(HasSubstr("is no [key value] tuple"), HasSubstr("say --tuples no")));
+              AllOf(HasSubstr("is not a [key value] tuple"), HasSubstr("use --tuples no")));
 }
 
 // Sixty enqueues that overlap, of which the first is dequeued last.
@@ -121,8 +121,8 @@ TEST_F(Notes, SayHowFarAnUndecidedHistoryCame) {
     outcome = check("--search --deadline 0.5", text);
   ASSERT_EQ(outcome.code, 2) << outcome.text;
   EXPECT_THAT(outcome.text,
-              AllOf(HasSubstr("key :y"), HasSubstr("there are orders up to"), HasSubstr("of 61 answers"),
-                    HasSubstr("1 of 2 objects undecided; this one has 121 operations, 60 of them of unknown"),
+              AllOf(HasSubstr("key :y"), HasSubstr("it linearized"), HasSubstr("of 61 responses"),
+                    HasSubstr("1 of 2 objects undecided; this one has 121 operations, 60 with unknown"),
                     HasSubstr("more time (--deadline)")));
 }
 

@@ -75,13 +75,13 @@ TEST(DecideSequencer, ConcurrentAnswersMayCross) {
 TEST(DecideSequencer, LaterOperationsMustNotAnswerLess) {
   expect_violation(judge("sequencer", R"([0 :invoke :next nil] [1 :invoke :next nil] [0 :ok :next 2]
       [2 :invoke :read nil] [2 :ok :read 1] [1 :ok :next 1])"),
-                   Finding::InvertedPair, {0, 2}, "received 2 had ended before the one that read 1 began");
+                   Finding::InvertedPair, {0, 2}, "received 2 completed before the one that read 1 started");
 }
 
 TEST(DecideSequencer, ANumberIsGivenOnce) {
   expect_violation(judge("sequencer", R"([0 :invoke :next nil] [1 :invoke :reserve [2 nil]]
       [0 :ok :next 1] [1 :ok :reserve [2 [1 2]]])"),
-                   Finding::Duplicate, {0, 1}, "handed out twice");
+                   Finding::Duplicate, {0, 1}, "issued twice");
 }
 
 TEST(DecideSequencer, NobodyReadsInsideARange) {
@@ -94,7 +94,7 @@ TEST(DecideSequencer, AnUnknownOperationFillsAGapOnlyIfItHadBegun) {
   expect_linearizable(judge("sequencer", R"([0 :invoke :next nil] [1 :invoke :next nil] [1 :ok :next 2])"),
                       {0, 1});
   expect_violation(judge("sequencer", R"([1 :invoke :next nil] [1 :ok :next 2] [0 :invoke :next nil])"),
-                   Finding::Gap, {0}, "1 was given to no known operation");
+                   Finding::Gap, {0}, "1 was not returned by any operation");
 }
 
 TEST(DecideSequencer, OneUnknownOperationFillsOneGap) {
@@ -123,11 +123,11 @@ TEST(DecideSequencer, RangesOfUnknownSizesTileExactly) {
                       {0, 1, 3});
   expect_violation(judge("sequencer", R"([0 :invoke :reserve [2 nil]] [2 :invoke :reserve [4 nil]]
       [3 :invoke :next nil] [3 :ok :next 6])"),
-                   Finding::Gap, {2}, "1 to 5 were given");
+                   Finding::Gap, {2}, "1 to 5 were not returned");
   // A known range beyond the gap would tile it, if it were free.
   expect_violation(judge("sequencer", R"([0 :invoke :reserve [2 nil]] [2 :invoke :reserve [3 nil]]
       [3 :invoke :next nil] [3 :ok :next 6] [2 :ok :reserve [3 [7 9]]])"),
-                   Finding::Gap, {1, 2}, "1 to 5 were given");
+                   Finding::Gap, {1, 2}, "1 to 5 were not returned");
 }
 
 TEST(DecideSequencer, AttemptsUnderOneKeyAreOne) {
@@ -141,19 +141,19 @@ TEST(DecideSequencer, AttemptsUnderOneKeyAreOne) {
       {:process 0, :type :ok, :f :next, :value 1, :idem "a"}
       {:process 0, :type :invoke, :f :next, :value nil, :idem "a"}
       {:process 0, :type :ok, :f :next, :value 2, :idem "a"})"),
-                   Finding::KeyConflict, {1}, "under one idempotency key");
+                   Finding::KeyConflict, {1}, "with the same idempotency key");
 }
 
 TEST(DecideSequencer, FailedOperationsLeaveNothing) {
   expect_violation(judge("sequencer", R"([0 :invoke :next nil] [0 :fail :next nil] [1 :invoke :next nil]
       [1 :ok :next 2])"),
-                   Finding::Gap, {1}, "1 was given");
+                   Finding::Gap, {1}, "1 was not returned");
 }
 
 TEST(DecideSequencer, TheInitialValueComesFromTheOptions) {
   expect_linearizable(judge("sequencer", "[0 :invoke :next nil] [0 :ok :next 101]", with_init(100)), {0});
   expect_violation(judge("sequencer", "[0 :invoke :next nil] [0 :ok :next 100]", with_init(100)),
-                   Finding::OffGrid, {0}, "before the first number 101");
+                   Finding::OffGrid, {0}, "before the first value 101");
 }
 
 TEST(DecideSequencer, ACreateGivesTheGrid) {
@@ -163,18 +163,18 @@ TEST(DecideSequencer, ACreateGivesTheGrid) {
       [0 :invoke :reserve [2 nil]] [0 :ok :reserve [2 [0 -5]]] [0 :invoke :read nil] [0 :ok :read -5])"),
                       {0, 1, 2, 3});
   expect_violation(judge("sequencer", create + "[0 :invoke :next nil] [0 :ok :next 6]"), Finding::OffGrid,
-                   {1}, "6 is no number of a sequence that begins after 10 and goes by -5");
+                   {1}, "6 is not a value of a sequence that starts after 10 with increment -5");
   expect_violation(
       judge("sequencer", create + R"([0 :invoke :reserve [4 nil]] [0 :ok :reserve [4 [5 -10]]])"),
-      Finding::OffGrid, {1}, "beyond the last number -5");
+      Finding::OffGrid, {1}, "beyond the last value -5");
   expect_violation(judge("sequencer", create + "[0 :invoke :next nil] [0 :ok :next 0]"), Finding::Gap, {1},
-                   "5 was given");
+                   "5 was not returned");
 }
 
 TEST(DecideSequencer, NothingIsHandedOutBeforeTheCreate) {
   expect_violation(judge("sequencer", R"([0 :invoke :next nil] [0 :ok :next 1] [0 :invoke :create nil]
       [0 :ok :create nil])"),
-                   Finding::Gap, {0}, "a create of the sequence must have come before");
+                   Finding::Gap, {0}, "requires a create of the sequence");
 }
 
 TEST(DecideSequencer, LivesAreToldApartByIncarnation) {
@@ -225,10 +225,10 @@ TEST(DecideRegister, TheInitialValueDoesNotComeBack) {
 
 TEST(DecideRegister, NobodyReadsWhatNobodyWrote) {
   expect_violation(judge("register", "[0 :invoke :read nil] [0 :ok :read 5]"), Finding::UnwrittenValue, {0},
-                   "nobody wrote it");
+                   "never written");
   expect_violation(judge("register", R"([0 :invoke :cas [1 2]] [1 :invoke :cas [2 1]] [0 :ok :cas [1 2]]
       [1 :ok :cas [2 1]])"),
-                   Finding::UnwrittenValue, {1}, "circle");
+                   Finding::UnwrittenValue, {1}, "cycle");
 }
 
 TEST(DecideRegister, AValueIsReplacedOnce) {
@@ -302,13 +302,13 @@ TEST(DecideCounter, ReadsCountTheAdds) {
                       {0, 1});
   expect_violation(judge("counter", R"([0 :invoke :add 1] [1 :invoke :read nil] [1 :ok :read 1]
       [1 :invoke :read nil] [1 :ok :read 0] [0 :ok :add 1])"),
-                   Finding::InvertedPair, {1, 2}, "before a read of less began");
+                   Finding::InvertedPair, {1, 2}, "before a read of a smaller value started");
   expect_violation(
       judge("counter", R"([0 :invoke :add 2] [0 :ok :add 2] [1 :invoke :read nil] [1 :ok :read 1])"),
-      Finding::OffGrid, {1}, "goes by 2");
+      Finding::OffGrid, {1}, "with step 2");
   expect_violation(
       judge("counter", R"([0 :invoke :add 1] [0 :ok :add 1] [1 :invoke :read nil] [1 :ok :read 0])"),
-      Finding::Count, {0, 1}, "0 was read");
+      Finding::Count, {0, 1}, "a read returned 0");
   EXPECT_EQ(judge("counter", "[0 :invoke :add 1] [0 :ok :add 1] [0 :invoke :add 2] [0 :ok :add 2]").answer,
             Answer::Undecided);
 }

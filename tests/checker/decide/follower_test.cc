@@ -52,7 +52,7 @@ TEST(SequencerFollower, JudgesWhileReading) {
   // The violation is certain at the fourth event; the rest is not looked at.
   const Followed bad = follow(R"([0 :invoke :next nil] [0 :ok :next 1] [0 :invoke :read nil] [0 :ok :read 0]
       [0 :invoke :read nil])");
-  expect_words(bad, Status::Violated, "showed 1 had ended before the one that read 0 began");
+  expect_words(bad, Status::Violated, "returned 1 completed before the one that read 0 started");
   EXPECT_EQ(bad.events, 4U);
 }
 
@@ -60,8 +60,8 @@ TEST(SequencerFollower, AGapIsJudgedWhenNobodyInFlightCanFillIt) {
   const std::string gap = "[0 :invoke :next nil] [1 :invoke :next nil] [1 :ok :next 2] ";
   EXPECT_EQ(follow(gap + "[0 :ok :next 1]").status, Status::Following);
   EXPECT_EQ(follow(gap + "[0 :info :next nil]").status, Status::Following);
-  expect_words(follow(gap + "[0 :fail :next nil]"), Status::Violated, "1 to 1 were given to no known");
-  expect_words(follow(gap + "[0 :ok :next 3]"), Status::Violated, "1 to 1 were given to no known");
+  expect_words(follow(gap + "[0 :fail :next nil]"), Status::Violated, "1 to 1 were not returned by any");
+  expect_words(follow(gap + "[0 :ok :next 3]"), Status::Violated, "1 to 1 were not returned by any");
 }
 
 TEST(SequencerFollower, EachKeyIsASequence) {
@@ -79,15 +79,15 @@ TEST(SequencerFollower, SaysWhenTheWholeIsNeeded) {
   expect_words(follow(R"({:process 0, :type :invoke, :f :next, :idem 5})"), Status::NeedsWhole, "keys");
   expect_words(follow("[0 :invoke :next nil] [1 :invoke :reserve [2 nil]]"), Status::NeedsWhole,
                "of 1 and of 2");
-  expect_words(follow("[0 :invoke :next nil] [0 :ok :next :soon]"), Status::NeedsWhole, "no integer");
+  expect_words(follow("[0 :invoke :next nil] [0 :ok :next :soon]"), Status::NeedsWhole, "not an integer");
 }
 
 TEST(SequencerFollower, EnforcesTheRulesOfProcesses) {
   expect_words(follow("[0 :invoke :next nil] [0 :invoke :next nil]"), Status::Following, "still open");
   expect_words(follow("[0 :ok :next 1]"), Status::Following, "never invoked");
-  expect_words(follow("[0 :invoke :next nil] [0 :ok :read 1]"), Status::Following, "another :f");
+  expect_words(follow("[0 :invoke :next nil] [0 :ok :read 1]"), Status::Following, "a different :f");
   expect_words(follow("[0 :invoke :next nil] [0 :info :next nil] [0 :invoke :next nil]"), Status::Following,
-               "after an :info");
+               "after its :info");
 }
 
 TEST(SequencerFollower, OddProcessNumbersAreAsGood) {
@@ -96,7 +96,7 @@ TEST(SequencerFollower, OddProcessNumbersAreAsGood) {
                 .status,
             Status::Following);
   expect_words(follow("[-3 :invoke :next nil] [-3 :info :next nil] [-3 :invoke :next nil]"),
-               Status::Following, "after an :info");
+               Status::Following, "after its :info");
 }
 
 /// A true run of `clients` clients with lost outcomes, and with probability one half one wrong number in it.

@@ -227,7 +227,7 @@ TEST(ShortQueues, LoseNothingOnTheWay) {
   const PartResult part = judge(history_of(lost), "fifo-queue");
   EXPECT_EQ(summary(part), "not linearizable by queue");
   EXPECT_THAT(part.core, ElementsAre(0, 1, 2));
-  EXPECT_THAT(part.reason, HasSubstr("7 was put in before 8 and is still there"));
+  EXPECT_THAT(part.reason, HasSubstr("7 was enqueued before 8 but was still queued"));
   std::vector<Event> taken = lost;
   taken.insert(taken.begin(), {3, kCall, f::Dequeue});
   EXPECT_EQ(summary(judge(history_of(taken), "fifo-queue")), "linearizable by queue");
@@ -244,7 +244,7 @@ TEST(ShortQueues, FindNothingOnlyWhereNothingIs) {
     EXPECT_EQ(part.verdict, Verdict::NotLinearizable);
     EXPECT_THAT(part.core, ElementsAre(1, 0, 3, 2, 4));
     EXPECT_TRUE(part.is_core_minimal);
-    EXPECT_THAT(part.reason, HasSubstr("all the time 7, then 8 must have been there"));
+    EXPECT_THAT(part.reason, HasSubstr("the collection held 7, then 8"));
   }
 }
 
@@ -258,7 +258,7 @@ TEST(ShortStacks, ThreeMayCrossThoughNoTwoDo) {
   EXPECT_EQ(summary(part), "not linearizable by stack");
   EXPECT_TRUE(part.is_core_minimal);
   EXPECT_THAT(part.core, UnorderedElementsAre(0, 1, 2, 3, 4, 5));
-  EXPECT_THAT(part.reason, HasSubstr("1, 2, 3 lay one over the other"));
+  EXPECT_THAT(part.reason, HasSubstr("1, 2, 3 overlap on the stack"));
 }
 
 TEST(ShortSets, WhatIsReadOnceIsReadForEver) {
@@ -271,7 +271,7 @@ TEST(ShortSets, WhatIsReadOnceIsReadForEver) {
   const PartResult part = judge(history, "set");
   EXPECT_EQ(summary(part), "not linearizable by set");
   EXPECT_THAT(part.core, ElementsAre(1, 2));
-  EXPECT_THAT(part.reason, HasSubstr("2 had been added before a read began that has it not"));
+  EXPECT_THAT(part.reason, HasSubstr("2 is missing from a read that started after it was added"));
 }
 
 }  // namespace

@@ -79,10 +79,10 @@ TEST(Times, AreRefusedWhereTheySayNothing) {
   EXPECT_THAT(by_time(event(1, ":invoke", " :time 1") + event(1, ":ok", " :time 1.5")),
               HasSubstr("2: this event has no"));
   EXPECT_THAT(by_time(event(1, ":invoke", " :time 5") + event(1, ":ok", " :time 4")),
-              HasSubstr("2: by :time process 1 completes before it invoked in line 1"));
+              HasSubstr("2: by :time, process 1 completes before its invocation on line 1"));
   EXPECT_THAT(by_time(event(1, ":invoke", " :time 1") + event(1, ":ok", " :time 4") +
                       event(1, ":invoke", " :time 3")),
-              HasSubstr("3: by :time process 1 invokes before it completed in line 2"));
+              HasSubstr("3: by :time, process 1 invokes before its completion on line 2"));
 }
 
 }  // namespace

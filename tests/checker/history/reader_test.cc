@@ -289,7 +289,7 @@ TEST(Reader, TakesValuesAsClojurePrintsThem) {
   EXPECT_EQ(shown("[22/7 -1/2 +3/4]"), R"(["22/7" "-1/2" "3/4"])");
   EXPECT_EQ(shown("[0x1f -0X10 +0x7fffffffffffffff]"), "[31 -16 9223372036854775807]");
   EXPECT_EQ(shown("#\"a+\""), "\"a+\"");
-  EXPECT_EQ(shown("^{:a [1}] 5}"), "refused: '}' stands where ']' should close");
+  EXPECT_EQ(shown("^{:a [1}] 5}"), "refused: mismatched bracket: found '}', expected ']'");
   EXPECT_EQ(shown("^:a ^{:b 1} [^c 1 '2 #'d]"), "[1 2 \"d\"]");
   EXPECT_EQ(shown("{^:a :b 1}"), "{:b 1}");
   EXPECT_EQ(shown("12N"), "12");
@@ -330,7 +330,7 @@ TEST(Reader, TakesNoSecondLineForAnError) {
   const std::string line = "INFO x - 1 :invoke :read nil";
   const auto history = read(line + "\r" + line + "\r");
   ASSERT_FALSE(history.has_value());
-  EXPECT_THAT(history.error().what, HasSubstr("end in a carriage return alone"));
+  EXPECT_THAT(history.error().what, HasSubstr("end in a bare carriage return"));
   EXPECT_TRUE(read(line + "\r\nINFO x - 1 :info :read nil 10 %\r20 %\n").has_value());
 }
 

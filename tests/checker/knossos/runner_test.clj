@@ -57,10 +57,10 @@
        (apply opinion-of (conj good [1 :invoke :next ["b" nil]] [1 :ok :next ["b" 1]])))
 (check "no answer" {:valid? :unknown :keys 3 :first-bad "c"} (apply opinion-of (conj good [1 :invoke :reserve ["c" [13 nil]]])))
 (check "nothing to judge" {:valid? true :keys 0 :first-bad nil} (opinion-of))
-(check "unknown function" {:error "the model sequencer knows no :jump"} (opinion-of [0 :invoke :jump nil]))
+(check "unknown function" {:error "the model sequencer does not support :jump"} (opinion-of [0 :invoke :jump nil]))
 (check "damaged" true (contains? (runner/judge options (file-with "{:process 0")) :error))
 (check "absent" true (contains? (runner/judge options "/no/such/file") :error))
-(check "revisions of values" {:error "revisions of values are not judged here"}
+(check "revisions of values" {:error "the Knossos runner does not check revisions"}
        (dissoc (runner/judge (assoc options :model "register") (file-with "{:process 0 :type :invoke :f :write :value 1 :revision 3}"))
                :file))
 

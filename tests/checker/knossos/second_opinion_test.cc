@@ -103,7 +103,8 @@ TEST_F(SecondOpinion, SaysHowToGetIt) {
   }
   write("ids.edn",
         "{:process 0, :type :invoke, :f :generate}\n{:process 0, :type :ok, :f :generate, :value 1}\n");
-  EXPECT_THAT(ask("ids.edn").text, HasSubstr("second opinion: none: Knossos has no model unique-ids here"));
+  EXPECT_THAT(ask("ids.edn").text,
+              HasSubstr("second opinion: none: the Knossos runner does not support the model unique-ids"));
 }
 
 TEST_F(SecondOpinion, ComesFromTheClojureCommandLineToo) {

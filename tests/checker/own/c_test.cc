@@ -55,14 +55,15 @@ TEST(C, SaysWhatIsWrong) {
     EXPECT_THAT(pawl_check_error(check.get()), HasSubstr(what));
   };
   expect(pawl_check_set(check.get(), "model", "regster"), PAWL_CHECK_USAGE, "regster");
-  expect(pawl_check_set(check.get(), "modle", "register"), PAWL_CHECK_USAGE, "there are model, model-file");
+  expect(pawl_check_set(check.get(), "modle", "register"), PAWL_CHECK_USAGE,
+         "the options are model, model-file");
   expect(pawl_check_set(check.get(), "nil-read", "x"), PAWL_CHECK_USAGE, "value, any");
   expect(pawl_check_set(check.get(), "deadline", "soon"), PAWL_CHECK_USAGE, "seconds");
   expect(pawl_check_set(check.get(), "init", "[1"), PAWL_CHECK_USAGE, "column");
   expect(pawl_check_set(check.get(), "table", "{:start 0}"), PAWL_CHECK_DAMAGED, "`steps`");
   expect(pawl_check_add_file(check.get(), "/no/such/file"), PAWL_CHECK_DAMAGED, "cannot read /no/such/file");
   EXPECT_EQ(pawl_check_report(check.get(), "text"), nullptr);
-  EXPECT_THAT(pawl_check_error(check.get()), HasSubstr("nothing was judged"));
+  EXPECT_THAT(pawl_check_error(check.get()), HasSubstr("no result yet"));
   add(check, "{\"process\": 0,\n \"type\": \"invoke\" 7 7}");
   expect(pawl_check_judge(check.get()), PAWL_CHECK_DAMAGED, "line 2");
 }

@@ -57,7 +57,7 @@ TEST_F(Program, Judges) {
   EXPECT_EQ(good.code, 0) << good.text;
   const Outcome bad = check_python("pass", "", std::string(kHistory) + kBad);
   EXPECT_EQ(bad.code, 1) << bad.text;
-  EXPECT_THAT(bad.text, HasSubstr("If any one of these is left open as well, there is an order"));
+  EXPECT_THAT(bad.text, HasSubstr("It is minimal"));
   const Outcome page = check_python("pass", "--html " + (folder_ / "page.html").string());
   EXPECT_EQ(page.code, 0) << page.text;
   EXPECT_TRUE(std::filesystem::exists(folder_ / "page.html"));
@@ -80,17 +80,18 @@ TEST_F(Program, IsNamedWhenItFails) {
     EXPECT_THAT(outcome.text, AllOf(HasSubstr("the model `"), HasSubstr(what)));
   };
   expect(check("no-such-program"), "cannot be started");
-  expect(check_python("if count == 2: sys.exit(3)"), "it ended with exit code 3 after 2 answers");
+  expect(check_python("if count == 2: sys.exit(3)"), "it exited with code 3 after 2 responses");
   expect(check_python("if count == 2: raise ValueError('a word of its own')"), "a word of its own");
-  expect(check_python("if count == 2: time.sleep(99)", "--deadline 2"), "it gave no answer within 1 s");
-  expect(check_python("if count == 2: reply = None"), "it answered null: the state that follows is missing");
+  expect(check_python("if count == 2: time.sleep(99)", "--deadline 2"), "no response within 1 s");
+  expect(check_python("if count == 2: reply = None"), "got the response null: the next state is missing");
   expect(check_python("if count == 0: reply = 7"),
-         "asked for its first state it answered 7: say {\"state\":S}");
-  expect(check_python("if count == 2: print('debugging')"), "which is no JSON");
+         "the start request got the response 7: expected {\"state\":S}");
+  expect(check_python("if count == 2: print('debugging')"), "which is not valid JSON");
   // Both lines in one write: one that comes later may be taken for the next answer.
   expect(check_python("sys.stdout.write(2 * (json.dumps(reply) + '\\n'))"),
-         "it wrote more than one line for a question");
-  expect(check_python("if asked.get('f') == 'write': reply = {'state': count}"), "when it was asked again");
+         "it wrote more than one line for a request");
+  expect(check_python("if asked.get('f') == 'write': reply = {'state': count}"),
+         "must depend only on its request");
 }
 
 // Whether a process of this number still does something: of one that has ended the command line is empty.

@@ -110,15 +110,15 @@ TEST(Table, MayGoSeveralWays) {
 
 TEST(Table, IsRefusedWithWhatWouldBeRight) {
   const std::pair<std::string, std::string> wrongs[] = {
-      {"[1 2]", "a table is a map with `start`, `steps`"},
+      {"[1 2]", "a table must be a map with `start`, `steps`"},
       {"{:steps [{:do a}]}", "`start`"},
       {"{:start 0, :steps []}", "`steps`"},
-      {"{:start 0, :step [{:do a}]}", "`step` is not right"},
-      {"{:start 0, :steps [{:in 0}]}", "step 1 says no function"},
-      {"{:start 0, :steps [{:do a} {:do b, :than 1}]}", "step 2 has `than`, but a step has `do`"},
-      {"{:start 0, :steps [{:do a, :then ?x}]}", "?x must stand in `in`, `with` or `by`"},
+      {"{:start 0, :step [{:do a}]}", "invalid field `step`"},
+      {"{:start 0, :steps [{:in 0}]}", "step 1 has no function"},
+      {"{:start 0, :steps [{:do a} {:do b, :than 1}]}", "step 2 has `than`, but a step needs `do`"},
+      {"{:start 0, :steps [{:do a, :then ?x}]}", "?x must also appear in `in`, `with` or `by`"},
       {"{:start free, :steps [{:in fre, :do a, :then free}]}", "step 1 is `in` \"fre\", which is neither"},
-      {"{:start 0, :steps [{:do 7}]}", "`do` is the name of a function, not 7"},
+      {"{:start 0, :steps [{:do 7}]}", "`do` must be a function name, not 7"},
   };
   for (const auto& [text, what] : wrongs) {
     const auto model = read_table(text, "table");
@@ -134,7 +134,8 @@ TEST(Table, NamesAFunctionThatItDoesNotHave) {
   auto history = read_history(ByteSource::memory("[0 :invoke :raed] [0 :ok :raed 1]"));
   const auto result = check_own(*history, table(kRegister), {});
   ASSERT_FALSE(result.has_value());
-  EXPECT_THAT(result.error().what, HasSubstr("no step of the table does raed; they do cas, read, write"));
+  EXPECT_THAT(result.error().what,
+              HasSubstr("the table has no step for raed; its functions are cas, read, write"));
 }
 
 }  // namespace

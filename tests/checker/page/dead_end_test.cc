@@ -78,7 +78,7 @@ void expect_dead_ends(const std::string& model, const std::vector<testing::Choic
     EXPECT_TRUE(proved.has_value()) << model << ", history " << i << ": " << proved.error();
     ASSERT_FALSE(end->next.empty());
     EXPECT_EQ(end->next.front().operation, end->stuck);
-    EXPECT_THAT(end->next.front().why, AnyOf(HasSubstr("it cannot answer"), HasSubstr("it is not possible")));
+    EXPECT_THAT(end->next.front().why, AnyOf(HasSubstr("it cannot return"), HasSubstr("it is not possible")));
     EXPECT_EQ(end->state_after.size(), end->order.size());
   }
   EXPECT_GT(ended, kHistories / 20);
@@ -104,8 +104,8 @@ TEST(DeadEnd, SaysWhyNothingFollows) {
   EXPECT_EQ(end->order, std::vector<std::uint32_t>{0});
   EXPECT_EQ(end->state, "1");
   ASSERT_EQ(end->next.size(), 2U);
-  EXPECT_EQ(end->next[0].why, "it cannot answer 3 when the state is 1");
-  EXPECT_EQ(end->next[1].why, "it could follow, but that does not help");
+  EXPECT_EQ(end->next[0].why, "it cannot return 3 when the state is 1");
+  EXPECT_EQ(end->next[1].why, "it is legal here, but leads to no complete order");
 }
 
 }  // namespace

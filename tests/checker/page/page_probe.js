@@ -2,7 +2,11 @@
 addEventListener('load', async () => {
   const seen = {}, pause = () => new Promise(done => setTimeout(done, 60)), texts = selector => [...document.querySelectorAll(selector)].map(element => element.textContent);
   try {
-    await pause(); draw();
+    await pause();
+    // The labels that lie wholly inside the chart when the page opens.
+    const pen = canvas.getContext('2d'); seen.labels = [];
+    pen.fillText = (words, x) => { if (x >= nameWidth() && x + pen.measureText(words).width <= canvas.clientWidth) seen.labels.push(String(words)); };
+    draw(); delete pen.fillText; draw(); seen.meaning = $('meaning').textContent;
     seen.verdict = $('verdict').textContent; seen.why = $('why').textContent + $('more').textContent;
     seen.core = texts('#why .row, #more .row').length; seen.count = count; seen.overflow = document.documentElement.scrollWidth - innerWidth;
     // Words that are cut although the picture stands as it was opened.
@@ -11,7 +15,7 @@ addEventListener('load', async () => {
     const boxes = [...document.querySelectorAll('.node, .edge')].map(element => element.getBoundingClientRect());
     seen.covered = boxes.filter((a, n) => boxes.some((b, m) => m > n && a.left < b.right - 1 && b.left < a.right - 1 && a.top < b.bottom - 1 && b.top < a.bottom - 1)).length;
     seen.ofKey = shown.reduce((a, b) => a + b, 0); seen.rows = rows.length; if (data.parts.length > 1) pickKey(NONE);
-    showAll(); draw(); seen.drawnWhole = canvas.drawn.length;
+    showHistory(); draw(); seen.drawnWhole = canvas.drawn.length;
     // Window after window, at the scale at which words can be read.
     const all = new Set(); let from = 0;
     for (let turn = 0; turn < 400 && from < axisEnd(); turn++) {

@@ -55,6 +55,13 @@ def lost_in_lanes():
     return lines + called(99, ":read", "nil", 12345)
 
 
+def far_apart():
+    """A stale read of a long value, many operations after its write."""
+    value = '"' + "long" * 14 + '-first"'
+    writes = "".join(called(n % 3, ":write", n, n) for n in range(40))
+    return called(0, ":write", value, value) + writes + called(1, ":read", "nil", value)
+
+
 def keys():
     """Two keys, of which the second is read wrong by the only one who uses it."""
     return called(0, ":put", "[:a 1]", "[:a 1]") + called(1, ":get", "[:a nil]", "[:a 1]") + called(2, ":get", "[:b nil]", "[:b 7]")
@@ -119,22 +126,31 @@ def main():
     with tempfile.TemporaryDirectory() as folder:
         pages = Pages(pawl_check, folder, kept)
 
-        for seen in pages.look_at_all(pages.write("register", register(), 0), 6, ["An order that explains every answer", "write 1", "then 3"]):
+        for seen in pages.look_at_all(pages.write("register", register(), 0), 6, ["Linearization", "write 1", "state 3"]):
             assert seen["verdict"] == "Linearizable" and "state before" in seen["detail"], seen
 
-        why = ["These contradict each other", "The longest order that can be built (20)", "So the state is last number 20", "next → 20", "it cannot answer 20"]
+        why = ["Counterexample", "Longest valid order (20)", "Resulting state: last number 20", "next → 20", "it cannot return 20"]
         for seen in pages.look_at_all(pages.write("sequencer", sequencer(40, True), 1), 40, why):
             assert seen["verdict"] == "Not linearizable" and seen["core"] >= 8 and "why not next" in seen["detail"], seen
 
-        for seen in pages.look_at_all(pages.write("lost", lost_in_lanes(), 1, "--model", "register"), 19, ["it cannot answer 12345"]):
+        for seen in pages.look_at_all(pages.write("lost", lost_in_lanes(), 1, "--model", "register"), 19, ["it cannot return 12345"]):
             assert '"client-1"' in seen["named"] and "99" in seen["named"], seen
 
-        for seen in pages.look_at_all(pages.write("keys", keys(), 1, "--model", "kv"), 3, ["(key :b)", "2 keys, each judged by itself"]):
+        for seen in pages.look_at_all(pages.write("keys", keys(), 1, "--model", "kv"), 3, ["(key :b)", "2 keys, checked separately"]):
             assert seen["ofKey"] == seen["rows"] == 1, seen  # it opens with the key in question
 
         for seen in pages.look_at_all(pages.write("cycle", transactions(), 1), 3, ["serializable", "refuted"]):
             assert len(seen["nodes"]) == len(seen["edges"]) == 2 and seen["covered"] == 0, seen
-            assert sorted(seen["edges"]) == ["rw read :x before 1 was there", "rw read :y before 1 was there"], seen
+            assert sorted(seen["edges"]) == ["rw read :x before 1 was written", "rw read :y before 1 was written"], seen
+
+        for seen in pages.look_at_all(pages.write("far", far_apart(), 1), 42):
+            assert any(words.endswith('-first"') and words.startswith("read") for words in seen["labels"]), seen
+
+        seen = pages.look(pages.write("nil", called(0, ":write", 1, 1) + called(1, ":read", "nil", "nil"), 1), SIZES[0])
+        assert "read → nil" in seen["labels"], seen
+
+        seen = pages.look(pages.write("valid", called(0, ":broadcast", 1, 1) + called(1, ":read", "nil", "[1]"), 0), SIZES[0])
+        assert "satisfies" in seen["meaning"], seen
 
         page = pages.write("large", sequencer(100_000, False), 0)
         seen = pages.look(page, SIZES[0])

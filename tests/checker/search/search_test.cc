@@ -198,14 +198,14 @@ struct Wrong {
 
 TEST(Check, RefusesWhatIsNoQuestion) {
   const Wrong wrongs[] = {
-      {"register", "[0 :invoke :enqueue 1]", "read, write and cas only"},
+      {"register", "[0 :invoke :enqueue 1]", "only read, write and cas"},
       {"register", "[0 :invoke :cas 1]", "[old new]"},
       {"sequencer", "[0 :invoke :reserve [0 nil]]", "count"},
       {"sequencer", "[0 :invoke :next nil] [0 :ok :next \"a\"]", "integer"},
       {"fencing-lock", "[0 :invoke :release nil]", "token"},
-      {"transactions", "[0 :invoke :txn [[:swap 1 2]]]", "no [:r k v]"},
-      {"nonsense", "[0 :invoke :read nil]", "there is no model"},
-      {"", "[0 :invoke :read nil] [1 :invoke :enqueue 1]", "name the model"},
+      {"transactions", "[0 :invoke :txn [[:swap 1 2]]]", "not [:r k v]"},
+      {"nonsense", "[0 :invoke :read nil]", "unknown model"},
+      {"", "[0 :invoke :read nil] [1 :invoke :enqueue 1]", "choose a model"},
   };
   for (const Wrong& wrong : wrongs) {
     History history = read(wrong.text);

@@ -300,7 +300,7 @@ TEST(Words, NameKeysAndValues) {
   ASSERT_EQ(judged.report.found.size(), 1u);
   const std::string text = explain(judged.log, judged.report.found[0]);
   EXPECT_THAT(text, HasSubstr("T0 -wr-> T1: T0 wrote 1 to key :y, which T1 read"));
-  EXPECT_THAT(text, HasSubstr("T1 -rw-> T0: T1 read the value before all of key :x before T0 wrote 1"));
+  EXPECT_THAT(text, HasSubstr("T1 -rw-> T0: T1 read the initial value from key :x before T0 wrote 1"));
 }
 
 TEST(Levels, FollowFromEachOther) {

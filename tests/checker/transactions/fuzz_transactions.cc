@@ -64,6 +64,14 @@ bool judge(const SmallHistory& small, bool has_doubles, Counts& counts) {
     for (const Contradiction& found : report.found) fmt::print("{}\n", explain(log, found));
     return false;
   }
+  const Level asked = all_levels()[log.steps.size() % all_levels().size()];
+  TransactionLog again = log_of(history_of(small), Value{}, false);
+  const Standing alone =
+      judge_transactions(again, {.first = asked, .is_over = [] { return true; }}).of(asked);
+  if (alone != report.of(asked)) {
+    fmt::print("{} is {} when it is checked alone\n{}", level_name(asked), text(alone), text_of(small));
+    return false;
+  }
   if (report.rejected_count > 0) {
     fmt::print("a contradiction is none\n{}", text_of(small));
     return false;

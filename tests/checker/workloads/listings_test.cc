@@ -54,7 +54,7 @@ TEST(Listings, HaveNothingThatIsNotThere) {
   const std::string life = change("create", "a") + next("a", 1) + change("delete", "a");
   EXPECT_EQ(fault(life + list("[]")), "");
   EXPECT_THAT(fault(life + list("[\"a\"]")), HasSubstr("had been deleted"));
-  EXPECT_THAT(fault(list("[\"a\"]") + life), HasSubstr("nobody had created yet"));
+  EXPECT_THAT(fault(list("[\"a\"]") + life), HasSubstr("had not been created yet"));
   EXPECT_EQ(fault(list("[\"older\"]") + life), "") << "nobody knows what was there before";
   EXPECT_EQ(fault(life + line(7, "invoke", "create", "[\"a\" nil]", 1) + list("[\"a\"]")), "");
 }
@@ -63,7 +63,7 @@ TEST(Listings, AreOfOneGroup) {
   const std::string both = next("a", 1, 1) + next("b", 1, 2);
   EXPECT_EQ(fault(both + list("[\"a\"]", 1) + list("[\"b\"]", 2)), "");
   EXPECT_THAT(fault(both + list("[\"a\" \"b\"]", 1)),
-              HasSubstr("a listing of group 1 has \"b\", which is of group 2"));
+              HasSubstr("a listing of group 1 contains \"b\", which belongs to group 2"));
   EXPECT_EQ(fault(both + next("b", 2, 1) + list("[\"a\"]", 1)), "") << "b moved, nobody knows when";
 }
 

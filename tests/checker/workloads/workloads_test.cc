@@ -71,11 +71,19 @@ TEST(SetFull, FindsWhatIsLostAndOnlyTellsWhatIsLate) {
             "valid: never-read [2] stable [1]");
 }
 
-TEST(SetFull, LetsReadsThatOverlapDisagree) {
+TEST(SetFull, GoesByTheReadThatWasInvokedLast) {
   const std::string overlapping =
-      done("add", "1") + "[1 :invoke :read] [2 :invoke :read] [2 :ok :read []] [1 :ok :read [1]]";
+      done("add", "1") + "[1 :invoke :read] [2 :invoke :read] [2 :ok :read [1]] [1 :ok :read []]";
   EXPECT_EQ(met(judge("set-full", overlapping)), "valid: stale [1] stable [1]");
   EXPECT_EQ(met(judge("set-full", overlapping + seen("read", "[]"))), "not valid: lost [1]");
+}
+
+TEST(SetFull, FindsFinalReadsThatDisagree) {
+  const std::string reads = "[1 :invoke :read] [2 :invoke :read] [2 :ok :read []] [1 :ok :read [1]]";
+  EXPECT_EQ(met(judge("set-full", done("add", "1") + reads)), "not valid: lost [1]");
+  EXPECT_EQ(met(judge("", done("broadcast", "1") + reads)), "not valid: lost [1]");
+  EXPECT_EQ(met(judge("", done("broadcast", "1") + seen("read", "[1]"))), "valid: stable [1]");
+  EXPECT_EQ(met(judge("set-full", lost("add", "1") + reads)), "unknown: never-read [1]");
 }
 
 TEST(SetFull, KnowsWhereElementsComeFrom) {
@@ -115,6 +123,13 @@ TEST(Bank, KeepsItsTotal) {
             "valid: read 2");
 }
 
+TEST(Bank, CountsAnEmptyReadAsZero) {
+  EXPECT_EQ(met(judge("bank", seen("read", "nil") + seen("read", "{0 5}"))),
+            "not valid: wrong-total [0] read 2");
+  EXPECT_EQ(met(judge("bank", seen("read", "{}") + seen("read", "{}"))), "unknown: read 2");
+  EXPECT_EQ(met(judge("bank", seen("read", "{0 5}"))), "unknown: read 1");
+}
+
 TEST(Bank, HasTheTotalThatIsSaid) {
   CheckOptions options;
   options.model = "bank";
@@ -126,7 +141,7 @@ TEST(Bank, HasTheTotalThatIsSaid) {
   options.total = 100;
   const Result wrong = judge(options, text);
   EXPECT_EQ(met(wrong), "not valid: wrong-total [10] read 1");
-  EXPECT_THAT(wrong.reason, HasSubstr("have 10 together, and should have 100"));
+  EXPECT_THAT(wrong.reason, HasSubstr("sum to 10, expected 100"));
 }
 
 TEST(LongFork, IsTwoReadsThatSawTheWritesInDifferentOrders) {
@@ -138,7 +153,7 @@ TEST(LongFork, IsTwoReadsThatSawTheWritesInDifferentOrders) {
   EXPECT_EQ(met(judge("long-fork", good)), "valid: early-read 1 late-read 1 reads 3");
   const Result forked = judge("long-fork", good + read("nil", "1"));
   EXPECT_EQ(met(forked), "not valid: forks [\":x :y\"] early-read 1 late-read 1 reads 4");
-  EXPECT_THAT(forked.reason, HasSubstr("a long fork: one read saw the write of :x and not yet that of :y"));
+  EXPECT_THAT(forked.reason, HasSubstr("long fork: one read saw the write to :x but not to :y"));
   EXPECT_THAT(met(judge("long-fork", writes + read("2", "1"))), HasSubstr("unexpected [2]"));
   EXPECT_EQ(judge("long-fork", writes + writes + read("1", "1")).verdict, Verdict::Unknown);
 }
@@ -173,14 +188,14 @@ TEST(TotalQueue, GivesBackWhatWasPutIn) {
 
 TEST(TotalQueue, CallsLostOnlyWhatNobodyCanHave) {
   const std::string two = done("enqueue", "1") + done("enqueue", "2");
-  EXPECT_EQ(met(judge("total-queue", two + seen("dequeue", "1"))), "valid: left [2]");
+  EXPECT_EQ(met(judge("total-queue", two + seen("dequeue", "1"))), "not valid: left [2]");
   EXPECT_EQ(met(judge("total-queue", lost("dequeue", "nil") + two + seen("drain", "[1]"))),
-            "valid: perhaps-taken [2]");
+            "not valid: perhaps-taken [2]");
   EXPECT_EQ(met(judge("total-queue", lost("dequeue", "nil") + two + seen("drain", "[]"))),
             "not valid: lost [1 2]");
   EXPECT_EQ(met(judge("total-queue", lost("drain", "nil") + two + seen("drain", "[]"))),
-            "valid: perhaps-taken [1 2]");
-  EXPECT_EQ(met(judge("total-queue", seen("drain", "[]") + two)), "valid: left [1 2]");
+            "unknown: perhaps-taken [1 2]");
+  EXPECT_EQ(met(judge("total-queue", seen("drain", "[]") + two)), "not valid: left [1 2]");
 }
 
 std::string sent(int process, int value, int offset) {
@@ -196,22 +211,23 @@ TEST(Kafka, KeepsARecordAtItsOffset) {
   const std::string two = sent(0, 70, 0) + sent(0, 71, 1);
   EXPECT_EQ(met(judge("", two + polled(1, "[[0 70] [1 71]]"))), "valid: polled 2");
   EXPECT_EQ(met(judge("", two + polled(1, "[[0 70] [1 72]]") + lost("send", "[[:send 0 72]]"))),
-            "not valid: inconsistent-offsets [1] unexpected [72] polled 2");
+            "not valid: lost-write [71] inconsistent-offsets [1] unexpected [72] polled 2");
   EXPECT_EQ(met(judge("", two + polled(1, "[[0 70] [1 71] [2 70]]"))), "not valid: duplicate [70] polled 3");
   EXPECT_EQ(met(judge("", failed("send", "[[:send 0 72]]") + polled(1, "[[0 72]]"))),
             "not valid: G1a [72] polled 1");
-  EXPECT_EQ(met(judge("", two)), "unknown: unseen [70 71]");
+  EXPECT_EQ(met(judge("", two)), "not valid: unseen [70 71]");
 }
 
 TEST(Kafka, LosesNothingThatLaterRecordsWerePolledBehind) {
   const std::string three = sent(0, 70, 0) + sent(0, 71, 1) + sent(0, 72, 2);
-  EXPECT_EQ(met(judge("", three + polled(1, "[[0 70]]"))), "valid: unseen [71 72] polled 1");
+  EXPECT_EQ(met(judge("", three + polled(1, "[[0 70]]"))), "not valid: unseen [71 72] polled 1");
   EXPECT_EQ(met(judge("", three + polled(1, "[[0 70]]") + polled(1, "[[2 72]]"))),
             "not valid: lost-write [71] poll-skip [1] polled 2");
-  EXPECT_EQ(met(judge("", three + polled(1, "[[0 70]]") + done(1, "assign", "[0]", "[0]") +
-                              polled(1, "[[2 72]]") + polled(2, "[[1 71]]"))),
-            "valid: polled 3")
-      << "where a client goes on after an assignment is not its choice";
+  EXPECT_EQ(
+      met(judge("", three + polled(1, "[[0 70]]") + done(1, "assign", "[]", "[]") +
+                        done(1, "assign", "[0]", "[0]") + polled(1, "[[2 72]]") + polled(2, "[[1 71]]"))),
+      "valid: polled 3")
+      << "a client loses its position in a partition that is taken from it";
 }
 
 TEST(Kafka, FollowsEachClient) {
@@ -227,6 +243,64 @@ TEST(Kafka, FollowsEachClient) {
             "not valid: nonmonotonic-send [4] polled 2");
   EXPECT_EQ(met(judge("", sent(0, 70, 5) + sent(2, 71, 4) + polled(1, "[[4 71] [5 70]]"))),
             "valid: polled 2");
+}
+
+TEST(Kafka, KeepsThePositionInAPartitionThatStaysAssigned) {
+  const std::string poll = polled(1, "[[0 70]]");
+  EXPECT_EQ(met(judge("", sent(0, 70, 0) + poll + done(1, "assign", "[0 1]", "[0 1]") + poll)),
+            "not valid: nonmonotonic-poll [0] polled 2");
+}
+
+TEST(Kafka, ChecksWithinAPollUnlessThePartitionWasRebalanced) {
+  const std::string before = sent(0, 70, 0) + sent(0, 71, 1) + sent(0, 72, 2) + polled(2, "[[1 71]]") +
+                             done(1, "subscribe", "[0]", "[0]");
+  EXPECT_EQ(met(judge("", before + polled(1, "[[0 70] [2 72]]"))), "not valid: int-poll-skip [1] polled 3");
+  const std::string repeated =
+      "{:process 0 :type :invoke :f :send :value [[:send 0 70]]}"
+      "{:process 1 :type :invoke :f :poll :value [[:poll]]}"
+      "{:process 1 :type :ok :f :poll :value [[:poll {0 [[0 70] [0 70]]}]] :rebalance-log ";
+  EXPECT_EQ(met(judge("", repeated + "[{:keys [0]}]}")), "valid: polled 2");
+  EXPECT_EQ(met(judge("", repeated + "[{:keys [1]}]}")), "not valid: int-nonmonotonic-poll [0] polled 2");
+}
+
+TEST(Kafka, ChecksSendsWithoutOffsets) {
+  const std::string two = done("send", "[[:send 0 70]]") + done("send", "[[:send 0 71]]");
+  EXPECT_EQ(met(judge("", two + polled(1, "[[0 70] [1 71]]"))), "valid: polled 2");
+  EXPECT_EQ(met(judge("", two + polled(1, "[[0 70]]"))), "not valid: unseen [71] polled 1");
+  EXPECT_EQ(met(judge("", two + polled(1, "[[0 71] [1 70]]"))), "not valid: nonmonotonic-send [0] polled 2");
+}
+
+TEST(Kafka, UsesWhatUnsuccessfulOperationsReport) {
+  const std::string one = sent(0, 70, 0) + polled(1, "[[0 70]]") + "[2 :invoke :txn [[:poll]]]";
+  EXPECT_EQ(met(judge("", one + "[2 :fail :txn [[:poll {0 [[5 70]]}]]]")),
+            "not valid: duplicate [70] polled 1");
+  EXPECT_EQ(met(judge("", one + "[2 :fail :txn [[:poll {0 [[0 70]]}]]]" + polled(2, "[[0 70]]"))),
+            "valid: polled 2");
+  const std::string crashed = lost("send", "[[:send 0 72]]") +
+                              "[0 :invoke :send [[:send 0 70] [:send 0 71]]]"
+                              "[0 :info :send [[:send 0 [0 70]] [:send 0 [1 71]]]]";
+  EXPECT_EQ(met(judge("", crashed + polled(1, "[[1 71]]"))), "not valid: lost-write [70] polled 1");
+  EXPECT_EQ(met(judge("", crashed + polled(1, "[[1 72]]"))), "valid: polled 1");
+}
+
+TEST(Kafka, FindsReadsOfUncommittedTransactions) {
+  EXPECT_EQ(
+      met(judge("kafka", done(0, "txn", "[[:send 0 7] [:poll]]", "[[:send 0 [0 7]] [:poll {0 [[0 7]]}]]"))),
+      "not valid: precommitted-read [7] polled 1");
+  const std::string start = "[5 :invoke :txn [[:send 0 7] [:poll]]]";
+  const std::string end = "[5 :ok :txn [[:send 0 [0 7]] [:poll {1 [[0 8]]}]]]";
+  const std::string both = done(1, "txn", "[[:send 1 8] [:poll]]", "[[:send 1 [0 8]] [:poll {0 [[0 7]]}]]");
+  const std::string send = done(2, "send", "[[:send 1 8]]", "[[:send 1 [0 8]]]");
+  EXPECT_EQ(met(judge("kafka", start + both + end)), "not valid: G1c 1 polled 2");
+  EXPECT_EQ(met(judge("kafka", start + polled(1, "[[0 7]]") + send + end)), "not valid: G1c 1 polled 2");
+  EXPECT_EQ(met(judge("kafka", start + send + polled(1, "[[0 7]]") + end)), "valid: polled 2");
+}
+
+TEST(Workloads, AreUnknownWithoutEvidence) {
+  for (const Workload& workload : workloads())
+    EXPECT_EQ(met(judge(std::string(workload.name), "[:nemesis :info :kill]")), "unknown:") << workload.name;
+  EXPECT_EQ(met(judge("", failed("enqueue", "1") + seen("drain", "[]"))), "unknown:");
+  EXPECT_EQ(judge("long-fork", done("txn", "[[:r 1 nil] [:r 2 nil]]")).verdict, Verdict::Unknown);
 }
 
 TEST(GaplessLog, HasEveryOffset) {

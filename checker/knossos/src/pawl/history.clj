@@ -16,7 +16,7 @@
                    (vec (first forms))
                    forms)]
       (when-not (every? map? events)
-        (throw (ex-info "not a history of EDN maps, which is all that is read here" {})))
+        (throw (ex-info "not a history of EDN maps, the only format that the Knossos runner reads" {})))
       events)))
 
 (defn pair

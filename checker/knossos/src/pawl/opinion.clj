@@ -34,9 +34,9 @@
   (let [{:keys [knows]} (steps/models model-name)]
     (doseq [{:keys [invoke complete]} operations]
       (when-not (knows (:f invoke))
-        (throw (ex-info (str "the model " model-name " knows no " (:f invoke)) {})))
+        (throw (ex-info (str "the model " model-name " does not support " (:f invoke)) {})))
       (when (and (knows :write) (or (:revision invoke) (:revision complete)))
-        (throw (ex-info "revisions of values are not judged here" {}))))
+        (throw (ex-info "the Knossos runner does not check revisions" {}))))
     operations))
 
 (defn- search
