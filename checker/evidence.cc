@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "checker/workloads/steps.h"
-
 namespace pawl::checker {
 namespace {
 
@@ -16,7 +14,8 @@ bool writes_value(const Operation& op) {
 }
 
 bool is_read_of_value(const Value& step) {
-  const std::string_view word = word_of(step);
+  if (!step.list() || step.list()->size() == 0) return false;
+  const std::string_view word = name_in(step.list()->front());
   if (word != "r" && word != "read") return word == "poll";
   const Value& value = step.list()->back();
   return value.list() ? value.list()->size() > 0 : !value.is_nil();
@@ -82,7 +81,11 @@ void weigh_evidence(const History& history, const CheckOptions& options, Result&
   if (result.verdict != Verdict::Linearizable) return;
   std::string why = missing_evidence(history, options);
   if (why.empty()) return;
-  if (!options.requires_evidence) {
+  // Knossos passes a history in which nothing succeeded, but Elle does not.
+  const bool follows_elle = options.level || options.model == "list-append" || options.model == "rw-register";
+  const bool is_empty_for_elle =
+      follows_elle && std::ranges::count(history.operations, Outcome::Ok, &Operation::outcome) == 0;
+  if (!options.requires_evidence && !is_empty_for_elle) {
     result.vacuous = std::move(why);
     return;
   }

@@ -225,7 +225,9 @@ std::string shown(const Value& value) {
 std::string describe(const History& history, const Operation& operation) {
   std::string text = fmt::format("process {} {}", history.process_text(operation), history.f_name(operation));
   if (!operation.argument.is_nil()) text += " " + shown(operation.argument);
-  if (operation.outcome == Outcome::Ok && operation.result != operation.argument) {
+  const bool is_read =
+      operation.f == f::Read || operation.f == f::Get || operation.f == f::Dequeue || operation.f == f::Pop;
+  if (operation.outcome == Outcome::Ok && (is_read || operation.result != operation.argument)) {
     text += " -> " + shown(operation.result);
   }
   if (operation.outcome == Outcome::Unknown) text += " (outcome unknown)";

@@ -57,6 +57,7 @@ class SetFull {
   void note_add(std::uint32_t index) {
     Element& element = element_of(question_[index].argument);
     if (element.add == kNobody) element.add = index;
+    if (question_[index].f != f::Add) duplicated_.weight = Weight::Told;  // a broadcast may arrive twice
     if (question_[index].outcome == Outcome::Ok) note_known(element, index);
   }
 

@@ -91,6 +91,7 @@ class Results(unittest.TestCase):
             self.assertIn("warning: vacuous pass", self.check(0, text, *flags))
             self.assertTrue(json.loads(self.check(0, text, "--json", *flags))["vacuous"])
             self.assertIn("{:valid? :unknown", self.check(2, text, "--edn", "--require-evidence", *flags))
+        self.check(2, op("txn", "[[:w 1 1]]", "nil", kind="info"), "--model", "rw-register")
         self.assertNotIn("vacuous", self.check(0, GOOD, "--require-evidence"))
 
     def test_junit_has_every_outcome(self):

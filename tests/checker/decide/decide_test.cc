@@ -251,7 +251,7 @@ TEST(DecideRegister, RepeatedValuesNeedVersions) {
       {:process 0, :type :ok, :f :put, :value 1, :revision 3}
       {:process 0, :type :invoke, :f :put, :value 1} {:process 0, :type :ok, :f :put, :value 1, :revision 8}
       {:process 1, :type :invoke, :f :get, :value nil} {:process 1, :type :ok, :f :get, :value 1, :revision 3})";
-  expect_violation(judge("kv", with_revisions), Finding::InvertedPair, {1, 2}, "version 8 had ended");
+  expect_violation(judge("kv", with_revisions), Finding::InvertedPair, {1, 2}, "version 8 completed");
 }
 
 TEST(DecideRegister, NilReadsSayWhatTheOptionsSay) {

@@ -44,7 +44,7 @@ std::string fault(const std::string& text) {
 
 TEST(Listings, HaveWhatIsThereAllTheTime) {
   EXPECT_EQ(fault(next("a", 1) + next("b", 1) + list("[\"a\" \"b\"]")), "");
-  EXPECT_THAT(fault(next("a", 1) + next("b", 1) + list("[\"b\"]")), HasSubstr("lacks \"a\""));
+  EXPECT_THAT(fault(next("a", 1) + next("b", 1) + list("[\"b\"]")), HasSubstr("omits \"a\""));
   EXPECT_EQ(fault(list("[]") + next("a", 1)), "") << "it may have been made by its first number";
   EXPECT_EQ(fault(next("a", 1) + line(7, "invoke", "delete", "[\"a\" nil]", 1) + list("[]")), "")
       << "the delete may have taken effect";

@@ -83,6 +83,8 @@ TEST(SetFull, FindsFinalReadsThatDisagree) {
   EXPECT_EQ(met(judge("set-full", done("add", "1") + reads)), "not valid: lost [1]");
   EXPECT_EQ(met(judge("", done("broadcast", "1") + reads)), "not valid: lost [1]");
   EXPECT_EQ(met(judge("", done("broadcast", "1") + seen("read", "[1]"))), "valid: stable [1]");
+  EXPECT_EQ(met(judge("", done("broadcast", "1") + seen("read", "[1 1]"))),
+            "valid: duplicated [1] stable [1]");
   EXPECT_EQ(met(judge("set-full", lost("add", "1") + reads)), "unknown: never-read [1]");
 }
 
