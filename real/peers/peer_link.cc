@@ -53,27 +53,27 @@ void PeerLink::stop() {
   socket_.close(ignored);
 }
 
+/// The lookup has no timeout but the resolver's own, so a link never has more than one lookup thread.
 void PeerLink::connect() {
+  resolver_.start(address_, [self = shared_from_this()](const boost::system::error_code& error,
+                                                        const NameLookup::Endpoints& found) {
+    if (error) return self->on_connected(error);
+    self->connect_to(found);
+  });
+}
+
+void PeerLink::connect_to(const NameLookup::Endpoints& endpoints) {
   timer_.expires_after(kConnectMax);
   timer_.async_wait([self = shared_from_this()](const boost::system::error_code& error) {
-    if (error) return;
+    if (error || self->is_connected_) return;
     boost::system::error_code ignored;
-    self->resolver_.cancel();
     self->socket_.close(ignored);
   });
-  resolver_.async_resolve(address_.host, std::to_string(address_.port), tcp::resolver::numeric_service,
-                          [self = shared_from_this()](const boost::system::error_code& error,
-                                                      const tcp::resolver::results_type& found) {
-                            if (error) {
-                              self->on_connected(error);
-                              return;
-                            }
-                            boost::asio::async_connect(
-                                self->socket_, found,
-                                [self](const boost::system::error_code& failed, const tcp::endpoint&) {
-                                  self->on_connected(failed);
-                                });
-                          });
+  boost::asio::async_connect(
+      socket_, endpoints,
+      [self = shared_from_this()](const boost::system::error_code& error, const tcp::endpoint&) {
+        self->on_connected(error);
+      });
 }
 
 void PeerLink::on_connected(const boost::system::error_code& error) {

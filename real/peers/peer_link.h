@@ -16,6 +16,7 @@
 #include "core/base/ids.h"
 #include "real/base/log.h"
 #include "real/net/outbox.h"
+#include "real/peers/name_lookup.h"
 
 namespace pawl::real {
 
@@ -39,6 +40,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   using tcp = boost::asio::ip::tcp;
 
   void connect();
+  void connect_to(const NameLookup::Endpoints& endpoints);
   void on_connected(const boost::system::error_code& error);
   void on_held();
   void keep_ahead(const std::vector<std::string>& frames);
@@ -54,7 +56,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::function<std::string()> greeting_;
   Log log_;
   std::function<void()> gone_;
-  tcp::resolver resolver_;
+  NameLookup resolver_;
   tcp::socket socket_;
   boost::asio::steady_timer timer_;
   Outbox outbox_;
