@@ -35,7 +35,7 @@ pawl_library(pawl_real_host net/acceptor.cc net/crowds.cc net/descriptors.cc net
              offline/folder_view.cc host/host.cc net/listener.cc disk/members_file.cc peers/identity_text.cc peers/kept_cluster.cc peers/twins.cc base/memory.cc
              host/limit_usage.cc host/meter.cc offline/offline.cc host/orders.cc host/stand_in.cc host/status.cc host/thrift.cc peers/mail.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc
              offline/recovery.cc base/seldom.cc healing/healer.cc healing/outvoted.cc healing/renewal.cc
-             peers/name_lookup.cc
+             host/events.cc host/readiness.cc peers/name_lookup.cc
              LIBS pawl_real_disk pawl_real_config pawl_identity pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
 # What of the Redis edge is pure: parsing, and how answers look.
 pawl_library(pawl_real_resp_text edges/resp/command_answers.cc edges/resp/commands.cc edges/resp/lease_command.cc edges/resp/lock_command.cc

@@ -63,6 +63,7 @@ node::Options node_options(const identity::Membership& membership, const Numbers
   options.raft.log_bytes_max = numbers.log_mb * kMegabyte;
   options.lease_checkpoint_interval = seconds(1);
   options.forward_timeout = milliseconds(numbers.forward_ms);
+  options.large_cluster_replicas = node::kLargeClusterReplicas;
   options.follow_requests = numbers.follow_requests;
   options.follow_for = seconds(numbers.follow_seconds);
   options.waiting_count_max = numbers.waiting_requests;

@@ -50,6 +50,8 @@ std::expected<void, Rebuff> Acquaintances::greeted(Connection connection, wire::
   }
   if (membership_.is_kin(greeting.birth.record) && greeting.groups != membership_.known().groups)
     return std::unexpected(Rebuff::OtherGroups);
+  PAWL_SOMETIMES("identity.old-version-is-refused", !is_compatible(greeting.levels));
+  if (!is_compatible(greeting.levels)) return std::unexpected(Rebuff::OtherLevel);
   put_in_its_place(greeting, host);
   std::optional<Address> place = place_of(greeting.peer_address, host);
   Speaker speaker{std::move(greeting), std::move(place)};
@@ -63,6 +65,7 @@ std::expected<void, Rebuff> Acquaintances::greeted(Connection connection, wire::
   lives_.emplace(said.life, lives_.size() + 1);
   speakers_.insert_or_assign(connection, std::move(speaker));
   listen_anew();
+  adopt_levels();
   return {};
 }
 
@@ -81,6 +84,7 @@ bool Acquaintances::may_call(const Speaker& speaker) const {
 void Acquaintances::listen_anew() {
   voices_.clear();
   for (const auto& [connection, speaker] : speakers_) {
+    if (!is_compatible(speaker.greeting.levels)) continue;
     if (membership_.is_foreign(speaker.greeting.birth.record)) continue;
     Connection& voice = voices_.try_emplace(speaker.node(), connection).first->second;
     const wire::Greeting& earlier = speakers_.at(voice).greeting;
@@ -112,6 +116,7 @@ bool Acquaintances::is_newcomer(const wire::Greeting& greeting) const {
 std::optional<Acquaintances::Heard> Acquaintances::hear(Connection connection, const node::FromPeer& said) {
   const Speaker& speaker = speakers_.at(connection);
   const wire::Greeting& greeting = speaker.greeting;
+  if (!is_compatible(greeting.levels)) return std::nullopt;
   // It may have greeted before this node knew its own cluster.
   if (!membership_.is_kin(greeting.birth.record) || overtaken_.contains(greeting.life)) return std::nullopt;
   Heard heard{.member = membership_.member_of(greeting.birth.from), .overtaken = {}};
@@ -131,7 +136,9 @@ std::optional<Acquaintances::Heard> Acquaintances::hear(Connection connection, c
 }
 
 void Acquaintances::ended(Connection connection) {
-  if (speakers_.erase(connection) > 0) listen_anew();
+  if (speakers_.erase(connection) == 0) return;
+  listen_anew();
+  adopt_levels();
 }
 
 void Acquaintances::follow(const raft::Configuration& newest, const raft::MembersSince& settled) {
@@ -184,6 +191,7 @@ wire::Greeting Acquaintances::greeting_to(NodeId node) const {
   greeting.hears_receiver = voices_.contains(node);
   greeting.receiver = node;
   greeting.groups = known.groups;
+  greeting.levels = own_levels();
   if (membership_.has_begun()) greeting.members = membership_.told_to_others();
   return greeting;
 }

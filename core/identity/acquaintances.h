@@ -27,6 +27,7 @@
 #include "core/identity/command_line.h"
 #include "core/identity/membership.h"
 #include "core/node/effects.h"
+#include "core/raft/raft.h"
 #include "core/wire/frame.h"
 
 namespace pawl::identity {
@@ -39,6 +40,13 @@ enum class Rebuff : std::uint8_t {
   OtherCluster,
   OtherGroups,  ///< of this cluster, and takes it for one of another number of groups
   NoMember,     ///< and does not ask to become one; or it was overtaken
+  OtherLevel,   ///< one of the two does not support the feature level that the other requires
+};
+
+/// A member that prevents finalizing an upgrade: it runs an older version, or is not connected.
+struct UpgradeBlocker {
+  NodeId node;
+  bool is_connected = false;
 };
 
 /// A node that is there, is no member, and asks to become one.
@@ -55,7 +63,8 @@ std::optional<Address> place_of(const std::string& told, const std::string& host
 
 class Acquaintances {
  public:
-  /// Of `own` count its life and where clients find it. `groups`: as the command line says.
+  /// Of `own` count its life, its supported level and where clients find it. `groups`: as the command line
+  /// says.
   Acquaintances(Membership membership, wire::Greeting own, std::optional<std::uint64_t> groups);
 
   // -- what happens --
@@ -75,6 +84,15 @@ class Acquaintances {
   /// As Membership::follow.
   void follow(const raft::Configuration& newest, const raft::MembersSince& settled);
   void tell_of(const wire::Health& health) { own_.health = health; }
+
+  // -- feature levels (finalization.cc) --
+
+  /// The operator's command, at the leader of group 0. Changes nothing unless all `members` can follow.
+  std::expected<void, UpgradeBlocker> begin_finalization(const raft::Configuration& members);
+  /// Call between steps. Returns the configuration that group 0 is to log, once all members have confirmed.
+  std::optional<raft::Configuration> continue_finalization(const raft::Raft& first);
+  /// Refuses peers below `level` from now on. Call at the start with node::Node::highest_level().
+  void require_level(FeatureLevel level);
 
   // -- what follows --
 
@@ -106,6 +124,11 @@ class Acquaintances {
   bool has_moved(NodeId member) const;
   bool is_newcomer(const wire::Greeting& greeting) const;
   void listen_anew();
+  wire::Levels own_levels() const;
+  /// None if the member is not connected.
+  std::optional<wire::Levels> levels_of(NodeId member) const;
+  bool is_compatible(const wire::Levels& peer) const;
+  void adopt_levels();
 
   Membership membership_;
   wire::Greeting own_;

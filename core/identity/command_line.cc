@@ -73,6 +73,8 @@ std::expected<KnownCluster, Refusal> later_start(const CommandLine& line, KnownC
   } else {
     if (!names_its_cluster(line.members, known)) return std::unexpected(Refusal::OtherMembers);
     take_addresses(line.members, known);
+    for (auto& [node, address] : known.addresses)
+      if (line.forces_addresses && line.members.contains(node)) address = line.members.at(node);
   }
   if (known.is_removed) return std::unexpected(Refusal::Removed);
   return known;

@@ -27,6 +27,8 @@ struct CommandLine {
   /// Whether a new folder without `members` and `join` is a cluster of its own.
   bool may_begin_alone = false;
   std::optional<std::uint64_t> groups{};
+  /// All addresses in `members` replace the stored ones, even those that the last start gave too.
+  bool forces_addresses = false;
 };
 
 /// Why a process does not start, or does not go on.

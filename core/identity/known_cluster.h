@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/address.h"
+#include "core/base/feature_level.h"
 #include "core/base/ids.h"
 #include "core/birth/birth.h"
 
@@ -27,6 +28,8 @@ struct KnownCluster {
   bool is_removed = false;
   /// Of the cluster; before that is born, of the one that this folder would found.
   std::uint64_t groups = 1;
+  /// A binary that does not support this level must not open the data directory.
+  FeatureLevel level = kBaseLevel;
   bool operator==(const KnownCluster&) const = default;
 };
 

@@ -3,6 +3,7 @@
 // and from then on by the log. A value: whenever known() has changed it must be durable before anything is
 // said.
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -58,6 +59,7 @@ class Membership {
   void follow(const raft::Configuration& newest, raft::MembersSince settled);
   /// Another node of the cluster says who belongs to it for certain.
   void hear_members(const raft::MembersSince& told);
+  void raise_level(FeatureLevel level) { known_.level = std::max(known_.level, level); }
 
  private:
   void settle();

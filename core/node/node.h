@@ -88,6 +88,8 @@ class Node {
   /// Of all groups together: who waits for an answer here, and how many groups this node leads.
   std::uint64_t count_waiting() const { return waiting_count_; }
   std::uint64_t count_led() const { return led_count_; }
+  /// The highest feature level in any group's log, committed or not.
+  FeatureLevel highest_level() const;
 
  private:
   /// A group, and what the node keeps for it.
@@ -158,6 +160,7 @@ class Node {
   void send_pulses(Work& work);
   bool can_lead(Instant now) const;
   void follow_placement();
+  bool awaits_first_placement() const;
   void mind_the_first(const Steward& steward, Instant now);
   void end_the_change(const Steward& steward, Instant now);
   bool mind(GroupId id, const Steward& steward, Instant now);

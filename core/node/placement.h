@@ -23,6 +23,8 @@ namespace pawl::node {
 
 /// With fewer, one lost folder would be the end of a group.
 inline constexpr std::uint64_t kReplicasMin = 3;
+/// Tolerates two failures.
+inline constexpr std::uint64_t kLargeClusterReplicas = 5;
 /// There is room below and above the usual one.
 inline constexpr std::uint64_t kPriorityUsual = 1;
 inline constexpr std::uint64_t kPriorityMax = 100;
@@ -63,6 +65,8 @@ class Placement {
 
   /// For Configuration::annex. Empty as long as all groups are on all nodes and nobody has said anything.
   std::string annex() const;
+  /// Makes annex() record the replica count even while every group is on every node.
+  void pin_replicas() { is_said_ = true; }
   /// The annex that says what is ordered. Errors are for people, with what to do.
   std::expected<std::string, std::string> annex_after(const MoveGroup& order) const;
   std::expected<std::string, std::string> annex_after(const SetReplicas& order) const;

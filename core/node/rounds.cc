@@ -65,8 +65,23 @@ void Node::follow_placement() {
   const raft::Configuration& members = raft_of(kFirstGroup).settled_members().members;
   if (members == placed_by_) return;
   placed_by_ = members;
-  placement_ = Placement(members, options_.groups, options_.replicas);
+  const bool is_first = awaits_first_placement();
+  placement_ =
+      Placement(members, options_.groups, is_first ? options_.large_cluster_replicas : options_.replicas);
+  if (is_first) placement_.pin_replicas();
   is_placement_written_ = placement_.annex() == members.annex;
+}
+
+bool Node::awaits_first_placement() const {
+  const std::uint64_t replicas = options_.large_cluster_replicas;
+  return replicas > 0 && options_.groups > 1 && options_.raft.members.voters.size() >= replicas &&
+         placed_by_.annex.empty();
+}
+
+FeatureLevel Node::highest_level() const {
+  FeatureLevel level = kBaseLevel;
+  for (const Place& place : places_) level = std::max(level, place.group.raft().members().level);
+  return level;
 }
 
 void Node::send_pulses(Work& work) {
@@ -116,6 +131,8 @@ void Node::end_the_change(const Steward& steward, Instant now) {
 
 /// Of a group that this node leads. True if there was something to do.
 bool Node::mind(GroupId id, const Steward& steward, Instant now) {
+  // Group 0 may hold a table with another replica count that this node has not replayed yet.
+  if (awaits_first_placement() && !placed_by_.is_joint()) return false;
   auto next = steward.next_members(id, raft_of(id), moving_ == kFirstGroup || moving_ == id);
   // Raft could do without a leader that is to go, but whoever waits for an answer would lose it.
   if ((!next || !steward.stays(id)) && hand_over(id, steward, now)) return true;

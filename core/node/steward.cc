@@ -42,6 +42,12 @@ std::optional<raft::Configuration> Steward::next_members(GroupId id, const raft:
   // The leader before this one knew more of group 0, and what it did must not be taken back.
   PAWL_SOMETIMES("node.leader-knows-less-of-the-members-than-its-group", known < now.as_of);
   if (known < now.as_of || now.is_joint()) return std::nullopt;
+  if (now.level < wanted_.level) {
+    PAWL_SOMETIMES("node.group-follows-the-feature-level");
+    raft::Configuration raised = now;
+    raised.level = wanted_.level;
+    return raised;
+  }
   const bool is_awaited = wanted_.is_joint() && now.as_of < wanted_.as_of;
   if (!is_awaited && is_in_place(id, now)) return std::nullopt;
 

@@ -20,6 +20,7 @@ std::string_view Raft::change_members(Instant now, Configuration target) {
   advance_now(now);
   if (target.addresses.empty()) target.addresses = members().addresses;
   if (target.annex.empty()) target.annex = members().annex;
+  target.level = std::max(target.level, members().level);
   if (const std::string_view why = refusal_of_members(target); !why.empty()) return why;
   if (target.voters != members().voters) target.outgoing = members().voters;
   append_members(std::move(target));

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/feature_level.h"
 #include "core/base/ids.h"
 
 namespace pawl::raft {
@@ -35,6 +36,9 @@ struct Configuration {
   std::vector<NodeId> bystanders{};
   /// What the leader has decided for other logs. Raft only carries it.
   std::string annex{};
+  /// The group's feature level, which never decreases. A leader may propose an operation of a level once
+  /// Raft::settled_members() has that level.
+  FeatureLevel level = kBaseLevel;
 
   bool operator==(const Configuration&) const = default;
   bool is_joint() const { return !outgoing.empty(); }

@@ -12,6 +12,7 @@ namespace pawl::raft {
 void Raft::on(NodeId from, const AppendRequest& request, Choices& choices) {
   PAWL_CHECK(request.term == hard_.term);
   Follower& follower = follow(from, choices);
+  follower.leader_commit = std::max(follower.leader_commit, request.commit);
   if (is_hollow()) return say_that_it_stands_by(from, request.read);
   const bool has_news_of_reads = request.read > follower.read;
   follower.read = std::max(follower.read, request.read);

@@ -28,6 +28,8 @@ struct Follower {
   bool owes_reply = false;
   Instant answered_at{};
   IncomingSnapshot arriving{};
+  /// The highest commit index that this leader has announced. Used only for status reports.
+  LogIndex leader_commit{};
 };
 
 /// The answers to a candidate. The first answer of a voter counts.

@@ -27,7 +27,8 @@ std::uint32_t checksum_of(std::string_view header, std::string_view payload) {
   return crc32c(crc32c(0, header.substr(kSummedOffset)), payload);
 }
 
-std::string make_frame(FrameOrigin origin, FrameKind kind, const google::protobuf::MessageLite& payload) {
+std::string make_frame(FrameOrigin origin, FrameKind kind, const google::protobuf::MessageLite& payload,
+                       std::uint16_t version = kFrameVersion) {
   const std::size_t payload_bytes = payload.ByteSizeLong();
   PAWL_CHECK(payload_bytes <= kFrameBytesMax);
   std::string frame;
@@ -35,7 +36,7 @@ std::string make_frame(FrameOrigin origin, FrameKind kind, const google::protobu
   frame.append(kMagic);
   append_little(frame, 0, 4);  // the checksum's place
   append_little(frame, payload_bytes, 4);
-  append_little(frame, kFrameVersion, 2);
+  append_little(frame, version, 2);
   append_little(frame, static_cast<std::uint64_t>(kind), 2);
   append_little(frame, origin.cluster.value, 8);
   append_little(frame, origin.sender.value, 8);
@@ -136,7 +137,12 @@ std::string encode_greeting(FrameOrigin origin, const Greeting& greeting) {
     write_members(greeting.members->members, *to.mutable_members());
     to.set_members_since(greeting.members->since.value);
   }
-  return make_frame(origin, FrameKind::Greeting, to);
+  const Levels& levels = greeting.levels;
+  if (levels.supported > kBaseLevel) to.set_supported_level(levels.supported);
+  if (levels.directory > kBaseLevel) to.set_directory_level(levels.directory);
+  if (levels.required == kBaseLevel) return make_frame(origin, FrameKind::Greeting, to);
+  to.set_required_level(levels.required);
+  return make_frame(origin, FrameKind::Greeting, to, kLevelledFrameVersion);
 }
 
 std::expected<FrameHeader, WireError> decode_header(std::string_view header) {
@@ -147,7 +153,9 @@ std::expected<FrameHeader, WireError> decode_header(std::string_view header) {
   const std::uint64_t payload_bytes = read_little(header, 8, 4);
   const std::uint64_t version = read_little(header, 12, 2);
   const std::uint64_t kind = read_little(header, 14, 2);
-  if (version != kFrameVersion) {
+  const bool is_levelled =
+      version == kLevelledFrameVersion && kind == static_cast<std::uint64_t>(FrameKind::Greeting);
+  if (version != kFrameVersion && !is_levelled) {
     return wrong("frame: version " + number(version) + ", this node supports " + number(kFrameVersion));
   }
   if (kind != static_cast<std::uint64_t>(FrameKind::Envelope) &&
@@ -231,7 +239,13 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
                                .has_damaged_rows = from.has_damaged_rows(),
                                .spared = {from.spared()}},
                     .receiver = {from.receiver()},
-                    .groups = from.further_groups() + 1};
+                    .groups = from.further_groups() + 1,
+                    .levels = {.supported = std::max(from.supported_level(), kBaseLevel),
+                               .directory = std::max(from.directory_level(), kBaseLevel),
+                               .required = std::max(from.required_level(), kBaseLevel)}};
+  if (greeting.levels.required > greeting.levels.directory ||
+      greeting.levels.directory > greeting.levels.supported)
+    return wrong("handshake: inconsistent feature levels");
   if (from.has_members()) {
     auto members = read_members(from.members());
     if (!members) return std::unexpected(members.error());

@@ -17,6 +17,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/feature_level.h"
 #include "core/base/ids.h"
 #include "core/base/limits.h"
 #include "core/birth/birth.h"
@@ -29,6 +30,9 @@ namespace pawl::wire {
 
 inline constexpr std::size_t kFrameHeaderBytes = 32;
 inline constexpr std::uint16_t kFrameVersion = 7;
+/// The version of a handshake that requires a level above the base. Releases without feature levels would
+/// ignore that field, but they reject this version.
+inline constexpr std::uint16_t kLevelledFrameVersion = 8;
 
 /// Who sends a frame.
 struct FrameOrigin {
@@ -58,6 +62,16 @@ struct Health {
   bool operator==(const Health&) const = default;
 };
 
+/// A node's feature levels: supported >= directory >= required.
+struct Levels {
+  FeatureLevel supported = kBaseLevel;
+  /// A binary that supports less cannot open the node's data directory.
+  FeatureLevel directory = kBaseLevel;
+  /// The node refuses peers that support less.
+  FeatureLevel required = kBaseLevel;
+  bool operator==(const Levels&) const = default;
+};
+
 /// What a node says of itself, first thing on every connection that it opens, and again when it changes.
 struct Greeting {
   /// Where clients find it, "host:port"; empty: it does not serve that protocol.
@@ -82,6 +96,7 @@ struct Greeting {
   NodeId receiver{};
   /// How many its cluster has, or is to have.
   std::uint64_t groups = 1;
+  Levels levels{};
   bool operator==(const Greeting&) const = default;
 };
 

@@ -38,6 +38,7 @@ void write_members(const raft::Configuration& from, proto::Configuration& to) {
   to.set_as_of(from.as_of.value);
   write_nodes(from.bystanders, *to.mutable_bystanders());
   to.set_annex(from.annex);
+  if (from.level > kBaseLevel) to.set_level(from.level);
   for (const raft::MemberAddress& it : from.addresses) {
     proto::MemberAddress& address = *to.add_addresses();
     address.set_node(it.node.value);
@@ -51,7 +52,9 @@ std::expected<raft::Configuration, WireError> read_members(const proto::Configur
                               .learners = read_nodes(from.learners()),
                               .as_of = {from.as_of()},
                               .bystanders = read_nodes(from.bystanders()),
-                              .annex = from.annex()};
+                              .annex = from.annex(),
+                              .level = std::max(from.level(), kBaseLevel)};
+  if (members.level > kSupportedLevel) return wrong("Configuration.level: requires a newer version");
   if (members.annex.size() > kAnnexBytesMax) return wrong("Configuration.annex: too long");
   if (members.voters.size() + members.outgoing.size() + members.learners.size() + members.bystanders.size() >
       kGroupMembersMax)

@@ -20,7 +20,7 @@ constexpr std::string_view kElect = "elect";
 constexpr Duration kForYears = seconds(std::int64_t{10} * 365 * 24 * 3600);
 constexpr const char* kTimestamps = "timestamps";
 
-constexpr std::array<Usage, 25> kUsages{{
+constexpr std::array<Usage, 27> kUsages{{
     {Verb::Create, "create-sequence",
      "NAME [INITIAL [INCREMENT [MAX]]] [--min N] [--max N] [--cycle] [--clock] [--guard LOCK:TOKEN] "
      "[--key KEY]",
@@ -65,6 +65,9 @@ constexpr std::array<Usage, 25> kUsages{{
     {Verb::ListLocks, "list-locks", "[PREFIX]",
      "list lock holders and waiters; `unlock NAME --token N` removes one"},
     {Verb::Status, "status", "", "show the status of each node"},
+    {Verb::Health, "health", "[ID ...]",
+     "show whether every group serves and which nodes can be stopped; exits with 0 if the cluster is healthy "
+     "or, with IDs, if those nodes can be stopped together"},
     {Verb::Member, "member",
      "list | add ID | remove ID | promote ID | replace ID NEW-ID | set-address ID HOST:PORT",
      "list or change the cluster's members; start a new node with --join before adding it"},
@@ -73,6 +76,8 @@ constexpr std::array<Usage, 25> kUsages{{
      "priority becomes leader"},
     {Verb::Group, "group", "list | move GROUP FROM-ID TO-ID | replicas N",
      "list Raft groups with their slots, nodes and leaders, move a replica, or set the replica count"},
+    {Verb::Upgrade, "upgrade", "status | finalize",
+     "show each node's feature level, or raise the cluster's level, which rules out a rollback"},
     {Verb::Inspect, "inspect", "DATA-DIR", "verify the data directory of a stopped node (read-only)"},
     {Verb::Help, "help", "", "show the list of commands"},
     {Verb::Quit, "quit", "", "exit the shell (also: exit, Ctrl-D)"},
@@ -229,6 +234,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::WatchLock:
     case Verb::GetLock:
     case Verb::Get:
+    case Verb::Upgrade:
     case Verb::Inspect:
     case Verb::Alter: return {1, 1};
     case Verb::List:
@@ -236,12 +242,26 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Member:
     case Verb::Leader: return {1, 3};
     case Verb::Group: return {1, 4};
+    case Verb::Health: return {0, SIZE_MAX};
     case Verb::Transact:  // it reads its words itself
     case Verb::Status:
     case Verb::Help:
     case Verb::Quit: return {0, 0};
   }
   std::unreachable();
+}
+
+/// None if the verb does not administer the cluster.
+std::optional<std::expected<MemberCommand, std::string>> read_admin_words(Verb verb,
+                                                                          const Arguments& arguments) {
+  switch (verb) {
+    case Verb::Member: return read_member_words(arguments.plain);
+    case Verb::Group: return read_group_words(arguments.plain);
+    case Verb::Leader: return read_leader_words(arguments.plain, arguments.to);
+    case Verb::Health: return read_health_words(arguments.plain);
+    case Verb::Upgrade: return read_upgrade_words(arguments.plain);
+    default: return std::nullopt;
+  }
 }
 
 }  // namespace
@@ -298,12 +318,9 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
 
   Command command{
       .verb = usage->verb, .name = "", .parameters = {}, .alter = {}, .count = 1, .key = arguments->key};
-  if (usage->verb == Verb::Member || usage->verb == Verb::Leader || usage->verb == Verb::Group) {
-    auto read = usage->verb == Verb::Member  ? read_member_words(plain)
-                : usage->verb == Verb::Group ? read_group_words(plain)
-                                             : read_leader_words(plain, arguments->to);
-    if (!read) return std::unexpected(read.error());
-    command.member = *std::move(read);
+  if (const auto read = read_admin_words(usage->verb, *arguments)) {
+    if (!*read) return std::unexpected(read->error());
+    command.member = **read;
     return command;
   }
   if (usage->verb == Verb::Create) {

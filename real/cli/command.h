@@ -36,6 +36,8 @@ enum class Verb : std::uint8_t {
   Member,
   Leader,
   Group,
+  Health,
+  Upgrade,
   Inspect,
   Help,
   Quit

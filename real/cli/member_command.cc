@@ -89,6 +89,25 @@ std::expected<MemberCommand, std::string> read_group_words(std::span<const std::
   return command;
 }
 
+std::expected<MemberCommand, std::string> read_health_words(std::span<const std::string> words) {
+  MemberCommand command;
+  for (const std::string& word : words) {
+    const auto node = read_id(word);
+    if (!node) return std::unexpected(node.error());
+    command.to_stop.insert(*node);
+  }
+  return command;
+}
+
+std::expected<MemberCommand, std::string> read_upgrade_words(std::span<const std::string> words) {
+  if (words.front() != "status" && words.front() != "finalize")
+    return std::unexpected(
+        fmt::format("unknown upgrade subcommand '{}': use status or finalize", words.front()));
+  MemberCommand command;
+  if (words.front() == "finalize") command.action = MemberAction::Finalize;
+  return command;
+}
+
 std::expected<MemberCommand, std::string> read_leader_words(std::span<const std::string> words,
                                                             const std::optional<std::string>& to) {
   const bool ranks = words.size() == 3 && words.front() == "priority" && !to;

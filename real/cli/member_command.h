@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <expected>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 
@@ -19,7 +20,8 @@ enum class MemberAction : std::uint8_t {
   Transfer,
   SetPriority,
   MoveGroup,
-  SetReplicas
+  SetReplicas,
+  Finalize
 };
 
 struct MemberCommand {
@@ -32,12 +34,17 @@ struct MemberCommand {
   std::string address;
   /// MoveGroup: which. SetReplicas: how many. SetPriority: how high.
   std::uint64_t number = 0;
+  /// `health`: the nodes that are to be stopped.
+  std::set<std::uint64_t> to_stop{};
 };
 
 /// Reads the words behind `member`. The error says what to write instead.
 std::expected<MemberCommand, std::string> read_member_words(std::span<const std::string> words);
 /// Reads the words behind `group`.
 std::expected<MemberCommand, std::string> read_group_words(std::span<const std::string> words);
+/// Read the arguments of `health` and of `upgrade`.
+std::expected<MemberCommand, std::string> read_health_words(std::span<const std::string> words);
+std::expected<MemberCommand, std::string> read_upgrade_words(std::span<const std::string> words);
 /// Reads the words behind `leader`; `to` is the value of --to.
 std::expected<MemberCommand, std::string> read_leader_words(std::span<const std::string> words,
                                                             const std::optional<std::string>& to);

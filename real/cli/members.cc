@@ -17,6 +17,7 @@
 #include "real/base/clock.h"
 #include "real/base/failure.h"
 #include "real/cli/groups.h"
+#include "real/cli/member_list.h"
 #include "real/cli/status.h"
 #include "real/edges/grpc/link.h"
 
@@ -71,6 +72,7 @@ struct Step {
   std::optional<v1::SetPriorityRequest> priority{};
   std::optional<v1::MoveGroupRequest> move{};
   std::optional<v1::SetReplicasRequest> replicas{};
+  std::optional<v1::FinalizeUpgradeRequest> finalize{};
   /// For whom the time runs out.
   std::string state;
 };
@@ -183,6 +185,16 @@ Step next_of_replicas(const View& view, const MemberCommand& command) {
   return step;
 }
 
+Step next_of_finalize(const View& view) {
+  const v1::StatusReply& status = view.status;
+  if (status.supported_level() != 0 && status.feature_level() == status.supported_level())
+    return done(
+        fmt::format("the upgrade is finalized: every group is at feature level {}", status.feature_level()));
+  Step step = wait(fmt::format("some groups are still at feature level {}", status.feature_level()));
+  step.finalize.emplace();
+  return step;
+}
+
 /// What the command has seen and done so far.
 struct Course {
   /// Of the first look; 0: before it.
@@ -207,6 +219,7 @@ Step next_step(const View& view, const MemberCommand& command, const Course& cou
     case MemberAction::SetPriority: return next_of_priority(view, command);
     case MemberAction::MoveGroup: return next_of_move(view, command);
     case MemberAction::SetReplicas: return next_of_replicas(view, command);
+    case MemberAction::Finalize: return next_of_finalize(view);
     case MemberAction::Remove:
       if (member == nullptr && course.was_there)
         return done(fmt::format("node {} is no member any more", command.node));
@@ -284,6 +297,9 @@ class Operator {
     } else if (step.replicas) {
       v1::SetReplicasReply reply;
       status = stub->SetReplicas(&context, *step.replicas, &reply);
+    } else if (step.finalize) {
+      v1::FinalizeUpgradeReply reply;
+      status = stub->FinalizeUpgrade(&context, *step.finalize, &reply);
     }
     if (status.ok()) return std::nullopt;
     if (const auto details = wire::decode_status_details(status.error_details())) return details->error;
@@ -307,69 +323,8 @@ class Operator {
   v1::StatusRequest question_;
 };
 
-std::string_view standing_text(const v1::StatusReply& status, const v1::Member& member) {
-  if (member.id() == status.node_id()) return "leader";
-  switch (member.standing()) {
-    case v1::VOTER: return "voter";
-    case v1::LEARNER: return "learner";
-    case v1::LEAVING: return "leaving";
-    case v1::GUEST: return "guest";
-    default: return "unknown";
-  }
-}
-
-std::string list_text(const View& view) {
-  std::string text = fmt::format("{:<6}{:<10}{:<24}{:<24}{:>10}{:>10}\n", "node", "role", "address", "grpc",
-                                 "lacks", "priority");
-  for (const v1::Member& member : view.status.members()) {
-    const std::string lag = member.connected() ? std::to_string(view.lag(member.id())) : "is away";
-    text +=
-        fmt::format("{:<6}{:<10}{:<24}{:<24}{:>10}{:>10}\n", member.id(), standing_text(view.status, member),
-                    member.peer_address(), member.grpc_address(), lag, member.priority());
-  }
-  for (const v1::Member& guest : view.status.guests()) {
-    text += fmt::format("{:<6}{:<10}{:<24}asks to be taken in: pawl member add {}\n", guest.id(), "-",
-                        guest.peer_address(), guest.id());
-  }
-  if (view.status.changing()) text += "a change is under way\n";
-  return text;
-}
-
-std::string list_json(const View& view) {
-  Json json;
-  json["leader"] = view.status.node_id();
-  json["changing"] = view.status.changing();
-  json["members"] = Json::array();
-  for (const v1::Member& member : view.status.members()) {
-    json["members"].push_back({{"id", member.id()},
-                               {"role", standing_text(view.status, member)},
-                               {"peer", member.peer_address()},
-                               {"grpc", member.grpc_address()},
-                               {"resp", member.resp_address()},
-                               {"connected", member.connected()},
-                               {"lacks", view.lag(member.id())},
-                               {"priority", member.priority()}});
-  }
-  json["guests"] = Json::array();
-  for (const v1::Member& guest : view.status.guests())
-    json["guests"].push_back({{"id", guest.id()}, {"peer", guest.peer_address()}});
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
-}
-
-MemberAnswer answer_of(Format format, int exit_code, const std::string& text) {
-  if (format == Format::Text) return {exit_code, text + "\n"};
-  Json json;
-  if (exit_code == 0) {
-    json["done"] = text;
-  } else {
-    json["error"]["certainty"] = exit_code == 2 ? "may-have-happened" : "did-not-happen";
-    json["error"]["detail"] = text;
-  }
-  return {exit_code, json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"};
-}
-
 MemberAnswer out_of_time(Format format, const std::string& refusal, const std::string& state, bool has_asked,
-                         bool is_of_groups) {
+                         std::string_view progress_command) {
   if (!refusal.empty()) return answer_of(format, has_asked ? 2 : 1, "refused: " + refusal);
   if (state.empty()) {
     return answer_of(
@@ -377,8 +332,8 @@ MemberAnswer out_of_time(Format format, const std::string& refusal, const std::s
         "no leader: this command needs a majority of the voters; pawl status shows which nodes respond");
   }
   return answer_of(format, 2,
-                   fmt::format("not done yet: {}; the change continues, and pawl {} list shows its progress",
-                               state, is_of_groups ? "group" : "member"));
+                   fmt::format("not done yet: {}; the change continues, and pawl {} shows its progress",
+                               state, progress_command));
 }
 
 /// What was asked for may have come by itself since the look before: learners become voters so.
@@ -393,9 +348,23 @@ MemberAnswer done_or_refused(Format format, const std::optional<View>& now, cons
 
 }  // namespace
 
+MemberAnswer answer_of(Format format, int exit_code, const std::string& text) {
+  if (format == Format::Text) return {exit_code, text + "\n"};
+  Json json;
+  if (exit_code == 0) {
+    json["done"] = text;
+  } else {
+    json["error"]["certainty"] = exit_code == 2 ? "may-have-happened" : "did-not-happen";
+    json["error"]["detail"] = text;
+  }
+  return {exit_code, json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n"};
+}
+
 MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
   const bool is_of_groups =
       command.action == MemberAction::MoveGroup || command.action == MemberAction::SetReplicas;
+  std::string_view progress_command = is_of_groups ? "group list" : "member list";
+  if (command.action == MemberAction::Finalize) progress_command = "upgrade status";
   Operator leader(flags, is_of_groups);
   Course course;
   std::string refusal;
@@ -404,14 +373,14 @@ MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
     const std::optional<View> view = leader.ask_leader();
     if (view) {
       if (command.action == MemberAction::List)
-        return {0, flags.format == Format::Json ? list_json(*view) : list_text(*view)};
+        return {0, render_members(flags.format, view->status, survey_cluster(flags))};
       course.look(*view, command.node);
       const Step step = next_step(*view, command, course);
       if (!step.done.empty()) return answer_of(flags.format, 0, step.done);
       if (!step.refusal.empty()) return answer_of(flags.format, 1, "refused: " + step.refusal);
       state = step.state;
       refusal.clear();
-      if (step.change || step.transfer || step.priority || step.move || step.replicas) {
+      if (step.change || step.transfer || step.priority || step.move || step.replicas || step.finalize) {
         const std::optional<Error> error = leader.ask(*view, step);
         if (error && error->code == ErrorCode::InvalidArgument)
           return done_or_refused(flags.format, leader.ask_leader(), command, *error);
@@ -422,7 +391,8 @@ MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
       state.clear();
       refusal.clear();
     }
-    if (!leader.has_time()) return out_of_time(flags.format, refusal, state, course.has_asked, is_of_groups);
+    if (!leader.has_time())
+      return out_of_time(flags.format, refusal, state, course.has_asked, progress_command);
     leader.pause();
   }
 }

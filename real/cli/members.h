@@ -17,6 +17,9 @@ struct MemberAnswer {
   std::string text;
 };
 
+/// A one-line result or error.
+MemberAnswer answer_of(Format format, int exit_code, const std::string& text);
+
 MemberAnswer manage_members(const Flags& flags, const MemberCommand& command);
 
 }  // namespace pawl::real::cli

@@ -20,6 +20,7 @@
 #include "real/base/clock.h"
 #include "real/base/failure.h"
 #include "real/cli/groups.h"
+#include "real/cli/health.h"
 #include "real/cli/members.h"
 #include "real/cli/render.h"
 #include "real/cli/status.h"
@@ -105,6 +106,9 @@ int Runner::run(const Command& command) {
     case Verb::Help: return write_out(help_text(), 0);
     case Verb::Quit: return 0;
     case Verb::Status: return run_status();
+    case Verb::Health: return run_survey(command);
+    case Verb::Upgrade:
+      return command.member.action == MemberAction::List ? run_survey(command) : run_members(command);
     case Verb::Group:
       return command.member.action == MemberAction::List ? run_groups() : run_members(command);
     case Verb::Member:
@@ -125,9 +129,22 @@ int Runner::run(const Command& command) {
 }
 
 int Runner::run_status() {
-  const auto answers = ask_status(flags_.endpoints, std::min(flags_.timeout, seconds(2)));
+  v1::StatusRequest request;
+  request.set_with_groups(true);
+  const auto answers = ask_status(flags_.endpoints, std::min(flags_.timeout, seconds(2)), request);
   return write_out(render_status(flags_.format, answers),
                    std::ranges::any_of(answers, &NodeAnswer::has_answered) ? 0 : kExitUnavailable);
+}
+
+int Runner::run_survey(const Command& command) {
+  const Survey survey = survey_cluster(flags_);
+  const MemberAnswer answer = command.verb == Verb::Health
+                                  ? report_health(flags_.format, survey, command.member.to_stop)
+                                  : report_upgrade(flags_.format, survey);
+  if (answer.exit_code < kExitUsage || flags_.format == Format::Json)
+    return write_out(answer.text, answer.exit_code);
+  fmt::print(stderr, "{}", answer.text);
+  return answer.exit_code;
 }
 
 int Runner::run_groups() {

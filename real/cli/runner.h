@@ -25,6 +25,7 @@ class Runner {
 
  private:
   int run_status();
+  int run_survey(const Command& command);
   int run_groups();
   int run_members(const Command& command);
   int run_list_locks(const Command& command);

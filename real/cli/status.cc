@@ -45,13 +45,41 @@ std::uint64_t known_leader(const std::vector<NodeAnswer>& answers) {
   return newest == answers.end() ? 0 : newest->status.leader_id();
 }
 
-/// How many committed entries, as far as any of `all` knows, the node has not applied.
+/// How many committed entries, as far as any of `all` knows, the node has not applied in its groups.
 std::uint64_t lag_of(const v1::StatusReply& node, const std::vector<NodeAnswer>& all) {
   std::uint64_t commit = node.applied_index();
   for (const NodeAnswer& other : all)
     if (other.status.cluster_name() == node.cluster_name())
       commit = std::max(commit, other.status.commit_index());
-  return commit - node.applied_index();
+  std::uint64_t lag = commit - node.applied_index();
+  for (int id = 1; id < node.groups_size(); ++id) {
+    if (node.groups(id).elsewhere()) continue;
+    std::uint64_t applied = 0;
+    for (const NodeAnswer& other : all)
+      if (other.status.cluster_name() == node.cluster_name() && id < other.status.groups_size())
+        applied = std::max(applied, other.status.groups(id).applied_index());
+    lag += applied - node.groups(id).applied_index();
+  }
+  return lag;
+}
+
+std::int64_t count_leaderless(const v1::StatusReply& status) {
+  return std::ranges::count(status.groups(), 0U, &v1::Group::leader_id);
+}
+
+std::int64_t count_catching_up(const v1::StatusReply& status) {
+  return std::ranges::count_if(status.groups(), &v1::Group::catching_up);
+}
+
+std::string group_warnings(const v1::StatusReply& status) {
+  std::string text;
+  if (const auto count = count_leaderless(status); count > 0 && status.group_count() > 1)
+    text += fmt::format("node {}: {} of {} groups are leaderless\n", status.node_id(), count,
+                        status.group_count());
+  if (const auto count = count_catching_up(status); count > 0)
+    text += fmt::format("node {}: catching up in {} of {} groups\n", status.node_id(), count,
+                        status.group_count());
+  return text;
 }
 
 std::string hexadecimal(std::uint64_t number) { return fmt::format("{:016x}", number); }
@@ -87,6 +115,11 @@ Json node_json(const NodeAnswer& answer, const std::vector<NodeAnswer>& all) {
   json["leader"] = status.leader_id();
   json["groups"] = status.group_count();
   json["groups_led"] = status.groups_led();
+  json["groups_leaderless"] = count_leaderless(status);
+  if (status.supported_level() != 0) {
+    json["groups_catching_up"] = count_catching_up(status);
+    json["ready"] = status.ready();
+  }
   json["last"] = status.last_index();
   json["durable"] = status.durable_index();
   json["commit"] = status.commit_index();
@@ -155,6 +188,7 @@ std::string status_text(const std::vector<NodeAnswer>& answers) {
     if (status.group_count() > 1)
       waiting += fmt::format("node {} leads {} of {} groups\n", status.node_id(), status.groups_led(),
                              status.group_count());
+    waiting += group_warnings(status);
     if (!status.waiting().empty())
       waiting += fmt::format("node {}: {}\n", status.node_id(), status.waiting());
   }

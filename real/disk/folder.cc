@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <charconv>
@@ -24,6 +25,9 @@ namespace {
 /// 3: remembered requests lie on pages. 4: keys of rows say group, slot and root. 5: roots count.
 /// 6: logs may be hollow. 7: a sequence's name is in its key alone. A start brings older folders there.
 constexpr std::uint64_t kFormat = 7;
+/// Each feature level above the base has its own format, which only finalizing an upgrade writes.
+constexpr std::uint64_t format_of_level(FeatureLevel level) { return kFormat + level - kBaseLevel; }
+constexpr std::uint64_t kNewestFormat = format_of_level(kSupportedLevel);
 constexpr std::uint64_t kOldestFormat = 2;
 /// Far more than the members of the largest cluster take, or the marks of the longest log.
 constexpr std::size_t kTextBytesMax = 16U << 20U;
@@ -63,10 +67,10 @@ std::expected<Found, Failure> read_identity(const std::string& path, std::string
                                        "restore this file from a backup; nothing was changed",
                                        path)});
   }
-  if (*format > kFormat) {
+  if (*format > kNewestFormat) {
     return std::unexpected(Failure{kExitData, fmt::format("{} has format {}, but this pawld supports formats "
                                                           "up to {}; use a newer pawld; nothing was changed",
-                                                          path, *format, kFormat)});
+                                                          path, *format, kNewestFormat)});
   }
   if (*format < kOldestFormat) {
     return std::unexpected(Failure{
@@ -209,6 +213,7 @@ std::expected<Folder, Failure> Folder::look(const std::string& path) {
   if (!lock) return std::unexpected(lock.error());
   Folder folder(path, known->identity, *lock);
   folder.is_new_ = known->state == State::New;
+  folder.format_ = known->format;
   return folder;
 }
 
@@ -238,18 +243,34 @@ std::expected<void, Failure> Folder::write(const std::string& name, const std::s
 }
 
 std::expected<void, Failure> Folder::make_current() {
-  if (format_ == kFormat) return {};
+  if (format_ >= kFormat) return {};
   auto written = write_durably(path_, path_ + "/identity", identity_text(identity_, State::Ready));
   if (written) format_ = kFormat;
   return written;
 }
 
 bool Folder::is_its_identity(std::string_view text) const {
-  return text == identity_text(identity_, State::Ready);
+  // Another thread may be raising the level.
+  for (std::uint64_t format = kFormat; format <= kNewestFormat; ++format)
+    if (text == identity_text(identity_, State::Ready, format)) return true;
+  return false;
+}
+
+FeatureLevel Folder::level() const {
+  return kBaseLevel + static_cast<FeatureLevel>(std::max(format_, kFormat) - kFormat);
+}
+
+std::expected<void, Failure> Folder::raise_level(FeatureLevel to) {
+  if (to <= level()) return {};
+  auto written =
+      write("identity", identity_text(identity_, is_new_ ? State::New : State::Ready, format_of_level(to)));
+  if (written) format_ = format_of_level(to);
+  return written;
 }
 
 std::expected<void, Failure> Folder::mark_ready() {
-  auto written = write_durably(path_, path_ + "/identity", identity_text(identity_, State::Ready));
+  auto written = write_durably(path_, path_ + "/identity",
+                               identity_text(identity_, State::Ready, format_of_level(level())));
   if (written) is_new_ = false;
   return written;
 }

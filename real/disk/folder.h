@@ -20,6 +20,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/feature_level.h"
 #include "core/base/ids.h"
 #include "real/base/failure.h"
 
@@ -69,6 +70,9 @@ class Folder {
   bool has_older_rows() const { return format_ < kFormatOfRows; }
   /// What is written from now on may be of the newest format: older programs are refused.
   std::expected<void, Failure> make_current();
+  /// The feature level that a binary must support to open the directory. It is stored as the format number.
+  FeatureLevel level() const;
+  std::expected<void, Failure> raise_level(FeatureLevel to);
 
   /// Log and rows stand, durably: from now on a folder without them is damaged and not new.
   std::expected<void, Failure> mark_ready();

@@ -37,6 +37,9 @@ struct Answered {
   std::uint64_t groups = 1;
 };
 
+/// With more groups than this, metrics, INFO and the log give only totals.
+inline constexpr std::uint64_t kItemizedGroupsMax = 64;
+
 /// As one node knows it.
 struct GroupStatus {
   NodeId leader;
@@ -51,6 +54,11 @@ struct GroupStatus {
   std::vector<NodeId> wanted_nodes{};
   /// As node::Status::is_hollow.
   bool is_elsewhere = false;
+  /// See readiness.h.
+  bool is_catching_up = false;
+  /// This node leads the group, and a replica is disconnected, far behind or not a voter yet.
+  bool is_under_replicated = false;
+  FeatureLevel level = kBaseLevel;
 };
 
 struct MemberStatus {
@@ -63,6 +71,8 @@ struct MemberStatus {
   /// The last entry that it has for certain; 0 unless the node that is asked leads.
   LogIndex match{};
   std::uint64_t priority = 0;
+  /// Committed entries that it has not acknowledged, in the groups that this node leads.
+  std::uint64_t lag = 0;
 };
 
 /// How much of a limit is used.
@@ -81,6 +91,7 @@ struct Lineage {
   std::uint64_t life = 0;
   /// What it waits for before it is a member, for people; empty: it is one.
   std::string waiting;
+  FeatureLevel directory_level = kBaseLevel;
 };
 
 struct NodeStatus {
@@ -103,7 +114,14 @@ struct NodeStatus {
   /// By their numbers.
   std::vector<GroupStatus> groups{};
   std::uint64_t replicas = 0;
+  /// The lowest committed level of any group.
+  FeatureLevel level = kBaseLevel;
+  bool is_ready = false;
 };
+
+inline std::uint64_t count_groups(const NodeStatus& status, bool GroupStatus::* property) {
+  return static_cast<std::uint64_t>(std::ranges::count_if(status.groups, property));
+}
 
 inline std::uint64_t count_led(const NodeStatus& status) {
   return static_cast<std::uint64_t>(std::ranges::count(status.groups, status.self, &GroupStatus::leader));

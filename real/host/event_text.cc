@@ -75,10 +75,11 @@ EventLine line_of(const raft::Event& event, NodeId self) {
                                                           number(it.follower), it.held.value)};
           },
           [](const raft::MembersChanged& it) {
-            return EventLine{LogLevel::Info,
-                             log_message("membership changed voters={} learners={} index={} joint={}",
-                                         it.members.voters.size(), it.members.learners.size(), it.index.value,
-                                         it.members.is_joint())};
+            return EventLine{
+                LogLevel::Info,
+                log_message("membership changed voters={} learners={} index={} joint={} feature_level={}",
+                            it.members.voters.size(), it.members.learners.size(), it.index.value,
+                            it.members.is_joint(), it.members.level)};
           },
           [](const raft::SnapshotBegun& it) {
             return EventLine{

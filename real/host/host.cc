@@ -9,7 +9,6 @@
 #include "core/base/limits.h"
 #include "core/base/member_id.h"
 #include "real/base/clock.h"
-#include "real/host/event_text.h"
 #include "real/host/shares.h"
 #include "real/host/stand_in.h"
 
@@ -112,6 +111,8 @@ bool Host::turn() {
   for (auto& [to, frames] : thrift_.take_due(now.monotonic)) mail_->send(to, std::move(frames));
   while (const auto due = state_rate_.take_due(now.monotonic)) read(*due);
   follow_members();
+  continue_finalization();
+  readiness_.update(node_, meter_, now.monotonic, log_);
   for (TurnHook* hook : hooks_) hook->after_step(now.monotonic);
   if (can_serve_) let_clients_in();
   if (!is_retired(now.monotonic)) return true;
@@ -199,7 +200,9 @@ Ordered Host::obey(const Order& order) {
     ordered.refusal = Error{ErrorCode::ShuttingDown, "this node is shutting down; try another"};
     return ordered;
   }
-  Decision decision = decide(order, node_, settings_.members, mail_->guests());
+  Decision decision = decide(order, node_, settings_.members, mail_->guests(), reachable_nodes());
+  if (!decision.refusal && std::holds_alternative<FinalizeUpgrade>(order))
+    decision.refusal = mail_->begin_finalization();
   if (decision.input) inputs_.push_back(*std::move(decision.input));
   ordered.refusal = std::move(decision.refusal);
   return ordered;
@@ -214,6 +217,12 @@ void Host::follow_members() {
   followed_ = raft.members();
   followed_settled_ = raft.settled_members().members;
   settings_.members = mail_->follow(followed_, raft.settled_members());
+}
+
+void Host::continue_finalization() {
+  if (mail_ == nullptr || retire_until_) return;
+  if (auto target = mail_->continue_finalization())
+    inputs_.emplace_back(node::ChangeMembers{*std::move(target)});
 }
 
 /// Whether nobody else votes: there is nobody to hand over to, or to wait for.
@@ -282,37 +291,6 @@ void Host::read(const node::ReadRows& wanted) {
     inbox_.add(*std::move(rows));
     return {};
   });
-}
-
-void Host::tell(const node::GroupEvents& happened) {
-  const Instant now = read_monotonic();
-  for (const node::Event& event : happened.events) {
-    const auto* inner = std::get_if<raft::Event>(&event);
-    const auto* differs = std::get_if<node::StateDiffers>(&event);
-    if (differs != nullptr && differs->is_outvoted) take_failure(settings_.outvoted(differs->index));
-    const auto* lie = inner == nullptr ? nullptr : std::get_if<raft::Disbelieved>(inner);
-    if (lie != nullptr && mail_ != nullptr) mail_->hang_up(lie->node, lie->what);
-    // Elections and changes of members happen in all groups alike: those of the first stand for them.
-    const bool is_common = happened.group != kFirstGroup && inner != nullptr && lie == nullptr &&
-                           !std::holds_alternative<raft::FollowerLostEntries>(*inner);
-    meter_.happened(event, happened.group, now);
-    if (!is_common || log_.least() == LogLevel::Debug) write_line(event, happened.group);
-  }
-}
-
-void Host::write_line(const node::Event& event, GroupId group) {
-  const auto* news = std::get_if<node::DiskNews>(&event);
-  if (news != nullptr && group != kFirstGroup && news->room_bytes > 0) return;
-  if (news != nullptr && std::exchange(disk_news_, news->what) == news->what && group_count() > 1) return;
-  const auto line = render(event, settings_.self, log_.least());
-  if (!line) return;
-  auto message =
-      line->level == LogLevel::Debug ? line->message : seldom_.pass(line->message, read_monotonic());
-  if (message && news == nullptr) add_group_field(*message, group);
-  if (message) log_.write(line->level, *message);
-  const auto* inner = std::get_if<raft::Event>(&event);
-  const auto* change = inner == nullptr ? nullptr : std::get_if<raft::RoleChanged>(inner);
-  if (change != nullptr && change->leader != kNobody) seldom_.forget();
 }
 
 void Host::persist(node::NodeWrite wanted) {

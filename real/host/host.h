@@ -29,6 +29,7 @@
 #include "real/host/limit_usage.h"
 #include "real/host/meter.h"
 #include "real/host/pacing.h"
+#include "real/host/readiness.h"
 #include "real/host/state_rate.h"
 #include "real/host/thrift.h"
 #include "real/host/waiters.h"
@@ -57,6 +58,9 @@ class Mail {
   virtual const std::vector<NodeId>& newcomers() const = 0;
   virtual Lineage lineage() const = 0;
   virtual std::uint64_t refused_count() const = 0;
+  /// See core/identity/finalization.cc. Returns why finalization cannot begin.
+  virtual std::optional<Error> begin_finalization() = 0;
+  virtual std::optional<raft::Configuration> continue_finalization() = 0;
 };
 
 /// An edge that lives in the loop.
@@ -140,6 +144,7 @@ class Host final : public Edge {
   /// On so many nodes each group lives, if there are so many.
   std::uint64_t replicas() const { return group_count() > 1 ? node_.placement().replicas() : kNodesMax; }
   std::uint64_t group_count() const { return node_.group_count(); }
+  FeatureLevel highest_level() const { return node_.highest_level(); }
   const Meter& meter() const { return meter_; }
   void wait_for_leaders(Duration patience) { meter_.wait_for_leaders(patience); }
   ClientAddresses client_addresses(NodeId member) const;
@@ -175,8 +180,11 @@ class Host final : public Edge {
   void write_line(const node::Event& event, GroupId group);
   void let_clients_in();
   void follow_members();
+  void continue_finalization();
   bool is_alone() const;
   void add_groups(NodeStatus& status) const;
+  void add_replication(NodeStatus& status) const;
+  std::vector<NodeId> reachable_nodes() const;
   Ordered obey(const Order& order);
   void step(Now now);
   void perform(node::NodeEffects effects, Instant now);
@@ -235,6 +243,7 @@ class Host final : public Edge {
   std::function<void()> can_serve_;
   /// The write with which the folder is current; 0: none yet.
   PersistSeq current_with_;
+  Readiness readiness_;
   Seldom seldom_;
   /// All groups have the same disk, and what one has said of it the others need not.
   std::optional<node::DiskNews::What> disk_news_;

@@ -28,6 +28,7 @@ void Meter::happened(const node::Event& event, GroupId group, Instant now) {
   if (change == nullptr) return;
   const bool has_leader = change->leader != kNobody;
   if (has_leader && group == kFirstGroup) ++leaders_;
+  if (has_leader) ++group_leaders_;
   Instant& since = without_leader_since_[group.value];
   if (has_leader == (since == kNever)) return;
   if (has_leader) {

@@ -98,10 +98,17 @@ class Meter {
   }
   /// Whether a client that comes now can hope for an answer, whichever group it needs.
   bool can_serve(Instant now) const { return leaderless_.empty() || now < *leaderless_.begin() + patience_; }
+  /// Whether the node has also caught up since its start (readiness.h).
+  bool is_ready(Instant now) const { return is_caught_up_ && can_serve(now); }
+  void set_caught_up(bool is_caught_up) { is_caught_up_ = is_caught_up; }
+  /// As leaders(), in all groups.
+  std::uint64_t group_leaders() const { return group_leaders_; }
 
  private:
   std::array<std::uint64_t, 1 + kErrorCodeCount> answers_{};
   std::uint64_t leaders_ = 0;
+  std::uint64_t group_leaders_ = 0;
+  bool is_caught_up_ = true;
   std::uint64_t applied_ = 0;
   std::deque<std::pair<PersistSeq, Instant>> under_way_;
   std::array<std::uint64_t, kKinds.size()> asked_{};

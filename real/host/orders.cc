@@ -110,6 +110,38 @@ Decision change(node::MemberOrder order, const raft::Raft& raft, const AddressBo
   return {.input = node::ChangeMembers{*std::move(target)}, .refusal = {}};
 }
 
+/// A wrong address cuts the node off. Every group must keep a quorum without it, so that the cluster goes on
+/// serving and the command can be repeated with the right address.
+std::optional<Error> check_new_address(const node::MemberOrder& order, const node::Node& node,
+                                       const AddressBook& addresses, const std::vector<NodeId>& reachable) {
+  const auto address = parse_address(order.address);
+  const auto current = addresses.find(order.node);
+  if (order.verb != node::MemberVerb::SetAddress || !address || current == addresses.end() ||
+      current->second == *address)
+    return std::nullopt;
+  if (addresses.size() > 1 && is_no_place(*address))
+    return Error{ErrorCode::InvalidArgument,
+                 fmt::format("other nodes cannot connect to {}; use a host name or a specific IP address",
+                             order.address)};
+  if (!holds_node(reachable, order.node)) return std::nullopt;
+  const auto remains = [&](NodeId voter) {
+    return node_of(voter) != order.node && holds_node(reachable, node_of(voter)) ? raft::Ballot::Granted
+                                                                                 : raft::Ballot::Missing;
+  };
+  for (GroupId id; id.value < node.group_count(); id = id.next()) {
+    const raft::Configuration& members = node.group(id).raft().members();
+    const bool votes = holds_node(members.voters, order.node) || holds_node(members.outgoing, order.node);
+    if (!votes || members.voters.size() == 1 || raft::vote_result(members, remains) == raft::VoteResult::Won)
+      continue;
+    return Error{
+        ErrorCode::InvalidArgument,
+        fmt::format("node {} is running at {}, and group {} would lose its quorum without it; bring back the "
+                    "other voters first, or restart every node with the new addresses in --members",
+                    order.node.value, text_of(current->second), id.value)};
+  }
+  return std::nullopt;
+}
+
 template <class PlaceOrder>
 Decision place(const PlaceOrder& order, const node::Node& node) {
   const raft::Raft& raft = node.group(kFirstGroup).raft();
@@ -129,13 +161,18 @@ Decision place(const PlaceOrder& order, const node::Node& node) {
 }  // namespace
 
 Decision decide(const Order& order, const node::Node& node, const AddressBook& addresses,
-                const std::vector<Guest>& guests) {
+                const std::vector<Guest>& guests, const std::vector<NodeId>& reachable) {
   const raft::Raft& raft = node.group(kFirstGroup).raft();
   if (!raft.is_leader())
     return refuse(ErrorCode::NotLeader,
                   "this node is not the leader; only the leader can change the membership");
   return std::visit(
-      Overloaded{[&](const node::MemberOrder& it) { return change(it, raft, addresses, guests); },
+      Overloaded{[&](const node::MemberOrder& it) {
+                   auto refusal = check_new_address(it, node, addresses, reachable);
+                   if (refusal) return Decision{.input = {}, .refusal = std::move(refusal)};
+                   return change(it, raft, addresses, guests);
+                 },
+                 [](const FinalizeUpgrade&) { return Decision{}; },
                  [&](const node::HandOver& it) { return hand_over(it, raft, node.placement()); },
                  [&](const auto& it) { return place(it, node); }},
       order);

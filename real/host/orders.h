@@ -27,9 +27,12 @@ enum class Standing : std::uint8_t {
 
 using identity::Guest;
 
+/// See core/identity/finalization.cc.
+struct FinalizeUpgrade {};
+
 /// HandOver names a node here, not a member.
-using Order =
-    std::variant<node::MemberOrder, node::HandOver, node::SetPriority, node::MoveGroup, node::SetReplicas>;
+using Order = std::variant<node::MemberOrder, node::HandOver, node::SetPriority, node::MoveGroup,
+                           node::SetReplicas, FinalizeUpgrade>;
 
 struct Decision {
   /// For the node's next step. There may be one although the order is refused: then the way is made free for
@@ -39,7 +42,7 @@ struct Decision {
   std::optional<Error> refusal;
 };
 Decision decide(const Order& order, const node::Node& node, const AddressBook& addresses,
-                const std::vector<Guest>& guests);
+                const std::vector<Guest>& guests, const std::vector<NodeId>& reachable);
 
 Standing standing_of(const raft::Configuration& members, NodeId node);
 /// The last entry that the node has for certain; 0 if this one does not lead.

@@ -10,6 +10,7 @@ namespace pawl::real {
 namespace {
 
 void add_counts(const node::Status& group, node::Status& all) {
+  all.disk_hangs = all.disk_hangs || group.disk_hangs;
   all.waiting_requests += group.waiting_requests;
   all.waiting_bytes += group.waiting_bytes + group.forwarded_bytes;
   all.sequences += group.sequences;
@@ -42,13 +43,40 @@ void Host::add_groups(NodeStatus& status) const {
                              .rests = own.rests,
                              .nodes = voting_nodes(group.raft().settled_members().members),
                              .wanted_nodes = node_.placement().nodes_of(id),
-                             .is_elsewhere = own.is_hollow});
+                             .is_elsewhere = own.is_hollow,
+                             .is_catching_up = is_catching_up(group.raft()),
+                             .level = group.raft().settled_members().members.level});
     if (id == kFirstGroup) {
       status.groups.back().wanted_nodes = status.groups.back().nodes;
       status.node = own;
       status.node.waiting_bytes += own.forwarded_bytes;
     } else {
       add_counts(own, status.node);
+    }
+  }
+}
+
+/// At the leader of group 0: itself, and the members that it both reaches and hears.
+std::vector<NodeId> Host::reachable_nodes() const {
+  std::vector<NodeId> nodes{settings_.self};
+  const Instant since = read_monotonic() - options_.raft.election_timeout;
+  for (const raft::Progress& follower : raft().followers())
+    if (follower.heard_at >= since && mail_->is_connected(follower.node()))
+      nodes.push_back(node_of(follower.node()));
+  return nodes;
+}
+
+void Host::add_replication(NodeStatus& status) const {
+  for (GroupId id; id.value < node_.group_count(); id = id.next()) {
+    const raft::Raft& group = node_.group(id).raft();
+    const LogIndex commit = group.status().commit;
+    for (const raft::Progress& follower : group.followers()) {
+      const auto member = std::ranges::find(status.members, node_of(follower.node()), &MemberStatus::id);
+      if (member == status.members.end()) continue;
+      member->lag += commit.value - std::min(commit, follower.match()).value;
+      if (!member->is_connected || !group.has_log(follower.node()) ||
+          !group.members().is_voter(follower.node()))
+        status.groups[id.value].is_under_replicated = true;
     }
   }
 }
@@ -81,6 +109,9 @@ NodeStatus Host::status() const {
                                .standing = Standing::Guest});
     }
   }
+  add_replication(status);
+  status.level = std::ranges::min_element(status.groups, {}, &GroupStatus::level)->level;
+  status.is_ready = !status.node.is_retiring && meter_.is_ready(read_monotonic());
   status.is_changing = is_changing(raft());
   status.write_time = meter_.write_time(read_monotonic());
   return status;

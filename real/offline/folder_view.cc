@@ -49,6 +49,7 @@ std::expected<FolderView, Failure> look_into(const std::string& path) {
   const auto& founders = known->record.members;
   const bool is_founder = founders.empty() || std::ranges::find(founders, known->self) != founders.end();
   const auto [node, number] = known->self;
+  known->level = folder->level();
   FolderView view{.identity = folder->identity(),
                   .known = *std::move(known),
                   .member = is_founder ? node : later_member(node, number),

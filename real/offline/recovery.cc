@@ -145,6 +145,9 @@ std::expected<std::string, Failure> recover(const Recovery& recovery) {
         Failure{kExitData,
                 fmt::format("{} already contains a node's data; use an empty directory; nothing was changed",
                             recovery.into)});
+  for (const Source& source : sources->sound)
+    if (auto raised = folder->raise_level(source.view.known.level); !raised)
+      return std::unexpected(raised.error());
   Config alone;
   alone.id = best.view.identity.node;
   alone.cluster = best.view.identity.cluster;

@@ -116,6 +116,8 @@ std::expected<void, std::string> check_join(const ConfigFile& given, const Confi
   if (given.alone() && (!config.members.empty() || !config.join.empty()))
     return std::unexpected(
         "--alone creates a single-node cluster and cannot be combined with --members or --join");
+  if (given.force_addresses() && config.members.empty())
+    return std::unexpected("--force-addresses requires --members");
   if (config.join.empty()) return {};
   if (!config.members.empty())
     return std::unexpected(
@@ -197,6 +199,7 @@ std::expected<Config, std::string> assemble(const ConfigFile& given) {
   if (config.groups && (*config.groups < 1 || *config.groups > kGroupsMax))
     return std::unexpected(
         fmt::format("--groups: must be at least 1 and at most {}, got {}", kGroupsMax, *config.groups));
+  config.forces_addresses = given.force_addresses();
   config.may_begin_alone = given.alone() || (!given.has_id() && is_loopback(config.peer));
 
   auto grpc = parse_edge("grpc", given.has_grpc() ? given.grpc() : kDefaultGrpcAddress);
@@ -286,6 +289,10 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
   texts("join",
         "HOST:PORT,...: peer addresses of an existing cluster to join with an empty data directory; then run "
         "`pawl member add`");
+  app.add_flag_callback(
+      "--force-addresses", [&to] { to.set_force_addresses(true); },
+      "replace the stored peer addresses with those in --members, to repair a wrong `pawl member "
+      "set-address`");
   app.add_flag_callback(
       "--alone", [&to] { to.set_alone(true); },
       "bootstrap a single-node cluster in an empty data directory, even with --id or --peer");

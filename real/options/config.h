@@ -61,6 +61,7 @@ struct Config {
   /// Whether a new folder without `members` and `join` is a cluster of its own. Not if it was given a number
   /// among members, or an address for them: that is how a wiped node looks whose later starts needed no more.
   bool may_begin_alone = true;
+  bool forces_addresses = false;
   /// How many a new cluster is to have, if it was said.
   std::optional<std::uint64_t> groups;
   Readmit readmit = Readmit::Auto;

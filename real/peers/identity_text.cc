@@ -117,6 +117,11 @@ std::string rebuff_text(identity::Rebuff rebuff, const birth::Word& word, const 
           word.from.node.value, cluster_name(word.record), cluster_name(known.record));
     case identity::Rebuff::OtherGroups:
       return "the peer has a different group count; check whether it runs an older pawld";
+    case identity::Rebuff::OtherLevel:
+      return fmt::format(
+          "the cluster's upgrade is finalized, and node {} or this node does not support its feature level; "
+          "upgrade the older pawld",
+          word.from.node.value);
     case identity::Rebuff::NoMember:
       return fmt::format(
           "the peer claims to be node {}, which is not one of the other members; start a new node with "

@@ -21,18 +21,20 @@ identity::CommandLine line_of(const Config& config) {
           .members = config.members,
           .join = config.join,
           .may_begin_alone = config.may_begin_alone,
-          .groups = config.groups};
+          .groups = config.groups,
+          .forces_addresses = config.forces_addresses};
 }
 
 }  // namespace
 
-std::expected<KeptCluster, Failure> KeptCluster::open(const Folder& folder, const Config& config) {
+std::expected<KeptCluster, Failure> KeptCluster::open(Folder& folder, const Config& config) {
   KeptCluster kept(folder, line_of(config));
   if (!folder.is_new()) {
     const auto text = folder.read(kFile);
     if (!text) return std::unexpected(text.error());
     // A damaged file is that of no node.
     kept.known_ = read_members_file(*text).value_or(KnownCluster{});
+    kept.known_.level = folder.level();
   }
   const auto known =
       folder.is_new() ? identity::first_start(kept.line_, std::max<std::uint64_t>(1, RandomChoices::fresh()))
@@ -57,6 +59,7 @@ Failure KeptCluster::failure_of(identity::Refusal refusal) const {
 
 std::expected<void, Failure> KeptCluster::keep(const KnownCluster& known) {
   if (known == known_) return {};
+  if (auto raised = folder_->raise_level(known.level); !raised) return raised;
   known_ = known;
   return write();
 }

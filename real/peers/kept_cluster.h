@@ -18,7 +18,7 @@ class KeptCluster {
   /// Reads the file, or begins it if the folder is new, and takes what the command line says. `folder` must
   /// outlive this. Errors: kExitData if the file is missing or damaged, the flags contradict the folder, or
   /// the cluster removed this node; kExitCannotCreate, kExitDisk if it cannot be written.
-  static std::expected<KeptCluster, Failure> open(const Folder& folder, const Config& config);
+  static std::expected<KeptCluster, Failure> open(Folder& folder, const Config& config);
 
   /// Where the others reach the node whose folder is at `path`, as far as a file there says so.
   static std::optional<Address> known_address(const std::string& path);
@@ -34,9 +34,9 @@ class KeptCluster {
   std::expected<void, Failure> write() const;
 
  private:
-  KeptCluster(const Folder& folder, identity::CommandLine line) : folder_(&folder), line_(std::move(line)) {}
+  KeptCluster(Folder& folder, identity::CommandLine line) : folder_(&folder), line_(std::move(line)) {}
 
-  const Folder* folder_;
+  Folder* folder_;
   identity::CommandLine line_;
   identity::KnownCluster known_;
 };

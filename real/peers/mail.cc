@@ -15,7 +15,27 @@ Lineage Peers::lineage() const {
   return {.cluster = cluster_name(kept_.known().record),
           .incarnation = kept_.known().self.number,
           .life = life_,
-          .waiting = logged_birth_};
+          .waiting = logged_birth_,
+          .directory_level = kept_.known().level};
+}
+
+std::optional<Error> Peers::begin_finalization() {
+  const auto begun = others_.begin_finalization(host_.raft().members());
+  do_what_follows();
+  if (begun) return std::nullopt;
+  const auto [node, is_old] = begun.error();
+  // Once finalization has begun, it only waits for that node.
+  const bool is_refused = is_old && kept_.known().level < kSupportedLevel;
+  return Error{is_refused ? ErrorCode::InvalidArgument : ErrorCode::Overloaded,
+               is_old ? fmt::format("node {} does not support feature level {}; upgrade it", node.value,
+                                    kSupportedLevel)
+                      : fmt::format("node {} is not connected; start it or remove it", node.value)};
+}
+
+std::optional<raft::Configuration> Peers::continue_finalization() {
+  auto target = others_.continue_finalization(host_.raft());
+  if (target) do_what_follows();
+  return target;
 }
 
 void Peers::send(NodeId to, std::vector<std::string> frames) {

@@ -18,7 +18,8 @@ wire::Greeting own_greeting(const HostSettings& settings) {
   return {.grpc_address = settings.own_addresses.grpc,
           .resp_address = settings.own_addresses.resp,
           .birth = {},
-          .life = settings.life};
+          .life = settings.life,
+          .levels = {.supported = kSupportedLevel}};
 }
 
 }  // namespace
@@ -46,6 +47,7 @@ Peers::~Peers() {
 }
 
 void Peers::start() {
+  others_.require_level(host_.highest_level());
   do_what_follows();
   for (const Address& door : kept_.known().join) doors_.push_back(open_link(kNobody, door));
   acceptor_.start();
@@ -141,6 +143,9 @@ void Peers::tell_of(const wire::Health& health) {
 /// A host's duties to its acquaintances, in their order.
 void Peers::do_what_follows() {
   const identity::Membership& membership = others_.membership();
+  if (membership.known().level > kept_.known().level)
+    log_.info("finalizing the upgrade: older versions can no longer open the data directory feature_level={}",
+              membership.known().level);
   if (const auto kept = kept_.keep(membership.known()); !kept) return failed_(kept.error());
   const auto refusal = others_.refusal();
   // Who was removed may still lead, and have clients who wait.

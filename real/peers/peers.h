@@ -48,6 +48,8 @@ class Peers final : public Mail {
   const std::vector<NodeId>& newcomers() const override { return others_.newcomers(); }
   Lineage lineage() const override;
   std::uint64_t refused_count() const override { return refused_count_; }
+  std::optional<Error> begin_finalization() override;
+  std::optional<raft::Configuration> continue_finalization() override;
 
   /// Tells all others, if it is news.
   void tell_of(const wire::Health& health);

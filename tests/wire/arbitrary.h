@@ -279,6 +279,7 @@ inline raft::Configuration any_members() {
   if (any_bool()) members.bystanders = {{7}, {9}};
   if (any_bool()) members.annex = std::string("\3\0\xff", 3);
   if (any_bool()) members.as_of = {any_unsigned()};
+  if (any_bool()) members.level = kSupportedLevel;
   for (std::uint64_t node = 1; node <= 3; ++node)
     if (any_bool()) members.addresses.push_back({.node = {node}, .address = "host:" + std::to_string(node)});
   return members;

@@ -81,6 +81,9 @@ struct Options {
   std::uint64_t groups = 1;
   /// On so many nodes each of them but the first lives, until an operator says otherwise; the same on all.
   std::uint64_t replicas = 3;
+  /// A cluster bootstrapped with at least this many members starts with this many replicas instead; 0: none.
+  /// Nodes may differ in it: the placement table that group 0 logs first decides.
+  std::uint64_t large_cluster_replicas = 0;
   /// A group other than the first rests when nobody has asked anything of it for so long.
   Duration rest_after = seconds(1);
   /// Groups that take a step at once because of a timer or of news for many; the others do in the next steps.

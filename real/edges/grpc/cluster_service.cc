@@ -56,6 +56,8 @@ void write_group(const GroupStatus& from, v1::Group& to) {
   to.set_rests(from.rests);
   for (const NodeId node : from.nodes) to.add_nodes(node.value);
   for (const NodeId node : from.wanted_nodes) to.add_wanted_nodes(node.value);
+  to.set_catching_up(from.is_catching_up);
+  to.set_feature_level(from.level);
   to.set_elsewhere(from.is_elsewhere);
   if (from.is_elsewhere) return;
   to.set_applied_index(from.applied.value);
@@ -84,6 +86,12 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   to.set_group_count(from.groups.size());
   to.set_replicas(from.replicas);
   to.set_groups_led(count_led(from));
+  to.set_feature_level(from.level);
+  to.set_supported_level(kSupportedLevel);
+  to.set_directory_level(from.lineage.directory_level);
+  to.set_ready(from.is_ready);
+  to.set_disk_stalled(from.node.disk_hangs);
+  to.set_disk_full(from.node.disk_is_full);
   to.set_changing(from.is_changing);
   to.set_cluster_name(from.lineage.cluster);
   to.set_incarnation(from.lineage.incarnation);
@@ -172,6 +180,12 @@ grpc::ServerUnaryReactor* ClusterService::SetReplicas(grpc::CallbackServerContex
                                                       const v1::SetReplicasRequest* request,
                                                       v1::SetReplicasReply* /*reply*/) {
   return order(context, node::SetReplicas{request->replicas()});
+}
+
+grpc::ServerUnaryReactor* ClusterService::FinalizeUpgrade(grpc::CallbackServerContext* context,
+                                                          const v1::FinalizeUpgradeRequest* /*request*/,
+                                                          v1::FinalizeUpgradeReply* /*reply*/) {
+  return order(context, real::FinalizeUpgrade{});
 }
 
 grpc::ServerUnaryReactor* ClusterService::order(grpc::CallbackServerContext* context,

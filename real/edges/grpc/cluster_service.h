@@ -29,6 +29,9 @@ class ClusterService final : public v1::Cluster::CallbackService {
   grpc::ServerUnaryReactor* SetReplicas(grpc::CallbackServerContext* context,
                                         const v1::SetReplicasRequest* request,
                                         v1::SetReplicasReply* reply) override;
+  grpc::ServerUnaryReactor* FinalizeUpgrade(grpc::CallbackServerContext* context,
+                                            const v1::FinalizeUpgradeRequest* request,
+                                            v1::FinalizeUpgradeReply* reply) override;
 
  private:
   grpc::ServerUnaryReactor* order(grpc::CallbackServerContext* context,

@@ -95,7 +95,7 @@ void Server::set_serving(bool is_serving) {
 void Server::serve(Edge& edge, const Meter* meter) {
   entrance_.open(edge);
   meter_ = meter;
-  set_serving(meter == nullptr || meter->can_serve(read_monotonic()));
+  set_serving(meter == nullptr || meter->is_ready(read_monotonic()));
 }
 
 void Server::retire() {

@@ -71,7 +71,7 @@ class Server final : public TurnHook {
   void after_step(Instant now) override {
     exchanges_.flush();
     exchanges_.sweep(now);
-    if (meter_ != nullptr) set_serving(meter_->can_serve(now));
+    if (meter_ != nullptr) set_serving(meter_->is_ready(now));
   }
   Instant wake_at() const override { return exchanges_.sweep_at(); }
   bool is_drained() const override { return exchanges_.are_drained(); }

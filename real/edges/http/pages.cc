@@ -38,10 +38,24 @@ constexpr std::array kFigures = std::to_array<Figure>({
      [](const NodeStatus& it, const Meter&) {
        return static_cast<std::uint64_t>(std::ranges::count_if(it.groups, &GroupStatus::rests));
      }},
+    {"pawl_groups_catching_up", "gauge", "Number of Raft groups in which this node's replica is catching up.",
+     [](const NodeStatus& it, const Meter&) { return count_groups(it, &GroupStatus::is_catching_up); }},
+    {"pawl_groups_under_replicated", "gauge",
+     "Number of Raft groups led by this node with a disconnected, lagging or non-voting replica.",
+     [](const NodeStatus& it, const Meter&) { return count_groups(it, &GroupStatus::is_under_replicated); }},
+    {"pawl_group_leader_changes_total", "counter",
+     "Number of leader changes seen by this node in all groups.",
+     [](const NodeStatus&, const Meter& it) { return it.group_leaders(); }},
+    {"pawl_ready", "gauge", "1 if this node passes its readiness check, otherwise 0.",
+     [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.is_ready; }},
+    {"pawl_feature_level", "gauge", "Lowest committed feature level of any Raft group.",
+     [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.level; }},
+    {"pawl_feature_level_supported", "gauge", "Highest feature level that this binary supports.",
+     [](const NodeStatus&, const Meter&) -> std::uint64_t { return kSupportedLevel; }},
     {"pawl_term", "gauge", "Current Raft term of group 0 on this node.",
      [](const NodeStatus& it, const Meter&) { return it.node.raft.term.value; }},
     {"pawl_leader_changes_total", "counter",
-     "Number of times this node became a leader or started following one.",
+     "Number of times this node became a leader or started following one in group 0.",
      [](const NodeStatus&, const Meter& it) { return it.leaders(); }},
     {"pawl_log_last_index", "gauge", "Index of the last entry in this node's log of group 0.",
      [](const NodeStatus& it, const Meter&) { return it.node.raft.last.value; }},
@@ -133,6 +147,29 @@ void add_lags(std::string& text, const NodeStatus& status) {
                         status.node.raft.last.value - member.match.value);
 }
 
+void add_replication_lags(std::string& text, const NodeStatus& status) {
+  constexpr std::string_view kName = "pawl_replication_lag_entries";
+  add_head(text, kName, "gauge",
+           "Committed entries that a member has not acknowledged, in all groups that this node leads.");
+  for (const MemberStatus& member : status.members)
+    text += fmt::format("{}{{member=\"{}\"}} {}\n", kName, member.id.value, member.lag);
+}
+
+void add_groups(std::string& text, const NodeStatus& status) {
+  const auto add = [&](std::string_view name, std::string_view help, auto field, bool needs_replica) {
+    add_head(text, name, "gauge", help);
+    if (status.groups.size() > kItemizedGroupsMax) return;
+    for (std::size_t id = 0; id < status.groups.size(); ++id)
+      if (!needs_replica || !status.groups[id].is_elsewhere)
+        text += fmt::format("{}{{group=\"{}\"}} {}\n", name, id, (status.groups[id].*field).value);
+  };
+  add("pawl_group_leader", "Node ID of the group's leader, or 0 if none is known.", &GroupStatus::leader,
+      false);
+  add("pawl_group_term", "Current Raft term of the group.", &GroupStatus::term, false);
+  add("pawl_group_applied_index", "Index of the group's last entry applied on this node.",
+      &GroupStatus::applied, true);
+}
+
 void add_members(std::string& text, const NodeStatus& status) {
   constexpr std::string_view kName = "pawl_member_connected";
   add_head(text, kName, "gauge", "1 if this node is connected to the member, otherwise 0.");
@@ -165,6 +202,8 @@ std::string metrics_text(const NodeStatus& status, const Meter& meter) {
   add_answers(text, meter);
   add_members(text, status);
   add_lags(text, status);
+  add_replication_lags(text, status);
+  add_groups(text, status);
   add_fills(text, status, "pawl_limit_used", "Current usage of each resource limit.", &Fill::used);
   add_fills(text, status, "pawl_limit_max", "Maximum of each resource limit.", &Fill::max);
   add_histogram(text, "pawl_request_seconds",
@@ -185,8 +224,14 @@ std::string metrics_text(const NodeStatus& status, const Meter& meter) {
 
 Page readiness(const NodeStatus& status, const Meter& meter, Instant now) {
   if (status.node.is_retiring) return {.status = 503, .body = "this node is shutting down\n"};
-  if (meter.can_serve(now)) return {.body = "ready\n"};
+  if (meter.is_ready(now)) return {.body = "ready\n"};
   if (!status.lineage.waiting.empty()) return {.status = 503, .body = status.lineage.waiting + "\n"};
+  if (meter.can_serve(now)) {
+    return {.status = 503,
+            .body = fmt::format(
+                "catching up: this node is not yet an up-to-date voter (behind in {} of {} groups)\n",
+                count_groups(status, &GroupStatus::is_catching_up), status.groups.size())};
+  }
   const auto is_there = [](const MemberStatus& member) { return member.is_connected; };
   const std::string of_groups =
       status.groups.size() > 1 ? fmt::format(" in {} of {} groups",

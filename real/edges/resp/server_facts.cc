@@ -16,8 +16,8 @@ constexpr std::string_view kPawlVersion = "0.1.0";
 
 std::string server_text(const ServerFacts& facts) {
   return fmt::format(
-      "redis_version:{}\r\nredis_mode:{}\r\npawl_version:{}\r\nos:Linux\r\narch_bits:64\r\nprocess_"
-      "id:{}\r\n"
+      "redis_version:{}\r\nredis_mode:{}\r\npawl_version:{}\r\nprotocol:redis\r\n"
+      "os:Linux\r\narch_bits:64\r\nprocess_id:{}\r\n"
       "uptime_in_seconds:{}\r\nuptime_in_days:{}\r\n",
       kRedisVersion, facts.mode, kPawlVersion, getpid(), facts.uptime.ns / seconds(1).ns,
       facts.uptime.ns / seconds(86'400).ns);
@@ -96,6 +96,25 @@ std::string members_text(const ServerFacts& facts) {
   return text;
 }
 
+std::string groups_text(const ServerFacts& facts) {
+  const NodeStatus& status = facts.status;
+  std::string text = fmt::format(
+      "ready:{:d}\r\nfeature_level:{}\r\ngroups:{}\r\ngroups_led:{}\r\ngroups_leaderless:{}\r\n"
+      "groups_catching_up:{}\r\ngroups_under_replicated:{}\r\n",
+      status.is_ready, status.level, status.groups.size(), count_led(status),
+      std::ranges::count(status.groups, kNobody, &GroupStatus::leader),
+      count_groups(status, &GroupStatus::is_catching_up),
+      count_groups(status, &GroupStatus::is_under_replicated));
+  if (status.groups.size() > kItemizedGroupsMax) return text;
+  for (std::size_t id = 0; id < status.groups.size(); ++id) {
+    const GroupStatus& group = status.groups[id];
+    text += fmt::format("group{}:leader={},term={},replica={:d},applied={},catching_up={:d}\r\n", id,
+                        group.leader.value, group.term.value, !group.is_elsewhere,
+                        group.is_elsewhere ? 0 : group.applied.value, group.is_catching_up);
+  }
+  return text;
+}
+
 struct Section {
   std::string_view name;
   std::string (*text)(const ServerFacts&);
@@ -111,7 +130,8 @@ constexpr std::array kSections = std::to_array<Section>({{"Server", server_text}
                                                          {"Cluster", cluster_text},
                                                          {"Keyspace", keyspace_text},
                                                          {"Node", node_text},
-                                                         {"Members", members_text}});
+                                                         {"Members", members_text},
+                                                         {"Groups", groups_text}});
 
 }  // namespace
 

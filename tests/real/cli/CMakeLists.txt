@@ -1,6 +1,6 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-pawl_test(cli_command_test command_test.cc LIBS pawl_real_cli)
+pawl_test(cli_command_test command_test.cc health_test.cc LIBS pawl_real_cli)
 
 add_test(NAME cli_tutorial_test
          COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tutorial_test.py ${CMAKE_BINARY_DIR}/bin ${CMAKE_SOURCE_DIR})

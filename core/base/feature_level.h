@@ -1,0 +1,16 @@
+#pragma once
+// A feature level names the set of operations and stored bytes that a cluster may use. A new binary behaves
+// like the cluster's level until the operator finalizes the upgrade (core/identity/finalization.cc).
+
+#include <cstdint>
+
+namespace pawl {
+
+using FeatureLevel = std::uint32_t;
+
+/// The level of a new cluster, and of releases that predate feature levels.
+inline constexpr FeatureLevel kBaseLevel = 1;
+/// The highest level that this binary supports.
+inline constexpr FeatureLevel kSupportedLevel = 2;
+
+}  // namespace pawl
