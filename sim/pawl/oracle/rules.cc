@@ -6,7 +6,7 @@ namespace pawl::sim {
 
 std::span<const OracleRule> rules_of_pawl() {
   using namespace oracle;
-  static constexpr std::array<OracleRule, 23> kRules{{
+  static constexpr std::array<OracleRule, 24> kRules{{
       {kInvariant,
        "The facts about one node's consensus hold after every step, and it applies what is committed, once."},
       {kOneLeader, "A term has one leader at most, in one life of one node (Raft thesis 3.4)."},
@@ -48,6 +48,9 @@ std::span<const OracleRule> rules_of_pawl() {
        "All groups come to live on as many members of group 0 as they should, which lets voters go last, and "
        "the voters hold and lead equally many."},
       {kPrecedence, "Left alone, each group comes to be led by one of its voters of the highest priority."},
+      {kSafeUpgrade,
+       "A feature level is logged only after every member has confirmed it, never reaches an old version, "
+       "and never decreases."},
       {kOneCluster, "Of one list of members no more than one cluster begins, whichever folder is lost."},
       {kMemberStays, "A node with its own folder and the right command line is neither refused nor removed."},
   }};

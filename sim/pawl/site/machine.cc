@@ -43,8 +43,40 @@ Machine::Machine(const Boot<Site>& boot, Choices& choices)
     refusal_ = known.error();
     return;
   }
-  const wire::Greeting own{.grpc_address = {}, .resp_address = {}, .birth = {}, .life = options_.life};
+  draw_version(boot, choices);
+  const wire::Greeting own{.grpc_address = {},
+                           .resp_address = {},
+                           .birth = {},
+                           .life = options_.life,
+                           .levels = {.supported = version_}};
   others_.emplace(identity::Membership(*std::move(known)), own, line.groups);
+}
+
+/// An old version starts only on a directory that it can open, and the operator soon replaces it.
+void Machine::draw_version(const Boot<Site>& boot, Choices& choices) {
+  const auto percent = static_cast<std::uint64_t>(plan_->knob("old_version_percent"));
+  if (percent == 0) return;
+  const Duration delay = milliseconds(static_cast<std::int64_t>(choices.choose("operator.upgrade_ms", 1500)));
+  const bool can_be_old = boot.life % 2 == 1 && (!kept_ || kept_->level == kBaseLevel);
+  if (can_be_old && choices.chance("operator.old_version", percent * 10'000)) {
+    version_ = kBaseLevel;
+    looked_at_ = boot.now.monotonic + delay;
+  } else {
+    options_.large_cluster_replicas = node::kLargeClusterReplicas;
+    finalize_at_ = boot.now.monotonic + delay;
+  }
+}
+
+void Machine::finalize_upgrade(Instant now) {
+  const raft::Raft& first = node_->group(kFirstGroup).raft();
+  if (now >= finalize_at_ && first.is_leader() && others_->begin_finalization(first.members())) {
+    finalize_at_ = kNever;
+    has_followed_ = true;
+  }
+  if (auto target = others_->continue_finalization(first)) {
+    inputs_.emplace_back(node::ChangeMembers{*std::move(target)});
+    has_followed_ = true;
+  }
 }
 
 std::optional<Exit> Machine::exit() const {
@@ -75,7 +107,8 @@ Effects<Site> Machine::step(Now now, std::vector<Input<Site>>&& inputs, Choices&
   if (now.monotonic >= looked_at_) {
     looked_at_ = kNever;
     const bool is_member = others_ && others_->membership().was_member();
-    is_stopped_ = is_spare() || is_left_behind() || (!start_.mistake.empty() && !is_member);
+    is_stopped_ =
+        version_ == kBaseLevel || is_spare() || is_left_behind() || (!start_.mistake.empty() && !is_member);
   }
   effects.wake_at = looked_at_;
   if (!others_ || refusal_) return effects;
@@ -138,9 +171,11 @@ void Machine::begin(Now now, Choices& choices) {
   options_.raft.self = membership.own_member();
   options_.raft.members = membership.founders();
   node_.emplace(options_, std::move(boots_), now, choices);
+  others_->require_level(node_->highest_level());
 }
 
 node::NodeEffects Machine::step_node(Now now, Choices& choices) {
+  finalize_upgrade(now.monotonic);
   if (inputs_.empty() && now.monotonic < node_wakes_at_) {
     node::NodeEffects nothing;
     nothing.wake_at = node_wakes_at_;

@@ -24,6 +24,8 @@ class Machine {
   Effects<Site> step(Now now, std::vector<Input<Site>>&& inputs, Choices& choices);
 
   const Start& start() const { return start_; }
+  /// The highest feature level that the process supports.
+  FeatureLevel version() const { return version_; }
   /// Null: no process runs, or its cluster has not begun.
   const identity::Membership* membership() const { return others_ ? &others_->membership() : nullptr; }
   const node::Node* node() const { return node_ ? &*node_ : nullptr; }
@@ -34,6 +36,8 @@ class Machine {
 
  private:
   bool is_left_behind() const;
+  void draw_version(const Boot<Site>& boot, Choices& choices);
+  void finalize_upgrade(Instant now);
   void take(Input<Site>&& input, Instant now, Effects<Site>& effects);
   void begin(Now now, Choices& choices);
   node::NodeEffects step_node(Now now, Choices& choices);
@@ -44,6 +48,9 @@ class Machine {
   Start start_;
   Instant looked_at_ = kNever;
   bool is_stopped_ = false;
+  FeatureLevel version_ = kSupportedLevel;
+  /// From then on the operator asks this process to finalize the upgrade.
+  Instant finalize_at_ = kNever;
   std::optional<identity::Refusal> refusal_;
   std::optional<identity::Acquaintances> others_;
   Incoming incoming_;

@@ -56,10 +56,11 @@ bool is_at_home(const SiteFolder& folder, HostId host) { return !folder.known ||
 
 std::span<const PlainKnob> Site::knobs() {
   // `careless` picks the one machine whose founder may be told of other members or groups.
-  static constexpr std::array<PlainKnob, 5> kKnobs{{{"groups", 1},
+  static constexpr std::array<PlainKnob, 6> kKnobs{{{"groups", 1},
                                                     {"compaction_keep", 16},
                                                     {"mistakes_percent", 0},
                                                     {"careless", 0},
+                                                    {"old_version_percent", 0},
                                                     {"strangers_percent", 0}}};
   return kKnobs;
 }
@@ -107,6 +108,7 @@ std::optional<Digest> Site::settled(const Machine& machine) {
   for (GroupId group; group.value < machine.node()->group_count(); group = group.next()) {
     const raft::Raft& raft = machine.node()->group(group).raft();
     const NodeId self = raft.options().self;
+    if (raft.members().level < machine.membership()->known().level) return std::nullopt;
     if (raft.members().is_joint() || !(raft.members().is_voter(self) || raft.members().is_bystander(self)))
       return std::nullopt;
   }
@@ -169,6 +171,8 @@ void SiteOracles::stepped(const StepSeen<Site>& step) {
     findings().violated(oracle::kMemberStays,
                         fmt::format("node {} ends: {}", step.host.value, name_of(*refusal)));
   if (machine.node() == nullptr) return;
+  if (const std::string wrong = levels_.check(machine); !wrong.empty())
+    findings().violated(oracle::kSafeUpgrade, wrong);
   const std::vector<birth::Incarnation>& founders = machine.membership()->known().record.members;
   if (founders_.empty()) founders_ = founders;
   if (founders != founders_)

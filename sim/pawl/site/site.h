@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "sim/pawl/site/level_oracle.h"
 #include "sim/pawl/site/machine.h"
 #include "sim/system/plain_system.h"
 
@@ -69,8 +70,10 @@ class SiteOracles : public PlainOracles<Site> {
 
   void booted(HostId host, std::uint64_t life, const Machine& machine, const SiteFolder& folder);
   void stepped(const StepSeen<Site>& step);
+  void leaving(HostId, const Send<Site>&, const SiteFolder& folder) { levels_.observe(folder); }
 
  private:
+  LevelOracle levels_;
   /// Of the cluster that began first.
   std::vector<birth::Incarnation> founders_;
   /// By group and term: which start of which machine led.
