@@ -44,9 +44,22 @@ foreach(part grpc cli)
   endif()
 endforeach()
 
+find_package(Python3 REQUIRED COMPONENTS Interpreter)
+set(PAWL_OLD_BIN "" CACHE PATH "Programs of the previous release; enables the rolling_upgrade test")
+if(PAWL_BENCH)
+  add_test(NAME operations
+           COMMAND Python3::Interpreter ${CMAKE_SOURCE_DIR}/tests/campaigns/operations.py --bin ${CMAKE_BINARY_DIR}/bin)
+  set_tests_properties(operations PROPERTIES LABELS "real;campaign" TIMEOUT 600)
+endif()
+if(PAWL_OLD_BIN)
+  add_test(NAME rolling_upgrade COMMAND Python3::Interpreter ${CMAKE_SOURCE_DIR}/tests/campaigns/rolling_upgrade.py
+                                        --bin ${CMAKE_BINARY_DIR}/bin --old ${PAWL_OLD_BIN})
+  set_tests_properties(rolling_upgrade PROPERTIES LABELS "real;campaign" TIMEOUT 1200)
+endif()
+
 # Sanitizers want to come before the C library themselves.
 if(NOT PAWL_SANITIZE)
-  foreach(preloaded failing_calls wrong_clock)
+  foreach(preloaded failing_calls slow_names wrong_clock)
     add_library(${preloaded} MODULE ${preloaded}.cc)
     target_link_libraries(${preloaded} PRIVATE pawl_warnings)
     set_target_properties(${preloaded} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

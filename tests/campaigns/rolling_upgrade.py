@@ -1,0 +1,204 @@
+#!/usr/bin/env python3
+"""Upgrades real nodes of an earlier release one at a time under load, rolls them back, upgrades again and finalizes.
+
+--old DIR is required: the directory of the programs of a release at feature level 1.
+"""
+
+import argparse
+import concurrent.futures
+import functools
+import pathlib
+import shutil
+import signal
+import sys
+import threading
+
+from operated import NAMES, Operated, campaign, log_of, probe, require, terminate, wait_for
+
+# Replicas compare state hashes every 1024 entries. Short logs make a returning node need a snapshot.
+FLAGS = ("--log-entries", "1024")
+ENTRIES_PER_PHASE = 1300
+BUSY = (NAMES[0], NAMES[7])
+
+
+class Counters:
+    """One client for each group. It retries under an idempotency key, so it must receive exactly 1, 2, 3 and so on."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.counts = dict.fromkeys(NAMES, 0)
+        self.stopping = threading.Event()
+        self.pool = concurrent.futures.ThreadPoolExecutor(len(NAMES))
+        self.clients = [self.pool.submit(self.count, name) for name in NAMES]
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.stopping.set()
+        self.pool.shutdown()
+        self.check()
+
+    def count(self, name):
+        attempt = NAMES.index(name)
+        while not self.stopping.wait(0.02):
+            attempt += 1
+            try:
+                with probe.Connection(self.cluster.nodes[attempt % len(self.cluster.nodes)].resp, 5) as connection:
+                    while not self.stopping.wait(0 if name in BUSY else 0.1):
+                        expected = self.counts[name] + 1
+                        number = connection.ask("SEQ.NEXT", name, "CREATE", "KEY", f"{name}-{expected}")
+                        require(number == expected, f"{name} issued {number}, expected {expected}")
+                        self.counts[name] = number
+            except (OSError, probe.RespError):
+                continue
+
+    def check(self):
+        for client in self.clients:
+            if client.done():
+                client.result()
+
+    def advance(self, entries=ENTRIES_PER_PHASE):
+        """Waits until the busy groups have logged this many more entries, and every other group one."""
+        goals = {name: count + (entries if name in BUSY else 1) for name, count in self.counts.items()}
+        wait_for(lambda: self.check() or all(self.counts[name] >= goal for name, goal in goals.items()),
+                 "the clients made too little progress", 300)
+
+
+def start_with(node, programs):
+    node.command[0] = str(programs / "pawld")
+    node.start()
+
+
+def wait_for_compaction(cluster, counters):
+    """Waits until the running nodes have dropped entries of group 0 that a stopped node lacks."""
+    running = [node for node in cluster.nodes if node.is_running()]
+    end = max(cluster.metric(node, "pawl_log_last_index") for node in running) + 10
+    wait_for(lambda: counters.advance(100) or all(cluster.metric(it, "pawl_log_first_index") > end for it in running),
+             "the log was not compacted", 300)
+
+
+def roll(cluster, counters, programs):
+    for node in cluster.nodes:
+        cluster.wait_until(f"health {node.id}")
+        terminate(node)
+        wait_for_compaction(cluster, counters)
+        logged = len(log_of(node))
+        start_with(node, programs)
+        cluster.wait_until("health")
+        counters.advance()
+        cluster.check_alive()
+        log = log_of(node)[logged:]
+        require("installed snapshot" in log or "leader's state" in log, f"node {node.id} needed no snapshot")
+        print(f"  node {node.id} runs {node.command[0]}; {sum(counters.counts.values())} numbers issued", flush=True)
+
+
+def expect_no_divergence(cluster):
+    def hashes_agree():
+        views = [cluster.query("group list", node.grpc)["groups"] for node in cluster.nodes]
+        return len({tuple(group["digest"] for group in view) for view in views}) == 1
+
+    wait_for(hashes_agree, "the replicas' state hashes did not become equal")
+    for node in cluster.nodes:
+        require(not (node.data / "outvoted").exists() and "hash mismatch" not in log_of(node), f"{node.id} diverged")
+
+
+def upgrade_and_roll_back(old, new, folder):
+    with Operated(new, folder, 3, *FLAGS) as cluster:
+        for node in cluster.nodes:
+            start_with(node, old)
+        with Counters(cluster) as counters:
+            counters.advance()
+            cluster.expect("upgrade finalize", 1, "does not support")
+            for programs in (new, old, new):
+                roll(cluster, counters, programs)
+            cluster.expect("--timeout 60 upgrade finalize", 0)
+            roll(cluster, counters, new)
+        expect_no_divergence(cluster)
+        require(all(it["feature_level"] == 2 for it in cluster.query("upgrade status")["nodes"]), "a level was lost")
+        for name, count in counters.counts.items():
+            for number in (1, count, count + 1):
+                cluster.expect(f"next-sequence {name} {name}-{number} --create", 0, f"{name} {number}\n")
+        return f"{sum(counters.counts.values())} numbers, none lost or repeated"
+
+
+def old_version_is_refused(old, new, folder):
+    with Operated(new, folder, 3) as cluster:
+        first, _, third = cluster.nodes
+        for node, programs in zip(cluster.nodes, (new, new, old)):
+            start_with(node, programs)
+        cluster.expect_next(1)
+        cluster.expect("leader transfer --to 1", 0)
+        cluster.expect("upgrade finalize", 1, "node 3 does not support")
+        cluster.expect("upgrade status", 0, "feature level 1; mixed")
+        terminate(third)
+        start_with(third, new)
+        cluster.expect("--timeout 60 upgrade finalize", 0)
+        cluster.kill()
+        start_with(third, old)
+        require(third.process.wait(30) == 65 and "format 8" in log_of(third), "the old version opened the directory")
+        shutil.rmtree(third.data)
+        cluster.start()
+        wait_for(lambda: "upgrade the older pawld" in log_of(first) and "version 8" in log_of(third), "no refusal")
+        cluster.expect_next(2)
+        terminate(third)
+        start_with(third, new)
+        cluster.wait_until("health")
+
+
+def rollback_races_finalize(old, new, folder):
+    """Node 3 is frozen, so it passes the leader's check and is rolled back before it can confirm."""
+    with Operated(new, folder, 3) as cluster:
+        first, _, third = cluster.nodes
+        cluster.start()
+        cluster.wait_until("health")
+        cluster.expect("leader transfer --to 1", 0)
+        third.process.send_signal(signal.SIGSTOP)
+        require(cluster.run("--timeout 1 upgrade finalize", first.grpc).returncode == 2, "finalize did not wait")
+        third.kill()
+        start_with(third, old)
+        cluster.wait_until("health")
+        cluster.expect_next(1)
+        cluster.expect("upgrade status", 0, "feature level 1; finalizing")
+        terminate(third)
+        start_with(third, new)
+        wait_for(lambda: cluster.query("upgrade status")["feature_level"] == 2, "finalization did not resume")
+        cluster.expect_next(2)
+
+
+def five_keep_their_placement(old, new, folder):
+    with Operated(new, folder, 5) as cluster:
+        def placement():
+            cluster.wait_until("health")
+            return [group["nodes"] for group in cluster.query("group list")["groups"]]
+
+        for node in cluster.nodes:
+            start_with(node, old)
+        before = placement()
+        require(all(len(it) == 3 for it in before[1:]), f"unexpected placement of the old release: {before}")
+        for node in cluster.nodes:
+            terminate(node)
+            start_with(node, new)
+            require(placement() == before, f"replicas moved when node {node.id} was upgraded")
+        cluster.kill()
+        cluster.start()
+        cluster.expect("--timeout 60 upgrade finalize", 0)
+        require(placement() == before, "replicas moved after a full restart")
+        require(not any("learners=2" in log_of(node) for node in cluster.nodes), "replicas began to move")
+
+
+def main():
+    parser = argparse.ArgumentParser(add_help=False, allow_abbrev=False)
+    parser.add_argument("--old", type=pathlib.Path)
+    arguments, sys.argv[1:] = parser.parse_known_args()
+
+    def make_stories(new, _):
+        require(arguments.old and (arguments.old / "pawld").is_file(), "--old must name a directory with a pawld")
+        stories = (old_version_is_refused, rollback_races_finalize, five_keep_their_placement, upgrade_and_roll_back)
+        return {it.__name__: functools.partial(it, arguments.old.resolve(), new) for it in stories}
+
+    return campaign.main("rolling-upgrade", __doc__, make_stories, jobs=1)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
