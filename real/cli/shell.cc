@@ -10,10 +10,10 @@
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
-#include <iostream>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -74,6 +74,11 @@ class Terminal {
     completing_runner = &runner;
     rl_readline_name = "pawl";
     rl_attempted_completion_function = complete;
+    // libedit prints the prompt before it turns off echo, so input sent right away would appear twice.
+    rl_pre_input_hook = [] {
+      rl_prep_terminal(1);
+      return 0;
+    };
     // Names hold dots, slashes and dashes.
     static char word_breaks[] = " \t'\"";
     rl_basic_word_break_characters = rl_completer_word_break_characters = word_breaks;
@@ -110,8 +115,26 @@ class Terminal {
   std::string history_ = history_path();
 };
 
+bool is_comment(std::string_view line) {
+  const std::size_t first = line.find_first_not_of(" \t");
+  return first != std::string_view::npos && line[first] == '#';
+}
+
+/// Reads up to LF, or CR outside quotes; CRLF yields an extra empty line. Skips a UTF-8 byte order mark on
+/// any line, because scripts get concatenated. Returns false at the end of the input.
+bool read_script_line(std::string& line) {
+  line.clear();
+  for (int next = std::getchar(); next != EOF; next = std::getchar()) {
+    if (next == '\n' || (next == '\r' && (is_comment(line) || split_words(line)))) return true;
+    line += static_cast<char>(next);
+    if (line == "\xEF\xBB\xBF") line.clear();
+  }
+  return !line.empty();
+}
+
 /// Runs one line. Nothing: it says quit.
 std::optional<int> run_line(Runner& runner, const std::string& line, int code_before) {
+  if (is_comment(line)) return code_before;
   const auto words = split_words(line);
   if (!words) {
     fmt::print(stderr, "{}\n", words.error());
@@ -131,7 +154,11 @@ std::optional<int> run_line(Runner& runner, const std::string& line, int code_be
 int run_script(Runner& runner, bool keeps_going) {
   int code = 0;
   std::string line;
-  while ((code == 0 || keeps_going) && std::getline(std::cin, line)) {
+  while ((code == 0 || keeps_going) && read_script_line(line)) {
+    if (line.starts_with("\xFF\xFE") || line.starts_with("\xFE\xFF") || line.find('\0') < 2) {
+      fmt::print(stderr, "pawl: the script is encoded as UTF-16 or UTF-32; save it as UTF-8\n");
+      return kExitUsage;
+    }
     const std::optional<int> next = run_line(runner, line, 0);
     if (!next) break;
     if (code == 0) code = *next;

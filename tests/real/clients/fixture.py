@@ -1,0 +1,36 @@
+"""What the tests in this directory share. Each is run as: NAME_test.py BIN [unittest arguments]"""
+
+import pathlib
+import subprocess
+import sys
+import tempfile
+import unittest
+
+BIN = pathlib.Path(sys.argv.pop(1)).resolve()
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+sys.path.insert(0, str(ROOT / "ci"))
+
+from cluster import campaign, nodes  # noqa: E402
+
+wait_for = campaign.wait_for
+
+
+class ClusterTest(unittest.TestCase):
+    def directory(self):
+        return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pawl-clients-")))
+
+    def start(self, count, flags=lambda cluster: []):
+        cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", self.directory(), count)
+        self.addCleanup(cluster.kill)
+        for node in cluster.nodes:
+            node.command += flags(cluster)
+        cluster.start()
+        cluster.leader_of("orders", 60)
+        return cluster
+
+    def pawl(self, endpoints, *words, code=0, script=b"", timeout_s=30):
+        """Checks the exit code. Returns standard output after a success, and standard error otherwise."""
+        done = subprocess.run([BIN / "pawl", "--endpoints", endpoints, "--timeout", str(timeout_s), *map(str, words)],
+                              input=script, capture_output=True, timeout=90)
+        self.assertEqual(done.returncode, code, done)
+        return (done.stderr if code else done.stdout).decode()
