@@ -9,13 +9,16 @@
 #include "real/cli/flags.h"
 #include "real/cli/runner.h"
 #include "real/cli/shell.h"
+#include "real/cli/signal_handlers.h"
 #include "real/cli/supervisor.h"
 
 int main(int argc, char** argv) {
   using namespace pawl::real::cli;
   if (argc > 2 && std::string_view(argv[1]) == kSupervise)
     return supervise(std::span(argv + 2, static_cast<std::size_t>(argc) - 2));
-  std::signal(SIGPIPE, SIG_IGN);
+  const SignalHandlers broken_pipes({SIGPIPE}, [](int) {});
+  // With SIGCHLD ignored, the kernel would discard the exit status of children.
+  std::signal(SIGCHLD, SIG_DFL);
   const auto flags = read_flags(argc, argv);
   if (!flags) {
     const bool is_help = flags.error().exit_code == 0;

@@ -23,6 +23,7 @@
 #include "real/cli/health.h"
 #include "real/cli/members.h"
 #include "real/cli/render.h"
+#include "real/cli/signal_handlers.h"
 #include "real/cli/status.h"
 #include "real/cli/under_lock.h"
 
@@ -52,24 +53,13 @@ int write_out(const std::string& text, int code, bool is_change = false) {
 /// While it lives signals that ask to end are noted, and end nothing.
 class EndNoted {
  public:
-  EndNoted() {
-    sent = 0;
-    struct sigaction action{};
-    action.sa_handler = [](int signal) { sent = signal; };
-    for (std::size_t i = 0; i < kSignals.size(); ++i) ::sigaction(kSignals[i], &action, &before_[i]);
-  }
-  ~EndNoted() {
-    for (std::size_t i = 0; i < kSignals.size(); ++i) ::sigaction(kSignals[i], &before_[i], nullptr);
-  }
-  EndNoted(const EndNoted&) = delete;
-  EndNoted& operator=(const EndNoted&) = delete;
+  ~EndNoted() { sent = 0; }
   static bool is_wanted() { return sent != 0; }
   static int exit_code() { return 128 + sent; }
 
  private:
-  static constexpr std::array kSignals{SIGINT, SIGTERM, SIGHUP};
   static inline volatile std::sig_atomic_t sent = 0;
-  std::array<struct sigaction, kSignals.size()> before_{};
+  SignalHandlers handlers_{{SIGINT, SIGTERM, SIGHUP}, [](int signal) { sent = signal; }};
 };
 
 /// While a program runs under a lock there must be time to ask another node when one is silent.

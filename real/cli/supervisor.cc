@@ -1,11 +1,17 @@
 #include "real/cli/supervisor.h"
 
+#include <fcntl.h>
+#include <poll.h>
 #include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <charconv>
+#include <csignal>
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
@@ -15,8 +21,14 @@
 #include <string>
 #include <vector>
 
+#include "real/base/failure.h"
+#include "real/base/lease_clock.h"
+
 namespace pawl::real::cli {
 namespace {
+
+/// What the kernel sends to the supervisor when pawl dies.
+constexpr int kParentDied = SIGALRM;
 
 /// The parent of each process; some may have ended meanwhile.
 std::map<pid_t, pid_t> parents() {
@@ -65,8 +77,8 @@ bool reap(pid_t command, std::optional<int>& code) {
   return true;
 }
 
-[[noreturn]] void become(std::span<char*> words, const sigset_t& signals) {
-  ::sigprocmask(SIG_UNBLOCK, &signals, nullptr);
+[[noreturn]] void become(std::span<char*> words, const sigset_t& mask) {
+  ::sigprocmask(SIG_SETMASK, &mask, nullptr);
   // Whoever kills the supervisor itself ends at least this one.
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::execvp(words.front(), words.data());
@@ -74,31 +86,144 @@ bool reap(pid_t command, std::optional<int>& code) {
   ::_exit(kExitNoProgram);
 }
 
+/// A reload signal would kill workers that do not expect it. If the command has exited, as a daemon's
+/// launcher does, the processes that it left behind take its place.
+void tell_command(pid_t command, bool has_exited, int signal) {
+  for (const auto& [process, parent] : parents())
+    if (parent == ::getpid() && (has_exited || process == command)) ::kill(process, signal);
+}
+
+/// One digit for each signal, starting with signal 1.
+std::string encode_signal_mask(const sigset_t& mask) {
+  std::string digits;
+  for (int signal = 1; signal < NSIG; ++signal) digits += ::sigismember(&mask, signal) == 1 ? '1' : '0';
+  return digits;
+}
+
+sigset_t decode_signal_mask(const std::string& digits) {
+  sigset_t mask;
+  ::sigemptyset(&mask);
+  for (std::size_t i = 0; i < digits.size(); ++i)
+    if (digits[i] == '1') ::sigaddset(&mask, static_cast<int>(i) + 1);
+  return mask;
+}
+
+void set_timer(int timer, Instant at) {
+  // Zero would disarm the timer.
+  const std::int64_t ns = std::max<std::int64_t>(at.ns, 1);
+  const itimerspec expiry{.it_interval = {},
+                          .it_value = {.tv_sec = ns / seconds(1).ns, .tv_nsec = ns % seconds(1).ns}};
+  ::timerfd_settime(timer, TFD_TIMER_ABSTIME, &expiry, nullptr);
+}
+
+/// Takes over an inherited timer and hides it from the command. Returns -1 if there is none.
+int adopt_timer(const char* number) {
+  int timer = -1;
+  std::from_chars(number, number + std::strlen(number), timer);
+  return ::fcntl(timer, F_SETFD, FD_CLOEXEC) == 0 ? timer : -1;
+}
+
+pollfd readable(int descriptor) { return {.fd = descriptor, .events = POLLIN, .revents = 0}; }
+
+/// `events`: the signal descriptor and the two timers. This prints nothing, since a full pipe would block it.
+int watch_command(pid_t command, std::array<pollfd, 3> events) {
+  auto& [signals, terminate_timer, kill_timer] = events;
+  std::optional<int> code;
+  bool is_expired = false;
+  bool kills_all = false;
+  while (reap(command, code)) {
+    // Processes can fork while they are being killed, so killing repeats every millisecond.
+    if (::poll(events.data(), events.size(), kills_all ? 1 : -1) < 0) continue;
+    signalfd_siginfo info{};
+    const int signal = ::read(signals.fd, &info, sizeof info) > 0 ? static_cast<int>(info.ssi_signo) : 0;
+    kills_all = kills_all || signal == kParentDied || kill_timer.revents != 0;
+    if (kills_all) {
+      tell_all(SIGKILL);
+    } else if (signal == SIGTERM || terminate_timer.revents != 0) {
+      tell_all(SIGTERM);
+    } else if (signal == SIGHUP || signal == SIGUSR1 || signal == SIGUSR2) {
+      tell_command(command, code.has_value(), signal);
+    }
+    for (pollfd* timer : {&terminate_timer, &kill_timer}) {
+      if (timer->revents == 0) continue;
+      is_expired = true;
+      timer->fd = -1;
+    }
+  }
+  return is_expired ? kExitTryLater : code.value_or(kExitNoProgram);
+}
+
 }  // namespace
 
-int supervise(std::span<char*> words) {
-  // Without pawl nobody renews the lock.
-  ::prctl(PR_SET_PDEATHSIG, kEndAll);
-  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
-  sigset_t signals;
-  ::sigemptyset(&signals);
-  for (const int signal : {SIGCHLD, SIGTERM, SIGHUP, SIGINT, SIGQUIT, kEndAll}) ::sigaddset(&signals, signal);
-  ::sigprocmask(SIG_BLOCK, &signals, nullptr);
-  const pid_t command = ::fork();
-  if (command == 0) become(words, signals);
-  std::optional<int> code;
-  if (command < 0) code = kExitNoProgram;
-  bool ends_all = false;
-  while (reap(command, code)) {
-    // Who starts others while it is killed leaves them to this process.
-    const timespec soon{.tv_sec = 0, .tv_nsec = 1'000'000};
-    const int signal = ends_all ? ::sigtimedwait(&signals, nullptr, &soon) : ::sigwaitinfo(&signals, nullptr);
-    ends_all = ends_all || signal == kEndAll;
-    if (ends_all) tell_all(SIGKILL);
-    // A terminal tells all of them by itself.
-    if (signal == SIGTERM || signal == SIGHUP) tell_all(signal);
+Supervisor::Supervisor(Duration grace)
+    : grace_(grace),
+      terminate_timer_(::timerfd_create(kLeaseClock, 0)),
+      kill_timer_(::timerfd_create(kLeaseClock, 0)) {}
+
+Supervisor::~Supervisor() {
+  for (const int timer : {terminate_timer_, kill_timer_})
+    if (timer >= 0) ::close(timer);
+}
+
+bool Supervisor::start(const std::vector<std::string>& program, Instant lease_end) {
+  if (terminate_timer_ < 0 || kill_timer_ < 0) return false;
+  set_lease_end(lease_end);
+  // The supervisor starts with all signals blocked, so that it misses none.
+  sigset_t all;
+  sigset_t inherited;
+  ::sigfillset(&all);
+  ::pthread_sigmask(SIG_SETMASK, &all, &inherited);
+  std::vector<std::string> words{"pawl", kSupervise, std::to_string(terminate_timer_),
+                                 std::to_string(kill_timer_), encode_signal_mask(inherited)};
+  words.insert(words.end(), program.begin(), program.end());
+  std::vector<char*> arguments(words.size() + 1, nullptr);
+  std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
+  const pid_t parent = ::getpid();
+  process_ = ::fork();
+  if (process_ == 0) {
+    ::prctl(PR_SET_PDEATHSIG, kParentDied);
+    if (::getppid() == parent) ::execv("/proc/self/exe", arguments.data());
+    ::_exit(kExitNoProgram);
   }
-  return code.value_or(kExitNoProgram);
+  ::pthread_sigmask(SIG_SETMASK, &inherited, nullptr);
+  return process_ > 0;
+}
+
+void Supervisor::set_lease_end(Instant lease_end) const {
+  set_timer(kill_timer_, lease_end);
+  set_timer(terminate_timer_, lease_end - grace_);
+}
+
+void Supervisor::forward(int signal) const {
+  if (process_ > 0) ::kill(process_, signal);
+}
+
+std::optional<int> Supervisor::try_wait() const {
+  int status = 0;
+  if (::waitpid(process_, &status, WNOHANG) == 0) return std::nullopt;
+  return exit_code_of(status);
+}
+
+int supervise(std::span<char*> arguments) {
+  if (arguments.size() < 4) return kExitUsage;
+  pollfd terminate_timer = readable(adopt_timer(arguments[0]));
+  const pollfd kill_timer = readable(adopt_timer(arguments[1]));
+  if (terminate_timer.fd < 0 || kill_timer.fd < 0) return kExitUsage;
+  // pawl may have stalled since it acquired the lock.
+  if (::poll(&terminate_timer, 1, 0) > 0) return kExitTryLater;
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  sigset_t all;
+  ::sigfillset(&all);
+  const int signals = ::signalfd(-1, &all, SFD_CLOEXEC | SFD_NONBLOCK);
+  const pid_t command = signals < 0 ? -1 : ::fork();
+  if (command == 0) become(arguments.subspan(3), decode_signal_mask(arguments[2]));
+  if (command < 0) {
+    std::perror("pawl: cannot start a process");
+    return kExitNoProgram;
+  }
+  // The command stays in pawl's job. The supervisor leaves it, to keep running when the job is stopped.
+  ::setsid();
+  return watch_command(command, {readable(signals), terminate_timer, kill_timer});
 }
 
 }  // namespace pawl::real::cli

@@ -1,10 +1,9 @@
 #include "real/cli/under_lock.h"
 
 #include <fmt/format.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <csignal>
 #include <cstdio>
@@ -15,8 +14,9 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "real/base/clock.h"
 #include "real/base/failure.h"
+#include "real/base/lease_clock.h"
+#include "real/cli/signal_handlers.h"
 #include "real/cli/supervisor.h"
 #include "real/edges/grpc/kept_lock.h"
 
@@ -27,44 +27,10 @@ namespace {
 constexpr Duration kPlace = seconds(5);
 /// How soon an end of the program is seen.
 constexpr Duration kLookEvery = milliseconds(10);
-/// The newest signal that this program is to hand on; 0: none.
-volatile std::sig_atomic_t signal_to_hand_on = 0;
+/// One bit for each signal that was received and is not forwarded yet.
+std::atomic<unsigned> signals_to_forward = 0;
 
-/// While it lives, signals that would end this program go to the one that it runs. From a terminal both get
-/// SIGINT.
-class SignalsHandedOn {
- public:
-  SignalsHandedOn() {
-    struct sigaction action{};
-    action.sa_handler = [](int signal) { signal_to_hand_on = signal == SIGINT ? 0 : signal; };
-    for (const int signal : {SIGINT, SIGTERM, SIGHUP}) ::sigaction(signal, &action, nullptr);
-  }
-  ~SignalsHandedOn() {
-    for (const int signal : {SIGINT, SIGTERM, SIGHUP}) std::signal(signal, SIG_DFL);
-  }
-  SignalsHandedOn(const SignalsHandedOn&) = delete;
-  SignalsHandedOn& operator=(const SignalsHandedOn&) = delete;
-};
-
-/// Returns the supervisor's process; -1: there can be none, and errno says why.
-pid_t start(const machine::Lock& lock, const std::vector<std::string>& program) {
-  ::setenv("PAWL_LOCK", lock.name.c_str(), 1);
-  ::setenv("PAWL_LOCK_TOKEN", std::to_string(lock.token).c_str(), 1);
-  std::string pawl = "pawl";
-  std::string supervise = kSupervise;
-  std::vector<char*> words{pawl.data(), supervise.data()};
-  for (const std::string& word : program) words.push_back(const_cast<char*>(word.c_str()));
-  words.push_back(nullptr);
-  const pid_t child = ::fork();
-  if (child != 0) return child;
-  std::signal(SIGPIPE, SIG_DFL);
-  ::execv("/proc/self/exe", words.data());
-  ::_exit(kExitNoProgram);
-}
-
-int exit_code_of_child(int status) {
-  return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
-}
+constexpr unsigned signal_bit(int signal) { return 1U << static_cast<unsigned>(signal); }
 
 /// Whether the nodes may only have to find a leader.
 bool is_worth_another_try(ErrorCode code) {
@@ -93,7 +59,7 @@ class PatientAsker {
     while (true) {
       machine::Outcome outcome =
           api::call_and_wait(session_, {.content = content, .deadline = kAskedAtATime});
-      if (outcome || !is_worth_another_try(outcome.error().code) || read_monotonic() >= until_ ||
+      if (outcome || !is_worth_another_try(outcome.error().code) || read_lease_clock() >= until_ ||
           is_given_up_())
         return outcome;
       if (!std::exchange(has_told_, true))
@@ -115,7 +81,7 @@ class PatientAsker {
 
 std::expected<Taken, Error> take_lock(api::Session& session, const Command& command, Duration patience,
                                       bool (*is_given_up)()) {
-  const Instant begin = read_monotonic();
+  const Instant begin = read_lease_clock();
   const Instant end = begin + patience;
   PatientAsker asker(session, end, is_given_up);
   const LockCommand& wanted = command.lock;
@@ -124,7 +90,7 @@ std::expected<Taken, Error> take_lock(api::Session& session, const Command& comm
   std::optional<Instant> since;
   Instant place_until;
   const auto acquire = [&] {
-    since = read_monotonic();
+    since = read_lease_clock();
     place_until = *since + place;
     return asker.change(
         machine::LockAcquire{command.name, wanted.owner.value_or(""), wanted.lease, place, wanted.slots},
@@ -138,7 +104,7 @@ std::expected<Taken, Error> take_lock(api::Session& session, const Command& comm
   };
   machine::Outcome outcome = acquire();
   while (outcome) {
-    const Instant now = read_monotonic();
+    const Instant now = read_lease_clock();
     if (const auto* locked = std::get_if<machine::Locked>(&*outcome)) {
       const std::uint64_t token = locked->lock.token;
       if (is_given_up()) return give_up(token);
@@ -162,36 +128,46 @@ std::expected<Taken, Error> take_lock(api::Session& session, const Command& comm
     }
     if (outcome || outcome.error().code != ErrorCode::Fenced) continue;
     // While nobody could be asked its place or its turn went by: it stands at the end of the line again.
-    if (read_monotonic() >= end) return std::unexpected(held_by_others);
+    if (read_lease_clock() >= end) return std::unexpected(held_by_others);
     outcome = acquire();
   }
   return std::unexpected(outcome.error());
 }
 
 int run_under(api::Session& session, const Taken& taken, const std::vector<std::string>& program) {
-  const SignalsHandedOn signals;
-  const pid_t child = start(taken.lock, program);
-  if (child < 0) {
+  const std::initializer_list<int> forwarded{SIGHUP, SIGUSR1, SIGUSR2, SIGTERM};
+  signals_to_forward = 0;
+  const SignalHandlers forwarding(forwarded, [](int signal) { signals_to_forward |= signal_bit(signal); });
+  // A terminal sends Ctrl-C to the command as well, which decides what it means.
+  const SignalHandlers keyboard({SIGINT}, [](int) {});
+  const machine::Lock& lock = taken.lock;
+  ::setenv("PAWL_LOCK", lock.name.c_str(), 1);
+  ::setenv("PAWL_LOCK_TOKEN", std::to_string(lock.token).c_str(), 1);
+  const Duration grace = nanoseconds(lock.lease.ns / 6);
+  Instant lease_end = taken.asked + lock.lease;
+  Supervisor supervisor(grace);
+  if (!supervisor.start(program, lease_end)) {
     fmt::print(stderr, "pawl: cannot start a process: {}\n", std::strerror(errno));
     return kExitUnavailable;
   }
-  const api::KeptLock held(session, taken.lock, taken.asked);
-  bool is_told_to_end = false;
-  int status = 0;
-  while (::waitpid(child, &status, WNOHANG) == 0) {
-    const bool is_over = held.is_lost();
-    const bool ends_soon = is_over || read_monotonic() >= held.until() - nanoseconds(taken.lock.lease.ns / 6);
-    if (ends_soon && !std::exchange(is_told_to_end, true)) {
-      fmt::print(
-          stderr, "pawl: the lock {} {}\n", taken.lock.name,
-          is_over ? "is no longer held; killing the command" : "cannot be renewed; terminating the command");
-      if (!is_over) ::kill(child, SIGTERM);
+  const api::KeptLock held(session, lock, taken.asked);
+  bool has_warned = false;
+  while (true) {
+    const std::optional<int> code = supervisor.try_wait();
+    if (code && *code != kExitTryLater) return *code;
+    if (const Instant until = held.until(); !code && std::exchange(lease_end, until) != until)
+      supervisor.set_lease_end(until);
+    if (read_lease_clock() >= lease_end - grace && !std::exchange(has_warned, true)) {
+      fmt::print(stderr, "pawl: the lock {} {}\n", lock.name,
+                 held.is_lost() ? "is no longer held; killing the command"
+                                : "cannot be renewed; terminating the command");
     }
-    if (is_over) ::kill(child, kEndAll);
-    if (const int signal = std::exchange(signal_to_hand_on, 0); signal != 0) ::kill(child, signal);
+    if (code) return *code;
+    const unsigned pending = signals_to_forward.exchange(0);
+    for (const int signal : forwarded)
+      if ((pending & signal_bit(signal)) != 0) supervisor.forward(signal);
     std::this_thread::sleep_for(std::chrono::nanoseconds(kLookEvery.ns));
   }
-  return is_told_to_end ? kExitTryLater : exit_code_of_child(status);
 }
 
 }  // namespace pawl::real::cli

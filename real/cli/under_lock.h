@@ -13,7 +13,7 @@
 
 namespace pawl::real::cli {
 
-/// A lock that this program holds, and from when its lease counts.
+/// A lock that this program holds, and from when its lease counts, by read_lease_clock().
 struct Taken {
   machine::Lock lock;
   Instant asked;

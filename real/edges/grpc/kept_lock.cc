@@ -27,13 +27,13 @@ KeptLock::~KeptLock() {
                        .deadline = seconds(2)});
 }
 
-bool KeptLock::is_lost() const { return read_monotonic() >= until(); }
+bool KeptLock::is_lost() const { return read_lease_clock() >= until(); }
 
 void KeptLock::keep(const std::stop_token& stop, Instant asked) {
   // A call may end when this is over.
   const auto held = std::make_shared<client::HeldLock>(lock_, asked);
   while (!stop.stop_requested()) {
-    const Instant now = read_monotonic();
+    const Instant now = read_lease_clock();
     // Who was told that it is lost is not told otherwise by an answer that comes late.
     if (now >= until() || held->is_lost(now)) {
       until_ = Instant{};
@@ -43,7 +43,7 @@ void KeptLock::keep(const std::stop_token& stop, Instant asked) {
     until_ = held->until();
     if (now >= held->renew_at())
       session_.begin(held->renewal(now), [held](const client::Done& done) { held->renewed(done.outcome); });
-    session_.turn(now + kLookEvery);
+    session_.turn(read_monotonic() + kLookEvery);
   }
 }
 

@@ -3,6 +3,8 @@
 //
 //   KeptLock kept(session, lock, asked, [] { stop_the_work(); });
 //   while (!kept.is_lost()) write_under(kept.token());
+//
+// All instants here are readings of read_lease_clock().
 
 #include <atomic>
 #include <cstdint>
@@ -10,6 +12,7 @@
 #include <thread>
 
 #include "core/client/held_lock.h"
+#include "real/base/lease_clock.h"
 #include "real/edges/grpc/session.h"
 
 namespace pawl::real::api {

@@ -1,7 +1,7 @@
 """The tutorial, word for word, against a real node; what is refused; and three nodes of which the
 leader dies between two commands.
 
-Usage: tutorial_test.py BIN ROOT
+Usage: tutorial_test.py BIN ROOT [STORY...]
 """
 
 import contextlib
@@ -300,14 +300,18 @@ def waiting_in_line(folder):
         code, _, err = pawl(endpoint, ["lock", "a", "1000", "--wait", "300"])
         expect(f"a wait that is over: {err}", (1, True), (code, err.startswith("lock-held: the lock was still held")))
         waiting = []
-        for number in (1, 2, 3):
-            words = ["lock", "a", "1000", "--wait", "30000", "--owner", f"waits-{number}"]
-            waiting.append(subprocess.Popen([BIN / "pawl", "--endpoints", endpoint, *words], stdout=subprocess.PIPE, text=True))
-            time.sleep(0.5)
+        for number in range(5):
+            words = ["lock", "a", "--wait", "50000", "--owner", f"waiter-{number}", "--",
+                     "sh", "-c", f"echo {number} $PAWL_LOCK_TOKEN >> {folder}/grants"]
+            waiting.append(subprocess.Popen([BIN / "pawl", "--endpoints", endpoint, *words]))
+            while f"waiter-{number}" not in pawl(endpoint, ["list-locks"])[1]:
+                expect(f"exit code of waiter {number} while the lock is held", None, waiting[-1].poll())
         pawl(endpoint, ["unlock", "a", "--token", "1"])
-        # Nobody of them gives it back: each lease must end before the next one has it.
-        tokens = [each.communicate(timeout=60)[0].split()[3] for each in waiting]
-        expect("in the order of asking", sorted(tokens, key=int), tokens)
+        expect("exit codes", [0] * 5, [each.wait(60) for each in waiting])
+        # Tokens are assigned on joining the queue, so only the order in which the commands ran shows the grant order.
+        order, tokens = zip(*(map(int, line.split()) for line in (folder / "grants").read_text().splitlines()))
+        expect("grants in the order of asking", (0, 1, 2, 3, 4), order)
+        expect("tokens grow with each grant", sorted(set(tokens)), list(tokens))
 
 
 def who_is_told_to_end_leaves_the_line(folder):
@@ -407,7 +411,7 @@ STORIES = (tutorial_in_the_shell, tutorial_in_words, tutorial_in_flags, refusals
 
 
 def main():
-    for story in STORIES:
+    for story in [it for it in STORIES if it.__name__ in sys.argv[3:]] or STORIES:
         with tempfile.TemporaryDirectory(prefix="pawl-cli-") as folder:
             try:
                 story(pathlib.Path(folder))

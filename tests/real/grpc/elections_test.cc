@@ -109,7 +109,7 @@ TEST_F(Elections, WhoWaitsForALockOverAStreamLeavesTheLineWhenItCancels) {
 
 TEST_F(Elections, AKeptLockRenewsItselfAndTellsWhenItIsLost) {
   api::Session session({.endpoints = {address_}});
-  const Instant asked = read_monotonic();
+  const Instant asked = read_lease_clock();
   const machine::Outcome taken = api::call_and_wait(
       session, {.content = machine::Request{{}, machine::LockAcquire{"service", "", seconds(3)}},
                 .deadline = seconds(30)});
