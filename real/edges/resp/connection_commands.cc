@@ -85,7 +85,7 @@ bool Session::hello(const Command& command) {
     add_bulk(out, "mode");
     add_bulk(out, mode_of(asks_.redirects()));
     add_bulk(out, "role");
-    add_bulk(out, role_of(asks_.status()));
+    add_bulk(out, role_of(asks_.status(), asks_.redirects()));
     add_bulk(out, "modules");
     add_array(out, 0);
   });

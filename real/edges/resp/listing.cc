@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/machine/requests/request_key.h"
 #include "real/edges/resp/asks.h"
 #include "real/edges/resp/budget.h"
 #include "real/edges/resp/commands.h"
@@ -35,7 +36,9 @@ bool NamePages::answer(const machine::Outcome& outcome, const Single& single, As
   }
   const auto& page = std::get<machine::Listed>(*outcome);
   for (const machine::Sequence& sequence : page.sequences) {
-    if (!is_like(sequence.name, pattern_)) continue;
+    const GroupId group =
+        group_of_slot(machine::slot_of_root(machine::root_of(sequence.name)), groups_.size());
+    if (!groups_[group.value] || !is_like(sequence.name, pattern_)) continue;
     add_bulk(found_, sequence.name);
     ++count_;
   }

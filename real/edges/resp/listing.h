@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "real/edges/resp/continuation.h"
 #include "real/edges/resp/sequence_command.h"
@@ -32,8 +33,9 @@ class NamePages final : public Continuation {
  public:
   enum class Until : std::uint8_t { PageEnd, End };
 
-  NamePages(std::string pattern, std::uint64_t page, Until until)
-      : pattern_(std::move(pattern)), page_(page), until_(until) {}
+  /// `groups` says for each group whether its names are included.
+  NamePages(std::string pattern, std::uint64_t page, Until until, std::vector<bool> groups)
+      : pattern_(std::move(pattern)), page_(page), until_(until), groups_(std::move(groups)) {}
 
   /// What to ask first; `after`: where an earlier page ended.
   machine::Query query(std::optional<std::string> after) const;
@@ -43,6 +45,7 @@ class NamePages final : public Continuation {
   std::string pattern_;
   std::uint64_t page_;
   Until until_;
+  std::vector<bool> groups_;
   std::string found_;
   std::size_t count_ = 0;
 };

@@ -138,7 +138,7 @@ bool Session::role(const Command& /*command*/) {
   const NodeStatus status = asks_.status();
   const NodeId leader = status.node.raft.leader;
   const auto index = static_cast<std::int64_t>(status.node.applied.value);
-  if (leader == status.self) {
+  if (leader == status.self || is_one_of_several_masters(status, asks_.redirects())) {
     say([&](std::string& out) {
       add_array(out, 3);
       add_bulk(out, "master");
@@ -196,7 +196,7 @@ bool Session::agree(const Command& /*command*/) { return say_ok(); }
 
 bool Session::count_names(const Command& /*command*/) {
   if (asked_count_ > 0) return false;
-  const auto count = static_cast<std::int64_t>(asks_.status().node.sequences);
+  const auto count = static_cast<std::int64_t>(count_listed(asks_.status(), asks_.redirects()));
   say([&](std::string& out) { add_integer(out, count); });
   return true;
 }
@@ -223,14 +223,16 @@ bool Session::scan(const Command& command) {
     return true;
   }
   const auto pages =
-      std::make_shared<NamePages>(std::move(options->pattern), options->page, NamePages::Until::PageEnd);
+      std::make_shared<NamePages>(std::move(options->pattern), options->page, NamePages::Until::PageEnd,
+                                  listed_groups(asks_.status(), asks_.redirects()));
   return list(pages, pages->query(std::move(after)));
 }
 
 bool Session::keys(const Command& command) {
   constexpr std::uint64_t kPage = 1000;
   if (command[1].size() > kPatternBytesMax) return say_error(kPatternTooLong);
-  const auto pages = std::make_shared<NamePages>(std::string(command[1]), kPage, NamePages::Until::End);
+  const auto pages = std::make_shared<NamePages>(std::string(command[1]), kPage, NamePages::Until::End,
+                                                 listed_groups(asks_.status(), asks_.redirects()));
   return list(pages, pages->query(std::nullopt));
 }
 

@@ -8,6 +8,7 @@
 
 #include "real/base/memory.h"
 #include "real/edges/resp/commands.h"
+#include "real/edges/resp/topology.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -45,8 +46,9 @@ std::string stats_text(const ServerFacts& facts) {
 
 std::string replication_text(const ServerFacts& facts) {
   const NodeStatus& status = facts.status;
-  std::string text =
-      fmt::format("role:{}\r\nmaster_repl_offset:{}\r\n", role_of(status), status.node.applied.value);
+  std::string text = fmt::format("role:{}\r\nmaster_repl_offset:{}\r\n",
+                                 role_of(status, facts.is_cluster_mode()), status.node.applied.value);
+  if (is_one_of_several_masters(status, facts.is_cluster_mode())) return text + "connected_slaves:0\r\n";
   const NodeId leader = status.node.raft.leader;
   if (leader == status.self) return text + fmt::format("connected_slaves:{}\r\n", status.members.size() - 1);
   for (const MemberStatus& member : status.members) {
@@ -67,7 +69,7 @@ std::string cpu_text(const ServerFacts&) {
 std::string cluster_text(const ServerFacts&) { return "cluster_enabled:1\r\n"; }
 
 std::string keyspace_text(const ServerFacts& facts) {
-  const std::uint64_t count = facts.status.node.sequences;
+  const std::uint64_t count = count_listed(facts.status, facts.is_cluster_mode());
   return count == 0 ? "" : fmt::format("db0:keys={},expires=0,avg_ttl=0\r\n", count);
 }
 
@@ -135,7 +137,8 @@ constexpr std::array kSections = std::to_array<Section>({{"Server", server_text}
 
 }  // namespace
 
-std::string_view role_of(const NodeStatus& status) {
+std::string_view role_of(const NodeStatus& status, bool is_cluster_mode) {
+  if (is_one_of_several_masters(status, is_cluster_mode)) return "master";
   return status.node.raft.role == raft::Role::Leader ? "master" : "slave";
 }
 

@@ -13,7 +13,7 @@ namespace pawl::real::resp {
 /// The version of Redis whose commands and answers these are: clients choose by it what they ask.
 inline constexpr std::string_view kRedisVersion = "7.0.0";
 
-std::string_view role_of(const NodeStatus& status);
+std::string_view role_of(const NodeStatus& status, bool is_cluster_mode);
 /// "cluster" tells clients that they must follow MOVED. Where they need not, CLUSTER is answered all the
 /// same.
 inline std::string_view mode_of(bool redirects) { return redirects ? "cluster" : "standalone"; }
@@ -26,6 +26,8 @@ struct ServerFacts {
   std::size_t held_bytes = 0;
   Duration uptime{};
   std::string_view mode;
+
+  bool is_cluster_mode() const { return mode == mode_of(true); }
 };
 
 /// INFO: the sections that are named, or all.

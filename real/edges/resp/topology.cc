@@ -274,6 +274,26 @@ std::string topology_id(ClusterId cluster, NodeId node) {
   return fmt::format("{:020x}{:020x}", cluster.value, node.value);
 }
 
+std::vector<bool> listed_groups(const NodeStatus& status, bool is_cluster_mode) {
+  std::vector<bool> listed(std::max<std::size_t>(status.groups.size(), 1), true);
+  if (!is_one_of_several_masters(status, is_cluster_mode)) return listed;
+  const Topology topology = topology_of(status);
+  for (std::size_t id = 0; id < listed.size(); ++id) {
+    // As in CLUSTER SLOTS, a group without a known master counts as this node's.
+    const NodeId leader = status.groups[id].leader;
+    listed[id] = leader == status.self || std::ranges::count(topology.places, leader, &Place::node) == 0;
+  }
+  return listed;
+}
+
+std::uint64_t count_listed(const NodeStatus& status, bool is_cluster_mode) {
+  if (!is_one_of_several_masters(status, is_cluster_mode)) return status.node.sequences;
+  const std::vector<bool> listed = listed_groups(status, is_cluster_mode);
+  std::uint64_t count = 0;
+  for (std::size_t id = 0; id < listed.size(); ++id) count += listed[id] ? status.groups[id].sequences : 0;
+  return count;
+}
+
 bool is_led(const NodeStatus& status) {
   return std::ranges::all_of(status.groups, [&](const GroupStatus& group) {
     const auto member = std::ranges::find(status.members, group.leader, &MemberStatus::id);

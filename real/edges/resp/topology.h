@@ -23,6 +23,16 @@ std::uint16_t slot_of(std::string_view name);
 /// A node in the 40 hexadecimal digits that Redis's clients expect.
 std::string topology_id(ClusterId cluster, NodeId node);
 
+/// Whether this node presents itself as one of several Redis Cluster masters. Clients add up what the masters
+/// list and count, so each must report only its own share.
+inline bool is_one_of_several_masters(const NodeStatus& status, bool is_cluster_mode) {
+  return is_cluster_mode && status.groups.size() > 1;
+}
+/// For each group, whether KEYS, SCAN and DBSIZE on this node cover it.
+std::vector<bool> listed_groups(const NodeStatus& status, bool is_cluster_mode);
+/// The number of sequences in those groups.
+std::uint64_t count_listed(const NodeStatus& status, bool is_cluster_mode);
+
 /// Whether each group has a leader, and this node can reach it.
 bool is_led(const NodeStatus& status);
 
