@@ -82,7 +82,7 @@ struct ApiOutcome {
 std::expected<ApiOutcome, WireError> read_answer(const v1::Answer& answer);
 
 /// The error as details of a gRPC status (serialised StatusDetails). `grpc_code` is the status's own code.
-std::string encode_status_details(int grpc_code, const v1::Error& error);
+std::string encode_status_details(int grpc_code, const std::string& message, const v1::Error& error);
 /// The pawl.v1.Error inside a status's details; an error if there is none (not every status comes from a
 /// node).
 std::expected<ApiError, WireError> decode_status_details(const std::string& details);

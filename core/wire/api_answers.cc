@@ -165,10 +165,10 @@ std::expected<ApiOutcome, WireError> read_answer(const v1::Answer& answer) {
   return wrong("Answer.result is missing or from a newer version");
 }
 
-std::string encode_status_details(int grpc_code, const v1::Error& error) {
+std::string encode_status_details(int grpc_code, const std::string& message, const v1::Error& error) {
   v1::StatusDetails details;
   details.set_code(grpc_code);
-  details.set_message(error.detail());
+  details.set_message(message);
   v1::Packed& packed = *details.add_details();
   packed.set_type_url(kErrorTypeUrl);
   packed.set_value(error.SerializeAsString());

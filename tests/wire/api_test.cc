@@ -107,7 +107,7 @@ RC_GTEST_PROP(ApiProperty, ErrorsComeBackEqual, ()) {
   const LeaderHint leader = test::any_bool() ? LeaderHint{.node = {3}, .address = "h:1"} : LeaderHint{};
   v1::Error written;
   write_error(error, leader, written);
-  const auto read = decode_status_details(encode_status_details(14, written));
+  const auto read = decode_status_details(encode_status_details(14, written.detail(), written));
   RC_ASSERT(read.has_value());
   RC_ASSERT(read->error == error);
   RC_ASSERT(read->leader == leader);

@@ -286,7 +286,7 @@ TEST(Golden, Api) {
   expect_golden("api_answer", answer.SerializeAsString());
   v1::Error error;
   write_error({ErrorCode::NotLeader, "ask node 2"}, {.node = {2}, .address = "127.0.0.1:7430"}, error);
-  expect_golden("api_status_details", encode_status_details(9, error));
+  expect_golden("api_status_details", encode_status_details(9, error.detail(), error));
 }
 
 }  // namespace

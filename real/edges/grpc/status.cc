@@ -32,11 +32,16 @@ wire::LeaderHint hint_of(const Answered& answered) {
 }
 
 grpc::Status status_of(const Error& error, const wire::LeaderHint& leader) {
+  // The trailers hold the text three times, and clients drop trailers above 8 KiB.
+  constexpr std::size_t kTextBytesMax = 1024;
+  Error bounded = error;
+  if (bounded.detail.size() > kTextBytesMax) bounded.detail = bounded.detail.substr(0, kTextBytesMax) + "...";
   v1::Error detail;
-  wire::write_error(error, leader, detail);
+  wire::write_error(bounded, leader, detail);
   const grpc::StatusCode code = grpc_code(error.code);
-  return {code, std::string(name(error.code)) + ": " + detail.detail(),
-          wire::encode_status_details(code, detail)};
+  // Standard readers reject details whose code or message differs from the status itself.
+  const std::string message = std::string(name(error.code)) + ": " + detail.detail();
+  return {code, message, wire::encode_status_details(code, message, detail)};
 }
 
 }  // namespace pawl::real::api
