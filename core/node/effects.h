@@ -62,6 +62,8 @@ struct FromClient {
   ClientRef client;
   Ask content;
   WhenNotLeader when_not_leader = WhenNotLeader::Refuse;
+  /// From this time on the node no longer proposes or forwards it.
+  Instant deadline = kNever;
 };
 
 /// Every Persist up to this number is durable.

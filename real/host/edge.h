@@ -141,8 +141,9 @@ class Edge {
   virtual ~Edge() = default;
 
   /// Brings `content` before the node; `done` is called exactly once, also when the node goes away first
-  /// (then with LeadershipLost or ShuttingDown, by what may have happened).
-  virtual void submit(node::Ask content, node::WhenNotLeader when_not_leader,
+  /// (then with LeadershipLost or ShuttingDown, by what may have happened). `deadline`: as in
+  /// node::FromClient.
+  virtual void submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant deadline,
                       std::function<void(Answered)> done) = 0;
 
   /// Calls `done` with how the node stands between two of its steps; exactly once.

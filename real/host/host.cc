@@ -187,7 +187,7 @@ void Host::empty_inbox() {
   while (next_submission_ < submissions_.size() && !is_full()) {
     Submission& submission = submissions_[next_submission_++];
     const Waiter waiter{&submitted_, submitted_.keep(std::move(submission.done))};
-    ask(waiter, std::move(submission.content), submission.when_not_leader);
+    ask(waiter, std::move(submission.content), submission.when_not_leader, submission.deadline);
   }
   for (const OrderGiven& given : content.orders) given.done(obey(given.order));
   for (const auto& done : content.status_questions) done(status());
@@ -390,9 +390,9 @@ void Host::leave() {
   for (TurnHook* hook : hooks_) hook->after_step(read_monotonic());
 }
 
-void Host::submit(node::Ask content, node::WhenNotLeader when_not_leader,
+void Host::submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant deadline,
                   std::function<void(Answered)> done) {
-  Submission submission{std::move(content), when_not_leader, std::move(done)};
+  Submission submission{std::move(content), when_not_leader, std::move(done), deadline};
   if (!inbox_.add(submission)) submission.done(has_stopped());
 }
 

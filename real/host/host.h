@@ -122,10 +122,11 @@ class Host final : public Edge {
   void fail(Failure failure);
 
   /// Asks the node in this turn, or in the next one that pays (Pacing).
-  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader) {
+  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader,
+           Instant deadline = kNever) {
     meter_.asked(content);
     waiter.since = woke_at_;
-    asks_.emplace_back(waiters_.add(waiter), std::move(content), when_not_leader);
+    asks_.emplace_back(waiters_.add(waiter), std::move(content), when_not_leader, deadline);
   }
   /// Whether so much was asked in this turn that clients should wait for the next.
   bool is_full() const { return asks_.size() >= kAsksPerTurn; }
@@ -150,7 +151,7 @@ class Host final : public Edge {
   ClientAddresses client_addresses(NodeId member) const;
 
   // Edge; any thread.
-  void submit(node::Ask content, node::WhenNotLeader when_not_leader,
+  void submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant deadline,
               std::function<void(Answered)> done) override;
   void status(std::function<void(NodeStatus)> done) override;
   void order(Order order, std::function<void(Ordered)> done) override;

@@ -19,6 +19,7 @@ struct Submission {
   node::Ask content;
   node::WhenNotLeader when_not_leader = node::WhenNotLeader::Refuse;
   std::function<void(Answered)> done;
+  Instant deadline = kNever;
 };
 
 struct OrderGiven {

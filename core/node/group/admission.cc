@@ -35,6 +35,11 @@ void Group::admit(Work& work) {
   take_held(work);
   const raft::Status status = raft_.status();
   const Instant now = work.now.monotonic;
+  std::erase_if(work.arrivals, [&](const Arrival& it) {
+    if (now < it.deadline) return false;
+    refuse(it.waiter, ErrorCode::TimedOut, "the deadline passed while the request was queued", work);
+    return true;
+  });
   if (keeps_waiting(status, now)) hold_back(status, work);
   if (is_retiring_) {
     PAWL_SOMETIMES("node.refuses-because-it-leaves");
@@ -219,7 +224,8 @@ void Group::admit_elsewhere(Arrival& arrival, const raft::Status& status, Work& 
   mail.reserve(work.arrivals.size() + 1);
   const Instant now = work.now.monotonic;
   mail.emplace_back(forwarded_out_.begin(now, std::min(now, arrival.since), arrival.waiter.client,
-                                         status.leader, status.term, std::move(arrival.content)));
+                                         status.leader, status.term, std::move(arrival.content),
+                                         arrival.deadline));
 }
 
 /// With what a leader writes on its entries.

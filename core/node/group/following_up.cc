@@ -42,7 +42,7 @@ void Group::ask_again(Work& work) {
     PAWL_SOMETIMES("node.forwarded-query-goes-again", std::holds_alternative<machine::Query>(it.content));
     PAWL_SOMETIMES("node.forwarded-request-is-done-by-who-brought-it", raft_.is_leader());
     again.emplace_back(Waiter{.client = it.client}, std::move(it.content), WhenNotLeader::Forward, Term{},
-                       it.since);
+                       it.since, it.client_deadline);
   }
   held_.insert(held_.begin(), std::make_move_iterator(again.begin()), std::make_move_iterator(again.end()));
 }

@@ -55,11 +55,12 @@ bool fits(const Ask& content, const machine::Answer& answer) {
 }  // namespace
 
 ForwardedRequest ForwardedOut::begin(Instant now, Instant since, ClientRef client, NodeId leader, Term term,
-                                     Ask&& content) {
+                                     Ask&& content, Instant client_deadline) {
   const std::uint64_t id = next_id();
   ++waiting_count_;
   waiting_bytes_ += bytes_of(content);
-  waiting_.emplace_back(Waiting{{client, content, since}, leader, term, now + timeout_});
+  waiting_.emplace_back(
+      Waiting{{client, content, since, Known::Nothing, client_deadline}, leader, term, now + timeout_});
   return ForwardedRequest{.id = id, .life = life_, .term = term, .content = std::move(content)};
 }
 

@@ -60,11 +60,13 @@ class ForwardedOut {
     /// When it first went to a leader.
     Instant since;
     Known known = Known::Nothing;
+    /// As FromClient::deadline.
+    Instant client_deadline = kNever;
   };
 
   /// Registers a client and makes the message for `leader` of `term`. `since`: as in Unanswered.
   ForwardedRequest begin(Instant now, Instant since, ClientRef client, NodeId leader, Term term,
-                         Ask&& content);
+                         Ask&& content, Instant client_deadline = kNever);
   /// Who waited for this outcome; nullopt for an outcome that is late, repeated, of another life or of
   /// another request.
   std::optional<Unanswered> finish(const ForwardedOutcome& outcome);

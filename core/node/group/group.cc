@@ -165,7 +165,8 @@ void Group::take(ForwardedRequest& request, NodeId from, Work& work) {
 }
 
 void Group::take(FromClient& input, Work& work) {
-  work.arrivals.emplace_back(Waiter{.client = input.client}, std::move(input.content), input.when_not_leader);
+  work.arrivals.emplace_back(Waiter{.client = input.client}, std::move(input.content), input.when_not_leader,
+                             Term{}, kNever, input.deadline);
 }
 
 void Group::take(PeerGone input, Work& work, Choices& choices) {

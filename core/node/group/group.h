@@ -192,6 +192,7 @@ class Group {
     Term term{};
     /// Of one that this node has forwarded in vain: when it first did.
     Instant since = kNever;
+    Instant deadline = kNever;
   };
   /// What one step gathers.
   struct Work {

@@ -17,9 +17,10 @@ class Entrance {
   void open(Edge& edge) { edge_.store(&edge, std::memory_order_release); }
 
   /// As Edge::submit; before open() the answer is Overloaded.
-  void submit(node::Ask content, node::WhenNotLeader when_not_leader, std::function<void(Answered)> done) {
+  void submit(node::Ask content, node::WhenNotLeader when_not_leader, std::function<void(Answered)> done,
+              Instant deadline = kNever) {
     if (Edge* edge = edge_.load(std::memory_order_acquire)) {
-      return edge->submit(std::move(content), when_not_leader, std::move(done));
+      return edge->submit(std::move(content), when_not_leader, deadline, std::move(done));
     }
     done({std::unexpected(Error{ErrorCode::Overloaded, "this node is still starting; try again"}),
           kNobody,

@@ -17,7 +17,7 @@ class FakeEdge : public Edge {
 
   explicit FakeEdge(Answer answer) : answer_(std::move(answer)) {}
 
-  void submit(node::Ask content, node::WhenNotLeader when_not_leader,
+  void submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant /*deadline*/,
               std::function<void(Answered)> done) override {
     if (is_silent) {
       const std::lock_guard lock(mutex_);
