@@ -4,7 +4,7 @@
 
 #include "core/machine/operation.h"
 #include "core/wire/call_options.h"
-#include "core/wire/sequences/api.pb.h"
+#include "core/wire/pawl.pb.h"
 
 namespace pawl::wire {
 
