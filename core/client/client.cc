@@ -268,6 +268,11 @@ void Client::add_endpoint(NodeId endpoint) {
   }
 }
 
+const Content* Client::content_of(AttemptId attempt) const {
+  const auto found = attempts_.find(attempt);
+  return found == attempts_.end() ? nullptr : &calls_.at(found->second).content;
+}
+
 std::optional<NodeId> Client::leader(GroupId group) const {
   const auto known = leaders_.find(group);
   return known == leaders_.end() ? std::nullopt : std::optional(known->second);

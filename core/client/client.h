@@ -114,6 +114,10 @@ class Client {
   /// Another node that may be asked, learned from outside; known ones are ignored.
   void add_endpoint(NodeId endpoint);
 
+  /// What the attempt carries; null if its call is over or it only looks for the leader. A host that cannot
+  /// reach the leader named in a refusal may continue the attempt by asking the same node to forward this.
+  const Content* content_of(AttemptId attempt) const;
+
   /// The node believed to lead.
   std::optional<NodeId> leader(GroupId group = kFirstGroup) const;
   std::uint64_t call_count() const { return calls_.size(); }

@@ -7,7 +7,7 @@ pkg_check_modules(libedit REQUIRED IMPORTED_TARGET libedit)
 
 pawl_library(pawl_real_cli command.cc flags.cc groups.cc lock_command.cc member_command.cc members.cc render.cc runner.cc shell.cc status.cc supervisor.cc
              transact_command.cc under_lock.cc
-             health.cc member_list.cc survey.cc
+             discovery.cc health.cc member_list.cc survey.cc
              LIBS pawl_real_grpc_client pawl_real_config fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json
                   PkgConfig::libedit)
 pawl_knows_version(flags.cc)

@@ -19,6 +19,8 @@ struct MemberLag {
 };
 
 MemberLag member_lag(const v1::StatusReply& leader, const v1::Member& member, const Survey& survey) {
+  // A follower, which stands in for an unreachable leader, does not know the lag.
+  if (leader.role() != v1::LEADER) return {1, std::nullopt};
   const auto node = survey.nodes.find(member.id());
   if (node != survey.nodes.end() && node->second.responds)
     return {node->second.lag, node->second.groups_behind};
@@ -29,7 +31,7 @@ MemberLag member_lag(const v1::StatusReply& leader, const v1::Member& member, co
 }
 
 std::string_view standing_text(const v1::StatusReply& status, const v1::Member& member) {
-  if (member.id() == status.node_id()) return "leader";
+  if (member.id() == status.leader_id()) return "leader";
   switch (member.standing()) {
     case v1::VOTER: return "voter";
     case v1::LEARNER: return "learner";
@@ -59,7 +61,7 @@ std::string list_text(const v1::StatusReply& leader, const Survey& survey) {
 
 std::string list_json(const v1::StatusReply& leader, const Survey& survey) {
   Json json;
-  json["leader"] = leader.node_id();
+  json["leader"] = leader.leader_id();
   json["changing"] = leader.changing();
   json["members"] = Json::array();
   for (const v1::Member& member : leader.members()) {

@@ -16,6 +16,7 @@
 #include "core/wire/pawl.grpc.pb.h"
 #include "real/base/clock.h"
 #include "real/base/failure.h"
+#include "real/cli/discovery.h"
 #include "real/cli/groups.h"
 #include "real/cli/member_list.h"
 #include "real/cli/status.h"
@@ -246,7 +247,7 @@ Step next_step(const View& view, const MemberCommand& command, const Course& cou
 class Operator {
  public:
   Operator(const Flags& flags, bool with_groups)
-      : endpoints_(flags.endpoints), began_(read_monotonic()), until_(began_ + flags.timeout) {
+      : discovery_(flags.endpoints), began_(read_monotonic()), until_(began_ + flags.timeout) {
     question_.set_with_groups(with_groups);
   }
 
@@ -259,27 +260,32 @@ class Operator {
   }
 
   std::optional<View> ask_leader() {
-    // The second time those are asked, too, whom the others named.
-    for (int round = 0; round < 2; ++round) {
-      std::vector<NodeAnswer> answers = ask_status(endpoints_, std::min(kAnswerMax, time_left()), question_);
-      const std::uint64_t leader = leader_of(answers);
-      bool has_learned = false;
-      for (const NodeAnswer& answer : answers)
-        for (const v1::Member& member : answer.status.members()) has_learned |= learn(member.grpc_address());
-      for (NodeAnswer& answer : answers) {
-        if (leader != 0 && answer.has_answered && answer.status.node_id() == leader &&
-            answer.status.role() == v1::LEADER)
-          return View{std::move(answer.endpoint), std::move(answer.status)};
-      }
-      if (!has_learned) break;
+    std::vector<NodeAnswer> answers =
+        discovery_.collect(Discovery::Goal::Leader, std::min(kAnswerMax, time_left()), question_);
+    const auto previous = std::exchange(follower_, std::nullopt);
+    const std::uint64_t leader = leader_of(answers);
+    for (NodeAnswer& answer : answers) {
+      if (answer.has_answered && answer.status.node_id() == leader && answer.status.role() == v1::LEADER)
+        return View{std::move(answer.endpoint), std::move(answer.status)};
+    }
+    if (const v1::StatusReply* follower = follower_of_unreachable_leader(answers)) {
+      follower_ = *follower;
+      is_follower_stable_ = previous && previous->term() == follower->term();
     }
     return std::nullopt;
+  }
+
+  /// A follower's status if there is a leader that gRPC cannot reach, otherwise null. It takes two attempts
+  /// to tell that from a leader that has just failed.
+  const v1::StatusReply* follower() const {
+    return follower_ && (is_follower_stable_ || !has_time()) ? &*follower_ : nullptr;
   }
 
   /// None: it begins.
   std::optional<Error> ask(const View& leader, const Step& step) {
     grpc::ClientContext context;
     context.set_deadline(std::chrono::system_clock::now() + std::chrono::nanoseconds(kAnswerMax.ns));
+    context.AddMetadata(api::kMemberHeader, std::to_string(leader.status.node_id()));
     const auto stub = v1::Cluster::NewStub(api::make_channel(leader.endpoint, kAnswerMax));
     grpc::Status status;
     if (step.change) {
@@ -311,13 +317,10 @@ class Operator {
 
  private:
   Duration time_left() const { return std::max(until_ - read_monotonic(), kAnswerMin); }
-  bool learn(const std::string& endpoint) {
-    if (endpoint.empty() || std::ranges::find(endpoints_, endpoint) != endpoints_.end()) return false;
-    endpoints_.push_back(endpoint);
-    return true;
-  }
 
-  std::vector<std::string> endpoints_;
+  Discovery discovery_;
+  std::optional<v1::StatusReply> follower_;
+  bool is_follower_stable_ = false;
   Instant began_;
   Instant until_;
   v1::StatusRequest question_;
@@ -334,6 +337,25 @@ MemberAnswer out_of_time(Format format, const std::string& refusal, const std::s
   return answer_of(format, 2,
                    fmt::format("not done yet: {}; the change continues, and pawl {} shows its progress",
                                state, progress_command));
+}
+
+/// The result of a command when only a follower responds; nothing if the command should keep trying.
+std::optional<MemberAnswer> answer_from_follower(const Flags& flags, const MemberCommand& command,
+                                                 const Operator& cluster, const Course& course) {
+  const v1::StatusReply* status = cluster.follower();
+  if (status == nullptr) return std::nullopt;
+  if (command.action == MemberAction::List) return MemberAnswer{0, render_members(flags.format, *status, {})};
+  const std::uint64_t leader = status->leader_id();
+  const bool is_transferred =
+      command.node == 0 ? course.has_asked && leader != course.first_leader : leader == command.node;
+  if (command.action == MemberAction::Transfer && is_transferred)
+    return answer_of(flags.format, 0, fmt::format("node {} leads", leader));
+  if (cluster.has_time()) return std::nullopt;
+  return answer_of(
+      flags.format, course.has_asked ? 2 : kExitUnavailable,
+      fmt::format("the leader, node {}, is not reachable over gRPC, directly or through node {}: run this "
+                  "command on the leader's machine, or check its --grpc and --advertise-grpc",
+                  leader, status->node_id()));
 }
 
 /// What was asked for may have come by itself since the look before: learners become voters so.
@@ -387,6 +409,8 @@ MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
         if (error) refusal = error->detail;
         if (!error || certainty(error->code) == Certainty::MayHaveHappened) course.has_asked = true;
       }
+    } else if (auto answer = answer_from_follower(flags, command, leader, course)) {
+      return *std::move(answer);
     } else {
       state.clear();
       refusal.clear();

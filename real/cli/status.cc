@@ -201,26 +201,36 @@ std::string status_text(const std::vector<NodeAnswer>& answers) {
 
 std::vector<NodeAnswer> ask_status(const std::vector<std::string>& endpoints, Duration timeout,
                                    const v1::StatusRequest& request) {
+  std::vector<Route> routes;
+  routes.reserve(endpoints.size());
+  for (const std::string& endpoint : endpoints) routes.push_back({endpoint});
+  return ask_status(routes, timeout, request);
+}
+
+std::vector<NodeAnswer> ask_status(const std::vector<Route>& routes, Duration timeout,
+                                   const v1::StatusRequest& request) {
   grpc::CompletionQueue queue;
-  std::vector<NodeAnswer> answers(endpoints.size());
+  std::vector<NodeAnswer> answers(routes.size());
   std::vector<std::unique_ptr<Question>> questions;
   const auto deadline = std::chrono::system_clock::now() + std::chrono::nanoseconds(timeout.ns);
-  for (std::size_t i = 0; i < endpoints.size(); ++i) {
+  for (std::size_t i = 0; i < routes.size(); ++i) {
     auto question = std::make_unique<Question>();
-    question->stub = v1::Cluster::NewStub(api::make_channel(endpoints[i], timeout));
+    question->stub = v1::Cluster::NewStub(api::make_channel(routes[i].endpoint, timeout));
     question->context.set_deadline(deadline);
+    if (routes[i].member != 0)
+      question->context.AddMetadata(api::kMemberHeader, std::to_string(routes[i].member));
     question->reader = question->stub->AsyncStatus(&question->context, request, &queue);
-    answers[i].endpoint = endpoints[i];
+    answers[i].endpoint = routes[i].endpoint;
     question->reader->Finish(&answers[i].status, &question->status, question.get());
     questions.push_back(std::move(question));
   }
-  for (std::size_t i = 0; i < endpoints.size(); ++i) {
+  for (std::size_t i = 0; i < routes.size(); ++i) {
     void* done = nullptr;
     bool ok = false;
     queue.Next(&done, &ok);  // every question ends, at the latest at its deadline
   }
   queue.Shutdown();
-  for (std::size_t i = 0; i < endpoints.size(); ++i) {
+  for (std::size_t i = 0; i < routes.size(); ++i) {
     answers[i].has_answered = questions[i]->status.ok();
     answers[i].trouble = questions[i]->status.error_message();
   }

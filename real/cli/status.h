@@ -18,6 +18,14 @@ struct NodeAnswer {
   std::string trouble;
 };
 
+/// Where to send a call, and which member is to serve it; 0 for whichever node receives it.
+struct Route {
+  std::string endpoint;
+  std::uint64_t member = 0;
+};
+
+std::vector<NodeAnswer> ask_status(const std::vector<Route>& routes, Duration timeout,
+                                   const v1::StatusRequest& request);
 /// Asks all at once and waits at most `timeout`.
 std::vector<NodeAnswer> ask_status(const std::vector<std::string>& endpoints, Duration timeout,
                                    const v1::StatusRequest& request = {});

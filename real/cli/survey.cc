@@ -7,6 +7,8 @@
 #include <tuple>
 #include <utility>
 
+#include "real/cli/discovery.h"
+
 namespace pawl::real::cli {
 namespace {
 
@@ -98,21 +100,6 @@ GroupSurvey survey_group(int id, std::uint64_t baseline, const v1::StatusReply& 
   return group;
 }
 
-/// The addresses of members that have not responded and have not been tried.
-std::vector<std::string> further_endpoints(const std::vector<NodeAnswer>& answers) {
-  std::set<std::string> found;
-  for (const NodeAnswer& answer : answers) {
-    for (const v1::Member& member : answer.status.members()) {
-      const auto is_member = [&](const NodeAnswer& it) {
-        return it.endpoint == member.grpc_address() || it.status.node_id() == member.id();
-      };
-      if (!member.grpc_address().empty() && std::ranges::none_of(answers, is_member))
-        found.insert(member.grpc_address());
-    }
-  }
-  return {found.begin(), found.end()};
-}
-
 }  // namespace
 
 std::int64_t GroupSurvey::margin(const NodeSet& stopped) const {
@@ -148,8 +135,8 @@ Survey survey_cluster(const Flags& flags) {
   v1::StatusRequest request;
   request.set_with_groups(true);
   const Duration timeout = std::min(flags.timeout, seconds(2));
-  std::vector<NodeAnswer> first = ask_status(flags.endpoints, timeout, request);
-  std::ranges::move(ask_status(further_endpoints(first), timeout, request), std::back_inserter(first));
+  std::vector<NodeAnswer> first =
+      Discovery(flags.endpoints).collect(Discovery::Goal::AllMembers, timeout, request);
 
   std::vector<NodeAnswer> latest = first;
   for (int sample = 0;; ++sample) {
@@ -159,9 +146,9 @@ Survey survey_cluster(const Flags& flags) {
     };
     if (sample == kResamplesMax || std::ranges::none_of(survey.nodes, may_catch_up)) return survey;
     std::this_thread::sleep_for(kResampleInterval);
-    std::vector<std::string> responsive;
+    std::vector<Route> responsive;
     for (const NodeAnswer& answer : latest)
-      if (answer.has_answered) responsive.push_back(answer.endpoint);
+      if (answer.has_answered) responsive.push_back({answer.endpoint, answer.status.node_id()});
     latest = ask_status(responsive, timeout, request);
   }
 }

@@ -135,74 +135,73 @@ std::expected<Order, Error> read_change(const v1::ChangeMembersRequest& from) {
 
 grpc::ServerUnaryReactor* ClusterService::Status(grpc::CallbackServerContext* context,
                                                  const v1::StatusRequest* request, v1::StatusReply* reply) {
-  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-  Edge* edge = entrance_.edge();
-  if (edge == nullptr) {
-    reactor->Finish({grpc::StatusCode::UNAVAILABLE, "this node is still starting; try again"});
-    return reactor;
-  }
-  edge->status([reactor, request, reply](const NodeStatus& status) {
-    write_status(status, *reply);
-    if (request->with_groups())
-      for (const GroupStatus& group : status.groups) write_group(group, *reply->add_groups());
-    reactor->Finish(grpc::Status::OK);
+  return relay_.route({context, request, reply}, [this, request, reply](grpc::ServerUnaryReactor* reactor) {
+    Edge* edge = entrance_.edge();
+    if (edge == nullptr)
+      return reactor->Finish({grpc::StatusCode::UNAVAILABLE, "this node is still starting; try again"});
+    edge->status([reactor, request, reply](const NodeStatus& status) {
+      write_status(status, *reply);
+      if (request->with_groups())
+        for (const GroupStatus& group : status.groups) write_group(group, *reply->add_groups());
+      reactor->Finish(grpc::Status::OK);
+    });
   });
-  return reactor;
 }
 
 grpc::ServerUnaryReactor* ClusterService::ChangeMembers(grpc::CallbackServerContext* context,
                                                         const v1::ChangeMembersRequest* request,
-                                                        v1::ChangeMembersReply* /*reply*/) {
-  return order(context, read_change(*request));
+                                                        v1::ChangeMembersReply* reply) {
+  return order({context, request, reply}, read_change(*request));
 }
 
 grpc::ServerUnaryReactor* ClusterService::TransferLeadership(grpc::CallbackServerContext* context,
                                                              const v1::TransferLeadershipRequest* request,
-                                                             v1::TransferLeadershipReply* /*reply*/) {
-  return order(context, node::HandOver{{request->to()}});
+                                                             v1::TransferLeadershipReply* reply) {
+  return order({context, request, reply}, node::HandOver{{request->to()}});
 }
 
 grpc::ServerUnaryReactor* ClusterService::SetPriority(grpc::CallbackServerContext* context,
                                                       const v1::SetPriorityRequest* request,
-                                                      v1::SetPriorityReply* /*reply*/) {
-  return order(context, node::SetPriority{.node = {request->id()}, .priority = request->priority()});
+                                                      v1::SetPriorityReply* reply) {
+  return order({context, request, reply},
+               node::SetPriority{.node = {request->id()}, .priority = request->priority()});
 }
 
 grpc::ServerUnaryReactor* ClusterService::MoveGroup(grpc::CallbackServerContext* context,
                                                     const v1::MoveGroupRequest* request,
-                                                    v1::MoveGroupReply* /*reply*/) {
-  return order(context,
+                                                    v1::MoveGroupReply* reply) {
+  return order({context, request, reply},
                node::MoveGroup{
                    .group = {request->group()}, .from = {request->from_node()}, .to = {request->to_node()}});
 }
 
 grpc::ServerUnaryReactor* ClusterService::SetReplicas(grpc::CallbackServerContext* context,
                                                       const v1::SetReplicasRequest* request,
-                                                      v1::SetReplicasReply* /*reply*/) {
-  return order(context, node::SetReplicas{request->replicas()});
+                                                      v1::SetReplicasReply* reply) {
+  return order({context, request, reply}, node::SetReplicas{request->replicas()});
 }
 
 grpc::ServerUnaryReactor* ClusterService::FinalizeUpgrade(grpc::CallbackServerContext* context,
-                                                          const v1::FinalizeUpgradeRequest* /*request*/,
-                                                          v1::FinalizeUpgradeReply* /*reply*/) {
-  return order(context, real::FinalizeUpgrade{});
+                                                          const v1::FinalizeUpgradeRequest* request,
+                                                          v1::FinalizeUpgradeReply* reply) {
+  return order({context, request, reply}, real::FinalizeUpgrade{});
 }
 
-grpc::ServerUnaryReactor* ClusterService::order(grpc::CallbackServerContext* context,
+grpc::ServerUnaryReactor* ClusterService::order(const ClusterCall& call,
                                                 const std::expected<Order, Error>& order) {
-  grpc::ServerUnaryReactor* reactor = context->DefaultReactor();
-  Edge* edge = entrance_.edge();
-  if (!order) {
-    reactor->Finish(status_of(order.error(), {}));
-  } else if (edge == nullptr) {
-    reactor->Finish(status_of({ErrorCode::Overloaded, "this node is still starting; try again"}, {}));
-  } else {
-    edge->order(*order, [reactor](const Ordered& ordered) {
-      const wire::LeaderHint leader{.node = ordered.leader, .address = ordered.leader_addresses.grpc};
-      reactor->Finish(ordered.refusal ? status_of(*ordered.refusal, leader) : grpc::Status::OK);
-    });
-  }
-  return reactor;
+  return relay_.route(call, [this, order](grpc::ServerUnaryReactor* reactor) {
+    Edge* edge = entrance_.edge();
+    if (!order) {
+      reactor->Finish(status_of(order.error(), {}));
+    } else if (edge == nullptr) {
+      reactor->Finish(status_of({ErrorCode::Overloaded, "this node is still starting; try again"}, {}));
+    } else {
+      edge->order(*order, [reactor](const Ordered& ordered) {
+        const wire::LeaderHint leader{.node = ordered.leader, .address = ordered.leader_addresses.grpc};
+        reactor->Finish(ordered.refusal ? status_of(*ordered.refusal, leader) : grpc::Status::OK);
+      });
+    }
+  });
 }
 
 }  // namespace pawl::real::api

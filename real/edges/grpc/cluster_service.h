@@ -5,6 +5,7 @@
 
 #include "core/wire/pawl.grpc.pb.h"
 #include "real/edges/grpc/entrance.h"
+#include "real/edges/grpc/relay.h"
 
 namespace pawl::real::api {
 
@@ -34,10 +35,10 @@ class ClusterService final : public v1::Cluster::CallbackService {
                                             v1::FinalizeUpgradeReply* reply) override;
 
  private:
-  grpc::ServerUnaryReactor* order(grpc::CallbackServerContext* context,
-                                  const std::expected<Order, Error>& order);
+  grpc::ServerUnaryReactor* order(const ClusterCall& call, const std::expected<Order, Error>& order);
 
   Entrance& entrance_;
+  Relay relay_{entrance_};
 };
 
 }  // namespace pawl::real::api

@@ -1,12 +1,8 @@
 #include "real/edges/grpc/link.h"
 
 #include <grpcpp/client_context.h>
-#include <grpcpp/create_channel.h>
-#include <grpcpp/security/credentials.h>
 #include <grpcpp/support/async_stream.h>
 
-#include <algorithm>
-#include <climits>
 #include <set>
 #include <unordered_set>
 #include <utility>
@@ -166,19 +162,6 @@ void Link::stream_is_over(std::string trouble) {
   trouble_ = std::move(trouble);
   const v1::ExchangeRequest unsent = std::exchange(taken_, {});
   for (const v1::Call& call : unsent.calls()) events_.failed(endpoint_, call.id(), client::Sent::No);
-}
-
-std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Duration patience) {
-  grpc::ChannelArguments arguments;
-  arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 20);
-  // Despite its name, how long one attempt may take.
-  arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, static_cast<int>(std::clamp<std::int64_t>(
-                                                          patience.ns / milliseconds(1).ns, 100, INT_MAX)));
-  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 500);
-  // Each link has a connection of its own, and what is around says nothing about the node.
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
 }
 
 }  // namespace pawl::real::api

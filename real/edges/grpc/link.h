@@ -13,6 +13,7 @@
 #include "core/client/client.h"
 #include "core/wire/pawl.grpc.pb.h"
 #include "core/wire/pawl.pb.h"
+#include "real/edges/grpc/channel.h"
 
 namespace pawl::real::api {
 
@@ -67,9 +68,5 @@ class Link {
   Stream* stream_ = nullptr;
   std::string trouble_;
 };
-
-/// A channel to a node as clients of pawl use it: tries again soon after a node went away, and notices one
-/// that is silent. Calls fail when it is not connected within `patience`.
-std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Duration patience);
 
 }  // namespace pawl::real::api

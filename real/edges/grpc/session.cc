@@ -12,6 +12,9 @@
 namespace pawl::real::api {
 namespace {
 
+/// Set in a call's ID on the wire when its attempt is resent for forwarding.
+constexpr std::uint64_t kForwardedBit = std::uint64_t{1} << 63U;
+
 client::Options options_of(const Session::Settings& settings) {
   client::Options options;
   options.attempt_timeout = settings.attempt_timeout;
@@ -36,12 +39,16 @@ node::Ask ask_of(const client::Content& content) {
 
 }  // namespace
 
-Session::Session(const Settings& settings) : addresses_(settings.endpoints), client_(options_of(settings)) {
+Session::Session(const Settings& settings)
+    : attempt_timeout_(settings.attempt_timeout),
+      addresses_(settings.endpoints),
+      client_(options_of(settings)) {
   use_plain_mutexes();
 }
 
 Session::~Session() {
   links_.clear();
+  for (auto& [address, probe] : probes_) probe.cancel();
   queue_.Shutdown();
   void* step = nullptr;
   bool ok = false;
@@ -92,26 +99,32 @@ std::size_t Session::act() {
   // What hears of an end may begin the next call, so that actions follow on actions.
   for (auto actions = client_.take_actions(); !actions.empty(); actions = client_.take_actions()) {
     for (client::Action& action : actions) {
-      std::visit(Overloaded{
-                     [&](const client::Send& send) {
-                       v1::Call call = wire::write_call(ask_of(send.content), node::WhenNotLeader::Refuse);
-                       call.set_id(send.attempt.value);
-                       link_to(send.endpoint).send(std::move(call));
-                     },
-                     [&](client::Done& done) {
-                       const auto at = waiting_.find(done.call.value);
-                       if (at == waiting_.end()) return;
-                       const auto tell = std::move(at->second);
-                       waiting_.erase(at);
-                       ++ended;
-                       tell(std::move(done));
-                     },
-                 },
-                 action);
+      std::visit(
+          Overloaded{
+              [&](const client::Send& send) { transmit(send.endpoint, send.attempt.value, send.content); },
+              [&](client::Done& done) {
+                const auto at = waiting_.find(done.call.value);
+                if (at == waiting_.end()) return;
+                const auto tell = std::move(at->second);
+                waiting_.erase(at);
+                ++ended;
+                tell(std::move(done));
+              },
+          },
+          action);
     }
   }
   for (const auto& [endpoint, link] : links_) link->flush();
   return ended;
+}
+
+void Session::transmit(NodeId endpoint, std::uint64_t id, const client::Content& content) {
+  const auto mode = (id & kForwardedBit) != 0 ? node::WhenNotLeader::Forward : node::WhenNotLeader::Refuse;
+  v1::Call call = wire::write_call(ask_of(content), mode);
+  call.set_id(id);
+  link_to(endpoint).send(std::move(call));
+  if (!unreachable_from_.contains(endpoint))
+    unreachable_from_[endpoint] = read_monotonic() + attempt_timeout_;
 }
 
 Link& Session::link_to(NodeId endpoint) {
@@ -132,21 +145,44 @@ NodeId Session::endpoint_of(const std::string& address) {
   return endpoint;
 }
 
+std::optional<NodeId> Session::follow_hint(NodeId source, const std::string& address) {
+  const std::string source_address = addresses_.at(source.value - 1);
+  // Nodes that listen on loopback, or advertise a load balancer, all have the same address.
+  if (address.empty() || address == source_address) return std::nullopt;
+  if (std::ranges::count(addresses_, address) > 0) {
+    const NodeId endpoint = endpoint_of(address);
+    const auto suspect = unreachable_from_.find(endpoint);
+    if (suspect == unreachable_from_.end() || read_monotonic() < suspect->second) return endpoint;
+  }
+  const auto admit = [this, address] { unreachable_from_.erase(endpoint_of(address)); };
+  probes_.try_emplace(address, address, queue_, admit).first->second.start(source_address);
+  return std::nullopt;
+}
+
 void Session::answered(NodeId endpoint, const v1::Answer& answer) {
   was_answered_ = true;
+  unreachable_from_.erase(endpoint);
   auto read = wire::read_answer(answer);
   // An answer that cannot be read says nothing about the request.
   if (!read) return failed(endpoint, answer.id(), client::Sent::Maybe);
-  client::Reply reply{.attempt = {answer.id()}, .outcome = std::move(read->outcome), .leader = std::nullopt};
+  client::Reply reply{
+      .attempt = {answer.id() & ~kForwardedBit}, .outcome = std::move(read->outcome), .leader = std::nullopt};
   if (!read->leader.address.empty()) {
-    reply.leader = endpoint_of(read->leader.address);
+    reply.leader = follow_hint(endpoint, read->leader.address);
     reply.groups = read->leader.groups;
+  }
+  const bool is_redirect =
+      !reply.outcome && reply.outcome.error().code == ErrorCode::NotLeader && read->leader.node != kNobody;
+  if (is_redirect && !reply.leader && (answer.id() & kForwardedBit) == 0) {
+    if (const client::Content* content = client_.content_of(reply.attempt))
+      return transmit(endpoint, answer.id() | kForwardedBit, *content);
   }
   client_.received(read_clocks(), std::move(reply), choices_);
 }
 
-void Session::failed(NodeId /*endpoint*/, std::uint64_t attempt, client::Sent sent) {
-  client_.transport_failed(read_clocks(), {attempt}, sent, choices_);
+void Session::failed(NodeId endpoint, std::uint64_t attempt, client::Sent sent) {
+  unreachable_from_[endpoint] = Instant{};
+  client_.transport_failed(read_clocks(), {attempt & ~kForwardedBit}, sent, choices_);
 }
 
 std::string Session::troubles() const {

@@ -1,18 +1,23 @@
 #pragma once
 // The real host of core/client: sends its attempts over links, reads the clocks, and tells who began a call
 // how it ended. Belongs to one thread; nothing happens outside turn().
+//
+// A request goes straight to the leader if the leader's address works from here. Otherwise the node that
+// named the leader is asked to forward it, so one reachable node is enough.
 
 #include <grpcpp/completion_queue.h>
 
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
 #include "core/client/client.h"
 #include "real/base/random_choices.h"
+#include "real/edges/grpc/address_probe.h"
 #include "real/edges/grpc/link.h"
 
 namespace pawl::real::api {
@@ -55,12 +60,19 @@ class Session final : LinkEvents {
   Instant wake_at() const;
   Link& link_to(NodeId endpoint);
   NodeId endpoint_of(const std::string& address);
+  /// The endpoint at a leader's address, as named by `source`, if it is usable. If not, starts to probe it.
+  std::optional<NodeId> follow_hint(NodeId source, const std::string& address);
+  void transmit(NodeId endpoint, std::uint64_t id, const client::Content& content);
 
+  Duration attempt_timeout_;
   RandomChoices choices_;
   std::vector<std::string> addresses_;  // of endpoint n at n - 1
   client::Client client_;
   grpc::CompletionQueue queue_;
   std::map<NodeId, std::unique_ptr<Link>> links_;
+  /// Endpoints that have failed or owe a response, and the time from which hints to them are not followed.
+  std::map<NodeId, Instant> unreachable_from_;
+  std::map<std::string, AddressProbe> probes_;
   /// By the numbers of the calls.
   std::unordered_map<std::uint64_t, std::function<void(client::Done)>> waiting_;
   Instant woken_at_;

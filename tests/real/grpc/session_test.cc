@@ -53,8 +53,12 @@ TEST(Session, FollowsTheHintToALeaderThatItDidNotKnow) {
   FakeNode leading([](const node::Ask&, node::WhenNotLeader) { return answer_of(kReserved); });
   const auto leader = listen();
   leader->serve(leading);
+  std::atomic<int> requests = 0;
   FakeNode following([&](const node::Ask&, node::WhenNotLeader when) {
-    EXPECT_EQ(when, node::WhenNotLeader::Refuse);
+    // Forwarding is requested only after a redirect, until the leader's address is verified.
+    if (requests++ == 0) {
+      EXPECT_EQ(when, node::WhenNotLeader::Refuse);
+    }
     Answered answered = refusal_of(ErrorCode::NotLeader);
     answered.leader = {2};
     answered.leader_addresses.grpc = text_of(leader->address());
