@@ -219,7 +219,7 @@ TEST_F(Ports, LimitsChangeAtSighup) {
   std::ofstream(file) << "resp_connections: 20 grpc_connections: 21 clients_mb: 8 idle_seconds: 1 log_mb: 64";
   node.process->send_signal(SIGHUP);
   EXPECT_TRUE(node.process->log_comes_to_hold(
-      "from now on resp-connections 20, grpc-connections 21, clients-mb 8, idle-seconds 1"));
+      "changed=\"resp-connections 20, grpc-connections 21, clients-mb 8, idle-seconds 1\""));
   EXPECT_TRUE(node.process->log_comes_to_hold(
       "require a restart settings=\"log-mb 64, idle-seconds 1 for gRPC clients\"\n"));
   EXPECT_EQ(figure(node, "pawl_limit_max{limit=\"resp_connections\"}"), 20U);
