@@ -114,6 +114,7 @@ std::string check_history(const HistoryCheck& input, Findings& findings) {
   const checker::CheckOptions options = checker_options(input.model, input.init);
   auto result = checker::check(*history, options);
   if (!result) return "the checker cannot check the history: " + result.error().what;
+  if (!result->vacuous.empty()) return "the history proves nothing: " + result->vacuous;
   if (result->verdict == checker::Verdict::Linearizable) return {};
   if (result->verdict == checker::Verdict::Unknown) return "the checker has no verdict: " + result->reason;
 

@@ -39,6 +39,7 @@ class Store : public WorkloadNode<Nothing, Data> {
                                                            {"fails_once"},
                                                            {"fails_later"},
                                                            {"refuses"},
+                                                           {"refuses_reads"},
                                                            {"false_failures"}});
 
   void on_start() override {
@@ -56,7 +57,7 @@ class Store : public WorkloadNode<Nothing, Data> {
     if (data_.starts > 1 && choices().chance("store.bug", 200'000)) misbehave();
     static int requests = 0;
     if (has("counts_globally") && request.value == 5) label_ = std::to_string(++requests);
-    if (has("refuses")) return fail(request);
+    if (has("refuses") || (has("refuses_reads") && operation.op == Op::Read)) return fail(request);
     const bool is_ok = apply(operation) && !(has("false_failures") && request.value % 3 == 0);
     store(data_, [this, request, is_ok, key = operation.key, state = data_]() mutable {
       if (!is_ok) return fail(request);

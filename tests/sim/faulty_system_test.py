@@ -70,6 +70,8 @@ class Workloads(SimulatorTest):
         self.scenario("refuses")
         self.assertIn("serves-again", self.sim(1, "run s.textproto"))
         self.assertIn("no client call succeeded", self.sim(2, "run s.textproto --oracles-off serves-again,answers"))
+        self.scenario("refuses_reads")
+        self.assertIn("proves nothing", self.sim(2, "run s.textproto --oracles-off answers"))
 
     def test_a_long_run_keeps_the_steps_of_an_early_counterexample(self):
         self.scenario("forgets", SCENARIO.replace("faults_ms: 900", "faults_ms: 150000").replace("[0, 20]", "0"))
