@@ -15,6 +15,7 @@
 
 #include "real/base/clock.h"
 #include "real/base/memory.h"
+#include "real/base/progress.h"
 #include "real/base/random_choices.h"
 #include "real/disk/folder.h"
 #include "real/disk/folder_marks.h"
@@ -29,6 +30,7 @@
 #include "real/healing/healer.h"
 #include "real/healing/outvoted.h"
 #include "real/healing/renewal.h"
+#include "real/healing/restore_check.h"
 #include "real/host/host.h"
 #include "real/net/listener.h"
 #include "real/options/changes.h"
@@ -262,6 +264,14 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   auto grpc_server = listen_grpc_if(config, edges.grpc, log);
   if (!grpc_server) return std::unexpected(grpc_server.error());
 
+  ProgressReporter progress("opening the data directory",
+                            [&log](std::string_view phase, std::int64_t elapsed) {
+                              log.info("still starting phase={} elapsed_s={} resident_mb={}", phase, elapsed,
+                                       resident_bytes() / kMegabyte);
+                            });
+  std::optional<http::StartupServer> probes;
+  if (*http_acceptor) probes.emplace(**http_acceptor, edges.http, [&progress] { return progress.phase(); });
+
   auto folder = open_folder(config, log);
   if (!folder) return std::unexpected(folder.error());
   auto kept = KeptCluster::open(*folder, config);
@@ -270,7 +280,9 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   const Instant began = read_monotonic();
   // While it serves, the host ends the node after what it leads is handed over.
   std::atomic<Host*> serving = nullptr;
-  const bool is_moved = has_moved(*folder);
+  const auto may_be_old = check_for_restore(*folder, known, config.confirm, log);
+  if (!may_be_old) return std::unexpected(may_be_old.error());
+  progress.enter("verifying the journal and the checkpoint");
   auto store = Store::open(*folder, [log, &serving](const Failure& failure) {
     if (Host* host = serving) return host->fail(failure);
     stop_at_once(log, failure);
@@ -279,6 +291,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   const Instant opened = read_monotonic();
   // Rows are read by two threads, put together, and then take another form in the node.
   std::jthread giving_back = keep_giving_back_free_memory();
+  progress.enter("loading the checkpoint");
   auto boot = store->boot(known.groups);
   if (!boot) return heal_or_refuse(boot.error(), *folder, config, log);
   if (folder->has_older_rows())
@@ -287,11 +300,16 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   log.write(LogLevel::Info, loaded_message(config.data, *boot, opened - began, read_monotonic() - opened));
 
   node::Options options = node_options(identity::Membership(known), config.numbers);
-  options.raft.may_be_old =
-      config.confirm == Confirm::Always || (is_moved && config.confirm == Confirm::Moved);
-  const auto mark = [&folder, log, was_doubted = options.raft.may_be_old] {
-    if (const auto marked = mark_place(*folder); !marked)
-      return log.warn("cannot record the data directory fingerprint error={}", marked.error().what);
+  options.raft.may_be_old = *may_be_old;
+  const auto record_marks = [&folder, log](MarkedAs state) {
+    const auto marked = mark_place(*folder, state);
+    if (!marked) log.warn("cannot record the data directory fingerprint error={}", marked.error().what);
+    return marked.has_value();
+  };
+  std::atomic<bool> is_confirmed = false;
+  const auto mark = [&, was_doubted = *may_be_old && known.addresses.size() > 1] {
+    is_confirmed = true;
+    if (!record_marks(MarkedAs::Running)) return;
     if (was_doubted) log.info("data directory confirmed up to date");
   };
   if (!options.raft.may_be_old) {
@@ -299,12 +317,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   } else if (const auto doubted = doubt_place(*folder); !doubted) {
     return std::unexpected(doubted.error());
   }
-  if (is_moved && options.raft.may_be_old) {
-    log.warn(
-        "data directory was moved or restored from a copy: checking with the other members before voting "
-        "path={}",
-        config.data);
-  }
+  progress.enter("starting the Raft groups");
   const Address own = known.addresses.at(config.id);
   const HostSettings settings{
       .cluster = config.cluster,
@@ -325,6 +338,8 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   const auto failed = [log](const Failure& failure) { stop_at_once(log, failure); };
   Host host(loop, settings, options, *std::move(boot), *store, log, failed);
   giving_back.request_stop();
+  progress.finish();
+  if (probes) probes->stop_accepting();
   log.info("server listens for peers address={}", text_of(local_address(*peer_acceptor)));
   Peers peers(loop, settings, *std::move(peer_acceptor), log, *kept, host, failed);
   host.connect(peers);
@@ -380,6 +395,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   host.run();
   serving = nullptr;
   if (*grpc_server) (*grpc_server)->stop();
+  if (is_confirmed) record_marks(MarkedAs::Stopped);
   log.info("shutdown complete");
   if (known.is_removed) return std::unexpected(kept->failure_of(identity::Refusal::Removed));
   if (healer.left_for()) return end_with_damage(*folder, *healer.left_for(), log);

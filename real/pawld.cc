@@ -13,6 +13,7 @@
 #include "core/base/check.h"
 #include "real/daemon.h"
 #include "real/offline/offline.h"
+#include "real/options/memory_limit.h"
 
 namespace {
 
@@ -67,12 +68,21 @@ int main(int argc, char** argv) {
   raise_file_limit();
   const std::span<const char* const> words(argv, static_cast<std::size_t>(argc));
   if (const auto done = run_offline(words.subspan(1))) return end_with(*done);
-  const auto config = read_config(argc, argv);
+  const auto memory_limit = cgroup_memory_limit();
+  const Numbers defaults = default_numbers(memory_limit);
+  const auto config = read_config(argc, argv, defaults);
   if (!config) return end_with(config.error());
   const Log log(config->log, config->id, config->log_format);
   g_log = &log;
   flush_log_on_terminate();
-  const auto ended = run_daemon(*config, [&] { return read_config(argc, argv); }, log);
+  if (memory_limit && defaults != Numbers{}) {
+    log.info(
+        "scaled the default limits to the cgroup memory limit limit_mb={} quota_mb={} remembered_keys={} "
+        "remembered_free_keys={}",
+        *memory_limit >> 20U, config->numbers.quota_mb, config->numbers.remembered_keys,
+        config->numbers.remembered_free_keys);
+  }
+  const auto ended = run_daemon(*config, [&] { return read_config(argc, argv, defaults); }, log);
   g_log = nullptr;
   if (!ended) log.error("exiting exit_code={} error={}", ended.error().exit_code, ended.error().what);
   flush_log();

@@ -2,10 +2,12 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 
 namespace pawl::real {
 
@@ -20,6 +22,24 @@ std::expected<void, Failure> sync_folder(const std::string& path, int exit_code)
   const Failure failure = cannot("sync", path, exit_code);
   ::close(folder);
   if (!is_synced) return std::unexpected(failure);
+  return {};
+}
+
+std::expected<void, Failure> sync_parents(const std::string& path) {
+  std::error_code error;
+  std::filesystem::path directory = std::filesystem::canonical(path, error);
+  struct stat own{};
+  if (error || ::stat(directory.c_str(), &own) != 0) return std::unexpected(cannot("resolve", path));
+  while (directory.has_relative_path()) {
+    directory = directory.parent_path();
+    struct stat parent{};
+    if (::stat(directory.c_str(), &parent) != 0 || parent.st_dev != own.st_dev) break;
+    // Permissions or a sandbox may keep this process from opening an ancestor.
+    const int probe = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (probe < 0 && (errno == EACCES || errno == EPERM)) continue;
+    if (probe >= 0) ::close(probe);
+    if (auto synced = sync_folder(directory, kExitCannotCreate); !synced) return synced;
+  }
   return {};
 }
 

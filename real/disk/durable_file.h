@@ -15,6 +15,10 @@ Failure cannot(std::string_view verb, const std::string& path, int exit_code = k
 /// What was created, renamed or removed in the folder is durable. Error: `exit_code`.
 std::expected<void, Failure> sync_folder(const std::string& path, int exit_code);
 
+/// Makes the name of the new directory `path` durable, and those of its ancestors, which may be new too.
+/// Error: kExitCannotCreate.
+std::expected<void, Failure> sync_parents(const std::string& path);
+
 /// Replaces `path`, a file in `folder`, by `text` so that after a crash either the old or the new content is
 /// there, whole. Error: kExitCannotCreate.
 std::expected<void, Failure> write_durably(const std::string& folder, const std::string& path,

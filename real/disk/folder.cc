@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "core/base/digest.h"
+#include "real/base/text_file.h"
 #include "real/disk/durable_file.h"
 
 namespace pawl::real {
@@ -59,7 +60,8 @@ struct Found {
   std::uint64_t format = kFormat;
 };
 
-std::expected<Found, Failure> read_identity(const std::string& path, std::string_view text) {
+std::expected<Found, Failure> read_identity(const std::string& path, std::string_view text,
+                                            Folder::Layout layout = Folder::Layout::Current) {
   const auto format = field(text, "format");
   if (!text.starts_with("pawl data folder\n") || !format) {
     return std::unexpected(
@@ -72,13 +74,18 @@ std::expected<Found, Failure> read_identity(const std::string& path, std::string
                                                           "up to {}; use a newer pawld; nothing was changed",
                                                           path, *format, kNewestFormat)});
   }
-  if (*format < kOldestFormat) {
+  if (*format < kOldestFormat && layout == Folder::Layout::Current) {
     return std::unexpected(Failure{
-        kExitData, fmt::format("{} has format {}, but this pawld requires format {} or later; keep using the "
-                               "pawld that wrote it, or migrate: stop all clients, save the output of `pawl "
-                               "list-sequences`, bootstrap a new cluster in new data directories, and create "
-                               "each sequence with its current value as INITIAL; nothing was changed",
+        kExitData, fmt::format("{} has format {}, but this pawld requires format {} or later; stop all nodes "
+                               "and convert their data directories with `pawld migrate`, which keeps all "
+                               "data (see `pawld migrate --help`); nothing was changed",
                                path, *format, kOldestFormat)});
+  }
+  if (*format >= kOldestFormat && layout == Folder::Layout::Format1) {
+    return std::unexpected(
+        Failure{kExitData,
+                fmt::format("{} has format {} and needs no migration; start pawld on it; nothing was changed",
+                            path, *format)});
   }
   const auto cluster = field(text, "cluster");
   const auto node = field(text, "node");
@@ -141,7 +148,7 @@ std::expected<std::optional<std::string>, Failure> read_file(const std::string& 
   const Failure failure = cannot("read", path);
   ::close(file);
   if (count < 0) return std::unexpected(failure);
-  return text;
+  return normalize_text_file(text);
 }
 
 std::expected<Folder, Failure> Folder::open(const std::string& path, Identity identity) {
@@ -179,6 +186,7 @@ std::expected<Folder, Failure> Folder::open(const std::string& path, Identity id
 
   folder.is_new_ = true;
   ::chmod(path.c_str(), 0700);
+  if (auto synced = sync_parents(path); !synced) return std::unexpected(synced.error());
   if (auto written = write_durably(path, identity_path, identity_text(identity, State::New)); !written) {
     return std::unexpected(written.error());
   }
@@ -199,7 +207,7 @@ std::expected<void, Failure> Folder::remove_log_and_rows() const {
   return {};
 }
 
-std::expected<Folder, Failure> Folder::look(const std::string& path) {
+std::expected<Folder, Failure> Folder::look(const std::string& path, Layout layout) {
   const std::string identity_path = path + "/identity";
   const auto text = read_file(identity_path);
   if (!text) return std::unexpected(text.error());
@@ -207,7 +215,7 @@ std::expected<Folder, Failure> Folder::look(const std::string& path) {
     return std::unexpected(
         Failure{kExitData, fmt::format("{} is not a pawl data directory: it has no identity file", path)});
   }
-  const auto known = read_identity(identity_path, **text);
+  const auto known = read_identity(identity_path, **text, layout);
   if (!known) return std::unexpected(known.error());
   const auto lock = lock_folder(path, O_RDONLY);
   if (!lock) return std::unexpected(lock.error());

@@ -32,7 +32,7 @@ struct Identity {
   bool operator==(const Identity&) const = default;
 };
 
-/// The whole text of a small file; none if there is no such file.
+/// The whole text of a small file, normalized (real/base/text_file.h); none if there is no such file.
 std::expected<std::optional<std::string>, Failure> read_file(const std::string& path);
 
 class Folder {
@@ -42,9 +42,12 @@ class Folder {
   /// written.
   static std::expected<Folder, Failure> open(const std::string& path, Identity identity);
 
+  /// Format 1 has other files than all later formats (real/offline/format1).
+  enum class Layout : std::uint8_t { Current, Format1 };
+
   /// The folder of a node that does not run, whoever's it is. Nothing in it is changed. Errors: as with
   /// open().
-  static std::expected<Folder, Failure> look(const std::string& path);
+  static std::expected<Folder, Failure> look(const std::string& path, Layout layout = Layout::Current);
 
   Folder(Folder&& other) noexcept;
   Folder& operator=(Folder&&) = delete;

@@ -3,74 +3,160 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include <algorithm>
+#include <charconv>
 #include <filesystem>
-#include <fstream>
 #include <map>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <system_error>
+#include <vector>
+
+#include "real/disk/durable_file.h"
 
 namespace pawl::real {
 namespace {
 
 constexpr const char* kFile = "marks";
 constexpr const char* kLock = "LOCK";
+constexpr const char* kDirectory = ".";
+/// RocksDB writes it once, so a new modification time reveals a copy that does not preserve times.
+constexpr const char* kConstantFile = "rows/IDENTITY";
+/// A new segment is synced and renamed after it is written, which advances only its change time.
+constexpr std::int64_t kRenameDelayNs = 10'000'000'000;
 
-/// Empty if there is no such file.
-std::string mark_of(const std::string& path) {
+struct FileStamp {
+  /// "INODE/BIRTH-TIME"; empty if there is no such file.
+  std::string mark;
+  /// "/BIRTH-TIME"; empty if the file system keeps none.
+  std::string birth;
+  std::int64_t modified_ns = 0;
+  std::int64_t changed_ns = 0;
+};
+
+FileStamp stamp_of(const Folder& folder, const std::string& name) {
   struct statx about{};
-  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_BTIME, &about) != 0) return {};
-  return fmt::format("{}/{}.{}", about.stx_ino, about.stx_btime.tv_sec, about.stx_btime.tv_nsec);
+  constexpr unsigned kWanted = STATX_INO | STATX_BTIME | STATX_MTIME | STATX_CTIME;
+  if (::statx(AT_FDCWD, folder.path_of(name).c_str(), 0, kWanted, &about) != 0) return {};
+  const auto in_ns = [](const struct statx_timestamp& time) -> std::int64_t {
+    return std::clamp<std::int64_t>(time.tv_sec, 0, 9'000'000'000) * 1'000'000'000 + time.tv_nsec;
+  };
+  const std::string birth = fmt::format("/{}.{}", about.stx_btime.tv_sec, about.stx_btime.tv_nsec);
+  return {.mark = std::to_string(about.stx_ino) + birth,
+          .birth = about.stx_btime.tv_sec == 0 ? "" : birth,
+          .modified_ns = in_ns(about.stx_mtime),
+          .changed_ns = in_ns(about.stx_ctime)};
 }
 
-/// Of the files by their names in the folder.
-std::map<std::string, std::string> marks_of(const Folder& folder) {
-  std::map<std::string, std::string> marks{{kLock, mark_of(folder.path_of(kLock))}};
+std::vector<std::string> journal_files(const Folder& folder) {
+  std::vector<std::string> names;
   std::error_code error;
   for (std::filesystem::directory_iterator file(folder.log_path(), error), end; !error && file != end;
-       file.increment(error)) {
-    const std::string name = "log/" + file->path().filename().string();
-    marks.emplace(name, mark_of(folder.path_of(name)));
+       file.increment(error))
+    names.push_back("log/" + file->path().filename().string());
+  std::ranges::sort(names);
+  return names;
+}
+
+/// The "NAME VALUE" lines of the file. Earlier versions ignore the names that they do not know.
+class RecordedMarks {
+ public:
+  explicit RecordedMarks(const std::string& text) {
+    std::istringstream lines(text);
+    for (std::string name, value; lines >> name >> value;) values_[name] = value;
   }
-  return marks;
+
+  /// Empty if it is not recorded.
+  std::string text(const std::string& name) const { return values_.contains(name) ? values_.at(name) : ""; }
+
+  std::optional<std::int64_t> time(const std::string& name) const {
+    const std::string digits = text(name);
+    std::int64_t ns = 0;
+    const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), ns);
+    return parsed.ec == std::errc{} ? std::optional(ns) : std::nullopt;
+  }
+
+ private:
+  std::map<std::string, std::string> values_;
+};
+
+Provenance provenance_by_inodes(const Folder& folder, const RecordedMarks& recorded) {
+  if (recorded.text(kFile).empty()) return Provenance::Copied;
+  const auto is_same = [&](const std::string& name) {
+    return stamp_of(folder, name).mark == recorded.text(name);
+  };
+  // Inode numbers alone do not prove a restore: some file systems renumber their files at each mount.
+  if (!recorded.text(kFile).ends_with(stamp_of(folder, kFile).birth))
+    return is_same(kDirectory) || is_same(kLock) ? Provenance::Overwritten : Provenance::Copied;
+  // Segments come and go while the node runs, and their names are never reused.
+  const auto is_replaced = [&](const std::string& name) {
+    return !recorded.text(name).empty() && !is_same(name);
+  };
+  const bool is_intact =
+      is_same(kFile) && is_same(kLock) && std::ranges::none_of(journal_files(folder), is_replaced);
+  return is_intact ? Provenance::Original : Provenance::Copied;
+}
+
+/// A write sets both times alike. A copy can restore the modification time, but never the change time.
+bool was_touched(const Folder& folder, const std::string& name, const RecordedMarks& recorded) {
+  const FileStamp file = stamp_of(folder, name);
+  if (file.changed_ns == file.modified_ns) return false;
+  if (const auto changed = recorded.time("ctime:" + name)) return file.changed_ns != *changed;
+  const std::int64_t delay = recorded.text(name).empty() ? kRenameDelayNs : 0;
+  return file.changed_ns > std::max(file.modified_ns + delay, stamp_of(folder, kFile).modified_ns);
+}
+
+Provenance provenance_by_times(const Folder& folder, const RecordedMarks& recorded) {
+  // Change times are not needed after a graceful shutdown, so chown and chmod do not count then.
+  const bool is_stopped = recorded.text("state") == "stopped";
+  for (const std::string& name : journal_files(folder)) {
+    if (is_stopped ? stamp_of(folder, name).modified_ns < recorded.time("mtime:" + name).value_or(0)
+                   : was_touched(folder, name, recorded))
+      return Provenance::Touched;
+  }
+  const FileStamp constant = stamp_of(folder, kConstantFile);
+  const auto modified = recorded.time(fmt::format("mtime:{}", kConstantFile));
+  const bool is_rewritten = modified && !constant.mark.empty() && constant.modified_ns != *modified;
+  return is_rewritten ? Provenance::Touched : Provenance::Original;
 }
 
 }  // namespace
 
-bool has_moved(const Folder& folder) {
+Provenance provenance_of(const Folder& folder) {
   const auto text = read_file(folder.path_of(kFile));
-  if (!text || !*text) return false;
-  const std::map<std::string, std::string> now = marks_of(folder);
-  std::istringstream lines(**text);
-  bool knows_itself = false;
-  for (std::string name, mark; lines >> name >> mark;) {
-    if (name == kFile) {
-      if (mark != mark_of(folder.path_of(kFile))) return true;
-      knows_itself = true;
-      continue;
-    }
-    const auto file = now.find(name);
-    // Segments that were used no more are removed, and their names never come again.
-    if (file == now.end() ? name == kLock : file->second != mark) return true;
-  }
-  return !knows_itself;
+  if (!text) return Provenance::Copied;
+  if (!*text) return Provenance::Original;
+  const RecordedMarks recorded(**text);
+  const Provenance by_inodes = provenance_by_inodes(folder, recorded);
+  return by_inodes != Provenance::Original ? by_inodes : provenance_by_times(folder, recorded);
 }
 
 std::expected<void, Failure> doubt_place(const Folder& folder) {
   return folder.write(kFile, "in question\n");
 }
 
-std::expected<void, Failure> mark_place(const Folder& folder) {
-  std::string text;
-  for (const auto& [name, mark] : marks_of(folder)) text += fmt::format("{} {}\n", name, mark);
-  const auto own_line = [&] { return fmt::format("{} {}\n", kFile, mark_of(folder.path_of(kFile))); };
-  const auto before = read_file(folder.path_of(kFile));
-  if (before && *before && **before == text + own_line()) return {};
-  if (const auto written = folder.write(kFile, text); !written) return written;
-  // Only a file that is there has a mark. Without this line the folder is in question.
-  std::ofstream(folder.path_of(kFile), std::ios::app) << own_line();
-  return {};
+std::expected<void, Failure> mark_place(const Folder& folder, MarkedAs state) {
+  std::string text = fmt::format("state {}\n", state == MarkedAs::Stopped ? "stopped" : "running");
+  for (const char* name : {kDirectory, kLock})
+    if (const FileStamp file = stamp_of(folder, name); !file.mark.empty())
+      text += fmt::format("{} {}\n", name, file.mark);
+  for (const std::string& name : journal_files(folder)) {
+    const FileStamp file = stamp_of(folder, name);
+    if (file.mark.empty()) continue;
+    text += fmt::format("{0} {1}\nmtime:{0} {2}\nctime:{0} {3}\n", name, file.mark, file.modified_ns,
+                        file.changed_ns);
+  }
+  if (const FileStamp file = stamp_of(folder, kConstantFile); !file.mark.empty())
+    text += fmt::format("mtime:{} {}\n", kConstantFile, file.modified_ns);
+  // The text names its own inode, so create the temporary file that write_durably() fills and renames.
+  const std::string next = fmt::format("{}.next", kFile);
+  const int file = ::open(folder.path_of(next).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  if (file < 0) return std::unexpected(cannot("create", folder.path_of(next)));
+  ::close(file);
+  return folder.write(kFile, text + fmt::format("{} {}\n", kFile, stamp_of(folder, next).mark));
 }
 
 }  // namespace pawl::real

@@ -1,9 +1,11 @@
 #pragma once
-// Whether a data folder is where its node left it. The system gives each file a number and a time of birth
-// that no copy has; the file DIR/marks remembers those of the lock, of the log's segments, and its own. So a
-// folder that was put back from a backup, or came from another machine, is known for one that may be old.
-// What copies whole disks, or writes into the files that are there, leaves no trace here.
+// Detects a data directory that is not as its node left it. DIR/marks records the inode number and birth time
+// of the directory, the lock file, the journal segments and of the marks file itself; no copy has the same.
+// The file gets a new inode at every start and graceful shutdown, so a backup that is written into the
+// existing files is detected too. Timestamps cover the rest: a backup from the same run as a crash, and a
+// restore of only some files. Rolling back a whole file system or block device leaves no trace here.
 
+#include <cstdint>
 #include <expected>
 
 #include "real/base/failure.h"
@@ -11,14 +13,24 @@
 
 namespace pawl::real {
 
+enum class Provenance : std::uint8_t {
+  Original,     ///< also a directory without marks, which an earlier version used last
+  Touched,      ///< another program changed its files; that may have been only chown or chmod
+  Copied,       ///< a copy in another directory, or one whose check with the other members did not finish
+  Overwritten,  ///< a copy was restored into the directory that the node used
+};
+
+/// Call it before the store is opened for writing.
+Provenance provenance_of(const Folder& folder);
+inline bool has_moved(const Folder& folder) { return provenance_of(folder) != Provenance::Original; }
+
 /// The folder is in question until mark_place: also the next start has to ask, whatever the files show.
 /// Error: kExitCannotCreate.
 std::expected<void, Failure> doubt_place(const Folder& folder);
 
-/// False as well of a folder without marks: an earlier version used it last.
-bool has_moved(const Folder& folder);
+enum class MarkedAs : std::uint8_t { Running, Stopped };
 
 /// The folder holds all that its node has promised: from now on it belongs here. Error: kExitCannotCreate.
-std::expected<void, Failure> mark_place(const Folder& folder);
+std::expected<void, Failure> mark_place(const Folder& folder, MarkedAs state = MarkedAs::Running);
 
 }  // namespace pawl::real

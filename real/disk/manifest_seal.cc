@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <rocksdb/env.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cstdint>
 #include <expected>
@@ -24,7 +25,7 @@ struct Seal {
   std::uint64_t manifest = 0;
   std::uint64_t bytes = 0;
   std::uint64_t checksum = 0;
-  bool operator==(const Seal&) const = default;
+  auto operator<=>(const Seal&) const = default;
 
   std::string path(const std::string& folder) const {
     return fmt::format("{}/SEAL-{}-{}-{}", folder, manifest, bytes, checksum);
@@ -42,8 +43,9 @@ bool take(std::string_view& text, std::string_view before, std::uint64_t& number
   return error == std::errc{};
 }
 
-/// None: an earlier version wrote the folder.
-std::expected<std::optional<Seal>, Status> seal_in(const std::string& folder) {
+/// Oldest first. There are several if a backup was copied over the folder; the oldest is the backup's.
+std::expected<std::vector<Seal>, Status> seals_in(const std::string& folder) {
+  std::vector<Seal> seals;
   std::vector<std::string> names;
   // Of a folder that is not there, or not ours to read, whoever opens it next says more.
   const Status listed = files().GetChildren(folder, &names);
@@ -52,12 +54,26 @@ std::expected<std::optional<Seal>, Status> seal_in(const std::string& folder) {
     Seal seal;
     if (take(name, "SEAL-", seal.manifest) && take(name, "-", seal.bytes) && take(name, "-", seal.checksum) &&
         name.empty())
-      return seal;
+      seals.push_back(seal);
   }
-  return std::nullopt;
+  std::ranges::sort(seals);
+  return seals;
+}
+
+/// None: an earlier version wrote the folder.
+std::expected<std::optional<Seal>, Status> seal_in(const std::string& folder) {
+  const auto seals = seals_in(folder);
+  if (!seals) return std::unexpected(seals.error());
+  return seals->empty() ? std::nullopt : std::optional(seals->front());
 }
 
 Status put_down(const Seal& seal, const std::optional<Seal>& before, const std::string& folder) {
+  const auto seals = seals_in(folder);
+  if (!seals) return seals.error();
+  for (const Seal& leftover : *seals) {
+    if (leftover == before) continue;
+    if (Status removed = files().DeleteFile(leftover.path(folder)); !removed.ok()) return removed;
+  }
   const Status named = before ? files().RenameFile(before->path(folder), seal.path(folder))
                               : rocksdb::WriteStringToFile(&files(), {}, seal.path(folder));
   if (!named.ok()) return named;

@@ -97,6 +97,9 @@ rocksdb::Options store_options(std::function<void(Failure)> background_failure) 
   // Memory is the authority: the database is read once, at boot.
   rocksdb::BlockBasedTableOptions table;
   table.no_block_cache = true;
+  // Pinned, so that a build with a newer RocksDB writes tables that a build with an older one can read.
+  table.format_version = 5;
+  table.checksum = rocksdb::kXXH3;
   options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
   return options;
 }

@@ -87,7 +87,7 @@ std::string group_text(const GroupView& group) {
 }  // namespace
 
 std::string folder_json(const FolderView& view) {
-  const auto& [identity, known, member, groups] = view;
+  const auto& [identity, known, member, groups, provenance] = view;
   Json json;
   json["node"] = identity.node.value;
   json["cluster"] = identity.cluster.value;
@@ -107,7 +107,7 @@ std::string folder_json(const FolderView& view) {
 }
 
 std::string folder_text(const FolderView& view) {
-  const auto& [identity, known, member, groups] = view;
+  const auto& [identity, known, member, groups, provenance] = view;
   std::string text = fmt::format("node {} of cluster {}; storage ID {}; {}{}\n", identity.node.value,
                                  identity.cluster.value, known.self.number, stage_text(known.record.stage),
                                  known.is_removed ? "; removed from the cluster" : "");

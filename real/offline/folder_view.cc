@@ -53,7 +53,8 @@ std::expected<FolderView, Failure> look_into(const std::string& path) {
   FolderView view{.identity = folder->identity(),
                   .known = *std::move(known),
                   .member = is_founder ? node : later_member(node, number),
-                  .groups = {}};
+                  .groups = {},
+                  .provenance = provenance_of(*folder)};
   for (node::Boot& boot : *boots) {
     const raft::Boot& log = boot.raft;
     const raft::LogPosition last =

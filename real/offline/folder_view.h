@@ -11,6 +11,7 @@
 #include "core/raft/entry.h"
 #include "real/base/failure.h"
 #include "real/disk/folder.h"
+#include "real/disk/folder_marks.h"
 #include "real/disk/members_file.h"
 
 namespace pawl::real {
@@ -33,6 +34,7 @@ struct FolderView {
   NodeId member;
   /// By their numbers.
   std::vector<GroupView> groups;
+  Provenance provenance = Provenance::Original;
 };
 
 /// Reads and checks everything. Errors: kExitData if it is no data folder or nothing began in it, kExitDisk

@@ -2,11 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <cstdio>
 #include <string>
 #include <string_view>
 
 #include "real/offline/folder_text.h"
 #include "real/offline/folder_view.h"
+#include "real/offline/migration.h"
 #include "real/offline/recovery.h"
 
 namespace pawl::real {
@@ -45,10 +47,17 @@ std::optional<Failure> run_offline(std::span<const char* const> words) {
   if (words.empty()) return std::nullopt;
   const std::string_view command = words.front();
   if (command == "inspect") return inspect(words.subspan(1));
-  if (command != "recover") return std::nullopt;
+  if (command != "recover" && command != "migrate") return std::nullopt;
+  ProgressReporter progress("reading the data directories", [](std::string_view phase, std::int64_t elapsed) {
+    std::fputs(fmt::format("pawld: {} ({} s)\n", phase, elapsed).c_str(), stderr);
+  });
+  if (command == "migrate") {
+    const auto report = migrate(words.subspan(1), progress);
+    return report ? Failure{0, *report} : report.error();
+  }
   const auto recovery = read_recovery(words.subspan(1));
   if (!recovery) return recovery.error();
-  const auto told = recover(*recovery);
+  const auto told = recover(*recovery, progress);
   return told ? Failure{0, *told} : told.error();
 }
 

@@ -2,7 +2,8 @@
 // What pawld does with the data folders of nodes that do not run:
 //
 //   pawld inspect [--format json] FOLDER
-//   pawld recover --into NEW FOLDER...
+//   pawld recover --into NEW [--stale] [--skip COUNT] [--epoch N] FOLDER...
+//   pawld migrate --into NEW (--alone | --members LIST) FOLDER...
 
 #include <optional>
 #include <span>

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <charconv>
 #include <optional>
 #include <set>
 #include <string_view>
@@ -11,16 +12,22 @@
 
 #include "core/base/member_id.h"
 #include "core/raft/quorum.h"
+#include "real/base/clock.h"
 #include "real/disk/store.h"
 #include "real/offline/folder_view.h"
+#include "real/offline/lost_writes.h"
 #include "real/peers/kept_cluster.h"
 
 namespace pawl::real {
 namespace {
 
 constexpr std::string_view kHowTo =
-    "usage: pawld recover --into NEW-DIR DIR..., where each DIR is a surviving data directory of the old "
-    "cluster";
+    "usage: pawld recover --into NEW-DIR [--stale] [--skip COUNT] [--epoch N] DIR..., where each DIR is a "
+    "surviving data directory of the old cluster\n"
+    "  --stale       the directories are backups, which may lack writes even if they cover a majority\n"
+    "  --skip COUNT  skip COUNT values of each sequence instead of suspending it; implies --stale\n"
+    "  --epoch N     start fencing tokens and revisions at N * 2^48 or above [the time in microseconds]";
+constexpr const char* kLastKnownFile = "recovered-sequences";
 
 struct Source {
   std::string path;
@@ -91,21 +98,114 @@ std::vector<std::uint64_t> missed(const std::vector<Source>& sources, const raft
   return missed;
 }
 
-std::string advice(const Source& best, const Recovery& recovery, const std::set<std::uint64_t>& missed) {
-  const std::string certainty =
-      missed.empty()
+/// The state of every group, and what is known about its completeness.
+struct Recovered {
+  std::vector<Store::State> states;
+  /// The groups that may lack acknowledged writes.
+  std::vector<std::size_t> stale;
+  std::set<std::uint64_t> absent_voters;
+  /// Some directory is a copy, whose age only the operator knows.
+  bool has_copies = false;
+  std::uint64_t sequences = 0;
+  std::uint64_t remembered = 0;
+  std::optional<std::uint64_t> counter_base;
+  /// The contents of kLastKnownFile.
+  std::string last_known;
+};
+
+Recovered gather_groups(Sources& sources, const Recovery& recovery) {
+  Recovered recovered;
+  bool is_stale = recovery.is_stale;
+  for (const Source& source : sources.sound) {
+    is_stale = is_stale || source.view.provenance == Provenance::Overwritten;
+    recovered.has_copies = recovered.has_copies || source.view.provenance != Provenance::Original;
+  }
+  for (std::size_t id = 0; id < sources.sound.front().view.groups.size(); ++id) {
+    // Who stood by may know more of its members than who held it once.
+    const raft::Configuration& members = furthest_in(id, sources.sound).view.groups[id].members;
+    const std::vector<std::uint64_t> absent = missed(sources.sound, members);
+    recovered.absent_voters.insert(absent.begin(), absent.end());
+    GroupView& group = fullest_of(id, sources.sound);
+    if (is_stale || !absent.empty() || group.is_elsewhere) recovered.stale.push_back(id);
+    if (group.is_elsewhere)
+      sources.left_out += fmt::format(
+          "group {} starts EMPTY: its replicas were on nodes {}, and none of the given data directories has "
+          "one\n",
+          id, holders_text(members));
+    ClusterTime time;
+    const machine::StateMachine machine = replay(std::move(group.boot), time);
+    recovered.sequences += machine.sequence_count();
+    recovered.remembered += machine.remembered_count();
+    recovered.states.push_back({.last = group.last, .time = time, .rows = machine.rows()});
+  }
+  return recovered;
+}
+
+std::expected<void, Failure> prevent_repeats(Recovered& recovered, const Recovery& recovery) {
+  if (recovered.stale.empty() && !recovered.has_copies && !recovery.epoch) return {};
+  const WallTime now = read_wall();
+  const auto base = choose_counter_base(recovered.states, now, recovery.epoch);
+  if (!base) return std::unexpected(base.error());
+  recovered.counter_base = *base;
+  for (const std::size_t id : recovered.stale) {
+    Store::State& state = recovered.states[id];
+    fence_locks(state, *base);
+    expire_unknown_keys(state.rows, now);
+    recovered.last_known += skip_values(state.rows, recovery.skip);
+  }
+  for (Store::State& state : recovered.states) {
+    raise_counters(state.rows, *base);
+    // A node that joins gets a snapshot only if the log does not start at the first entry.
+    if (state.last.index == LogIndex{}) state.last = {Term{1}, LogIndex{1}};
+  }
+  return {};
+}
+
+std::string loss_advice(const Recovered& recovered, const Recovery& recovery) {
+  const auto& absent = recovered.absent_voters;
+  const std::string cause =
+      absent.empty() ? "the data directories may be out of date"
+                     : fmt::format("there is no data from the old cluster's {} {}",
+                                   absent.size() == 1 ? "voter" : "voters", fmt::join(absent, ", "));
+  const std::string sequences =
+      recovery.skip ? fmt::format("skip {} values each; one that issued more than that will repeat values",
+                                  *recovery.skip)
+                    : "are SUSPENDED and fail with EXHAUSTED. Restart each beyond every value it may have "
+                      "issued (pawl alter-sequence NAME --restart N), or recover again with --skip COUNT";
+  return fmt::format(
+      "Acknowledged writes may be missing: {}.\n"
+      "{} sequences {}. Their last known values are in {}/{}.\n"
+      "Sequences that the missing writes created are unknown and would start over: create them before "
+      "clients reconnect, and run with --resp-create no until then. Cycling sequences continue unchanged.\n"
+      "Known locks are blocked for one lease, and their holders are fenced. Other locks may still be in use: "
+      "keep clients away until your longest lease has passed since the old cluster stopped.\n",
+      cause, std::ranges::count(recovered.last_known, '\n'), sequences, recovery.into, kLastKnownFile);
+}
+
+std::string advice(const Source& best, const Recovery& recovery, const Recovered& recovered) {
+  std::string text =
+      recovered.stale.empty()
           ? "No acknowledged write is missing: the data covers a majority of the old cluster's voters. This "
             "holds only if each data directory is as its node last left it; an earlier backup may lack "
-            "writes."
-          : fmt::format(
-                "Acknowledged writes may be missing: there is no data from the old cluster's {1} {0}. "
-                "Sequence values may be issued twice. Before clients reconnect, restart each sequence beyond "
-                "every value it may have issued: pawl alter-sequence NAME --restart N",
-                fmt::join(missed, ", "), missed.size() == 1 ? "voter" : "voters");
+            "writes.\n"
+          : loss_advice(recovered, recovery);
+  if (recovered.has_copies && recovered.stale.size() < best.view.groups.size())
+    text +=
+        "WARNING: some of the data directories are copies. If a node ran after its copy was made, sequence "
+        "values will repeat: discard the result and recover again with --stale.\n";
+  if (const auto base = recovered.counter_base)
+    text += fmt::format("Fencing tokens and revisions continue above {} (epoch {}).\n", *base,
+                        *base >> kEpochShift);
   return fmt::format(
-      "{}\nStart the node with: pawld --id {} --data {} (and its previous addresses); then add nodes with "
+      "{}Start the node with: pawld --id {} --data {} (and its previous addresses); then add nodes with "
       "--join and `pawl member add`. Keep the old data directories, but never start a node on them again.",
-      certainty, best.view.identity.node.value, recovery.into);
+      text, best.view.identity.node.value, recovery.into);
+}
+
+std::optional<std::uint64_t> parse_count(std::string_view text) {
+  std::uint64_t count = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), count);
+  return error == std::errc{} && end == text.end() ? std::optional(count) : std::nullopt;
 }
 
 }  // namespace
@@ -121,6 +221,12 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
     if (word == "--into") {
       if (++i == words.size()) return wrong("--into requires a directory");
       recovery.into = words[i];
+    } else if (word == "--stale") {
+      recovery.is_stale = true;
+    } else if (word == "--skip" || word == "--epoch") {
+      const auto count = parse_count(++i < words.size() ? words[i] : "");
+      if (!count) return wrong(fmt::format("{} requires a whole number", word));
+      (word == "--skip" ? recovery.skip : recovery.epoch) = count;
     } else if (word.starts_with("-")) {
       return wrong(fmt::format("unknown option {}", word));
     } else {
@@ -129,15 +235,21 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
   }
   if (recovery.into.empty()) return wrong("--into is required");
   if (recovery.from.empty()) return wrong("no data directory given to recover from");
+  if (recovery.epoch && (*recovery.epoch == 0 || *recovery.epoch > kEpochMax))
+    return wrong(fmt::format("--epoch must be from 1 to {}", kEpochMax));
+  recovery.is_stale = recovery.is_stale || recovery.skip.has_value();
   return recovery;
 }
 
-std::expected<std::string, Failure> recover(const Recovery& recovery) {
+std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressReporter& progress) {
   auto sources = look_into_all(recovery.from);
   if (!sources) return std::unexpected(sources.error());
   if (const auto stranger = find_stranger(sources->sound)) return std::unexpected(*stranger);
   const Source& best = furthest_in(0, sources->sound);
+  Recovered recovered = gather_groups(*sources, recovery);
+  if (auto safe = prevent_repeats(recovered, recovery); !safe) return std::unexpected(safe.error());
 
+  progress.enter("writing the new data directory");
   auto folder = Folder::open(recovery.into, best.view.identity);
   if (!folder) return std::unexpected(folder.error());
   if (!folder->is_new())
@@ -155,34 +267,20 @@ std::expected<std::string, Failure> recover(const Recovery& recovery) {
   alone.groups = best.view.groups.size();
   if (auto founded = KeptCluster::open(*folder, alone); !founded) return std::unexpected(founded.error());
 
-  std::set<std::uint64_t> absent;
-  std::vector<Store::State> states;
-  std::uint64_t sequences = 0;
-  std::uint64_t remembered = 0;
-  for (std::size_t id = 0; id < best.view.groups.size(); ++id) {
-    // Who stood by may know more of its members than who held it once.
-    const raft::Configuration& members = furthest_in(id, sources->sound).view.groups[id].members;
-    for (const std::uint64_t node : missed(sources->sound, members)) absent.insert(node);
-    GroupView& group = fullest_of(id, sources->sound);
-    if (group.is_elsewhere)
-      sources->left_out += fmt::format(
-          "group {} starts EMPTY: its replicas were on nodes {}, and none of the given data directories has "
-          "one\n",
-          id, holders_text(members));
-    ClusterTime time;
-    const machine::StateMachine machine = replay(std::move(group.boot), time);
-    sequences += machine.sequence_count();
-    remembered += machine.remembered_count();
-    states.push_back({.last = group.last, .time = time, .rows = machine.rows()});
-  }
+  std::vector<Store::State> states = std::exchange(recovered.states, {});
   const raft::LogPosition last = states.front().last;
   const std::string whence =
       states.size() > 1
           ? fmt::format("with each of the {} groups taken from its most up-to-date replica", states.size())
           : fmt::format("taken from {} at entry {} of term {}", best.path, last.index.value, last.term.value);
-  if (auto filled = Store::fill(*folder, std::move(states)); !filled) return std::unexpected(filled.error());
+  std::expected<void, Failure> done;
+  if (!recovered.stale.empty()) done = folder->write(kLastKnownFile, recovered.last_known);
+  if (done) done = Store::fill(*folder, std::move(states));
+  if (done) done = mark_place(*folder, MarkedAs::Stopped);
+  if (!done) return std::unexpected(done.error());
   return fmt::format("{}{} holds {} sequences and {} idempotency records, {}.\n{}", sources->left_out,
-                     recovery.into, sequences, remembered, whence, advice(best, recovery, absent));
+                     recovery.into, recovered.sequences, recovered.remembered, whence,
+                     advice(best, recovery, recovered));
 }
 
 }  // namespace pawl::real

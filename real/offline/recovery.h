@@ -6,12 +6,15 @@
 // that log holds everything that was acknowledged (Raft thesis 3.6.1: whoever such a majority would elect
 // does). Entries that were never committed are taken for done: those who asked were told that nobody knows.
 
+#include <cstdint>
 #include <expected>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "real/base/failure.h"
+#include "real/base/progress.h"
 
 namespace pawl::real {
 
@@ -19,6 +22,11 @@ struct Recovery {
   std::string into;
   /// Of nodes that do not run.
   std::vector<std::string> from;
+  /// The directories may lack writes, even if they are those of a majority.
+  bool is_stale = false;
+  /// As in lost_writes.h.
+  std::optional<std::uint64_t> skip;
+  std::optional<std::uint64_t> epoch;
 };
 
 /// Reads what stands behind `recover`. Error kExitUsage.
@@ -27,6 +35,6 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
 /// Fills the new folder and says what may be missing, and what to do next. The old folders stay as they are.
 /// Errors: kExitData if the folders are of several clusters or `into` holds something, else those of the
 /// first folder if none is sound.
-std::expected<std::string, Failure> recover(const Recovery& recovery);
+std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressReporter& progress);
 
 }  // namespace pawl::real

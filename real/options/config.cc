@@ -18,6 +18,7 @@
 #include "core/base/groups.h"
 #include "core/base/limits.h"
 #include "real/base/defaults.h"
+#include "real/base/text_file.h"
 #include "real/options/config.pb.h"
 
 namespace pawl::real {
@@ -26,6 +27,7 @@ namespace {
 /// Node ids and cluster ids are small numbers that people give; this is far above any.
 constexpr std::uint64_t kIdMax = 1'000'000'000;
 constexpr std::size_t kMembersMax = kNodesMax;
+constexpr std::size_t kConfigBytesMax = 16U << 20U;
 
 /// The first thing that the parser found wrong in a file, as "FILE:LINE:COLUMN: what".
 class FirstError : public google::protobuf::io::ErrorCollector {
@@ -62,11 +64,22 @@ std::expected<ConfigFile, Failure> read_file(const std::string& path) {
   if (file < 0) return cannot("open", errno);
   google::protobuf::io::FileInputStream stream(file);
   stream.SetCloseOnDelete(true);
+  std::string bytes;
+  const void* block = nullptr;
+  for (int size = 0; stream.Next(&block, &size);) {
+    bytes.append(static_cast<const char*>(block), static_cast<std::size_t>(size));
+    if (bytes.size() > kConfigBytesMax) return cannot("read", EFBIG);
+  }
+  if (bytes.starts_with("\xff\xfe") || bytes.starts_with("\xfe\xff")) {
+    return std::unexpected(Failure{
+        kExitData,
+        fmt::format("invalid configuration file: {} has a UTF-16 byte order mark; save it as UTF-8", path)});
+  }
   FirstError error(path);
   google::protobuf::TextFormat::Parser parser;
   parser.RecordErrorsTo(&error);
   ConfigFile read;
-  const bool is_sound = parser.Parse(&stream, &read) && error.text().empty();
+  const bool is_sound = parser.ParseFromString(normalize_text_file(bytes), &read) && error.text().empty();
   // A folder opens, and reads like an empty file but for this.
   if (stream.GetErrno() != 0) return cannot("read", stream.GetErrno());
   if (!is_sound) {
@@ -136,8 +149,7 @@ const google::protobuf::FieldDescriptor* field_of(std::string_view flag) {
   return ConfigFile::descriptor()->FindFieldByName(name);
 }
 
-std::expected<Numbers, std::string> read_numbers(const ConfigFile& given) {
-  Numbers numbers;
+std::expected<Numbers, std::string> read_numbers(const ConfigFile& given, Numbers numbers) {
   for (const NumberOption& option : kNumberOptions) {
     if (!given.GetReflection()->HasField(given, field_of(option.name))) continue;
     const std::uint32_t value = given.GetReflection()->GetUInt32(given, field_of(option.name));
@@ -166,7 +178,7 @@ std::expected<LogFormat, std::string> parse_log_format(const ConfigFile& given) 
 }
 
 /// The texts together mean a configuration, or they do not.
-std::expected<Config, std::string> assemble(const ConfigFile& given) {
+std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbers& defaults) {
   Config config;
   if (given.has_data()) config.data = given.data();
   if (config.data.empty()) return std::unexpected("--data: the data directory path is empty");
@@ -235,7 +247,7 @@ std::expected<Config, std::string> assemble(const ConfigFile& given) {
   const auto log_format = parse_log_format(given);
   if (!log_format) return std::unexpected(log_format.error());
   config.log_format = *log_format;
-  const auto numbers = read_numbers(given);
+  const auto numbers = read_numbers(given, defaults);
   if (!numbers) return std::unexpected(numbers.error());
   config.numbers = *numbers;
   const std::string readmit = given.has_readmit() ? given.readmit() : "auto";
@@ -363,7 +375,7 @@ std::expected<std::map<NodeId, Address>, std::string> parse_members(const std::v
   return members;
 }
 
-std::expected<Config, Failure> read_config(int argc, const char* const* argv) {
+std::expected<Config, Failure> read_config(int argc, const char* const* argv, const Numbers& defaults) {
   CLI::App app{
       "pawld: a node of the pawl coordination service. Without flags it runs a single-node cluster."};
   ConfigFile flags;
@@ -373,7 +385,9 @@ std::expected<Config, Failure> read_config(int argc, const char* const* argv) {
                  "configuration file in protobuf text format, with fields named after these flags");
   app.footer(
       "Offline commands: `pawld inspect DIR` verifies a stopped node's data directory; `pawld recover` "
-      "creates a new cluster from surviving data directories after quorum loss.");
+      "creates a new cluster from surviving data directories after quorum loss; `pawld migrate` converts "
+      "data directories of format 1. Under a cgroup memory limit below 4 GiB, the default memory budgets "
+      "shrink in proportion.");
   declare_flags(app, flags);
   try {
     app.parse(argc, argv);
@@ -395,7 +409,7 @@ std::expected<Config, Failure> read_config(int argc, const char* const* argv) {
   if (!flags.members().empty()) given.clear_members();
   if (!flags.join().empty()) given.clear_join();
   given.MergeFrom(flags);
-  auto config = assemble(given);
+  auto config = assemble(given, defaults);
   if (!config) return std::unexpected(Failure{file.empty() ? kExitUsage : kExitData, config.error()});
   return *std::move(config);
 }

@@ -79,7 +79,7 @@ struct Config {
 std::expected<std::map<NodeId, Address>, std::string> parse_members(const std::vector<std::string>& texts);
 
 /// Reads the command line, and the file that it may name. A request for help is a Failure with exit code 0
-/// whose text is the help.
-std::expected<Config, Failure> read_config(int argc, const char* const* argv);
+/// whose text is the help. `defaults` holds the limits that neither of them sets.
+std::expected<Config, Failure> read_config(int argc, const char* const* argv, const Numbers& defaults = {});
 
 }  // namespace pawl::real

@@ -112,7 +112,7 @@ TEST(Folder, AnotherFormatIsRefused) {
   write_file(temporary / "d/identity", with_format("9"));
   expect_refused(temporary / "d", kSelf, kExitData, "use a newer pawld");
   write_file(temporary / "d/identity", with_format("1"));
-  expect_refused(temporary / "d", kSelf, kExitData, "keep using the pawld that wrote it");
+  expect_refused(temporary / "d", kSelf, kExitData, "`pawld migrate`");
 }
 
 TEST(Folder, ADamagedIdentityIsRefusedAtEveryBit) {

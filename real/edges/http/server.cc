@@ -1,9 +1,15 @@
 #include "real/edges/http/server.h"
 
+#include <fcntl.h>
+#include <fmt/chrono.h>
+
 #include <algorithm>
+#include <boost/asio/post.hpp>
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
 #include <chrono>
+#include <ctime>
+#include <future>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -17,26 +23,73 @@ namespace {
 namespace beast = boost::beast;
 
 constexpr std::uint32_t kHeaderBytesMax = 8U << 10U;
+constexpr std::size_t kDiscardedBytesMax = 1U << 20U;
+
+/// The path and query of a request target, which may be a whole URL (RFC 9112, section 3.2.2).
+std::string_view origin_form(std::string_view target) {
+  for (const std::string_view scheme : {"http://", "https://"}) {
+    if (!beast::iequals(target.substr(0, scheme.size()), scheme)) continue;
+    const std::size_t path = target.find_first_of("/?", scheme.size());
+    return path == std::string_view::npos ? "/" : target.substr(path);
+  }
+  return target;
+}
+
+std::string http_date() {
+  const std::time_t now = std::time(nullptr);
+  std::tm utc{};
+  ::gmtime_r(&now, &utc);
+  return fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", utc);
+}
+
+/// None if the client has gone, has timed out or does not speak HTTP.
+std::optional<Page> rejection_of(const beast::error_code& error) {
+  using Problem = beast::http::error;
+  if (error == Problem::header_limit || error == Problem::buffer_overflow)
+    return Page{.status = 431, .body = "the request headers exceed 8 KiB\n"};
+  const bool is_syntax = error.category() == make_error_code(Problem::bad_field).category();
+  if (!is_syntax || error == Problem::end_of_stream || error == Problem::partial_message ||
+      error == Problem::bad_method)
+    return std::nullopt;
+  return Page{.status = 400, .body = "malformed request: " + error.message() + "\n"};
+}
 
 }  // namespace
 
-class Server::Connection : public std::enable_shared_from_this<Connection> {
+class Connection : public std::enable_shared_from_this<Connection> {
  public:
-  Connection(const Host& host, const Settings& settings, boost::asio::ip::tcp::socket socket)
-      : host_(host), settings_(settings), stream_(std::move(socket)) {}
+  using Pages = std::function<Page(std::string_view target)>;
+  enum class Reuse : std::uint8_t { KeepAlive, OneRequest };
 
-  Instant idle_since() const { return idle_since_; }
-  void close() { stream_.close(); }
+  Connection(Pages pages, Reuse reuse, const Server::Settings& settings, boost::asio::ip::tcp::socket socket)
+      : pages_(std::move(pages)), reuse_(reuse), settings_(settings), stream_(std::move(socket)) {}
+
+  /// Closes the longest idle connections until one more fits. Returns whether it closed any.
+  static bool make_room(std::vector<std::weak_ptr<Connection>>& all, std::size_t limit) {
+    std::erase_if(all, [](const auto& each) { return each.expired(); });
+    const bool is_full = all.size() >= limit;
+    while (all.size() >= limit) {
+      const auto idlest = std::ranges::min_element(
+          all, {}, [](const std::weak_ptr<Connection>& it) { return it.lock()->idle_since_; });
+      idlest->lock()->stream_.close();
+      all.erase(idlest);
+    }
+    return is_full;
+  }
 
   void read() {
     idle_since_ = read_monotonic();
     parser_.emplace();
     parser_->header_limit(kHeaderBytesMax);
+    // A body is never parsed: its connection is closed after the response.
+    parser_->body_limit(UINT64_MAX);
     stream_.expires_after(std::chrono::nanoseconds(settings_.patience.ns));
-    beast::http::async_read(stream_, buffer_, *parser_,
-                            [self = shared_from_this()](const beast::error_code& error, std::size_t) {
-                              if (!error) self->answer();
-                            });
+    beast::http::async_read_header(stream_, buffer_, *parser_,
+                                   [self = shared_from_this()](const beast::error_code& error, std::size_t) {
+                                     if (!error) return self->answer();
+                                     if (auto page = rejection_of(error))
+                                       self->send(*std::move(page), Reuse::OneRequest);
+                                   });
   }
 
  private:
@@ -48,24 +101,45 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
     const bool is_look =
         request.method() == beast::http::verb::get || request.method() == beast::http::verb::head;
     const std::string_view target(request.target().data(), request.target().size());
-    Page page = is_look ? page_at(target, host_.status(), host_.meter(), read_monotonic())
-                        : Page{.status = 405, .body = "only GET and HEAD are served\n"};
+    send(
+        is_look ? pages_(origin_form(target)) : Page{.status = 405, .body = "only GET and HEAD are served\n"},
+        request.keep_alive() && parser_->is_done() ? reuse_ : Reuse::OneRequest);
+  }
+
+  void send(Page page, Reuse reuse) {
+    const auto& request = parser_->get();
     response_ = Response(static_cast<beast::http::status>(page.status), request.version());
     response_.set(beast::http::field::content_type, beast::string_view(page.type.data(), page.type.size()));
     response_.set(beast::http::field::cache_control, "no-store");
-    response_.keep_alive(request.keep_alive());
+    response_.set(beast::http::field::date, http_date());
+    if (page.status == 405) response_.set(beast::http::field::allow, "GET, HEAD");
+    response_.keep_alive(reuse == Reuse::KeepAlive);
     response_.body() = std::move(page.body);
     response_.prepare_payload();
     // The head of an answer tells of the body that a GET would have had.
     if (request.method() == beast::http::verb::head) response_.body().clear();
-    beast::http::async_write(stream_, response_,
-                             [self = shared_from_this()](const beast::error_code& error, std::size_t) {
-                               if (!error && self->response_.keep_alive()) self->read();
-                             });
+    beast::http::async_write(
+        stream_, response_, [self = shared_from_this()](beast::error_code error, std::size_t) {
+          if (error) return;
+          if (self->response_.keep_alive()) return self->read();
+          self->stream_.socket().shutdown(boost::asio::socket_base::shutdown_send, error);
+          if (!self->parser_->is_done()) self->discard_input(kDiscardedBytesMax);
+        });
   }
 
-  const Host& host_;
-  const Settings& settings_;
+  /// Closing with unread input resets the connection, which can lose the response (RFC 9112, section 9.6).
+  void discard_input(std::size_t bytes_left) {
+    buffer_.clear();
+    stream_.async_read_some(
+        buffer_.prepare(kHeaderBytesMax),
+        [self = shared_from_this(), bytes_left](const beast::error_code& error, std::size_t bytes) {
+          if (!error && bytes < bytes_left) self->discard_input(bytes_left - bytes);
+        });
+  }
+
+  Pages pages_;
+  Reuse reuse_;
+  const Server::Settings& settings_;
   Instant idle_since_;
   beast::tcp_stream stream_;
   beast::flat_buffer buffer_{kHeaderBytesMax};
@@ -82,12 +156,7 @@ Server::Server(const Host& host, boost::asio::ip::tcp::acceptor acceptor, const 
                 [this](auto socket) { on_accepted(std::move(socket)); }) {}
 
 void Server::on_accepted(boost::asio::ip::tcp::socket socket) {
-  std::erase_if(connections_, [](const auto& each) { return each.expired(); });
-  while (connections_.size() >= settings_.connections_max) {
-    const auto idlest =
-        std::ranges::min_element(connections_, {}, [](const auto& it) { return it.lock()->idle_since(); });
-    idlest->lock()->close();
-    connections_.erase(idlest);
+  if (Connection::make_room(connections_, settings_.connections_max)) {
     const auto line = seldom_.pass(
         log_message("HTTP connection limit reached: closing the longest idle connection limit={}",
                     settings_.connections_max),
@@ -95,9 +164,56 @@ void Server::on_accepted(boost::asio::ip::tcp::socket socket) {
     if (line) log_.write(LogLevel::Warn, *line);
   }
   end_when_gone(socket, settings_.keepalive);
-  const auto connection = std::make_shared<Connection>(host_, settings_, std::move(socket));
+  const auto pages = [&host = host_](std::string_view target) {
+    return page_at(target, host.status(), host.meter(), read_monotonic());
+  };
+  const auto connection =
+      std::make_shared<Connection>(pages, Connection::Reuse::KeepAlive, settings_, std::move(socket));
   connections_.push_back(connection);
   connection->read();
+}
+
+StartupServer::StartupServer(boost::asio::ip::tcp::acceptor& acceptor, const Server::Settings& settings,
+                             std::function<std::string_view()> phase)
+    : settings_(settings), phase_(std::move(phase)) {
+  beast::error_code error;
+  const auto protocol = acceptor.local_endpoint(error).protocol();
+  if (!error) acceptor_.assign(protocol, ::fcntl(acceptor.native_handle(), F_DUPFD_CLOEXEC, 0), error);
+  // Without a spare descriptor, clients wait in the backlog until the node has started.
+  if (error) return;
+  accept();
+  thread_ = std::jthread([this] { loop_.run(); });
+}
+
+void StartupServer::stop_accepting() {
+  if (!thread_.joinable()) return;
+  const auto closed = std::make_shared<std::promise<void>>();
+  const std::future<void> done = closed->get_future();
+  boost::asio::post(loop_, [this, closed] {
+    beast::error_code ignored;
+    acceptor_.close(ignored);
+    closed->set_value();
+  });
+  done.wait();
+}
+
+void StartupServer::accept() {
+  const auto pages = [this](std::string_view target) {
+    if (target.substr(0, target.find('?')) == "/livez") return Page{.body = "alive\n"};
+    return Page{.status = 503, .body = fmt::format("starting: {}\n", phase_())};
+  };
+  acceptor_.async_accept([this, pages](const beast::error_code& error, boost::asio::ip::tcp::socket socket) {
+    if (!error) {
+      Connection::make_room(connections_, settings_.connections_max);
+      const auto connection =
+          std::make_shared<Connection>(pages, Connection::Reuse::OneRequest, settings_, std::move(socket));
+      connections_.push_back(connection);
+      connection->read();
+    }
+    if (!acceptor_.is_open()) return;
+    if (error) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    accept();
+  });
 }
 
 }  // namespace pawl::real::http

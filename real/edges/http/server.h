@@ -2,8 +2,12 @@
 // The HTTP edge, for those who watch a node and never ask it for numbers: few connections, small requests, no
 // state. Belongs to the loop's thread.
 
+#include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <functional>
 #include <memory>
+#include <string_view>
+#include <thread>
 #include <vector>
 
 #include "real/base/log.h"
@@ -11,6 +15,8 @@
 #include "real/net/acceptor.h"
 
 namespace pawl::real::http {
+
+class Connection;
 
 class Server {
  public:
@@ -30,8 +36,6 @@ class Server {
   void start() { acceptor_.start(); }
 
  private:
-  class Connection;
-
   void on_accepted(boost::asio::ip::tcp::socket socket);
 
   const Host& host_;
@@ -40,6 +44,28 @@ class Server {
   Seldom seldom_;
   std::vector<std::weak_ptr<Connection>> connections_;
   Acceptor acceptor_;
+};
+
+/// Answers from its own thread while the node loads its data: /livez succeeds, and all else is unavailable.
+class StartupServer {
+ public:
+  /// Shares the listening socket of `acceptor`. `phase` is called from the server's thread.
+  StartupServer(boost::asio::ip::tcp::acceptor& acceptor, const Server::Settings& settings,
+                std::function<std::string_view()> phase);
+  ~StartupServer() { loop_.stop(); }
+
+  /// Leaves new connections to the Server. Those already accepted still get their response.
+  void stop_accepting();
+
+ private:
+  void accept();
+
+  Server::Settings settings_;
+  std::function<std::string_view()> phase_;
+  boost::asio::io_context loop_;
+  boost::asio::ip::tcp::acceptor acceptor_{loop_};
+  std::vector<std::weak_ptr<Connection>> connections_;
+  std::jthread thread_;
 };
 
 }  // namespace pawl::real::http

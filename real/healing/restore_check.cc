@@ -1,0 +1,42 @@
+#include "real/healing/restore_check.h"
+
+#include <fmt/format.h>
+
+#include "real/disk/folder_marks.h"
+
+namespace pawl::real {
+
+std::expected<bool, Failure> check_for_restore(const Folder& folder, const KnownCluster& known,
+                                               Confirm confirm, const Log& log) {
+  if (confirm == Confirm::Never) return false;
+  const Provenance provenance = provenance_of(folder);
+  if (provenance == Provenance::Original) return confirm == Confirm::Always;
+  const bool is_only_member = known.addresses.size() == 1 && identity::has_begun(known.record);
+  if (is_only_member && provenance == Provenance::Overwritten) {
+    return std::unexpected(Failure{
+        kExitData,
+        fmt::format(
+            "a backup was restored over {}, and there is no other member to catch up from, so sequence "
+            "values and fencing tokens could repeat. Run `pawld recover --stale --into NEW-DIR` on it, or "
+            "start once with --confirm never if the backup holds every write; nothing was changed",
+            folder.path())});
+  }
+  // The first write to the journal resets the timestamps that are the only evidence.
+  if (provenance == Provenance::Touched) {
+    if (const auto doubted = doubt_place(folder); !doubted) return std::unexpected(doubted.error());
+  }
+  if (is_only_member) {
+    log.warn(
+        "data directory was moved or restored from a copy: if it lacks writes, sequence values and fencing "
+        "tokens will repeat; in that case stop the node and run `pawld recover --stale` path={}",
+        folder.path());
+  } else {
+    log.warn(
+        "data directory was moved or restored from a copy: checking with the other members before voting "
+        "path={}",
+        folder.path());
+  }
+  return true;
+}
+
+}  // namespace pawl::real

@@ -1,0 +1,19 @@
+#pragma once
+// What a starting node does about a data directory that may be an old copy (real/disk/folder_marks.h).
+
+#include <expected>
+
+#include "real/base/failure.h"
+#include "real/base/log.h"
+#include "real/disk/folder.h"
+#include "real/disk/members_file.h"
+#include "real/options/config.h"
+
+namespace pawl::real {
+
+/// Whether the node must check with the other members before it votes. Call it before the store is opened.
+/// Errors: kExitData if a backup was restored over the only member's directory, kExitCannotCreate.
+std::expected<bool, Failure> check_for_restore(const Folder& folder, const KnownCluster& known,
+                                               Confirm confirm, const Log& log);
+
+}  // namespace pawl::real

@@ -1,0 +1,109 @@
+#include "real/offline/lost_writes.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <variant>
+
+#include "core/base/limits.h"
+#include "core/base/overloaded.h"
+#include "core/machine/sequences/sequence.h"
+
+namespace pawl::real {
+namespace {
+
+std::uint64_t highest_counter(const std::vector<machine::Row>& rows) {
+  const Overloaded counter{
+      [](const machine::Sequence& it) { return std::max(it.revision, it.incarnation); },
+      [](const machine::Lock& it) { return it.token; }, [](const machine::Root& it) { return it.counter; },
+      [](const machine::MachineHead& it) { return std::max(it.floor, it.next_incarnation); },
+      [](const machine::RememberedRequest&) { return std::uint64_t{0}; }};
+  std::uint64_t highest = 0;
+  for (const machine::Row& row : rows) highest = std::max(highest, std::visit(counter, row));
+  return highest;
+}
+
+}  // namespace
+
+std::expected<std::uint64_t, Failure> choose_counter_base(std::span<const Store::State> states, WallTime now,
+                                                          std::optional<std::uint64_t> epoch) {
+  std::uint64_t highest = 0;
+  for (const Store::State& state : states) {
+    highest = std::max(highest, highest_counter(state.rows));
+    // A rescue system may have started with its clock at 1970.
+    for (const machine::Row& row : state.rows)
+      if (const auto* head = std::get_if<machine::MachineHead>(&row)) now = std::max(now, head->calendar);
+  }
+  const auto by_clock = static_cast<std::uint64_t>(std::max<std::int64_t>(machine::microsecond_of(now), 0));
+  const std::uint64_t wanted = epoch ? *epoch << kEpochShift : by_clock;
+  if (wanted > highest) return std::max(wanted, by_clock);
+  return std::unexpected(
+      Failure{kExitData, fmt::format("fencing tokens have already reached epoch {}; give an --epoch above it "
+                                     "and above that of every earlier recovery; nothing was created",
+                                     highest >> kEpochShift)});
+}
+
+void raise_counters(std::vector<machine::Row>& rows, std::uint64_t base) {
+  const std::uint64_t counter = std::max(base, highest_counter(rows));
+  // Partition keys that an early version created may have no counter row yet.
+  std::set<std::string> roots;
+  const Overloaded lift{[&](machine::Sequence& it) {
+                          it.revision = counter;
+                          if (!machine::is_root(it.name)) roots.emplace(machine::root_of(it.name));
+                        },
+                        [&](machine::Lock& it) { roots.emplace(machine::root_of(it.name)); },
+                        [&](machine::Root& it) { roots.insert(it.name); },
+                        [&](machine::MachineHead& it) { it.floor = counter; },
+                        [](machine::RememberedRequest&) {}};
+  for (machine::Row& row : rows) std::visit(lift, row);
+  std::erase_if(rows, [](const machine::Row& row) { return std::holds_alternative<machine::Root>(row); });
+  for (const std::string& root : roots) rows.emplace_back(machine::Root{root, counter});
+}
+
+void fence_locks(Store::State& state, std::uint64_t base) {
+  std::map<std::string, Duration> leases;
+  for (const machine::Row& row : state.rows)
+    if (const auto* lock = std::get_if<machine::Lock>(&row))
+      leases[lock->name] = std::max({leases[lock->name], lock->lease, kLeaseMin});
+  // A lock without a lease of its own lasts as long as its session.
+  for (const machine::Row& row : state.rows) {
+    const auto* lock = std::get_if<machine::Lock>(&row);
+    if (lock != nullptr && lock->session && lock->lease == Duration{} && leases.contains(lock->session->lock))
+      leases[lock->name] = std::max(leases[lock->name], leases[lock->session->lock]);
+  }
+  std::erase_if(state.rows,
+                [](const machine::Row& row) { return std::holds_alternative<machine::Lock>(row); });
+  for (const auto& [name, lease] : leases) {
+    state.rows.emplace_back(machine::Lock{.name = name,
+                                          .owner = "pawld-recover",
+                                          .token = ++base,
+                                          .lease = lease,
+                                          .ends = state.time + machine::with_drift(lease)});
+  }
+}
+
+void expire_unknown_keys(std::vector<machine::Row>& rows, WallTime now) {
+  for (machine::Row& row : rows)
+    if (auto* head = std::get_if<machine::MachineHead>(&row))
+      head->keys_expired_to = std::max(head->keys_expired_to, now);
+}
+
+std::string skip_values(std::vector<machine::Row>& rows, std::optional<std::uint64_t> count) {
+  std::string last_known;
+  for (machine::Row& row : rows) {
+    auto* sequence = std::get_if<machine::Sequence>(&row);
+    if (sequence == nullptr || sequence->parameters.cycle || sequence->parameters.follows_clock) continue;
+    last_known += fmt::format("{} {}\n", sequence->current, sequence->name);
+    const std::uint64_t left = machine::values_left(sequence->parameters, sequence->current);
+    const std::uint64_t steps = std::min(count.value_or(left), left);
+    // Modular arithmetic is exact, because the result is within the sequence's bounds.
+    sequence->current =
+        static_cast<std::int64_t>(static_cast<std::uint64_t>(sequence->current) +
+                                  static_cast<std::uint64_t>(sequence->parameters.increment) * steps);
+  }
+  return last_known;
+}
+
+}  // namespace pawl::real
