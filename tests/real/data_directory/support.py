@@ -1,0 +1,117 @@
+"""Shared by the tests in this directory. Each is run as: NAME_test.py BIN_DIR [TEST...]"""
+
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+import uuid
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "ci"))
+
+from cluster import nodes, probe  # noqa: E402
+
+BIN = pathlib.Path(sys.argv[1]).resolve()
+# Sanitizer builds do not have this library.
+FAILING_CALLS = BIN / "failing_calls.so"
+TRANSIENT = ("-LOADING", "-NOTLEADER", "-LEADERSHIPLOST", "-TIMEDOUT", "-TRYAGAIN", "-CLUSTERDOWN", "-UNREACHABLE")
+
+
+def wait_for(condition, what):
+    deadline = time.monotonic() + 60
+    while not condition():
+        if time.monotonic() > deadline:
+            raise AssertionError(f"timed out waiting for {what}")
+        time.sleep(0.02)
+
+
+def ask_once(node, command, timeout_s=10):
+    """The reply to a Redis command; of an error, only "-CODE"."""
+    try:
+        return probe.ask_once(node.resp, *command.split(), timeout_s=timeout_s)
+    except probe.RespError as error:
+        return "-" + str(error).split()[0]
+    except OSError:
+        return "-UNREACHABLE"
+
+
+def ask(node, command):
+    """Retries until the cluster serves. Give a write a KEY unless the cluster has one node."""
+    deadline = time.monotonic() + 60
+    while (reply := ask_once(node, command)) in TRANSIENT:
+        if not node.is_running() or time.monotonic() > deadline:
+            raise AssertionError(f"{command}: {reply}\n{node.log_tail()}")
+        time.sleep(0.02)
+    return reply
+
+
+def uuid7(ahead_s=0):
+    milliseconds = int((time.time() + ahead_s) * 1000)
+    return str(uuid.UUID(int=milliseconds << 80 | 7 << 76 | 2 << 62 | int.from_bytes(os.urandom(7), "big")))
+
+
+def write(node, command):
+    return ask(node, f"{command} KEY {uuid7()}")
+
+
+def fields(reply):
+    return dict(zip(reply[::2], reply[1::2]))
+
+
+def cause_checkpoint(node):
+    """Writes enough to a one-node cluster that its next graceful shutdown leaves a new table file."""
+    with probe.Connection(node.resp, 60) as connection:
+        connection.socket.sendall(b"".join(b"INCR %01000d\r\n" % n for n in range(200)))
+        for _ in range(200):
+            connection.read()
+
+
+def stop(node):
+    node.process.terminate()
+    assert node.process.wait(60) == 0, node.log_tail()
+
+
+def flag(node, name):
+    return node.command[node.command.index(name) + 1]
+
+
+def set_flag(node, name, value):
+    """None removes the flag."""
+    if name in node.command:
+        at = node.command.index(name)
+        del node.command[at:at + 2]
+    if value is not None:
+        node.command += [name, str(value)]
+
+
+def new_cluster(directory, size):
+    return nodes.Cluster(BIN / "pawld", BIN / "pawl", directory, size, groups=None)
+
+
+def traced(directory, calls, fault=""):
+    """An environment in which pawld lists its changes under `directory` (tests/real/failing_calls.cc)."""
+    return dict(os.environ, LD_PRELOAD=str(FAILING_CALLS), PAWL_CALLS_FOLDER=str(directory),
+                PAWL_CALLS_LIST=str(calls), PAWL_CALLS_FAULT=fault)
+
+
+class Test(unittest.TestCase):
+    def directory(self):
+        return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pawl-test-"))).resolve()
+
+    def cluster(self, size):
+        cluster = new_cluster(self.directory(), size)
+        self.addCleanup(nodes.give_back_ports)
+        self.addCleanup(cluster.kill)
+        return cluster
+
+    def pawld(self, *words, status=0, **options):
+        """Runs pawld to its end and returns its output."""
+        done = subprocess.run([BIN / "pawld", *map(str, words)], capture_output=True, text=True, timeout=120, **options)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+
+def main():
+    unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
