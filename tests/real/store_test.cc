@@ -339,7 +339,7 @@ TEST(Store, RefusesRowsThatAreAheadOfTheLog) {
            add(store, {.changes = {}, .applied = LogIndex{2}, .applied_time = {}, .entry_bytes = 0}) &&
            store.rows().flush();
   });
-  expect_refused(temporary / "d", "its rows stand at entry 2, its log covers 0 to 1");
+  expect_refused(temporary / "d", "checkpoint is at entry 2, but the journal covers entries 0 to 1");
 }
 
 machine::Row row(const std::string& name, std::int64_t current) { return *sequence_row(name, current).row; }

@@ -70,12 +70,11 @@ class Recover(support.Test):
             shutil.rmtree(node.data)
             set_flag(node, "--members", None)
             set_flag(node, "--join", flag(stale, "--peer"))
-            set_flag(node, "--log", "debug")
             node.start()
-        for node in (first, second):
-            add = [cluster.pawl, "--endpoints", stale.grpc, "member", "add", str(node.id)]
-            support.wait_for(lambda: subprocess.run(add, capture_output=True).returncode == 0, "the new member")
-            support.wait_for(lambda: node.log_path.read_text().count("installed snapshot") >= 16, "the snapshots")
+        for words in ("member add 1", "member add 2", "health", "health 3"):
+            command = [cluster.pawl, "--endpoints", stale.grpc, *words.split()]
+            support.wait_for(lambda: subprocess.run(command, capture_output=True).returncode == 0, words)
+        stale.kill()
         self.assertEqual(write(first, "SEQ.NEXT orders"), 501)
 
     def test_skip_respects_direction_bounds_and_cycles(self):
