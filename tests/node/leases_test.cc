@@ -237,6 +237,21 @@ TEST(Leases, NobodyRenewsWhatIsAboutToEnd) {
   EXPECT_FALSE(cluster.answer(late)->outcome);
 }
 
+TEST(Leases, ARenewalThatComesTooLateAddsNoRemainingTime) {
+  const machine::Lock claim{.name = "a", .owner = "", .token = 1, .ends = ClusterTime{} + seconds(2)};
+  machine::Lock in_log = claim;
+  in_log.ends = ClusterTime{} + seconds(4);
+  machine::LockTable locks;
+  locks.put(in_log);
+  LeaseBook book;
+  book.lead(Term{1}, LogIndex{1}, LogIndex{1});
+  book.tell(claim, claim.ends);
+  book.end(book.take_over(claim.ends, locks, 1), LogIndex{2});
+  ASSERT_TRUE(book.is_ending({"a", 1}));
+  book.tell(in_log, in_log.ends);
+  EXPECT_EQ(book.end_of(in_log), claim.ends);
+}
+
 TEST(Leases, EndInAClusterOfOneThatNobodyWakes) {
   Cluster cluster(1);
   const std::uint64_t only = cluster.elect();

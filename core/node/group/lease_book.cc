@@ -29,6 +29,8 @@ void LeaseBook::lead(Term term, LogIndex applied, LogIndex last) {
 void LeaseBook::tell(const machine::Lock& claim, ClusterTime until) {
   const Claim key{claim.name, claim.token};
   const auto known = told_.find(key);
+  // The entry that expires the claim precedes this renewal, so queries must not report a longer lease.
+  if (known != told_.end() && known->second.is_ending) return;
   if (known != told_.end()) {
     known->second.until = std::max(known->second.until, until);
     return;
