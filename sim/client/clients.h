@@ -88,6 +88,7 @@ class Clients final : public ClientSide<S> {
     parts_.findings.violated(oracle::kAnswers, fmt::format("client {}: {}", client, what));
   }
   typename S::History& history() { return parts_.history; }
+  const typename S::Oracles& oracles() const { return parts_.oracles; }
   const typename S::Plan& plan() const { return parts_.plan; }
   Trace& trace() { return parts_.trace; }
 

@@ -2,13 +2,14 @@
 pawl_schema(pawl_scenario_proto sim/pawl/scenario.proto LIBS pawl_sim_proto)
 
 pawl_library(pawl_under_test
-  disk_image.cc folder.cc group_steps.cc log_files.cc node.cc phases.cc render.cc system.cc system_oracles.cc tell.cc
+  disk_image.cc folder.cc group_steps.cc impatient_operator.cc log_files.cc node.cc phases.cc render.cc system.cc system_oracles.cc tell.cc
   wire/byte_forms.cc wire/lies.cc wire/round_trip.cc
   client/chronicle.cc client/listings.cc client/locks.cc client/malformed.cc client/scripts.cc
-  client/session.cc client/strange_keys.cc client/transactions.cc
+  client/pipelines.cc client/renewals.cc client/session.cc client/strange_keys.cc client/transactions.cc
   model/answered.cc model/locks.cc model/model.cc model/roots.cc model/sequences.cc
   oracle/answers.cc oracle/attention.cc oracle/bounds.cc oracle/claims_kept.cc oracle/claims_told.cc oracle/guarded.cc oracle/judgement.cc oracle/live_history.cc oracle/lock_order.cc oracle/lock_service.cc
   oracle/log_book.cc oracle/oracles.cc oracle/promises.cc oracle/quotas.cc oracle/rules.cc oracle/service.cc
+  oracle/lease_promises.cc oracle/member_changes.cc oracle/pipeline_order.cc
   oracle/farewell.cc oracle/precedence.cc oracle/repose.cc oracle/routing.cc oracle/vigil.cc
   scenario/draw.cc scenario/scenario.cc scenario/validate.cc
   LIBS pawl_sim pawl_sim_scenario pawl_node_marked pawl_client_marked pawl_wire_marked pawl_journal_marked pawl_scenario_proto)
@@ -23,7 +24,7 @@ endif()
 pawl_each_alone(pawl-sim)
 # What every step of a node passes through is one file to the compiler, which then can join it.
 set_source_files_properties(
-  disk_image.cc folder.cc group_steps.cc node.cc phases.cc system.cc system_oracles.cc
+  disk_image.cc folder.cc group_steps.cc impatient_operator.cc node.cc phases.cc system.cc system_oracles.cc
   oracle/answers.cc oracle/bounds.cc oracle/claims_kept.cc oracle/log_book.cc oracle/oracles.cc
   oracle/promises.cc oracle/quotas.cc
   PROPERTIES UNITY_GROUP step)

@@ -10,11 +10,10 @@
 
 namespace pawl::sim {
 
-DiskImage::DiskImage(const Beginning& beginning, Form form, std::uint64_t folder)
+DiskImage::DiskImage(const Beginning& beginning, std::uint64_t folder)
     : folder_(folder), base_(beginning.last()) {
   rows_.applied = beginning.index;
   hard_.term = beginning.term;
-  if (form == Form::Bytes) files_.emplace(hard_, base_);
   if (beginning.is_nothing()) return;
   rows_.head.next_incarnation = beginning.next_incarnation;
   rows_.head.floor = beginning.floor;
@@ -34,7 +33,6 @@ bool DiskImage::become_old(const DiskImage& newest) {
 
 void DiskImage::apply(node::Persist&& persist) {
   if (persist.is_current) is_old_ = false;
-  if (files_) files_->write(persist.log);
   apply(persist.log);
   // Numbers begin anew with each life, which knows nothing of the rows that the last one lost.
   if (persist.seq <= newest_) written_rows_.clear();
@@ -80,24 +78,15 @@ void DiskImage::apply(raft::LogWrite& log) {
   }
 }
 
-void DiskImage::crash(const node::Persist* under_way, Stream& choices) {
-  // Asked in either form, so that a run is the same in both where nothing is torn.
-  const std::uint64_t torn =
-      under_way == nullptr ? 0 : choices.choose("disk.torn", std::uint64_t{1} << 62U, 0);
+void DiskImage::crash() {
   views_.clear();
-  if (!files_) return written_rows_.clear();
-  if (under_way != nullptr && under_way->log.reset_to) {
-    // The state is made durable before the log begins behind it, and a start finishes what it finds begun.
-    PAWL_SOMETIMES("disk.crash-finds-a-state-being-installed");
-    if (torn % 2 != 0) apply(node::Persist(*under_way));
-    under_way = nullptr;
-  }
-  if (under_way != nullptr) files_->tear(under_way->log, torn);
-  if (torn % 4 == 1) files_->tear_the_mending(torn);
-  const journal::StoredLog found = files_->recover();
+  written_rows_.clear();
+}
+
+void DiskImage::recover(const journal::StoredLog& found, const raft::LogWrite* torn) {
   // Of the write under way more or less may be there; the oracles know what must be. All else is as it was.
   const bool is_as_before = found.hard == hard_ && found.base == base_ && found.entries.size() == log_.size();
-  PAWL_CHECK(is_as_before || under_way != nullptr);
+  PAWL_CHECK(is_as_before || torn != nullptr);
   std::deque<raft::Entry> log;
   for (const journal::StoredEntry& stored : found.entries) {
     const bool is_known = term_at(stored.position.index) == stored.position.term;
@@ -105,8 +94,8 @@ void DiskImage::crash(const node::Persist* under_way, Stream& choices) {
       log.push_back(log_[stored.position.index.value - base_.index.value - 1]);
       continue;
     }
-    PAWL_CHECK(under_way != nullptr);
-    for (const raft::Entry& entry : under_way->log.append)
+    PAWL_CHECK(torn != nullptr);
+    for (const raft::Entry& entry : torn->append)
       if (entry.index == stored.position.index) log.push_back(entry);
     PAWL_CHECK(log.back().term == stored.position.term);
   }

@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "core/base/member_id.h"
+#include "core/journal/replay.h"
 #include "core/node/group/group.h"
 #include "sim/pawl/beginning.h"
-#include "sim/pawl/log_files.h"
 
 namespace pawl::sim {
 
@@ -20,14 +20,9 @@ inline constexpr std::uint64_t kRowsLag = 2;
 
 class DiskImage {
  public:
-  /// Whether the log is held as the bytes that production writes, too.
-  enum class Form : std::uint8_t { Values, Bytes };
-
   DiskImage() = default;
   /// What a node has where the cluster begins. `folder`: 0, or the number of a later one.
-  DiskImage(const Beginning& beginning, Form form, std::uint64_t folder = 0);
-  /// Where the log is held as bytes (LogFiles::take_in_idle_groups).
-  void take_in_idle_groups(std::uint64_t count) { files_->take_in_idle_groups(count); }
+  explicit DiskImage(const Beginning& beginning, std::uint64_t folder = 0);
   /// Which member the node is with this folder (core/base/member_id.h).
   NodeId member_of(NodeId node) const { return folder_ == 0 ? node : later_member(node, folder_); }
 
@@ -38,11 +33,10 @@ class DiskImage {
 
   /// What it holds of the log is durable now; its rows are some writes later (kRowsLag).
   void apply(node::Persist&& persist);
-  /// The host died; it was writing `under_way`, or nothing. What of that is there now nobody was told.
-  void crash(const node::Persist* under_way, Stream& choices);
-  /// The disk damages what lies on it while the host is down; nothing here changes (LogFiles::suffer).
-  bool suffer(Stream& choices) const { return files_ && files_->suffer(choices); }
-  bool lose_what_was_cached() const { return files_ && files_->lose_what_was_cached(); }
+  /// The host died: rows that were not durable are lost.
+  void crash();
+  /// Takes the log that the journal recovered after a crash. `torn` was being written; null if nothing was.
+  void recover(const journal::StoredLog& found, const raft::LogWrite* torn);
   /// What a node finds here when it starts.
   node::Boot boot() const;
   /// Rows for a member that is behind the log. Part 0 takes a copy of all; the later ones are read from that.
@@ -107,7 +101,6 @@ class DiskImage {
   std::deque<raft::Entry> log_;
   std::deque<WrittenRows> written_rows_;
   PersistSeq newest_;
-  std::optional<LogFiles> files_;
   Rows rows_;
   /// A state that is not whole yet; a crash may lose it.
   Rows arriving_;

@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
+#include "core/wire/entry.h"
 
 namespace pawl::sim {
 
@@ -39,7 +40,38 @@ bool holds_its_seat(NodeId member, const DiskImage& folder, const raft::Raft& le
 Folder& Folder::operator=(Folder other) {
   groups_.resize(other.groups_.size());
   std::ranges::move(other.groups_, groups_.begin());
+  files_ = std::move(other.files_);
   return *this;
+}
+
+void Folder::create_journal(std::uint64_t idle_groups) {
+  PAWL_CHECK(idle_groups == 0 || groups_.size() == 1);
+  files_.emplace(groups_.front().hard(), groups_.front().base());
+  if (idle_groups > 0) files_->take_in_idle_groups(idle_groups);
+  for (GroupId group{1}; group.value < groups_.size(); group = group.next()) {
+    // As in pawld, a new group has no record until its first write.
+    if (of(group).hard().term == Term{}) continue;
+    raft::LogWrite first;
+    first.hard = of(group).hard();
+    first.compact_to = of(group).base();
+    files_->add(group, first);
+  }
+  files_->finish_batch();
+}
+
+/// Rewrites the groups that pin the oldest segment, as real/disk/log_store.cc does between two writes.
+/// Returns whether there were any; the caller then finishes or tears the batch.
+bool Folder::carry_forward() {
+  if (groups_.size() == 1) return false;
+  const std::vector<GroupId> due = files_->take_groups_to_carry();
+  for (const GroupId group : due) {
+    std::vector<journal::StoredEntry> entries;
+    for (const raft::Entry& entry : of(group).log())
+      entries.push_back({{entry.term, entry.index}, wire::encode_entry(entry)});
+    PAWL_SOMETIMES("disk.shared-journal-carries-a-group-forward", !entries.empty());
+    files_->carry(group, entries);
+  }
+  return !due.empty();
 }
 
 bool Folder::become_old(const Folder& newest) {
@@ -49,6 +81,12 @@ bool Folder::become_old(const Folder& newest) {
 }
 
 void Folder::apply(node::NodeWrite&& write) {
+  if (files_) {
+    if (carry_forward()) files_->finish_batch();
+    for (const node::Persist& part : write.parts) files_->add(part.group, part.log);
+    files_->finish_batch();
+    if (groups_.size() > 1) files_->remove_surplus_segments();
+  }
   auto part = write.parts.begin();
   for (GroupId group; group.value < groups_.size(); group = group.next()) {
     DiskImage& image = groups_[group.value];
@@ -66,12 +104,44 @@ void Folder::apply(node::NodeWrite&& write) {
 }
 
 void Folder::crash(const node::NodeWrite* under_way, Stream& choices) {
-  if (groups_.size() > 1) {
-    if (under_way != nullptr) keep_some_parts(*under_way, choices);
-    for (DiskImage& image : groups_) image.crash(nullptr, choices);
-    return;
+  std::uint64_t torn = 0;
+  if (under_way != nullptr && !files_ && groups_.size() > 1) {
+    keep_some_parts(*under_way, choices);
+  } else if (under_way != nullptr) {
+    // Asked in either form, so that a run is the same in both where nothing is torn.
+    torn = choices.choose("disk.torn", std::uint64_t{1} << 62U, 0);
+    if (files_) tear(*under_way, torn);
   }
-  groups_.front().crash(under_way == nullptr ? nullptr : &under_way->parts.front(), choices);
+  if (files_) {
+    if (torn % 4 == 1) files_->tear_the_mending(torn);
+    std::map<GroupId, journal::StoredLog> found = files_->recover();
+    for (GroupId group; group.value < groups_.size(); group = group.next()) {
+      const node::Persist* part = under_way == nullptr ? nullptr : part_of(group, *under_way);
+      groups_[group.value].recover(found[group],
+                                   part == nullptr || part->log.reset_to ? nullptr : &part->log);
+    }
+    PAWL_CHECK(found.size() == groups_.size());
+  }
+  for (DiskImage& image : groups_) image.crash();
+}
+
+void Folder::tear(const node::NodeWrite& under_way, std::uint64_t torn) {
+  if (carry_forward()) return files_->tear_batch(torn);
+  for (node::Persist part : under_way.parts) {
+    if (!part.log.reset_to) continue;
+    // The state is made durable before the log begins behind it, and a start finishes what it finds begun.
+    PAWL_SOMETIMES("disk.crash-finds-a-state-being-installed");
+    if (torn % 2 == 0) return;
+    files_->add(part.group, part.log);
+    files_->finish_batch();
+    if (groups_.size() > 1) part.is_current = false;
+    DiskImage& image = groups_[part.group.value];
+    image.apply(std::move(part));
+  }
+  PAWL_SOMETIMES("disk.crash-tears-a-batch-of-several-groups", under_way.parts.size() > 1);
+  for (const node::Persist& part : under_way.parts)
+    if (!part.log.reset_to) files_->add(part.group, part.log);
+  files_->tear_batch(torn);
 }
 
 void Folder::keep_some_parts(const node::NodeWrite& under_way, Stream& choices) {

@@ -3,24 +3,32 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <span>
 #include <utility>
 #include <vector>
 
 #include "core/node/node.h"
 #include "sim/pawl/disk_image.h"
+#include "sim/pawl/log_files.h"
 
 namespace pawl::sim {
 
 class Folder {
  public:
   Folder() : groups_(1) {}
-  /// By group. Only the log of one group alone can be held as bytes.
+  /// By group.
   explicit Folder(std::vector<DiskImage> groups) : groups_(std::move(groups)) {}
   Folder(const Folder&) = default;
   Folder(Folder&&) = default;
   /// The images stay where they are: oracles point to them, also while their host is down.
   Folder& operator=(Folder other);
+
+  /// From now on the logs of all groups are also written to one journal, which crashes tear and restarts
+  /// recover. Call it before the first write. `idle_groups` (LogFiles::take_in_idle_groups) needs a single
+  /// group.
+  void create_journal(std::uint64_t idle_groups = 0);
+  const std::optional<LogFiles>& log_files() const { return files_; }
 
   const DiskImage& of(GroupId group) const { return groups_[group.value]; }
   std::span<const DiskImage> groups() const { return groups_; }
@@ -32,15 +40,18 @@ class Folder {
   void apply(node::NodeWrite&& write);
   /// Of the write that was under way any parts are there.
   void crash(const node::NodeWrite* under_way, Stream& choices);
-  bool suffer(Stream& choices) const { return groups_.front().suffer(choices); }
-  bool lose_what_was_cached() const { return groups_.front().lose_what_was_cached(); }
+  bool suffer(Stream& choices) const { return files_ && files_->suffer(choices); }
+  bool lose_what_was_cached() const { return files_ && files_->lose_what_was_cached(); }
   std::vector<node::Boot> boot() const;
   node::RowsRead find(const node::ReadRows& wanted);
 
  private:
   void keep_some_parts(const node::NodeWrite& under_way, Stream& choices);
+  bool carry_forward();
+  void tear(const node::NodeWrite& under_way, std::uint64_t torn);
 
   std::vector<DiskImage> groups_;
+  std::optional<LogFiles> files_;
 };
 
 /// A disk holds rows durably some writes after those that they came with (kRowsLag), and its host says so.

@@ -20,6 +20,9 @@ using journal::RecordKind;
 constexpr std::size_t kWritesRemembered = 16;
 /// With more than these an idle group is carried forward.
 constexpr std::size_t kSegmentsMax = 1;
+/// Smaller than pawld's limits, so that short runs reach them.
+constexpr std::size_t kSharedSegmentsMax = 3;
+constexpr std::size_t kFreeSegmentsMax = 2;
 
 /// What is left of a write that did not end.
 enum class Tear : std::uint8_t { AnySectors, AnyBlocks, Short };
@@ -73,41 +76,54 @@ void LogFiles::take_in_idle_groups(std::uint64_t count) {
 
 void LogFiles::carry_idle_groups() {
   for (const GroupId group : journal_.pinning(kSegmentsMax)) {
-    if (group == kFirstGroup) continue;
+    if (!idle_.contains(group)) continue;
     PAWL_SOMETIMES("disk.idle-group-is-carried-forward");
     PAWL_CHECK(journal_.carry(group, idle_.at(group).entries));
   }
 }
 
+std::vector<GroupId> LogFiles::take_groups_to_carry() {
+  if (journal_.log_bytes() < carry_at_) return {};
+  carry_at_ = journal_.log_bytes() + segment_bytes_ / 2;
+  return journal_.pinning(kSharedSegmentsMax);
+}
+
+void LogFiles::carry(GroupId group, std::span<const journal::StoredEntry> entries) {
+  if (journal_.carry(group, entries)) return;
+  finish_batch();
+  static_cast<void>(journal_.carry(group, entries));
+}
+
+void LogFiles::remove_surplus_segments() {
+  for (const journal::SegmentId id : journal_.take_surplus(kFreeSegmentsMax)) {
+    files_.erase(id);
+    std::erase_if(made_, [&](const Made& it) { return it.segment == id; });
+  }
+}
+
 void LogFiles::write(const raft::LogWrite& log) {
-  add(log);
+  add(kFirstGroup, log);
   finish_batch();
 }
 
-void LogFiles::add(const raft::LogWrite& log) {
-  carry_idle_groups();
+void LogFiles::add(GroupId group, const raft::LogWrite& log) {
+  if (!idle_.empty()) carry_idle_groups();
   const std::string members = log.members ? wire::encode_members(*log.members) : std::string();
+  const auto record = [&](RecordKind kind, raft::LogPosition at, std::string_view content) {
+    add({.kind = kind, .group = group, .term = at.term, .number = at.index.value, .content = content});
+  };
   if (log.hard) {
     add({.kind = RecordKind::HardState,
+         .group = group,
          .term = log.hard->term,
          .number = log.hard->voted_for.value,
          .content = {}});
   }
-  if (log.reset_to) {
-    const auto [term, index] = *log.reset_to;
-    add({.kind = RecordKind::Reset, .term = term, .number = index.value, .content = members});
-  }
-  if (log.truncate_from) {
-    add({.kind = RecordKind::Truncate, .term = {}, .number = log.truncate_from->value, .content = {}});
-  }
-  for (const raft::Entry& entry : log.append) {
-    const std::string bytes = wire::encode_entry(entry);
-    add({.kind = RecordKind::Entry, .term = entry.term, .number = entry.index.value, .content = bytes});
-  }
-  if (log.compact_to) {
-    const auto [term, index] = *log.compact_to;
-    add({.kind = RecordKind::Base, .term = term, .number = index.value, .content = members});
-  }
+  if (log.reset_to) record(RecordKind::Reset, *log.reset_to, members);
+  if (log.truncate_from) record(RecordKind::Truncate, {Term{}, *log.truncate_from}, {});
+  for (const raft::Entry& entry : log.append)
+    record(RecordKind::Entry, {entry.term, entry.index}, wire::encode_entry(entry));
+  if (log.compact_to) record(RecordKind::Base, *log.compact_to, members);
 }
 
 void LogFiles::add(const journal::Record& record) {
@@ -135,8 +151,7 @@ void LogFiles::make_segment(journal::SegmentId id) {
   journal::fill_blank(file, {id, 0});
 }
 
-void LogFiles::tear(const raft::LogWrite& log, std::uint64_t torn) {
-  add(log);
+void LogFiles::tear_batch(std::uint64_t torn) {
   while (const auto write = journal_.next_write()) {
     // Each write follows when the one before it is durable.
     const std::uint64_t kept = torn == 0 ? 0 : mix(torn++);
@@ -178,7 +193,7 @@ void LogFiles::tear_the_mending(std::uint64_t torn) {
   }
 }
 
-journal::StoredLog LogFiles::recover() {
+std::map<GroupId, journal::StoredLog> LogFiles::recover() {
   auto found = read(files_, segment_bytes_);
   // A crash tears, it damages nothing.
   PAWL_CHECK(found.has_value());
@@ -189,13 +204,16 @@ journal::StoredLog LogFiles::recover() {
   }
   journal_ = journal::Journal(*found, segment_bytes_);
   found_last_ = found->last;
+  carry_at_ = 0;
   journal_.seal();
   finish_batch();
-  auto own = found->logs.extract(kFirstGroup);
-  PAWL_CHECK(found->logs == idle_);
+  for (const auto& [group, log] : idle_) {
+    PAWL_CHECK(found->logs[group] == log);
+    found->logs.erase(group);
+  }
   PAWL_SOMETIMES("disk.idle-group-outlives-its-first-segment",
                  !idle_.empty() && found->live.front().first > journal::BatchNumber{1});
-  return std::move(own.mapped());
+  return std::move(found->logs);
 }
 
 bool LogFiles::is_there(const Made& made) const {

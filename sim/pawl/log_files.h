@@ -7,7 +7,9 @@
 #include <deque>
 #include <expected>
 #include <map>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "core/journal/journal.h"
 #include "core/raft/raft.h"
@@ -28,14 +30,24 @@ class LogFiles {
   /// them, and they must keep no segment.
   void take_in_idle_groups(std::uint64_t count);
 
-  /// All of it becomes durable.
+  /// Adds a group's write to the current batch.
+  void add(GroupId group, const raft::LogWrite& log);
+  /// The batch becomes durable.
+  void finish_batch();
+  /// Both, for group 0.
   void write(const raft::LogWrite& log);
-  /// The host dies while this is being written. What of it is there follows from `torn`; of 0 nothing is.
-  void tear(const raft::LogWrite& log, std::uint64_t torn);
+  /// The groups that pin the oldest segment. Looks once per half segment written, as pawld does.
+  std::vector<GroupId> take_groups_to_carry();
+  /// Adds the group's whole log to the batch, unless it is too long for any batch.
+  void carry(GroupId group, std::span<const journal::StoredEntry> entries);
+  void remove_surplus_segments();
+  /// The host dies while the batch is being written. What of it is there follows from `torn`; of 0 nothing
+  /// is.
+  void tear_batch(std::uint64_t torn);
   /// The host starts, and dies again while it blanks what was torn.
   void tear_the_mending(std::uint64_t torn);
-  /// What the next start finds; the journal goes on from there.
-  journal::StoredLog recover();
+  /// What the next start finds, without the idle groups; the journal goes on from there.
+  std::map<GroupId, journal::StoredLog> recover();
   /// The disk damages its files while the host is down: a start must notice, unless it finds all that it
   /// needs. Returns whether it does; the files stay as they were.
   bool suffer(Stream& choices) const;
@@ -59,9 +71,7 @@ class LogFiles {
   enum class Harm : std::uint8_t { Rot, Zeros, LostWrite, MisplacedWrite };
 
   void carry_idle_groups();
-  void add(const raft::LogWrite& log);
   void add(const journal::Record& record);
-  void finish_batch();
   void perform(const journal::Journal::Write& write);
   void make_segment(journal::SegmentId id);
   bool is_there(const Made& made) const;
@@ -74,6 +84,7 @@ class LogFiles {
   /// The newest writes.
   std::deque<Made> made_;
   journal::BatchNumber found_last_;
+  std::uint64_t carry_at_ = 0;
   std::map<GroupId, journal::StoredLog> idle_;
 };
 

@@ -6,6 +6,7 @@
 
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "sim/pawl/impatient_operator.h"
 #include "sim/pawl/system.h"
 #include "sim/pawl/wire/lies.h"
 
@@ -30,9 +31,12 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
     take(now.monotonic, std::move(input), taken);
   }
   if (now.monotonic < guests_until_) tell_of_guests(now.monotonic, taken);
-  if (bytes_ || is_left_alone_at_last())
+  if (bytes_ || is_left_alone_at_last() || ill_timed_orders_ppm_ != 0)
     for (const node::Input& input : taken) note(now.monotonic, input);
   if (steps_per_change_ != 0 && first().is_leader()) change_members(now.monotonic, taken, choices);
+  if (ill_timed_orders_ppm_ != 0 && now.monotonic < operator_until_)
+    give_ill_timed_orders(first(), now.monotonic, ill_timed_orders_ppm_, demotes_ ? voters_min_ : UINT64_MAX,
+                          taken, choices);
   steps_.begin();
   node::NodeEffects did = node_.step(now, std::move(taken), choices, &steps_);
   steps_.end(node_, std::move(did.events));
@@ -40,6 +44,8 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
   rows_.note(did.write);
   Effects<Pawl> effects = effects_of(std::move(did));
   greet(now, effects);
+  if (has_ordered_links_)
+    for (Send<Pawl>& sent : effects.send) sent.message.number = ++sent_;
   return effects;
 }
 
@@ -107,8 +113,16 @@ void PawlNode::hear_lies(Received<Pawl>& received, Choices& choices) const {
   PAWL_SOMETIMES("wire.member-says-what-is-not-so", is_lie);
 }
 
+bool PawlNode::is_out_of_order(const Received<Pawl>& received) {
+  std::uint64_t& highest = received_[{received.from, received.message.life}];
+  if (received.message.number <= highest) return true;
+  highest = received.message.number;
+  return false;
+}
+
 /// What was meant for an earlier folder of this node is none of this one's.
 void PawlNode::take(Instant now, Received<Pawl>&& received, std::vector<node::Input>& taken) {
+  if (has_ordered_links_ && is_out_of_order(received)) return;
   PawlMessage& message = received.message;
   Peer& peer = peers_[received.from];
   // The end of a connection is the end of what was said on it.

@@ -39,6 +39,8 @@ struct PawlMessage {
   /// The sender has a folder that its cluster does not know, and greets.
   bool is_guest = false;
   std::vector<node::PeerMessage> parts{};
+  /// Counts the messages of that start from 1 where links are ordered; otherwise 0.
+  std::uint64_t number = 0;
 };
 
 struct PawlRequest {
@@ -62,6 +64,8 @@ class PawlNode {
         sets_priorities_(plan.sets_priorities),
         lies_ppm_(plan.lies_ppm),
         lost_view_ppm_(plan.lost_view_ppm),
+        ill_timed_orders_ppm_(plan.ill_timed_orders_ppm),
+        has_ordered_links_(plan.has_ordered_links),
         steps_(node_) {}
 
   Effects<Pawl> step(Now now, std::vector<Input<Pawl>>&& inputs, Choices& choices);
@@ -82,6 +86,7 @@ class PawlNode {
  private:
   void take(Instant now, Input<Pawl>&& input, std::vector<node::Input>& taken);
   void take(Instant now, Received<Pawl>&& received, std::vector<node::Input>& taken);
+  bool is_out_of_order(const Received<Pawl>& received);
   void note(Instant now, const node::Input& input);
   Effects<Pawl> effects_of(node::NodeEffects&& did) const;
   const raft::Raft& first() const { return node_.group(kFirstGroup).raft(); }
@@ -120,6 +125,11 @@ class PawlNode {
   bool has_moved_a_group_ = false;
   std::uint64_t lies_ppm_ = 0;
   std::uint64_t lost_view_ppm_ = 0;
+  std::uint64_t ill_timed_orders_ppm_ = 0;
+  bool has_ordered_links_ = false;
+  std::uint64_t sent_ = 0;
+  /// By sender and its start: the highest message number received.
+  std::map<std::pair<HostId, std::uint64_t>, std::uint64_t> received_;
   std::uint64_t room_bytes_ = UINT64_MAX;
   GroupSteps steps_;
   RowsUnderWay rows_;

@@ -30,8 +30,9 @@ enum class Script : std::uint8_t {
   Locks,         ///< locks taken, held too long, renewed, given back and left behind
   Hoarder,       ///< many locks at once
   Keeper,        ///< renews and force-releases locks that others took
+  Renewer,       ///< renews around the expiry and during elections
+  Pipeline,      ///< a series of writes to one node, without waiting for the responses
 };
-inline constexpr int kScriptCount = 15;
 
 /// Whether no reader of a history can judge it, but only the model, which knows the log: keys are used again
 /// that the cluster may have forgotten without knowing their age; or one call changes several names.
@@ -76,8 +77,13 @@ struct Plan : RunPlan {
   /// Everything that nodes say and write goes through its bytes, as in a real host, which remembers so many
   /// bytes of entries.
   bool goes_through_bytes = false;
-  /// The journal of several groups is not simulated: their logs lie on the disks as values.
-  bool has_logs_of_bytes() const { return goes_through_bytes && options.groups == 1; }
+  /// Without it the logs of several groups are kept as values.
+  bool shares_journal = false;
+  bool has_logs_of_bytes() const { return goes_through_bytes && (options.groups == 1 || shares_journal); }
+  /// Messages between nodes may be lost, but are never reordered or repeated.
+  bool has_ordered_links = false;
+  /// See give_ill_timed_orders().
+  std::uint64_t ill_timed_orders_ppm = 0;
   std::uint64_t cached_bytes_max = 1U << 20U;
   std::uint64_t frame_bytes_max = kFrameBytesMax;
   /// Only where logs are bytes: so many further groups rest in the journal of each first folder.

@@ -37,11 +37,11 @@ std::string disk_news_text(const node::DiskNews& news) {
   using What = node::DiskNews::What;
   const std::int64_t ms = news.after.ns / 1'000'000;
   switch (news.what) {
-    case What::Hangs: return fmt::format("its disk has hung for {} ms", ms);
-    case What::GoesOn: return fmt::format("its disk goes on after {} ms", ms);
-    case What::HasLittleRoom: return "its disk has little room";
-    case What::IsFull: return "its disk is full";
-    case What::HasRoomAgain: return "its disk has room again";
+    case What::Hangs: return fmt::format("disk has been stalled for {} ms", ms);
+    case What::GoesOn: return fmt::format("disk recovers after {} ms", ms);
+    case What::HasLittleRoom: return "disk is low on space";
+    case What::IsFull: return "disk is full";
+    case What::HasRoomAgain: return "disk has free space again";
   }
   return "?";
 }
@@ -54,9 +54,9 @@ std::string nodes_text(const std::vector<NodeId>& nodes) {
 
 std::string members_text(const raft::Configuration& members) {
   std::string text = "voters " + nodes_text(members.voters);
-  if (members.is_joint()) text += ", leaving " + nodes_text(members.outgoing);
+  if (members.is_joint()) text += ", outgoing " + nodes_text(members.outgoing);
   if (!members.learners.empty()) text += ", learners " + nodes_text(members.learners);
-  if (!members.bystanders.empty()) text += ", bystanders " + nodes_text(members.bystanders);
+  if (!members.bystanders.empty()) text += ", non-replicas " + nodes_text(members.bystanders);
   return text;
 }
 
@@ -73,24 +73,24 @@ std::string raft_event_text(const raft::Event& event) {
                                e.term.value, e.granted ? "granted" : "refused");
           },
           [](const raft::EntriesTruncated& e) {
-            return fmt::format("removes entries {}..{}", e.from.value, e.last.value);
+            return fmt::format("truncates entries {}..{}", e.from.value, e.last.value);
           },
           [](const raft::CommitAdvanced& e) { return fmt::format("commits up to {}", e.to.value); },
           [](const raft::LeaderGone& e) {
-            return fmt::format("hears that leader {} is gone", e.leader.value);
+            return fmt::format("loses its connection to leader {}", e.leader.value);
           },
           [](const raft::QuorumLost& e) { return fmt::format("lost its quorum in term {}", e.term.value); },
           [](const raft::TransferStarted& e) {
-            return fmt::format("hands term {} over to node {}", e.term.value, e.to.value);
+            return fmt::format("transfers leadership of term {} to node {}", e.term.value, e.to.value);
           },
           [](const raft::MembersChanged& e) {
-            return fmt::format("goes by {} from entry {} on", members_text(e.members), e.index.value);
+            return fmt::format("uses membership {} from entry {}", members_text(e.members), e.index.value);
           },
           [](const raft::SnapshotBegun& e) {
-            return fmt::format("sends its state to node {}", e.follower.value);
+            return fmt::format("sends a snapshot to node {}", e.follower.value);
           },
-          [](const raft::SnapshotInstalled& e) { return "installs the state at " + place(e.last); },
-          [](const auto&) { return std::string("another event of Raft"); }},
+          [](const raft::SnapshotInstalled& e) { return "installs a snapshot at " + place(e.last); },
+          [](const auto&) { return std::string("other Raft event"); }},
       event);
 }
 
@@ -118,19 +118,19 @@ std::string raft_message_text(const raft::Message& message) {
                                place(m.hint));
           },
           [](const raft::SnapshotRequest& m) {
-            return fmt::format("term {} state at {}, part {}{}", m.term.value, place(m.last), m.part,
-                               m.is_final ? ", the last" : "");
+            return fmt::format("term {} snapshot at {}, chunk {}{}", m.term.value, place(m.last), m.part,
+                               m.is_final ? " (last)" : "");
           },
           [](const raft::SnapshotReply& m) {
-            return fmt::format("term {} has {} parts of the state at {}", m.term.value, m.next,
+            return fmt::format("term {} has {} chunks of the snapshot at {}", m.term.value, m.next,
                                place(m.last));
           },
           [](const raft::StandBy& m) {
-            return fmt::format("term {} stand by at {}: {}", m.term.value, place(m.last),
+            return fmt::format("term {} non-replica notice at {}: {}", m.term.value, place(m.last),
                                members_text(m.members));
           },
           [](const raft::StandingBy& m) {
-            return fmt::format("term {} stands by at {}", m.term.value, m.base.value);
+            return fmt::format("term {} is a non-replica at {}", m.term.value, m.base.value);
           },
           [](const raft::CampaignNow& m) { return fmt::format("term {} campaign now", m.term.value); }},
       message);
@@ -190,12 +190,12 @@ std::string to_text(const node::Event& event) {
                  [](const node::Refused& e) { return fmt::format("refused {} requests", e.requests); },
                  [](const node::DiskNews& e) { return disk_news_text(e); },
                  [](const node::StateDiffers& e) {
-                   return fmt::format("node {} holds another state at {}", e.other.value, e.index.value);
+                   return fmt::format("node {} has diverged at {}", e.other.value, e.index.value);
                  },
                  [](const node::FolderInQuestion& e) {
-                   return fmt::format("its folder may be old: {} others have to answer", e.awaited.size());
+                   return fmt::format("data directory may be stale: waiting for {} peers", e.awaited.size());
                  },
-                 [](const auto&) { return std::string("another event"); }},
+                 [](const auto&) { return std::string("other event"); }},
       event);
 }
 
@@ -207,20 +207,24 @@ std::string to_text(const node::PeerMessage& message) {
             return fmt::format("forwards #{}: {}", m.id, to_text(m.content));
           },
           [](const node::ForwardedOutcome& m) {
-            return fmt::format("answers #{}: {}", m.id, to_text(m.outcome));
+            return fmt::format("responds to #{}: {}", m.id, to_text(m.outcome));
           },
           [](const node::StateDigest& m) {
-            return fmt::format("holds {:08x} at {}", m.digest.low >> 32U, m.index.value);
+            return fmt::format("state hash {:08x} at {}", m.digest.low >> 32U, m.index.value);
           },
-          [](node::ClockReading m) { return fmt::format("its clock says {} ms", m.wall.ns / 1'000'000); },
-          [](const node::Rest& m) { return fmt::format("term {} rests at {}", m.term.value, m.last.value); },
-          [](node::HoldOn m) { return fmt::format("term {} hold on", m.term.value); },
-          [](node::Pulse m) { return std::string(m.can_lead ? "pulse" : "pulse, cannot lead"); },
-          [](node::About m) { return fmt::format("about group {}", m.group.value); },
+          [](node::ClockReading m) { return fmt::format("wall clock {} ms", m.wall.ns / 1'000'000); },
+          [](const node::Rest& m) {
+            return fmt::format("term {} quiesces at {}", m.term.value, m.last.value);
+          },
+          [](node::HoldOn m) { return fmt::format("term {} drain for leadership transfer", m.term.value); },
+          [](node::Pulse m) {
+            return std::string(m.can_lead ? "node heartbeat" : "node heartbeat, cannot lead");
+          },
+          [](node::About m) { return fmt::format("for group {}", m.group.value); },
           [](const node::HowFar& m) {
             return m.reached ? fmt::format("is in term {}, its log ends at {}", m.reached->term.value,
                                            place(m.reached->last))
-                             : std::string("asks how far the other one is");
+                             : std::string("asks for the peer's log position");
           }},
       message);
 }
@@ -229,13 +233,14 @@ std::string to_text(const node::Persist& persist) {
   std::string text = fmt::format("#{}", persist.seq.value);
   if (persist.log.hard)
     text += fmt::format(" term {} vote {}", persist.log.hard->term.value, persist.log.hard->voted_for.value);
-  if (persist.state) text += fmt::format(" {} parts of a state", persist.state->parts.size());
+  if (persist.state) text += fmt::format(" {} snapshot chunks", persist.state->parts.size());
   if (persist.log.reset_to) text += " log begins after " + place(*persist.log.reset_to);
   if (persist.log.truncate_from) text += fmt::format(" truncate from {}", persist.log.truncate_from->value);
   if (!persist.log.append.empty()) text += " " + entries_text(persist.log.append);
   if (persist.log.compact_to) text += " compact to " + place(*persist.log.compact_to);
   if (persist.rows)
-    text += fmt::format(" rows {} applied {}", persist.rows->changes.size(), persist.rows->applied.value);
+    text += fmt::format(" checkpoint of {} rows, applied {}", persist.rows->changes.size(),
+                        persist.rows->applied.value);
   if (!persist.must_sync) text += " (no sync)";
   return text;
 }
@@ -249,27 +254,27 @@ std::string to_text(const node::Ask& ask) {
             [](const machine::SequenceDelete& o) { return "delete " + o.name; },
             [](const machine::SequenceAlter& o) { return "alter " + o.name; },
             [](const machine::LockAcquire& o) {
-              return fmt::format("lock {} for {} ms as '{}', waiting {} ms, {} together", o.name,
+              return fmt::format("lock {} for {} ms as '{}', waiting {} ms, at most {} holders", o.name,
                                  o.lease.ns / 1'000'000, o.owner, o.wait.ns / 1'000'000, o.holders_max);
             },
             [](const machine::LockRenew& o) {
-              return fmt::format("renew {} under {} for {} ms", o.name, o.token, o.lease.ns / 1'000'000);
+              return fmt::format("renew {} token {} for {} ms", o.name, o.token, o.lease.ns / 1'000'000);
             },
             [](const machine::LockRelease& o) {
-              return fmt::format("{} {} under {}", o.is_over ? "nobody renews" : "unlock", o.name, o.token);
+              return fmt::format("{} {} token {}", o.is_over ? "expire" : "unlock", o.name, o.token);
             },
             [](const machine::Transaction& o) { return transaction_text(o); }},
         request.operation);
     if (request.guard)
-      text += fmt::format(" while {} is held under {}", request.guard->lock, request.guard->token);
+      text += fmt::format(" guarded by {} token {}", request.guard->lock, request.guard->token);
     return request.key ? text + " key " + *request.key : text;
   };
   const auto query_text = [](const machine::Query& query) {
     return std::visit(Overloaded{[](const machine::SequenceGet& q) { return "get " + q.name; },
                                  [](const machine::SequenceList& q) { return "list " + q.prefix; },
-                                 [](const machine::LockGet& q) { return "who holds " + q.name; },
+                                 [](const machine::LockGet& q) { return "get lock " + q.name; },
                                  [](const machine::LockAwait& q) {
-                                   return fmt::format("await {} under {}", q.name, q.token);
+                                   return fmt::format("await {} token {}", q.name, q.token);
                                  },
                                  [](const machine::LockList& q) { return "list locks " + q.prefix; }},
                       query);
@@ -293,9 +298,9 @@ std::string to_text(const machine::Outcome& outcome) {
                                       a.sequence.revision, a.sequence.incarnation);
                  },
                  [](const machine::Locked& a) {
-                   return fmt::format("'{}' holds {} under {}", a.lock.owner, a.lock.name, a.lock.token);
+                   return fmt::format("'{}' holds {} with token {}", a.lock.owner, a.lock.name, a.lock.token);
                  },
-                 [](const machine::InLine& a) { return fmt::format("in line under {}", a.token); },
+                 [](const machine::InLine& a) { return fmt::format("waiting with token {}", a.token); },
                  [](const machine::Released& a) { return fmt::format("released {}", a.token); },
                  [](const machine::Listed& a) { return fmt::format("listed {}", a.sequences.size()); },
                  [](const machine::LocksListed& a) { return fmt::format("listed {}", a.claims.size()); },

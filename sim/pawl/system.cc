@@ -187,10 +187,6 @@ Digest what_lies_there(const DiskImage& image) {
   return hasher.finish();
 }
 
-DiskImage::Form form_of_logs(const Plan& plan) {
-  return plan.has_logs_of_bytes() ? DiskImage::Form::Bytes : DiskImage::Form::Values;
-}
-
 }  // namespace
 
 Beginning beginning_of(GroupId group, const Plan& plan) {
@@ -204,13 +200,16 @@ Beginning beginning_of(GroupId group, const Plan& plan) {
 Folder Pawl::first_folder(const Plan& plan) {
   std::vector<DiskImage> groups;
   for (GroupId group; group.value < plan.options.groups; group = group.next())
-    groups.emplace_back(beginning_of(group, plan), form_of_logs(plan));
-  if (plan.idle_groups > 0) groups.front().take_in_idle_groups(plan.idle_groups);
-  return Folder(std::move(groups));
+    groups.emplace_back(beginning_of(group, plan));
+  Folder folder(std::move(groups));
+  if (plan.has_logs_of_bytes()) folder.create_journal(plan.idle_groups);
+  return folder;
 }
 
 Folder Pawl::empty_folder(const Plan& plan, HostId, std::uint64_t life) {
-  return Folder(std::vector(plan.options.groups, DiskImage(Beginning{}, form_of_logs(plan), 2 * life)));
+  Folder folder(std::vector(plan.options.groups, DiskImage(Beginning{}, 2 * life)));
+  if (plan.has_logs_of_bytes()) folder.create_journal();
+  return folder;
 }
 
 PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {

@@ -29,7 +29,8 @@ void mark_stamp(const StepSeen<Pawl>& step, const node::Persist* persist) {
 PawlOracles::PawlOracles(const Plan& plan, Findings& findings) : findings_(&findings), phases_(plan.hosts) {
   groups_.reserve(plan.options.groups);
   for (GroupId group; group.value < plan.options.groups; group = group.next()) {
-    groups_.emplace_back(plan.hosts, plan.options, beginning_of(group, plan), findings, group);
+    groups_.emplace_back(plan.hosts, plan.options, beginning_of(group, plan), findings, group,
+                         Assumptions{plan.clock.drift_ppm_max, plan.has_ordered_links});
     disks_.emplace_back(plan.hosts, &empty_);
   }
   if (groups_.size() > 1) between_.emplace(plan.hosts, plan.options, findings);

@@ -74,6 +74,7 @@ DiskPlan draw_disk(const proto::Disk& disk, Stream& choices) {
 ClockPlan draw_clock(const proto::Clocks& clocks, Stream& choices) {
   ClockPlan plan;
   plan.drift_ppm_max = one_of("drift", clocks.drift_ppm_max(), plan.drift_ppm_max, choices);
+  plan.drifts_at_limit = clocks.drift_at_limit();
   plan.wall_off_ms = one_of("wall_off", clocks.wall_off_ms(), plan.wall_off_ms, choices);
   return plan;
 }

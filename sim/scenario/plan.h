@@ -50,6 +50,8 @@ struct DiskPlan {
 struct ClockPlan {
   /// Every life of a host has a monotonic clock that drifts by so many parts in a million either way.
   std::int64_t drift_ppm_max = 0;
+  /// The drift is always the maximum, in either direction.
+  bool drifts_at_limit = false;
   /// The wall clocks are off by so much at first.
   Range wall_off_ms{0, 0};
 };

@@ -341,8 +341,9 @@ void Hosts<S>::start(HostId id) {
   const std::int64_t drift_max = parts_.plan.clock.drift_ppm_max;
   // One draw a statement: compilers differ in the order in which they evaluate arguments.
   const Instant zero{host.clock_choices->within("clock.zero", {1, 1'000'000'000'000}, Quiet::Least)};
-  const std::int64_t drift_ppm =
+  std::int64_t drift_ppm =
       host.clock_choices->within("clock.drift", {-drift_max, drift_max}, Quiet::Nearest0);
+  if (parts_.plan.clock.drifts_at_limit) drift_ppm = drift_ppm < 0 ? -drift_max : drift_max;
   host.clock.begin_life(now, zero, drift_ppm);
   host.node.emplace(S::boot({host.id, host.life, host.clock.read(now), host.disk.image(), parts_.plan},
                             *host.node_choices));

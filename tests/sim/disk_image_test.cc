@@ -98,6 +98,37 @@ TEST(Folder, ACrashKeepsAnyPartsOfAWriteAndAnOldFolderStaysOld) {
   EXPECT_EQ(seen.size(), 4U);
 }
 
+TEST(Folder, ASharedJournalKeepsATornBatchForAllGroupsOrForNone) {
+  std::set<std::pair<LogIndex, LogIndex>> seen;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    Folder folder(std::vector<DiskImage>(3));
+    folder.create_journal();
+    node::NodeWrite write = write_of(1, {0, 2});
+    for (node::Persist& part : write.parts) part.log.hard = raft::HardState{Term{1}, kNobody};
+    Stream choices(seed, "disk.1");
+    folder.crash(&write, choices);
+    seen.emplace(folder.of({0}).last(), folder.of({2}).last());
+  }
+  EXPECT_EQ(seen, (std::set{std::pair{LogIndex{0}, LogIndex{0}}, std::pair{LogIndex{1}, LogIndex{1}}}));
+}
+
+TEST(Folder, AnIdleGroupDoesNotPinTheSharedJournal) {
+  Folder folder(std::vector<DiskImage>(2));
+  folder.create_journal();
+  // About ten segments.
+  for (std::uint64_t seq = 1; seq <= 640; ++seq) {
+    node::NodeWrite write = write_of(seq, {seq == 1 ? 1U : 0U});
+    write.parts.front().log.hard = raft::HardState{Term{seq}, kNobody};
+    if (seq > 1) write.parts.front().log.append.clear();
+    folder.apply(std::move(write));
+  }
+  EXPECT_LE(folder.log_files()->files().size(), 5U);
+  Stream choices(1, "disk.1");
+  folder.crash(nullptr, choices);
+  EXPECT_EQ(folder.of({1}).last(), LogIndex{1});
+  EXPECT_EQ(folder.of({0}).hard().term, Term{640});
+}
+
 TEST(DiskImage, NodesThatComeOfOtherRowsHaveNotConverged) {
   const auto settled = [](std::uint64_t next_incarnation) {
     Plan plan;

@@ -116,6 +116,8 @@ TEST(Scenario, EverythingIsNeverEverythingInOneRun) {
   std::vector<std::uint64_t> have_clients;
   for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
     const Plan plan = drawn(*scenario, seed);
+    ASSERT_GT(plan.options.groups, 1U);
+    ASSERT_EQ(plan.has_logs_of_bytes(), plan.goes_through_bytes);
     few_faults += plan.faults.size() <= 1 ? 1 : 0;
     no_faults += plan.faults.empty() ? 1 : 0;
     even += plan.hosts % 2 == 0 ? 1 : 0;

@@ -42,11 +42,12 @@ void walk(PawlSession& me, machine::SequenceList list) {
     const auto& page = std::get<machine::Listed>(*outcome);
     for (const machine::Sequence& sequence : page.sequences) {
       if (list.after && sequence.name <= *list.after)
-        return me.blame(fmt::format("a listing goes back from {} to {}", *list.after, sequence.name));
+        return me.blame(
+            fmt::format("a listing is out of order: {} is followed by {}", *list.after, sequence.name));
       list.after = sequence.name;
     }
     if (!page.more) return;
-    if (page.sequences.empty()) return me.blame("a listing says that more follows, and shows nothing");
+    if (page.sequences.empty()) return me.blame("a listing reports more results but returns an empty page");
   }
 }
 

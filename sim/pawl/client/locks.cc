@@ -188,7 +188,7 @@ void locks_script(PawlSession& me) {
       continue;
     }
     const auto* locked = std::get_if<machine::Locked>(&*outcome);
-    if (locked == nullptr) return me.blame("a lock was answered with something else");
+    if (locked == nullptr) return me.blame("an acquire got a response of the wrong type");
     hold(me, {lock, locked->lock.token, me.number(), until, together});
   }
 }

@@ -22,18 +22,6 @@ std::uint64_t any_sequence(PawlSession& me) {
 
 std::string name_of(PawlSession& me, std::uint64_t number) { return sequence_name(me.group(), number); }
 
-/// Creates the group's sequences; all clients of the group do, and only one of each create is new.
-void create_all(PawlSession& me) {
-  for (std::uint64_t i = 0; i < me.plan().sequences; ++i) {
-    const std::string name = name_of(me, i);
-    const machine::SequenceParameters parameters = parameters_of(me.plan().script, i);
-    while (me.goes_on()) {
-      if (me.create(name, parameters)) break;
-      me.think();
-    }
-  }
-}
-
 void next_script(PawlSession& me) {
   create_all(me);
   while (me.goes_on()) {
@@ -103,10 +91,10 @@ void bounded_script(PawlSession& me) {
     if (!outcome) continue;
     const auto* reserved = std::get_if<machine::Reserved>(&*outcome);
     const machine::SequenceParameters parameters = parameters_of(me.plan().script, number);
-    if (reserved == nullptr) return me.blame("a reserve was answered with something else");
+    if (reserved == nullptr) return me.blame("a reserve got a response of the wrong type");
     if ((parameters.max && reserved->last > *parameters.max) ||
         (parameters.min && reserved->last < *parameters.min))
-      me.blame(fmt::format("was given {}, beyond the bound", reserved->last));
+      me.blame(fmt::format("received {}, which is out of bounds", reserved->last));
   }
 }
 
@@ -145,7 +133,8 @@ void late_retry_script(PawlSession& me) {
       if (!me.goes_on()) return;
       // The identical answer, or an error; the judgement compares all answers under one key.
       const machine::Outcome again = me.reserve_with(old.key, old.name, 1);
-      if (old.first && again && *again != *old.first) me.blame("another answer under the same key");
+      if (old.first && again && *again != *old.first)
+        me.blame("a retry with the same idempotency key got a different response");
     }
   }
 }
@@ -177,9 +166,10 @@ void misuse_once(PawlSession& me, const std::string& name) {
   switch (me.choices().choose("client.misuse", 8)) {
     case 0: return must_fail(me.reserve(name, 0), "a count of 0");
     case 1: return must_fail(me.reserve(name, -3), "a negative count");
-    case 2: return must_fail(me.reserve(name, INT64_MIN), "the least count of int64");
+    case 2: return must_fail(me.reserve(name, INT64_MIN), "a count of INT64_MIN");
     case 3: return must_fail(me.reserve(std::string(2000, 'x'), 1), "a name of 2000 bytes");
-    case 4: return must_fail(me.reserve("nobody-made-this", 1), "a sequence that nobody made");
+    case 4:
+      return must_fail(me.reserve("nobody-made-this", 1), "a request for a sequence that does not exist");
     case 5: {
       machine::SequenceParameters parameters = parameters_of(me.plan().script, 0);
       parameters.increment = 0;
@@ -188,14 +178,14 @@ void misuse_once(PawlSession& me, const std::string& name) {
     case 6: {
       machine::SequenceParameters parameters = parameters_of(me.plan().script, 0);
       parameters.initial += 1;
-      return must_fail(me.create(name, parameters), "another create of a name that exists");
+      return must_fail(me.create(name, parameters), "a conflicting create of an existing sequence");
     }
     default: {
       const std::string key = me.fresh_key();
       const auto [asked, other] = two_requests(me, name);
       if (!me.ask(machine::Request{key, asked}, seconds(3))) return;
       const machine::Outcome second = me.ask(machine::Request{key, other}, seconds(3));
-      must_fail(second, "a key used for another request");
+      must_fail(second, "an idempotency key reused for a different request");
       if (has_code(second, ErrorCode::NotFound)) me.blame("a sequence was lost");
     }
   }
@@ -243,6 +233,17 @@ machine::SequenceParameters parameters_of(Script script, std::uint64_t number) {
   return parameters;
 }
 
+void create_all(PawlSession& me) {
+  for (std::uint64_t i = 0; i < me.plan().sequences; ++i) {
+    const std::string name = name_of(me, i);
+    const machine::SequenceParameters parameters = parameters_of(me.plan().script, i);
+    while (me.goes_on()) {
+      if (me.create(name, parameters)) break;
+      me.think();
+    }
+  }
+}
+
 PawlSession::Body script_of(Script script) {
   switch (script) {
     case Script::Next: return next_script;
@@ -262,6 +263,8 @@ PawlSession::Body script_of(Script script) {
     case Script::Locks: return locks_script;
     case Script::Hoarder: return hoarder_script;
     case Script::Keeper: return keeper_script;
+    case Script::Renewer: return renewer_script;
+    case Script::Pipeline: return pipeline_script;
   }
   return next_script;
 }

@@ -46,6 +46,10 @@ const Plan& PawlSession::run() const { return clients_->plan(); }
 
 Guarded& PawlSession::guarded() const { return clients_->history().guarded(); }
 
+Term PawlSession::newest_term(const std::string& name) const {
+  return clients_->oracles().groups()[model::group_of_name(name, run().options.groups).value].newest_term();
+}
+
 void PawlSession::blame(const std::string& what) { clients_->blame(number(), what); }
 
 Now PawlSession::clock() const {
@@ -76,7 +80,9 @@ machine::Outcome PawlSession::ask(node::Ask ask, Duration deadline) {
   if (done.outcome && done.attempt_count == 1) ways_.served_at_once();
   end_call(record, done.outcome, done.attempt_count);
   if (plan_.is_never_too_old && is_for_its_time(done.outcome))
-    blame("its clock is right, and its new key was refused for its time: others pay for whoever is wrong");
+    blame(
+        "a new idempotency key was refused as expired, too new or over capacity, although the client's clock "
+        "is correct");
   return std::move(done.outcome);
 }
 
@@ -150,12 +156,26 @@ machine::Outcome PawlSession::ask_directly(node::Ask ask, Duration deadline) {
 }
 
 void PawlSession::ask_and_go_on(node::Ask ask) {
-  constexpr Duration kLongest = seconds(2);
+  const std::size_t record = begin_unawaited(ask);
+  const HostId host{1 + choices().choose("client.direct", run().hosts)};
+  send_unawaited(record, host, {std::move(ask), choose_way()});
+}
+
+void PawlSession::pipe(HostId host, node::Ask ask) {
+  const std::size_t record = begin_unawaited(ask);
+  send_unawaited(record, host, {std::move(ask), node::WhenNotLeader::Forward});
+}
+
+std::size_t PawlSession::begin_unawaited(const node::Ask& ask) {
   // One process asks one thing at a time: each of these has its own.
   const std::size_t record = clients_->history().begin(clients_->history().fresh_process(), ask, now());
   begins_call(record);
-  const HostId host{1 + choices().choose("client.direct", run().hosts)};
-  const RequestId request = clients_->send(number(), host, {std::move(ask), choose_way()});
+  return record;
+}
+
+void PawlSession::send_unawaited(std::size_t record, HostId host, PawlRequest&& content) {
+  constexpr Duration kLongest = seconds(2);
+  const RequestId request = clients_->send(number(), host, std::move(content));
   PAWL_SOMETIMES("client.asks-on-before-it-is-answered", !unawaited_.empty());
   unawaited_.emplace(request, Unawaited{record, now() + kLongest});
   plan_timer();
@@ -177,7 +197,7 @@ bool PawlSession::end_unawaited(RequestId request, machine::Outcome&& outcome) {
 void PawlSession::end_late_ones() {
   while (!unawaited_.empty() && unawaited_.begin()->second.until <= now())
     end_unawaited(unawaited_.begin()->first,
-                  std::unexpected(Error{ErrorCode::TimedOut, "no answer in time"}));
+                  std::unexpected(Error{ErrorCode::TimedOut, "the request timed out"}));
 }
 
 void PawlSession::end_direct(machine::Outcome outcome) {
@@ -225,7 +245,7 @@ SimTime PawlSession::next_tick() const {
 void PawlSession::tick() {
   end_late_ones();
   if (direct_ && direct_until_ <= now())
-    return end_direct(std::unexpected(Error{ErrorCode::TimedOut, "no answer in time"}));
+    return end_direct(std::unexpected(Error{ErrorCode::TimedOut, "the request timed out"}));
   client_.wake(clock(), choices());
   go_on_if_done();
 }
@@ -246,8 +266,9 @@ void PawlSession::pump() {
 }
 
 void PawlSession::send(client::Send&& send) {
-  if (send.timeout <= Duration{}) blame("asks again for a call whose time is over");
-  if (!ways_.goes_to(send.endpoint)) blame("does not ask where it was last served for a name of this group");
+  if (send.timeout <= Duration{}) blame("retried a call after its deadline");
+  if (!ways_.goes_to(send.endpoint))
+    blame("did not send the request to the node that last served this group");
   const bool forwards = choices().chance("client.forward", plan_.forward_ppm);
   const RequestId request = clients_->send(
       number(), host_of(send.endpoint),

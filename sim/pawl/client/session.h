@@ -36,12 +36,16 @@ class PawlSession final : public Session {
   machine::Outcome ask_directly(node::Ask ask, Duration deadline);
   /// Sends it once, to a node by choice, past core/client. The call ends by itself, soon or at its deadline.
   void ask_and_go_on(node::Ask ask);
+  /// Like ask_and_go_on(), but to this node, which is to forward the request.
+  void pipe(HostId host, node::Ask ask);
   /// Waits until all those calls have ended.
   void await_all();
   const ClientPlan& plan() const { return plan_; }
   const Plan& run() const;
   /// Then the names of one request must have one root.
   bool has_groups() const { return run().options.groups > 1; }
+  /// The highest term of this name's group on any node. Only for timing requests: no real client knows it.
+  Term newest_term(const std::string& name) const;
   std::string fresh_key();
   /// A fresh key whose time lies ahead of the client's calendar by so much, or behind it.
   std::string key_at(Duration ahead);
@@ -61,6 +65,8 @@ class PawlSession final : public Session {
 
  private:
   node::WhenNotLeader choose_way();
+  std::size_t begin_unawaited(const node::Ask& ask);
+  void send_unawaited(std::size_t record, HostId host, PawlRequest&& content);
   void pump();
   void go_on_if_done();
   machine::Outcome die(std::size_t record);

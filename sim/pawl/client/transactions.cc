@@ -135,7 +135,7 @@ void transact(PawlSession& me) {
   const auto* done = std::get_if<machine::Transacted>(&*outcome);
   if (done == nullptr ||
       done->answers.size() != (done->branch == machine::Branch::Then ? then_count : else_count))
-    me.blame("a transaction was not answered step by step");
+    me.blame("a transaction's response does not match its steps");
 }
 
 /// Times: each later than all that this client was told before.
@@ -148,7 +148,7 @@ void take_time(PawlSession& me, std::int64_t& newest) {
   if (!outcome) return;
   const auto& reserved = std::get<machine::Reserved>(*outcome);
   if (reserved.first <= newest)
-    me.blame(fmt::format("was told the time {} after {}", reserved.first, newest));
+    me.blame(fmt::format("received timestamp {} after {}", reserved.first, newest));
   newest = reserved.last;
 }
 

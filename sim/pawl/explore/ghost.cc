@@ -54,11 +54,12 @@ std::string observe_commit(Ghost& ghost, const Seen& seen, IndexedSlot committed
   const auto [index, slot] = committed;
   if (index <= ghost.committed_count) {
     if (ghost.committed[index].slot == slot) return {};
-    return fmt::format("committed-entries-stay: {} takes {} for committed at {}, and {} was", seen.after.self,
-                       text(slot), index, text(ghost.committed[index].slot));
+    return fmt::format(
+        "committed-entries-stay: node {} considers {} committed at index {}, but {} was committed there",
+        seen.after.self, text(slot), index, text(ghost.committed[index].slot));
   }
   if (index != ghost.committed_count + 1U)
-    return fmt::format("committed-entries-stay: {} takes {} for committed before what lies ahead of it",
+    return fmt::format("committed-entries-stay: node {} considers {} committed before the preceding entries",
                        seen.after.self, index);
   // Raft thesis 4.3: a change is decided by the voters before it and by those after it.
   const NodeSet before = voters_of(ghost, seen);
@@ -66,8 +67,8 @@ std::string observe_commit(Ghost& ghost, const Seen& seen, IndexedSlot committed
   ghost.committed_count = static_cast<std::uint8_t>(index);
   if (!is_on_quorum(seen, before, index, slot) || !is_on_quorum(seen, voters_of(ghost, seen), index, slot))
     return fmt::format(
-        "commit-durable-on-quorum: {} takes entry {} ({}) for committed, and no quorum of disks "
-        "has it",
+        "commit-durable-on-quorum: node {} considers entry {} ({}) committed, but it is not durable on a "
+        "quorum",
         seen.after.self, index, text(slot));
   for (const NodeFacts* it : seen.nodes)
     if (it->role == raft::Role::Leader)
@@ -80,10 +81,8 @@ std::string observe_disk(const Ghost& ghost, const Seen& seen) {
   if (seen.before.disk == seen.after.disk) return {};
   for (std::size_t index = 1; index <= ghost.committed_count; ++index)
     if (!is_on_quorum(seen, voters_of(ghost, seen), index, ghost.committed[index].slot))
-      return fmt::format(
-          "commit-durable-on-quorum: entry {} ({}) was committed, and no quorum of disks has it "
-          "any more",
-          index, text(ghost.committed[index].slot));
+      return fmt::format("commit-durable-on-quorum: committed entry {} ({}) is no longer durable on a quorum",
+                         index, text(ghost.committed[index].slot));
   return {};
 }
 
@@ -93,7 +92,8 @@ std::string observe_log(const Seen& seen) {
   const Slots& one = seen.after.log;
   for (std::size_t index = one.base + 2U; index <= one.last; ++index)
     if (one.at[index].term < one.at[index - 1].term)
-      return fmt::format("log-matching: the terms of {}'s log go down at {}", seen.after.self, index);
+      return fmt::format("log-matching: the terms in node {}'s log decrease at index {}", seen.after.self,
+                         index);
   for (const NodeFacts* it : seen.nodes) {
     if (it == &seen.after) continue;
     const Slots& other = it->log;
@@ -102,7 +102,7 @@ std::string observe_log(const Seen& seen) {
          --index) {
       agree = agree || one.at[index].term == other.at[index].term;
       if (agree && one.at[index] != other.at[index])
-        return fmt::format("log-matching: the logs of {} and {} agree on an entry, and differ at {}",
+        return fmt::format("log-matching: the logs of nodes {} and {} share an entry but differ at index {}",
                            seen.after.self, it->self, index);
     }
   }
@@ -122,10 +122,11 @@ std::string observe_reads(Ghost& ghost, const Seen& seen) {
     const auto found = std::find_if(ghost.reads.begin(), kept, [&](const Ghost::Read& it) {
       return it.node == node.self && it.seq == ready.seq;
     });
-    if (found == kept) return "read: one came back that nobody began, or came back twice";
+    if (found == kept) return "read: a read completed twice or was never started";
     if (ready.index < found->floor)
-      return fmt::format("read: {} may answer a read at {}, and {} was committed when it began", node.self,
-                         ready.index, found->floor);
+      return fmt::format(
+          "read: node {} may serve a read at index {}, but {} was committed when the read started", node.self,
+          ready.index, found->floor);
     kept = std::move(found + 1, kept, found);
   }
   // A read of a lost leadership never comes back.

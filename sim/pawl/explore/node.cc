@@ -123,7 +123,8 @@ void Node::happen(const Input& input, const Bounds& bounds, Outcome& outcome) {
       const bool led = raft_.is_leader() && raft_.members().voters != std::vector{raft_.options().self};
       advance(now_ + raft_.options().election_timeout, outcome);
       if (led && raft_.is_leader())
-        complain(outcome, "steps-down: a leader that hears nobody for an election timeout stays leader");
+        complain(outcome,
+                 "steps-down: a leader did not step down after an election timeout without responses");
       return;
     }
     case Act::Campaign: return advance(std::max(now_, raft_.status().election_at), outcome);
@@ -166,10 +167,10 @@ void Node::take(Outcome& outcome) {
   wake_at_ = output.wake_at;
   for (const raft::Event& event : output.events) {
     if (const auto* disbelieved = std::get_if<raft::Disbelieved>(&event))
-      complain(outcome, fmt::format("event: {} says what cannot be true: {}", disbelieved->node.value,
-                                    disbelieved->what));
+      complain(outcome, fmt::format("event: a message from node {} was rejected as invalid: {}",
+                                    disbelieved->node.value, disbelieved->what));
     if (const auto* lost = std::get_if<raft::FollowerLostEntries>(&event))
-      complain(outcome, fmt::format("event: {} is said to have lost its log, and no disk lost anything",
+      complain(outcome, fmt::format("event: node {} was reported to have lost entries, but no disk lost data",
                                     lost->follower.value));
   }
   if (!output.committed.empty()) applied_ = output.committed.back().index;
@@ -186,7 +187,7 @@ void Node::take(Outcome& outcome) {
   // Who waits is answered at once, from what was applied.
   for (const raft::ReadReady& ready : output.reads)
     if (ready.index > applied_)
-      complain(outcome, fmt::format("read: {} lets a read at {} be answered, and has applied {}",
+      complain(outcome, fmt::format("read: node {} serves a read at index {} but has applied only {}",
                                     raft_.options().self.value, ready.index.value, applied_.value));
   outcome.ready.insert(outcome.ready.end(), output.reads.begin(), output.reads.end());
   look(outcome);

@@ -75,7 +75,7 @@ Opening opening_of(const Bounds& bounds) {
   if (opening.wrong.empty()) world.step(NodeId{1}, {.act = Act::Beat});
   world.settle();
   if (opening.wrong.empty() && !is_led(opening))
-    opening.wrong = "opening: an undisturbed election did not bring a leader whom everybody follows";
+    opening.wrong = "opening: an election without faults did not produce a leader that all nodes follow";
   opening.ghost.leaders[1] = 1;
   opening.ghost.committed_count = 1;
   opening.ghost.committed[1] = {.slot = {.term = 1, .command = 0}, .by_term = 1};

@@ -33,7 +33,7 @@ std::string broken_promise(const raft::Raft& raft, const Disk& disk, const raft:
       return fmt::format("{} asks for votes before its own is on its disk", self);
   }
   if (disk.hard.term < term)
-    return fmt::format("{} speaks in term {}, and its disk does not know that term", self, term.value);
+    return fmt::format("{} sends a message in term {} before that term is on its disk", self, term.value);
   return {};
 }
 

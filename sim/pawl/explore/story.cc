@@ -39,10 +39,10 @@ std::string text(const raft::Message& message) {
                                it.term.value);
           },
           [](const raft::SnapshotRequest& it) {
-            return fmt::format("state of term {} at {}, part {}", it.term.value, text(it.last), it.part);
+            return fmt::format("snapshot of term {} at {}, chunk {}", it.term.value, text(it.last), it.part);
           },
           [](const raft::SnapshotReply& it) {
-            return fmt::format("{} parts of the state at {}", it.next, text(it.last));
+            return fmt::format("{} chunks of the snapshot at {}", it.next, text(it.last));
           },
           [](const raft::StandBy& it) { return fmt::format("stand-by at {}", text(it.last)); },
           [](const raft::StandingBy& it) { return fmt::format("standing by at {}", it.base.value); },
@@ -169,7 +169,7 @@ std::string difference_text(Universe& universe, const RaftWorld& world, const Re
   for (std::uint8_t name = 1; name <= world.node_count(); ++name)
     if (universe.number_of_node(retelling.node(name)) != world.node(name))
       return fmt::format(
-          "# FAULT: node {} is not what the search took it for: the canonical form is wrong.\n", name);
+          "# FAULT: node {} differs from its state in the search: the canonical form is wrong.\n", name);
   return {};
 }
 
@@ -192,24 +192,23 @@ std::string sentence(const Doing& doing, const Universe& universe) {
     case Deed::Deliver:
     case Deed::DeliverAndKeep: {
       const Envelope& it = universe.message(doing.argument);
-      return fmt::format("Node {} gets from {}: {}{}", node, it.from.value, text(it.message),
-                         doing.deed == Deed::Deliver ? "" : " (a copy stays under way)");
+      return fmt::format("Node {} receives from {}: {}{}", node, it.from.value, text(it.message),
+                         doing.deed == Deed::Deliver ? "" : " (a duplicate stays in flight)");
     }
     case Deed::Sync: return fmt::format("Node {}'s oldest write becomes durable", node);
     case Deed::Beat: return fmt::format("Node {} sends heartbeats", node);
-    case Deed::Silence: return fmt::format("Node {} hears nobody for an election timeout", node);
+    case Deed::Silence: return fmt::format("Node {} receives nothing for an election timeout", node);
     case Deed::Campaign: return fmt::format("Node {}'s election timer fires", node);
-    case Deed::Crash:
-      return fmt::format("Node {} crashes, forgets what is not durable, and starts again", node);
+    case Deed::Crash: return fmt::format("Node {} crashes, loses its unsynced writes and restarts", node);
     case Deed::Propose: return fmt::format("A client proposes at node {}", node);
     case Deed::Read: return fmt::format("A client reads at node {}", node);
-    case Deed::Transfer: return fmt::format("Node {} is to hand leadership over", node);
+    case Deed::Transfer: return fmt::format("Node {} is asked to transfer leadership", node);
     case Deed::Change:
-      return fmt::format("Node {} is to change the members: {}", node,
+      return fmt::format("Node {} is asked to change the membership: {}", node,
                          members_text(doing.argument, universe.bounds()));
-    case Deed::GiveUp: return fmt::format("The time for node {}'s hand-over is up", node);
+    case Deed::GiveUp: return fmt::format("Node {}'s leadership transfer times out", node);
     case Deed::Rehearse:
-      return fmt::format("Node {}'s election timer fires, and node {}, which hears nobody either, answers",
+      return fmt::format("Node {}'s election timer fires, and node {}, which has no leader either, responds",
                          node, list_text(doing.argument));
   }
   return {};

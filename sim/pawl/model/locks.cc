@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <span>
 #include <tuple>
 #include <utility>
 
@@ -69,6 +70,7 @@ bool Locks::is_valid(const machine::Query& query, const machine::RequestLimits& 
 }
 
 void Locks::begin_entry(const Moment& moment, std::size_t requests) {
+  holder_changes_.clear();
   using Due = std::tuple<ClusterTime, std::string, std::uint64_t>;
   for (std::size_t ended = 0; ended < 16 + 2 * requests;) {
     std::optional<Due> first;
@@ -233,6 +235,17 @@ std::size_t Locks::holders(const Line& line) {
 }
 
 void Locks::write(const Moment& moment, const std::string& name, Line line) {
+  const auto holders_of = [](const Line* it) {
+    return it == nullptr ? std::span<const Claim>() : std::span(*it).first(holders(*it));
+  };
+  const auto note_missing = [&](std::span<const Claim> these, std::span<const Claim> among, bool is_grant) {
+    for (const Claim& claim : these)
+      if (std::ranges::find(among, claim.token, &Claim::token) == among.end())
+        holder_changes_.push_back({{name, claim.token}, is_grant, claim.lease, claim.session});
+  };
+  const std::span<const Claim> before = holders_of(names_.newest(name));
+  note_missing(before, holders_of(&line), false);
+  note_missing(holders_of(&line), before, true);
   names_.write(moment.index, name, line.empty() ? std::nullopt : std::optional(std::move(line)));
 }
 

@@ -14,6 +14,14 @@
 
 namespace pawl::sim::model {
 
+/// A claim starts or stops holding its lock.
+struct HolderChange {
+  machine::Guard claim;
+  bool is_grant = false;
+  Duration lease{};
+  std::optional<machine::Guard> session{};
+};
+
 class Locks {
  public:
   Locks(LogIndex begin, std::uint64_t under_one_max) : names_(begin), under_one_max_(under_one_max) {}
@@ -38,6 +46,8 @@ class Locks {
   machine::Outcome query(const machine::Query& query, LogIndex at) const;
   void keep_from(LogIndex oldest) { names_.keep_from(oldest); }
   auto& names() { return names_; }
+  /// Since begin_entry(), in order.
+  const std::vector<HolderChange>& holder_changes() const { return holder_changes_; }
 
  private:
   struct Claim {
@@ -70,6 +80,7 @@ class Locks {
 
   Versions<Line> names_;
   std::uint64_t under_one_max_;
+  std::vector<HolderChange> holder_changes_;
 };
 
 }  // namespace pawl::sim::model

@@ -47,6 +47,8 @@ class Model {
   /// No query asks for anything before `oldest` any more.
   void keep_from(LogIndex oldest);
 
+  /// Of the latest apply().
+  std::span<const HolderChange> holder_changes() const { return locks_.holder_changes(); }
   GroupId group() const { return group_; }
   LogIndex applied() const { return applied_; }
 

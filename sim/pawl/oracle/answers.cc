@@ -125,7 +125,7 @@ void Answers::booted(NodeId node, const node::Status& status) {
   seen_[node.value] = {.steps = steps, .term = status.raft.term, .leader = status.raft.leader};
 }
 
-void Answers::committed(const LogBook& logs) {
+void Answers::committed(const LogBook& logs, const std::function<void(const CommittedEntry&)>& observe) {
   if (model_.applied() == logs.committed_last()) return;
   // It only frees memory, and looks at all who wait: now and then is enough.
   constexpr std::uint64_t kTidyEvery = 16;
@@ -144,6 +144,7 @@ void Answers::committed(const LogBook& logs) {
     auto outcomes = model_.apply(
         {model_.group(), index, command->now, command->wall, command->retention, command->is_one_clock},
         command->requests);
+    if (observe) observe({index, command->requests, outcomes, model_.holder_changes()});
     for (std::size_t i = 0; i < outcomes.size(); ++i)
       account(index, command->requests[i], std::move(outcomes[i]));
   }
@@ -151,8 +152,8 @@ void Answers::committed(const LogBook& logs) {
 
 void Answers::account(LogIndex index, const machine::Request& request, machine::Outcome&& outcome) {
   if (!model::is_valid(request, options_.request_limits))
-    findings_->violated(oracle::kModel, fmt::format("entry {} holds a request that must be refused: {}",
-                                                    index.value, to_text(node::Ask(request))));
+    findings_->violated(oracle::kModel, fmt::format("entry {} contains an invalid request: {}", index.value,
+                                                    to_text(node::Ask(request))));
   if (is_of_a_leader(request)) return;
   Content& content = content_of(request);
   ++content.committed;
@@ -164,9 +165,8 @@ void Answers::check_count(const Content& content, const machine::Request& reques
   if (content.committed + content.refused <= content.attempts) return;
   findings_->violated(
       oracle::kRefused,
-      fmt::format(
-          "{}: {} times in the committed log and {} times refused as not done, but asked for {} times",
-          to_text(node::Ask(request)), content.committed, content.refused, content.attempts));
+      fmt::format("{}: committed {} times and definitely refused {} times, but sent only {} times",
+                  to_text(node::Ask(request)), content.committed, content.refused, content.attempts));
 }
 
 void Answers::stepped(const NodeStep& step) {
@@ -184,15 +184,16 @@ void Answers::stepped(const NodeStep& step) {
 void Answers::judge(const NodeStep& step, const node::ClientReply& reply) {
   const auto found = waiting_.find(reply.client);
   if (found == waiting_.end() || found->second.node != step.node)
-    return findings_->violated(oracle::kModel, fmt::format("node {} answers somebody who does not wait: {}",
-                                                           step.node.value, to_text(reply.outcome)));
+    return findings_->violated(oracle::kModel,
+                               fmt::format("node {} sent a response that matches no pending request: {}",
+                                           step.node.value, to_text(reply.outcome)));
   ++judged_;
   const Attempt attempt = std::move(found->second);
   waiting_.erase(found);
   if (!is_of_objects(reply.outcome))
     judge_refusal(step, attempt, reply);
   else if (!attempt.is_valid)
-    wrong(oracle::kModel, attempt, reply.outcome, "it is malformed");
+    wrong(oracle::kModel, attempt, reply.outcome, "the request is malformed");
   else if (attempt.content != nullptr)
     judge_done(attempt, reply.outcome);
   else
@@ -215,8 +216,9 @@ void Answers::judge_done(const Attempt& attempt, const machine::Outcome& outcome
   const auto looked_up = looked_up_for(request);
   if (looked_up && was_true(attempt, *looked_up, outcome)) return;
   wrong(oracle::kModel, attempt, outcome,
-        other == nullptr ? std::string("no committed entry since then holds it")
-                         : fmt::format("entry {} says: {}", other->index.value, to_text(other->outcome)));
+        other == nullptr ? std::string("no entry committed since its arrival contains the request")
+                         : fmt::format("the model's result for entry {} is: {}", other->index.value,
+                                       to_text(other->outcome)));
 }
 
 /// At some index between the question and its answer.
@@ -232,7 +234,8 @@ void Answers::judge_query(const Attempt& attempt, const machine::Outcome& outcom
   const auto& query = std::get<machine::Query>(attempt.ask);
   if (was_true(attempt, query, outcome)) return;
   wrong(oracle::kModel, attempt, outcome,
-        fmt::format("at no index from {} to {}; now it is: {}", attempt.since.value, model_.applied().value,
+        fmt::format("the model gives that result at no index from {} to {}; its current result is: {}",
+                    attempt.since.value, model_.applied().value,
                     to_text(model_.query(query, model_.applied()))));
 }
 
@@ -241,15 +244,15 @@ void Answers::judge_refusal(const NodeStep& step, const Attempt& attempt, const 
   const bool has_unfit_disk = step.status.disk_is_full || step.status.disk_is_behind;
   switch (code) {
     case ErrorCode::InvalidArgument:
-      if (attempt.is_valid) wrong(oracle::kModel, attempt, reply.outcome, "it is well formed");
+      if (attempt.is_valid) wrong(oracle::kModel, attempt, reply.outcome, "the request is valid");
       break;
     case ErrorCode::Overloaded:
       if (!may_be_full(step) && !may_lack_room(step, attempt) && !has_unfit_disk && !attempt.forwards)
-        wrong(oracle::kModel, attempt, reply.outcome, "hardly anything waits");
+        wrong(oracle::kModel, attempt, reply.outcome, "no limit has been reached");
       break;
     case ErrorCode::ShuttingDown:
       if (!step.status.is_retiring && !attempt.forwards)
-        wrong(oracle::kModel, attempt, reply.outcome, "nobody asked the node to leave");
+        wrong(oracle::kModel, attempt, reply.outcome, "the node is not shutting down");
       break;
     case ErrorCode::NotLeader: judge_guidance(step, attempt, reply); break;
     default: break;
@@ -268,10 +271,10 @@ void Answers::judge_guidance(const NodeStep& step, const Attempt& attempt, const
   if (!knows_leader || attempt.step != before.steps) return;
   if (reply.leader != node_of(leader))
     wrong(oracle::kGuidance, attempt, reply.outcome,
-          fmt::format("without a word of leader {}", leader.value));
+          fmt::format("the response does not name leader {}", leader.value));
   if (attempt.forwards && node_of(leader) != step.node)
     wrong(oracle::kGuidance, attempt, reply.outcome,
-          fmt::format("though it was to be brought to leader {}", leader.value));
+          fmt::format("the request should have been forwarded to leader {}", leader.value));
 }
 
 /// Whether a limit can have been reached within the step: what waited before it and what waits after it is
@@ -310,8 +313,8 @@ void Answers::leave(const Attempt& attempt) {
 void Answers::wrong(std::string_view oracle, const Attempt& attempt, const machine::Outcome& outcome,
                     std::string_view why) {
   findings_->violated(oracle,
-                      fmt::format("node {} answers {} with {}; {}", attempt.node.value, to_text(attempt.ask),
-                                  to_text(outcome), why),
+                      fmt::format("node {} responded to {} with {}; {}", attempt.node.value,
+                                  to_text(attempt.ask), to_text(outcome), why),
                       kinds_of(attempt.ask, outcome));
 }
 

@@ -5,6 +5,7 @@
 // its end; a refusal must have its reason, and what it refused must not be done.
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "core/node/group/group.h"
 #include "sim/oracle/findings.h"
 #include "sim/pawl/model/model.h"
+#include "sim/pawl/oracle/committed_entry.h"
 #include "sim/pawl/oracle/log_book.h"
 #include "sim/pawl/oracle/step_seen.h"
 
@@ -27,8 +29,8 @@ class Answers {
   void asked(NodeId node, const node::FromClient& input, const LogBook& logs);
   /// The node starts anew: whoever waited there is never answered.
   void booted(NodeId node, const node::Status& status);
-  /// Brings the model to where the log is committed.
-  void committed(const LogBook& logs);
+  /// Brings the model to where the log is committed, and shows each new entry to `observe`.
+  void committed(const LogBook& logs, const std::function<void(const CommittedEntry&)>& observe = {});
   /// Judges the step's answers. The model stands at all that is committed by then.
   void stepped(const NodeStep& step);
 

@@ -74,7 +74,7 @@ void Attention::judge_end(const Node& node, const NodeStep& step, Term term) con
   if (!has_majority(step.machine.raft().members(), is_heard)) return;
   findings_->violated(
       oracle::kLeaderKept,
-      fmt::format("node {} gives term {} up, though most voters answered within an election timeout",
+      fmt::format("node {} stepped down in term {} although a majority responded within the election timeout",
                   step.node.value, term.value));
 }
 
@@ -92,8 +92,7 @@ void Attention::judge_vote(const Node& node, const NodeStep& step, const raft::V
   }
   findings_->violated(
       oracle::kLeaderKept,
-      fmt::format("node {} votes for node {} in term {}, though it hears node {}, which leads "
-                  "term {}",
+      fmt::format("node {} voted for node {} in term {} while in contact with node {}, the leader of term {}",
                   step.node.value, vote.candidate.value, vote.term.value, node.leader.value,
                   node.term.value));
 }

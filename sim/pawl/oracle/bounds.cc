@@ -52,7 +52,7 @@ void Bounds::stepped(const NodeStep& step, const DiskImage& disk) {
   if (step.wake_at <= step.now)
     findings_->violated(
         oracle::kBounds,
-        fmt::format("node {} never rests: it wants to be woken at a moment that is over", step.node.value));
+        fmt::format("node {} is in a busy loop: it set a timer that has already expired", step.node.value));
   if (step.status.raft.role != raft::Role::Leader) return;
   check_entries(step);
   check_under_way(step);
@@ -61,15 +61,16 @@ void Bounds::stepped(const NodeStep& step, const DiskImage& disk) {
 
 void Bounds::check_memory(const NodeStep& step) const {
   const node::Status& status = step.status;
-  at_most(step, "requests and queries that wait", status.waiting_requests - status.forwarded_waiting,
+  at_most(step, "pending requests and queries", status.waiting_requests - status.forwarded_waiting,
           options_.waiting_count_max);
-  at_most(step, "bytes of requests that wait", status.waiting_bytes, options_.waiting_bytes_max);
-  at_most(step, "forwarded requests that wait", status.forwarded_waiting, options_.waiting_count_max);
-  at_most(step, "bytes of forwarded requests that wait", status.forwarded_bytes, options_.waiting_bytes_max);
-  at_most(step, "ids of one sender's forwarded requests", status.forwarded_ids, options_.forwarded_ids_max);
+  at_most(step, "bytes of pending requests", status.waiting_bytes, options_.waiting_bytes_max);
+  at_most(step, "pending forwarded requests", status.forwarded_waiting, options_.waiting_count_max);
+  at_most(step, "bytes of pending forwarded requests", status.forwarded_bytes, options_.waiting_bytes_max);
+  at_most(step, "forwarded request IDs kept for one sender", status.forwarded_ids,
+          options_.forwarded_ids_max);
   const machine::AnsweredRequests& answered = step.machine.machine().answered();
-  at_most(step, "remembered keys", answered.timed_count(), 2 * options_.retention.timed_max);
-  at_most(step, "remembered free-form keys", answered.free_form_count(),
+  at_most(step, "idempotency records", answered.timed_count(), 2 * options_.retention.timed_max);
+  at_most(step, "idempotency records with free-form keys", answered.free_form_count(),
           3 * options_.retention.free_form_max);
 }
 
@@ -79,7 +80,7 @@ void Bounds::check_entries(const NodeStep& step) const {
     if (entry.command == nullptr) continue;
     if (step.status.disk_is_full && entry.term == step.status.raft.term)
       findings_->violated(oracle::kBounds,
-                          fmt::format("node {} takes changes though its disk is full", step.node.value));
+                          fmt::format("node {} accepted a write although its disk is full", step.node.value));
     const std::vector<machine::Request>& requests = entry.command->requests;
     at_most(step, "requests in one entry", requests.size(), options_.entry_requests_max);
     if (requests.size() == 1) continue;
@@ -110,7 +111,7 @@ void Bounds::check_under_way(const NodeStep& step) const {
     }
     // Words are made for what is wrong alone: this is looked at after every step of a leader.
     if (bytes > most)
-      at_most(step, fmt::format("bytes under way to node {}", follower.node().value), bytes, most);
+      at_most(step, fmt::format("bytes in flight to node {}", follower.node().value), bytes, most);
   }
 }
 
@@ -127,7 +128,7 @@ void Bounds::check_log(const NodeStep& step, const DiskImage& disk) const {
   LogIndex needless = std::min(step.status.raft.durable, disk.applied());
   for (const raft::Progress& follower : raft.followers()) needless = std::min(needless, follower.match());
   if (needless <= base.plus(kept + kept / 4) || holds_a_time_of_standing_by(raft, needless)) return;
-  object(step, "entries that nobody needs", needless.value - base.value, kept + kept / 4);
+  object(step, "log entries that no node needs", needless.value - base.value, kept + kept / 4);
 }
 
 /// Whoever is away: what a node itself needs no more goes as soon as its log is longer than it may be.
@@ -145,7 +146,7 @@ void Bounds::check_limit(const NodeStep& step, const DiskImage& disk) const {
       object(step, what, is, most);
   };
   const std::uint64_t length = raft.last.value - raft.base.index.value;
-  check("entries in a log that could be cut", length, options_.raft.log_entries_max);
+  check("entries in a log that could be compacted", length, options_.raft.log_entries_max);
   if (length * largest_entry_bytes_ <= options_.raft.log_bytes_max) return;
   // A log that nobody cuts stays too long. So each entry is counted some sixteen times, however many there
   // are.
@@ -154,12 +155,12 @@ void Bounds::check_limit(const NodeStep& step, const DiskImage& disk) const {
   std::uint64_t bytes = 0;
   for (LogIndex at = raft.base.index.next(); at <= raft.last; at = at.next())
     bytes += step.machine.raft().entry_at(at)->bytes;
-  check("bytes in a log that could be cut", bytes, options_.raft.log_bytes_max);
+  check("bytes in a log that could be compacted", bytes, options_.raft.log_bytes_max);
 }
 
 void Bounds::object(const NodeStep& step, std::string_view what, std::uint64_t is, std::uint64_t most) const {
-  findings_->violated(oracle::kBounds, fmt::format("node {}: {}: {}, at most {} are allowed", step.node.value,
-                                                   what, is, most));
+  findings_->violated(oracle::kBounds,
+                      fmt::format("node {}: {}: {}, the limit is {}", step.node.value, what, is, most));
 }
 
 }  // namespace pawl::sim

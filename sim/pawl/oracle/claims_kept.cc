@@ -87,7 +87,7 @@ void ClaimsKept::count(const NodeStep& step, Leader& leader, bool is_first) {
       leader.longest = std::max(leader.longest, machine::with_drift(claim.ends - step.status.applied_time));
     if (claim.ends <= step.status.applied_time) late = &claim;
     if (claim.ends == machine::kNoEnd && !locks.is_holder({.name = claim.name, .token = claim.token}))
-      findings_->violated(oracle::kBounds, fmt::format("node {}: claim {} stands in line for {} for ever",
+      findings_->violated(oracle::kBounds, fmt::format("node {}: waiter {} for lock {} has no expiry",
                                                        step.node.value, claim.token, claim.name));
   }
   const auto is_gone = [&](const machine::LockRowKey& claim) { return !claims.contains(claim); };
@@ -97,8 +97,9 @@ void ClaimsKept::count(const NodeStep& step, Leader& leader, bool is_first) {
   const std::uint64_t stayed = claims.size() + ended - leader.claims.size();
   if (late != nullptr && !is_first && !has_no_command(step, before) &&
       ended + unseen_max(step, before, stayed) < kEndedAtOnce)
-    findings_->violated(oracle::kBounds, fmt::format("node {}: claim {} on {} is over and stays",
-                                                     step.node.value, late->token, late->name));
+    findings_->violated(oracle::kBounds,
+                        fmt::format("node {}: token {} of lock {} has expired but was not removed",
+                                    step.node.value, late->token, late->name));
   leader.claims = std::move(claims);
 }
 
@@ -112,9 +113,8 @@ void ClaimsKept::check_book(const NodeStep& step, Leader& leader) const {
   std::uint64_t most = leader.claims.size();
   for (const auto& [at, count] : leader.ended) most += count;
   if (step.status.booked_leases > most)
-    findings_->violated(oracle::kBounds,
-                        fmt::format("node {}: leases in its book: {}, though only {} can be going on",
-                                    step.node.value, step.status.booked_leases, most));
+    findings_->violated(oracle::kBounds, fmt::format("node {} tracks {} leases, but at most {} can be active",
+                                                     step.node.value, step.status.booked_leases, most));
 }
 
 }  // namespace pawl::sim

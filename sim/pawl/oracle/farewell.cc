@@ -22,7 +22,7 @@ void Farewell::look(std::span<const raft::Configuration* const> committed) {
       if (committed[group]->is_voter(member))
         findings_->violated(
             oracle::kSteward,
-            fmt::format("group 0 lets member {} go, which votes in group {}", member.value, group));
+            fmt::format("group 0 removed voter {}, which still votes in group {}", member.value, group));
 }
 
 }  // namespace pawl::sim

@@ -29,14 +29,16 @@ bool Guarded::touch(const Holding& holding, SimTime now) {
       violated(holding, fmt::format("client {} has the same token", other.client));
     const bool came_later = other.token > holding.token;
     if (exclude(holding, other) && came_later && !is_over)
-      violated(holding, fmt::format("client {} has had it since, under {}", other.client, other.token));
+      violated(holding,
+               fmt::format("client {} has since acquired it with token {}", other.client, other.token));
     is_fenced = is_fenced || (exclude(holding, other) && came_later);
     // Who is late here was there together with those who came before it.
     if (other.until <= now || (is_over && came_later)) continue;
     ++present;
     allowed = std::min(allowed, other.together);
   }
-  if (present > allowed) violated(holding, fmt::format("{} hold it together, and {} may", present, allowed));
+  if (present > allowed)
+    violated(holding, fmt::format("it has {} holders, the limit is {}", present, allowed));
   PAWL_SOMETIMES("client.holder-is-late-and-nobody-came", is_over && !is_fenced);
   PAWL_SOMETIMES("client.holder-is-late-and-fenced", is_fenced);
   PAWL_SOMETIMES("client.lock-changes-hands", !is_fenced && !seen.empty());
@@ -57,12 +59,12 @@ void Guarded::leave(const Holding& holding, SimTime now) {
 
 void Guarded::was_fenced(const Holding& holding, SimTime now) {
   PAWL_SOMETIMES("client.change-of-a-late-holder-is-refused");
-  if (holding.until > now) violated(holding, "a change that depends on it was refused");
+  if (holding.until > now) violated(holding, "a write guarded by it was refused");
 }
 
 void Guarded::violated(const Holding& holding, std::string_view what) {
-  findings_->violated(oracle::kOneHolder, fmt::format("client {} holds {} under {}; {}", holding.client,
-                                                      holding.name, holding.token, what));
+  findings_->violated(oracle::kOneHolder, fmt::format("client {} holds lock {} with token {}, but {}",
+                                                      holding.client, holding.name, holding.token, what));
 }
 
 }  // namespace pawl::sim

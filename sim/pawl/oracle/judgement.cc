@@ -80,8 +80,8 @@ void judge_keys(const NameCalls& name, Findings& findings, HistoryCounts& counts
     if (found->second->request()->operation != request->operation) continue;  // judged by the script
     ++counts.replays;
     if (!name.is_for_the_model && **found->second->outcome != **call->outcome)
-      findings.violated(oracle::kHistory,
-                        fmt::format("key {} on {} was answered in two ways", *request->key, call->name()));
+      findings.violated(oracle::kHistory, fmt::format("idempotency key {} on {} got two different responses",
+                                                      *request->key, call->name()));
   }
 }
 
@@ -113,22 +113,23 @@ void judge_life(const std::string& name, const NameCalls& calls, std::uint64_t i
   std::uint64_t revision = calls.first_revision.value_or(incarnation - (is_made_by_asking ? 1 : 0));
   std::int64_t last = calls.parameters.initial;
   for (const Issued& one : issued) {
-    if (one.revision <= revision) return wrong(one, "stands at a revision that another answer has");
+    if (one.revision <= revision) return wrong(one, "has the same revision as another response");
     const std::uint64_t missing = one.revision - revision - 1;
     revision = one.revision;
-    if (missing > hidden.calls) return wrong(one, "follows on more changes than anybody asked for");
+    if (missing > hidden.calls)
+      return wrong(one, "has a revision that implies more writes than clients sent");
     hidden.calls -= missing;
     if (calls.cycles) continue;
     const std::int64_t gap = hidden_between(calls.parameters, last, one.first);
-    if (gap < 0) return wrong(one, "was handed out again");
-    if (missing == 0 && gap != 0) return wrong(one, "follows on a gap");
+    if (gap < 0) return wrong(one, "was issued twice");
+    if (missing == 0 && gap != 0) return wrong(one, "follows a gap");
     if (gap > hidden.values || gap < static_cast<std::int64_t>(missing))
-      return wrong(one, "follows on a gap that nobody can have filled");
+      return wrong(one, "follows a gap that no request can explain");
     hidden.values -= gap;
     last = one.last;
     const auto a = ordinal(calls.parameters, one.first);
     const auto b = ordinal(calls.parameters, one.last);
-    if (!a || !b || *b - *a + 1 != one.count) return wrong(one, "is not as many values as were asked for");
+    if (!a || !b || *b - *a + 1 != one.count) return wrong(one, "is not the requested number of values");
   }
 }
 
@@ -150,7 +151,7 @@ void judge_issued(const std::string& name, const NameCalls& calls, Findings& fin
     }
   }
   if (!calls.has_lives && lives.size() > 1)
-    findings.violated(oracle::kHistory, fmt::format("{}: lived twice though nobody deleted it", name));
+    findings.violated(oracle::kHistory, fmt::format("{}: has two incarnations but was never deleted", name));
   for (auto& [incarnation, issued] : lives) judge_life(name, calls, incarnation, issued, hidden, findings);
 }
 
@@ -218,7 +219,7 @@ void judge_real_time(const std::string& text, const NameCalls& name, Findings& f
   if (decision.is_violation())
     findings.violated(oracle::kHistory, fmt::format("{}: {}", text, decision.reason));
   if (decision.answer == checker::Answer::Undecided)
-    counts.undecided = fmt::format("{}: not decided: {}", text, decision.reason);
+    counts.undecided = fmt::format("{}: undecided: {}", text, decision.reason);
 }
 
 void count(const CallRecord& call, HistoryCounts& counts) {

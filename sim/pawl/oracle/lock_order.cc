@@ -94,7 +94,7 @@ void judge_growth(std::string_view root, const std::vector<Numbered>& made, Find
       [&](const Numbered& one, const Numbered& before) {
         if (one.number > before.number) return;
         findings.violated(oracle::kOneHolder,
-                          fmt::format("under the root {} somebody got {}, after {} had been given out", root,
+                          fmt::format("partition key {}: token or incarnation {} was issued after {}", root,
                                       one.number, before.number));
       });
 }
@@ -110,9 +110,11 @@ void judge_line(std::string_view lock, Seen& seen, Findings& findings) {
         const auto first = came.find(waiter.number);
         PAWL_SOMETIMES("oracle.somebody-waits-behind-a-holder", first != came.end());
         if (first == came.end() || first->second->end > came_at(holder)) return;
-        findings.violated(oracle::kOneHolder,
-                          fmt::format("{} still waits for {}, though {} came later and has had it",
-                                      waiter.number, lock, holder.number));
+        findings.violated(
+            oracle::kOneHolder,
+            fmt::format(
+                "token {} still waits for lock {}, although token {} arrived later and was granted it",
+                waiter.number, lock, holder.number));
       });
 }
 

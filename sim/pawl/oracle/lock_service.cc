@@ -74,7 +74,7 @@ class Judge {
     const auto* await = asked<machine::LockAwait>(call);
     const ClaimsOnLock* claims = await == nullptr ? nullptr : find(locks_, await->name);
     if (claims != nullptr && call.is_ok())
-      at_most(turn_max_, call, turn_since(*claims, *await), "who stood next in line for it heard nothing");
+      at_most(turn_max_, call, turn_since(*claims, *await), "the next waiter");
     const machine::Request* request = call.request();
     const auto* acquire =
         request == nullptr ? nullptr : std::get_if<machine::LockAcquire>(&request->operation);
@@ -83,7 +83,7 @@ class Judge {
     claims = is_refused ? find(locks_, acquire->name) : nullptr;
     if (claims != nullptr && call.started - free_since(*claims, call) > turn_max_)
       findings_->violated(oracle::kService,
-                          fmt::format("{} was free for more than {} us, and was refused as held",
+                          fmt::format("lock {} was refused as held after being free for more than {} us",
                                       acquire->name, in_us(turn_max_)));
   }
 
@@ -91,17 +91,17 @@ class Judge {
     const auto* get = asked<machine::LockGet>(call);
     const ClaimsOnLock* claims = get == nullptr || !get->seen ? nullptr : find(locks_, get->name);
     if (claims == nullptr) return;
-    at_most(news_max_, call, news_since(*claims, call, *get->seen, news_max_),
-            "who watched it heard nothing");
+    at_most(news_max_, call, news_since(*claims, call, *get->seen, news_max_), "a watcher");
   }
 
   void at_most(Duration most, const CallRecord& call, SimTime since, std::string_view what) const {
     if (since == kSimNever) return;
     const Duration took = call.ended - std::max(since, call.started);
     if (took > most)
-      findings_->violated(oracle::kService,
-                          fmt::format("{} passed on, and {} of it for {} us, {} us are allowed",
-                                      lock_of(call), what, in_us(took), in_us(most)));
+      findings_->violated(
+          oracle::kService,
+          fmt::format("lock {} changed hands, but {} was not notified for {} us; the limit is {} us",
+                      lock_of(call), what, in_us(took), in_us(most)));
   }
   static const std::string& lock_of(const CallRecord& call) {
     const auto* await = asked<machine::LockAwait>(call);

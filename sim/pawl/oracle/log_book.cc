@@ -62,9 +62,10 @@ void LogBook::booted(NodeId node, std::uint64_t, const DiskImage& image) {
     lost_logs_.erase(log.member);
   if (image.last().value > begin_.index.value + kEntriesMax) {
     log.terms.clear();
-    return findings_->violated(oracle::kLogMatching,
-                               fmt::format("node {} starts with a log that ends at {}, where nobody came",
-                                           node.value, image.last().value));
+    return findings_->violated(
+        oracle::kLogMatching,
+        fmt::format("node {} started with a log that ends at index {}, which no node has reached", node.value,
+                    image.last().value));
   }
   // An empty folder may begin before all others.
   log.terms.resize(image.last() < begin_.index ? 0 : image.last().value - begin_.index.value);
@@ -129,9 +130,8 @@ void LogBook::wrote(NodeId node, const raft::LogWrite& write) {
     const LogIndex index = write.truncate_from->plus(i);
     if (index > committed_last() || removed_[i] != ghost_[place_of(index)].term) continue;
     if (term_at(node, index) == removed_[i]) continue;
-    findings_->violated(oracle::kCommitted,
-                        fmt::format("node {} removes entry {} (term {}), which was committed", node.value,
-                                    index.value, removed_[i].value));
+    findings_->violated(oracle::kCommitted, fmt::format("node {} truncated committed entry {} (term {})",
+                                                        node.value, index.value, removed_[i].value));
     return;
   }
 }
@@ -145,14 +145,15 @@ void LogBook::begin_anew(NodeId node, Log& log, raft::LogPosition behind) {
   if (!is_committed && (behind != begin_ || behind.index == LogIndex{}))
     return findings_->violated(
         oracle::kCommitted,
-        fmt::format("node {} begins its log behind entry {} (term {}), which was never committed", node.value,
-                    behind.index.value, behind.term.value));
+        fmt::format("node {} installed a snapshot at entry {} (term {}), which was never committed",
+                    node.value, behind.index.value, behind.term.value));
   const std::uint64_t count = behind.index.value - begin_.index.value;
   for (std::uint64_t place = count; place < std::min(log.terms.size(), ghost_.size()); ++place)
     if (log.terms[place] == ghost_[place].term)
       return findings_->violated(
-          oracle::kCommitted, fmt::format("node {} drops entry {} (term {}), which was committed", node.value,
-                                          index_at(place).value, log.terms[place].value));
+          oracle::kCommitted,
+          fmt::format("node {} discarded committed entry {} (term {}) when installing a snapshot", node.value,
+                      index_at(place).value, log.terms[place].value));
   log.terms.resize(count);
   for (std::uint64_t place = 0; place < count; ++place) log.terms[place] = ghost_[place].term;
 }
@@ -161,8 +162,8 @@ void LogBook::append(NodeId node, Log& log, const raft::Entry& entry) {
   const Term previous = log.terms.empty() ? begin_.term : log.terms.back();
   if (entry.index != index_at(log.terms.size()) || entry.term < previous) {
     findings_->violated(oracle::kLogMatching,
-                        fmt::format("node {} writes entry {} of term {} behind entry {} of term {}",
-                                    node.value, entry.index.value, entry.term.value,
+                        fmt::format("node {} wrote entry {} of term {} after entry {} of term {}", node.value,
+                                    entry.index.value, entry.term.value,
                                     index_at(log.terms.size()).previous().value, previous.value));
     return;
   }
@@ -189,7 +190,7 @@ void LogBook::check_matching(NodeId node, const raft::Entry& entry, Term previou
   } else if (known->previous != previous || !is_same(known->command, entry.command) ||
              !is_same(known->members, entry.members)) {
     findings_->violated(oracle::kLogMatching,
-                        fmt::format("node {} writes another entry {} of term {} than somebody before",
+                        fmt::format("node {} wrote an entry {} of term {} that differs from an earlier copy",
                                     node.value, entry.index.value, entry.term.value));
   }
 }
@@ -206,7 +207,7 @@ void LogBook::became_leader(NodeId node, std::uint64_t life, Term term) {
     ++leader_count_;
   } else if (leader.node != node || leader.life != life) {
     findings_->violated(oracle::kOneLeader,
-                        fmt::format("node {} (life {}) leads term {}, which node {} (life {}) led",
+                        fmt::format("node {} (boot {}) leads term {}, which node {} (boot {}) already led",
                                     node.value, life, term.value, leader.node.value, leader.life));
   }
   // Leader completeness (Raft thesis 3.6.3). With log matching the newest entry of earlier terms decides.
@@ -254,11 +255,12 @@ void LogBook::trusts(NodeId node, LogIndex durable, const DiskImage& disk) const
   const Term term = term_at(node, durable);
   const Term held = disk.term_at(durable);
   if (term == held) return;
-  findings_->violated(oracle::kPromiseEarly,
-                      fmt::format("node {} takes entry {} (term {}) to be durable; its disk {}", node.value,
-                                  durable.value, term.value,
-                                  held == Term{0} ? std::string("has none there")
-                                                  : fmt::format("has that of term {} there", held.value)));
+  findings_->violated(
+      oracle::kPromiseEarly,
+      fmt::format("node {} considers entry {} (term {}) durable, but its disk {}", node.value, durable.value,
+                  term.value,
+                  held == Term{0} ? std::string("has no entry at that index")
+                                  : fmt::format("has an entry of term {} at that index", held.value)));
 }
 
 /// Whether the folder that the member has lost had that entry, or was about to.
@@ -280,9 +282,10 @@ void LogBook::check_durable(NodeId node, LogIndex index, std::span<const DiskIma
     return is_there || (disk.is_old() && held(voter, index, term));
   };
   if (has_majority(members_of(node), holds)) return;
-  findings_->violated(oracle::kCommitDurable,
-                      fmt::format("node {} commits entry {} (term {}), which is not on most voters' disks",
-                                  node.value, index.value, term.value));
+  findings_->violated(
+      oracle::kCommitDurable,
+      fmt::format("node {} committed entry {} (term {}), which is not durable on a majority of the voters",
+                  node.value, index.value, term.value));
 }
 
 }  // namespace pawl::sim

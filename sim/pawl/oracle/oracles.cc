@@ -12,7 +12,7 @@
 namespace pawl::sim {
 
 Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginning& beginning,
-                 Findings& findings, GroupId group)
+                 Findings& findings, GroupId group, Assumptions assumptions)
     : findings_(&findings),
       logs_(nodes, beginning, findings),
       promises_(nodes, findings),
@@ -21,10 +21,25 @@ Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginn
       quotas_(nodes, options.quota, findings),
       claims_(nodes, findings),
       attention_(nodes, options.raft.election_timeout, findings),
+      leases_(assumptions.drift_ppm_max, findings),
+      member_changes_(nodes, group, options.raft.election_timeout, findings),
       seen_(nodes + 1),
       begin_(beginning.index),
       room_least_bytes_(options.disk.room_least_bytes) {
   states_.reserve(4096);
+  if (assumptions.has_ordered_links) pipelines_.emplace(findings);
+}
+
+Term Oracles::newest_term() const {
+  Term newest;
+  for (const Seen& seen : seen_) newest = std::max(newest, seen.raft.term);
+  return newest;
+}
+
+void Oracles::asked(NodeId node, const node::FromClient& input) {
+  answers_.asked(node, input, logs_);
+  leases_.asked(input);
+  if (pipelines_) pipelines_->asked(node, input);
 }
 
 void Oracles::booted(NodeId node, std::uint64_t life, const node::Group& machine, const DiskImage& image) {
@@ -40,6 +55,7 @@ void Oracles::booted(NodeId node, std::uint64_t life, const node::Group& machine
   answers_.booted(node, status);
   quotas_.booted(node, status.applied);
   attention_.booted(node, status.raft);
+  if (pipelines_) pipelines_->booted(node);
 }
 
 void Oracles::stepped(const NodeStep& step, std::span<const DiskImage* const> disks) {
@@ -54,10 +70,16 @@ void Oracles::stepped(const NodeStep& step, std::span<const DiskImage* const> di
   bounds_.stepped(step, disk);
   quotas_.stepped(step);
   claims_.stepped(step);
+  member_changes_.stepped(step, logs_);
+  for (const node::ClientReply* reply : step.replies) {
+    leases_.answered(*reply);
+    if (pipelines_) pipelines_->answered(*reply);
+  }
   // Other oracles take the node's word for it.
   if (step.status.disk_is_full && step.room_bytes >= room_least_bytes_ + room_least_bytes_ / 4)
-    findings_->violated(oracle::kAlarm,
-                        fmt::format("node {} says that its disk is full, which has room", step.node.value));
+    findings_->violated(
+        oracle::kAlarm,
+        fmt::format("node {} reports a full disk although there is free space", step.node.value));
 }
 
 /// Most steps are heartbeats, repetitions and refusals: they move a timer, and leave log, role and state as
@@ -76,13 +98,14 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
     if (write.reset_to) promises_.truncated(step.node, write.reset_to->index.next());
     if (write.truncate_from) promises_.truncated(step.node, *write.truncate_from);
     logs_.wrote(step.node, write);
+    if (!write.append.empty()) leases_.appended(write.append.back().index);
     check_hybrid_times(step);
   }
   if (disks[step.node.value - 1]->is_old()) old_in_[step.node.value] = step.status.raft.term;
   for (const node::Event& event : step.events) {
     if (const auto* differs = std::get_if<node::StateDiffers>(&event))
       findings_->violated(oracle::kAlarm,
-                          fmt::format("node {} says that node {} holds another state at index {}",
+                          fmt::format("node {} reports that node {} has diverged at index {}",
                                       step.node.value, differs->other.value, differs->index.value));
     const auto* raft_event = std::get_if<raft::Event>(&event);
     if (raft_event == nullptr) continue;
@@ -92,6 +115,7 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
         promises_.became_leader(step.node, changed->term, *disks[step.node.value - 1],
                                 logs_.members_of(step.node));
         elections_.push_back({findings_->now(), step.node});
+        leases_.leader_elected();
       }
     check_alarm(step, *raft_event, disks);
   }
@@ -100,10 +124,14 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
   // Raft thesis 4.1: a change of members goes with its entry.
   if (step.persist != nullptr && (step.persist->log.truncate_from || step.persist->log.reset_to) &&
       step.machine.raft().members() != logs_.members_of(step.node))
-    findings_->violated(oracle::kInvariant,
-                        fmt::format("node {} goes by other members than its log names", step.node.value));
+    findings_->violated(
+        oracle::kInvariant,
+        fmt::format("node {} uses a membership that differs from the one in its log", step.node.value));
   check_applied(step);
-  answers_.committed(logs_);
+  answers_.committed(logs_, [this](const CommittedEntry& entry) {
+    leases_.committed(entry);
+    if (pipelines_) pipelines_->committed(entry);
+  });
 }
 
 /// Of what a leader has just made: the entry in front of it is in its log, or was dropped.
@@ -135,10 +163,10 @@ void Oracles::check_alarm(const NodeStep& step, const raft::Event& event,
   const auto* lost = std::get_if<raft::FollowerLostEntries>(&event);
   if (lost != nullptr && !was_old(node_of(lost->follower)))
     findings_->violated(oracle::kAlarm,
-                        fmt::format("node {} says that node {} lost entries up to {}, which are on its disk",
-                                    node.value, lost->follower.value, lost->held.value));
+                        fmt::format("node {} wrongly reports that node {} lost entries up to {}", node.value,
+                                    lost->follower.value, lost->held.value));
   if (const auto* disbelieved = std::get_if<raft::Disbelieved>(&event))
-    findings_->violated(oracle::kAlarm, fmt::format("node {} heard of node {} what cannot be true: {}",
+    findings_->violated(oracle::kAlarm, fmt::format("node {} rejected a message from node {} as invalid: {}",
                                                     node.value, disbelieved->node.value, disbelieved->what));
 }
 
@@ -175,13 +203,14 @@ void Oracles::check_state(NodeId node, LogIndex applied, const State& state) {
   if (state.is_hollow) {
     if (state.digest == machine::StateMachine().digest()) return;
     return findings_->violated(oracle::kDigest,
-                               fmt::format("node {} stands by, and keeps a state", node.value));
+                               fmt::format("node {} is not a replica but still holds state", node.value));
   }
   // An empty folder begins before the others did.
   if (applied < begin_) return;
   if (applied > logs_.committed_last())
-    return findings_->violated(oracle::kInvariant, fmt::format("node {} applied {}, which nobody committed",
-                                                               node.value, applied.value));
+    return findings_->violated(
+        oracle::kInvariant,
+        fmt::format("node {} applied entry {}, which was never committed", node.value, applied.value));
   const std::uint64_t place = applied.value - begin_.value;
   if (states_.size() <= place) states_.resize(place + 1);
   std::optional<State>& known = states_[place];
@@ -195,12 +224,14 @@ void Oracles::check_state(NodeId node, LogIndex applied, const State& state) {
     findings_->violated(
         oracle::kBounds,
         fmt::format(
-            "node {} counts {} bytes of sequences and locks at applied index {}, and somebody before {}",
+            "node {} counts {} bytes of sequences and locks at applied index {}; an earlier count was {}",
             node.value, state.bytes, applied.value, known->bytes));
   if (known->digest != state.digest)
-    findings_->violated(oracle::kDigest,
-                        fmt::format("node {} holds another state at applied index {} than somebody before",
-                                    node.value, applied.value));
+    findings_->violated(
+        oracle::kDigest,
+        fmt::format(
+            "node {} has diverged: its state at applied index {} differs from the one first seen there",
+            node.value, applied.value));
 }
 
 void Oracles::leaving(NodeId from, NodeId to, const std::vector<node::PeerMessage>& messages,

@@ -15,23 +15,32 @@
 #include "sim/pawl/oracle/bounds.h"
 #include "sim/pawl/oracle/claims_kept.h"
 #include "sim/pawl/oracle/election.h"
+#include "sim/pawl/oracle/lease_promises.h"
 #include "sim/pawl/oracle/log_book.h"
+#include "sim/pawl/oracle/member_changes.h"
+#include "sim/pawl/oracle/pipeline_order.h"
 #include "sim/pawl/oracle/promises.h"
 #include "sim/pawl/oracle/quotas.h"
 #include "sim/pawl/oracle/step_seen.h"
 
 namespace pawl::sim {
 
+/// Properties of the run that some guarantees depend on.
+struct Assumptions {
+  std::int64_t drift_ppm_max = 0;
+  bool has_ordered_links = false;
+};
+
 class Oracles {
  public:
   /// All of them judge one group. `options` are those of every node.
   Oracles(std::uint32_t nodes, const node::Options& options, const Beginning& beginning, Findings& findings,
-          GroupId group = kFirstGroup);
+          GroupId group = kFirstGroup, Assumptions assumptions = {});
 
   /// The node starts from its disk. Called before its first step.
   void booted(NodeId node, std::uint64_t life, const node::Group& machine, const DiskImage& image);
   /// A client's request or query comes to the node, and is in its next step.
-  void asked(NodeId node, const node::FromClient& input) { answers_.asked(node, input, logs_); }
+  void asked(NodeId node, const node::FromClient& input);
   /// Called after every step, before its effects are performed.
   void stepped(const NodeStep& step, std::span<const DiskImage* const> disks);
   /// Messages leave the node now.
@@ -40,6 +49,8 @@ class Oracles {
 
   /// Who came to lead, and when, in order.
   const std::vector<Election>& elections() const { return elections_; }
+  /// The highest term of any node.
+  Term newest_term() const;
   const LogBook& logs() const { return logs_; }
   std::uint64_t promise_count() const { return promises_.count(); }
   std::uint64_t answers_judged() const { return answers_.judged(); }
@@ -77,6 +88,10 @@ class Oracles {
   Quotas quotas_;
   ClaimsKept claims_;
   Attention attention_;
+  LeasePromises leases_;
+  MemberChanges member_changes_;
+  /// Only where links are ordered.
+  std::optional<PipelineOrder> pipelines_;
   std::vector<Election> elections_;
   std::vector<Seen> seen_;
   /// By node: the newest term in which it ran on a folder that was put back.

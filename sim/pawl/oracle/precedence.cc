@@ -32,8 +32,8 @@ void Precedence::judge() const {
     for (const Slight& it : slights_[node - 1])
       findings_->violated(
           oracle::kPrecedence,
-          fmt::format("node {} leads group {} in the end, though node {} has a higher priority", node,
-                      it.group.value, it.better.value));
+          fmt::format("node {} leads group {} at the end of the run, although node {} has a higher priority",
+                      node, it.group.value, it.better.value));
 }
 
 }  // namespace pawl::sim

@@ -41,8 +41,8 @@ void Promises::promise_term(NodeId node, Term term, const DiskImage& image) {
   if (term > ledger.term) ledger.term = term;
   if (image.hard().term < term)
     findings_->violated(oracle::kPromiseEarly,
-                        fmt::format("node {} speaks in term {} while its disk knows term {}", node.value,
-                                    term.value, image.hard().term.value));
+                        fmt::format("node {} sent a message in term {} while its disk has term {}",
+                                    node.value, term.value, image.hard().term.value));
 }
 
 void Promises::promise_vote(NodeId node, Vote vote, const DiskImage& image) {
@@ -51,13 +51,13 @@ void Promises::promise_vote(NodeId node, Vote vote, const DiskImage& image) {
   if (ledger.vote.term == vote.term && ledger.vote.candidate != vote.candidate)
     findings_->violated(
         oracle::kPromiseKept,
-        fmt::format("node {} votes for node {} in term {}, where it voted for node {}", node.value,
+        fmt::format("node {} voted for node {} in term {} after voting for node {}", node.value,
                     vote.candidate.value, vote.term.value, ledger.vote.candidate.value));
   if (ledger.vote.term < vote.term) ledger.vote = vote;
   voters_[{vote.term, vote.candidate}].insert(image.member_of(node));
   if (image.hard().term == vote.term && image.hard().voted_for != vote.candidate)
     findings_->violated(oracle::kPromiseEarly,
-                        fmt::format("node {} votes for node {} in term {} before that is on its disk",
+                        fmt::format("node {} sent its vote for node {} in term {} before writing it to disk",
                                     node.value, vote.candidate.value, vote.term.value));
 }
 
@@ -68,7 +68,7 @@ void Promises::became_leader(NodeId node, Term term, const DiskImage& image,
   if (image.hard().term == term && image.hard().voted_for == member) voters.insert(member);
   if (has_majority(members, [&](NodeId voter) { return voters.contains(voter); })) return;
   findings_->violated(oracle::kOneLeader,
-                      fmt::format("node {} leads term {} by the votes of {} nodes, which are not most voters",
+                      fmt::format("node {} became leader of term {} with {} votes, which is not a majority",
                                   node.value, term.value, voters.size()));
 }
 
@@ -111,8 +111,8 @@ void Promises::check_restart(NodeId node, const DiskImage& image) {
   const raft::HardState& hard = image.hard();
   if (hard.term < ledger.term)
     findings_->violated(oracle::kPromiseKept,
-                        fmt::format("node {} restarts in term {}; it has spoken in term {}", node.value,
-                                    hard.term.value, ledger.term.value));
+                        fmt::format("node {} restarted in term {} after sending a message in term {}",
+                                    node.value, hard.term.value, ledger.term.value));
   const bool keeps_its_vote = ledger.has_forgotten && hard.voted_for == ledger.member;
   if (hard.term == ledger.vote.term && hard.voted_for != ledger.vote.candidate && !keeps_its_vote)
     findings_->violated(

@@ -64,9 +64,9 @@ void Quotas::stepped(const NodeStep& step) {
 void Quotas::look_at(const NodeStep& step, const machine::Request& request) {
   const machine::StateMachine& machine = step.machine.machine();
   if (may_add_claim(request.operation) && machine.locks().bytes() >= quota_.lock_bytes)
-    return object(step, "a claim on a lock", machine.locks().bytes(), quota_.lock_bytes);
+    return object(step, "a new lock holder or waiter", machine.locks().bytes(), quota_.lock_bytes);
   if (machine.locks().bytes() >= quota_.lock_bytes && lengthens_owner(request.operation, machine.locks()))
-    return object(step, "a longer name of a lock's owner", machine.locks().bytes(), quota_.lock_bytes);
+    return object(step, "a longer lock owner name", machine.locks().bytes(), quota_.lock_bytes);
   if (machine.sequence_bytes() < quota_.sequence_bytes) return;
   const auto is_missing = [&](std::string_view name) {
     return !machine.query(machine::SequenceGet{std::string(name)});
@@ -76,10 +76,9 @@ void Quotas::look_at(const NodeStep& step, const machine::Request& request) {
 }
 
 void Quotas::object(const NodeStep& step, std::string_view what, std::uint64_t is, std::uint64_t most) const {
-  findings_->violated(
-      oracle::kBounds,
-      fmt::format("node {} takes {}, though those that are there have {} bytes, and may have {}",
-                  step.node.value, what, is, most));
+  findings_->violated(oracle::kBounds,
+                      fmt::format("node {} accepted {} although {} bytes are in use and the quota is {}",
+                                  step.node.value, what, is, most));
 }
 
 }  // namespace pawl::sim

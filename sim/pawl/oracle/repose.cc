@@ -57,9 +57,8 @@ void Repose::judge_rest(GroupId id) const {
   const SimTime now = findings_->now();
   if (now < group.had_locks_at + rest_after_ + kSilence * 2) return;
   if (now < group.spoke_at + kSilence || !std::ranges::all_of(group.nodes, &Member::rests))
-    findings_->violated(
-        oracle::kRest,
-        fmt::format("group {} does not rest, though nobody has wanted anything for long", id.value));
+    findings_->violated(oracle::kRest,
+                        fmt::format("group {} did not quiesce after a long idle period", id.value));
 }
 
 void Repose::judge_members(GroupId id) const {
@@ -71,7 +70,7 @@ void Repose::judge_members(GroupId id) const {
     if (who(member.members) != who(first) || first.is_joint() || member.is_hollow)
       return findings_->violated(
           oracle::kSteward,
-          fmt::format("group {} has not come to the members of group 0 in the end", id.value));
+          fmt::format("group {} does not have the members of group 0 at the end of the run", id.value));
 }
 
 void Repose::judge_places(GroupId id) const {
@@ -88,9 +87,9 @@ void Repose::judge_places(GroupId id) const {
     if (member.members != wanted || wanted.voters.size() != replicas_ || member.is_hollow == should_hold)
       return findings_->violated(
           oracle::kSteward,
-          fmt::format("group {} does not live on just the {} nodes that it should in the end, "
-                      "by node {}",
-                      id.value, replicas_, node));
+          fmt::format(
+              "group {} is not on exactly its {} assigned nodes at the end of the run, according to node {}",
+              id.value, replicas_, node));
   }
 }
 
@@ -108,13 +107,15 @@ void Repose::judge_shares() const {
   if (const auto [fewest, most] = std::ranges::minmax(held); most > fewest + 1) {
     if (was_moved_) return;
     return findings_->violated(
-        oracle::kSteward, fmt::format("in the end the voters hold from {} to {} groups each", fewest, most));
+        oracle::kSteward,
+        fmt::format("replicas are unbalanced at the end of the run: voters hold {} to {} groups each", fewest,
+                    most));
   }
   const auto [least, most] = std::ranges::minmax(shares);
   if (all != groups_.size() - 1 || (are_equals_ && most > least + 1))
-    findings_->violated(oracle::kSteward,
-                        fmt::format("in the end the voters lead from {} to {} groups each, together {} of {}",
-                                    least, most, all, groups_.size() - 1));
+    findings_->violated(oracle::kSteward, fmt::format("leaders are unbalanced at the end of the run: voters "
+                                                      "lead {} to {} groups each, {} of {} in total",
+                                                      least, most, all, groups_.size() - 1));
 }
 
 }  // namespace pawl::sim

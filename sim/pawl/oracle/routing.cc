@@ -62,12 +62,13 @@ void Routing::asked(NodeId node, ClientRef client, const node::Ask& ask) {
 void Routing::given(GroupId group, const node::FromClient& input) {
   const auto found = calls_.find(input.client);
   if (found == calls_.end())
-    return findings_->violated(oracle::kRouting, fmt::format("group {} is asked for nobody", group.value));
+    return findings_->violated(oracle::kRouting,
+                               fmt::format("group {} received a request that no client sent", group.value));
   Call& call = found->second;
   const bool is_meant = call.group ? call.group == group : std::holds_alternative<machine::Query>(call.ask);
-  if (!is_meant) wrong(call, fmt::format("is brought to group {}", group.value));
-  if (!call.asked.insert(group).second) wrong(call, "is brought to one group twice");
-  if (to_text(input.content) != to_text(call.ask)) wrong(call, "becomes another on its way to a group");
+  if (!is_meant) wrong(call, fmt::format("was wrongly routed to group {}", group.value));
+  if (!call.asked.insert(group).second) wrong(call, "was routed to the same group twice");
+  if (to_text(input.content) != to_text(call.ask)) wrong(call, "was altered during routing");
 }
 
 void Routing::answered_by(GroupId group, const node::ClientReply& reply) {
@@ -79,15 +80,16 @@ void Routing::answered_by(GroupId group, const node::ClientReply& reply) {
 
 void Routing::answered(const node::ClientReply& reply) {
   const auto found = calls_.extract(reply.client);
-  if (found.empty()) return findings_->violated(oracle::kRouting, "somebody is answered who does not wait");
+  if (found.empty()) return findings_->violated(oracle::kRouting, "a response matches no pending request");
   const Call& call = found.mapped();
-  if (!is_complete(call)) return wrong(call, "is answered before the groups that keep its names have");
+  if (!is_complete(call)) return wrong(call, "got a response before its groups had responded");
   if (call.group) {
-    if (!is_same_outcome(call.parts.front(), reply.outcome)) wrong(call, "is not told what its group said");
+    if (!is_same_outcome(call.parts.front(), reply.outcome))
+      wrong(call, "got a response that differs from its group's");
   } else if (std::holds_alternative<machine::Query>(call.ask)) {
     judge_page(call, reply.outcome);
   } else if (reply.outcome || reply.outcome.error().code != ErrorCode::InvalidArgument) {
-    wrong(call, "has names of several roots, and is not refused for it");
+    wrong(call, "spans several partition keys but was not refused");
   }
 }
 
@@ -95,10 +97,10 @@ void Routing::stepped(NodeId node) {
   for (auto& [client, call] : calls_) {
     if (call.node != node) continue;
     if (std::exchange(call.is_overdue, is_complete(call)) && call.is_overdue)
-      return wrong(call, "is not answered, though no group has more to say");
-    if (call.asked.empty()) return wrong(call, "is brought to no group");
+      return wrong(call, "got no response although all its groups have responded");
+    if (call.asked.empty()) return wrong(call, "was not routed to any group");
     if (call.asked.size() - call.parts.size() > listing_width_)
-      return wrong(call, "is with more groups at a time than it may be");
+      return wrong(call, "is pending in more groups than the limit allows");
   }
 }
 
@@ -112,11 +114,12 @@ bool Routing::is_complete(const Call& call) const {
 void Routing::judge_page(const Call& call, const machine::Outcome& outcome) const {
   const auto refusal = std::ranges::find_if(call.parts, is_refusal);
   if (refusal != call.parts.end()) {
-    if (!is_same_outcome(*refusal, outcome)) wrong(call, "is not told that a group refused it");
+    if (!is_same_outcome(*refusal, outcome))
+      wrong(call, "did not get the error that one of its groups returned");
     return;
   }
   if (!is_same_outcome(page_of(std::get<machine::Query>(call.ask), call.parts), outcome))
-    wrong(call, "is not told the first names of all groups");
+    wrong(call, "got a page that is not the ordered merge of all groups");
 }
 
 void Routing::wrong(const Call& call, std::string_view what) const {

@@ -6,53 +6,63 @@ namespace pawl::sim {
 
 std::span<const OracleRule> rules_of_pawl() {
   using namespace oracle;
-  static constexpr std::array<OracleRule, 24> kRules{{
+  static constexpr std::array<OracleRule, 26> kRules{{
       {kInvariant,
-       "The facts about one node's consensus hold after every step, and it applies what is committed, once."},
-      {kOneLeader, "A term has one leader at most, in one life of one node (Raft thesis 3.4)."},
+       "A node's Raft invariants hold after every step, and the node applies each committed entry once."},
+      {kOneLeader,
+       "A term has at most one leader, which does not lead it again after a restart (Raft thesis 3.4)."},
       {kLeaderKept,
-       "Who hears a quorum goes on leading, and who hears a leader votes for nobody else (Raft thesis 4.2.3, "
-       "6.2)."},
+       "A leader in contact with a quorum stays leader, and a follower in contact with a leader votes for no "
+       "other node (Raft thesis 4.2.3, 6.2)."},
       {kLogMatching,
-       "Entries of the same index and term are the same, and so is all before them (Raft thesis 3.5); logs "
-       "have no holes, terms never decrease along them, and hybrid times grow."},
+       "Logs that share an index and term are identical up to that entry (Raft thesis 3.5). Logs have no "
+       "gaps, their terms never decrease, and their hybrid timestamps increase."},
       {kCommitted,
-       "What was committed once stays, at its place and with its term, and every later leader has it (Raft "
-       "thesis 3.6.3)."},
-      {kCommitDurable, "What is committed lies durably on a majority of the disks."},
-      {kDigest, "Nodes that applied the same index hold the same state."},
+       "A committed entry keeps its index and term, and every later leader has it (Raft thesis 3.6.3)."},
+      {kCommitDurable, "A committed entry is durable on a majority of the voters."},
+      {kDigest, "Nodes with the same applied index have the same state."},
       {kPromiseEarly,
-       "A vote or an acknowledgement leaves, and an entry counts as durable, only when it is on the own "
+       "A node sends a vote or an acknowledgement, or counts an entry as durable, only after writing it to "
        "disk."},
-      {kPromiseKept, "A vote or an acknowledgement that has left is still true after a restart."},
+      {kPromiseKept, "A vote or an acknowledgement that a node sent still holds after a restart."},
       {kHistory,
-       "What the clients saw has an order that explains it (it is linearizable): every number is handed out "
-       "once, none is left out, and a key has one effect and one answer."},
-      {kModel, "Every answer is the one that the objects' model gives for the committed log."},
-      {kRefused, "What was refused as not done is never done, and nothing is done that nobody asked for."},
+       "The client history is linearizable: no number is repeated or skipped, and an idempotency key has one "
+       "effect and one response."},
+      {kModel, "Every response matches what the reference model computes from the committed log."},
+      {kRefused,
+       "A request that was definitely refused never takes effect, and nothing takes effect without a "
+       "request."},
       {kOneHolder,
-       "A lock has one holder at a time, for as long as it was told, in the order in which they came; each "
-       "token and incarnation is larger than those before it under its root."},
-      {kGuidance, "A node that knows the leader names it, and brings requests to it where it is asked to."},
-      {kBounds, "What a node keeps, and what it has under way, stays within its limits."},
-      {kService, "In quiet, and soon after a single fault, clients are served in good time."},
-      {kAlarm, "Nobody is told of a loss that did not happen."},
+       "A lock has no more holders than allowed, never expires before the promised time, and is granted in "
+       "order of arrival. Fencing tokens and incarnations increase within a partition key."},
+      {kGuidance, "A node that knows the leader names it, and forwards requests to it when asked to."},
+      {kBounds, "A node's stored and in-flight data stay within the configured limits."},
+      {kService,
+       "Clients are served within the scenario's latency limits, both without faults and after a single "
+       "fault."},
+      {kAlarm, "No node reports data loss, divergence or a full disk that did not occur."},
       {kRouting,
-       "A request is answered by the group of its root, and refused if it has several; a page holds the "
-       "first "
-       "names of all groups."},
+       "A request is served by the group of its partition key, and refused if it spans several keys. A "
+       "listing merges the names of all groups in order."},
       {kRest,
-       "A group without work comes to rest; it wakes for its timers, and when its leader or its quorum falls "
-       "silent."},
+       "An idle group quiesces. It wakes for its timers, and when it loses contact with its leader or "
+       "quorum."},
       {kSteward,
-       "All groups come to live on as many members of group 0 as they should, which lets voters go last, and "
-       "the voters hold and lead equally many."},
-      {kPrecedence, "Left alone, each group comes to be led by one of its voters of the highest priority."},
+       "Every group ends up on the right number of group 0's members, and group 0 removes a voter last. "
+       "Replicas and leaders are spread evenly."},
+      {kPrecedence,
+       "In an idle cluster, each group ends up led by one of its voters with the highest priority."},
       {kSafeUpgrade,
        "A feature level is logged only after every member has confirmed it, never reaches an old version, "
        "and never decreases."},
-      {kOneCluster, "Of one list of members no more than one cluster begins, whichever folder is lost."},
-      {kMemberStays, "A node with its own folder and the right command line is neither refused nor removed."},
+      {kOneCluster, "One member list bootstraps at most one cluster, even if a data directory is lost."},
+      {kMemberStays,
+       "A node with its own data directory and a correct command line is neither refused nor removed."},
+      {kMembership,
+       "A leader makes one membership change at a time, by joint consensus, after committing in its own "
+       "term, and only if it can reach a majority of the new voters (Raft thesis 4.1 to 4.3)."},
+      {kPipeline,
+       "Writes that one node forwards to a group take effect in their order of arrival, or not at all."},
   }};
   return kRules;
 }

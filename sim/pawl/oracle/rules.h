@@ -34,6 +34,8 @@ inline constexpr std::string_view kPrecedence = "highest-priority-leads";
 inline constexpr std::string_view kSafeUpgrade = "safe-upgrade";
 inline constexpr std::string_view kOneCluster = "one-cluster";
 inline constexpr std::string_view kMemberStays = "sound-member-stays";
+inline constexpr std::string_view kMembership = "safe-membership-change";
+inline constexpr std::string_view kPipeline = "pipeline-order";
 }  // namespace oracle
 
 std::span<const OracleRule> rules_of_pawl();

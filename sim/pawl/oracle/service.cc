@@ -40,23 +40,20 @@ void judge_first_acks(const ServiceSeen& seen, Findings& findings) {
     const SimTime begin = fault.kind == FaultKind::CrashAll ? fault.ended + kAllBack : fault.began;
     const auto first = first_ack_after(seen.chronicle, begin);
     if (expect.first_ack_timeouts != 0 && (!first || *first > timeout * expect.first_ack_timeouts))
-      findings.violated(
-          oracle::kService,
-          fmt::format("{} at {} ms: the first acknowledgement came after {} ms, {} election timeouts "
-                      "({} ms) are allowed",
-                      name_of(fault.kind), in_ms(begin - SimTime{}), first ? in_ms(*first) : -1,
-                      expect.first_ack_timeouts, in_ms(timeout * expect.first_ack_timeouts)));
+      findings.violated(oracle::kService,
+                        fmt::format("{} at {} ms: the first acknowledgement came after {} ms; the limit is "
+                                    "{} election timeouts ({} ms)",
+                                    name_of(fault.kind), in_ms(begin - SimTime{}), first ? in_ms(*first) : -1,
+                                    expect.first_ack_timeouts, in_ms(timeout * expect.first_ack_timeouts)));
     if (fault.kind != FaultKind::KillLeader || !first) continue;
     ++kills;
     quickest = std::min(quickest, *first);
   }
   const Duration most = nanoseconds(timeout.ns / 100 * expect.quickest_ack_percent);
   if (expect.quickest_ack_percent != 0 && kills >= kSeveral && quickest > most)
-    findings.violated(
-        oracle::kService,
-        fmt::format("the leader died {} times with closed connections, and the quickest acknowledgement "
-                    "came after {} ms, {} ms are allowed",
-                    kills, in_ms(quickest), in_ms(most)));
+    findings.violated(oracle::kService, fmt::format("the leader crashed {} times with closed connections, "
+                                                    "and the fastest failover took {} ms; the limit is {} ms",
+                                                    kills, in_ms(quickest), in_ms(most)));
 }
 
 void judge_hand_overs(const ServiceSeen& seen, Findings& findings) {
@@ -74,9 +71,11 @@ void judge_hand_overs(const ServiceSeen& seen, Findings& findings) {
       return election.node.value != fault.host.value;
     });
     if (other == seen.elections.end() || other->at - fault.began > most)
-      findings.violated(oracle::kService,
-                        fmt::format("leader {} was asked to leave at {} ms, and nobody else led within {} ms",
-                                    fault.host.value, in_ms(fault.began - SimTime{}), in_ms(most)));
+      findings.violated(
+          oracle::kService,
+          fmt::format(
+              "leader {} was asked to shut down at {} ms, and no other node became leader within {} ms",
+              fault.host.value, in_ms(fault.began - SimTime{}), in_ms(most)));
   }
 }
 
@@ -97,8 +96,8 @@ void judge_p99(const ServiceSeen& seen, std::string_view what, std::vector<Durat
   std::sort(times.begin(), times.end());
   const Duration p99 = times[(times.size() * 99 + 99) / 100 - 1];
   if (p99 > most)
-    findings.violated(oracle::kService, fmt::format("99 of 100 {} take up to {} us, {} us are allowed", what,
-                                                    p99.ns / 1000, most.ns / 1000));
+    findings.violated(oracle::kService, fmt::format("the p99 latency of {} is {} us; the limit is {} us",
+                                                    what, p99.ns / 1000, most.ns / 1000));
 }
 
 void judge_quiet(const ServiceSeen& seen, Findings& findings) {
@@ -107,8 +106,8 @@ void judge_quiet(const ServiceSeen& seen, Findings& findings) {
   for (const CallRecord& call : seen.chronicle.calls())
     if (call.is_ok() && is_quiet(seen, call))
       (call.request() != nullptr ? requests : reads).push_back(call.ended - call.started);
-  judge_p99(seen, "requests in quiet", requests, seen.plan.service.quiet_p99_percent, findings);
-  judge_p99(seen, "reads in quiet", reads, seen.plan.service.quiet_p99_percent, findings);
+  judge_p99(seen, "requests in fault-free periods", requests, seen.plan.service.quiet_p99_percent, findings);
+  judge_p99(seen, "reads in fault-free periods", reads, seen.plan.service.quiet_p99_percent, findings);
 }
 
 /// The calls that were acknowledged between the first fault and the last.
@@ -136,9 +135,10 @@ void judge_silence(const ServiceSeen& seen, Findings& findings) {
   SimTime before = SimTime{} + seen.plan.span.warmup;
   for (const SimTime end : ends) {
     if (end - before > most)
-      return findings.violated(oracle::kService,
-                               fmt::format("from {} ms on nobody was served for {} ms, {} ms are allowed",
-                                           in_ms(before - SimTime{}), in_ms(end - before), in_ms(most)));
+      return findings.violated(
+          oracle::kService,
+          fmt::format("starting at {} ms, no client was served for {} ms; the limit is {} ms",
+                      in_ms(before - SimTime{}), in_ms(end - before), in_ms(most)));
     before = end;
   }
 }
@@ -166,7 +166,7 @@ void judge_bad_disks(const ServiceSeen& seen, Findings& findings) {
       if (end - before > most)
         return findings.violated(
             oracle::kService,
-            fmt::format("{} of node {} at {} ms: no change was acknowledged for {} ms, {} ms are allowed",
+            fmt::format("{} of node {} at {} ms: no write was acknowledged for {} ms; the limit is {} ms",
                         name_of(fault.kind), fault.host.value, in_ms(fault.began - SimTime{}),
                         in_ms(end - before), in_ms(most)));
       before = end;

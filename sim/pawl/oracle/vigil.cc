@@ -20,14 +20,15 @@ void Vigil::stepped(const GroupsStep& step) {
     if (term != watch.term) watch.leaders_life = pulse_of(seen.status.raft.leader, step.pulses).life;
     watch.term = term;
     if (step.wake_at > std::max(seen.wake_at, step.now))
-      object(step, group, "wants to be woken before its node does");
+      object(step, group, "has a timer that is earlier than its node's");
     if (seen.is_new && step.room_bytes < room_least_bytes_ && !seen.status.disk_is_full)
-      object(step, group, "takes a step and does not know that the disk is full");
+      object(step, group, "took a step without being told that the disk is full");
     if (step.is_current && step.machine.group(group).raft().is_silent())
       findings_->violated(
           oracle::kPromiseEarly,
-          fmt::format("node {} takes its folder for current while group {} still asks the others",
-                      step.node.value, group.value));
+          fmt::format(
+              "node {} marked its restored data directory as current while group {} is still recovering",
+              step.node.value, group.value));
     // Each step of a node sees to one group at least, and they take turns.
     const std::string_view what = overdue(step, group, watch);
     watch.late_steps = what.empty() ? 0 : watch.late_steps + 1;
@@ -37,19 +38,19 @@ void Vigil::stepped(const GroupsStep& step) {
 
 std::string_view Vigil::overdue(const GroupsStep& step, GroupId group, const Watch& watch) const {
   const GroupStep& seen = step.groups[group.value];
-  if (seen.wake_at <= step.now) return "is not woken, though its time has come";
+  if (seen.wake_at <= step.now) return "was not woken when its timer expired";
   if (!seen.status.rests) return {};
   const auto is_there = [&](NodeId member) {
     return node_of(member) == step.node || step.now < pulse_of(member, step.pulses).at + timeout_;
   };
   if (seen.status.raft.role == raft::Role::Leader) {
     const bool has_quorum = has_majority(step.machine.group(group).raft().members(), is_there);
-    return has_quorum ? "" : "rests and leads, though most voters have fallen silent";
+    return has_quorum ? "" : "is a quiesced leader although it has lost contact with a majority";
   }
   const NodeId leader = seen.status.raft.leader;
-  if (!is_there(leader)) return "rests under a leader that has fallen silent";
+  if (!is_there(leader)) return "stays quiesced although it has lost contact with its leader";
   if (pulse_of(leader, step.pulses).life != watch.leaders_life)
-    return "rests under a leader whose process has ended";
+    return "stays quiesced although its leader's process has exited";
   return {};
 }
 

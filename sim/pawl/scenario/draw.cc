@@ -264,7 +264,10 @@ Plan Scenario::draw(Stream& choices) const {
   plan.goes_through_bytes = choices.chance("bytes", std::uint64_t{cluster.bytes_percent()} * 10'000);
   // Asked in either form, so that a run is the same in both.
   const std::uint64_t idle_groups = choices.choose("idle_groups", 3, 0);
-  if (plan.has_logs_of_bytes()) plan.idle_groups = idle_groups;
+  if (plan.goes_through_bytes && plan.options.groups == 1) plan.idle_groups = idle_groups;
+  plan.shares_journal = cluster.shared_journal();
+  plan.has_ordered_links = cluster.ordered_links();
+  plan.ill_timed_orders_ppm = ppm_one_of("ill_timed_orders", cluster.ill_timed_orders_permille(), choices, 0);
   Knobs(cluster, choices)
       .draw_limit("cached_bytes", cluster.has_cached_bytes_max(), cluster.cached_bytes_max(),
                   plan.cached_bytes_max);

@@ -29,8 +29,9 @@ Complaint check_cluster(const proto::Scenario& scenario, const Spot& top) {
       cluster.lease_max_ms().max() > kLeaseMax.ns / milliseconds(1).ns ||
       (cluster.has_lease_min_ms() && milliseconds(cluster.lease_min_ms().min()) < kLeaseMin) ||
       cluster.frame_bytes_max().max() > static_cast<std::int64_t>(kFrameBytesMax))
-    return complaint_at(top, "cluster", -1,
-                        "cluster: a limit of requests is beyond what the log may hold (core/base/limits.h)");
+    return complaint_at(
+        top, "cluster", -1,
+        "cluster: a request limit is outside the range that the log supports (see core/base/limits.h)");
   const std::int64_t heartbeat = cluster.has_heartbeat_ms() ? cluster.heartbeat_ms().max() : 50;
   const std::int64_t election = cluster.has_election_timeout_ms() ? cluster.election_timeout_ms().min() : 300;
   if (heartbeat * 2 > election)
@@ -46,23 +47,25 @@ Complaint check_groups(const proto::Scenario& scenario, const Spot& top) {
   const std::int64_t groups = scenario.cluster().groups().max();
   if (groups > kMost)
     return complaint_at(top, "cluster", -1, fmt::format("cluster: more than {} groups", kMost));
-  if (groups > 1 && largest_of(scenario.disk().damage_permille(), 0) > 0)
+  if (groups > 1 && !scenario.cluster().shared_journal() &&
+      largest_of(scenario.disk().damage_permille(), 0) > 0)
     return complaint_at(
         top, "disk", -1,
-        "disk: damage strikes the bytes of a log, and the logs of several groups are values here");
+        "disk: damage_permille with several groups requires `cluster { shared_journal: true }`");
   return std::nullopt;
 }
 
 Complaint check_clients(const proto::Scenario& scenario, const Spot& top) {
   if (scenario.clients().empty())
-    return complaint_at(top, "title", -1,
-                        "no clients: nobody would notice a wrong answer; add `clients { script: NEXT }`");
+    return complaint_at(
+        top, "title", -1,
+        "no clients: a scenario needs clients to detect wrong responses; add `clients { script: NEXT }`");
   std::uint32_t clients = 0;
   for (int i = 0; i < scenario.clients_size(); ++i) {
     const proto::Clients& group = scenario.clients(i);
     clients += largest_of(group.count(), 1);
     if (clients > kClientsMax)
-      return complaint_at(top, "clients", i, fmt::format("clients: more than {} in all", kClientsMax));
+      return complaint_at(top, "clients", i, fmt::format("clients: more than {} in total", kClientsMax));
     if (largest_of(group.sequences(), 1) > 1000)
       return complaint_at(top, "clients", i, "clients: more than 1000 sequences");
   }
@@ -74,9 +77,9 @@ Complaint check_folders(const proto::Scenario& scenario, const Spot& top) {
   for (int i = 0; i < scenario.fault_size(); ++i)
     if (const auto kind = scenario.fault(i).kind();
         kind == proto::Fault::CLONED_FOLDER || kind == proto::Fault::SWAPPED_FOLDERS)
-      return complaint_at(
-          top, "fault", i,
-          "fault: no node of pawl starts with another one's folder; ci/identity shows that on real ones");
+      return complaint_at(top, "fault", i,
+                          "fault: CLONED_FOLDER and SWAPPED_FOLDERS are supported only in site scenarios "
+                          "(see scenarios/site)");
   return std::nullopt;
 }
 
@@ -85,7 +88,7 @@ Complaint check_judges(const proto::Scenario& scenario, const Spot& top) {
   const std::string_view unknown = oracle::first_unknown(judges, rules_of_pawl());
   if (judges.empty() || unknown.empty()) return std::nullopt;
   return complaint_at(top, "expect", -1,
-                      fmt::format("expect: no oracle is called '{}'; they are: {}", unknown,
+                      fmt::format("expect: unknown oracle '{}'; the oracles are: {}", unknown,
                                   oracle::names_of(rules_of_pawl())));
 }
 

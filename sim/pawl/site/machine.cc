@@ -140,8 +140,8 @@ void Machine::take(Input<Site>&& input, Instant now, Effects<Site>& effects) {
       inputs_.emplace_back(
           node::FromClient{ClientRef{it.request.value}, std::move(it.content), node::WhenNotLeader::Forward});
     } else {
-      effects.answer.emplace_back(it.request,
-                                  std::unexpected(Error{ErrorCode::NotLeader, "there is no cluster here"}));
+      effects.answer.emplace_back(
+          it.request, std::unexpected(Error{ErrorCode::NotLeader, "this node is not part of a cluster"}));
     }
   };
   const auto written = [&](Written& it) {

@@ -39,19 +39,19 @@ struct Mistake {
 };
 
 constexpr std::array<Mistake, 7> kMistakes{{
-    {"--members is forgotten", Needs::Nothing, [](CommandLine& line) { line.members.clear(); }},
-    {"--join for --members", Needs::Nothing, join_instead},
-    {"--join, and listens everywhere", Needs::Nothing,
+    {"--members is missing", Needs::Nothing, [](CommandLine& line) { line.members.clear(); }},
+    {"--join instead of --members", Needs::Nothing, join_instead},
+    {"--join with a wildcard listen address", Needs::Nothing,
      [](CommandLine& line) {
        join_instead(line);
        line.peer.host = "0.0.0.0";
      }},
-    {"a member too many", Needs::OneFounderAlone,
+    {"one member too many", Needs::OneFounderAlone,
      [](CommandLine& line) { line.members.emplace(kNeverComes, address_of(HostId{kNeverComes.value})); }},
-    {"a member too few", Needs::OneFounderAlone,
+    {"one member too few", Needs::OneFounderAlone,
      [](CommandLine& line) { line.members.erase(NodeId{line.id.value % line.members.size() + 1}); }},
-    {"a group too many", Needs::OneFounderAlone, [](CommandLine& line) { line.groups = *line.groups + 1; }},
-    {"--members names itself alone", Needs::SettledFolder,
+    {"one group too many", Needs::OneFounderAlone, [](CommandLine& line) { line.groups = *line.groups + 1; }},
+    {"--members lists only this node", Needs::SettledFolder,
      [](CommandLine& line) { line.members = {{line.id, line.peer}}; }},
 }};
 
@@ -68,12 +68,12 @@ Start start_of_spare(const PlainPlan& plan, HostId host, const SiteFolder& folde
   Start start;
   if (folder.known) {
     start.line = {.id = folder.known->self.node, .peer = address_of(host), .is_peer_given = true};
-    start.mistake = "this folder's node runs elsewhere";
+    start.mistake = "this data directory's node is running elsewhere";
   } else if (by_percent("strangers_percent", plan, choices)) {
     CommandLine line = right_line(plan, NodeId{1 + choices.choose("operator.number", plan.hosts - 1)});
     line.members[line.id] = line.peer = address_of(host);
     if (choices.chance("operator.joins", 500'000)) join_instead(line);
-    start = {.line = std::move(line), .mistake = "this number is taken"};
+    start = {.line = std::move(line), .mistake = "this node ID is already in use"};
     PAWL_SOMETIMES("site.new-machine-gets-a-number-that-is-taken");
   }
   if (!start.line || !choices.chance("operator.never_looks", 300'000))

@@ -39,10 +39,10 @@ std::string judge_numbers(std::vector<const Call*> calls, std::int64_t open) {
   SimTime began;
   for (const Call* call : calls) {
     const std::int64_t number = number_of(call);
-    if (number == last) return fmt::format("{} is handed out twice", number);
+    if (number == last) return fmt::format("{} was issued twice", number);
     open -= number - last - 1;
-    if (open < 0) return fmt::format("nobody got {}", number - 1);
-    if (call->ended < began) return fmt::format("{} was handed out before a lower one was asked for", number);
+    if (open < 0) return fmt::format("{} was skipped", number - 1);
+    if (call->ended < began) return fmt::format("{} was issued before a lower number was requested", number);
     began = std::max(began, call->began);
     last = number;
   }
@@ -75,7 +75,7 @@ SiteFolder Site::first_folder(const Plan& plan) {
 
 SiteFolder Site::empty_folder(const Plan& plan, HostId, std::uint64_t) {
   const auto groups = static_cast<std::size_t>(plan.knob("groups"));
-  return {.groups = Folder(std::vector(groups, DiskImage(Beginning{}, DiskImage::Form::Values)))};
+  return {.groups = Folder(std::vector(groups, DiskImage(Beginning{})))};
 }
 
 bool Site::bears_a_loss(std::span<const SiteFolder* const> folders) {
@@ -151,7 +151,7 @@ std::string Site::judge(const History& history, const Oracles&, const Plan&, Fin
     }
     acknowledged += answered.size();
     if (const std::string wrong = judge_numbers(std::move(answered), open); !wrong.empty())
-      findings.violated(oracle::kHistory, fmt::format("of sequence {}: {}", name, wrong));
+      findings.violated(oracle::kHistory, fmt::format("sequence {}: {}", name, wrong));
   }
   figures.push_back({"acknowledged", acknowledged});
   return {};
@@ -169,7 +169,7 @@ void SiteOracles::stepped(const StepSeen<Site>& step) {
   const Machine& machine = step.node;
   if (const auto refusal = machine.refusal(); refusal && is_sound_[step.host])
     findings().violated(oracle::kMemberStays,
-                        fmt::format("node {} ends: {}", step.host.value, name_of(*refusal)));
+                        fmt::format("node {} exits: {}", step.host.value, name_of(*refusal)));
   if (machine.node() == nullptr) return;
   if (const std::string wrong = levels_.check(machine); !wrong.empty())
     findings().violated(oracle::kSafeUpgrade, wrong);
@@ -177,16 +177,17 @@ void SiteOracles::stepped(const StepSeen<Site>& step) {
   if (founders_.empty()) founders_ = founders;
   if (founders != founders_)
     findings().violated(oracle::kOneCluster,
-                        fmt::format("on machine {} a second cluster has begun", step.host.value));
+                        fmt::format("a second cluster was bootstrapped on machine {}", step.host.value));
   for (GroupId group; group.value < machine.node()->group_count(); group = group.next()) {
     const raft::Raft& raft = machine.node()->group(group).raft();
     if (!raft.is_leader()) continue;
     const std::pair process(step.host, step.life);
     const auto& [first, life] = leaders_.try_emplace({group, raft.term()}, process).first->second;
     if (std::pair(first, life) != process)
-      findings().violated(oracle::kOneLeader,
-                          fmt::format("term {} of group {} was led on machine {}, and now on {}",
-                                      raft.term().value, group.value, first.value, step.host.value));
+      findings().violated(
+          oracle::kOneLeader,
+          fmt::format("term {} of group {} had a leader on machine {} and now has one on machine {}",
+                      raft.term().value, group.value, first.value, step.host.value));
   }
 }
 

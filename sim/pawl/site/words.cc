@@ -33,13 +33,13 @@ std::string known_text(const identity::KnownCluster& known) {
 }  // namespace
 
 std::string_view name_of(identity::Refusal refusal) {
-  constexpr std::array<std::string_view, 7> kRefusals{"nothing says whose node it is",
-                                                      "the folder is another node's",
-                                                      "other members",
-                                                      "other groups",
-                                                      "a founder cannot join",
-                                                      "it was removed",
-                                                      "it is taken for a member"};
+  constexpr std::array<std::string_view, 7> kRefusals{"the node's identity is unknown",
+                                                      "the data directory belongs to another node",
+                                                      "the member list differs",
+                                                      "the group count differs",
+                                                      "an initial member cannot use --join",
+                                                      "the node was removed",
+                                                      "the node is mistaken for an existing member"};
   return kRefusals.at(static_cast<std::size_t>(refusal));
 }
 
@@ -75,9 +75,10 @@ std::uint8_t Site::kind_of(const Packet& packet) {
 std::string Site::words_of(const Packet& packet) {
   if (!packet.parts.empty()) return tell_flight(packet.parts).text;
   const wire::Greeting& it = *packet.greeting;
-  return fmt::format("{} greets {}: {}{}{}", folder_text(it.birth.from),
+  return fmt::format("handshake from {} to {}: {}{}{}", folder_text(it.birth.from),
                      folder_text({it.receiver, it.birth.to}), record_text(it.birth.record),
-                     it.is_joining ? ", joins" : "", it.hears_receiver ? "" : ", does not hear it");
+                     it.is_joining ? ", joins" : "",
+                     it.hears_receiver ? "" : ", has received nothing from it");
 }
 
 std::string Site::words_of(const SiteWrite& write) {
