@@ -19,7 +19,7 @@ std::string told(const ClientReply* reply) {
   return numbers == nullptr ? "found" : std::to_string(numbers->last);
 }
 
-Options short_logs() {
+Options logs_that_force_snapshots() {
   Options options;
   options.raft.log_entries_max = 8;
   options.raft.compaction_keep = 0;
@@ -61,7 +61,7 @@ struct FollowingUp : testing::Test {
     return told(client);
   }
 
-  Cluster cluster{3, short_logs()};
+  Cluster cluster{3, logs_that_force_snapshots()};
 };
 
 TEST_F(FollowingUp, WhatTheLeaderWroteIsFoundInTheLog) {
