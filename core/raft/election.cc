@@ -49,7 +49,10 @@ void Raft::postpone_election() {
 /// Raft thesis 4.2.2: who is removed by an entry that is not committed yet may be the only one who can commit
 /// it.
 bool Raft::may_lead() const {
-  const bool was_voter = memberships_.at(commit_).is_voter(options_.self);
+  // After a restart the commit index is that of the checkpoint, which may predate this node's promotion.
+  const LogIndex committed = std::max(commit_, memberships_.surely_committed());
+  const bool was_voter =
+      memberships_.at(commit_).is_voter(options_.self) || memberships_.at(committed).is_voter(options_.self);
   PAWL_SOMETIMES("raft.removed-node-is-still-needed", was_voter && !members().is_voter(options_.self));
   return was_voter || members().is_voter(options_.self);
 }

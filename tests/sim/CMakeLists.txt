@@ -30,3 +30,9 @@ set_tests_properties(sim_faulty_system_test PROPERTIES LABELS "sim;threads" TIME
 add_test(NAME sim_timeline_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/timeline_test.py $<TARGET_FILE:pawl-sim>)
 set_tests_properties(sim_timeline_test PROPERTIES LABELS page TIMEOUT 300)
 add_subdirectory(explore)
+
+# All nodes restart while only the leader has the entry that removes it, and its checkpoint predates its promotion. It must still
+# campaign. Mutant 529 fails this run.
+add_test(NAME sim_removed_leader_restarts_test
+         COMMAND pawl-sim replay ${CMAKE_SOURCE_DIR}/scenarios/placement.textproto --seed 182 --quiet --no-evidence)
+set_tests_properties(sim_removed_leader_restarts_test PROPERTIES LABELS sim TIMEOUT 300)
