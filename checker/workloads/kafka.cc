@@ -20,7 +20,8 @@ enum class Offsets : std::uint8_t { MayHaveGaps, HaveNone };
 template <Offsets offsets>
 class Kafka {
  public:
-  explicit Kafka(const WorkloadQuestion& question) : question_(question), partitions_(question) {}
+  explicit Kafka(const WorkloadQuestion& question)
+      : question_(question), partitions_(question, LogPartitions::SparseOnly{}) {}
 
   WorkloadAnswer judge() {
     for (const LogPartition& partition : partitions_.all()) {
@@ -66,7 +67,7 @@ class Kafka {
     std::unordered_map<std::uint32_t, const Record*> record_of;
     for (const Record& record : partition.records) {
       const Value& value = partitions_.value(record.value);
-      const SentValue& sent = partition.values[record.value];
+      const SentValue& sent = partition.sent[record.value];
       if (is_delivery(record)) ++polled_.count;
       if (is_delivery(record) && !sent.was_sent()) {
         (sent.has_failed ? aborted_ : unexpected_).note(value, {record.operation}, [&] {
@@ -102,7 +103,7 @@ class Kafka {
     }
     for (const LogSend& send : partitions_.sends()) {
       const LogPartition& partition = partitions_.all()[send.partition];
-      if (!send.is_committed || partition.values[send.value].was_delivered) continue;
+      if (!send.is_committed || partition.sent[send.value].was_delivered) continue;
       const Value& value = partitions_.value(send.value);
       const Record* const last = last_delivery[send.partition];
       if (last && send.offset && *send.offset <= last->offset) {

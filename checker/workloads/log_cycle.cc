@@ -21,7 +21,7 @@ FlowGraph flow_graph(const WorkloadQuestion& question, const LogPartitions& part
   for (const LogPartition& partition : partitions.all()) {
     for (const Record& record : partition.records) {
       const Operation& poller = question[record.operation];
-      const SentValue& value = partition.values[record.value];
+      const SentValue& value = partition.sent[record.value];
       if (!record.is_polled || poller.outcome != Outcome::Ok || !value.was_sent()) continue;
       // Real time already orders a send that completed earlier. Own and later sends are other findings.
       const Operation& sender = question[value.first_send];

@@ -25,7 +25,20 @@ bool is_log_step(const Value& step) {
          });
 }
 
-LogPartitions::LogPartitions(const WorkloadQuestion& question) : question_(question) {
+std::vector<SentValue> SentValues::dense() const {
+  std::vector<SentValue> all;
+  for (const auto& [number, value] : values_) {
+    if (number >= all.size()) all.resize(std::size_t{number} + 1);
+    all[number] = value;
+  }
+  return all;
+}
+
+LogPartitions::LogPartitions(const WorkloadQuestion& question) : LogPartitions(question, SparseOnly{}) {
+  for (LogPartition& partition : partitions_) partition.values = partition.sent.dense();
+}
+
+LogPartitions::LogPartitions(const WorkloadQuestion& question, SparseOnly) : question_(question) {
   for (const auto& [operation, value] : question.history.partial_results) {
     if (std::ranges::all_of(*value.list(), is_log_step)) partial_steps_.emplace(operation, value.list());
   }
@@ -43,13 +56,13 @@ LogPartitions::LogPartitions(const WorkloadQuestion& question) : question_(quest
       return std::tuple(record.offset, record.is_polled, record.operation);
     });
     for (const Record& record : partition.records) {
-      SentValue& value = partition.values[record.value];
+      SentValue& value = partition.sent[record.value];
       if (!value.offset) value.offset = record.offset;
     }
   }
   for (LogSend& send : sends_) {
     LogPartition& partition = partitions_[send.partition];
-    if (!send.offset) send.offset = partition.values[send.value].offset;
+    if (!send.offset) send.offset = partition.sent[send.value].offset;
     if (!send.offset) partition.loose_sends.push_back(question[send.operation].call);
   }
 }
@@ -65,7 +78,7 @@ const Value::List* LogPartitions::steps(std::uint32_t operation) const {
 void LogPartitions::record_committed_sends() {
   std::unordered_set<std::uint32_t> observed;
   for (const LogSend& send : sends_) {
-    const bool was_delivered = partitions_[send.partition].values[send.value].was_delivered;
+    const bool was_delivered = partitions_[send.partition].sent[send.value].was_delivered;
     if (!send.is_committed && was_delivered) observed.insert(send.operation);
   }
   for (LogSend& send : sends_) {
@@ -99,7 +112,7 @@ void LogPartitions::note_send(std::uint32_t operation, const Value& step) {
   const Value& sent = step.list()->back();
   const Value::List* const told = is_ok || partial_steps_.contains(operation) ? sent.pair() : nullptr;
   const std::uint32_t number = number_of(told ? told->back() : sent);
-  SentValue& value = partition.values[number];
+  SentValue& value = partition.sent[number];
   if (op.outcome == Outcome::Fail) {
     value.has_failed = true;
     return;
@@ -118,7 +131,7 @@ void LogPartitions::note_poll(std::uint32_t operation, const Value::Map& polled)
     if (!records.list()) continue;
     for (const Value& record : *records.list()) {
       const std::uint32_t number = number_of(record.pair()->back());
-      if (question_[operation].outcome == Outcome::Ok) partition.values[number].was_delivered = true;
+      if (question_[operation].outcome == Outcome::Ok) partition.sent[number].was_delivered = true;
       partition.records.push_back({.offset = *record.pair()->front().integer(),
                                    .value = number,
                                    .operation = operation,

@@ -34,6 +34,7 @@ class SentValues {
  public:
   SentValue& operator[](std::uint32_t number) { return values_[number]; }
   const SentValue& operator[](std::uint32_t number) const { return values_.at(number); }
+  std::vector<SentValue> dense() const;
 
  private:
   std::unordered_map<std::uint32_t, SentValue> values_;
@@ -51,14 +52,18 @@ struct LogSend {
 struct LogPartition {
   Value key = {};
   std::vector<Record> records = {};           ///< by offset, then by operation, once prepared
-  SentValues values = {};                     ///< by number
+  std::vector<SentValue> values = {};         ///< a dense copy of `sent`, or empty
   std::vector<EventNumber> loose_sends = {};  ///< begins of those that nobody knows the offset of, ascending
+  SentValues sent = {};
 };
 
 /// All partitions of one history.
 class LogPartitions {
  public:
   explicit LogPartitions(const WorkloadQuestion& question);
+  /// Leaves LogPartition::values empty, which would take memory for every partition and value.
+  struct SparseOnly {};
+  LogPartitions(const WorkloadQuestion& question, SparseOnly);
 
   const std::vector<LogPartition>& all() const { return partitions_; }
   std::uint32_t number_of_key(const Value& key) {
