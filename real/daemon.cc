@@ -301,6 +301,8 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
 
   node::Options options = node_options(identity::Membership(known), config.numbers);
   options.raft.may_be_old = *may_be_old;
+  if (auto checked = check_restored_voter(*folder, options.raft, boot->front().raft); !checked)
+    return std::unexpected(checked.error());
   const auto record_marks = [&folder, log](MarkedAs state) {
     const auto marked = mark_place(*folder, state);
     if (!marked) log.warn("cannot record the data directory fingerprint error={}", marked.error().what);

@@ -84,6 +84,7 @@ class RecordedMarks {
 };
 
 Provenance provenance_by_inodes(const Folder& folder, const RecordedMarks& recorded) {
+  if (recorded.text("overwritten") == "yes") return Provenance::Overwritten;
   if (recorded.text(kFile).empty()) return Provenance::Copied;
   const auto is_same = [&](const std::string& name) {
     return stamp_of(folder, name).mark == recorded.text(name);
@@ -135,7 +136,9 @@ Provenance provenance_of(const Folder& folder) {
 }
 
 std::expected<void, Failure> doubt_place(const Folder& folder) {
-  return folder.write(kFile, "in question\n");
+  // `pawld recover` must still see the restore if the check with the other members never finishes.
+  const bool is_overwritten = provenance_of(folder) == Provenance::Overwritten;
+  return folder.write(kFile, is_overwritten ? "in question\noverwritten yes\n" : "in question\n");
 }
 
 std::expected<void, Failure> mark_place(const Folder& folder, MarkedAs state) {

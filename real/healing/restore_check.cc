@@ -5,6 +5,19 @@
 #include "real/disk/folder_marks.h"
 
 namespace pawl::real {
+namespace {
+
+std::unexpected<Failure> refuse_restore(const Folder& folder) {
+  return std::unexpected(Failure{
+      kExitData,
+      fmt::format(
+          "a backup was restored over {}, and there is no other voter to catch up from, so sequence "
+          "values and fencing tokens could repeat. Run `pawld recover --stale --into NEW-DIR` on it, or "
+          "start once with --confirm never if the backup holds every write; no data was changed",
+          folder.path())});
+}
+
+}  // namespace
 
 std::expected<bool, Failure> check_for_restore(const Folder& folder, const KnownCluster& known,
                                                Confirm confirm, const Log& log) {
@@ -12,15 +25,7 @@ std::expected<bool, Failure> check_for_restore(const Folder& folder, const Known
   const Provenance provenance = provenance_of(folder);
   if (provenance == Provenance::Original) return confirm == Confirm::Always;
   const bool is_only_member = known.addresses.size() == 1 && identity::has_begun(known.record);
-  if (is_only_member && provenance == Provenance::Overwritten) {
-    return std::unexpected(Failure{
-        kExitData,
-        fmt::format(
-            "a backup was restored over {}, and there is no other member to catch up from, so sequence "
-            "values and fencing tokens could repeat. Run `pawld recover --stale --into NEW-DIR` on it, or "
-            "start once with --confirm never if the backup holds every write; nothing was changed",
-            folder.path())});
-  }
+  if (is_only_member && provenance == Provenance::Overwritten) return refuse_restore(folder);
   // The first write to the journal resets the timestamps that are the only evidence.
   if (provenance == Provenance::Touched) {
     if (const auto doubted = doubt_place(folder); !doubted) return std::unexpected(doubted.error());
@@ -37,6 +42,16 @@ std::expected<bool, Failure> check_for_restore(const Folder& folder, const Known
         folder.path());
   }
   return true;
+}
+
+std::expected<void, Failure> check_restored_voter(const Folder& folder, const raft::Options& options,
+                                                  const raft::Boot& first_group) {
+  if (!options.may_be_old || provenance_of(folder) != Provenance::Overwritten) return {};
+  raft::Configuration members = first_group.members.value_or(options.members);
+  for (const raft::Entry& entry : first_group.log)
+    if (entry.members) members = *entry.members;
+  if (!members.is_joint() && members.voters == std::vector{options.self}) return refuse_restore(folder);
+  return {};
 }
 
 }  // namespace pawl::real

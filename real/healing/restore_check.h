@@ -3,6 +3,7 @@
 
 #include <expected>
 
+#include "core/raft/raft.h"
 #include "real/base/failure.h"
 #include "real/base/log.h"
 #include "real/disk/folder.h"
@@ -15,5 +16,9 @@ namespace pawl::real {
 /// Errors: kExitData if a backup was restored over the only member's directory, kExitCannotCreate.
 std::expected<bool, Failure> check_for_restore(const Folder& folder, const KnownCluster& known,
                                                Confirm confirm, const Log& log);
+
+/// The same error for the only voter of a cluster with learners, which takes the log to recognise.
+std::expected<void, Failure> check_restored_voter(const Folder& folder, const raft::Options& options,
+                                                  const raft::Boot& first_group);
 
 }  // namespace pawl::real

@@ -30,12 +30,21 @@ std::uint64_t highest_counter(const std::vector<machine::Row>& rows) {
 std::expected<std::uint64_t, Failure> choose_counter_base(std::span<const Store::State> states, WallTime now,
                                                           std::optional<std::uint64_t> epoch) {
   std::uint64_t highest = 0;
+  WallTime newest;
   for (const Store::State& state : states) {
     highest = std::max(highest, highest_counter(state.rows));
     // A rescue system may have started with its clock at 1970.
     for (const machine::Row& row : state.rows)
-      if (const auto* head = std::get_if<machine::MachineHead>(&row)) now = std::max(now, head->calendar);
+      if (const auto* head = std::get_if<machine::MachineHead>(&row))
+        newest = std::max(newest, head->calendar);
   }
+  if (newest.ns > now.ns + seconds(60).ns && !epoch) {
+    return std::unexpected(
+        Failure{kExitData,
+                "this machine's clock is behind the last write in the data directories; set the "
+                "clock, or give --epoch if the cluster's clocks were wrong; nothing was created"});
+  }
+  now = std::max(now, newest);
   const auto by_clock = static_cast<std::uint64_t>(std::max<std::int64_t>(machine::microsecond_of(now), 0));
   const std::uint64_t wanted = epoch ? *epoch << kEpochShift : by_clock;
   if (wanted > highest) return std::max(wanted, by_clock);

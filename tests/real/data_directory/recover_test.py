@@ -1,7 +1,9 @@
 """After `pawld recover` from stale data, no fencing token, revision or known sequence's value repeats."""
 
+import os
 import shutil
 import subprocess
+import sys
 
 import support
 from support import ask, fields, flag, set_flag, stop, write
@@ -106,6 +108,21 @@ class Recover(support.Test):
             self.assertEqual(ask(node, "INCR orders"), 2)
             self.assertEqual(ask(node, f"LOCK.RELEASE job {held}"), "OK")
             self.assertEqual(token(node, "job") > 2**48, source == copy)
+
+    def test_a_clock_behind_the_data_is_rejected(self):
+        cluster = self.cluster(3)
+        cluster.start()
+        write(cluster.nodes[0], "SEQ.NEXT orders CREATE")
+        cluster.kill()
+        offset = cluster.folder / "clock"
+        offset.write_bytes((-3600).to_bytes(8, sys.byteorder, signed=True))
+        environment = dict(os.environ, PAWL_CLOCK_AHEAD=str(offset), LD_PRELOAD=str(support.BIN / "wrong_clock.so"))
+        if not os.path.exists(environment["LD_PRELOAD"]):
+            self.skipTest("sanitizer builds have no preloaded clock")
+        command = [support.BIN / "pawld", "recover", "--stale", "--into", cluster.folder / "new"]
+        result = subprocess.run(command + [node.data for node in cluster.nodes], env=environment, capture_output=True)
+        self.assertEqual(result.returncode, 65)
+        self.assertIn(b"clock is behind", result.stderr)
 
     def test_invalid_numbers_are_rejected(self):
         home = self.directory()

@@ -64,6 +64,23 @@ class Restore(support.Test):
                         self.assertEqual(ask(node, "INCR orders"), value)
                         stop(node)
 
+    def test_the_only_voter_refuses_to_start_although_it_has_a_learner(self):
+        cluster = self.cluster(2)
+        voter, learner = cluster.nodes
+        for node in cluster.nodes:
+            support.set_flag(node, "--members", None)
+        voter.command.append("--alone")
+        support.set_flag(learner, "--join", support.flag(voter, "--peer"))
+        cluster.start()
+        wait_for(lambda: cluster.ask("member", "add", "2").returncode == 0, "the learner to join")
+        stop(voter)
+        back_up(voter)
+        voter.start()
+        self.assertEqual(ask(voter, "INCR orders"), 1)
+        stop(voter)
+        shell(voter, RESTORES[0])
+        self.assertIn("no other voter", self.pawld(*voter.command[1:], status=65))
+
     def test_timestamps_reveal_a_restore_that_leaves_the_marks_valid(self):
         cases = [(restore, True, True) for restore in RESTORES[:4]]
         cases += [(restore, False, is_killed) for restore in PARTIAL_RESTORES for is_killed in (False, True)]
@@ -108,6 +125,11 @@ class Restore(support.Test):
                 wait_for(lambda: COPIED in restored.log_path.read_text(), "the restore to be detected")
                 wait_for(lambda: ask_once(behind, "PING") == "-LOADING", "the node to report that it has no leader")
                 self.assertIn(ask_once(behind, "SEQ.NEXT orders KEY next", 2), support.TRANSIENT)
+                if restore == RESTORES[0]:
+                    restored.kill()
+                    new = self.directory() / "new"
+                    self.assertIn("SUSPENDED", self.pawld("recover", "--into", new, restored.data, witness.data))
+                    restored.start()
                 witness.start()
                 self.assertEqual(ask(restored, "SEQ.NEXT orders KEY next"), 104)
 
