@@ -82,6 +82,14 @@ bool is_of_a_leader(const machine::Request& request) {
   return release != nullptr && release->is_over;
 }
 
+/// The usage from which a group may refuse requests. A pooled limit varies, but not below the group's
+/// minimum.
+std::uint64_t limit_of(std::uint64_t node::Resources::* resource, const node::Options& options,
+                       const NodeStep& step) {
+  if (!options.group_minimum) return node::limits_in(options).*resource;
+  return std::max(step.machine.limits().*resource, *options.group_minimum.*resource);
+}
+
 }  // namespace
 
 Answers::Answers(std::uint32_t nodes, GroupId group, const node::Options& options, const Beginning& beginning,
@@ -282,8 +290,10 @@ void Answers::judge_guidance(const NodeStep& step, const Attempt& attempt, const
 bool Answers::may_be_full(const NodeStep& step) const {
   const Seen& before = seen_[step.node.value];
   constexpr std::uint64_t kRequestBytesMax = 4096;
-  return before.waiting_requests + step.status.waiting_requests >= options_.waiting_count_max ||
-         before.waiting_bytes + step.status.waiting_bytes + kRequestBytesMax > options_.waiting_bytes_max;
+  return before.waiting_requests + step.status.waiting_requests >=
+             limit_of(&node::Resources::waiting_requests, options_, step) ||
+         before.waiting_bytes + step.status.waiting_bytes + kRequestBytesMax >
+             limit_of(&node::Resources::waiting_bytes, options_, step);
 }
 
 /// Whether memory for another sequence or claim on a lock can have been short: before the step or after it.
@@ -294,9 +304,11 @@ bool Answers::may_lack_room(const NodeStep& step, const Attempt& attempt) const 
   const bool claims = may_add_claim(request->operation) || (renew != nullptr && renew->owner);
   const Seen& before = seen_[step.node.value];
   const machine::StateMachine& now = step.machine.machine();
-  return (claims && std::max(before.lock_bytes, now.locks().bytes()) >= options_.quota.lock_bytes) ||
+  return (claims && std::max(before.lock_bytes, now.locks().bytes()) >=
+                        limit_of(&node::Resources::lock_bytes, options_, step)) ||
          (may_add_sequence(request->operation) &&
-          std::max(before.sequence_bytes, now.sequence_bytes()) >= options_.quota.sequence_bytes);
+          std::max(before.sequence_bytes, now.sequence_bytes()) >=
+              limit_of(&node::Resources::sequence_bytes, options_, step));
 }
 
 void Answers::leave(const Attempt& attempt) {

@@ -101,6 +101,8 @@ void draw_node(const proto::Cluster& cluster, Stream& choices, node::Options& op
                    options.retention.key_ahead_max);
   knobs.draw_limit("locks_under_one", cluster.has_locks_under_one_max(), cluster.locks_under_one_max(),
                    options.locks_under_one_max);
+  knobs.draw_time("lease_checkpoint", cluster.has_lease_checkpoint_ms(), cluster.lease_checkpoint_ms(),
+                  options.lease_checkpoint_interval);
 }
 
 void draw_request_limits(const proto::Cluster& cluster, Stream& choices, machine::RequestLimits& limits) {
@@ -153,6 +155,16 @@ void draw_groups(const proto::Cluster& cluster, Stream& choices, node::Options& 
   knobs.draw_limit("follow_requests", cluster.has_follow_requests(), cluster.follow_requests(),
                    options.follow_requests);
   knobs.draw_time("follow_for", cluster.has_follow_ms(), cluster.follow_ms(), options.follow_for);
+  if (!cluster.pooled_limits()) return;
+  const auto part = [&](std::uint64_t all) { return std::max<std::uint64_t>(all / options.groups, 1); };
+  const node::Resources all = node::limits_in(options);
+  options.group_minimum = {.waiting_requests = part(all.waiting_requests),
+                           .waiting_bytes = part(all.waiting_bytes),
+                           .sequence_bytes = part(all.sequence_bytes),
+                           .lock_bytes = part(all.lock_bytes),
+                           .timed_keys = part(all.timed_keys),
+                           .log_entries = part(all.log_entries),
+                           .log_bytes = part(all.log_bytes)};
 }
 
 // One draw a statement: compilers differ in the order in which they evaluate what stands in one.
