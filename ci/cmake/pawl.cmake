@@ -119,6 +119,15 @@ function(pawl_test name)
 endfunction()
 add_custom_target(threaded_tests)
 
+# pawl_random_cases_test(PROGRAM CASES): the first tier of ci/test runs a twentieth of the cases, the second all.
+function(pawl_random_cases_test program cases)
+  math(EXPR few "${cases} / 20")
+  add_test(NAME ${program}_short COMMAND ${program} --cases ${few} --seed 1)
+  add_test(NAME ${program} COMMAND ${program} --cases ${cases} --seed 1)
+  set_tests_properties(${program}_short PROPERTIES TIMEOUT 900 LABELS fuzz)
+  set_tests_properties(${program} PROPERTIES TIMEOUT 1800 LABELS "fuzz;all-cases")
+endfunction()
+
 # pawl_fuzzer(NAME SOURCES... [LIBS libs...]): a libFuzzer target; exists only where PAWL_FUZZ is on.
 # `ci/fuzz` builds and runs all of them (target `fuzzers`).
 function(pawl_fuzzer name)
