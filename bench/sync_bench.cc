@@ -82,7 +82,7 @@ int main(int count, char** arguments) {
         require(::pwrite(file.descriptor, buffer, bytes, file.at) == static_cast<ssize_t>(bytes), "write");
         if (kWays[i].syncs) require(::fdatasync(file.descriptor) == 0, "sync");
         file.at += static_cast<off_t>(bytes);
-        if (kWays[i].recycles && file.at + bytes > kFileBytes) file.at = 0;
+        if (kWays[i].recycles && static_cast<std::size_t>(file.at) + bytes > kFileBytes) file.at = 0;
       }
       const std::chrono::duration<double, std::micro> wall = std::chrono::steady_clock::now() - begin;
       file.wall_us.push_back(wall.count() / kWritesPerRound);
@@ -92,7 +92,7 @@ int main(int count, char** arguments) {
   }
   for (std::size_t i = 0; i < kWays.size(); ++i) {
     std::vector<double> ratios;
-    for (int round = 0; round < kRounds; ++round)
+    for (std::size_t round = 0; round < kRounds; ++round)
       ratios.push_back(files[i].wall_us[round] / files[0].wall_us[round]);
     fmt::print("{:32} {:7.1f} us, processor {:6.1f} us, {:.2f} of the first\n", kWays[i].name,
                median(files[i].wall_us), median(files[i].processor_us), median(ratios));

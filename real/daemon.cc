@@ -280,7 +280,8 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   const Instant began = read_monotonic();
   // While it serves, the host ends the node after what it leads is handed over.
   std::atomic<Host*> serving = nullptr;
-  const auto may_be_old = check_for_restore(*folder, known, config.confirm, log);
+  const Provenance provenance = provenance_of(*folder);
+  const auto may_be_old = check_for_restore(*folder, provenance, known, config.confirm, log);
   if (!may_be_old) return std::unexpected(may_be_old.error());
   progress.enter("verifying the journal and the checkpoint");
   auto store = Store::open(*folder, [log, &serving](const Failure& failure) {
@@ -301,7 +302,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
 
   node::Options options = node_options(identity::Membership(known), config.numbers);
   options.raft.may_be_old = *may_be_old;
-  if (auto checked = check_restored_voter(*folder, options.raft, boot->front().raft); !checked)
+  if (auto checked = check_restored_voter(*folder, provenance, options.raft, boot->front().raft); !checked)
     return std::unexpected(checked.error());
   const auto record_marks = [&folder, log](MarkedAs state) {
     const auto marked = mark_place(*folder, state);
@@ -316,7 +317,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   };
   if (!options.raft.may_be_old) {
     mark();
-  } else if (const auto doubted = doubt_place(*folder); !doubted) {
+  } else if (const auto doubted = doubt_place(*folder, provenance); !doubted) {
     return std::unexpected(doubted.error());
   }
   progress.enter("starting the Raft groups");

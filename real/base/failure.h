@@ -19,8 +19,8 @@ inline constexpr int kExitTryLater = 75;      ///< another process has the data 
 inline constexpr std::string_view kDamageAdvice =
     "Move this data directory aside and keep it. If a majority of the members is running, start this node "
     "with an empty data directory and --join to rebuild it from its peers. Otherwise restore a copy of the "
-    "disk as it was when this node last ran; never use an older copy, which would lose votes and "
-    "acknowledged writes";
+    "disk as it was when this node last ran; never use an older copy directly, but pass it to "
+    "`pawld recover --stale`";
 
 struct Failure {
   int exit_code = kExitSoftware;

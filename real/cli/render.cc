@@ -256,7 +256,7 @@ std::string render_error(Format format, const Command& command, const Error& err
       command.verb == Verb::Delete || command.verb == Verb::Get || command.verb == Verb::GetLock;
   if (error.code == ErrorCode::NotFound && asks_for_one) return "not found\n";
   std::string text = fmt::format("{}: {}\n", code, error.detail);
-  if (!troubles.empty()) text += fmt::format("  on the way: {}\n", troubles);
+  if (!troubles.empty()) text += fmt::format("  failed attempts: {}\n", troubles);
   return text;
 }
 

@@ -135,9 +135,9 @@ Provenance provenance_of(const Folder& folder) {
   return by_inodes != Provenance::Original ? by_inodes : provenance_by_times(folder, recorded);
 }
 
-std::expected<void, Failure> doubt_place(const Folder& folder) {
+std::expected<void, Failure> doubt_place(const Folder& folder, Provenance provenance) {
   // `pawld recover` must still see the restore if the check with the other members never finishes.
-  const bool is_overwritten = provenance_of(folder) == Provenance::Overwritten;
+  const bool is_overwritten = provenance == Provenance::Overwritten;
   return folder.write(kFile, is_overwritten ? "in question\noverwritten yes\n" : "in question\n");
 }
 

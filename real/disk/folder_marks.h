@@ -26,7 +26,7 @@ inline bool has_moved(const Folder& folder) { return provenance_of(folder) != Pr
 
 /// The folder is in question until mark_place: also the next start has to ask, whatever the files show.
 /// Error: kExitCannotCreate.
-std::expected<void, Failure> doubt_place(const Folder& folder);
+std::expected<void, Failure> doubt_place(const Folder& folder, Provenance provenance = Provenance::Copied);
 
 enum class MarkedAs : std::uint8_t { Running, Stopped };
 

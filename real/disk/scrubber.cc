@@ -21,10 +21,9 @@ namespace {
 constexpr std::string_view kLogAdvice =
     "Do not stop this node until it logs that the file is intact again; the journal overwrites the file as "
     "it grows";
-/// All members hold the same rows, and the log here leads on from any that it still covers.
 constexpr std::string_view kRowsAdvice =
-    "This node cannot restart with this file. Unless it logs that it is rebuilding from peers: stop it and "
-    "one other member, replace its rows/ directory with a copy of that member's, and start both";
+    "This node cannot restart with this file. Unless it logs that it is rebuilding from peers: when `pawl "
+    "health` says it is safe to stop, start it with an empty data directory and --join";
 
 constexpr std::size_t kPieceBytes = 64U << 10U;
 /// 4 MiB a second.

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "real/disk/folder_marks.h"
-
 namespace pawl::real {
 namespace {
 
@@ -19,10 +17,9 @@ std::unexpected<Failure> refuse_restore(const Folder& folder) {
 
 }  // namespace
 
-std::expected<bool, Failure> check_for_restore(const Folder& folder, const KnownCluster& known,
-                                               Confirm confirm, const Log& log) {
+std::expected<bool, Failure> check_for_restore(const Folder& folder, Provenance provenance,
+                                               const KnownCluster& known, Confirm confirm, const Log& log) {
   if (confirm == Confirm::Never) return false;
-  const Provenance provenance = provenance_of(folder);
   if (provenance == Provenance::Original) return confirm == Confirm::Always;
   const bool is_only_member = known.addresses.size() == 1 && identity::has_begun(known.record);
   if (is_only_member && provenance == Provenance::Overwritten) return refuse_restore(folder);
@@ -44,9 +41,10 @@ std::expected<bool, Failure> check_for_restore(const Folder& folder, const Known
   return true;
 }
 
-std::expected<void, Failure> check_restored_voter(const Folder& folder, const raft::Options& options,
+std::expected<void, Failure> check_restored_voter(const Folder& folder, Provenance provenance,
+                                                  const raft::Options& options,
                                                   const raft::Boot& first_group) {
-  if (!options.may_be_old || provenance_of(folder) != Provenance::Overwritten) return {};
+  if (!options.may_be_old || provenance != Provenance::Overwritten) return {};
   raft::Configuration members = first_group.members.value_or(options.members);
   for (const raft::Entry& entry : first_group.log)
     if (entry.members) members = *entry.members;

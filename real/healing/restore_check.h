@@ -7,6 +7,7 @@
 #include "real/base/failure.h"
 #include "real/base/log.h"
 #include "real/disk/folder.h"
+#include "real/disk/folder_marks.h"
 #include "real/disk/members_file.h"
 #include "real/options/config.h"
 
@@ -14,11 +15,12 @@ namespace pawl::real {
 
 /// Whether the node must check with the other members before it votes. Call it before the store is opened.
 /// Errors: kExitData if a backup was restored over the only member's directory, kExitCannotCreate.
-std::expected<bool, Failure> check_for_restore(const Folder& folder, const KnownCluster& known,
-                                               Confirm confirm, const Log& log);
+std::expected<bool, Failure> check_for_restore(const Folder& folder, Provenance provenance,
+                                               const KnownCluster& known, Confirm confirm, const Log& log);
 
 /// The same error for the only voter of a cluster with learners, which takes the log to recognise.
-std::expected<void, Failure> check_restored_voter(const Folder& folder, const raft::Options& options,
+std::expected<void, Failure> check_restored_voter(const Folder& folder, Provenance provenance,
+                                                  const raft::Options& options,
                                                   const raft::Boot& first_group);
 
 }  // namespace pawl::real

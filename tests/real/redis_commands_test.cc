@@ -342,7 +342,7 @@ TEST_F(RedisCommands, SlotsAreRedissAndTheLeaderHasAll) {
   EXPECT_EQ(lines(client, {"SENTINEL get-master-addr-by-name any"}, 5),
             "*2|$9|127.0.0.1|$" + std::to_string(port.size()) + "|" + port + "|");
   EXPECT_EQ(lines(client, {"SENTINEL sentinels any", "READONLY"}, 2), "*0|+OK|");
-  EXPECT_TRUE(client.ask({"CLUSTER", "FAILOVER"}).find("Write CLUSTER SLOTS") != std::string::npos);
+  EXPECT_TRUE(client.ask({"CLUSTER", "FAILOVER"}).find("Usage: CLUSTER SLOTS") != std::string::npos);
 }
 
 TEST_F(RedisCommands, WhoReadsLateGetsEveryAnswer) {

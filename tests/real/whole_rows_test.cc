@@ -50,8 +50,10 @@ class WholeRows : public testing::Test {
   using Files = std::map<std::string, std::string>;
   static Files files_in(const std::string& path) {
     Files files;
-    for (const auto& file : std::filesystem::directory_iterator(path))
-      files[file.path().filename()] = read_file(file.path()).value().value();
+    for (const auto& file : std::filesystem::directory_iterator(path)) {
+      std::ifstream bytes(file.path(), std::ios::binary);
+      files[file.path().filename()].assign(std::istreambuf_iterator<char>(bytes), {});
+    }
     return files;
   }
   std::string name_beginning(std::string_view beginning) const {
