@@ -29,14 +29,14 @@ class DefaultCluster(unittest.TestCase):
             self.client.ask([f"SEQ.NEXT orders KEY {key}" for key in pipeline.keys(1000)])
 
     def test_one_sequence_can_use_all_idempotency_records_and_eviction_is_logged(self):
-        self.start("--remembered-keys", "110000")
+        self.start("--remembered-keys", "1000000")
         first = [f"SEQ.NEXT orders CREATE KEY {pipeline.key(ahead_s=-1)}"]
         self.assertEqual(self.client.ask(first), [":1"])
-        self.take_numbers(105)
+        self.take_numbers(990)
         self.assertEqual(self.client.ask(first), [":1"])
         log = self.cluster.nodes[0].log_path
         self.assertNotIn("records evicted", log.read_text())
-        self.take_numbers(10)
+        self.take_numbers(20)
         self.assertRegex(self.client.ask(first)[0], "^-KEYEXPIRED")
         campaign.wait_for(lambda: "records evicted" in log.read_text(), "no warning")
 
