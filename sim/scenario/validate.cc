@@ -35,7 +35,7 @@ std::int64_t largest(const pb::FieldDescriptor& field) {
 
 std::int64_t smallest(const pb::FieldDescriptor& field, std::span<const std::string_view> from_1) {
   static constexpr std::array<std::string_view, 4> kFrom1{"every_ms", "slow_factor", "count", "timeout_ms"};
-  const std::string name(field.name());
+  const auto& name = field.name();
   if (name == "wall_off_ms" || name == "jump_ms") return -kMillisMax;
   if (name == "drift_ppm_max") return 0;
   const bool is_from_1 = ends_with(field, "_max") || ends_with(field, "_timeouts") ||
@@ -78,7 +78,7 @@ class Numbers {
  private:
   Complaint check_range(const Spot& spot, const pb::FieldDescriptor& field, int index,
                         const proto::Range& range) const {
-    const std::string name(field.name());
+    const auto& name = field.name();
     if (range.min() > range.max())
       return complaint_at(
           spot, field, index,
