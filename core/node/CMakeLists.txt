@@ -1,6 +1,9 @@
 pawl_core_library(pawl_node effects.cc listing.cc liveness.cc member_order.cc node.cc placement.cc pools.cc rounds.cc routing.cc steward.cc workload.cc
-             group/admission.cc group/agreement.cc group/awaiting.cc group/belief.cc group/between_leaders.cc group/calendar.cc
-             group/completion.cc group/disk_watch.cc group/following_up.cc group/forwarding.cc group/group.cc group/inquiry.cc
-             group/lease_book.cc group/leases.cc group/own_disk.cc group/parting.cc group/readmission.cc group/rest.cc
-             group/state_transfer.cc group/waiting.cc
+             group/admission.cc group/agreement.cc group/applied_state.cc group/awaiting.cc group/calendar.cc
+             group/disk_health.cc group/disk_watch.cc group/divergence_detector.cc group/forwarder.cc
+             group/forwarding.cc group/group.cc group/inquiry.cc group/leader_tracker.cc group/leadership_transfer.cc
+             group/lease_book.cc group/leases.cc group/options.cc group/pending_requests.cc group/proposer.cc
+             group/query_responder.cc group/quiescence.cc group/readmission.cc group/recovery.cc
+             group/snapshot_transfer.cc group/step_context.cc group/timekeeper.cc group/waiting.cc
+             group/write_builder.cc
              LIBS pawl_raft pawl_machine pawl_base)

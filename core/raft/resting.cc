@@ -1,6 +1,6 @@
 // What a leader and its followers need to do without heartbeats for a while. Heartbeats only say that
 // somebody is still there, and nothing that is safe depends on when they come: so whoever knows that by other
-// means may say it in their place (core/node/group/rest.cc).
+// means may say it in their place (core/node/group/quiescence.cc).
 
 #include <algorithm>
 

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <iterator>
 
-#include "core/base/limits.h"
 #include "core/base/marks.h"
 #include "core/base/member_id.h"
-#include "core/node/group/group.h"
+#include "core/node/effects.h"
+#include "core/raft/raft.h"
 
 namespace pawl::node {
 namespace {
@@ -97,40 +97,6 @@ raft::LogPosition Inquiry::last() const {
   raft::LogPosition last;
   for (const auto& [member, reached] : answers_) last = std::max(last, reached.last);
   return last;
-}
-
-void Group::take(const HowFar& word, NodeId from, Work& work) {
-  if (!word.reached) {
-    raft_.forget(work.now.monotonic, from);
-    work.mail_to(from).emplace_back(Inquiry::answer_to(word, raft_));
-    return;
-  }
-  // An old copy may be any number of terms behind.
-  const bool is_possible = word.reached->term.value <= kNumberMax &&
-                           word.reached->last.term <= word.reached->term &&
-                           word.reached->last.index.value <= kNumberMax;
-  if (is_possible) return inquiry_.hear(from, word);
-  work.effects.events.emplace_back(
-      raft::Disbelieved{.node = from, .what = "impossible term or log position in a recovery response"});
-}
-
-void Group::inquire(Work& work, Choices& choices) {
-  const Instant now = work.now.monotonic;
-  std::vector<NodeId> awaited = inquiry_.awaited(raft_);
-  if (awaited.empty() && inquiry_.begin_second_round()) {
-    ask_at_ = now;
-    awaited = inquiry_.awaited(raft_);
-  }
-  if (awaited != awaited_) work.effects.events.emplace_back(FolderInQuestion{awaited});
-  awaited_ = awaited;
-  if (awaited.empty()) {
-    PAWL_SOMETIMES("node.takes-part-again-with-an-old-folder");
-    return raft_.take_part(now, inquiry_.term(), inquiry_.last(), choices);
-  }
-  if (now < ask_at_) return;
-  ask_at_ = now + options_.raft.election_timeout;
-  for (const NodeId member : inquiry_.to_ask(awaited)) work.mail_to(member).emplace_back(inquiry_.question());
-  for (const NodeId member : inquiry_.to_ask_again()) work.mail_to(member).emplace_back(inquiry_.question());
 }
 
 }  // namespace pawl::node

@@ -1,0 +1,51 @@
+#pragma once
+// Decides whether a request is proposed, forwarded, refused, or held until there is a new leader.
+
+#include <cstdint>
+#include <vector>
+
+#include "core/node/group/forwarder.h"
+#include "core/node/group/leader_tracker.h"
+#include "core/node/group/leadership_transfer.h"
+#include "core/node/group/leases.h"
+#include "core/node/group/pending_requests.h"
+#include "core/node/group/query_responder.h"
+#include "core/node/group/step_context.h"
+
+namespace pawl::node {
+
+class Admission {
+ public:
+  struct Dependencies {
+    PendingRequests& pending;
+    Leases& leases;
+    Forwarder& forwarder;
+    const QueryResponder& queries;
+    const LeaderTracker& leader;
+    const LeadershipTransfer& transfer;
+    const DiskWatch& disk;
+  };
+
+  /// Handles the held requests, then the step's arrivals.
+  void admit(const Dependencies& deps, StepContext& ctx);
+  /// Queues retries ahead of all later requests. Call before admit() in the same step.
+  void requeue(std::vector<Arrival> retries);
+
+  /// When held requests or retries need another step.
+  Instant wake_at(const Dependencies& deps, const StepContext& ctx) const;
+  std::uint64_t held_count() const { return held_.size(); }
+  std::uint64_t held_bytes() const { return held_bytes_; }
+
+ private:
+  static bool must_hold(const raft::Status& status, const Dependencies& deps, const StepContext& ctx);
+  /// Moves the held requests to the front of the step's arrivals.
+  void take_held(StepContext& ctx);
+  /// A leader still answers queries unless it is draining. Clients that try other nodes themselves are held
+  /// only during a transfer.
+  void hold(const raft::Status& status, const Dependencies& deps, StepContext& ctx);
+
+  std::vector<Arrival> held_;
+  std::uint64_t held_bytes_ = 0;
+};
+
+}  // namespace pawl::node

@@ -1,0 +1,60 @@
+#include "core/node/group/pending_requests.h"
+
+#include <cstddef>
+#include <utility>
+#include <vector>
+
+#include "core/base/check.h"
+#include "core/base/marks.h"
+
+namespace pawl::node {
+
+void PendingRequests::on_applied(const raft::Entry& entry, std::vector<machine::Outcome>& outcomes,
+                                 StepContext& ctx) {
+  PAWL_SOMETIMES("node.applies-what-another-node-proposed", !waiting_.has_entries());
+  for (WaitingEntry& waiting : waiting_.take_entries_to(entry.index)) {
+    if (waiting.index == entry.index && waiting.term == entry.term) {
+      PAWL_CHECK(waiting.waiters.size() == outcomes.size());
+      // The requests of an entry usually have the same source.
+      const NodeId peer = waiting.waiters.front().peer;
+      peer == kNobody ? ctx.effects.reply.reserve(outcomes.size())
+                      : ctx.mail_to(peer).reserve(outcomes.size());
+      for (std::size_t i = 0; i < outcomes.size(); ++i)
+        ctx.respond(waiting.waiters[i], std::move(outcomes[i]));
+    } else {
+      for (const Waiter& waiter : waiting.waiters) {
+        ctx.refuse(waiter, ErrorCode::LeadershipLost,
+                   "the leader changed; the request may have taken effect");
+      }
+    }
+  }
+}
+
+void PendingRequests::on_reads_ready(const std::vector<raft::ReadReady>& ready, QueryResponder& queries,
+                                     const Leases& leases, StepContext& ctx) {
+  for (const raft::ReadReady& read : ready) {
+    PAWL_CHECK(ctx.state.index() >= read.index);
+    for (WaitingReads& reads : waiting_.take_reads_to(read.ticket)) {
+      for (WaitingQuery& query : reads.queries) queries.answer(std::move(query), leases, ctx);
+    }
+  }
+}
+
+void PendingRequests::fail_if_leadership_lost(StepContext& ctx) {
+  if (!waiting_.has_entries() && !waiting_.has_reads()) return;
+  if (ctx.raft.is_leader() && ctx.raft.term() == term_) return;
+  PAWL_SOMETIMES("node.loses-the-lead-while-requests-wait", waiting_.has_entries());
+  PAWL_SOMETIMES("node.loses-the-lead-while-queries-wait", waiting_.has_reads());
+  for (const WaitingEntry& entry : waiting_.take_all_entries()) {
+    for (const Waiter& waiter : entry.waiters) {
+      ctx.refuse(waiter, ErrorCode::LeadershipLost, "the leader changed; the request may have taken effect");
+    }
+  }
+  for (const WaitingReads& reads : waiting_.take_all_reads()) {
+    for (const WaitingQuery& query : reads.queries) {
+      ctx.refuse(query.waiter, ErrorCode::NotLeader, "the leader changed; try again");
+    }
+  }
+}
+
+}  // namespace pawl::node

@@ -1,0 +1,155 @@
+#include "core/node/group/proposer.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/base/check.h"
+#include "core/base/limits.h"
+#include "core/base/marks.h"
+#include "core/node/group/timekeeper.h"
+
+namespace pawl::node {
+
+namespace {
+
+std::vector<Origin> origins_of(const std::vector<Waiter>& waiters) {
+  std::vector<Origin> origins;
+  for (std::uint32_t position = 0; position < waiters.size(); ++position) {
+    const Waiter& it = waiters[position];
+    if (it.peer == kNobody) continue;
+    Origin* run = origins.empty() ? nullptr : &origins.back();
+    if (run != nullptr && run->node == it.peer && run->life == it.forwarded_life &&
+        run->first_id + run->count == it.forwarded_id && run->position + run->count == position)
+      ++run->count;
+    else
+      origins.push_back({it.peer, it.forwarded_life, it.forwarded_id, position, 1});
+  }
+  return origins;
+}
+
+}  // namespace
+
+void Proposer::admit(StepContext& ctx) {
+  pending_.set_term(ctx.raft.term());
+  const auto changes = static_cast<std::uint64_t>(std::ranges::count_if(
+      ctx.arrivals, [](const Arrival& it) { return std::holds_alternative<machine::Request>(it.content); }));
+  draft_.requests.reserve(std::min(changes, ctx.options.entry_requests_max));
+  draft_.waiters.reserve(draft_.requests.capacity());
+  for (Arrival& arrival : ctx.arrivals) {
+    if (auto* query = std::get_if<machine::Query>(&arrival.content)) {
+      if (auto valid = machine::validate(*query, ctx.options.request_limits); !valid) {
+        PAWL_SOMETIMES("node.refuses-an-invalid-query");
+        PAWL_SOMETIMES("node.refuses-a-query-for-its-own-limits", machine::validate(*query).has_value());
+        ctx.respond(arrival.waiter, std::unexpected(std::move(valid.error())));
+      } else {
+        add_query({arrival.waiter, std::move(*query)}, ctx);
+      }
+    } else {
+      add_write(arrival, ctx);
+    }
+  }
+  propose(ctx);
+  if (!queries_.empty()) begin_read(ctx);
+}
+
+void Proposer::add_query(WaitingQuery query, StepContext& ctx) {
+  if (count_waiting() < ctx.options.waiting_count_max) return queries_.push_back(std::move(query));
+  PAWL_SOMETIMES("node.refuses-a-query-too-many-wait");
+  ++ctx.refused;
+  ctx.refuse(query.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
+}
+
+void Proposer::add_write(Arrival& arrival, StepContext& ctx) {
+  auto& request = std::get<machine::Request>(arrival.content);
+  if (ctx.raft.last_index().value >= kRequestIndexMax) {
+    ctx.refuse(arrival.waiter, ErrorCode::Overloaded,
+               "the Raft log index has reached its maximum: no more writes are possible");
+    return;
+  }
+  if (auto valid = machine::validate(request, ctx.options.request_limits); !valid) {
+    PAWL_SOMETIMES("node.refuses-an-invalid-request");
+    PAWL_SOMETIMES("node.refuses-a-request-that-the-log-could-hold", machine::validate(request).has_value());
+    ctx.respond(arrival.waiter, std::unexpected(std::move(valid.error())));
+    return;
+  }
+  const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
+  const machine::Lock* holder = renew == nullptr ? nullptr : leases_.find_holder(*renew, ctx);
+  if (holder != nullptr && leases_.renew_in_memory(request, *holder, ctx)) {
+    const machine::LockAwait looked_up{.name = renew->name, .token = renew->token};
+    return add_query({arrival.waiter, looked_up}, ctx);
+  }
+  if (disk_.is_full() || disk_.is_behind()) {
+    PAWL_SOMETIMES("node.refuses-changes-its-disk-is-full", disk_.is_full());
+    PAWL_SOMETIMES("node.refuses-changes-its-disk-is-behind", disk_.is_behind());
+    ctx.refuse(arrival.waiter, ErrorCode::Overloaded,
+               disk_.is_full()
+                   ? "nothing was changed: the leader's disk is full; free disk space on the leader"
+                   : "nothing was changed: the leader's disk is too slow; retry later");
+    return;
+  }
+  if (!ctx.state.machine().has_room_for(request, ctx.options.quota)) {
+    PAWL_SOMETIMES("node.refuses-what-finds-no-room");
+    ++ctx.refused;
+    ctx.refuse(
+        arrival.waiter, ErrorCode::Overloaded,
+        "nothing was changed: the memory quota for sequences or locks is reached; delete some, or restart "
+        "the nodes with a larger --quota-mb");
+    return;
+  }
+  const std::uint64_t bytes = machine::size_bytes(request);
+  const std::uint64_t waiting = count_waiting();
+  const bool is_too_much =
+      pending_.bytes() + backlog_.bytes + draft_.bytes + bytes > ctx.options.waiting_bytes_max;
+  if (is_too_much || waiting >= ctx.options.waiting_count_max) {
+    PAWL_SOMETIMES("node.refuses-a-request-too-many-bytes-wait", is_too_much);
+    PAWL_SOMETIMES("node.refuses-a-request-too-many-wait", waiting >= ctx.options.waiting_count_max);
+    ++ctx.refused;
+    ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
+    return;
+  }
+  const bool is_full = draft_.waiters.size() >= ctx.options.entry_requests_max ||
+                       draft_.bytes + bytes > ctx.options.entry_bytes_max;
+  PAWL_SOMETIMES("node.entry-is-full-of-requests", draft_.waiters.size() >= ctx.options.entry_requests_max);
+  PAWL_SOMETIMES("node.entry-is-full-of-bytes",
+                 !draft_.waiters.empty() && draft_.bytes + bytes > ctx.options.entry_bytes_max);
+  if (is_full) propose(ctx);
+  leases_.prepare_for_log(request, holder, ctx);
+  draft_.requests.push_back(std::move(request));
+  draft_.waiters.push_back(arrival.waiter);
+  draft_.bytes += bytes;
+}
+
+void Proposer::propose(StepContext& ctx) {
+  Draft entry = std::exchange(draft_, Draft{});
+  if (entry.waiters.empty()) return;
+  const Instant now = ctx.now.monotonic;
+  Command stamped = ctx.time.begin_command(ctx);
+  stamped.requests = std::move(entry.requests);
+  // The entry is long-lived, and capacity was also reserved for refused requests.
+  stamped.requests.shrink_to_fit();
+  stamped.origins = origins_of(entry.waiters);
+  auto command = std::make_shared<const Command>(std::move(stamped));
+  const auto index = ctx.raft.propose(now, std::move(command), static_cast<std::uint32_t>(entry.bytes));
+  // Admission holds or refuses writes during a leadership transfer.
+  PAWL_CHECK(index.has_value());
+  PAWL_SOMETIMES("node.requests-share-an-entry", entry.waiters.size() > 1);
+  PAWL_SOMETIMES("node.entries-are-under-way-together", pending_.has_entries());
+  pending_.add(WaitingEntry{*index, ctx.raft.term(), entry.bytes, std::move(entry.waiters)});
+}
+
+void Proposer::begin_read(StepContext& ctx) {
+  const auto ticket = ctx.raft.begin_read(ctx.now.monotonic);
+  PAWL_CHECK(ticket.has_value());
+  PAWL_SOMETIMES("node.queries-share-a-barrier", queries_.size() > 1);
+  pending_.add(WaitingReads{*ticket, std::move(queries_)});
+}
+
+std::uint64_t Proposer::count_waiting() const {
+  return pending_.count() + backlog_.count + draft_.waiters.size() + queries_.size();
+}
+
+}  // namespace pawl::node

@@ -1,0 +1,51 @@
+#pragma once
+// The leader's admission for one step: checks each request, batches writes into entries and puts all queries
+// behind one read barrier. It lives only for that step.
+
+#include <cstdint>
+#include <vector>
+
+#include "core/node/group/disk_watch.h"
+#include "core/node/group/leases.h"
+#include "core/node/group/pending_requests.h"
+#include "core/node/group/step_context.h"
+
+namespace pawl::node {
+
+class Proposer {
+ public:
+  /// Held requests and parked queries, which count towards the same limits as pending requests.
+  struct Backlog {
+    std::uint64_t count = 0;
+    std::uint64_t bytes = 0;
+  };
+
+  Proposer(PendingRequests& pending, Leases& leases, const DiskWatch& disk, Backlog backlog)
+      : pending_(pending), leases_(leases), disk_(disk), backlog_(backlog) {}
+
+  /// Admits or refuses each of the step's arrivals. Call once.
+  void admit(StepContext& ctx);
+
+ private:
+  /// The writes of the next entry.
+  struct Draft {
+    std::vector<machine::Request> requests;
+    std::vector<Waiter> waiters;
+    std::uint64_t bytes = 0;
+  };
+
+  void add_query(WaitingQuery query, StepContext& ctx);
+  void add_write(Arrival& arrival, StepContext& ctx);
+  void propose(StepContext& ctx);
+  void begin_read(StepContext& ctx);
+  std::uint64_t count_waiting() const;
+
+  PendingRequests& pending_;
+  Leases& leases_;
+  const DiskWatch& disk_;
+  Backlog backlog_;
+  Draft draft_;
+  std::vector<WaitingQuery> queries_;
+};
+
+}  // namespace pawl::node

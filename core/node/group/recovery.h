@@ -1,0 +1,30 @@
+#pragma once
+// Runs the inquiry (inquiry.h) that a member with a restored data directory must complete before it takes
+// part in Raft, and answers the inquiries of others.
+
+#include <optional>
+#include <vector>
+
+#include "core/node/group/inquiry.h"
+#include "core/node/group/step_context.h"
+
+namespace pawl::node {
+
+class Recovery {
+ public:
+  explicit Recovery(const Options& options) : inquiry_(options.life) {}
+
+  void on_peer_seen(NodeId peer, const StepContext& ctx);
+  void on_message(const HowFar& message, NodeId from, StepContext& ctx);
+  /// Asks the members that have not responded, or rejoins once all have. Call while Raft is silent.
+  void advance(Choices& choices, StepContext& ctx);
+  Instant retry_at() const { return retry_at_; }
+
+ private:
+  Inquiry inquiry_;
+  /// The members named in the last FolderInQuestion event.
+  std::optional<std::vector<NodeId>> awaited_;
+  Instant retry_at_;
+};
+
+}  // namespace pawl::node

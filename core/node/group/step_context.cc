@@ -1,0 +1,33 @@
+#include "core/node/group/step_context.h"
+
+#include <string>
+#include <utility>
+
+#include "core/base/marks.h"
+
+namespace pawl::node {
+
+void StepContext::respond(const Waiter& waiter, machine::Outcome&& outcome) {
+  if (lifecycle.has_diverged) {
+    outcome = std::unexpected(Error{ErrorCode::LeadershipLost,
+                                    "this node's state has diverged from the other replicas, so it is "
+                                    "stopping; the request may have taken effect"});
+  }
+  if (waiter.peer != kNobody) {
+    PAWL_SOMETIMES("node.answers-a-node-that-forwarded");
+    PAWL_SOMETIMES("node.refuses-a-node-that-forwarded", !outcome);
+    mail_to(waiter.peer)
+        .emplace_back(std::in_place_type<ForwardedOutcome>, waiter.forwarded_id, waiter.forwarded_life,
+                      std::move(outcome));
+    return;
+  }
+  const bool wants_hint = !outcome && outcome.error().code == ErrorCode::NotLeader;
+  const NodeId leader = wants_hint ? raft.leader() : kNobody;
+  effects.reply.emplace_back(waiter.client, std::move(outcome), leader);
+}
+
+void StepContext::refuse(const Waiter& waiter, ErrorCode code, std::string detail) {
+  respond(waiter, std::unexpected(Error{code, std::move(detail)}));
+}
+
+}  // namespace pawl::node

@@ -1,0 +1,70 @@
+#pragma once
+// What the components of a group share during one step. No reference to it outlives the step, so a group
+// stays copyable.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/node/effects.h"
+#include "core/node/group/applied_state.h"
+#include "core/node/group/options.h"
+#include "core/node/group/waiting.h"
+#include "core/raft/raft.h"
+
+namespace pawl::node {
+
+class Timekeeper;
+
+struct Lifecycle {
+  /// The node is shutting down: it refuses new requests and gives up leadership.
+  bool is_retiring = false;
+  /// No majority can share this replica's state, so no response may be based on it.
+  bool has_diverged = false;
+};
+
+/// A request or query that has not been admitted yet.
+struct Arrival {
+  Waiter waiter;
+  Ask content;
+  WhenNotLeader when_not_leader;
+  /// If a peer forwarded it: the only term in which it may run.
+  Term term{};
+  /// If it is a retry: when this node first forwarded it.
+  Instant since = kNever;
+  Instant deadline = kNever;
+};
+
+struct StepContext {
+  Now now;
+  const Options& options;
+  raft::Raft& raft;
+  const AppliedState& state;
+  const Timekeeper& time;
+  const Lifecycle& lifecycle;
+  Effects& effects;
+
+  std::vector<Arrival> arrivals{};
+  /// Handled after all inputs, because a peer's last responses may arrive in the same step.
+  std::vector<NodeId> disconnected{};
+  /// Connected nodes whose data directories the membership does not know.
+  std::vector<NodeId> guests{};
+  /// The number of requests refused because of a limit.
+  std::uint64_t refused = 0;
+  /// The snapshot chunks to persist.
+  std::optional<StateWrite> snapshot{};
+  bool has_installed_snapshot = false;
+  /// A member is waiting for a newer checkpoint than the disk has.
+  bool needs_checkpoint = false;
+  /// A response to a forwarded request said that its sender no longer leads.
+  bool leader_stepped_down = false;
+
+  std::vector<PeerMessage>& mail_to(NodeId peer) { return node::mail_to(peer, effects.send); }
+  bool has_applied(LogIndex index) const { return state.index() >= index && !raft.is_hollow(); }
+  /// Responds to a local client, or to the peer that forwarded the request.
+  void respond(const Waiter& waiter, machine::Outcome&& outcome);
+  void refuse(const Waiter& waiter, ErrorCode code, std::string detail);
+};
+
+}  // namespace pawl::node

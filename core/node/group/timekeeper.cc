@@ -1,0 +1,87 @@
+#include "core/node/group/timekeeper.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string_view>
+
+#include "core/base/marks.h"
+#include "core/clock/hybrid.h"
+
+namespace pawl::node {
+
+namespace {
+
+constexpr Duration kClockReportInterval = seconds(1);
+
+std::int64_t newest_hybrid_time(const raft::Raft& raft) {
+  for (LogIndex index = raft.last_index(); raft.entry_at(index) != nullptr; index = index.previous())
+    if (const auto& command = raft.entry_at(index)->command) return hybrid_time_of(*command);
+  return 0;
+}
+
+}  // namespace
+
+Command Timekeeper::begin_command(const StepContext& ctx) const {
+  const Now now = ctx.now;
+  const ClusterTime time = read(now.monotonic);
+  const Calendar::Shown last{.wall = ctx.state.machine().calendar(), .ago = time - ctx.state.time()};
+  const Calendar::Reading shown = calendar_.read(now, ctx.raft.members().voters, last);
+  Command command{.now = time,
+                  .wall = shown.wall,
+                  .retention = ctx.options.retention,
+                  .is_one_clock = shown.is_one_clock};
+  const std::int64_t wall = hybrid_time_of(command);
+  command.logical =
+      static_cast<std::uint64_t>(clock::HybridClock(newest_hybrid_time(ctx.raft)).tick(wall) - wall);
+  PAWL_SOMETIMES("node.hybrid-time-goes-on-while-the-calendar-does-not", command.logical > 1);
+  return command;
+}
+
+void Timekeeper::sync_with_log(const StepContext& ctx) { clock_.heard(ctx.now.monotonic, newest_stamp(ctx)); }
+
+void Timekeeper::report_clock(NodeId leader, StepContext& ctx) {
+  if (ctx.now.monotonic < report_at_) return;
+  const auto mail = std::ranges::find(ctx.effects.send, leader, &Envelope::to);
+  if (mail == ctx.effects.send.end()) return;
+  mail->messages.emplace_back(ClockReading{ctx.now.wall});
+  report_at_ = ctx.now.monotonic + kClockReportInterval;
+}
+
+Stamp newest_stamp(const StepContext& ctx) {
+  for (LogIndex index = ctx.raft.last_index(); index > ctx.state.index(); index = index.previous()) {
+    const raft::Entry* entry = ctx.raft.entry_at(index);
+    PAWL_SOMETIMES("node.newest-stamp-is-of-an-entry-not-applied",
+                   entry != nullptr && entry->command != nullptr);
+    if (entry != nullptr && entry->command != nullptr)
+      return {.entry = {entry->term, index}, .time = entry->command->now};
+  }
+  return {.entry = ctx.state.stamp(), .time = ctx.state.time()};
+}
+
+std::string_view timestamp_error(const raft::AppendRequest& request, const StepContext& ctx) {
+  // Raft rejects stale terms and mismatched logs, whose timestamps are not comparable with ours.
+  if (request.term < ctx.raft.term()) return {};
+  const LogIndex previous = request.previous.index;
+  if (previous > ctx.state.index() && ctx.raft.term_at(previous) != request.previous.term) return {};
+  ClusterTime newest = ctx.state.time();
+  for (LogIndex index = previous; index > ctx.state.index(); index = index.previous()) {
+    const raft::Entry* entry = ctx.raft.entry_at(index);
+    if (entry == nullptr || entry->command == nullptr) continue;
+    newest = entry->command->now;
+    break;
+  }
+  bool is_here = true;
+  for (const raft::Entry& sent : request.entries) {
+    if (sent.index <= ctx.state.index()) continue;
+    // Raft keeps a local entry with the same index and term, even if the content differs.
+    is_here = is_here && ctx.raft.term_at(sent.index) == sent.term;
+    const raft::Entry& entry = is_here ? *ctx.raft.entry_at(sent.index) : sent;
+    if (entry.command == nullptr) continue;
+    if (entry.command->now < newest) return "entry timestamp is earlier than the previous entry's";
+    if (entry.command->now > kLastClusterTime) return "entry timestamp is out of range";
+    newest = entry.command->now;
+  }
+  return {};
+}
+
+}  // namespace pawl::node

@@ -1,0 +1,40 @@
+#pragma once
+// Tracks cluster time and calendar time, and puts timestamps on new entries.
+
+#include <string_view>
+
+#include "core/node/group/calendar.h"
+#include "core/node/group/cluster_clock.h"
+#include "core/node/group/step_context.h"
+
+namespace pawl::node {
+
+class Timekeeper {
+ public:
+  Timekeeper(NodeId self, Instant now, ClusterTime applied_time)
+      : clock_(now, {.entry = {}, .time = applied_time}), calendar_(self) {}
+
+  ClusterTime read(Instant now) const { return clock_.read(now); }
+  /// Returns an empty command with the timestamps and settings of a new entry.
+  Command begin_command(const StepContext& ctx) const;
+  /// Call whenever the log may have a newer timestamp.
+  void sync_with_log(const StepContext& ctx);
+
+  void on_reading(NodeId from, Instant now, ClockReading reading) { calendar_.heard(from, now, reading); }
+  void on_new_leader(Instant now) { report_at_ = now; }
+  /// Periodically adds the local wall time to messages that already go to the leader.
+  void report_clock(NodeId leader, StepContext& ctx);
+
+ private:
+  ClusterClock clock_;
+  Calendar calendar_;
+  Instant report_at_;
+};
+
+/// The newest timestamp in the log, applied or not.
+Stamp newest_stamp(const StepContext& ctx);
+/// Checks that cluster time never decreases along the log; Raft does not inspect commands. Returns the reason
+/// to reject the request, or an empty string.
+std::string_view timestamp_error(const raft::AppendRequest& request, const StepContext& ctx);
+
+}  // namespace pawl::node
