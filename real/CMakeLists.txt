@@ -51,6 +51,7 @@ pawl_library(pawl_real_resp edges/resp/asks.cc edges/resp/client_command.cc edge
              edges/resp/connection.cc edges/resp/connection_commands.cc edges/resp/listing.cc edges/resp/lock_wait.cc edges/resp/server.cc
              edges/resp/server_commands.cc edges/resp/server_facts.cc edges/resp/session.cc edges/resp/topology.cc
              edges/resp/transaction.cc edges/resp/transaction_commands.cc
+             edges/resp/lock_places.cc edges/resp/pipeline.cc edges/resp/subscriptions.cc
              LIBS pawl_real_resp_text pawl_real_host)
 pawl_parses(pawl_real_resp)
 

@@ -41,10 +41,10 @@ class Conversation final : private NodeSide, private Clients, private Touched {
     std::string said;
     for (bool goes_on = true; goes_on;) {
       said += std::exchange(out_, {});
-      session_->give_turn();
+      session_->turn().grant();
       const std::size_t taken = session_->consume(unread_).bytes;
       unread_.erase(0, taken);
-      goes_on = taken > 0 || session_->wants_turn();
+      goes_on = taken > 0 || session_->turn().is_wanted();
     }
     asks_.seal();
     return said + std::exchange(out_, {});
@@ -119,7 +119,7 @@ class Conversation final : private NodeSide, private Clients, private Touched {
   const ClientCounts& counts() const override { return counts_; }
   Duration idle_max() const override { return seconds(77); }
   bool end(std::uint64_t /*id*/) override {
-    session_->end();
+    session_->responder().end();
     return true;
   }
   void touched() override {}
@@ -130,7 +130,7 @@ class Conversation final : private NodeSide, private Clients, private Touched {
   std::string unread_;
   std::string out_;
   Asks asks_{*this, *this, Budget(32U << 20U, 256U << 20U), false, machine::OnMissing::Create};
-  std::shared_ptr<Session> session_ = std::make_shared<Session>(asks_, 1, out_, static_cast<Touched&>(*this));
+  std::unique_ptr<Session> session_ = std::make_unique<Session>(asks_, 1, out_, static_cast<Touched&>(*this));
 };
 
 }  // namespace pawl::real::resp

@@ -35,8 +35,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (conversation.session().waiting_count() > 0) std::abort();
   Command left;
   const bool is_whole = parse(conversation.unread(), left).state == ParseState::Complete;
-  if (is_whole && !conversation.session().is_closing()) std::abort();
-  conversation.session().close();
+  if (is_whole && !conversation.session().responder().is_closing()) std::abort();
+  conversation.session().responder().close();
   conversation.talk("");
   return 0;
 }

@@ -201,7 +201,7 @@ TEST_F(Sessions, SettingsAreFoundByPatternsAndAgreeWithInfo) {
             "+OK +OK +OK +OK -ERR syntax error");
   say("HELLO 3 SETNAME me;WATCH a;INCR a;MULTI");
   EXPECT_EQ(say("RESET;CLIENT GETNAME;EXEC;MULTI;EXEC"), "+RESET nil -ERR EXEC without MULTI +OK []");
-  EXPECT_EQ(one_.session().protocol(), Protocol::Resp2);
+  EXPECT_EQ(one_.session().responder().protocol(), Protocol::Resp2);
 }
 
 TEST_F(Sessions, WhoAsksForTheLeaderDuringAnElectionIsToldTheNextOne) {

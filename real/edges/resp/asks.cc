@@ -9,8 +9,9 @@
 #include "core/base/check.h"
 #include "core/machine/requests/request_key.h"
 #include "core/machine/roots.h"
-#include "real/edges/resp/session.h"
+#include "real/edges/resp/responder.h"
 #include "real/edges/resp/topology.h"
+#include "real/edges/resp/transaction.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -49,7 +50,7 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
   const auto* query = std::get_if<machine::Query>(&content);
   single.lists = query != nullptr && machine::is_listing(*query);
   listing_count_ += single.lists ? 1 : 0;
-  single.session->has_asked(single.answer);
+  single.responder->has_asked(single.answer);
   if (when_not_leader == node::WhenNotLeader::Redirect) {
     single.slot = slot_to_tell(name_of(content));
     when_not_leader = way_of(name_of(content), when_not_leader);
@@ -59,10 +60,10 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
 }
 
 void Asks::look_among_changes(std::string_view name, node::WhenNotLeader when_not_leader,
-                              const std::shared_ptr<Session>& session) {
-  if (combiner_.add_look_behind(name, when_not_leader, session)) return;
-  combiner_.add(name, 0, when_not_leader, session);
-  session->has_asked(session->answers().last());
+                              const std::shared_ptr<Responder>& responder) {
+  if (combiner_.add_look_behind(name, when_not_leader, responder)) return;
+  combiner_.add(name, 0, when_not_leader, responder);
+  responder->has_asked(responder->answers().last());
 }
 
 void Asks::look_for_leaders(Instant now) {
@@ -74,9 +75,9 @@ void Asks::look_for_leaders(Instant now) {
   });
 }
 
-bool Asks::may_list(const std::shared_ptr<Session>& session) {
+bool Asks::may_list(const std::shared_ptr<Responder>& responder) {
   if (listing_count_ < kListingsMax) return true;
-  waiting_to_list_.push_back(session);
+  waiting_to_list_.push_back(responder);
   return false;
 }
 
@@ -130,11 +131,12 @@ void Asks::answer(const Group& group, const machine::Outcome& outcome, NodeId le
   const bool is_unchanged = certainty(outcome.error().code) == Certainty::DidNotHappen;
   for (const Share& share : group.shares) {
     // What its connection has asked since would be overtaken.
-    if (is_tried_again && !share.session->has_asked_behind(share.answer)) {
+    if (is_tried_again && !share.responder->has_asked_behind(share.answer)) {
       ask_one_by_one(group, share);
     } else if (share.by == 0 && is_unchanged && look->has_value()) {
-      share.session->settle(share.answer, 1, [&](std::string& out) {
-        add_planned(out, {plan_of_look()}, std::get<machine::Transacted>(**look), share.session->protocol());
+      share.responder->settle(share.answer, 1, [&](std::string& out) {
+        add_planned(out, {plan_of_look()}, std::get<machine::Transacted>(**look),
+                    share.responder->protocol());
       });
     } else {
       refuse(group, share, outcome.error(), leader);
@@ -144,7 +146,7 @@ void Asks::answer(const Group& group, const machine::Outcome& outcome, NodeId le
 
 void Asks::deal_out(const Group& group, const machine::Reserved& range) {
   for (const Share& share : group.shares) {
-    share.session->settle(share.answer, share.count, [&](std::string& out) {
+    share.responder->settle(share.answer, share.count, [&](std::string& out) {
       for (std::size_t i = 0; i < share.count; ++i) {
         const std::int64_t steps = share.offset + static_cast<std::int64_t>(i + 1) * share.by - 1;
         // Unsigned: a range may be wider than int64, though each of its values fits.
@@ -166,23 +168,23 @@ void Asks::tell(const Group& group, const machine::Outcome& outcome, NodeId lead
   std::string text;
   std::optional<Protocol> written_for;
   for (const Share& share : group.shares) {
-    const Protocol protocol = share.session->protocol();
+    const Protocol protocol = share.responder->protocol();
     if (std::exchange(written_for, protocol) != protocol) {
       text.clear();
       in_log != nullptr ? add_planned(text, {plan_of_look()}, *in_log, protocol)
                         : add_outcome(text, Shape::CurrentOrNil, outcome, protocol);
     }
-    share.session->settle(share.answer, share.count, [&](std::string& out) {
+    share.responder->settle(share.answer, share.count, [&](std::string& out) {
       for (std::size_t i = 0; i < share.count; ++i) out += text;
     });
   }
 }
 
 void Asks::ask_one_by_one(const Group& group, const Share& share) {
-  share.session->split(share.answer, share.count, Join::Each);
+  share.responder->split(share.answer, share.count, Join::Each);
   for (std::size_t part = 0; part < share.count; ++part) {
     machine::Request request{{}, machine::SequenceReserve{group.name, share.by, on_missing_}};
-    Single single{share.session, share.answer, part, Shape::LastNumber};
+    Single single{share.responder, share.answer, part, Shape::LastNumber};
     single.slot = slot_to_tell(group.name);
     if (share.by == 0) {
       request = look_in_log(group.name);
@@ -195,37 +197,37 @@ void Asks::ask_one_by_one(const Group& group, const Share& share) {
 
 void Asks::refuse(const Group& group, const Share& share, const Error& error, NodeId leader) {
   const auto slot = slot_to_tell(group.name);
-  share.session->settle(share.answer, share.count, [&](std::string& out) {
-    for (std::size_t i = 0; i < share.count; ++i) add_refusal(out, error, leader, *share.session, slot);
+  share.responder->settle(share.answer, share.count, [&](std::string& out) {
+    for (std::size_t i = 0; i < share.count; ++i) add_refusal(out, error, leader, *share.responder, slot);
   });
 }
 
 void Asks::answer(const Single& single, const machine::Outcome& outcome, NodeId leader) {
   if (single.lists) {
     --listing_count_;
-    for (const auto& session : std::exchange(waiting_to_list_, {})) session->touch();
+    for (const auto& responder : std::exchange(waiting_to_list_, {})) responder->touch();
   }
-  if (outcome) single.session->stands(single.line, *outcome);
-  if (single.session->is_closed()) return;
+  if (outcome) single.responder->lock_places().update(single.line, *outcome);
+  if (single.responder->is_closed()) return;
   const bool is_elsewhere = !outcome && outcome.error().code == ErrorCode::NotLeader &&
                             !(single.then && single.then->finds_the_leader());
   std::string made;
   if (!is_elsewhere && single.then && !single.then->answer(outcome, single, *this, made)) return;
   const auto write = [&](std::string& out) {
     if (is_elsewhere) {
-      add_refusal(out, outcome.error(), leader, *single.session, single.slot);
+      add_refusal(out, outcome.error(), leader, *single.responder, single.slot);
     } else if (single.then) {
       out += made;
     } else {
-      add_outcome(out, single.shape, outcome, single.session->protocol());
+      add_outcome(out, single.shape, outcome, single.responder->protocol());
     }
   };
   if (single.part == kWhole) {
-    single.session->settle(single.answer, 1, write);
+    single.responder->settle(single.answer, 1, write);
   } else {
     std::string text;
     write(text);
-    single.session->settle_part(single.answer, single.part, std::move(text));
+    single.responder->settle_part(single.answer, single.part, std::move(text));
   }
 }
 
@@ -247,9 +249,9 @@ node::WhenNotLeader Asks::way_of(std::string_view name, node::WhenNotLeader want
   return can_tell ? wanted : node::WhenNotLeader::Forward;
 }
 
-void Asks::add_refusal(std::string& out, const Error& error, NodeId leader, const Session& session,
+void Asks::add_refusal(std::string& out, const Error& error, NodeId leader, const Responder& responder,
                        std::optional<std::uint16_t> slot) const {
-  if (error.code != ErrorCode::NotLeader || !session.wants_redirect()) return add_error(out, error);
+  if (error.code != ErrorCode::NotLeader || !responder.wants_redirect()) return add_error(out, error);
   std::string address = node_.address_of(leader);
   // Clients in cluster mode ask again by themselves after this one.
   if (address.empty() || !slot)

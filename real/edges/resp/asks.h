@@ -24,7 +24,7 @@ namespace pawl::real::resp {
 
 /// Who gets the answer to a single ask, and how it looks.
 struct Single {
-  std::shared_ptr<Session> session;
+  std::shared_ptr<Responder> responder;
   AnswerNumber answer = 0;
   /// Which part of a split answer; kWhole if it is not split.
   std::size_t part = 0;
@@ -49,17 +49,17 @@ class Asks final : public Asker {
   /// To be answered behind all that was asked before it.
   void ask(Single single, node::Ask content, node::WhenNotLeader when_not_leader);
   void increment(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader,
-                 const std::shared_ptr<Session>& session) {
-    combiner_.add(name, by, when_not_leader, session);
+                 const std::shared_ptr<Responder>& responder) {
+    combiner_.add(name, by, when_not_leader, responder);
   }
   /// The last number handed out.
   void look(std::string_view name, node::WhenNotLeader when_not_leader,
-            const std::shared_ptr<Session>& session) {
-    looks_.add(name, 0, when_not_leader, session);
+            const std::shared_ptr<Responder>& responder) {
+    looks_.add(name, 0, when_not_leader, responder);
   }
   /// The same through the log: behind all changes that were asked before it, and before all later ones.
   void look_among_changes(std::string_view name, node::WhenNotLeader when_not_leader,
-                          const std::shared_ptr<Session>& session);
+                          const std::shared_ptr<Responder>& responder);
   /// Gives the node what was combined until now.
   void seal();
 
@@ -67,13 +67,13 @@ class Asks final : public Asker {
   LeftLines& left_lines() { return left_lines_; }
   const LeftLines& left_lines() const { return left_lines_; }
 
-  /// Whether another listing may be asked for now; if not, the session is touched when it may. A page is
+  /// Whether another listing may be asked for now; if not, the responder is touched when it may. A page is
   /// long, so that few at a time bound what all clients together can make the node hold.
-  bool may_list(const std::shared_ptr<Session>& session);
+  bool may_list(const std::shared_ptr<Responder>& responder);
 
-  /// The session is touched by look_for_leaders() when every group has a leader, or at `until`.
-  void await_leaders(std::shared_ptr<Session> session, Instant until) {
-    awaiting_leaders_.emplace_back(std::move(session), until);
+  /// The responder is touched by look_for_leaders() when every group has a leader, or at `until`.
+  void await_leaders(std::shared_ptr<Responder> responder, Instant until) {
+    awaiting_leaders_.emplace_back(std::move(responder), until);
   }
   bool are_leaders_awaited() const { return !awaiting_leaders_.empty(); }
   void look_for_leaders(Instant now);
@@ -140,7 +140,7 @@ class Asks final : public Asker {
   void ask_one_by_one(const Group& group, const Share& share);
   void refuse(const Group& group, const Share& share, const Error& error, NodeId leader);
   void answer(const Single& single, const machine::Outcome& outcome, NodeId leader);
-  void add_refusal(std::string& out, const Error& error, NodeId leader, const Session& session,
+  void add_refusal(std::string& out, const Error& error, NodeId leader, const Responder& responder,
                    std::optional<std::uint16_t> slot) const;
   std::optional<std::uint16_t> slot_to_tell(std::string_view name) const;
   node::WhenNotLeader way_of(std::string_view name, node::WhenNotLeader wanted) const;
@@ -156,8 +156,8 @@ class Asks final : public Asker {
   Command later_command_;
   std::uint64_t command_count_ = 0;
   std::size_t listing_count_ = 0;
-  std::deque<std::shared_ptr<Session>> waiting_to_list_;
-  std::vector<std::pair<std::shared_ptr<Session>, Instant>> awaiting_leaders_;
+  std::deque<std::shared_ptr<Responder>> waiting_to_list_;
+  std::vector<std::pair<std::shared_ptr<Responder>, Instant>> awaiting_leaders_;
   LeftLines left_lines_{node_};
   Combiner combiner_;
   Combiner looks_;

@@ -1,4 +1,4 @@
-// CLIENT: what connections say of themselves, and of others.
+#include "real/edges/resp/client_command.h"
 
 #include <fmt/format.h>
 
@@ -7,7 +7,7 @@
 #include <string>
 
 #include "real/edges/resp/asks.h"
-#include "real/edges/resp/session.h"
+#include "real/edges/resp/commands.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -75,112 +75,108 @@ bool is_client_name(std::string_view text) {
          std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; });
 }
 
-ClientFacts Session::facts() const {
-  ClientFacts facts;
-  facts.id = id_;
-  facts.name = name_;
-  facts.last_command = last_command_;
-  facts.queued = transaction_ ? static_cast<std::int64_t>(transaction_->size()) : -1;
-  facts.protocol = protocol_;
-  return facts;
-}
-
-bool Session::client(const Command& command) {
+bool ClientCommand::run(const Command& command) {
   struct Known {
     std::string_view name;
     Run run;
   };
-  constexpr std::array kKnown = std::to_array<Known>({{"client|setname", &Session::set_client_name},
-                                                      {"client|getname", &Session::tell_client_name},
-                                                      {"client|id", &Session::tell_client_id},
-                                                      {"client|info", &Session::tell_own_facts},
-                                                      {"client|list", &Session::list_clients},
-                                                      {"client|kill", &Session::kill_clients},
-                                                      {"client|setinfo", &Session::agree},
-                                                      {"client|no-evict", &Session::agree_to_switch},
-                                                      {"client|no-touch", &Session::agree_to_switch},
-                                                      {"client|tracking", &Session::turn_tracking},
-                                                      {"client|caching", &Session::choose_caching},
-                                                      {"client|trackinginfo", &Session::tell_tracking},
-                                                      {"client|getredir", &Session::tell_no_redirection},
-                                                      {"client|help", &Session::help_with_client}});
-  const auto found = std::ranges::find(kKnown, last_command_, &Known::name);
+  constexpr std::array kKnown =
+      std::to_array<Known>({{"client|setname", &ClientCommand::set_client_name},
+                            {"client|getname", &ClientCommand::tell_client_name},
+                            {"client|id", &ClientCommand::tell_client_id},
+                            {"client|info", &ClientCommand::tell_own_facts},
+                            {"client|list", &ClientCommand::list_clients},
+                            {"client|kill", &ClientCommand::kill_clients},
+                            {"client|setinfo", &ClientCommand::agree},
+                            {"client|no-evict", &ClientCommand::agree_to_switch},
+                            {"client|no-touch", &ClientCommand::agree_to_switch},
+                            {"client|tracking", &ClientCommand::turn_tracking},
+                            {"client|caching", &ClientCommand::choose_caching},
+                            {"client|trackinginfo", &ClientCommand::tell_tracking},
+                            {"client|getredir", &ClientCommand::tell_no_redirection},
+                            {"client|help", &ClientCommand::help_with_client}});
+  const auto found = std::ranges::find(kKnown, client_.last_command, &Known::name);
   if (found == kKnown.end())
-    return say_error(fmt::format("ERR unknown subcommand '{}'. Try CLIENT HELP.", command[1].substr(0, 64)));
+    return responder_.say_error(
+        fmt::format("ERR unknown subcommand '{}'. Try CLIENT HELP.", command[1].substr(0, 64)));
   return (this->*found->run)(command);
 }
 
-bool Session::set_client_name(const Command& command) {
+bool ClientCommand::set_client_name(const Command& command) {
   if (!is_client_name(command[2]))
-    return say_error("ERR Client names cannot contain spaces, newlines or special characters.");
-  name_ = std::string(command[2]);
-  return say_ok();
+    return responder_.say_error("ERR Client names cannot contain spaces, newlines or special characters.");
+  client_.name = std::string(command[2]);
+  return responder_.say_ok();
 }
 
-bool Session::tell_client_name(const Command& /*command*/) {
-  say([&](std::string& out) { name_.empty() ? add_nil(out, protocol_) : add_bulk(out, name_); });
+bool ClientCommand::tell_client_name(const Command& /*command*/) {
+  responder_.say([&](std::string& out) {
+    client_.name.empty() ? add_nil(out, responder_.protocol()) : add_bulk(out, client_.name);
+  });
   return true;
 }
 
-bool Session::tell_client_id(const Command& /*command*/) {
-  say([&](std::string& out) { add_integer(out, static_cast<std::int64_t>(id_)); });
+bool ClientCommand::tell_client_id(const Command& /*command*/) {
+  responder_.say([&](std::string& out) { add_integer(out, static_cast<std::int64_t>(client_.id)); });
   return true;
 }
 
-bool Session::tell_no_redirection(const Command& /*command*/) {
-  say([&](std::string& out) { add_integer(out, tracking_.is_on() ? 0 : -1); });
+bool ClientCommand::tell_no_redirection(const Command& /*command*/) {
+  responder_.say([&](std::string& out) { add_integer(out, client_.tracking.is_on() ? 0 : -1); });
   return true;
 }
 
-bool Session::turn_tracking(const Command& command) {
-  say([&](std::string& out) { tracking_.turn(out, command, protocol_); });
+bool ClientCommand::turn_tracking(const Command& command) {
+  responder_.say([&](std::string& out) { client_.tracking.turn(out, command, responder_.protocol()); });
   return true;
 }
 
-bool Session::choose_caching(const Command& command) {
-  say([&](std::string& out) { tracking_.choose_caching(out, command); });
+bool ClientCommand::choose_caching(const Command& command) {
+  responder_.say([&](std::string& out) { client_.tracking.choose_caching(out, command); });
   return true;
 }
 
-bool Session::tell_tracking(const Command& /*command*/) {
-  say([&](std::string& out) { tracking_.add_facts(out, protocol_); });
+bool ClientCommand::tell_tracking(const Command& /*command*/) {
+  responder_.say([&](std::string& out) { client_.tracking.add_facts(out, responder_.protocol()); });
   return true;
 }
 
 /// There is nothing to switch: connections give way alike, and no name knows when it was touched.
-bool Session::agree_to_switch(const Command& command) {
-  return is_word(command[2], "ON") || is_word(command[2], "OFF") ? say_ok() : say_error("ERR syntax error");
+bool ClientCommand::agree_to_switch(const Command& command) {
+  return is_word(command[2], "ON") || is_word(command[2], "OFF") ? responder_.say_ok()
+                                                                 : responder_.say_error("ERR syntax error");
 }
 
-bool Session::may_look_at_all_clients() {
-  return std::exchange(has_turn_, false) || asks_.clients().client_count() <= kFewClients;
+bool ClientCommand::may_look_at_all_clients() {
+  return turn_.take() || asks_.clients().client_count() <= kFewClients;
 }
 
-bool Session::say_clients(const std::vector<ClientFacts>& clients) {
+bool ClientCommand::say_clients(const std::vector<ClientFacts>& clients) {
   std::string text;
   for (const ClientFacts& client : clients) text += line_of(client);
   if (!asks_.budget().has_room(text.size()))
-    return say_error("ERR this node's client buffers are full: list clients by ID, or retry later");
-  say([&](std::string& out) { add_bulk(out, text); });
+    return responder_.say_error(
+        "ERR this node's client buffers are full: list clients by ID, or retry later");
+  responder_.say([&](std::string& out) { add_bulk(out, text); });
   return true;
 }
 
-bool Session::tell_own_facts(const Command& /*command*/) {
-  return say_clients({asks_.clients().client(id_).value_or(facts())});
+bool ClientCommand::tell_own_facts(const Command& /*command*/) {
+  return say_clients({asks_.clients().client(client_.id).value_or(ClientFacts{})});
 }
 
 /// CLIENT LIST [TYPE type|ID id ...]: those that one of the values fits.
-bool Session::list_clients(const Command& command) {
+bool ClientCommand::list_clients(const Command& command) {
   const Filter* filter = command.size() > 3 ? find_filter(command[2]) : nullptr;
   const bool is_sound =
       command.size() == 2 ||
       (filter != nullptr && (is_word(command[2], "ID") || (filter->word == "TYPE" && command.size() == 4)));
-  if (!is_sound) return say_error("ERR syntax error");
+  if (!is_sound) return responder_.say_error("ERR syntax error");
   const auto values = command.arguments().subspan(std::min<std::size_t>(3, command.size()));
   for (const std::string_view value : values)
-    if (!filter->can_be(value)) return say_error(problem_of(*filter, value));
+    if (!filter->can_be(value)) return responder_.say_error(problem_of(*filter, value));
   const bool is_by_id = filter != nullptr && filter->word == "ID";
-  if ((!is_by_id || values.size() > kFewClients) && !may_look_at_all_clients()) return wait_for_turn();
+  if ((!is_by_id || values.size() > kFewClients) && !may_look_at_all_clients()) return turn_.wait();
   std::vector<ClientFacts> clients;
   if (is_by_id) {
     for (const std::string_view id : values)
@@ -195,39 +191,39 @@ bool Session::list_clients(const Command& command) {
 }
 
 /// CLIENT KILL address, or filters with their values, of which all must fit.
-bool Session::kill_clients(const Command& command) {
+bool ClientCommand::kill_clients(const Command& command) {
   const bool is_old_form = command.size() == 3;
   bool spares_me = !is_old_form;
   std::vector<std::pair<const Filter*, std::string_view>> wanted;
   if (is_old_form) wanted.emplace_back(find_filter("ADDR"), command[2]);
   for (std::size_t i = 2; !is_old_form && i < command.size(); i += 2) {
-    if (i + 1 == command.size()) return say_error("ERR syntax error");
+    if (i + 1 == command.size()) return responder_.say_error("ERR syntax error");
     const std::string_view value = command[i + 1];
     if (is_word(command[i], "SKIPME") && (is_word(value, "YES") || is_word(value, "NO"))) {
       spares_me = is_word(value, "YES");
       continue;
     }
     const Filter* filter = find_filter(command[i]);
-    if (filter == nullptr) return say_error("ERR syntax error");
-    if (!filter->can_be(value)) return say_error(problem_of(*filter, value));
+    if (filter == nullptr) return responder_.say_error("ERR syntax error");
+    if (!filter->can_be(value)) return responder_.say_error(problem_of(*filter, value));
     wanted.emplace_back(filter, value);
   }
-  if (wanted.size() > kFiltersMax) return say_error("ERR syntax error");
-  if (!may_look_at_all_clients()) return wait_for_turn();
+  if (wanted.size() > kFiltersMax) return responder_.say_error("ERR syntax error");
+  if (!may_look_at_all_clients()) return turn_.wait();
   std::int64_t killed = 0;
   for (const ClientFacts& client : asks_.clients().clients()) {
     const auto fits = [&](const auto& one) { return one.first->fits(client, one.second); };
-    if ((spares_me && client.id == id_) || !std::ranges::all_of(wanted, fits)) continue;
+    if ((spares_me && client.id == client_.id) || !std::ranges::all_of(wanted, fits)) continue;
     if (asks_.clients().end(client.id)) ++killed;
   }
-  if (is_old_form) return killed > 0 ? say_ok() : say_error("ERR No such client");
-  say([&](std::string& out) { add_integer(out, killed); });
+  if (is_old_form) return killed > 0 ? responder_.say_ok() : responder_.say_error("ERR No such client");
+  responder_.say([&](std::string& out) { add_integer(out, killed); });
   return true;
 }
 
-bool Session::help_with_client(const Command& command) {
+bool ClientCommand::help_with_client(const Command& command) {
   const auto all = subcommands_of(*find_command(command[0]));
-  say([&](std::string& out) {
+  responder_.say([&](std::string& out) {
     add_array(out, 1 + all.size());
     add_simple(out, "CLIENT <subcommand> [<arg> ...]. Subcommands are:");
     for (const CommandFacts& it : all)

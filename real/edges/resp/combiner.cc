@@ -2,34 +2,34 @@
 
 #include <utility>
 
-#include "real/edges/resp/session.h"
+#include "real/edges/resp/responder.h"
 
 namespace pawl::real::resp {
 
 void Combiner::add(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader,
-                   const std::shared_ptr<Session>& session) {
+                   const std::shared_ptr<Responder>& responder) {
   Group& group = group_for(name, by, when_not_leader);
   // A pipeline of the same command is one share: one answer of several lines.
   if (!group.shares.empty() && by <= 1) {
     Share& last = group.shares.back();
-    if (last.session == session && last.by == by && last.answer == session->answers().last()) {
+    if (last.responder == responder && last.by == by && last.answer == responder->answers().last()) {
       ++last.count;
       group.total += by;
       return;
     }
   }
-  group.shares.push_back({session, session->answers().expect(), group.total, by, 1});
+  group.shares.push_back({responder, responder->answers().expect(), group.total, by, 1});
   group.total += by;
 }
 
 bool Combiner::add_look_behind(std::string_view name, node::WhenNotLeader when_not_leader,
-                               const std::shared_ptr<Session>& session) {
+                               const std::shared_ptr<Responder>& responder) {
   if (groups_.empty()) return false;
   const std::uint32_t found = find_open(name, machine::NameIndex::hash_of(name));
   if (found == machine::NameIndex::kNone || groups_[found].total == 0 ||
       groups_[found].when_not_leader != when_not_leader)
     return false;
-  groups_[found].shares.push_back({session, session->answers().expect(), groups_[found].total, 0, 1});
+  groups_[found].shares.push_back({responder, responder->answers().expect(), groups_[found].total, 0, 1});
   groups_[found].has_looks = true;
   return true;
 }

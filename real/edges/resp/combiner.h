@@ -16,7 +16,7 @@
 
 namespace pawl::real::resp {
 
-class Session;
+class Responder;
 
 /// Numbers of one group. Whoever wants more asks alone: sums stay far from overflowing, and nobody is refused
 /// because another one wants all there is.
@@ -24,7 +24,7 @@ inline constexpr std::int64_t kCombinedCountMax = 1'000'000'000;
 
 /// One connection's part of a group: `count` answers, each the last of `by` numbers.
 struct Share {
-  std::shared_ptr<Session> session;
+  std::shared_ptr<Responder> responder;
   AnswerNumber answer = 0;
   /// Numbers of the group that come before this share's.
   std::int64_t offset = 0;
@@ -48,11 +48,11 @@ class Combiner {
   /// Adds one request for `by` numbers (1 to kCombinedCountMax) of a name within its limits; or a look, by 0.
   /// Looks that are added so share no group with numbers.
   void add(std::string_view name, std::int64_t by, node::WhenNotLeader when_not_leader,
-           const std::shared_ptr<Session>& session);
+           const std::shared_ptr<Responder>& responder);
 
   /// Adds a look to the numbers of that name, if some are asked for.
   bool add_look_behind(std::string_view name, node::WhenNotLeader when_not_leader,
-                       const std::shared_ptr<Session>& session);
+                       const std::shared_ptr<Responder>& responder);
 
   bool empty() const { return groups_.empty(); }
   /// The groups in the order in which each was begun.

@@ -39,7 +39,7 @@ Connection::Connection(boost::asio::ip::tcp::socket socket, Asks& asks, std::uin
       places_(&surroundings.by_idleness),
       place_(surroundings.by_idleness.insert(surroundings.by_idleness.end(), this)),
       closed_(std::move(closed)),
-      session_(std::make_shared<Session>(asks, id, outbox_.tail(), *this)),
+      session_(std::make_unique<Session>(asks, id, outbox_.tail(), *this)),
       buffer_(kFirstBufferBytes, '\0'),
       began_(surroundings.now),
       heard_at_(surroundings.now) {
@@ -49,7 +49,7 @@ Connection::Connection(boost::asio::ip::tcp::socket socket, Asks& asks, std::uin
 void Connection::close() {
   if (phase_ == Phase::Closed) return;
   phase_ = Phase::Closed;
-  session_->close();
+  session_->responder().close();
   places_->erase(place_);
   asks_.budget().change(std::exchange(held_bytes_, 0), 0);
   boost::system::error_code ignored;
@@ -63,7 +63,7 @@ void Connection::account() {
 }
 
 bool Connection::has_something_to_lose() {
-  if (!is_idle() || session_->stands_in_line()) return true;
+  if (!is_idle() || !session_->responder().lock_places().empty()) return true;
   // What the kernel has not sent is lost, too, if the client says another word to a socket that is closed.
   int unsent = 0;
   return ::ioctl(socket_.native_handle(), SIOCOUTQNSD, &unsent) == 0 && unsent > 0;
@@ -75,7 +75,7 @@ void Connection::move_to(Places& places) {
 }
 
 bool Connection::is_greedy() const {
-  return is_waiting_for_room_ || session_->wants_turn() || end_ - begin_ >= kFirstBufferBytes;
+  return is_waiting_for_room_ || session_->turn().is_wanted() || end_ - begin_ >= kFirstBufferBytes;
 }
 
 void Connection::touched() {
@@ -164,8 +164,8 @@ void Connection::on_read(std::size_t bytes) {
 /// A client that has shut down its half still reads: what it asked for is answered.
 void Connection::on_end_of_input() {
   if (is_idle()) return close();
-  session_->leave_lines();
-  session_->end();
+  session_->responder().lock_places().leave_all();
+  session_->responder().end();
 }
 
 void Connection::consume() {
@@ -181,9 +181,9 @@ void Connection::consume() {
 void Connection::work(const Line& line) {
   is_touched_ = false;
   if (phase_ != Phase::Open) return;
-  if (&line == &surroundings_.greedy) session_->give_turn();
-  if (session_->wants_turn()) touched();
-  if (session_->is_closing()) progress_ = Progress::Closing;
+  if (&line == &surroundings_.greedy) session_->turn().grant();
+  if (session_->turn().is_wanted()) touched();
+  if (session_->responder().is_closing()) progress_ = Progress::Closing;
   flush();
   if (phase_ != Phase::Open) return;
   if (progress_ == Progress::NeedsAnswers) {
@@ -242,7 +242,7 @@ void Connection::discard() {
 void Connection::look_after_idle(Duration idle) {
   if (idle > surroundings_.patience.idle) return close();
   if (idle > surroundings_.patience.unread) {
-    session_->drop_large_transaction();
+    session_->transactions().drop_large_transaction();
     account();
   }
   // The read that is under way ends, and begins again with a small buffer.

@@ -56,7 +56,7 @@ class Connection final : public Touched, public std::enable_shared_from_this<Con
   /// At once, without a word.
   void close();
   /// Once all answers have gone out.
-  void end() { session_->end(); }
+  void end() { session_->responder().end(); }
 
   /// Takes commands from what was received, as far as they can be taken now, and writes the answers that have
   /// come. `line` is where it stood.
@@ -106,7 +106,7 @@ class Connection final : public Touched, public std::enable_shared_from_this<Con
   std::function<void()> closed_;
   Phase phase_ = Phase::Open;
   Outbox outbox_;
-  std::shared_ptr<Session> session_;
+  std::unique_ptr<Session> session_;
   /// Received bytes [begin_, end_) that are not yet taken.
   std::string buffer_;
   std::size_t begin_ = 0;

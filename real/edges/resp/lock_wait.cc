@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "real/edges/resp/asks.h"
-#include "real/edges/resp/session.h"
+#include "real/edges/resp/responder.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -43,7 +43,7 @@ bool LockWait::refused(const Error& error, const Single& single, Asks& asks, std
     add_error(out, error);
     return true;
   }
-  single.session->stands(name_, machine::Released{token_});
+  single.responder->lock_places().update(name_, machine::Released{token_});
   if (error.code == ErrorCode::Fenced) {
     add_error(out, Error{ErrorCode::LockHeld, "the lock was not granted before the wait ended: try again"});
     return true;
@@ -69,7 +69,7 @@ bool OneLock::answer(const machine::Outcome& outcome, const Single& single, Asks
     const auto is_another = [&](const machine::ListedClaim& it) { return it.lock.name != name_; };
     if (std::erase_if(page->claims, is_another) > 0) page->more = false;
   }
-  add_outcome(out, Shape::Claims, own, single.session->protocol());
+  add_outcome(out, Shape::Claims, own, single.responder->protocol());
   return true;
 }
 

@@ -90,7 +90,7 @@ bool Server::make_way() {
   }
   if (surroundings_.leaving.size() == kLeavingMax) {
     Connection& slowest = *surroundings_.leaving.front();
-    if (slowest.session().awaits_change()) return false;
+    if (slowest.session().pipeline().awaits_change()) return false;
     slowest.close();
   }
   // The last that came: who was spared before a flood began stays so.

@@ -1,4 +1,4 @@
-// What a session answers of the node itself, and the listings of Redis.
+#include "real/edges/resp/server_commands.h"
 
 #include <fmt/format.h>
 
@@ -11,8 +11,8 @@
 #include "real/base/clock.h"
 #include "real/edges/resp/asks.h"
 #include "real/edges/resp/command_answers.h"
+#include "real/edges/resp/commands.h"
 #include "real/edges/resp/server_facts.h"
-#include "real/edges/resp/session.h"
 #include "real/edges/resp/topology.h"
 
 namespace pawl::real::resp {
@@ -28,46 +28,30 @@ constexpr auto kTellWhoLeads = std::to_array<std::string_view>(
 
 }  // namespace
 
-Session::Run Session::local_command(std::string_view name) {
+bool ServerCommands::run(std::string_view name, const Command& command) {
   struct Known {
     std::string_view name;
-    Run run;
+    bool (ServerCommands::*run)(const Command& command);
   };
-  constexpr std::array kKnown = std::to_array<Known>({{"ping", &Session::ping},
-                                                      {"echo", &Session::ping},
-                                                      {"hello", &Session::hello},
-                                                      {"auth", &Session::auth},
-                                                      {"select", &Session::select},
-                                                      {"client", &Session::client},
-                                                      {"subscribe", &Session::subscribe},
-                                                      {"psubscribe", &Session::subscribe},
-                                                      {"unsubscribe", &Session::unsubscribe},
-                                                      {"punsubscribe", &Session::unsubscribe},
-                                                      {"quit", &Session::quit},
-                                                      {"reset", &Session::reset},
-                                                      {"seq.redirect", &Session::redirect},
-                                                      {"info", &Session::info},
-                                                      {"config", &Session::config},
-                                                      {"command", &Session::command_table},
-                                                      {"time", &Session::time},
-                                                      {"role", &Session::role},
-                                                      {"cluster", &Session::topology},
-                                                      {"sentinel", &Session::topology},
-                                                      {"readonly", &Session::agree},
-                                                      {"readwrite", &Session::agree},
-                                                      {"asking", &Session::agree},
-                                                      {"dbsize", &Session::count_names},
-                                                      {"scan", &Session::scan},
-                                                      {"keys", &Session::keys}});
+  constexpr std::array kKnown = std::to_array<Known>({{"info", &ServerCommands::info},
+                                                      {"config", &ServerCommands::config},
+                                                      {"command", &ServerCommands::command_table},
+                                                      {"time", &ServerCommands::time},
+                                                      {"role", &ServerCommands::role},
+                                                      {"cluster", &ServerCommands::topology},
+                                                      {"sentinel", &ServerCommands::topology},
+                                                      {"dbsize", &ServerCommands::count_names},
+                                                      {"scan", &ServerCommands::scan},
+                                                      {"keys", &ServerCommands::keys}});
   const auto found = std::ranges::find(kKnown, name, &Known::name);
-  // Every command of the table has its place, here or among those that ask the node.
+  // Session dispatches every other command of the table.
   PAWL_CHECK(found != kKnown.end());
-  return found->run;
+  return (this->*found->run)(command);
 }
 
-bool Session::info(const Command& command) {
+bool ServerCommands::info(const Command& command) {
   // Long, so that it is not kept behind what is under way.
-  if (asked_count_ > 0) return false;
+  if (responder_.pending_count() > 0) return false;
   const Clients& clients = asks_.clients();
   const std::string text = info_text({.status = asks_.status(),
                                       .counts = clients.counts(),
@@ -77,14 +61,14 @@ bool Session::info(const Command& command) {
                                       .uptime = read_monotonic() - asks_.began(),
                                       .mode = mode_of(asks_.redirects())},
                                      command.arguments().subspan(1));
-  say([&](std::string& out) { add_bulk(out, text); });
+  responder_.say([&](std::string& out) { add_bulk(out, text); });
   return true;
 }
 
-bool Session::config(const Command& command) {
-  if (is_word(command[1], "RESETSTAT")) return say_ok();
+bool ServerCommands::config(const Command& command) {
+  if (is_word(command[1], "RESETSTAT")) return responder_.say_ok();
   if (!is_word(command[1], "GET")) {
-    return say_error(
+    return responder_.say_error(
         "ERR only CONFIG GET is supported; configure a node with flags or its configuration file");
   }
   const std::string timeout = std::to_string(asks_.clients().idle_max().ns / seconds(1).ns);
@@ -111,22 +95,22 @@ bool Session::config(const Command& command) {
     add_bulk(found, value);
     ++count;
   }
-  say([&](std::string& out) {
-    add_map(out, count, protocol_);
+  responder_.say([&](std::string& out) {
+    add_map(out, count, responder_.protocol());
     out += found;
   });
   return true;
 }
 
-bool Session::command_table(const Command& command) {
-  if (asked_count_ > 0) return false;
-  say([&](std::string& out) { add_command_answer(out, command, protocol_); });
+bool ServerCommands::command_table(const Command& command) {
+  if (responder_.pending_count() > 0) return false;
+  responder_.say([&](std::string& out) { add_command_answer(out, command, responder_.protocol()); });
   return true;
 }
 
-bool Session::time(const Command& /*command*/) {
+bool ServerCommands::time(const Command& /*command*/) {
   const std::int64_t microseconds = read_wall().ns / 1000;
-  say([&](std::string& out) {
+  responder_.say([&](std::string& out) {
     add_array(out, 2);
     add_bulk(out, std::to_string(microseconds / 1'000'000));
     add_bulk(out, std::to_string(microseconds % 1'000'000));
@@ -134,12 +118,12 @@ bool Session::time(const Command& /*command*/) {
   return true;
 }
 
-bool Session::role(const Command& /*command*/) {
+bool ServerCommands::role(const Command& /*command*/) {
   const NodeStatus status = asks_.status();
   const NodeId leader = status.node.raft.leader;
   const auto index = static_cast<std::int64_t>(status.node.applied.value);
   if (leader == status.self || is_one_of_several_masters(status, asks_.redirects())) {
-    say([&](std::string& out) {
+    responder_.say([&](std::string& out) {
       add_array(out, 3);
       add_bulk(out, "master");
       add_integer(out, index);
@@ -150,7 +134,7 @@ bool Session::role(const Command& /*command*/) {
   const auto member = std::ranges::find(status.members, leader, &MemberStatus::id);
   const Address address =
       parse_address(member == status.members.end() ? "" : member->client_addresses.resp).value_or(Address{});
-  say([&](std::string& out) {
+  responder_.say([&](std::string& out) {
     add_array(out, 5);
     add_bulk(out, "slave");
     add_bulk(out, address.host);
@@ -162,60 +146,60 @@ bool Session::role(const Command& /*command*/) {
 }
 
 /// CLUSTER and SENTINEL.
-bool Session::topology(const Command& command) {
+bool ServerCommands::topology(const Command& command) {
   const bool is_cluster = is_word(command[0], "CLUSTER");
   if (is_cluster && (is_word(command[1], "COUNTKEYSINSLOT") || is_word(command[1], "GETKEYSINSLOT")))
     return names_in_slot(command);
   const NodeStatus status = asks_.status();
-  if (std::ranges::count(kTellWhoLeads, last_command_) > 0 && waits_for_leaders(status)) return false;
+  const std::string subcommand = lower(command[0]) + "|" + lower(command[1]);
+  if (std::ranges::count(kTellWhoLeads, subcommand) > 0 && waits_for_leaders(status)) return false;
   std::string answer;
-  const bool is_known = is_cluster ? add_cluster_answer(answer, command, status, protocol_)
-                                   : add_sentinel_answer(answer, command, status, protocol_);
+  const bool is_known = is_cluster ? add_cluster_answer(answer, command, status, responder_.protocol())
+                                   : add_sentinel_answer(answer, command, status, responder_.protocol());
   if (!is_known) {
-    return say_error(fmt::format("ERR unknown subcommand '{}'. Usage: {} {}", command[1].substr(0, 64),
-                                 upper(command[0]), find_command(command[0])->arguments));
+    return responder_.say_error(fmt::format("ERR unknown subcommand '{}'. Usage: {} {}",
+                                            command[1].substr(0, 64), upper(command[0]),
+                                            find_command(command[0])->arguments));
   }
-  say([&](std::string& out) { out += answer; });
+  responder_.say([&](std::string& out) { out += answer; });
   return true;
 }
 
 /// Libraries ask who leads just when their leader has died. Told that nobody does they fail the application's
 /// call, or sleep for up to a second; told the dead one they go there again.
-bool Session::waits_for_leaders(const NodeStatus& status) {
+bool ServerCommands::waits_for_leaders(const NodeStatus& status) {
   const Instant now = read_monotonic();
   if (leaders_awaited_until_ == kNever) leaders_awaited_until_ = now + kLeadersAwaitedMax;
   if (is_led(status) || !asks_.can_serve() || now >= leaders_awaited_until_) {
     leaders_awaited_until_ = kNever;
     return false;
   }
-  asks_.await_leaders(shared_from_this(), leaders_awaited_until_);
+  asks_.await_leaders(responder_.shared_from_this(), leaders_awaited_until_);
   return true;
 }
 
-bool Session::agree(const Command& /*command*/) { return say_ok(); }
-
-bool Session::count_names(const Command& /*command*/) {
-  if (asked_count_ > 0) return false;
+bool ServerCommands::count_names(const Command& /*command*/) {
+  if (responder_.pending_count() > 0) return false;
   const auto count = static_cast<std::int64_t>(count_listed(asks_.status(), asks_.redirects()));
-  say([&](std::string& out) { add_integer(out, count); });
+  responder_.say([&](std::string& out) { add_integer(out, count); });
   return true;
 }
 
-bool Session::scan(const Command& command) {
+bool ServerCommands::scan(const Command& command) {
   const auto cursor = read_integer(command[1]);
-  if (!cursor || *cursor < 0) return say_error("ERR invalid cursor");
+  if (!cursor || *cursor < 0) return responder_.say_error("ERR invalid cursor");
   auto options = read_scan_options(command);
-  if (!options) return say_error("ERR syntax error");
-  if (options->pattern.size() > kPatternBytesMax) return say_error(kPatternTooLong);
+  if (!options) return responder_.say_error("ERR syntax error");
+  if (options->pattern.size() > kPatternBytesMax) return responder_.say_error(kPatternTooLong);
   std::optional<std::string> after;
   if (*cursor != 0) {
     const std::string* found = asks_.cursors().find(static_cast<std::uint64_t>(*cursor));
     if (found == nullptr)
-      return say_error("ERR the cursor has expired or belongs to another node: restart from 0");
+      return responder_.say_error("ERR the cursor has expired or belongs to another node: restart from 0");
     after = *found;
   }
   if (options->is_of_other_type) {
-    say([](std::string& out) {
+    responder_.say([](std::string& out) {
       add_array(out, 2);
       add_bulk(out, "0");
       add_array(out, 0);
@@ -225,37 +209,28 @@ bool Session::scan(const Command& command) {
   const auto pages =
       std::make_shared<NamePages>(std::move(options->pattern), options->page, NamePages::Until::PageEnd,
                                   listed_groups(asks_.status(), asks_.redirects()));
-  return list(pages, pages->query(std::move(after)));
+  return pipeline_.list(pages, pages->query(std::move(after)));
 }
 
-bool Session::keys(const Command& command) {
+bool ServerCommands::keys(const Command& command) {
   constexpr std::uint64_t kPage = 1000;
-  if (command[1].size() > kPatternBytesMax) return say_error(kPatternTooLong);
+  if (command[1].size() > kPatternBytesMax) return responder_.say_error(kPatternTooLong);
   const auto pages = std::make_shared<NamePages>(std::string(command[1]), kPage, NamePages::Until::End,
                                                  listed_groups(asks_.status(), asks_.redirects()));
-  return list(pages, pages->query(std::nullopt));
+  return pipeline_.list(pages, pages->query(std::nullopt));
 }
 
 /// CLUSTER COUNTKEYSINSLOT slot, CLUSTER GETKEYSINSLOT slot count. The errors are Redis's.
-bool Session::names_in_slot(const Command& command) {
+bool ServerCommands::names_in_slot(const Command& command) {
   const bool counts = is_word(command[1], "COUNTKEYSINSLOT");
   const auto slot = read_integer(command[2]);
   const auto count_max = counts ? std::optional(INT64_MAX) : read_integer(command[3]);
-  if (!slot || !count_max) return say_error("ERR value is not an integer or out of range");
+  if (!slot || !count_max) return responder_.say_error("ERR value is not an integer or out of range");
   if (*slot < 0 || *slot >= kSlots || *count_max < 0)
-    return say_error(counts ? "ERR Invalid slot" : "ERR Invalid slot or number of keys");
-  return list(std::make_shared<SlotNames>(static_cast<std::uint16_t>(*slot), *count_max,
-                                          counts ? SlotNames::Tell::Count : SlotNames::Tell::Names),
-              SlotNames::query(std::nullopt));
-}
-
-bool Session::list(std::shared_ptr<Continuation> then, machine::Query first) {
-  if (asked_count_ > 0 || !asks_.may_list(shared_from_this())) return false;
-  asked_kind_ = Kind::Look;
-  asks_.ask({shared_from_this(), answers_.expect(), kWhole, Shape::Page, std::move(then)}, std::move(first),
-            when_not_leader());
-  ++asked_count_;
-  return true;
+    return responder_.say_error(counts ? "ERR Invalid slot" : "ERR Invalid slot or number of keys");
+  return pipeline_.list(std::make_shared<SlotNames>(static_cast<std::uint16_t>(*slot), *count_max,
+                                                    counts ? SlotNames::Tell::Count : SlotNames::Tell::Names),
+                        SlotNames::query(std::nullopt));
 }
 
 }  // namespace pawl::real::resp

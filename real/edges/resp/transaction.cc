@@ -7,7 +7,7 @@
 #include "core/base/limits.h"
 #include "core/base/overloaded.h"
 #include "real/edges/resp/asks.h"
-#include "real/edges/resp/session.h"
+#include "real/edges/resp/transaction_commands.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -101,7 +101,7 @@ void add_planned(std::string& out, const std::vector<PlannedAnswer>& plan, const
 
 bool ExecAnswer::answer(const machine::Outcome& outcome, const Single& single, Asks& /*asks*/,
                         std::string& out) {
-  const Protocol protocol = single.session->protocol();
+  const Protocol protocol = single.responder->protocol();
   if (outcome) {
     const bool has_steps = std::ranges::any_of(plan_, [](const PlannedAnswer& one) { return one.steps > 0; });
     const machine::Transacted nothing;
@@ -121,14 +121,14 @@ bool ExecAnswer::answer(const machine::Outcome& outcome, const Single& single, A
 bool StepsAnswer::answer(const machine::Outcome& outcome, const Single& single, Asks& /*asks*/,
                          std::string& out) {
   if (outcome) {
-    add_planned(out, plan_, transacted(outcome), single.session->protocol());
+    add_planned(out, plan_, transacted(outcome), single.responder->protocol());
   } else {
     add_error(out, outcome.error());
   }
   return true;
 }
 
-bool WatchAnswer::answer(const machine::Outcome& outcome, const Single& single, Asks& /*asks*/,
+bool WatchAnswer::answer(const machine::Outcome& outcome, const Single& /*single*/, Asks& /*asks*/,
                          std::string& out) {
   if (!outcome) {
     add_error(out, outcome.error());
@@ -139,7 +139,7 @@ bool WatchAnswer::answer(const machine::Outcome& outcome, const Single& single, 
     machine::SequenceStands stands{.name = names_[i]};
     if (const auto* found = std::get_if<machine::Found>(&seen.answers[i]))
       stands = {names_[i], found->sequence.incarnation, found->sequence.revision};
-    single.session->watch(stands);
+    owner_.watch(stands);
   }
   add_simple(out, "OK");
   return true;

@@ -13,6 +13,8 @@
 
 namespace pawl::real::resp {
 
+class TransactionCommands;
+
 /// How the answers of some steps become the answer of one command.
 struct PlannedAnswer {
   Shape shape = Shape::LastNumber;
@@ -80,10 +82,12 @@ class StepsAnswer final : public Continuation {
 /// WATCH: the session remembers how the names stand.
 class WatchAnswer final : public Continuation {
  public:
-  explicit WatchAnswer(std::vector<std::string> names) : names_(std::move(names)) {}
+  WatchAnswer(TransactionCommands& owner, std::vector<std::string> names)
+      : owner_(owner), names_(std::move(names)) {}
   bool answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) override;
 
  private:
+  TransactionCommands& owner_;
   std::vector<std::string> names_;
 };
 

@@ -1,4 +1,4 @@
-// MULTI, EXEC, DISCARD, WATCH, UNWATCH, and what becomes of a command between the first two.
+#include "real/edges/resp/transaction_commands.h"
 
 #include <fmt/format.h>
 
@@ -11,7 +11,7 @@
 
 #include "core/base/limits.h"
 #include "real/edges/resp/asks.h"
-#include "real/edges/resp/session.h"
+#include "real/edges/resp/commands.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -47,69 +47,74 @@ constexpr auto kHarmless = std::to_array<std::string_view>({"ping",
 
 }  // namespace
 
-bool Session::run_transaction_command(const Command& command) {
+bool TransactionCommands::run(const Command& command) {
   const std::string_view name = command[0];
   if (is_word(name, "MULTI")) {
-    if (transaction_) return say_error("ERR MULTI calls can not be nested");
+    if (transaction_) return responder_.say_error("ERR MULTI calls can not be nested");
     transaction_ = std::make_unique<TransactionQueue>();
-    return say_ok();
+    return responder_.say_ok();
   }
   if (is_word(name, "WATCH")) {
-    if (transaction_) return say_error("ERR WATCH inside MULTI is not allowed");
+    if (transaction_) return responder_.say_error("ERR WATCH inside MULTI is not allowed");
     return watch_names(command);
   }
   if (is_word(name, "UNWATCH")) {
-    if (transaction_) return queue_own(command, &Session::agree);
+    if (transaction_) return queue_own(command, "unwatch", [&] { return responder_.say_ok(); });
     forget_watched();
-    return say_ok();
+    return responder_.say_ok();
   }
-  if (!transaction_) return say_error("ERR " + upper(name) + " without MULTI");
+  if (!transaction_) return responder_.say_error("ERR " + upper(name) + " without MULTI");
   if (is_word(name, "EXEC")) return exec();
-  transaction_.reset();
-  forget_watched();
-  return say_ok();
+  reset();
+  return responder_.say_ok();
 }
 
-bool Session::queue(const Command& command) {
+bool TransactionCommands::complain(std::string_view text) {
+  if (transaction_) transaction_->spoil();
+  return responder_.say_error(text);
+}
+
+bool TransactionCommands::queue(const Command& command) {
   auto read = read_sequence_command(command, asks_.on_missing());
   return confirm_queued(read ? transaction_->add(*std::move(read))
                              : std::unexpected(std::move(read.error())));
 }
 
 /// It is answered now, and the answer is kept for EXEC.
-bool Session::queue_own(const Command& command, Run runner) {
-  if (std::ranges::count(kHarmless, last_command_) == 0 || (last_command_ == "select" && command[1] != "0")) {
-    std::string name = upper(last_command_);
-    std::ranges::replace(name, '|', ' ');
-    return complain("ERR " + name + " is not allowed in a MULTI: send it before or after");
+bool TransactionCommands::queue_own(const Command& command, std::string_view name,
+                                    const std::function<bool()>& runner) {
+  if (std::ranges::count(kHarmless, name) == 0 || (name == "select" && command[1] != "0")) {
+    std::string words = upper(name);
+    std::ranges::replace(words, '|', ' ');
+    return complain("ERR " + words + " is not allowed in a MULTI: send it before or after");
   }
   std::string text;
-  said_in_multi_ = &text;
-  const bool is_taken = (this->*runner)(command);
-  said_in_multi_ = nullptr;
+  responder_.divert(&text);
+  const bool is_taken = runner();
+  responder_.divert(nullptr);
   if (!is_taken) return false;
   transaction_->add(std::move(text));
   return confirm_queued({});
 }
 
-bool Session::confirm_queued(std::expected<void, std::string> queued) {
-  if (queued && !asks_.budget().has_room(out_->size() + held_bytes())) {
+bool TransactionCommands::confirm_queued(std::expected<void, std::string> queued) {
+  if (queued && !asks_.budget().has_room(responder_.buffered_bytes() + held_bytes())) {
     queued = std::unexpected(
         "ERR the transaction is too large, or this node's client buffers are full: send fewer commands at a "
         "time");
   }
   if (!queued) return complain(queued.error());
-  say([](std::string& out) { add_simple(out, "QUEUED"); });
+  responder_.say([](std::string& out) { add_simple(out, "QUEUED"); });
   return true;
 }
 
-void Session::drop_large_transaction() {
+void TransactionCommands::drop_large_transaction() {
   if (transaction_ && transaction_->held_bytes() > Budget::kAlways)
     transaction_->spoil("an idle timeout: send a large transaction without pauses");
 }
 
-bool Session::exec() {
-  if (!may_change() || (asked_count_ > 0 && is_watching_)) return false;
+bool TransactionCommands::exec() {
+  if (!pipeline_.may_change() || (responder_.pending_count() > 0 && is_watching_)) return false;
   is_watching_ = false;
   const std::unique_ptr<TransactionQueue> transaction = std::move(transaction_);
   std::vector<machine::Condition> watched;
@@ -119,7 +124,7 @@ bool Session::exec() {
     watched.emplace_back(machine::SequenceStands{.name = "watched", .incarnation = kUnseen, .revision = 0});
   forget_watched();
   if (transaction->is_spoilt())
-    return say_error(
+    return responder_.say_error(
         fmt::format("EXECABORT Transaction discarded because of {}.", transaction->why_spoilt()));
   machine::Transaction whole = transaction->take_transaction();
   std::vector<PlannedAnswer> plan = transaction->take_plan();
@@ -128,23 +133,24 @@ bool Session::exec() {
     whole.steps.emplace_back(machine::SequenceGet{std::get<machine::SequenceStands>(watched.front()).name});
   }
   if (whole.steps.empty()) {
-    say([&](std::string& out) {
+    responder_.say([&](std::string& out) {
       add_array(out, plan.size());
-      add_planned(out, plan, {}, protocol_);
+      add_planned(out, plan, {}, responder_.protocol());
     });
     return true;
   }
   std::optional<std::string> key = transaction->take_key();
   // A repetition would watch what the first one has changed, and be another request.
-  if (key && !watched.empty()) return say_error("EXECABORT nothing was changed: use KEY or WATCH, not both");
+  if (key && !watched.empty())
+    return responder_.say_error("EXECABORT nothing was changed: use KEY or WATCH, not both");
   whole.conditions = std::move(watched);
-  return ask_transaction({std::move(key), std::move(whole), transaction->take_guard()},
-                         std::make_shared<ExecAnswer>(std::move(plan)));
+  return pipeline_.ask_transaction({std::move(key), std::move(whole), transaction->take_guard()},
+                                   std::make_shared<ExecAnswer>(std::move(plan)));
 }
 
 /// Through the log, so that one moment holds for all names.
-bool Session::watch_names(const Command& command) {
-  if (!may_change()) return false;
+bool TransactionCommands::watch_names(const Command& command) {
+  if (!pipeline_.may_change()) return false;
   std::size_t count = watched_.size();
   bool is_sound = true;
   for (std::size_t i = 1; i < command.size(); ++i) {
@@ -153,8 +159,8 @@ bool Session::watch_names(const Command& command) {
   }
   if (!is_sound || count > kWatchedMax) {
     watches_too_much_ = true;
-    return say_error(fmt::format("ERR at most {} names of up to {} bytes can be watched at a time",
-                                 kWatchedMax, kNameBytesMax));
+    return responder_.say_error(fmt::format("ERR at most {} names of up to {} bytes can be watched at a time",
+                                            kWatchedMax, kNameBytesMax));
   }
   machine::Transaction looks;
   std::vector<std::string> names;
@@ -167,15 +173,16 @@ bool Session::watch_names(const Command& command) {
     if (is_new) name_bytes_ += names.back().size();
   }
   is_watching_ = true;
-  return ask_transaction({{}, std::move(looks)}, std::make_shared<WatchAnswer>(std::move(names)));
+  return pipeline_.ask_transaction({{}, std::move(looks)},
+                                   std::make_shared<WatchAnswer>(*this, std::move(names)));
 }
 
-void Session::watch(const machine::SequenceStands& stands) {
+void TransactionCommands::watch(const machine::SequenceStands& stands) {
   const auto watched = watched_.find(stands.name);
   if (watched != watched_.end() && watched->second.incarnation == kUnseen) watched->second = stands;
 }
 
-void Session::forget_watched() {
+void TransactionCommands::forget_watched() {
   for (const auto& [name, stands] : watched_) name_bytes_ -= name.size();
   watched_.clear();
   watches_too_much_ = false;

@@ -1,0 +1,169 @@
+#include "real/edges/resp/pipeline.h"
+
+#include <utility>
+
+#include "core/machine/roots.h"
+#include "real/edges/resp/commands.h"
+#include "real/edges/resp/lock_wait.h"
+#include "real/edges/resp/transaction.h"
+
+namespace pawl::real::resp {
+namespace {
+
+/// Names of a command that asks for each by itself: no turn of the loop takes more.
+constexpr std::size_t kPartsMax = 16384;
+/// Who only reads is spared the reading ahead after so many pipelines.
+constexpr int kVainLooksAheadMax = 8;
+
+/// The lock that is waited for, if the place in line is to end with the connection: who names a key comes
+/// back, and who has a session is alive for as long as that. Or the one that is given back.
+std::string line_of(const machine::Request& request) {
+  if (const auto* release = std::get_if<machine::LockRelease>(&request.operation)) return release->name;
+  const auto* acquire = std::get_if<machine::LockAcquire>(&request.operation);
+  const bool is_the_connections =
+      acquire != nullptr && acquire->wait > Duration{} && !request.key && !request.guard;
+  return is_the_connections ? acquire->name : std::string();
+}
+
+}  // namespace
+
+/// Whether a change stands behind the command that runs. If one is missed here it waits, nothing worse.
+bool Pipeline::is_change_ahead() {
+  if (ahead_.empty() || vain_looks_ahead_ >= kVainLooksAheadMax) return false;
+  Command& later = asks_.later_command();
+  for (std::string_view rest = ahead_;;) {
+    const ParseResult parsed = parse(rest, later);
+    if (parsed.state != ParseState::Complete) break;
+    rest.remove_prefix(parsed.consumed);
+    const CommandFacts* facts = later.size() > 0 ? find_command(later[0]) : nullptr;
+    if (facts == nullptr || (!facts->has_flag("write") && facts->group != "transactions")) continue;
+    vain_looks_ahead_ = 0;
+    return true;
+  }
+  ++vain_looks_ahead_;
+  return false;
+}
+
+/// Not while a look is under way beside the log: it could see the change.
+bool Pipeline::may_change() {
+  if (responder_.pending_count() == 0 || asked_kind_ == Kind::Change) return true;
+  vain_looks_ahead_ = 0;
+  return false;
+}
+
+bool Pipeline::run_increment(std::string_view name, std::int64_t by) {
+  if (responder_.pending_count() >= kPendingMax || !may_change()) return false;
+  asked_kind_ = Kind::Change;
+  const bool is_sound = is_sound_name(name) && by >= 1 && by <= kCombinedCountMax;
+  if (is_sound) {
+    asks_.increment(name, by, when_not_leader(), responder_.shared_from_this());
+  } else {
+    // Alone, so that the node's refusal reaches nobody else.
+    machine::Request request{{}, machine::SequenceReserve{std::string(name), by, asks_.on_missing()}};
+    asks_.ask({responder_.shared_from_this(), responder_.answers().expect(), kWhole, Shape::LastNumber},
+              std::move(request), when_not_leader());
+  }
+  responder_.add_pending(1);
+  return true;
+}
+
+bool Pipeline::run_look(std::string_view name) {
+  if (responder_.pending_count() >= kPendingMax) return false;
+  if (responder_.pending_count() == 0) asked_kind_ = is_change_ahead() ? Kind::Change : Kind::Look;
+  if (asked_kind_ == Kind::Look) {
+    asks_.look(name, when_not_leader(), responder_.shared_from_this());
+  } else {
+    asks_.look_among_changes(name, when_not_leader(), responder_.shared_from_this());
+  }
+  responder_.add_pending(1);
+  return true;
+}
+
+bool Pipeline::ask(SequenceCommand command) {
+  const auto* query = std::get_if<machine::Query>(&command.content);
+  const bool is_alone = command.more.empty() && command.join == Join::Each;
+  if (query == nullptr && !is_alone && !command.is_apart) return ask_together(std::move(command));
+  if (command.more.size() >= kPartsMax)
+    return responder_.say_error("ERR this command takes at most 16384 names: split it into several commands");
+  if (query != nullptr) return ask_looks(std::move(command));
+  if (responder_.pending_count() >= kPendingMax || !may_change()) return false;
+  asked_kind_ = Kind::Change;
+  if (command.is_apart) return ask_parts(std::move(command));
+  Single single{responder_.shared_from_this(), responder_.answers().expect(), kWhole, command.shape};
+  const auto& request = std::get<machine::Request>(command.content);
+  single.line = line_of(request);
+  if (command.blocks) single.then = std::make_shared<LockWait>(request);
+  is_blocked_ = command.blocks;
+  asks_.ask(std::move(single), std::move(command.content), when_not_leader());
+  responder_.add_pending(1);
+  return true;
+}
+
+bool Pipeline::ask_looks(SequenceCommand command) {
+  const auto& query = std::get<machine::Query>(command.content);
+  const bool lists = machine::is_listing(query);
+  if (responder_.pending_count() >= kPendingMax) return false;
+  if (lists && (responder_.pending_count() > 0 || !asks_.may_list(responder_.shared_from_this())))
+    return false;
+  // Only looks at sequences can go through the log; the others wait for the answers of changes.
+  const bool fits_in_log = std::holds_alternative<machine::SequenceGet>(query) &&
+                           (command.more.empty() || asks_.group_count() == 1);
+  if (awaits_change()) return fits_in_log && ask_together(std::move(command));
+  if (fits_in_log && responder_.pending_count() == 0 && is_change_ahead())
+    return ask_together(std::move(command));
+  asked_kind_ = Kind::Look;
+  if (!command.more.empty() || command.join != Join::Each) return ask_parts(std::move(command));
+  Single single{responder_.shared_from_this(), responder_.answers().expect(), kWhole, command.shape};
+  if (command.is_of_one_lock)
+    single.then = std::make_shared<OneLock>(std::get<machine::LockList>(query).prefix);
+  asks_.ask(std::move(single), std::move(command.content), when_not_leader());
+  responder_.add_pending(1);
+  return true;
+}
+
+/// Each for itself; the answers are joined when all are there.
+bool Pipeline::ask_parts(SequenceCommand command) {
+  const AnswerNumber answer = responder_.answers().expect();
+  responder_.answers().split(answer, 1 + command.more.size(), command.join);
+  responder_.add_pending(1 + command.more.size());
+  // No one node may lead all of them, and each would send the client to another.
+  const node::WhenNotLeader way =
+      asks_.group_count() > 1 && !command.more.empty() ? node::WhenNotLeader::Forward : when_not_leader();
+  asks_.ask({responder_.shared_from_this(), answer, 0, command.shape}, std::move(command.content), way);
+  for (std::size_t i = 0; i < command.more.size(); ++i)
+    asks_.ask({responder_.shared_from_this(), answer, i + 1, command.shape}, std::move(command.more[i]), way);
+  return true;
+}
+
+/// As one request that goes through the log, looks as well.
+bool Pipeline::ask_together(SequenceCommand command) {
+  if (!may_change()) return false;
+  TransactionQueue steps;
+  if (const auto added = steps.add(std::move(command)); !added) return responder_.say_error(added.error());
+  return ask_transaction({steps.take_key(), steps.take_transaction(), steps.take_guard()},
+                         std::make_shared<StepsAnswer>(std::move(steps.take_plan().front())));
+}
+
+bool Pipeline::ask_transaction(machine::Request whole, std::shared_ptr<Continuation> then) {
+  if (asks_.group_count() > 1 && !machine::common_root(whole))
+    return responder_.say_error("CROSSSLOT Keys in request don't hash to the same slot: " +
+                                node::several_roots().detail);
+  asked_kind_ = Kind::Change;
+  asks_.ask({responder_.shared_from_this(), responder_.answers().expect(), kWhole, Shape::LastNumber,
+             std::move(then)},
+            std::move(whole), when_not_leader());
+  responder_.add_pending(1);
+  return true;
+}
+
+bool Pipeline::list(std::shared_ptr<Continuation> then, machine::Query first) {
+  if (responder_.pending_count() > 0 || !asks_.may_list(responder_.shared_from_this())) return false;
+  asked_kind_ = Kind::Look;
+  asks_.ask(
+      {responder_.shared_from_this(), responder_.answers().expect(), kWhole, Shape::Page, std::move(then)},
+      std::move(first), when_not_leader());
+  responder_.add_pending(1);
+  return true;
+}
+
+}  // namespace pawl::real::resp

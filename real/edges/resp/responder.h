@@ -1,0 +1,112 @@
+#pragma once
+// The output side of one connection. Pending requests share it, so it can outlive the connection.
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "real/edges/resp/answers.h"
+#include "real/edges/resp/lock_places.h"
+#include "real/edges/resp/reply.h"
+
+namespace pawl::real::resp {
+
+/// Notified when a session has output or can continue.
+class Touched {
+ public:
+  virtual void touched() = 0;
+
+ protected:
+  ~Touched() = default;
+};
+
+class Responder : public std::enable_shared_from_this<Responder> {
+ public:
+  /// `out` and `owner` must live until close().
+  Responder(std::string& out, Touched& owner, LeftLines& left_lines)
+      : out_(&out), answers_(out), owner_(&owner), lock_places_(left_lines) {}
+
+  Protocol protocol() const { return protocol_; }
+  void set_protocol(Protocol protocol) { protocol_ = protocol; }
+  /// Whether a follower replies MOVED instead of forwarding.
+  bool wants_redirect() const { return wants_redirect_; }
+  void set_redirect(bool is_wanted) { wants_redirect_ = is_wanted; }
+
+  /// Adds a response that is known now: `write(std::string&)` appends it.
+  template <class Write>
+  void say(const Write& write) {
+    if (diverted_ != nullptr) return write(*diverted_);
+    answers_.add(write);
+    owner_->touched();
+  }
+  /// These return true, which a command handler returns when it is done.
+  bool say_ok() {
+    say([](std::string& out) { add_simple(out, "OK"); });
+    return true;
+  }
+  bool say_error(std::string_view text) {
+    say([&](std::string& out) { add_error(out, text); });
+    return true;
+  }
+  /// While `text` is not null, say() writes there.
+  void divert(std::string* text) { diverted_ = text; }
+
+  /// Commands, or parts of commands, that the node has not answered.
+  std::size_t pending_count() const { return pending_count_; }
+  void add_pending(std::size_t count) { pending_count_ += count; }
+  /// Records a request that was submitted alone, not combined with others.
+  void has_asked(AnswerNumber number) { last_asked_ = number; }
+  bool has_asked_behind(AnswerNumber number) const { return last_asked_ > number; }
+  template <class Write>
+  void settle(AnswerNumber number, std::size_t commands, const Write& write) {
+    if (is_closed_) return;
+    pending_count_ -= commands;
+    answers_.settle(number, write);
+    owner_->touched();
+  }
+  void split(AnswerNumber number, std::size_t count, Join join) {
+    if (!is_closed_) answers_.split(number, count, join);
+  }
+  void settle_part(AnswerNumber number, std::size_t part, std::string text) {
+    if (is_closed_) return;
+    --pending_count_;
+    answers_.settle_part(number, part, std::move(text));
+    owner_->touched();
+  }
+
+  Answers& answers() { return answers_; }
+  LockPlaces& lock_places() { return lock_places_; }
+  std::size_t buffered_bytes() const { return out_->size() + answers_.waiting_bytes(); }
+
+  void touch() {
+    if (!is_closed_) owner_->touched();
+  }
+  /// Closes the connection once all responses are sent.
+  void end() {
+    is_closing_ = true;
+    touch();
+  }
+  /// The connection is gone: later responses are dropped.
+  void close() {
+    is_closed_ = true;
+    lock_places_.close();
+  }
+  bool is_closing() const { return is_closing_; }
+  bool is_closed() const { return is_closed_; }
+
+ private:
+  std::string* out_;
+  Answers answers_;
+  Touched* owner_;
+  LockPlaces lock_places_;
+  std::string* diverted_ = nullptr;
+  std::size_t pending_count_ = 0;
+  AnswerNumber last_asked_ = 0;
+  Protocol protocol_ = Protocol::Resp2;
+  bool wants_redirect_ = false;
+  bool is_closing_ = false;
+  bool is_closed_ = false;
+};
+
+}  // namespace pawl::real::resp
