@@ -82,6 +82,7 @@ bool Acquaintances::may_call(const Speaker& speaker) const {
 /// All that is believed of others follows from the connections that there are: so nothing is left behind by
 /// one that has ended, and no order of their greetings is better than another.
 void Acquaintances::listen_anew() {
+  const bool was_bootstrapping = !membership_.has_begun();
   voices_.clear();
   for (const auto& [connection, speaker] : speakers_) {
     if (!is_compatible(speaker.greeting.levels)) continue;
@@ -97,6 +98,7 @@ void Acquaintances::listen_anew() {
     const wire::Greeting& greeting = greetings_[node] = speakers_.at(voice).greeting;
     membership_.hear(greeting.birth, greeting.groups);
   }
+  if (was_bootstrapping) choose_initial_level();
   newcomers_.clear();
   for (const auto& [node, voice] : voices_) {
     const wire::Greeting& greeting = greetings_.at(node);

@@ -87,6 +87,8 @@ class Acquaintances {
 
   // -- feature levels (finalization.cc) --
 
+  /// A cluster that this node bootstraps starts at `level`, or at the highest that all its members support.
+  void bootstrap_at(FeatureLevel level) { bootstrap_level_ = level; }
   /// The operator's command, at the leader of group 0. Changes nothing unless all `members` can follow.
   std::expected<void, UpgradeBlocker> begin_finalization(const raft::Configuration& members);
   /// Call between steps. Returns the configuration that group 0 is to log, once all members have confirmed.
@@ -129,10 +131,12 @@ class Acquaintances {
   std::optional<wire::Levels> levels_of(NodeId member) const;
   bool is_compatible(const wire::Levels& peer) const;
   void adopt_levels();
+  void choose_initial_level();
 
   Membership membership_;
   wire::Greeting own_;
   std::optional<std::uint64_t> given_groups_;
+  FeatureLevel bootstrap_level_ = kBaseLevel;
   bool is_taken_for_member_ = false;
   std::map<Connection, Speaker> speakers_;
   /// Of each node that is connected, the one that is taken for it.

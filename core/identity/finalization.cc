@@ -7,6 +7,9 @@
 //
 // An old binary cannot open a raised directory. So a rollback that races with finalization either fails to
 // start, or holds finalization at step 2 until that node is upgraded again.
+//
+// In a new cluster, bootstrap replaces step 1. The host stores the level before the bootstrap record, so a
+// crash cannot leave the cluster at the base level.
 
 #include <algorithm>
 #include <utility>
@@ -53,6 +56,20 @@ std::optional<raft::Configuration> Acquaintances::continue_finalization(const ra
   PAWL_SOMETIMES("identity.feature-level-is-logged");
   require_level(level);
   return target;
+}
+
+void Acquaintances::choose_initial_level() {
+  const KnownCluster& known = membership_.known();
+  if (!is_settled(known.record) || membership_.is_guest()) return;
+  FeatureLevel level = std::min(bootstrap_level_, own_.levels.supported);
+  for (const birth::Incarnation& member : known.record.members) {
+    if (member == known.self) continue;
+    const wire::Greeting* greeting = greeting_of(member.node);
+    // A member that already runs has chosen the level, perhaps long ago; adopt_levels() follows it.
+    if (greeting == nullptr || greeting->birth.record.stage == birth::Stage::Open) return;
+    level = std::min(level, greeting->levels.supported);
+  }
+  membership_.raise_level(level);
 }
 
 void Acquaintances::require_level(FeatureLevel level) {

@@ -185,6 +185,7 @@ std::expected<Folder, Failure> Folder::open(const std::string& path, Identity id
   if (state == State::Ready) return folder;
 
   folder.is_new_ = true;
+  folder.format_ = kFormat;
   ::chmod(path.c_str(), 0700);
   if (auto synced = sync_parents(path); !synced) return std::unexpected(synced.error());
   if (auto written = write_durably(path, identity_path, identity_text(identity, State::New)); !written) {

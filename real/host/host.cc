@@ -78,9 +78,18 @@ void Host::begin(NodeId self, raft::Configuration members, std::uint64_t groups)
   options_.raft.members = std::move(members);
   node_ = node::Node(options_, {}, read_clocks(), choices_);
   inputs_.emplace_back(node::TimerFired{});
+  expect_level();
+}
+
+void Host::expect_level() {
+  // A node that waits to join has no log to wait for.
+  if (mail_ == nullptr || !raft().members().is_member(options_.raft.self)) return;
+  level_gate_.expect(mail_->lineage().directory_level, read_monotonic());
+  meter_.set_caught_up(false);
 }
 
 void Host::run() {
+  expect_level();
   const auto guard = boost::asio::make_work_guard(loop_);
   inputs_.emplace_back(node::TimerFired{});
   StandIn stand_in(
@@ -112,7 +121,8 @@ bool Host::turn() {
   while (const auto due = state_rate_.take_due(now.monotonic)) read(*due);
   follow_members();
   continue_finalization();
-  readiness_.update(node_, meter_, now.monotonic, log_);
+  level_gate_.update(node_, retire_until_ ? kNever : now.monotonic);
+  if (!level_gate_.is_closed()) readiness_.update(node_, meter_, now.monotonic, log_);
   for (TurnHook* hook : hooks_) hook->after_step(now.monotonic);
   if (can_serve_) let_clients_in();
   if (!is_retired(now.monotonic)) return true;
@@ -123,17 +133,18 @@ bool Host::turn() {
 }
 
 void Host::let_clients_in() {
-  if (is_alone() && node_.count_led() < group_count()) return;
+  if (is_alone() && (node_.count_led() < group_count() || level_gate_.is_closed())) return;
   std::exchange(can_serve_, nullptr)();
 }
 
 void Host::gather() {
   Instant until = retire_until_ ? std::min(wake_at_, *retire_until_) : wake_at_;
-  until = std::min({until, thrift_.wake_at(), state_rate_.wake_at()});
+  until = std::min({until, thrift_.wake_at(), state_rate_.wake_at(), level_gate_.wake_at()});
   for (const TurnHook* hook : hooks_) until = std::min(until, hook->wake_at());
   // Asks of the last turn's end were not looked at yet: they wait only if the pacing says so.
-  const bool has_asks = next_submission_ < submissions_.size() || (!asks_.empty() && !pacing_.is_holding());
-  if (!asks_.empty()) until = std::min(until, pacing_.hold_until());
+  const bool has_asks = !level_gate_.is_closed() &&
+                        (next_submission_ < submissions_.size() || (!asks_.empty() && !pacing_.is_holding()));
+  if (!asks_.empty() && !level_gate_.is_closed()) until = std::min(until, pacing_.hold_until());
   if (inputs_.empty() && !has_asks) loop_.run_one_until(timer_point(until));
   woke_at_ = read_monotonic();
   // The loop serves sockets in the order in which they became ready. Behind ten thousand clients, a leader
@@ -154,7 +165,7 @@ bool Host::run_handlers() {
 }
 
 bool Host::admit_asks(Instant now) {
-  if (asks_.empty() || pacing_.should_hold(now, asks_.size())) return false;
+  if (asks_.empty() || level_gate_.is_closed() || pacing_.should_hold(now, asks_.size())) return false;
   for (node::FromClient& each : asks_) {
     if (group_count() > 1 && std::holds_alternative<machine::Request>(each.content))
       pacing_.asked(each.client);

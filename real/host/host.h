@@ -26,6 +26,7 @@
 #include "real/host/edge.h"
 #include "real/host/held_parts.h"
 #include "real/host/inbox.h"
+#include "real/host/level_gate.h"
 #include "real/host/limit_usage.h"
 #include "real/host/meter.h"
 #include "real/host/pacing.h"
@@ -180,6 +181,7 @@ class Host final : public Edge {
   void tell(const node::GroupEvents& happened);
   void write_line(const node::Event& event, GroupId group);
   void let_clients_in();
+  void expect_level();
   void follow_members();
   void continue_finalization();
   bool is_alone() const;
@@ -244,6 +246,7 @@ class Host final : public Edge {
   std::function<void()> can_serve_;
   /// The write with which the folder is current; 0: none yet.
   PersistSeq current_with_;
+  LevelGate level_gate_;
   Readiness readiness_;
   Seldom seldom_;
   /// All groups have the same disk, and what one has said of it the others need not.

@@ -6,9 +6,12 @@
 #include <cstdint>
 #include <string_view>
 
+#include "core/base/feature_level.h"
+
 namespace pawl::real {
 
 struct Numbers {
+  std::uint32_t bootstrap_level = kSupportedLevel;
   std::uint32_t election_ms = 300;
   std::uint32_t heartbeat_ms = 50;
   std::uint32_t forward_ms = 2000;
@@ -64,6 +67,8 @@ struct NumberOption {
 };
 
 inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
+    {"bootstrap-level", &Numbers::bootstrap_level, kBaseLevel, kSupportedLevel,
+     "feature level of a new cluster; set 1 on all initial members to allow a rollback to an older release"},
     {"election-ms", &Numbers::election_ms, 50, 60'000,
      "election timeout; a follower starts an election after one to two timeouts without a leader"},
     {"heartbeat-ms", &Numbers::heartbeat_ms, 5, 20'000, "leader heartbeat interval"},

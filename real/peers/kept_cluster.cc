@@ -40,8 +40,12 @@ std::expected<KeptCluster, Failure> KeptCluster::open(Folder& folder, const Conf
       folder.is_new() ? identity::first_start(kept.line_, std::max<std::uint64_t>(1, RandomChoices::fresh()))
                       : identity::later_start(kept.line_, kept.known_);
   if (!known) return std::unexpected(kept.failure_of(known.error()));
-  if (auto written = kept.keep(identity::Membership(*known).known()); !written)
-    return std::unexpected(written.error());
+  kept.bootstrap_level_ = config.numbers.bootstrap_level;
+  identity::Membership membership(*known);
+  // A single node completes its bootstrap right here.
+  if (membership.has_begun() && !identity::has_begun(known->record))
+    membership.raise_level(kept.bootstrap_level_);
+  if (auto written = kept.keep(membership.known()); !written) return std::unexpected(written.error());
   return kept;
 }
 

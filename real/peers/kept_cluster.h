@@ -25,6 +25,7 @@ class KeptCluster {
 
   const identity::KnownCluster& known() const { return known_; }
   const identity::CommandLine& line() const { return line_; }
+  FeatureLevel bootstrap_level() const { return bootstrap_level_; }
   /// With what is to be done about it.
   Failure failure_of(identity::Refusal refusal) const;
 
@@ -39,6 +40,7 @@ class KeptCluster {
   Folder* folder_;
   identity::CommandLine line_;
   identity::KnownCluster known_;
+  FeatureLevel bootstrap_level_ = kBaseLevel;
 };
 
 }  // namespace pawl::real

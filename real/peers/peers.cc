@@ -47,6 +47,7 @@ Peers::~Peers() {
 }
 
 void Peers::start() {
+  others_.bootstrap_at(kept_.bootstrap_level());
   others_.require_level(host_.highest_level());
   do_what_follows();
   for (const Address& door : kept_.known().join) doors_.push_back(open_link(kNobody, door));
@@ -143,7 +144,7 @@ void Peers::tell_of(const wire::Health& health) {
 /// A host's duties to its acquaintances, in their order.
 void Peers::do_what_follows() {
   const identity::Membership& membership = others_.membership();
-  if (membership.known().level > kept_.known().level)
+  if (has_begun_ && membership.known().level > kept_.known().level)
     log_.info("finalizing the upgrade: older versions can no longer open the data directory feature_level={}",
               membership.known().level);
   if (const auto kept = kept_.keep(membership.known()); !kept) return failed_(kept.error());

@@ -160,8 +160,19 @@ def expect_level(cluster, level):
         require(f"\nformat {6 + level}\n" in (node.data / "identity").read_text(), f"node {node.id}: wrong format")
 
 
+def bootstrap(count, programs, folder):
+    """The nodes are killed right after bootstrap, which in a cluster of three is before the first election."""
+    with Operated(programs, folder, count, "--election-ms", "1000") as cluster:
+        cluster.start()
+        wait_for(lambda: count == 1 or any("bootstrap complete" in log_of(it) for it in cluster.nodes), "no bootstrap")
+        cluster.kill()
+        cluster.start()
+        cluster.expect_next(1)
+        expect_level(cluster, 2)
+
+
 def finalize(count, programs, folder):
-    with Operated(programs, folder, count) as cluster:
+    with Operated(programs, folder, count, "--bootstrap-level", "1") as cluster:
         last = cluster.nodes[-1]
         cluster.start()
         cluster.expect_next(1)
@@ -191,7 +202,8 @@ def finalize(count, programs, folder):
 def make_stories(programs, _):
     stories = {it.__name__: it for it in (health_follows_failures, disks_are_replaced_in_turn, five_lose_two,
                                           lookup_of_a_dead_member_hangs, wrong_address)}
-    stories.update({f"finalize_{count}": functools.partial(finalize, count) for count in (1, 3)})
+    for story in (bootstrap, finalize):
+        stories.update({f"{story.__name__}_{count}": functools.partial(story, count) for count in (1, 3)})
     return {name: functools.partial(story, programs) for name, story in stories.items()}
 
 

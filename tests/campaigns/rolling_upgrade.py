@@ -150,7 +150,11 @@ def rollback_races_finalize(old, new, folder):
     """Node 3 is frozen, so it passes the leader's check and is rolled back before it can confirm."""
     with Operated(new, folder, 3) as cluster:
         first, _, third = cluster.nodes
-        cluster.start()
+        for node, programs in zip(cluster.nodes, (new, new, old)):
+            start_with(node, programs)
+        cluster.wait_until("health")
+        terminate(third)
+        start_with(third, new)
         cluster.wait_until("health")
         cluster.expect("leader transfer --to 1", 0)
         third.process.send_signal(signal.SIGSTOP)
