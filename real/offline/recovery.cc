@@ -265,6 +265,7 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
   alone.cluster = best.view.identity.cluster;
   alone.peer = best.view.known.addresses.at(alone.id);
   alone.groups = best.view.groups.size();
+  alone.numbers.bootstrap_level = folder->level();
   if (auto founded = KeptCluster::open(*folder, alone); !founded) return std::unexpected(founded.error());
 
   std::vector<Store::State> states = std::exchange(recovered.states, {});
