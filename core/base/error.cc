@@ -32,6 +32,14 @@ constexpr std::array<CodeFacts, kErrorCodeCount> kFacts{{
     {ErrorCode::LockHeld, "lock-held", DidNotHappen},
     {ErrorCode::Fenced, "fenced", DidNotHappen},
     {ErrorCode::AlreadyDone, "already-done", Happened},
+    {ErrorCode::Compacted, "compacted", DidNotHappen},
+    {ErrorCode::FutureRevision, "future-revision", DidNotHappen},
+    {ErrorCode::WrongType, "wrong-type", DidNotHappen},
+    {ErrorCode::QuotaExceeded, "quota-exceeded", DidNotHappen},
+    {ErrorCode::Unsupported, "unsupported", DidNotHappen},
+    {ErrorCode::Unauthenticated, "unauthenticated", DidNotHappen},
+    {ErrorCode::PermissionDenied, "permission-denied", DidNotHappen},
+    {ErrorCode::ScriptFailed, "script-failed", DidNotHappen},
 }};
 
 const CodeFacts& facts(ErrorCode code) {

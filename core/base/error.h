@@ -30,8 +30,17 @@ enum class ErrorCode : std::uint8_t {
   LockHeld,         ///< somebody else holds the lock
   Fenced,           ///< the lock is no longer held under that token; nothing was done
   AlreadyDone,      ///< it was done under that key before, and its answer was too long to be remembered
+  // See core/wire/error.proto.
+  Compacted,
+  FutureRevision,
+  WrongType,
+  QuotaExceeded,
+  Unsupported,
+  Unauthenticated,
+  PermissionDenied,
+  ScriptFailed,
 };
-inline constexpr int kErrorCodeCount = 17;
+inline constexpr int kErrorCodeCount = 25;
 
 struct Error {
   ErrorCode code;

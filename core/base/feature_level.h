@@ -10,6 +10,8 @@ using FeatureLevel = std::uint32_t;
 
 /// The level of a new cluster, and of releases that predate feature levels.
 inline constexpr FeatureLevel kBaseLevel = 1;
+/// Adds the key/value store and transactions across groups.
+inline constexpr FeatureLevel kStoreLevel = 2;
 /// The highest level that this binary supports.
 inline constexpr FeatureLevel kSupportedLevel = 2;
 

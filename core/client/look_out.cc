@@ -48,7 +48,9 @@ void Client::look_out(Now now) {
 }
 
 void Client::hear_look_out(Now now, const Reply& reply, Choices& choices) {
-  const bool is_served = reply.outcome || reply.outcome.error().code == ErrorCode::NotFound;
+  // The probe reads a sequence, but the name may be that of a key.
+  const bool is_served =
+      reply.outcome || judge(machine::Query{}, reply.outcome.error().code) == Verdict::Final;
   const std::optional<NodeId> leader = is_served ? reply.leader.value_or(look_out_->asked) : reply.leader;
   const NodeId silent = look_out_->silent;
   if (!leader || *leader == silent ||

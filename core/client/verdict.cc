@@ -25,6 +25,9 @@ bool is_repeatable(const Content& content) {
 
 Verdict judge(const Content& content, ErrorCode code) {
   switch (code) {
+    case ErrorCode::Compacted:
+    case ErrorCode::FutureRevision:
+    case ErrorCode::WrongType:
     case ErrorCode::NotFound:
     case ErrorCode::AlreadyExists:
     case ErrorCode::Exhausted:
@@ -32,6 +35,11 @@ Verdict judge(const Content& content, ErrorCode code) {
     case ErrorCode::LockHeld:
     case ErrorCode::AlreadyDone:
     case ErrorCode::Fenced: return Verdict::Final;
+    case ErrorCode::QuotaExceeded:
+    case ErrorCode::Unsupported:
+    case ErrorCode::Unauthenticated:
+    case ErrorCode::PermissionDenied:
+    case ErrorCode::ScriptFailed:
     case ErrorCode::InvalidArgument:
     case ErrorCode::KeyReused:
     case ErrorCode::KeyExpired:

@@ -1,6 +1,11 @@
+set(generated ${CMAKE_CURRENT_BINARY_DIR}/store/messages.cc ${CMAKE_CURRENT_BINARY_DIR}/commit/messages.cc)
 pawl_core_library(pawl_machine counting.cc fingerprint.cc quota.cc restore.cc root_table.cc roots.cc row.cc row_changes.cc slot.cc state_machine.cc stored_state.cc transaction.cc validate.cc
              locks/digest.cc locks/lock_table.cc locks/locking.cc locks/validate.cc
              requests/answered_requests.cc requests/asked.cc requests/digest.cc requests/request_key.cc requests/request_table.cc
              sequences/digest.cc sequences/sequence.cc sequences/sequence_table.cc sequences/sequencing.cc
              sequences/stored_sequences.cc sequences/validate.cc
-             LIBS pawl_base)
+             responses.cc commit/footprint.cc commit/ledger.cc commit/operations.cc commit/participant.cc
+             store/applying.cc store/decimal.cc store/fields.cc store/key_table.cc store/lifetimes.cc
+             store/operations.cc store/reader.cc store/row_tracker.cc store/space.cc store/validate.cc store/writer.cc
+             ${generated}
+             LIBS pawl_base pawl_generated)

@@ -5,6 +5,7 @@
 #include "core/base/limits.h"
 #include "core/base/marks.h"
 #include "core/machine/state_machine.h"
+#include "core/machine/store/key_table.h"
 
 namespace pawl::machine {
 
@@ -81,7 +82,10 @@ void StateMachine::restore_member(Member member, std::string_view name) {
 }
 
 void StateMachine::drop_empty_roots() {
-  for (const std::string& name : locks_.take_ended()) count_member(Member::Claim, name, -1);
+  for (const std::string& name : locks_.take_ended()) {
+    count_member(Member::Claim, name, -1);
+    keys_->lifetimes().lock_ended(name);
+  }
   if (!roots_.may_have_empty()) return;
   roots_.drop_empty([&](std::string_view root) { return own_sequence(root) != SequenceTable::Place::None; });
 }

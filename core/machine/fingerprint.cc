@@ -1,10 +1,13 @@
 // By what requests are told apart, and the names that they are about.
 
 #include "core/base/overloaded.h"
+#include "core/machine/commit/messages.h"
 #include "core/machine/kinds.h"
 #include "core/machine/locks/digest.h"
 #include "core/machine/operation.h"
 #include "core/machine/sequences/digest.h"
+#include "core/machine/store/fields.h"
+#include "core/machine/store/operations.h"
 
 namespace pawl::machine {
 namespace {
@@ -16,6 +19,22 @@ void add_condition(Hasher& fields, const SequenceStands& stands) {
 void add_condition(Hasher& fields, const SequenceCompare& compare) {
   fields.add(std::string_view(compare.name)).add(static_cast<std::uint64_t>(compare.what));
   fields.add(static_cast<std::uint64_t>(compare.relation)).add(compare.number);
+}
+
+void add_condition(Hasher& fields, const StoreCondition& condition) {
+  add_to_hash(fields, *condition.compare);
+}
+
+Hasher fields_of(const StoreOperation& operation) {
+  Hasher fields = begin_hash(RequestKind::Store);
+  add_to_hash(fields, *operation.step);
+  return fields;
+}
+
+Hasher fields_of(const CommitOperation& operation) {
+  Hasher fields = begin_hash(RequestKind::Commit);
+  add_to_hash(fields, *operation.request);
+  return fields;
 }
 
 /// What a plain transaction lacks: the kind of each condition, and where the else branch begins.
@@ -56,7 +75,13 @@ std::string_view counted_name(const Operation& operation) {
   return std::visit([](const auto& step) { return std::string_view(step.name); }, steps.front());
 }
 
+void add_to_hash(Hasher& hasher, const Transaction& transaction) {
+  hasher.add(fields_of(transaction).finish().low);
+}
+
 std::uint64_t fingerprint(const Request& request) {
+  if (const store::Receipt* receipt = store::receipt_of(request.operation))
+    return begin_hash(RequestKind::Receipt).add(receipt->fingerprint).finish().low;
   Hasher fields = std::visit([](const auto& it) { return fields_of(it); }, request.operation);
   if (request.guard && std::holds_alternative<LockAcquire>(request.operation))
     fields.add(std::string_view(request.guard->lock)).add(request.guard->token);

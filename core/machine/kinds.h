@@ -15,7 +15,9 @@ enum class RowKind : std::uint64_t {
   Head = 3,
   Lock = 4,
   RootExpired = 5,
-  Root = 6
+  Root = 6,
+  KeyVersion = 7,
+  StoreRecord = 8
 };
 
 /// The same for what a request asks for.
@@ -29,7 +31,10 @@ enum class RequestKind : std::uint64_t {
   LockAcquire = 7,
   LockRenew = 8,
   LockRelease = 9,
-  ComparingTransaction = 10
+  ComparingTransaction = 10,
+  Store = 11,
+  Commit = 12,
+  Receipt = 13
 };
 
 template <class Kind>

@@ -16,6 +16,7 @@
 #include "core/base/limits.h"
 #include "core/machine/locks/operations.h"
 #include "core/machine/sequences/operations.h"
+#include "core/machine/store/boxes.h"
 
 namespace pawl::machine {
 
@@ -48,8 +49,9 @@ struct SequenceStands {
   bool operator==(const SequenceStands&) const = default;
 };
 
-using Condition = std::variant<SequenceStands, SequenceCompare>;
-using Step = std::variant<SequenceCreate, SequenceReserve, SequenceDelete, SequenceAlter, SequenceGet>;
+using Condition = std::variant<SequenceStands, SequenceCompare, StoreCondition>;
+using Step =
+    std::variant<SequenceCreate, SequenceReserve, SequenceDelete, SequenceAlter, SequenceGet, StoreOperation>;
 
 /// If all conditions hold, then some steps, else others. The steps of that branch are applied together and in
 /// order, each seeing those before it: all of them or, if one would be refused, none, nor any of the other
@@ -76,7 +78,7 @@ inline std::span<const Step> steps_of(const Transaction& transaction, Branch bra
 bool is_plain(const Transaction& transaction);
 
 using Operation = std::variant<SequenceCreate, SequenceReserve, SequenceDelete, SequenceAlter, Transaction,
-                               LockAcquire, LockRenew, LockRelease>;
+                               LockAcquire, LockRenew, LockRelease, StoreOperation, CommitOperation>;
 
 /// An operation with, if the client may repeat it, the key by which a repetition is recognised. Keys belong
 /// to the root of the name they are used on, those of transactions to that of the first one. A key in the
@@ -88,14 +90,14 @@ struct Request {
   bool operator==(const Request&) const = default;
 };
 
-using Query = std::variant<SequenceGet, SequenceList, LockGet, LockAwait, LockList>;
+using Query = std::variant<SequenceGet, SequenceList, LockGet, LockAwait, LockList, StoreOperation>;
 
 /// What a get or a delete inside a transaction is told where there is no such sequence.
 struct Missing {
   bool operator==(const Missing&) const = default;
 };
 
-using StepAnswer = std::variant<Created, Reserved, Deleted, Found, Missing>;
+using StepAnswer = std::variant<Created, Reserved, Deleted, Found, Missing, StoreResult>;
 
 /// One answer for each step of the branch that ran.
 struct Transacted {
@@ -105,7 +107,7 @@ struct Transacted {
 };
 
 using Answer = std::variant<Created, Reserved, Deleted, Found, Listed, Transacted, Locked, InLine, Released,
-                            LocksListed>;
+                            LocksListed, StoreResult, CommitResult>;
 using Outcome = std::expected<Answer, Error>;
 
 /// The operation as a step of a transaction; none: it cannot be one.
@@ -115,11 +117,13 @@ void add_step_answer(Answer&& answer, std::vector<StepAnswer>& to);
 
 /// Whether the answer is a page, which may be long: few at a time are made.
 inline bool is_listing(const Query& query) {
+  if (const auto* operation = std::get_if<StoreOperation>(&query)) return is_page(*operation);
   return std::holds_alternative<SequenceList>(query) || std::holds_alternative<LockList>(query);
 }
 
 /// Whether the answer may come later, when there is news (core/node/group/awaiting.h).
 inline bool may_wait(const Query& query) {
+  if (const auto* operation = std::get_if<StoreOperation>(&query)) return is_long_poll(*operation);
   const auto* get = std::get_if<LockGet>(&query);
   return (get != nullptr && get->seen) || std::holds_alternative<LockAwait>(query);
 }

@@ -5,9 +5,33 @@
 #include <variant>
 
 #include "core/base/overloaded.h"
+#include "core/machine/commit/operations.h"
 #include "core/machine/state_machine.h"
+#include "core/machine/store/writer.h"
 
 namespace pawl::machine {
+
+namespace {
+
+const Transaction* transaction_in(const Request& request) {
+  const auto* prepare = commit::request_as<commit::Prepare>(request);
+  return prepare != nullptr ? &*prepare->part : std::get_if<Transaction>(&request.operation);
+}
+
+}  // namespace
+
+bool StateMachine::has_room_for_keys(const Request& request, const Quota& quota) const {
+  const auto added_by = [&](const auto& step) {
+    const auto* operation = std::get_if<StoreOperation>(&step);
+    return operation == nullptr ? 0 : store::added_bytes(*keys_, *operation);
+  };
+  std::uint64_t added = added_by(request.operation);
+  if (const Transaction* transaction = transaction_in(request))
+    for (const Branch branch : kBranches)
+      for (const Step& step : steps_of(*transaction, branch)) added += added_by(step);
+  return added == 0 || sequence_bytes() + added <= quota.sequence_bytes ||
+         (request.key && answered_.remembers(request));
+}
 
 bool StateMachine::has_room_for(const Request& request, const Quota& quota) const {
   const bool takes_sequences = sequence_bytes() < quota.sequence_bytes;
@@ -31,7 +55,7 @@ bool StateMachine::has_room_for(const Request& request, const Quota& quota) cons
       },
       [](const auto&) { return true; },
   };
-  const auto* transaction = std::get_if<Transaction>(&operation);
+  const auto* transaction = transaction_in(request);
   if (transaction == nullptr) return std::visit(fits, operation);
   const auto step_fits = [&](const Step& step) { return std::visit(fits, step); };
   // Which branch will run is not known before it is applied.

@@ -6,8 +6,10 @@
 
 #include "core/base/limits.h"
 #include "core/base/overloaded.h"
+#include "core/machine/commit/ledger.h"
 #include "core/machine/sequences/sequence.h"
 #include "core/machine/state_machine.h"
+#include "core/machine/store/key_table.h"
 #include "core/machine/validate.h"
 
 namespace pawl::machine {
@@ -19,6 +21,9 @@ bool StateMachine::restore(const Row& row) {
                                         answered_.restore(request);
                                },
                                [&](const Root& root) { return restore_root(root); },
+                               [&](const StoreRow& it) {
+                                 return commit::Ledger::owns(it) ? ledger_->restore(it) : keys_->restore(it);
+                               },
                                [&](const Lock& lock) { return restore_lock(lock); },
                                [&](const Sequence& sequence) { return restore_sequence(sequence); }},
                     row);

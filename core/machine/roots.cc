@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "core/base/overloaded.h"
+#include "core/machine/commit/footprint.h"
 #include "core/machine/requests/request_key.h"
 
 namespace pawl::machine {
@@ -28,6 +29,8 @@ std::string_view first_name(const Query& query) {
 
 std::optional<std::string_view> common_root(const Request& request) {
   const std::string_view root = root_of(first_name(request));
+  // A store operation without a name needs every group.
+  if (root.empty() && commit::required_level(request) != kBaseLevel) return std::nullopt;
   if (request.guard && root_of(request.guard->lock) != root) return std::nullopt;
   const auto* transaction = std::get_if<Transaction>(&request.operation);
   if (transaction == nullptr) return root;
@@ -43,6 +46,9 @@ std::optional<std::string_view> common_root(const Request& request) {
 std::optional<std::string_view> common_root(const Query& query) {
   return std::visit(Overloaded{[](const SequenceList& it) { return root_of_all_with(it.prefix); },
                                [](const LockList& it) { return root_of_all_with(it.prefix); },
+                               [](const StoreOperation& it) {
+                                 return it.name.empty() ? std::nullopt : std::optional(root_of(it.name));
+                               },
                                [](const auto& it) { return std::optional(root_of(it.name)); }},
                     query);
 }

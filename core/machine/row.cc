@@ -13,6 +13,7 @@ RowKey key_of(const Row& row) {
           [](const RememberedRequest& request) -> RowKey { return RequestRowKey{request.order}; },
           [](const MachineHead&) -> RowKey { return HeadRowKey{}; },
           [](const Root& root) -> RowKey { return RootRowKey{root.name}; },
+          [](const StoreRow& stored) -> RowKey { return key_of(stored); },
       },
       row);
 }

@@ -108,8 +108,8 @@ struct HeadRowKey {
   auto operator<=>(const HeadRowKey&) const = default;
 };
 
-using RowKey = std::variant<SequenceRowKey, LockRowKey, RequestRowKey, HeadRowKey, RootRowKey>;
-using Row = std::variant<Sequence, Lock, RememberedRequest, MachineHead, Root>;
+using RowKey = std::variant<SequenceRowKey, LockRowKey, RequestRowKey, HeadRowKey, RootRowKey, StoreRowKey>;
+using Row = std::variant<Sequence, Lock, RememberedRequest, MachineHead, Root, StoreRow>;
 
 RowKey key_of(const Row& row);
 

@@ -9,9 +9,20 @@
 #include "core/base/limits.h"
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/machine/commit/participant.h"
 #include "core/machine/refuse.h"
+#include "core/machine/responses.h"
+#include "core/machine/store/reader.h"
 
 namespace pawl::machine {
+namespace {
+
+void sort_by_keys(std::vector<StoreRow>& rows) {
+  const auto by_key = [](const StoreRow& a, const StoreRow& b) { return key_of(a) < key_of(b); };
+  if (!std::ranges::is_sorted(rows, by_key)) std::ranges::sort(rows, by_key);
+}
+
+}  // namespace
 Outcome StateMachine::refuse_unguarded(const Guard& guard, Standing standing) {
   const bool is_over = standing == Standing::IsOver;
   return refuse(ErrorCode::Fenced, "nothing was changed: the lock " + guard.lock + " is " +
@@ -26,7 +37,14 @@ StateMachine::StateMachine(StoredState stored, std::uint64_t locks_under_one_max
       next_incarnation_(stored.head.next_incarnation),
       calendar_(stored.head.calendar),
       saved_head_(head()),
-      head_digest_(digest_of(saved_head_)) {
+      head_digest_(digest_of(saved_head_)),
+      keys_(store::KeyTable()),
+      ledger_(commit::Ledger()) {
+  sort_by_keys(stored.store);
+  for (StoreRow& row : stored.store) {
+    const bool is_valid = restore(std::move(row));
+    PAWL_CHECK(is_valid);
+  }
   PAWL_SOMETIMES("machine.begins-again-with-sequences", stored.sequences.count() > 0);
   for (const Root& root : stored.roots) roots_.restore(root.name, {.counter = root.counter});
   PAWL_CHECK(stored.sequences.last_former_incarnation() < next_incarnation_);
@@ -53,13 +71,14 @@ void StateMachine::apply(const ApplyContext& said, std::span<const Request> requ
   }
   // Twice as fast as records can come, so that what is due never piles up.
   answered_.forget_due(context, 16 + 2 * requests.size());
-  locks_.end_due(context.now, 16 + 2 * requests.size());
-  drop_empty_roots();
+  expire(context, requests.size());
+  commit::Participant participant(*this, context);
+  participant.expire_pins();
   for (std::size_t at = 0; at < requests.size(); ++at) {
     if (at % kForeseen == 0) foresee(requests.subspan(at));
-    outcomes.push_back(apply_one(context, requests[at]));
-    drop_empty_roots();
+    outcomes.push_back(participant.apply(requests[at]));
   }
+  keys_->settle(context, ledger_->frontier());
   sequences_.settle();
   roots_.settle();
   head_digest_ = digest_of(head_numbers()).plus(answered_.expired_digest());
@@ -95,7 +114,8 @@ Outcome StateMachine::apply_one(const ApplyContext& context, const Request& requ
   if (standing == Standing::IsOver) return refuse_unguarded(*request.guard, standing);
   Outcome outcome =
       standing == Standing::Holds ? perform(context, request) : refuse_unguarded(*request.guard, standing);
-  answered_.remember(context, asked, kept_of(context, request, outcome));
+  if (const auto record = outcome_to_record(request, outcome))
+    answered_.remember(context, asked, kept_of(context, request, *record));
   return outcome;
 }
 
@@ -104,29 +124,43 @@ Outcome StateMachine::kept_of(const ApplyContext& context, const Request& reques
                               const Outcome& answer) const {
   const bool is_short = RequestTable::bytes_of(answer) <= context.retention.answer_bytes_max;
   if (is_short || context.edition != Edition::Current) return answer;
+  if (const auto revision = key_revision_in(answer)) return shortened(answer, *revision);
   return shortened(answer, counter_of(root_of(counted_name(request.operation))));
 }
 
 Outcome StateMachine::perform(const ApplyContext& context, const Request& request) {
   Applying applying{context};
   return std::visit(Overloaded{[&](const LockAcquire& it) { return change(it, request.guard, applying); },
+                               // The participant executes these.
+                               [](const CommitOperation&) -> Outcome { std::unreachable(); },
                                [&](const auto& it) { return change(it, applying); }},
                     request.operation);
 }
 
-Outcome StateMachine::query(const Query& query) const {
+Outcome StateMachine::query(const Query& query, ClusterTime now) const {
   return std::visit(Overloaded{
                         [&](const SequenceGet& get) { return look(get); },
                         [&](const SequenceList& list) -> Outcome { return sequences_.list(list); },
                         [&](const LockGet& get) { return look(get); },
                         [&](const LockAwait& await) { return look(await); },
                         [&](const LockList& list) -> Outcome { return locks_.list(list); },
+                        [&](const StoreOperation& it) {
+                          return store::Reader{*keys_, sequences_, now, ledger_->frontier()}.read(*it.step);
+                        },
                     },
                     query);
 }
 
+std::vector<LockNews> StateMachine::take_lock_news() {
+  std::vector<LockNews> news = locks_.take_news();
+  for (const std::string& space : keys_->take_news()) news.push_back(news_of_space(space));
+  return news;
+}
+
 RowChanges StateMachine::take_row_changes() {
   RowChanges changes;
+  keys_->take_changes(changes);
+  ledger_->take_changes(changes);
   sequences_.take_changes(changes);
   locks_.take_changes(changes);
   roots_.take_changes(changes);
@@ -143,6 +177,8 @@ Digest StateMachine::digest() const {
       .plus(locks_.digest())
       .plus(roots_.digest())
       .plus(answered_.digest())
+      .plus(keys_->digest())
+      .plus(ledger_->digest())
       .plus(head_digest_);
 }
 
@@ -152,6 +188,11 @@ std::vector<Row> StateMachine::rows() const {
   sequences_.append_rows(rows);
   locks_.append_rows(rows);
   answered_.append_rows(rows);
+  std::vector<StoreRow> stored;
+  keys_->append_rows(stored);
+  ledger_->append_rows(stored);
+  sort_by_keys(stored);
+  rows.insert(rows.end(), stored.begin(), stored.end());
   rows.emplace_back(head());
   return rows;
 }

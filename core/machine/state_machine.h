@@ -1,7 +1,7 @@
 #pragma once
-// The replicated state: sequences, locks and the requests already answered. Every replica applies the same
-// requests at the same index with the same times and so holds the same state; the running digest shows it. A
-// value: copy, compare, print.
+// The replicated state: sequences, locks, keys and the requests already answered. Every replica applies the
+// same requests at the same index with the same times and so holds the same state; the running digest shows
+// it. A value: copy, compare, print.
 
 #include <cstdint>
 #include <map>
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/digest.h"
+#include "core/base/indirect.h"
 #include "core/machine/apply_context.h"
 #include "core/machine/locks/lock_table.h"
 #include "core/machine/operation.h"
@@ -42,9 +43,27 @@ class StateMachine {
   /// Whether there is room for what the request may add. To what only changes or ends something it always
   /// says yes, and to what was answered already.
   bool has_room_for(const Request& request, const Quota& quota) const;
+  bool has_room_for_keys(const Request& request, const Quota& quota) const;
 
-  /// Answers a valid query; changes nothing.
-  Outcome query(const Query& query) const;
+  /// Answers a valid query; changes nothing. Remaining times to live count from `now`.
+  Outcome query(const Query& query, ClusterTime now = {}) const;
+  /// Whether the query must go through the log instead: it meets a hold, or needs the hybrid clock advanced.
+  bool must_log(const Query& query) const;
+
+  /// The outcome of a request that apply() answered with commit::Queued.
+  struct Completion {
+    std::uint64_t ticket;
+    Outcome outcome;
+  };
+  std::vector<Completion> take_completions() { return std::exchange(completions_, {}); }
+
+  /// Whether anything may end as time passes, and when the leader must next log an entry for that.
+  bool has_timers() const;
+  std::optional<ClusterTime> next_expiry() const;
+
+  const store::KeyTable& keys() const { return *keys_; }
+  const commit::Ledger& ledger() const { return *ledger_; }
+  StoreUsage store_usage() const;
 
   /// The rows that changed since the last call, each with its newest form.
   [[nodiscard]] RowChanges take_row_changes();
@@ -57,19 +76,23 @@ class StateMachine {
   MachineHead head() const;
 
   std::uint64_t sequence_count() const { return sequences_.count(); }
-  /// Of memory, roughly; what Quota::sequence_bytes limits.
-  std::uint64_t sequence_bytes() const { return sequences_.bytes() + roots_.bytes(); }
+  /// The memory of sequences and keys, roughly; what Quota::sequence_bytes limits.
+  std::uint64_t sequence_bytes() const;
   /// The latest time that the clocks have said together; it never goes back.
   WallTime calendar() const { return calendar_; }
   const LockTable& locks() const { return locks_; }
   /// What to wait for because the query's outcome tells nothing new; none: it does.
   static std::optional<LockNews> awaited(const Query& query, const Outcome& outcome);
   /// What happened since the last call that somebody may wait for.
-  std::vector<LockNews> take_lock_news() { return locks_.take_news(); }
+  std::vector<LockNews> take_lock_news();
+  /// News of a space's events takes the form of news about a token that no lock has.
+  static LockNews news_of_space(const std::string& space) { return {space, UINT64_MAX}; }
   std::uint64_t remembered_count() const { return answered_.count(); }
   const AnsweredRequests& answered() const { return answered_; }
 
  private:
+  friend class commit::Participant;
+
   /// What of the head takes no time to say.
   MachineHead head_numbers() const;
   /// How many requests' sequences are asked for together.
@@ -84,7 +107,26 @@ class StateMachine {
     const ApplyContext& context;
     /// Of a transaction: the number that it has under each root. Null: it is none.
     std::map<std::string_view, std::uint64_t>* numbers = nullptr;
+    /// Of all its writes to keys; 0 until the first one.
+    std::uint64_t timestamp = 0;
+    /// The first number of the latest step that took numbers.
+    std::int64_t last_number = 0;
   };
+  /// One group's part of a transaction across groups, while it is tried or applied.
+  struct PartRun {
+    std::uint64_t timestamp = 0;
+    bool is_trial = false;
+    std::uint32_t failed_step = 0;
+  };
+  // store/applying.cc
+  store::Writer writer(Applying& applying);
+  Outcome change(const StoreOperation& operation, Applying& applying);
+  bool holds(const StoreCondition& condition) const;
+  /// Ends overdue leases and keys, faster than so many requests can add them.
+  void expire(const ApplyContext& context, std::uint64_t request_count);
+  /// After each request: drops empty partition keys, and the keys of sessions that have ended.
+  void clean_up(const ApplyContext& context);
+  void remove_keys(const std::vector<store::KeyName>& names, const ApplyContext& context);
   // counting.cc
   enum class What : std::uint8_t {
     Begin,    ///< A sequence, or the next incarnation of one.
@@ -120,7 +162,8 @@ class StateMachine {
                                       Applying& applying);
   // transaction.cc
   Outcome change(const Transaction& transaction, Applying& applying);
-  Outcome run_branch(const Transaction& transaction, Branch branch, const ApplyContext& context);
+  Outcome run_branch(const Transaction& transaction, Branch branch, const ApplyContext& context,
+                     PartRun* part = nullptr);
   bool holds(const SequenceStands& condition) const;
   bool holds(const SequenceCompare& compare) const;
   Outcome look(const SequenceGet& get) const;
@@ -160,6 +203,9 @@ class StateMachine {
   MachineHead saved_head_;
   /// Of the head as it is after the newest entry.
   Digest head_digest_;
+  Indirect<store::KeyTable> keys_;
+  Indirect<commit::Ledger> ledger_;
+  std::vector<Completion> completions_;
 };
 
 }  // namespace pawl::machine

@@ -19,6 +19,7 @@ void StoredState::add(Row row) {
                  },
                  [&](const MachineHead& it) { head = it; },
                  [&](Root& root) { roots.push_back(std::move(root)); },
+                 [&](StoreRow& stored) { store.push_back(std::move(stored)); },
              },
              row);
 }
@@ -33,6 +34,7 @@ void StoredState::add(StoredState&& part) {
   sequences.add(std::move(part.sequences));
   std::ranges::move(part.locks, std::back_inserter(locks));
   std::ranges::move(part.roots, std::back_inserter(roots));
+  std::ranges::move(part.store, std::back_inserter(store));
   const bool is_new = requests.add(std::move(part.requests));
   PAWL_CHECK(is_new);
 }

@@ -17,6 +17,7 @@ struct StoredState {
   std::vector<Lock> locks{};
   RequestTable requests{};
   std::vector<Root> roots{};
+  std::vector<StoreRow> store{};
   bool operator==(const StoredState&) const = default;
 
   /// Adds one row; rows may come in any order.

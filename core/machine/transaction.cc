@@ -15,7 +15,9 @@
 
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/machine/responses.h"
 #include "core/machine/state_machine.h"
+#include "core/machine/store/writer.h"
 
 namespace pawl::machine {
 namespace {
@@ -69,7 +71,36 @@ std::int64_t number_of(const SequenceView& sequence, Compared what) {
   return static_cast<std::int64_t>(what == Compared::Revision ? sequence.revision : sequence.incarnation);
 }
 
+/// Keys may contain any bytes, which must not reach logs or terminals.
+std::string printable(std::string_view name) {
+  std::string text(name);
+  std::ranges::replace_if(text, [](unsigned char c) { return c < 0x20 || c == 0x7f; }, '?');
+  return text;
+}
+
+/// Keeps what later steps need, and turns a response that has grown too large into an error.
+void account_for(Outcome& outcome, std::int64_t& last_number, std::size_t& response_bytes) {
+  if (!outcome) return;
+  if (const auto* reserved = std::get_if<Reserved>(&*outcome)) last_number = reserved->first;
+  if (const auto* result = std::get_if<StoreResult>(&*outcome))
+    response_bytes += encoded_size(*result->result);
+  if (response_bytes > store::kResponseBytesMax) outcome = std::unexpected(store::response_too_large());
+}
+
+bool only_reads(const Step& step) {
+  const auto* operation = std::get_if<StoreOperation>(&step);
+  return operation != nullptr ? !store::writes(*operation) : std::holds_alternative<SequenceGet>(step);
+}
+
+}  // namespace
+
 Outcome refuse_condition(const Condition& condition) {
+  if (const auto* on_keys = std::get_if<StoreCondition>(&condition)) {
+    const std::string& key = on_keys->compare->key;
+    const std::string subject = key.empty() ? "a range of keys" : printable(key);
+    return std::unexpected(
+        Error{ErrorCode::Conflict, "a condition on " + subject + " does not hold; nothing was changed"});
+  }
   const auto* stands = std::get_if<SequenceStands>(&condition);
   PAWL_SOMETIMES("machine.transaction-finds-a-change", stands != nullptr);
   PAWL_SOMETIMES("machine.transaction-is-refused-by-a-compare", stands == nullptr);
@@ -82,11 +113,12 @@ Outcome refuse_condition(const Condition& condition) {
 Outcome refuse_step(const Transacted& done, std::size_t count, std::string_view name, Error error) {
   std::string detail = done.branch == Branch::Else ? "else step " : "step ";
   detail += std::to_string(done.answers.size() + 1) + " of " + std::to_string(count) + " (";
-  detail.append(name).append("): ").append(error.detail).append("; the transaction was rolled back");
-  return std::unexpected(Error{error.code, std::move(detail)});
+  detail.append(printable(name))
+      .append("): ")
+      .append(error.detail)
+      .append("; the transaction was rolled back");
+  return std::unexpected(Error{error.code, std::move(detail), error.revision});
 }
-
-}  // namespace
 
 bool is_plain(const Transaction& transaction) {
   const auto stands = [](const Condition& it) { return std::holds_alternative<SequenceStands>(it); };
@@ -122,20 +154,27 @@ Outcome StateMachine::change(const Transaction& transaction, Applying& applying)
   return run_branch(transaction, Branch::Then, applying.context);
 }
 
-Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, const ApplyContext& context) {
+Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, const ApplyContext& context,
+                                 PartRun* part) {
   const std::span<const Step> steps = steps_of(transaction, branch);
   Before before(sequences_, roots_);
   std::map<std::string_view, std::uint64_t> numbers;
-  Applying applying{context, &numbers};
+  Applying applying{context, &numbers, part == nullptr ? 0 : part->timestamp};
+  const bool is_trial = part != nullptr && part->is_trial;
+  std::size_t response_bytes = 0;
+  keys_->begin();
   const std::uint64_t first_incarnation = next_incarnation_;
   Transacted done{.answers = {}, .branch = branch};
   done.answers.reserve(steps.size());
   for (const Step& step : steps) {
+    // The vote has answered the reads of a prepared part.
+    if (part != nullptr && !is_trial && only_reads(step)) continue;
     const std::string& name = std::visit([](const auto& it) -> const std::string& { return it.name; }, step);
     if (!std::holds_alternative<SequenceGet>(step)) before.note(name);
     Outcome outcome = std::visit(Overloaded{[&](const SequenceGet& it) { return look(it); },
                                             [&](const auto& it) { return change(it, applying); }},
                                  step);
+    account_for(outcome, applying.last_number, response_bytes);
     if (!outcome && may_find_nothing(step) && outcome.error().code == ErrorCode::NotFound) {
       done.answers.emplace_back(Missing{});
     } else if (!outcome) {
@@ -144,11 +183,16 @@ Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, 
                      branch == Branch::Else && !done.answers.empty());
       before.put_back();
       next_incarnation_ = first_incarnation;
-      return refuse_step(done, steps.size(), name, std::move(outcome.error()));
+      keys_->end(false);
+      if (part == nullptr) return refuse_step(done, steps.size(), name, std::move(outcome.error()));
+      part->failed_step = static_cast<std::uint32_t>(done.answers.size());
+      return outcome;
     } else {
       add_step_answer(*std::move(outcome), done.answers);
     }
   }
+  keys_->end(!is_trial);
+  if (is_trial) before.put_back();
   PAWL_SOMETIMES("machine.transaction-is-done", steps.size() > 1);
   PAWL_SOMETIMES("machine.transaction-does-its-else-steps", branch == Branch::Else && !steps.empty());
   PAWL_SOMETIMES("machine.transaction-takes-an-empty-branch", steps.empty());

@@ -5,9 +5,13 @@
 #include <span>
 #include <utility>
 
+#include "core/machine/commit/operations.h"
 #include "core/machine/locks/validate.h"
 #include "core/machine/sequences/eight_bytes.h"
 #include "core/machine/sequences/validate.h"
+#include "core/machine/store/fields.h"
+#include "core/machine/store/messages.h"
+#include "core/machine/store/validate.h"
 
 namespace pawl::machine {
 namespace {
@@ -82,6 +86,10 @@ constexpr std::size_t kLongBytes = 64;
 
 std::size_t size_of(const SequenceCreate& create) { return kLongBytes + create.name.size(); }
 std::size_t size_of(const SequenceAlter& alter) { return kLongBytes + alter.name.size(); }
+std::size_t size_of(const StoreOperation& operation) { return kShortBytes + encoded_size(*operation.step); }
+std::size_t size_of(const StoreCondition& condition) {
+  return kShortBytes + encoded_size(*condition.compare);
+}
 template <class Short>
 std::size_t size_of(const Short& it) {
   return kShortBytes + it.name.size();
@@ -102,6 +110,8 @@ constexpr std::size_t kSequenceAnswerBytes = 112;
 
 std::size_t answer_size_of(const SequenceReserve&) { return kNumbersAnswerBytes; }
 std::size_t answer_size_of(const SequenceDelete&) { return kNumbersAnswerBytes; }
+/// Values are counted when they are read.
+std::size_t answer_size_of(const StoreOperation&) { return 0; }
 template <class Shown>
 std::size_t answer_size_of(const Shown& it) {
   return kSequenceAnswerBytes + it.name.size();
@@ -133,9 +143,10 @@ Valid validate_operation(const Transaction& transaction, const RequestLimits& li
       !valid)
     return valid;
   for (const Condition& condition : transaction.conditions) {
-    auto valid = std::visit([&](const auto& it) { return validate_name(it.name, limits); }, condition);
+    auto valid = validate_condition(condition, limits);
     if (!valid) return valid;
   }
+  if (auto valid = validate_store_steps(transaction); !valid) return valid;
   auto valid = validate_branch(transaction, Branch::Then, limits);
   return valid ? validate_branch(transaction, Branch::Else, limits) : valid;
 }
@@ -146,6 +157,8 @@ constexpr RequestLimits kLogLimits{.transaction_answer_bytes_max = UINT64_MAX};
 }  // namespace
 
 Valid validate(const Request& request, const RequestLimits& limits) {
+  if (const auto* operation = std::get_if<StoreOperation>(&request.operation))
+    if (auto valid = validate_alone(*operation, true); !valid) return valid;
   if (request.key) {
     if (auto valid = validate_key(*request.key, limits); !valid) return valid;
   }
@@ -165,11 +178,15 @@ Valid validate(const Request& request, const RequestLimits& limits) {
 }
 
 Valid validate(const Query& query, const RequestLimits& limits) {
+  if (const auto* operation = std::get_if<StoreOperation>(&query))
+    if (auto valid = validate_alone(*operation, false); !valid) return valid;
   return std::visit([&](const auto& it) { return validate_operation(it, limits); }, query);
 }
 
 Valid validate(const Request& request) { return validate(request, kLogLimits); }
 Valid validate(const Query& query) { return validate(query, kLogLimits); }
+
+std::size_t encoded_size(const Transaction& transaction) { return size_of(transaction); }
 
 std::uint32_t size_bytes(const Request& request) {
   std::size_t more_bytes = request.key ? request.key->size() : 0;
@@ -177,6 +194,10 @@ std::uint32_t size_bytes(const Request& request) {
   if (const auto* acquire = std::get_if<LockAcquire>(&request.operation)) more_bytes += acquire->owner.size();
   const auto* renew = std::get_if<LockRenew>(&request.operation);
   if (renew != nullptr && renew->owner) more_bytes += renew->owner->size();
+  if (const auto* store = std::get_if<StoreOperation>(&request.operation))
+    more_bytes += encoded_size(*store->step);
+  if (const auto* commit = std::get_if<CommitOperation>(&request.operation))
+    more_bytes += encoded_size(*commit->request);
   const auto* transaction = std::get_if<Transaction>(&request.operation);
   const std::size_t bytes =
       transaction != nullptr ? size_of(*transaction) : kLongBytes + sequence_name(request.operation).size();

@@ -20,8 +20,9 @@ std::vector<PeerMessage>& mail_to(NodeId peer, std::vector<Envelope>& mail) {
 
 Error several_roots() {
   return {ErrorCode::InvalidArgument,
-          "in a cluster with several groups, all names in a request and its guard lock must share one "
-          "partition key: give them the same {tag}, or the same prefix before the first /"};
+          "these names must share one partition key: give them the same {tag}, or the same prefix before the "
+          "first /. "
+          "A lock and its session always need that; other requests only until `pawl upgrade finalize`"};
 }
 
 }  // namespace pawl::node

@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/groups.h"
 #include "core/base/marks.h"
+#include "core/node/commit/coordinator.h"
 
 namespace pawl::node {
 namespace {
@@ -39,7 +40,8 @@ Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& ch
       liveness_(options.raft.election_timeout),
       placement_(options.raft.members, options.groups, options.replicas),
       disk_(options.disk),
-      round_at_(now.monotonic) {
+      round_at_(now.monotonic),
+      coordinator_(Coordinator()) {
   PAWL_CHECK(options.groups >= 1 && options.groups <= kGroupsMax);
   PAWL_CHECK(boots.size() <= options.groups && options.replicas >= 1);
   places_.reserve(options.groups);
@@ -48,6 +50,7 @@ Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& ch
     places_.push_back({.group = Group(options_of(id, options), std::move(boot), now, choices.of_group(id)),
                        .keep_until = now.monotonic});
   }
+  level_ = highest_level();
   if (options.group_minimum) {
     pools_.emplace(limits_in(options), *options.group_minimum, options.groups);
     for (GroupId id; id.value < options.groups; id = id.next()) record_usage(id, {});
@@ -63,6 +66,10 @@ Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& ch
     set_timer(id, gives_way ? election_at + head_start : now.monotonic);
   }
 }
+
+const CommitCounts& Node::commit_counts() const { return coordinator_->counts(); }
+
+std::uint64_t Node::count_waiting() const { return std::max(waiting_count_, coordinator_->task_count()); }
 
 NodeEffects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices, Witness* witness) {
   NodeEffects effects;
@@ -179,7 +186,8 @@ void Node::step_group(GroupId id, std::vector<Input>&& inputs, Work& work) {
   Place& place = places_[id.value];
   if (pools_) place.group.set_limits(pools_->limits_of(id));
   if (work.witness != nullptr) work.witness->before_step(id, inputs);
-  const Shared shared{.seq = next_seq_, .liveness = id == kFirstGroup ? nullptr : &liveness_};
+  const Shared shared{
+      .seq = next_seq_, .liveness = id == kFirstGroup ? nullptr : &liveness_, .level = level_};
   Effects did = place.group.step(work.now, std::move(inputs), work.choices.of_group(id), shared);
   if (work.witness != nullptr) work.witness->after_step(id, did);
   place.wake_at = did.wake_at;
@@ -190,6 +198,8 @@ void Node::step_group(GroupId id, std::vector<Input>&& inputs, Work& work) {
   recount(place.campaigns, role == raft::Role::PreCandidate || role == raft::Role::Candidate,
           campaign_count_);
   if (pools_) record_usage(id, did.persist ? did.persist->log.append : std::span<const raft::Entry>());
+  level_ = std::max(level_, place.group.raft().members().level);
+  coordinator_->observe(id, place.leads, place.group.machine().ledger());
   gather(id, std::move(did), work);
 }
 
@@ -215,9 +225,14 @@ void Node::gather(GroupId id, Effects&& did, Work& work) {
   for (ReadRows& wanted : did.read) effects.read.emplace_back(wanted).group = id;
   if (!did.events.empty()) effects.events.push_back({id, std::move(did.events)});
   move_to(effects.discard, did.discard);
-  if (listings_.empty()) return move_to(effects.reply, did.reply);
+  const auto is_internal = [](const ClientReply& it) { return Coordinator::owns(it.client); };
+  if (listings_.empty() && std::ranges::none_of(did.reply, is_internal))
+    return move_to(effects.reply, did.reply);
   for (ClientReply& reply : did.reply) {
-    if (listings_.contains(reply.client)) {
+    if (is_internal(reply)) {
+      coordinator_->on_reply(std::move(reply), work.now.monotonic);
+      pass_on_coordinator_output(work);
+    } else if (listings_.contains(reply.client)) {
       take_part_of_listing(std::move(reply), work);
     } else {
       effects.reply.push_back(std::move(reply));

@@ -21,6 +21,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/indirect.h"
 #include "core/node/effects.h"
 #include "core/node/group/group.h"
 #include "core/node/listing.h"
@@ -70,14 +71,15 @@ class Witness {
   ~Witness() = default;
 };
 
+class Coordinator;
+
 class Node {
  public:
   /// `boots` by group; those that it does not reach find nothing. The options hold for each group.
   Node(const Options& options, std::vector<Boot> boots, Now now, Choices& choices);
 
   /// As Group::step. ChangeMembers, HandOver and GuestHeard are about group 0, which the others follow
-  /// (steward.h). Where there are several groups, a request with names of several roots is refused as
-  /// InvalidArgument.
+  /// (steward.h). A request for several groups goes to the coordinator (commit/coordinator.h).
   [[nodiscard]] NodeEffects step(Now now, std::vector<Input>&& inputs, Choices& choices,
                                  Witness* witness = nullptr);
 
@@ -86,10 +88,11 @@ class Node {
   /// Where the groups are to live, as this node knew it a heartbeat interval ago at most.
   const Placement& placement() const { return placement_; }
   /// Of all groups together: who waits for an answer here, and how many groups this node leads.
-  std::uint64_t count_waiting() const { return waiting_count_; }
+  std::uint64_t count_waiting() const;
   std::uint64_t count_led() const { return led_count_; }
   /// The highest feature level in any group's log, committed or not.
   FeatureLevel highest_level() const;
+  const CommitCounts& commit_counts() const;
 
  private:
   /// A group, and what the node keeps for it.
@@ -145,6 +148,9 @@ class Node {
   void route(Input& input, Work& work);
   void route(FromPeer& input, Work& work);
   void route(FromClient& input, Work& work);
+  std::optional<GroupId> group_for(const Ask& content) const;
+  bool may_span_roots(const machine::Request& request) const;
+  void pass_on_coordinator_output(Work& work);
   void count_request(GroupId id, NodeId through, Instant now);
   void ask_further_groups(ClientRef client, Listing& listing);
   void take_part_of_listing(ClientReply&& reply, Work& work);
@@ -203,6 +209,9 @@ class Node {
   std::uint64_t led_count_ = 0;
   std::uint64_t campaign_count_ = 0;
   bool is_retiring_ = false;
+  /// As Shared::level.
+  FeatureLevel level_ = kBaseLevel;
+  Indirect<Coordinator> coordinator_;
 };
 
 }  // namespace pawl::node

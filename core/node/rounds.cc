@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/marks.h"
+#include "core/node/commit/coordinator.h"
 #include "core/node/node.h"
 
 namespace pawl::node {
@@ -45,6 +46,9 @@ void Node::make_rounds(Work& work) {
   send_pulses(work);
   follow_placement();
   if (is_retiring_) return;
+  const auto ledger_of = [&](GroupId id) -> const commit::Ledger& { return group(id).machine().ledger(); };
+  coordinator_->tick(ledger_of, liveness_, options_, now);
+  pass_on_coordinator_output(work);
   const Steward steward(raft_of(kFirstGroup), placement_, liveness_,
                         now - options_.raft.election_timeout * kSteady);
   mind_the_first(steward, now);

@@ -8,6 +8,7 @@
 #include "core/base/overloaded.h"
 #include "core/machine/roots.h"
 #include "core/machine/slot.h"
+#include "core/node/commit/coordinator.h"
 #include "core/node/node.h"
 
 namespace pawl::node {
@@ -62,16 +63,41 @@ void Node::route(FromPeer& input, Work& work) {
   hand_on();
 }
 
+/// A lock ends with its session in one entry, so both need the same partition key.
+bool Node::may_span_roots(const machine::Request& request) const {
+  const bool is_lock =
+      std::visit([]<class T>(const T&) { return machine::kChangesLocks<T>; }, request.operation);
+  return !is_lock && (level_ >= kStoreLevel || commit::required_level(request) > level_);
+}
+
+std::optional<GroupId> Node::group_for(const Ask& content) const {
+  const auto* request = std::get_if<machine::Request>(&content);
+  if (request != nullptr && !may_span_roots(*request) && !machine::common_root(*request)) return std::nullopt;
+  if (request == nullptr && Coordinator::is_historical(content)) return std::nullopt;
+  return std::visit([&](const auto& it) { return commit::group_of(it, places_.size()); }, content);
+}
+
+void Node::pass_on_coordinator_output(Work& work) {
+  Coordinator::Output output = coordinator_->take_output();
+  for (auto& [group, request] : output.requests) give(group, std::move(request));
+  for (ClientReply& reply : output.replies) work.effects.reply.push_back(std::move(reply));
+}
+
 void Node::route(FromClient& input, Work& work) {
-  const auto root = std::visit([](const auto& it) { return machine::common_root(it); }, input.content);
-  if (root) {
-    const GroupId group = group_of_slot(machine::slot_of_root(*root), places_.size());
+  if (const auto target = group_for(input.content)) {
+    const GroupId group = *target;
     if (input.when_not_leader == WhenNotLeader::Forward || places_[group.value].leads)
       count_request(group, options_.raft.self, work.now.monotonic);
     places_[group.value].inputs.emplace_back(std::in_place_type<FromClient>, std::move(input));
     return make_due(group);
   }
-  if (auto* query = std::get_if<machine::Query>(&input.content)) {
+  auto* query = std::get_if<machine::Query>(&input.content);
+  if (query != nullptr ? std::holds_alternative<machine::StoreOperation>(*query)
+                       : may_span_roots(std::get<machine::Request>(input.content))) {
+    coordinator_->begin(std::move(input), options_);
+    return pass_on_coordinator_output(work);
+  }
+  if (query != nullptr) {
     // A question that comes twice is answered once.
     const auto [listing, is_new] =
         listings_.try_emplace(input.client, std::move(*query), places_.size(), options_.listing_width);

@@ -1,6 +1,6 @@
 # What lies on the wire and on disks: .proto files, their mapping to core types, frames, rows.
 
-set(protos birth call_options cluster entry error operation pawl peer row
+set(protos birth call_options cluster commit entry error operation pawl peer row store
            locks/api locks/operations sequences/api sequences/operations)
 foreach(proto IN LISTS protos)
   list(APPEND proto_files ${CMAKE_CURRENT_SOURCE_DIR}/${proto}.proto)
@@ -22,10 +22,13 @@ target_link_libraries(pawl_wire_proto PUBLIC protobuf::libprotobuf)
 add_library(pawl_wire_objects OBJECT api_calls.cc api_answers.cc birth.cc columns.cc crc32c.cc entry.cc entry_cache.cc
             forwarded.cc frame.cc locks/api.cc locks/operations.cc members.cc
             messages.cc operations.cc outcomes.cc request_page.cc row.cc sequences/api.cc sequences/operations.cc
-            state_part.cc utf8.cc)
-target_link_libraries(pawl_wire_objects PRIVATE pawl_warnings pawl_wire_proto)
+            state_part.cc utf8.cc
+            embedded.cc store_api.cc store_codec.cc ${CMAKE_CURRENT_BINARY_DIR}/store_messages.cc
+            ${CMAKE_CURRENT_BINARY_DIR}/commit_messages.cc ${CMAKE_CURRENT_BINARY_DIR}/api_descriptors.cc)
+target_link_libraries(pawl_wire_objects PRIVATE pawl_warnings pawl_wire_proto pawl_generated)
 pawl_core_library(pawl_wire $<TARGET_OBJECTS:pawl_wire_objects> LIBS pawl_wire_proto pawl_birth pawl_machine pawl_base)
 pawl_parses(pawl_wire_objects pawl_wire_proto)
 pawl_each_alone(pawl_wire_proto)
-pawl_together(pawl_wire_objects "^(birth|columns|entry|forwarded|frame|members|messages)"
+pawl_together(pawl_wire_objects "(embedded|store_[a-z]*|commit_messages|api_descriptors).cc$"
+              "^(birth|columns|entry|forwarded|frame|members|messages)"
               "(operations|outcomes|request_page|row|state_part).cc" "api")

@@ -23,6 +23,11 @@ namespace pawl::wire {
 std::expected<ApiAsk, WireError> read_call(v1::TransactRequest&& request);
 /// Errors: a call without a request, or of a later version.
 std::expected<ApiAsk, WireError> read_call(v1::Call&& call);
+/// Call.store. Only the idempotency key and the options of `options` are used.
+std::expected<ApiAsk, WireError> read_store_call(const std::string& bytes);
+std::string write_store_call(const machine::StoreOperation& operation, v1::TransactRequest options);
+/// The call as a step of a transaction; none if it cannot be one.
+std::optional<machine::Step> step_in(ApiAsk&& ask);
 
 /// Which call an answer belongs to. Both `Next` and `Reserve` are answered with machine::Reserved.
 enum class ApiCall : std::uint8_t {
@@ -39,7 +44,8 @@ enum class ApiCall : std::uint8_t {
   Release,
   GetLock,
   Await,
-  ListLocks
+  ListLocks,
+  Store
 };
 
 /// Which call it is. Errors: none, or of a later version.

@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/overloaded.h"
 #include "core/wire/api.h"
+#include "core/wire/store_codec.h"
 #include "core/wire/utf8.h"
 
 namespace pawl::wire {
@@ -47,6 +48,7 @@ void write_answer(const machine::Transacted& answer, v1::TransactReply& reply) {
                    [&](const machine::Reserved& it) { write_answer(it, *out.mutable_reserve()); },
                    [&](const machine::Deleted& it) { write_answer(it, *out.mutable_delete_()); },
                    [&](const machine::Found& it) { write_answer(it, *out.mutable_get()); },
+                   [&](const machine::StoreResult& it) { out.set_store(encode(it)); },
                    [&](const machine::Missing&) {
                      write_error({ErrorCode::NotFound, "no such sequence"}, {}, *out.mutable_error());
                    },
@@ -71,6 +73,7 @@ void write_answer(ApiCall call, const machine::Answer& answer, v1::Answer& reply
     case ApiCall::GetLock:
     case ApiCall::Await: return write_answer(answer, *reply.mutable_lock());
     case ApiCall::Release: return write_answer(part_of<machine::Released>(answer), *reply.mutable_release());
+    case ApiCall::Store: return reply.set_store(encode(part_of<machine::StoreResult>(answer)));
     case ApiCall::ListLocks:
       return write_answer(part_of<machine::LocksListed>(answer), *reply.mutable_list_locks());
   }
@@ -155,6 +158,11 @@ std::expected<ApiOutcome, WireError> read_answer(const v1::Answer& answer) {
                         {}};
     case v1::Answer::kListLocks: return ApiOutcome{read_locks(answer.list_locks()), {}};
     case v1::Answer::kRelease: return ApiOutcome{machine::Released{answer.release().token()}, {}};
+    case v1::Answer::kStore: {
+      auto result = decode_store_result(answer.store());
+      if (!result) return std::unexpected(result.error());
+      return ApiOutcome{*std::move(result), {}};
+    }
     case v1::Answer::kError: {
       auto error = read_error(answer.error());
       if (!error) return std::unexpected(error.error());

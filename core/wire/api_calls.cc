@@ -47,6 +47,17 @@ void write_asked(const Asked& asked, v1::Call& call, const Finish& finish) {
   write_to(place_of(asked, call));
 }
 
+template <class Finish>
+void write_asked(const machine::StoreOperation& asked, v1::Call& call, const Finish& finish) {
+  v1::TransactRequest options;
+  finish(options);
+  call.set_store(write_store_call(asked, std::move(options)));
+}
+
+/// The client API has no commit messages: the call stays empty, and a server refuses it.
+template <class Finish>
+void write_asked(const machine::CommitOperation&, v1::Call&, const Finish&) {}
+
 void write_steps(const std::vector<machine::Step>& from, Calls& to) {
   for (const machine::Step& step : from)
     std::visit([&](const auto& it) { write_asked(it, *to.Add(), [](auto&) {}); }, step);
@@ -63,14 +74,7 @@ void write_request(const machine::Transaction& from, v1::TransactRequest& to) {
 std::optional<machine::Step> read_step(v1::Call&& call) {
   if (call.request_case() == v1::Call::kTransact) return std::nullopt;
   auto ask = read_call(std::move(call));
-  if (!ask) return std::nullopt;
-  if (auto* query = std::get_if<machine::Query>(&ask->content)) {
-    auto* get = std::get_if<machine::SequenceGet>(query);
-    return get == nullptr ? std::nullopt : std::optional<machine::Step>(std::move(*get));
-  }
-  auto& request = std::get<machine::Request>(ask->content);
-  if (request.key || request.guard) return std::nullopt;
-  return machine::step_of(std::move(request.operation));
+  return ask ? step_in(*std::move(ask)) : std::nullopt;
 }
 
 std::expected<void, WireError> read_steps(Calls& from, std::vector<machine::Step>& to) {
@@ -87,6 +91,17 @@ std::expected<void, WireError> read_steps(Calls& from, std::vector<machine::Step
 }
 
 }  // namespace
+
+std::optional<machine::Step> step_in(ApiAsk&& ask) {
+  if (auto* query = std::get_if<machine::Query>(&ask.content)) {
+    if (auto* read = std::get_if<machine::StoreOperation>(query)) return std::move(*read);
+    auto* get = std::get_if<machine::SequenceGet>(query);
+    return get == nullptr ? std::nullopt : std::optional<machine::Step>(std::move(*get));
+  }
+  auto& request = std::get<machine::Request>(ask.content);
+  if (request.key || request.guard) return std::nullopt;
+  return machine::step_of(std::move(request.operation));
+}
 
 std::expected<ApiAsk, WireError> read_call(v1::TransactRequest&& request) {
   machine::Transaction transaction;
@@ -118,6 +133,7 @@ std::expected<ApiAsk, WireError> read_call(v1::Call&& call) {
     case v1::Call::kGetLock: return read_call(std::move(*call.mutable_get_lock()));
     case v1::Call::kAwait: return read_call(std::move(*call.mutable_await()));
     case v1::Call::kListLocks: return read_call(std::move(*call.mutable_list_locks()));
+    case v1::Call::kStore: return read_store_call(call.store());
     case v1::Call::REQUEST_NOT_SET: break;
   }
   return wrong("Call.request is missing or from a newer version");
@@ -139,6 +155,7 @@ std::expected<ApiCall, WireError> kind_of(const v1::Call& call) {
     case v1::Call::kGetLock: return ApiCall::GetLock;
     case v1::Call::kAwait: return ApiCall::Await;
     case v1::Call::kListLocks: return ApiCall::ListLocks;
+    case v1::Call::kStore: return ApiCall::Store;
     case v1::Call::REQUEST_NOT_SET: break;
   }
   return wrong("Call.request is missing or from a newer version");

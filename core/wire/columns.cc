@@ -15,6 +15,7 @@
 #include "core/wire/locks/operations.h"
 #include "core/wire/operations.h"
 #include "core/wire/sequences/operations.h"
+#include "core/wire/store_codec.h"
 
 namespace pawl::wire {
 namespace {
@@ -126,6 +127,7 @@ class RequestReader {
     if (transaction_ != from_->transactions_size())
       return wrong("Command.transactions: expected one per transaction");
     if (lock_ != from_->locks_size()) return wrong("Command.locks: expected one per lock operation");
+    if (encoded_ != from_->encoded_size()) return wrong("Command.encoded: too many elements");
     if (!fits(from_->counts_size())) return wrong("Command.counts: expected one per reserve");
     if (!fits(from_->on_missing_size())) return wrong("Command.on_missing: expected one per reserve");
     return {};
@@ -164,12 +166,22 @@ class RequestReader {
       to = *std::move(operation);
       return {};
     }
+    if (kind == proto::OPERATION_KIND_STORE) return read_encoded(decode_store_operation, to);
+    if (kind == proto::OPERATION_KIND_COMMIT) return read_encoded(decode_commit_operation, to);
     if (kind != proto::OPERATION_KIND_CREATE) return wrong("Command.kinds: missing or from a newer version");
     const int at = create_++;
     if (at >= from_->parameters_size()) return wrong("Command.parameters: expected one per create");
     auto& create = to.emplace<machine::SequenceCreate>();
     create.name = name;
     create.parameters = read_parameters(from_->parameters(at));
+    return {};
+  }
+
+  std::expected<void, WireError> read_encoded(const auto& decode, machine::Operation& to) {
+    if (encoded_ >= from_->encoded_size()) return wrong("Command.encoded: too few elements");
+    auto operation = decode(from_->encoded(encoded_++));
+    if (!operation) return std::unexpected(operation.error());
+    to = *std::move(operation);
     return {};
   }
 
@@ -196,6 +208,7 @@ class RequestReader {
   int alter_ = 0;
   int transaction_ = 0;
   int lock_ = 0;
+  int encoded_ = 0;
   int reserve_ = 0;
 };
 
@@ -214,44 +227,54 @@ void write_columns(std::span<const machine::Request* const> from, proto::Command
   bool all_one = true;
   bool all_refuse = true;
   TextWriter texts(to);
+  const auto add_encoded = [&](proto::OperationKind kind, std::string bytes) {
+    to.add_kinds(kind);
+    to.add_names(texts.add_name(""));
+    to.add_encoded(std::move(bytes));
+  };
   for (const machine::Request* each : from) {
     const machine::Request& request = *each;
-    std::visit(Overloaded{
-                   [&](const machine::SequenceCreate& create) {
-                     to.add_kinds(proto::OPERATION_KIND_CREATE);
-                     to.add_names(texts.add_name(create.name));
-                     write_parameters(create.parameters, *to.add_parameters());
-                   },
-                   [&](const machine::SequenceReserve& asked) {
-                     to.add_kinds(proto::OPERATION_KIND_RESERVE);
-                     to.add_names(texts.add_name(asked.name));
-                     to.add_counts(asked.count);
-                     to.add_on_missing(write_on_missing(asked.on_missing));
-                     all_one = all_one && asked.count == 1;
-                     all_refuse = all_refuse && asked.on_missing == machine::OnMissing::Refuse;
-                   },
-                   [&](const machine::SequenceDelete& gone) {
-                     to.add_kinds(proto::OPERATION_KIND_DELETE);
-                     to.add_names(texts.add_name(gone.name));
-                   },
-                   [&](const machine::SequenceAlter& alter) {
-                     to.add_kinds(proto::OPERATION_KIND_ALTER);
-                     to.add_names(texts.add_name(alter.name));
-                     write_alter(alter, *to.add_alters());
-                   },
-                   [&](const machine::Transaction& transaction) {
-                     to.add_kinds(machine::is_plain(transaction) ? proto::OPERATION_KIND_TRANSACTION
-                                                                 : proto::OPERATION_KIND_COMPARING);
-                     to.add_names(texts.add_name(""));
-                     write_transaction(transaction, *to.add_transactions());
-                   },
-                   [&](const auto& of_lock) {
-                     to.add_kinds(proto::OPERATION_KIND_LOCK);
-                     to.add_names(texts.add_name(of_lock.name));
-                     write_lock_operation(of_lock, *to.add_locks());
-                   },
-               },
-               request.operation);
+    std::visit(
+        Overloaded{
+            [&](const machine::SequenceCreate& create) {
+              to.add_kinds(proto::OPERATION_KIND_CREATE);
+              to.add_names(texts.add_name(create.name));
+              write_parameters(create.parameters, *to.add_parameters());
+            },
+            [&](const machine::SequenceReserve& asked) {
+              to.add_kinds(proto::OPERATION_KIND_RESERVE);
+              to.add_names(texts.add_name(asked.name));
+              to.add_counts(asked.count);
+              to.add_on_missing(write_on_missing(asked.on_missing));
+              all_one = all_one && asked.count == 1;
+              all_refuse = all_refuse && asked.on_missing == machine::OnMissing::Refuse;
+            },
+            [&](const machine::SequenceDelete& gone) {
+              to.add_kinds(proto::OPERATION_KIND_DELETE);
+              to.add_names(texts.add_name(gone.name));
+            },
+            [&](const machine::SequenceAlter& alter) {
+              to.add_kinds(proto::OPERATION_KIND_ALTER);
+              to.add_names(texts.add_name(alter.name));
+              write_alter(alter, *to.add_alters());
+            },
+            [&](const machine::Transaction& transaction) {
+              to.add_kinds(machine::is_plain(transaction) ? proto::OPERATION_KIND_TRANSACTION
+                                                          : proto::OPERATION_KIND_COMPARING);
+              to.add_names(texts.add_name(""));
+              write_transaction(transaction, *to.add_transactions());
+            },
+            [&](const machine::StoreOperation& it) { add_encoded(proto::OPERATION_KIND_STORE, encode(it)); },
+            [&](const machine::CommitOperation& it) {
+              add_encoded(proto::OPERATION_KIND_COMMIT, encode(it));
+            },
+            [&](const auto& of_lock) {
+              to.add_kinds(proto::OPERATION_KIND_LOCK);
+              to.add_names(texts.add_name(of_lock.name));
+              write_lock_operation(of_lock, *to.add_locks());
+            },
+        },
+        request.operation);
     if (has_keys) to.add_keys(request.key ? texts.add(*request.key) + 1 : 0);
     if (!has_guards) continue;
     proto::Guard& guard = *to.add_guards();

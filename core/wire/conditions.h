@@ -7,12 +7,15 @@
 #include <variant>
 
 #include "core/machine/operation.h"
+#include "core/wire/store_codec.h"
 #include "core/wire/wire_error.h"
 
 namespace pawl::wire {
 
 template <class Message>
 void write_condition(const machine::Condition& from, Message& to) {
+  if (const auto* on_keys = std::get_if<machine::StoreCondition>(&from))
+    return to.set_store(encode(*on_keys));
   if (const auto* stands = std::get_if<machine::SequenceStands>(&from)) {
     to.set_name(stands->name);
     to.set_incarnation(stands->incarnation);
@@ -31,6 +34,7 @@ void write_condition(const machine::Condition& from, Message& to) {
 /// Takes the name out of the message.
 template <class Message>
 std::expected<machine::Condition, WireError> read_condition(Message& from) {
+  if (from.has_store()) return decode_store_condition(from.store());
   if (!from.has_compare()) {
     return machine::SequenceStands{.name = std::move(*from.mutable_name()),
                                    .incarnation = from.incarnation(),

@@ -16,7 +16,9 @@ constexpr machine::Retention kUnsaid{.time = seconds(24 * 3600),
                                      .timed_max = 1'000'000,
                                      .free_form_max = 1'000'000,
                                      .key_ahead_max = seconds(60),
-                                     .answer_bytes_max = 256};
+                                     .answer_bytes_max = 256,
+                                     .history_time = seconds(3600),
+                                     .history_bytes = 256U << 20U};
 
 void write_rules(const Command& from, proto::Command& to) {
   const machine::Retention& kept = from.retention;
@@ -27,6 +29,8 @@ void write_rules(const Command& from, proto::Command& to) {
   if (kept.free_form_max != kUnsaid.free_form_max) to.set_free_form_keys_max(kept.free_form_max);
   if (kept.key_ahead_max != kUnsaid.key_ahead_max) to.set_key_ahead_ns(kept.key_ahead_max.ns);
   if (kept.answer_bytes_max != kUnsaid.answer_bytes_max) to.set_answer_bytes_max(kept.answer_bytes_max);
+  if (kept.history_time != kUnsaid.history_time) to.set_history_ns(kept.history_time.ns);
+  if (kept.history_bytes != kUnsaid.history_bytes) to.set_history_bytes(kept.history_bytes);
 }
 
 machine::Edition read_edition(const proto::Command& from) {
@@ -41,6 +45,8 @@ std::expected<machine::Retention, WireError> read_retention(const proto::Command
   if (from.has_free_form_keys_max()) kept.free_form_max = from.free_form_keys_max();
   if (from.has_key_ahead_ns()) kept.key_ahead_max = {from.key_ahead_ns()};
   if (from.has_answer_bytes_max()) kept.answer_bytes_max = from.answer_bytes_max();
+  if (from.has_history_ns()) kept.history_time = {from.history_ns()};
+  if (from.has_history_bytes()) kept.history_bytes = from.history_bytes();
   if (kept.time < Duration{} || kept.key_ahead_max < Duration{} || kept.free_form_max > kRememberedMax)
     return wrong("Command: invalid idempotency retention settings");
   return kept;

@@ -7,6 +7,7 @@
 #include "core/wire/conditions.h"
 #include "core/wire/locks/operations.h"
 #include "core/wire/sequences/operations.h"
+#include "core/wire/store_codec.h"
 
 namespace pawl::wire {
 namespace {
@@ -15,6 +16,8 @@ namespace {
 template <class Out>
 struct OperationWriter {
   Out& to;
+  void operator()(const machine::StoreOperation& it) const { to.set_store(encode(it)); }
+  void operator()(const machine::CommitOperation& it) const { to.set_commit(encode(it)); }
   void operator()(const machine::SequenceCreate& it) const { write_create(it, *to.mutable_create()); }
   void operator()(const machine::SequenceReserve& it) const { write_reserve(it, *to.mutable_reserve()); }
   void operator()(const machine::SequenceDelete& gone) const { to.mutable_delete_()->set_name(gone.name); }
@@ -60,6 +63,8 @@ std::expected<machine::Operation, WireError> read_operation(proto::Request& from
       std::string name = std::move(*from.mutable_lock()->mutable_name());
       return read_lock_operation(*from.mutable_lock(), std::move(name));
     }
+    case proto::Request::kStore: return decode_store_operation(from.store());
+    case proto::Request::kCommit: return decode_commit_operation(from.commit());
     case proto::Request::OPERATION_NOT_SET: break;
   }
   return wrong("Request.operation is missing or from a newer version");
@@ -73,6 +78,7 @@ std::expected<machine::Step, WireError> read_step(proto::Step& from) {
       return machine::SequenceDelete{.name = std::move(*from.mutable_delete_()->mutable_name())};
     case proto::Step::kAlter: return read_named_alter(*from.mutable_alter());
     case proto::Step::kGet: return machine::SequenceGet{std::move(*from.mutable_get()->mutable_name())};
+    case proto::Step::kStore: return decode_store_operation(from.store());
     case proto::Step::STEP_NOT_SET: break;
   }
   return wrong("Step.step is missing or from a newer version");
@@ -105,6 +111,7 @@ void write_any_query(const machine::Query& from, proto::Query& to) {
                  [&](const machine::LockGet& it) { write_query(it, *to.mutable_lock()); },
                  [&](const machine::LockAwait& it) { write_query(it, *to.mutable_await()); },
                  [&](const machine::LockList& it) { write_query(it, *to.mutable_locks()); },
+                 [&](const machine::StoreOperation& it) { to.set_store(encode(it)); },
              },
              from);
 }
@@ -116,6 +123,7 @@ std::expected<machine::Query, WireError> read_any_query(proto::Query& from) {
     case proto::Query::kLock: return read_query(*from.mutable_lock());
     case proto::Query::kAwait: return read_query(*from.mutable_await());
     case proto::Query::kLocks: return read_query(*from.mutable_locks());
+    case proto::Query::kStore: return decode_store_operation(from.store());
     case proto::Query::QUERY_NOT_SET: break;
   }
   return wrong("Query.query is missing or from a newer version");

@@ -4,6 +4,7 @@
 
 #include "core/wire/locks/operations.h"
 #include "core/wire/sequences/operations.h"
+#include "core/wire/store_codec.h"
 
 namespace pawl::wire {
 namespace {
@@ -17,6 +18,8 @@ static_assert(proto::ErrorCode_MAX == kErrorCodeCount);
 template <class Out>
 struct AnswerWriter {
   Out& to;
+  void operator()(const machine::StoreResult& it) const { to.set_store(encode(it)); }
+  void operator()(const machine::CommitResult& it) const { to.set_commit(encode(it)); }
   void operator()(const machine::Created& it) const { write_answer(it, *to.mutable_created()); }
   void operator()(const machine::Reserved& it) const { write_answer(it, *to.mutable_reserved()); }
   void operator()(const machine::Deleted& deleted) const {
@@ -48,6 +51,7 @@ std::expected<machine::StepAnswer, WireError> read_step_answer(proto::StepAnswer
     case proto::StepAnswer::kDeleted: return machine::Deleted{.incarnation = from.deleted().incarnation()};
     case proto::StepAnswer::kFound: return read_found(*from.mutable_found());
     case proto::StepAnswer::kMissing: return machine::Missing{};
+    case proto::StepAnswer::kStore: return decode_store_result(from.store());
     case proto::StepAnswer::ANSWER_NOT_SET: break;
   }
   return wrong("StepAnswer.answer is missing or from a newer version");
@@ -109,6 +113,8 @@ std::expected<machine::Outcome, WireError> read_outcome(proto::Outcome& from) {
     case proto::Outcome::kReleased: return machine::Outcome{machine::Released{from.released().token()}};
     case proto::Outcome::kLocks: return outcome_of(read_locks(*from.mutable_locks()));
     case proto::Outcome::kError: return read_error_of(*from.mutable_error());
+    case proto::Outcome::kStore: return outcome_of(decode_store_result(from.store()));
+    case proto::Outcome::kCommit: return outcome_of(decode_commit_result(from.commit()));
     case proto::Outcome::OUTCOME_NOT_SET: break;
   }
   return wrong("Outcome.outcome is missing or from a newer version");

@@ -13,6 +13,7 @@
 #include "core/wire/row.pb.h"
 #include "core/wire/rows.h"
 #include "core/wire/sequences/operations.h"
+#include "core/wire/store_codec.h"
 
 namespace pawl::wire {
 namespace {
@@ -22,6 +23,7 @@ constexpr char kHead = 'h';
 constexpr char kRequest = 'k';
 constexpr char kLock = 'l';
 constexpr char kSequence = 's';
+constexpr char kStore = 'v';
 constexpr unsigned kSlotBit = 0x80;
 
 void append_slot(std::uint16_t slot, std::string& bytes) {
@@ -177,6 +179,8 @@ std::expected<machine::Row, WireError> read_row(proto::Row& from) {
     case proto::Row::kLock: return read_lock(*from.mutable_lock());
     case proto::Row::kRoot:
       return machine::Root{std::move(*from.mutable_root()->mutable_name()), from.root().counter()};
+    case proto::Row::kVersion: return decode_version_row(from.version());
+    case proto::Row::kRecord: return decode_record_row(from.record());
     case proto::Row::ROW_NOT_SET: break;
   }
   return wrong("Row.row is missing or from a newer version");
@@ -190,6 +194,9 @@ void write_row(const machine::Row& from, proto::Row& to) {
                    write_remembered(remembered, *to.mutable_remembered());
                  },
                  [&](const machine::MachineHead& head) { write_head(head, *to.mutable_head()); },
+                 [&](const machine::StoreRow& it) {
+                   it.version ? to.set_version(encode(it)) : to.set_record(encode(it));
+                 },
                  [&](const machine::Root& root) {
                    to.mutable_root()->set_name(root.name);
                    to.mutable_root()->set_counter(root.counter);
@@ -235,6 +242,7 @@ std::string encode_row_key(const machine::RowKey& key) {
             append_ordered(bytes, request.order);
           },
           [&](const machine::HeadRowKey&) { bytes.push_back(kHead); },
+          [&](const machine::StoreRowKey& it) { bytes = kStore + it.bytes; },
           [&](const machine::RootRowKey& root) { append_root(kCounter, root.name, bytes); },
       },
       key);
@@ -244,6 +252,7 @@ std::string encode_row_key(const machine::RowKey& key) {
 std::expected<machine::RowKey, WireError> decode_row_key(std::string_view bytes) {
   if (const auto order = order_in_key(bytes)) return machine::RequestRowKey{*order};
   if (bytes.size() == 1 && bytes.front() == kHead) return machine::HeadRowKey{};
+  if (bytes.starts_with(kStore)) return machine::StoreRowKey{std::string(bytes.substr(1))};
   if (bytes.empty() || static_cast<unsigned char>(bytes.front()) < kSlotBit) return decode_kind({}, bytes);
   const std::size_t end = bytes.find('\0', 2);
   if (end == std::string_view::npos) return wrong("row key: unterminated partition key");

@@ -86,6 +86,8 @@ Json lock_json(const machine::Lock& lock) {
 std::string answer_text(const Command& command, const machine::Answer& answer) {
   return std::visit(
       Overloaded{
+          [](const machine::StoreResult&) { return std::string(); },
+          [](const machine::CommitResult&) { return std::string(); },
           [](const machine::Created& created) {
             return sequence_text(created.is_new ? "created" : "exists", created.sequence);
           },
@@ -131,6 +133,8 @@ std::string answer_text(const Command& command, const machine::Answer& answer) {
 std::string answer_json(const Command& command, const machine::Answer& answer) {
   return std::visit(
       Overloaded{
+          [](const machine::StoreResult&) { return std::string(); },
+          [](const machine::CommitResult&) { return std::string(); },
           [](const machine::Created& created) {
             Json json = sequence_json(created.sequence);
             json["is_new"] = created.is_new;

@@ -50,7 +50,7 @@ class Meter {
   /// As the alternatives of machine::Operation and then of machine::Query.
   static constexpr auto kKinds = std::to_array<std::string_view>(
       {"create", "reserve", "delete", "alter", "transaction", "lock_acquire", "lock_renew", "lock_release",
-       "get", "list", "lock_get", "lock_await", "lock_list"});
+       "store_write", "pin", "get", "list", "lock_get", "lock_await", "lock_list", "store_read"});
   static constexpr std::size_t kOperations = std::variant_size_v<machine::Operation>;
   static_assert(kKinds.size() == kOperations + std::variant_size_v<machine::Query>);
 

@@ -40,7 +40,9 @@ class Waiters {
       slot = free_.back();
       free_.pop_back();
     }
-    slots_[slot] = {next_serial_++, waiter};
+    slots_[slot] = {next_serial_, waiter};
+    // The top bit of a reference is reserved for the node's own requests.
+    next_serial_ = next_serial_ % (INT64_MAX >> kSlotBits) + 1;
     return {slots_[slot].serial << kSlotBits | slot};
   }
 

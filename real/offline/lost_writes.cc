@@ -19,7 +19,7 @@ std::uint64_t highest_counter(const std::vector<machine::Row>& rows) {
       [](const machine::Sequence& it) { return std::max(it.revision, it.incarnation); },
       [](const machine::Lock& it) { return it.token; }, [](const machine::Root& it) { return it.counter; },
       [](const machine::MachineHead& it) { return std::max(it.floor, it.next_incarnation); },
-      [](const machine::RememberedRequest&) { return std::uint64_t{0}; }};
+      [](const auto&) { return std::uint64_t{0}; }};
   std::uint64_t highest = 0;
   for (const machine::Row& row : rows) highest = std::max(highest, std::visit(counter, row));
   return highest;
@@ -64,8 +64,7 @@ void raise_counters(std::vector<machine::Row>& rows, std::uint64_t base) {
                         },
                         [&](machine::Lock& it) { roots.emplace(machine::root_of(it.name)); },
                         [&](machine::Root& it) { roots.insert(it.name); },
-                        [&](machine::MachineHead& it) { it.floor = counter; },
-                        [](machine::RememberedRequest&) {}};
+                        [&](machine::MachineHead& it) { it.floor = counter; }, [](auto&) {}};
   for (machine::Row& row : rows) std::visit(lift, row);
   std::erase_if(rows, [](const machine::Row& row) { return std::holds_alternative<machine::Root>(row); });
   for (const std::string& root : roots) rows.emplace_back(machine::Root{root, counter});

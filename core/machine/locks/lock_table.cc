@@ -192,17 +192,26 @@ void LockTable::end_alone(const LockRowKey& key, ClusterTime now) {
   }
 }
 
-void LockTable::end_due(ClusterTime now, std::uint64_t count_max) {
-  for (std::uint64_t count = 0; count < count_max && !ends_.empty() && ends_.begin()->first <= now;) {
-    const LockRowKey key = ends_.begin()->second;
+const std::pair<ClusterTime, LockRowKey>* LockTable::first_end(const IsFrozen& is_frozen) const {
+  for (const auto& end : ends_)
+    if (!is_frozen || !is_frozen(end.second.name)) return &end;
+  return nullptr;
+}
+
+void LockTable::end_due(ClusterTime now, std::uint64_t count_max, const IsFrozen& is_frozen) {
+  for (std::uint64_t count = 0; count < count_max;) {
+    const auto* first = first_end(is_frozen);
+    if (first == nullptr || first->first > now) return;
+    const LockRowKey key = first->second;
     count += 1 + count_under(key);
     end(key, now);
   }
 }
 
-std::optional<ClusterTime> LockTable::next_end() const {
-  if (ends_.empty() || ends_.begin()->first == kNoEnd) return std::nullopt;
-  return ends_.begin()->first;
+std::optional<ClusterTime> LockTable::next_end(const IsFrozen& is_frozen) const {
+  const auto* first = first_end(is_frozen);
+  if (first == nullptr || first->first == kNoEnd) return std::nullopt;
+  return first->first;
 }
 
 void LockTable::take_changes(RowChanges& changes) {

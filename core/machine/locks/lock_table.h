@@ -4,6 +4,7 @@
 // in which locks are passed on.
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -53,11 +54,13 @@ class LockTable {
   /// How many claims end with this one.
   std::uint64_t count_under(const LockRowKey& session) const;
 
+  /// Whether a lock must not expire for now; null if none must.
+  using IsFrozen = std::function<bool(std::string_view name)>;
   /// Ends the claims that are over by `now`, the oldest first, and what was taken under them, until that
   /// makes `count_max` or more.
-  void end_due(ClusterTime now, std::uint64_t count_max);
+  void end_due(ClusterTime now, std::uint64_t count_max, const IsFrozen& is_frozen = nullptr);
   /// When the next claim is over; none: there is none.
-  std::optional<ClusterTime> next_end() const;
+  std::optional<ClusterTime> next_end(const IsFrozen& is_frozen = nullptr) const;
 
   /// What happened since the last call that somebody may wait for.
   std::vector<LockNews> take_news() { return std::exchange(news_, {}); }
@@ -84,6 +87,7 @@ class LockTable {
   /// The first claims on a lock are its holders: this goes from one to the next.
   struct Holders;
   static std::uint64_t text_bytes(const Lock& claim);
+  const std::pair<ClusterTime, LockRowKey>* first_end(const IsFrozen& is_frozen) const;
   Claims::iterator add(Lock claim);
   Claims::iterator erase(Claims::iterator place);
   void end_alone(const LockRowKey& key, ClusterTime now);

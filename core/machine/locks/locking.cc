@@ -8,6 +8,7 @@
 #include "core/base/marks.h"
 #include "core/machine/refuse.h"
 #include "core/machine/state_machine.h"
+#include "core/machine/store/operations.h"
 
 namespace pawl::machine {
 namespace {
@@ -149,6 +150,11 @@ Outcome StateMachine::look(const LockGet& get) const {
 }
 
 std::optional<LockNews> StateMachine::awaited(const Query& query, const Outcome& outcome) {
+  if (const auto* poll = store::request_as<store::ReadEventsRequest>(query)) {
+    const auto* page = outcome ? store::reply_as<store::ReadEventsReply>(*outcome) : nullptr;
+    const bool waits = may_wait(query) && page != nullptr && page->events.empty() && !page->more;
+    return waits ? std::optional(news_of_space(poll->space)) : std::nullopt;
+  }
   if (const auto* await = std::get_if<LockAwait>(&query)) {
     const bool is_in_line = outcome && std::holds_alternative<InLine>(*outcome);
     return is_in_line ? std::optional(LockNews{.name = await->name, .token = await->token}) : std::nullopt;

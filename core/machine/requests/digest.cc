@@ -2,9 +2,11 @@
 
 #include "core/machine/locks/digest.h"
 #include "core/base/overloaded.h"
+#include "core/machine/commit/messages.h"
 #include "core/machine/kinds.h"
 #include "core/machine/row.h"
 #include "core/machine/sequences/digest.h"
+#include "core/machine/store/messages.h"
 
 namespace pawl::machine {
 namespace {
@@ -23,6 +25,8 @@ void add_answer(Hasher& hasher, const AnyAnswer& answer) {
                  [&](const Deleted& deleted) { hasher.add(deleted.incarnation); },
                  [&](const Found& found) { add(hasher, found.sequence); },
                  [](const Missing&) {},
+                 [&](const StoreResult& it) { add_to_hash(hasher, *it.result); },
+                 [&](const CommitResult& it) { add_to_hash(hasher, *it.reply); },
                  [&](const Listed& listed) {
                    hasher.add(std::uint64_t{listed.sequences.size()}).add(std::uint64_t{listed.more});
                    for (const Sequence& sequence : listed.sequences) add(hasher, sequence);

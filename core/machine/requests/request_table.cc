@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "core/machine/store/messages.h"
+
 namespace pawl::machine {
 namespace {
 
@@ -32,6 +34,11 @@ std::uint64_t name_bytes_of(const Found& answer) { return answer.sequence.name.s
 std::uint64_t name_bytes_of(const Locked& answer) {
   const Lock& lock = answer.lock;
   return lock.name.size() + lock.owner.size() + (lock.session ? lock.session->lock.size() : 0);
+}
+/// A plain write counts like a result without a name.
+std::uint64_t name_bytes_of(const StoreResult& answer) {
+  constexpr std::size_t kNumbersBytes = 36;
+  return std::max(encoded_size(*answer.result), kNumbersBytes) - kNumbersBytes;
 }
 std::uint64_t name_bytes_of(const auto&) { return 0; }
 

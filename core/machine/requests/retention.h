@@ -21,6 +21,9 @@ struct Retention {
   /// Of a longer answer (RequestTable::bytes_of) only the revision is kept, and a repetition is told
   /// AlreadyDone.
   std::uint64_t answer_bytes_max = 256;
+  /// Older versions of keys are dropped beyond this age, or while they take more memory than this.
+  Duration history_time = seconds(3600);
+  std::uint64_t history_bytes = 256U << 20U;
   bool operator==(const Retention&) const = default;
 };
 

@@ -51,6 +51,7 @@ enum class OnMissing : std::uint8_t {
   Refuse,
   Create,                ///< It begins with default parameters.
   CreateFollowingClock,  ///< It begins as one of times. One that is there and is not is refused.
+  CreateOrAddToKey,      ///< As Create, but a key of that name is incremented instead, as in Redis.
 };
 
 /// Hands out `count` consecutive values (1: `next`). All or nothing.
@@ -89,6 +90,7 @@ struct SequenceList {
   std::string prefix;
   std::optional<std::string> after = std::nullopt;
   std::uint64_t limit = 100;
+  bool operator==(const SequenceList&) const = default;
 };
 
 struct Created {

@@ -10,11 +10,14 @@
 #include "core/machine/refuse.h"
 #include "core/machine/sequences/sequence.h"
 #include "core/machine/state_machine.h"
+#include "core/machine/store/writer.h"
 
 namespace pawl::machine {
 namespace {
 
 Outcome refuse_missing() { return refuse(ErrorCode::NotFound, "no such sequence: create it first"); }
+
+Outcome refuse_key() { return refuse(ErrorCode::WrongType, "the name belongs to a key, not a sequence"); }
 
 Outcome refuse_to_delete_missing() {
   return refuse(ErrorCode::NotFound, "no such sequence: nothing to delete");
@@ -60,6 +63,7 @@ std::uint64_t first_revision(std::uint64_t incarnation, const ApplyContext& cont
 Outcome StateMachine::change(const SequenceCreate& create, Applying& applying) {
   auto place = sequences_.find(create.name);
   if (place == SequenceTable::Place::None) {
+    if (keys_->find("", create.name) != nullptr) return refuse_key();
     place = begin_sequence(create.name, create.parameters, applying);
     if (place == SequenceTable::Place::None) return refuse_to_count_on();
     PAWL_SOMETIMES("machine.creates");
@@ -89,6 +93,9 @@ Outcome StateMachine::change(const SequenceReserve& reserve, Applying& applying)
   const bool wants_times = reserve.on_missing == OnMissing::CreateFollowingClock;
   auto place = sequences_.find(reserve.name);
   const bool is_new = place == SequenceTable::Place::None;
+  if (is_new && keys_->find("", reserve.name) != nullptr)
+    return reserve.on_missing == OnMissing::CreateOrAddToKey ? writer(applying).add_to_key(reserve)
+                                                             : refuse_key();
   if (is_new) {
     PAWL_SOMETIMES("machine.reserve-finds-nothing", reserve.on_missing == OnMissing::Refuse);
     PAWL_SOMETIMES("machine.reserve-creates", reserve.on_missing != OnMissing::Refuse);
@@ -144,6 +151,7 @@ Outcome StateMachine::change(const SequenceAlter& alter, Applying& applying) {
   const auto place = sequences_.find(alter.name);
   const bool is_there = place != SequenceTable::Place::None;
   PAWL_SOMETIMES("machine.alter-finds-nothing", !is_there);
+  if (!is_there && keys_->find("", alter.name) != nullptr) return refuse_key();
   if (!is_there) return refuse_missing();
   Sequence next = sequences_[place].copy();
   SequenceParameters& parameters = next.parameters;
@@ -177,6 +185,7 @@ Outcome StateMachine::look(const SequenceGet& get) const {
   const bool is_there = place != SequenceTable::Place::None;
   PAWL_SOMETIMES("machine.get-finds", is_there);
   PAWL_SOMETIMES("machine.get-finds-nothing", !is_there);
+  if (!is_there && keys_->find("", get.name) != nullptr) return refuse_key();
   if (!is_there) return refuse_missing();
   return Found{sequences_[place].copy()};
 }

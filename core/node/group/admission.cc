@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/marks.h"
+#include "core/machine/commit/footprint.h"
 #include "core/node/group/proposer.h"
 
 namespace pawl::node {
@@ -19,6 +20,18 @@ namespace {
 constexpr std::size_t kHeldMax = 10'000;
 
 }  // namespace
+
+void Admission::receive(FromClient& input, StepContext& ctx) {
+  const Waiter waiter{.client = input.client};
+  // Checked before forwarding, because the leader may run an older version.
+  if (ctx.level < kSupportedLevel &&
+      ctx.level < std::visit([](const auto& it) { return commit::required_level(it); }, input.content))
+    return ctx.refuse(
+        waiter, ErrorCode::Unsupported,
+        "this operation needs feature level 2: upgrade every node, then run `pawl upgrade finalize`");
+  ctx.arrivals.emplace_back(waiter, std::move(input.content), input.when_not_leader, Term{}, kNever,
+                            input.deadline);
+}
 
 void Admission::admit(const Dependencies& deps, StepContext& ctx) {
   if (ctx.arrivals.empty() && held_.empty()) return;
@@ -37,7 +50,8 @@ void Admission::admit(const Dependencies& deps, StepContext& ctx) {
       ctx.refuse(arrival.waiter, ErrorCode::ShuttingDown, "this node is shutting down; try another node");
     }
   } else if (status.role == raft::Role::Leader) {
-    const Proposer::Backlog backlog{.count = deps.queries.count() + held_.size(), .bytes = held_bytes_};
+    const Proposer::Backlog backlog{.count = deps.queries.count() + held_.size() + ctx.queued.count(),
+                                    .bytes = held_bytes_};
     Proposer(deps.pending, deps.leases, deps.disk, backlog).admit(ctx);
   } else {
     for (Arrival& arrival : ctx.arrivals) deps.forwarder.forward(arrival, status, ctx);

@@ -26,9 +26,11 @@ class Admission {
     const DiskWatch& disk;
   };
 
+  /// Adds a local client's request to the step's arrivals.
+  static void receive(FromClient& input, StepContext& ctx);
   /// Handles the held requests, then the step's arrivals.
   void admit(const Dependencies& deps, StepContext& ctx);
-  /// Queues retries ahead of all later requests. Call before admit() in the same step.
+  /// Queues retries ahead of all later requests.
   void requeue(std::vector<Arrival> retries);
 
   /// When held requests or retries need another step.

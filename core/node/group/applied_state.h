@@ -28,6 +28,7 @@ class AppliedState {
 
   /// Applies the next entry and replaces `outcomes` with one outcome per request.
   void apply(const raft::Entry& entry, Now now, std::vector<machine::Outcome>& outcomes, Effects& effects);
+  auto take_completions() { return machine_.take_completions(); }
   auto take_lock_changes() { return machine_.take_lock_news(); }
   /// Swaps in a complete snapshot; `snapshot` receives the previous state.
   void install(machine::StateMachine& snapshot, raft::LogPosition last, ClusterTime time);

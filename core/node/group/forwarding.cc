@@ -8,48 +8,18 @@
 #include "core/base/limits.h"
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/machine/commit/operations.h"
+#include "core/machine/responses.h"
 
 namespace pawl::node {
 namespace {
 
 using Known = ForwardedOut::Known;
 
-template <class... Kinds>
-bool is_one_of(const machine::Answer& answer) {
-  return (std::holds_alternative<Kinds>(answer) || ...);
-}
-
-bool is_of_branch(const machine::Transaction& transaction, const machine::Transacted& answer) {
-  const bool is_else = answer.branch == machine::Branch::Else;
-  if (is_else && !transaction.else_steps) return false;
-  return std::ranges::equal(is_else ? *transaction.else_steps : transaction.steps, answer.answers,
-                            [](const machine::Step& step, const auto& its_answer) {
-                              return std::holds_alternative<machine::SequenceReserve>(step) ==
-                                     std::holds_alternative<machine::Reserved>(its_answer);
-                            });
-}
-
-/// Whether that can be the answer to it.
+/// A ticket can stand for any response.
 bool fits(const Ask& content, const machine::Answer& answer) {
-  using namespace machine;
-  const auto* numbers = std::get_if<Reserved>(&answer);
-  const auto* steps = std::get_if<Transacted>(&answer);
-  const auto of_operation =
-      Overloaded{[&](const SequenceCreate&) { return is_one_of<Created>(answer); },
-                 [&](const SequenceReserve& it) { return numbers != nullptr && numbers->count == it.count; },
-                 [&](const SequenceDelete&) { return is_one_of<Deleted>(answer); },
-                 [&](const SequenceAlter&) { return is_one_of<Found>(answer); },
-                 [&](const Transaction& it) { return steps != nullptr && is_of_branch(it, *steps); },
-                 [&](const LockRelease&) { return is_one_of<Released, Locked>(answer); },
-                 [&](const auto&) { return is_one_of<Locked, InLine>(answer); }};
-  const auto of_query = Overloaded{[&](const SequenceGet&) { return is_one_of<Found>(answer); },
-                                   [&](const SequenceList&) { return is_one_of<Listed>(answer); },
-                                   [&](const LockList&) { return is_one_of<LocksListed>(answer); },
-                                   [&](const LockGet&) { return is_one_of<Locked>(answer); },
-                                   [&](const LockAwait&) { return is_one_of<Locked, InLine>(answer); }};
-  if (const auto* request = std::get_if<Request>(&content))
-    return std::visit(of_operation, request->operation);
-  return std::visit(of_query, std::get<Query>(content));
+  return commit::reply_as<commit::Queued>(answer) != nullptr ||
+         std::visit([&](const auto& it) { return machine::fits(it, answer); }, content);
 }
 
 }  // namespace

@@ -41,7 +41,9 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
                   .state = state_,
                   .time = time_,
                   .lifecycle = lifecycle_,
-                  .effects = effects};
+                  .effects = effects,
+                  .queued = queued_,
+                  .level = std::max(shared.level, raft_.members().level)};
   writes_.advance_to(shared.seq);
   if (shared.liveness != nullptr) quiescence_.credit_heartbeats(*shared.liveness, ctx);
   if (inputs.size() > kFewInputs) ctx.arrivals.reserve(inputs.size());
@@ -58,10 +60,7 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
 
 void Group::dispatch(Input& input, const Liveness* liveness, Choices& choices, StepContext& ctx) {
   std::visit(Overloaded{[&](FromPeer& it) { dispatch_peer(it, choices, ctx); },
-                        [&](FromClient& it) {
-                          ctx.arrivals.emplace_back(Waiter{.client = it.client}, std::move(it.content),
-                                                    it.when_not_leader, Term{}, kNever, it.deadline);
-                        },
+                        [&](FromClient& it) { Admission::receive(it, ctx); },
                         [&](Persisted it) {
                           raft_.persisted(ctx.now.monotonic, it.seq, choices);
                           disk_.on_persisted(it.seq, ctx);
@@ -188,6 +187,10 @@ void Group::finish(StepContext& ctx) {
   // Entries proposed in this step carry the current time.
   if (!output.write.append.empty()) time_.sync_with_log(ctx);
   forwarder_.fail_expired(ctx);
+  admission_.requeue(std::move(ctx.logged_reads));
+  while (const auto waiter = queued_.take_expired(ctx.now.monotonic))
+    ctx.refuse(*waiter, ErrorCode::TimedOut,
+               "the request is waiting for a transaction; a write may still take effect");
 
   time_.report_clock(leader_.last_known().first, ctx);
   writes_.persist(std::move(output.write), state_, disk_, quiescence_.is_quiescent(), ctx);
@@ -223,6 +226,12 @@ void Group::apply(const std::vector<raft::Entry>& committed, StepContext& ctx) {
     divergence_.on_applied(lifecycle_, ctx);
     if (entry.command != nullptr) forwarder_.on_applied(*entry.command, outcomes, queries_, leases_, ctx);
     pending_.on_applied(entry, outcomes, ctx);
+    for (auto& [ticket, outcome] : state_.take_completions()) {
+      const auto waiter = queued_.take(ticket);
+      if (waiter) ctx.respond(*waiter, std::move(outcome));
+      // A follower that has seen the ticket in its log waits there for the outcome too.
+      if (raft_.is_leader() && (!waiter || waiter->peer != kNobody)) queries_.request_commit_broadcast();
+    }
   }
 }
 
@@ -231,7 +240,7 @@ Instant Group::wake_at(Instant raft_timer, const StepContext& ctx) {
   // An expiry can be overdue, because one entry ends only a limited number of leases.
   const Instant expiry = std::max(leases_.next_expiry(disk(), ctx), now + milliseconds(1));
   return std::min({quiescence_.is_quiescent() ? kNever : raft_timer, transfer_.wake_at(pending_, now),
-                   forwarder_.outgoing().next_deadline(), disk_.wake_at(ctx),
+                   forwarder_.outgoing().next_deadline(), disk_.wake_at(ctx), queued_.next_deadline(),
                    admission_.wake_at(admission_dependencies(), ctx), expiry, queries_.wake_at(now),
                    raft_.is_silent() ? recovery_.retry_at() : kNever});
 }
@@ -253,7 +262,8 @@ Resources Group::usage() const {
           .lock_bytes = state_.machine().locks().bytes(),
           .timed_keys = state_.machine().answered().timed_places(),
           .log_entries = raft_.last_index().value - raft_.log().base().index.value,
-          .log_bytes = raft_.log().bytes()};
+          .log_bytes = raft_.log().bytes(),
+          .history_bytes = state_.machine().store_usage().history_bytes};
 }
 
 Status Group::status() const {
@@ -280,7 +290,8 @@ Status Group::status() const {
       .rests = quiescence_.is_quiescent(),
       .disk_hangs = disk().hangs(),
       .disk_is_full = disk().is_full(),
-      .disk_is_behind = disk().is_behind()};
+      .disk_is_behind = disk().is_behind(),
+      .store = state_.machine().store_usage()};
 }
 
 }  // namespace pawl::node

@@ -42,6 +42,8 @@ struct Shared {
   PersistSeq seq{};
   /// Null: the group never rests.
   const Liveness* liveness = nullptr;
+  /// The highest that any group has logged. Every member supports it.
+  FeatureLevel level = kBaseLevel;
 };
 
 class Group {
@@ -61,7 +63,7 @@ class Group {
   bool has_waiting_reads() const { return pending_.has_reads(); }
   /// Status::waiting_requests and Status::rests.
   std::uint64_t count_waiting() const {
-    return pending_.count() + queries_.count() + admission_.held_count() +
+    return pending_.count() + queries_.count() + queued_.count() + admission_.held_count() +
            forwarder_.outgoing().waiting_count();
   }
   bool rests() const { return quiescence_.is_quiescent(); }
@@ -89,6 +91,7 @@ class Group {
   Admission admission_;
   PendingRequests pending_;
   QueryResponder queries_;
+  QueuedWaiters queued_;
   Forwarder forwarder_;
   Leases leases_;
   LeadershipTransfer transfer_;

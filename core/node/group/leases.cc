@@ -11,6 +11,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/marks.h"
+#include "core/machine/commit/ledger.h"
 #include "core/node/group/timekeeper.h"
 
 namespace pawl::node {
@@ -22,7 +23,10 @@ constexpr std::uint64_t kExpiriesPerEntry = 16;
 }  // namespace
 
 void Leases::refresh(const StepContext& ctx) {
-  if (ctx.raft.is_leader()) book_.lead(ctx.raft.term(), ctx.state.index(), ctx.raft.last_index());
+  // A renewal or release that waits for a hold is still in flight, although its entry has been applied.
+  const auto& queue = ctx.state.machine().ledger().queue();
+  const LogIndex executed = queue.empty() ? ctx.state.index() : LogIndex{queue.begin()->second->index - 1};
+  if (ctx.raft.is_leader()) book_.lead(ctx.raft.term(), executed, ctx.raft.last_index());
   if (book_.count() > 0) book_.tidy(ctx.state.machine().locks());
 }
 
@@ -53,7 +57,7 @@ void Leases::expire(const DiskWatch& disk, StepContext& ctx) {
 
 Instant Leases::next_expiry(const DiskWatch& disk, const StepContext& ctx) const {
   const Instant now = ctx.now.monotonic;
-  if (ctx.state.machine().locks().count() == 0 && book_.count() == 0) return kNever;
+  if (!ctx.state.machine().has_timers() && book_.count() == 0) return kNever;
   // A full disk or an exhausted log index allows no further entries.
   if (!ctx.raft.is_leader() || disk.is_full() || ctx.raft.last_index().value >= kRequestIndexMax)
     return kNever;
@@ -110,7 +114,7 @@ void Leases::prepare_for_log(machine::Request& request, const machine::Lock* hol
 }
 
 machine::Outcome Leases::evaluate(const machine::Query& query, const StepContext& ctx) const {
-  machine::Outcome outcome = ctx.state.machine().query(query);
+  machine::Outcome outcome = ctx.state.machine().query(query, ctx.time.read(ctx.now.monotonic));
   auto* locked = outcome ? std::get_if<machine::Locked>(&*outcome) : nullptr;
   if (locked == nullptr || locked->lock.ends == machine::kNoEnd) return outcome;
   // Only the leader knows whether the lease ends earlier than the log says.
@@ -121,7 +125,7 @@ machine::Outcome Leases::evaluate(const machine::Query& query, const StepContext
 }
 
 std::optional<ClusterTime> Leases::next_end_in_log(const StepContext& ctx) {
-  const std::optional<ClusterTime> next = ctx.state.machine().locks().next_end();
+  const std::optional<ClusterTime> next = ctx.state.machine().next_expiry();
   const bool ends_anyway =
       next && newest_stamp(ctx).time >= *next && ctx.raft.last_index() > ctx.state.index();
   return ends_anyway ? std::nullopt : next;
@@ -129,7 +133,7 @@ std::optional<ClusterTime> Leases::next_end_in_log(const StepContext& ctx) {
 
 std::optional<ClusterTime> Leases::next_checkpoint(const StepContext& ctx) {
   const Duration interval = ctx.options.lease_checkpoint_interval;
-  if (interval == Duration{} || !ctx.state.machine().locks().next_end() ||
+  if (interval == Duration{} || !ctx.state.machine().next_expiry() ||
       ctx.raft.last_index() > ctx.state.index())
     return {};
   return ctx.state.time() + interval;

@@ -9,7 +9,8 @@ Resources limits_in(const Options& options) {
           .lock_bytes = options.quota.lock_bytes,
           .timed_keys = options.retention.timed_max,
           .log_entries = options.raft.log_entries_max,
-          .log_bytes = options.raft.log_bytes_max};
+          .log_bytes = options.raft.log_bytes_max,
+          .history_bytes = options.retention.history_bytes};
 }
 
 void set_limits_in(Options& options, const Resources& limits) {
@@ -19,6 +20,7 @@ void set_limits_in(Options& options, const Resources& limits) {
   options.retention.timed_max = limits.timed_keys;
   options.raft.log_entries_max = limits.log_entries;
   options.raft.log_bytes_max = limits.log_bytes;
+  options.retention.history_bytes = limits.history_bytes;
 }
 
 }  // namespace pawl::node

@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/marks.h"
+#include "core/machine/commit/operations.h"
 #include "core/node/group/timekeeper.h"
 
 namespace pawl::node {
@@ -82,35 +83,8 @@ void Proposer::add_write(Arrival& arrival, StepContext& ctx) {
     const machine::LockAwait looked_up{.name = renew->name, .token = renew->token};
     return add_query({arrival.waiter, looked_up}, ctx);
   }
-  if (disk_.is_full() || disk_.is_behind()) {
-    PAWL_SOMETIMES("node.refuses-changes-its-disk-is-full", disk_.is_full());
-    PAWL_SOMETIMES("node.refuses-changes-its-disk-is-behind", disk_.is_behind());
-    ctx.refuse(arrival.waiter, ErrorCode::Overloaded,
-               disk_.is_full()
-                   ? "nothing was changed: the leader's disk is full; free disk space on the leader"
-                   : "nothing was changed: the leader's disk is too slow; retry later");
-    return;
-  }
-  if (!ctx.state.machine().has_room_for(request, ctx.options.quota)) {
-    PAWL_SOMETIMES("node.refuses-what-finds-no-room");
-    ++ctx.refused;
-    ctx.refuse(
-        arrival.waiter, ErrorCode::Overloaded,
-        "nothing was changed: the memory quota for sequences or locks is reached; delete some, or restart "
-        "the nodes with a larger --quota-mb");
-    return;
-  }
   const std::uint64_t bytes = machine::size_bytes(request);
-  const std::uint64_t waiting = count_waiting();
-  const bool is_too_much =
-      pending_.bytes() + backlog_.bytes + draft_.bytes + bytes > ctx.options.waiting_bytes_max;
-  if (is_too_much || waiting >= ctx.options.waiting_count_max) {
-    PAWL_SOMETIMES("node.refuses-a-request-too-many-bytes-wait", is_too_much);
-    PAWL_SOMETIMES("node.refuses-a-request-too-many-wait", waiting >= ctx.options.waiting_count_max);
-    ++ctx.refused;
-    ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
-    return;
-  }
+  if (!commit::releases_holds(request) && refuse_for_limits(arrival, bytes, ctx)) return;
   const bool is_full = draft_.waiters.size() >= ctx.options.entry_requests_max ||
                        draft_.bytes + bytes > ctx.options.entry_bytes_max;
   PAWL_SOMETIMES("node.entry-is-full-of-requests", draft_.waiters.size() >= ctx.options.entry_requests_max);
@@ -121,6 +95,46 @@ void Proposer::add_write(Arrival& arrival, StepContext& ctx) {
   draft_.requests.push_back(std::move(request));
   draft_.waiters.push_back(arrival.waiter);
   draft_.bytes += bytes;
+}
+
+bool Proposer::refuse_for_limits(const Arrival& arrival, std::uint64_t bytes, StepContext& ctx) const {
+  const auto& request = std::get<machine::Request>(arrival.content);
+  if (disk_.is_full() || disk_.is_behind()) {
+    PAWL_SOMETIMES("node.refuses-changes-its-disk-is-full", disk_.is_full());
+    PAWL_SOMETIMES("node.refuses-changes-its-disk-is-behind", disk_.is_behind());
+    ctx.refuse(arrival.waiter, ErrorCode::Overloaded,
+               disk_.is_full()
+                   ? "nothing was changed: the leader's disk is full; free disk space on the leader"
+                   : "nothing was changed: the leader's disk is too slow; retry later");
+    return true;
+  }
+  if (!ctx.state.machine().has_room_for_keys(request, ctx.options.quota)) {
+    ++ctx.refused;
+    ctx.refuse(arrival.waiter, ErrorCode::QuotaExceeded,
+               "nothing was changed: the quota is reached; delete keys, or restart the nodes with a larger "
+               "--quota-mb");
+    return true;
+  }
+  if (!ctx.state.machine().has_room_for(request, ctx.options.quota)) {
+    PAWL_SOMETIMES("node.refuses-what-finds-no-room");
+    ++ctx.refused;
+    ctx.refuse(
+        arrival.waiter, ErrorCode::Overloaded,
+        "nothing was changed: the memory quota for sequences or locks is reached; delete some, or restart "
+        "the nodes with a larger --quota-mb");
+    return true;
+  }
+  const std::uint64_t waiting = count_waiting();
+  const bool is_too_much =
+      pending_.bytes() + backlog_.bytes + draft_.bytes + bytes > ctx.options.waiting_bytes_max;
+  if (is_too_much || waiting >= ctx.options.waiting_count_max) {
+    PAWL_SOMETIMES("node.refuses-a-request-too-many-bytes-wait", is_too_much);
+    PAWL_SOMETIMES("node.refuses-a-request-too-many-wait", waiting >= ctx.options.waiting_count_max);
+    ++ctx.refused;
+    ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
+    return true;
+  }
+  return false;
 }
 
 void Proposer::propose(StepContext& ctx) {

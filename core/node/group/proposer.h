@@ -36,6 +36,8 @@ class Proposer {
 
   void add_query(WaitingQuery query, StepContext& ctx);
   void add_write(Arrival& arrival, StepContext& ctx);
+  /// True if the write was refused.
+  bool refuse_for_limits(const Arrival& arrival, std::uint64_t bytes, StepContext& ctx) const;
   void propose(StepContext& ctx);
   void begin_read(StepContext& ctx);
   std::uint64_t count_waiting() const;

@@ -7,10 +7,19 @@
 
 #include "core/base/limits.h"
 #include "core/base/marks.h"
+#include "core/machine/commit/operations.h"
 
 namespace pawl::node {
 
 void QueryResponder::answer(WaitingQuery query, const Leases& leases, StepContext& ctx) {
+  if (ctx.state.machine().must_log(query.query)) {
+    PAWL_SOMETIMES("commit.read-goes-through-the-log");
+    const WhenNotLeader when = query.waiter.peer == kNobody ? WhenNotLeader::Forward : WhenNotLeader::Refuse;
+    ctx.logged_reads.emplace_back(query.waiter,
+                                  commit::request({}, {commit::LoggedRead{std::move(query.query)}}), when,
+                                  ctx.raft.term());
+    return;
+  }
   const Instant now = ctx.now.monotonic;
   machine::Outcome outcome = leases.evaluate(query.query, ctx);
   auto news = machine::StateMachine::awaited(query.query, outcome);

@@ -88,7 +88,7 @@ void Quiescence::probe_leader(const LeaderTracker& tracker, StepContext& ctx) {
 
 bool Quiescence::is_idle(const Liveness& liveness, const StepContext& ctx) const {
   const Instant now = ctx.now.monotonic;
-  if (now < busy_until_ || ctx.lifecycle.is_retiring || ctx.state.machine().locks().count() > 0) return false;
+  if (now < busy_until_ || ctx.lifecycle.is_retiring || ctx.state.machine().has_timers()) return false;
   const raft::Status status = ctx.raft.status();
   if (ctx.state.index() != status.last || status.durable != status.last || status.is_handing_over)
     return false;

@@ -6,6 +6,7 @@
 #include "core/base/digest.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
+#include "core/machine/store/boxes.h"
 #include "core/raft/raft.h"
 
 namespace pawl::node {
@@ -45,6 +46,16 @@ struct Status {
   /// It has too little room, and a leader takes no changes; nor if too much waits for it.
   bool disk_is_full = false;
   bool disk_is_behind = false;
+  machine::StoreUsage store{};
+};
+
+/// Transactions across groups that this process has coordinated.
+struct CommitCounts {
+  std::uint64_t committed = 0;
+  /// Refused, aborted, or of unknown outcome.
+  std::uint64_t failed = 0;
+  /// Attempts to settle holds and decisions that their coordinator had left.
+  std::uint64_t recoveries = 0;
 };
 
 }  // namespace pawl::node

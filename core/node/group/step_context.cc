@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/marks.h"
+#include "core/machine/commit/operations.h"
 
 namespace pawl::node {
 
@@ -13,6 +14,8 @@ void StepContext::respond(const Waiter& waiter, machine::Outcome&& outcome) {
                                     "this node's state has diverged from the other replicas, so it is "
                                     "stopping; the request may have taken effect"});
   }
+  if (const auto* ticket = outcome ? commit::reply_as<commit::Queued>(*outcome) : nullptr)
+    return queued.add(ticket->ticket, waiter, now.monotonic + options.forward_timeout);
   if (waiter.peer != kNobody) {
     PAWL_SOMETIMES("node.answers-a-node-that-forwarded");
     PAWL_SOMETIMES("node.refuses-a-node-that-forwarded", !outcome);

@@ -10,6 +10,7 @@
 #include "core/node/effects.h"
 #include "core/node/group/applied_state.h"
 #include "core/node/group/options.h"
+#include "core/node/group/queued_waiters.h"
 #include "core/node/group/waiting.h"
 #include "core/raft/raft.h"
 
@@ -44,8 +45,12 @@ struct StepContext {
   const Timekeeper& time;
   const Lifecycle& lifecycle;
   Effects& effects;
+  QueuedWaiters& queued;
+  FeatureLevel level;
 
   std::vector<Arrival> arrivals{};
+  /// Queries that must go through the log, for the next step.
+  std::vector<Arrival> logged_reads{};
   /// Handled after all inputs, because a peer's last responses may arrive in the same step.
   std::vector<NodeId> disconnected{};
   /// Connected nodes whose data directories the membership does not know.
@@ -62,7 +67,7 @@ struct StepContext {
 
   std::vector<PeerMessage>& mail_to(NodeId peer) { return node::mail_to(peer, effects.send); }
   bool has_applied(LogIndex index) const { return state.index() >= index && !raft.is_hollow(); }
-  /// Responds to a local client, or to the peer that forwarded the request.
+  /// Responds to a local client, or to the peer that forwarded the request. A ticket makes it wait on.
   void respond(const Waiter& waiter, machine::Outcome&& outcome);
   void refuse(const Waiter& waiter, ErrorCode code, std::string detail);
 };

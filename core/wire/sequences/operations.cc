@@ -47,6 +47,7 @@ proto::OnMissing write_on_missing(machine::OnMissing from) {
     case machine::OnMissing::Refuse: return proto::ON_MISSING_REFUSE;
     case machine::OnMissing::Create: return proto::ON_MISSING_CREATE;
     case machine::OnMissing::CreateFollowingClock: return proto::ON_MISSING_CREATE_FOLLOWING_CLOCK;
+    case machine::OnMissing::CreateOrAddToKey: return proto::ON_MISSING_CREATE_OR_ADD_TO_KEY;
   }
   std::unreachable();
 }
@@ -55,6 +56,7 @@ std::expected<machine::OnMissing, WireError> read_on_missing(proto::OnMissing fr
   if (from == proto::ON_MISSING_REFUSE) return machine::OnMissing::Refuse;
   if (from == proto::ON_MISSING_CREATE) return machine::OnMissing::Create;
   if (from == proto::ON_MISSING_CREATE_FOLLOWING_CLOCK) return machine::OnMissing::CreateFollowingClock;
+  if (from == proto::ON_MISSING_CREATE_OR_ADD_TO_KEY) return machine::OnMissing::CreateOrAddToKey;
   return wrong("on_missing is missing or from a newer version");
 }
 

@@ -12,16 +12,24 @@ grpc::StatusCode grpc_code(ErrorCode code) {
     case ErrorCode::NotFound: return grpc::StatusCode::NOT_FOUND;
     case ErrorCode::AlreadyDone:
     case ErrorCode::AlreadyExists: return grpc::StatusCode::ALREADY_EXISTS;
+    case ErrorCode::Compacted:
+    case ErrorCode::FutureRevision:
     case ErrorCode::Exhausted: return grpc::StatusCode::OUT_OF_RANGE;
     case ErrorCode::KeyExpired:
     case ErrorCode::LockHeld:
+    case ErrorCode::WrongType:
+    case ErrorCode::Unsupported:
+    case ErrorCode::ScriptFailed:
     case ErrorCode::Fenced: return grpc::StatusCode::FAILED_PRECONDITION;
     case ErrorCode::Conflict: return grpc::StatusCode::ABORTED;
     case ErrorCode::KeysFull:
+    case ErrorCode::QuotaExceeded:
     case ErrorCode::Overloaded: return grpc::StatusCode::RESOURCE_EXHAUSTED;
     case ErrorCode::NotLeader:
     case ErrorCode::ShuttingDown: return grpc::StatusCode::UNAVAILABLE;
     case ErrorCode::LeadershipLost: return grpc::StatusCode::UNKNOWN;
+    case ErrorCode::Unauthenticated: return grpc::StatusCode::UNAUTHENTICATED;
+    case ErrorCode::PermissionDenied: return grpc::StatusCode::PERMISSION_DENIED;
     case ErrorCode::TimedOut: return grpc::StatusCode::DEADLINE_EXCEEDED;
   }
   std::unreachable();

@@ -1,0 +1,31 @@
+#pragma once
+// What a request reads and writes, and therefore which groups it needs and which holds it must wait for.
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "core/base/feature_level.h"
+#include "core/machine/commit/messages.h"
+
+namespace pawl::commit {
+
+using Claims = std::vector<Claim>;
+
+Claims claims_of(const machine::Request& request);
+/// Empty for a read that no prepared transaction can affect.
+Claims claims_of(const machine::Query& query);
+Claims claims_of(const Prepare& prepare);
+/// What deleting one key on expiry needs.
+Claim claim_for_expiry(std::string_view space, std::string_view key);
+
+GroupId group_of_name(std::string_view name, std::uint64_t groups);
+/// None if it needs several groups.
+std::optional<GroupId> group_of(const machine::Request& request, std::uint64_t groups);
+std::optional<GroupId> group_of(const machine::Query& query, std::uint64_t groups);
+
+FeatureLevel required_level(const machine::Request& request);
+FeatureLevel required_level(const machine::Query& query);
+
+}  // namespace pawl::commit

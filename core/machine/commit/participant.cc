@@ -1,0 +1,251 @@
+#include "core/machine/commit/participant.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "core/base/marks.h"
+#include "core/machine/commit/operations.h"
+#include "core/machine/refuse.h"
+#include "core/machine/sequences/sequence.h"
+#include "core/machine/store/key_table.h"
+
+namespace pawl::commit {
+namespace {
+
+using machine::Outcome;
+
+std::uint64_t pin_owner_of(const machine::Request& request) {
+  if (const auto* prepare = request_as<Prepare>(request)) return prepare->pin_owner;
+  const store::Receipt* receipt = store::receipt_of(request.operation);
+  return receipt == nullptr ? 0 : receipt->pin_owner;
+}
+
+Outcome aborted() {
+  return machine::refuse(
+      ErrorCode::Overloaded,
+      "nothing was changed: the transaction was aborted after a timeout or a node failure; try again");
+}
+
+}  // namespace
+
+void Participant::expire_pins() {
+  for (auto next = ledger_.holds().begin(); next != ledger_.holds().end();) {
+    const Claimant<Hold>& hold = (next++)->second;
+    if (hold->expires_ns != 0 && hold->expires_ns <= context_.now.ns) release(hold->number);
+  }
+  drain();
+}
+
+Outcome Participant::apply(const machine::Request& request) {
+  Outcome outcome = admit(request);
+  drain();
+  return outcome;
+}
+
+Outcome Participant::admit(const machine::Request& request) {
+  if (!ledger_.has_holds()) return run(request);
+  // The owner of a pin goes before the requests that waited for the pin.
+  const std::uint64_t pin_owner = pin_owner_of(request);
+  const bool has_priority = pin_owner != 0 && release_all_of({.owner = pin_owner});
+  const Claims claims = claims_of(request);
+  if (!ledger_.conflicts(claims) && (has_priority || !ledger_.is_queued(claims))) return run(request);
+  const auto* prepare = request_as<Prepare>(request);
+  if (prepare != nullptr && !prepare->wait) return reply({Vote{.busy = true}});
+  if (ledger_.is_queue_full())
+    return machine::refuse(ErrorCode::Overloaded,
+                           "too many requests are waiting for transactions; retry later");
+  PAWL_SOMETIMES("commit.request-waits-for-a-hold");
+  return reply({Queued{ledger_.enqueue(context_.index, request)}});
+}
+
+Outcome Participant::run(const machine::Request& request) {
+  const auto* message = std::get_if<machine::CommitOperation>(&request.operation);
+  Outcome outcome = message == nullptr
+                        ? machine_.apply_one(context_, request)
+                        : std::visit([&](const auto& it) { return execute(it); }, message->request->value);
+  machine_.clean_up(context_);
+  return outcome;
+}
+
+void Participant::drain() {
+  if (!std::exchange(has_released_, false)) return;
+  // Expiry goes first, so that a stream of transactions cannot keep a lease or a key alive.
+  machine_.expire(context_, 1);
+  RootCounts blocked;
+  for (auto next = ledger_.queue().begin(); next != ledger_.queue().end();) {
+    const Claimant<QueuedRequest>& waiting = (next++)->second;
+    if (blocked.overlaps(waiting.claims) || ledger_.conflicts(waiting.claims)) {
+      blocked.add(waiting.claims);
+      continue;
+    }
+    const Claimant<QueuedRequest> ready = ledger_.dequeue(waiting->ticket);
+    machine_.completions_.push_back({ready->ticket, run(*ready->request)});
+  }
+}
+
+Claimant<Hold> Participant::release(std::uint64_t number) {
+  has_released_ = true;
+  // Watches may have been waiting at this hold's timestamp.
+  machine_.keys_->add_news("");
+  return ledger_.release(number);
+}
+
+bool Participant::release_all_of(const Abandon& owner) {
+  const std::size_t before = ledger_.holds().size();
+  for (auto next = ledger_.holds().begin(); next != ledger_.holds().end();) {
+    const Claimant<Hold>& hold = (next++)->second;
+    // A client can name the owner of a pin, and must not reach a prepared transaction that way.
+    const bool is_same_kind = (hold->expires_ns != 0) == (owner.node == 0);
+    const Prepare& it = *hold->prepare;
+    if (is_same_kind && owner == Abandon{it.node, it.boot_id, it.owner}) release(hold->number);
+  }
+  return ledger_.holds().size() != before;
+}
+
+Hold Participant::new_hold(const Prepare& prepare) {
+  Hold hold{.number = ledger_.take_number(),
+            .prepare = prepare,
+            .now_ns = context_.now.ns,
+            .wall_ns = context_.wall.ns,
+            .timestamp = machine_.keys_->next_timestamp(context_.wall)};
+  std::set<std::string_view> roots;
+  for (const machine::Branch branch : machine::kBranches)
+    for (const machine::Step& step : steps_of(*prepare.part, branch))
+      if (!std::holds_alternative<machine::StoreOperation>(step))
+        roots.insert(std::visit([](const auto& it) { return machine::root_of(it.name); }, step));
+  for (const std::string_view root : roots)
+    hold.counters.push_back({std::string(root), machine_.counter_of(root)});
+  return hold;
+}
+
+Outcome Participant::execute(const Prepare& prepare) {
+  if (prepare.replaces != 0 && !ledger_.holds().contains(prepare.replaces)) return aborted();
+  Hold hold =
+      prepare.replaces == 0 ? new_hold(prepare) : std::get<Hold>(release(prepare.replaces).row.record->value);
+  if (prepare.replaces != 0) {
+    if (ledger_.conflicts(claims_of(prepare))) return aborted();
+    hold.prepare = prepare;
+  }
+  Vote vote = vote_on(hold);
+  ledger_.add(std::move(hold));
+  return reply({std::move(vote)});
+}
+
+Vote Participant::vote_on(const Hold& hold) {
+  using Standing = machine::StateMachine::Standing;
+  const Prepare& prepare = *hold.prepare;
+  Vote vote{.number = hold.number, .timestamp = hold.timestamp};
+  if (prepare.replaces == 0) {
+    const Standing standing = machine_.standing_of(prepare.guard, context_);
+    vote.guard_ended = standing == Standing::IsOver;
+    if (standing != Standing::Holds)
+      vote.fenced = machine::StateMachine::refuse_unguarded(*prepare.guard, standing);
+    // The guard check may have ended a session, whose keys must be gone before the part is tried.
+    machine_.clean_up(context_);
+  }
+  const auto& conditions = prepare.part->conditions;
+  for (std::uint32_t at = 0; at < conditions.size() && !vote.failed_condition; ++at)
+    if (!std::visit([&](const auto& it) { return machine_.holds(it); }, conditions[at]))
+      vote.failed_condition = at;
+  vote.then_branch = run_part(hold, machine::Branch::Then, store::kPendingTimestamp);
+  if (prepare.part->else_steps)
+    vote.else_branch = run_part(hold, machine::Branch::Else, store::kPendingTimestamp);
+  return vote;
+}
+
+/// With the pending timestamp the branch is rolled back. Every run of it gives the same numbers.
+Trial Participant::run_part(const Hold& hold, machine::Branch branch, std::uint64_t timestamp) {
+  // An unused partition key counts on from the group's floor, which other deletions may have raised.
+  for (const auto& [root, counter] : hold.counters)
+    if (!machine_.roots_.find(root) && machine_.counter_of(root) != counter)
+      machine_.roots_.put(root, {.counter = counter});
+  machine::ApplyContext as_prepared = context_;
+  as_prepared.now = {hold.now_ns};
+  as_prepared.wall = {hold.wall_ns};
+  machine::StateMachine::PartRun part{.timestamp = timestamp,
+                                      .is_trial = timestamp == store::kPendingTimestamp};
+  Outcome outcome = machine_.run_branch(*hold.prepare->part, branch, as_prepared, &part);
+  return {std::move(outcome), part.failed_step};
+}
+
+Outcome Participant::execute(const Decide& decide) {
+  std::optional<machine::Asked> asked;
+  if (decide.request_key)
+    asked = {machine::request_key(decide.root, *decide.request_key), decide.fingerprint};
+  // A stored response outranks whatever this attempt found, which the first attempt may have caused.
+  std::optional<Outcome> instead = asked ? machine_.answered_.recognise(context_, *asked) : std::nullopt;
+  PAWL_SOMETIMES("commit.repetition-is-recognised", instead.has_value());
+  const auto is_fenced = [&](const HoldId& it) { return ledger_.is_fenced({it.group, it.number}); };
+  const bool has_lost_own_hold = decide.number != 0 && !ledger_.holds().contains(decide.number);
+  if (!instead && (has_lost_own_hold || std::ranges::any_of(decide.others, is_fenced))) instead = aborted();
+  const std::uint64_t timestamp = instead ? 0 : decide.timestamp;
+  if (Outcome own = execute(Finish{decide.home, decide.number, timestamp, decide.took_else}); !own)
+    return own;
+  if (instead) return reply({Decided{std::move(instead)}});
+  if (timestamp != 0)
+    for (const HoldId& other : decide.others)
+      ledger_.record({other.group, other.number, timestamp, decide.took_else});
+  if (asked && decide.record) machine_.answered_.remember(context_, *asked, *decide.record);
+  return reply({Decided{}});
+}
+
+Outcome Participant::execute(const Finish& finish) {
+  const auto found = ledger_.holds().find(finish.number);
+  if (found == ledger_.holds().end()) return reply({Done{}});
+  if (finish.timestamp != 0) {
+    const Hold& hold = std::get<Hold>(found->second.row.record->value);
+    const machine::Branch branch = finish.took_else ? machine::Branch::Else : machine::Branch::Then;
+    // The hold stays, so that nobody sees the transaction without this part.
+    if (finish.timestamp < hold.timestamp || !run_part(hold, branch, finish.timestamp).outcome->has_value())
+      return machine::refuse(ErrorCode::InvalidArgument, "the commit decision contradicts this group's vote");
+    machine_.keys_->advance_clock(finish.timestamp);
+  }
+  release(finish.number);
+  return reply({Done{}});
+}
+
+Outcome Participant::execute(const Resolve& resolve) {
+  const Ledger::HoldKey hold{resolve.group, resolve.number};
+  const auto decision = ledger_.decisions().find(hold);
+  PAWL_SOMETIMES("commit.recovery-finds-a-decision", decision != ledger_.decisions().end());
+  if (decision != ledger_.decisions().end()) return reply({decision->second});
+  ledger_.fence(hold);
+  return reply({Finish{.group = resolve.group, .number = resolve.number}});
+}
+
+Outcome Participant::execute(const Forget& forget) {
+  for (const HoldId& hold : forget.holds) ledger_.forget({hold.group, hold.number});
+  return reply({Done{}});
+}
+
+Outcome Participant::execute(const Abandon& abandon) {
+  release_all_of(abandon);
+  for (auto next = ledger_.queue().begin(); next != ledger_.queue().end();) {
+    const Claimant<QueuedRequest>& waiting = (next++)->second;
+    const auto* prepare = request_as<Prepare>(*waiting->request);
+    if (prepare == nullptr || abandon != Abandon{prepare->node, prepare->boot_id, prepare->owner}) continue;
+    machine_.completions_.push_back({ledger_.dequeue(waiting->ticket)->ticket, aborted()});
+    has_released_ = true;
+  }
+  return reply({Done{}});
+}
+
+Outcome Participant::execute(const Pin& pin) {
+  Hold hold = new_hold({.owner = pin.owner, .claims = pin.claims, .part = machine::Transaction{}});
+  hold.expires_ns = (context_.now + milliseconds(pin.duration_ms)).ns;
+  ledger_.add(std::move(hold));
+  return reply({Done{}});
+}
+
+Outcome Participant::execute(const LoggedRead& read) {
+  const auto* operation = std::get_if<machine::StoreOperation>(&*read.query);
+  const std::uint64_t timestamp = operation == nullptr ? 0 : store::read_timestamp(*operation);
+  // No later write may get a timestamp that this read covers.
+  if (timestamp <= read.known_timestamp ||
+      std::cmp_less_equal(timestamp, machine::microsecond_of(context_.wall)))
+    machine_.keys_->advance_clock(timestamp);
+  return machine_.query(*read.query, context_.now);
+}
+
+}  // namespace pawl::commit

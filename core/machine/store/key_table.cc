@@ -1,0 +1,215 @@
+#include "core/machine/store/key_table.h"
+
+#include <algorithm>
+
+#include "core/base/marks.h"
+#include "core/machine/sequences/sequence.h"
+#include "core/machine/store/validate.h"
+
+namespace pawl::store {
+namespace {
+
+constexpr std::uint64_t kSpaceBytes = 1024;
+/// An entry drops at most this many changes more than twice those that it adds, so that it stays short.
+constexpr std::uint64_t kExtraDrops = 4096;
+
+std::uint64_t timestamp_of(WallTime wall) {
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(machine::microsecond_of(wall), 0));
+}
+
+std::optional<std::uint64_t> rank_of(const Space& space) {
+  if (space.history().empty()) return std::nullopt;
+  const Version& oldest = *space.history().front().current;
+  if (oldest.position.revision < space.head().first_event) return 0;
+  return space.head().manual ? std::nullopt : std::optional(oldest.timestamp);
+}
+
+}  // namespace
+
+const Space& KeyTable::space(std::string_view name) const {
+  const auto found = spaces_.find(name);
+  return found == spaces_.end() ? empty_ : found->second.space;
+}
+
+std::uint64_t KeyTable::next_timestamp(WallTime wall) const {
+  return std::max(clock_ + 1, timestamp_of(wall));
+}
+
+void KeyTable::advance_clock(std::uint64_t timestamp) { clock_ = std::max(clock_, timestamp); }
+
+Space& KeyTable::modify(const std::string& name) {
+  modified_.insert(name);
+  auto found = spaces_.find(name);
+  if (found == spaces_.end())
+    found = spaces_.emplace(name, Tracked{Space({.name = name, .revision = kFirstRevision})}).first;
+  return found->second.space;
+}
+
+std::uint64_t KeyTable::put(const std::string& name, Version version) {
+  version.count = 1;
+  return add(name, std::move(version));
+}
+
+std::uint64_t KeyTable::erase(const std::string& name, std::string key, std::uint64_t timestamp) {
+  return add(name, {.key = std::move(key), .timestamp = timestamp});
+}
+
+std::uint64_t KeyTable::add(const std::string& name, Version version) {
+  const bool was_new = clock_before_ && !has_space(name);
+  Space& target = modify(name);
+  const std::uint64_t before = target.head().revision;
+  const auto& history = target.history();
+  if (!name.empty() && (history.empty() || history.back().current->timestamp != version.timestamp))
+    ++target.head().revision;
+  const std::uint64_t written = name.empty() ? version.timestamp : target.head().revision;
+  version.position.revision = written;
+  advance_clock(version.timestamp);
+  Change change = target.add(std::move(version));
+  lifetimes_.update(name, change.current.get(), change.previous.get());
+  rows_.add({.space = name, .version = change.current});
+  ++write_count_;
+  if (clock_before_) undo_.push_back({name, std::move(change), before, was_new});
+  return written;
+}
+
+void KeyTable::compact(const CompactRequest& request) {
+  commit::SpaceHead& head = modify(request.space).head();
+  head.manual = request.manual.value_or(head.manual);
+  head.first_read = std::max(head.first_read, request.revision);
+  head.first_event = std::max(head.first_event, request.revision);
+}
+
+void KeyTable::end(bool keep) {
+  PAWL_SOMETIMES("store.writes-are-rolled-back", !keep && !undo_.empty());
+  for (; !keep && !undo_.empty(); undo_.pop_back()) {
+    const Undo& last = undo_.back();
+    Space& target = modify(last.space);
+    target.undo(last.change);
+    target.head().revision = last.revision;
+    lifetimes_.update(last.space, last.change.previous.get(), last.change.current.get());
+    rows_.undo_add();
+    --write_count_;
+    if (!last.was_new) continue;
+    spaces_.erase(last.space);
+    modified_.erase(last.space);
+  }
+  if (!keep) clock_ = *clock_before_;
+  clock_before_.reset();
+  undo_.clear();
+}
+
+void KeyTable::recount(Tracked& tracked) {
+  const Space& it = tracked.space;
+  const commit::SpaceHead& head = it.head();
+  machine::StoreUsage now{.keys = head.name == kSequenceExpiries ? 0 : it.key_count(),
+                          .bytes = it.key_bytes() + (head.name.empty() ? 0 : kSpaceBytes)};
+  (head.manual ? now.bytes : now.history_bytes) += it.history_bytes();
+  usage_.keys += now.keys - tracked.counted.keys;
+  usage_.bytes += now.bytes - tracked.counted.bytes;
+  usage_.history_bytes += now.history_bytes - tracked.counted.history_bytes;
+  tracked.counted = now;
+  const auto rank = rank_of(it);
+  if (rank == tracked.rank) return;
+  if (tracked.rank) oldest_.erase({*tracked.rank, head.name});
+  if (rank) oldest_.emplace(*rank, head.name);
+  tracked.rank = rank;
+}
+
+void KeyTable::settle(const machine::ApplyContext& context, std::uint64_t frontier) {
+  for (const std::string& name : modified_) {
+    recount(spaces_.at(name));
+    add_news(name);
+  }
+  trim(context, frontier);
+  for (const std::string& name : modified_) {
+    Tracked& tracked = spaces_.at(name);
+    if (tracked.saved == tracked.space.head()) continue;
+    if (tracked.saved) rows_.remove(row_of({*tracked.saved}));
+    rows_.add(row_of({tracked.saved.emplace(tracked.space.head())}));
+  }
+  modified_.clear();
+  if (clock_ == saved_clock_) return;
+  if (saved_clock_ != kFirstRevision) rows_.remove(row_of({commit::StoreHead{saved_clock_}}));
+  rows_.add(row_of({commit::StoreHead{clock_}}));
+  saved_clock_ = clock_;
+}
+
+void KeyTable::trim(const machine::ApplyContext& context, std::uint64_t frontier) {
+  const std::uint64_t now = timestamp_of(context.wall);
+  const std::uint64_t age_max = timestamp_of({context.retention.history_time.ns});
+  for (std::uint64_t drops = kExtraDrops + 2 * std::exchange(write_count_, 0); drops > 0; --drops) {
+    auto oldest = oldest_.begin();
+    if (oldest != oldest_.end() && oldest->second.empty() && oldest->first >= frontier) ++oldest;
+    if (oldest == oldest_.end()) return;
+    const bool is_too_old = oldest->first == 0 || oldest->first + age_max < now;
+    if (!is_too_old && usage_.history_bytes <= context.retention.history_bytes) return;
+    PAWL_SOMETIMES("store.history-is-trimmed");
+    drop_oldest(modify(oldest->second));
+    recount(spaces_.at(oldest->second));
+  }
+}
+
+void KeyTable::drop_oldest(Space& space) {
+  Change change = space.drop_oldest();
+  // A deletion's row goes with its own change; a value's row goes with the change that replaced it.
+  if (if_live(change.previous.get()) != nullptr)
+    rows_.remove({.space = space.head().name, .version = std::move(change.previous)});
+  if (change.current->count == 0)
+    rows_.remove({.space = space.head().name, .version = std::move(change.current)});
+}
+
+bool KeyTable::restore(const machine::StoreRow& row) {
+  rows_.restore(row);
+  if (row.version) return restore_version(row.space, *row.version);
+  if (const auto* head = std::get_if<commit::SpaceHead>(&row.record->value)) return restore_space(*head);
+  const auto* head = std::get_if<commit::StoreHead>(&row.record->value);
+  if (head == nullptr || clock_ != kFirstRevision || head->clock <= clock_ || head->clock > kTimestampMax)
+    return false;
+  clock_ = saved_clock_ = head->clock;
+  return true;
+}
+
+bool KeyTable::restore_space(const commit::SpaceHead& head) {
+  if (head.name != kSequenceExpiries && !machine::validate_space(head.name)) return false;
+  const std::uint64_t newest = head.name.empty() ? clock_ : head.revision;
+  if (newest == 0 || newest > kTimestampMax || head.first_read > newest ||
+      head.dropped_revision > head.first_read)
+    return false;
+  const auto [place, is_new] = spaces_.emplace(head.name, Tracked{.space = Space(head), .saved = head});
+  recount(place->second);
+  return is_new;
+}
+
+bool KeyTable::restore_version(const std::string& name, const Version& version) {
+  const auto tracked = spaces_.find(name);
+  const bool has_valid_sizes =
+      !version.key.empty() && version.key.size() <= kKeySizeMax && version.value.size() <= kValueBytesMax;
+  const bool has_valid_numbers = version.position.revision <= revision(name) && version.timestamp <= clock_ &&
+                                 version.count <= kNumberMax && version.expires().ns >= 0;
+  if (tracked == spaces_.end() || !has_valid_sizes || !has_valid_numbers ||
+      (version.count == 0 && version.lifetime))
+    return false;
+  const auto change = tracked->second.space.restore(version);
+  if (!change) return false;
+  lifetimes_.update(name, change->current.get(), change->previous.get());
+  recount(tracked->second);
+  return true;
+}
+
+void KeyTable::append_rows(std::vector<machine::StoreRow>& rows) const {
+  if (clock_ != kFirstRevision) rows.push_back(row_of({commit::StoreHead{clock_}}));
+  for (const auto& [name, tracked] : spaces_) {
+    rows.push_back(row_of({tracked.space.head()}));
+    const auto append_live = [&](const VersionPtr& version) {
+      if (if_live(version.get()) != nullptr) rows.push_back({.space = name, .version = version});
+      return true;
+    };
+    tracked.space.for_each({}, append_live);
+    for (const Change& change : tracked.space.history()) {
+      append_live(change.previous);
+      if (change.current->count == 0) rows.push_back({.space = name, .version = change.current});
+    }
+  }
+}
+
+}  // namespace pawl::store

@@ -1,0 +1,115 @@
+#pragma once
+// All spaces of one group, and the group's hybrid clock. The table assigns revisions, rolls transactions
+// back, compacts history and tracks its rows. Reader and Writer give the operations their meaning. A table
+// that was never used has no rows, so it leaves the digests of feature level 1 unchanged.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/machine/apply_context.h"
+#include "core/machine/store/lifetimes.h"
+#include "core/machine/store/row_tracker.h"
+#include "core/machine/store/space.h"
+
+namespace pawl::store {
+
+/// Holds the scheduled deletions of sequences: a key for each, with the sequence's incarnation as its value.
+/// Clients cannot name this space.
+inline constexpr const char* kSequenceExpiries = "#expiry";
+
+class KeyTable {
+ public:
+  /// An unknown space is empty.
+  const Space& space(std::string_view name) const;
+  bool has_space(std::string_view name) const { return spaces_.contains(name); }
+  /// Null if the key does not exist.
+  const Version* find(std::string_view name, std::string_view key) const {
+    return if_live(space(name).newest(key));
+  }
+  std::uint64_t revision(std::string_view name) const {
+    return name.empty() ? clock_ : space(name).head().revision;
+  }
+
+  /// Every later write gets a larger timestamp, except those of transactions that are already prepared.
+  std::uint64_t clock() const { return clock_; }
+  std::uint64_t next_timestamp(WallTime wall) const;
+  void advance_clock(std::uint64_t timestamp);
+
+  /// Writes with the same timestamp share a revision. Both return the revision.
+  std::uint64_t put(const std::string& name, Version version);
+  std::uint64_t erase(const std::string& name, std::string key, std::uint64_t timestamp);
+  void compact(const CompactRequest& request);
+
+  /// Changes between begin() and end() are undone unless `keep` is set.
+  void begin() { clock_before_ = clock_; }
+  void end(bool keep);
+
+  /// After each entry: trims the history, but not from revision `frontier` on in the default space, and
+  /// brings the digest and the usage up to date.
+  void settle(const machine::ApplyContext& context, std::uint64_t frontier);
+  /// Whether a requested compaction needs further entries.
+  bool is_compacting() const { return !oldest_.empty() && oldest_.begin()->first == 0; }
+
+  Lifetimes& lifetimes() { return lifetimes_; }
+  const Lifetimes& lifetimes() const { return lifetimes_; }
+  const machine::StoreUsage& usage() const { return usage_; }
+
+  /// The spaces that may have new events since the last call.
+  std::set<std::string> take_news() { return std::exchange(news_, {}); }
+  void add_news(const std::string& name) { news_.insert(name); }
+
+  /// Rows come in the order of their keys. False if the table cannot contain the row.
+  [[nodiscard]] bool restore(const machine::StoreRow& row);
+  Digest digest() const { return rows_.digest(); }
+  void take_changes(machine::RowChanges& changes) { rows_.take_changes(changes); }
+  void append_rows(std::vector<machine::StoreRow>& rows) const;
+
+ private:
+  static constexpr std::uint64_t kFirstRevision = 1;
+
+  struct Tracked {
+    Space space;
+    // What the rows, usage_ and oldest_ hold for this space.
+    std::optional<commit::SpaceHead> saved{};
+    machine::StoreUsage counted{};
+    std::optional<std::uint64_t> rank{};
+  };
+  struct Undo {
+    std::string space;
+    Change change;
+    std::uint64_t revision = 0;
+    bool was_new = false;
+  };
+
+  Space& modify(const std::string& name);
+  std::uint64_t add(const std::string& name, Version version);
+  void recount(Tracked& tracked);
+  void trim(const machine::ApplyContext& context, std::uint64_t frontier);
+  void drop_oldest(Space& space);
+  bool restore_space(const commit::SpaceHead& head);
+  bool restore_version(const std::string& name, const Version& version);
+
+  std::map<std::string, Tracked, std::less<>> spaces_;
+  Space empty_{{.revision = kFirstRevision}};
+  std::uint64_t clock_ = kFirstRevision;
+  std::uint64_t saved_clock_ = kFirstRevision;
+  Lifetimes lifetimes_;
+  RowTracker rows_;
+  machine::StoreUsage usage_;
+  /// Spaces with history to trim, by the timestamp of their oldest change; 0 after a requested compaction.
+  std::set<std::pair<std::uint64_t, std::string>> oldest_;
+  std::set<std::string> news_;
+  // Since the last settle().
+  std::set<std::string> modified_;
+  std::uint64_t write_count_ = 0;
+  // Since begin().
+  std::optional<std::uint64_t> clock_before_;
+  std::vector<Undo> undo_;
+};
+
+}  // namespace pawl::store

@@ -1,0 +1,107 @@
+#pragma once
+// Making and inspecting store operations. core/wire/store.proto describes the operations themselves.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <variant>
+
+#include "core/machine/operation.h"
+#include "core/machine/store/messages.h"
+
+namespace pawl::store {
+
+inline constexpr std::size_t kKeySizeMax = 4096;
+inline constexpr std::size_t kValueBytesMax = 1536U << 10U;
+inline constexpr std::size_t kPageBytesMax = 2U << 20U;
+/// Below gRPC's default message limit.
+inline constexpr std::size_t kResponseBytesMax = 3U << 20U;
+inline constexpr std::uint32_t kDefaultPageKeys = 100;
+/// No timestamp or revision is larger.
+inline constexpr std::uint64_t kTimestampMax = std::uint64_t{1} << 62U;
+/// Stands for the commit timestamp in the results of a prepared transaction.
+inline constexpr std::uint64_t kPendingTimestamp = kNumberMax;
+
+/// The keys from `start` up to but excluding `end`. An empty `end` is no bound.
+struct KeyRange {
+  std::string start;
+  std::string end;
+
+  bool contains(std::string_view key) const { return key >= start && (end.empty() || key < end); }
+  bool operator==(const KeyRange&) const = default;
+};
+
+/// The keys that have the prefix and lie within the bounds.
+KeyRange range_of(std::string_view prefix, std::string_view start, std::string_view end);
+
+/// Which keys a request names. It points into the request.
+struct Selection {
+  std::string_view space;
+  /// Empty for a range.
+  std::string_view key{};
+  std::string_view prefix{};
+  std::string_view start{};
+  std::string_view end{};
+};
+
+template <class Request>
+Selection selection_of(const Request& request) {
+  Selection selection{request.space};
+  if constexpr (requires { request.key; }) selection.key = request.key;
+  if constexpr (requires { request.prefix; }) {
+    selection.prefix = request.prefix;
+    selection.start = request.start;
+    selection.end = request.end;
+  }
+  return selection;
+}
+Selection selection_of(const Step& step);
+
+template <class Request>
+KeyRange range_of(const Request& request) {
+  const Selection it = selection_of(request);
+  if (it.key.empty()) return range_of(it.prefix, it.start, it.end);
+  return {std::string(it.key), std::string(it.key) + '\0'};
+}
+
+/// As machine::StoreOperation::name.
+std::string routing_name(const Selection& selection);
+
+machine::StoreOperation operation(Step step);
+machine::StoreCondition condition(KeyCompare compare);
+machine::StoreResult result(StepResult value);
+
+bool writes(const machine::StoreOperation& operation);
+/// Whether the result has the operation's reply type.
+bool is_reply_to(const machine::StoreOperation& operation, const machine::StoreResult& result);
+
+/// Null if it is something else.
+template <class T>
+const T* request_as(const machine::StoreOperation& operation) {
+  return std::get_if<T>(&operation.step->value);
+}
+template <class T, class... Kinds>
+const T* request_as(const std::variant<Kinds...>& any) {
+  const auto* operation = std::get_if<machine::StoreOperation>(&any);
+  return operation == nullptr ? nullptr : request_as<T>(*operation);
+}
+template <class T>
+const T* reply_as(const machine::StoreResult& result) {
+  return std::get_if<T>(&result.result->value);
+}
+template <class T, class... Kinds>
+const T* reply_as(const std::variant<Kinds...>& any) {
+  const auto* result = std::get_if<machine::StoreResult>(&any);
+  return result == nullptr ? nullptr : reply_as<T>(*result);
+}
+
+/// The first step of a transaction, if it is a receipt.
+const Receipt* receipt_of(const machine::Operation& operation);
+/// The timestamp that a historical read names; 0 if it names none.
+std::uint64_t read_timestamp(const machine::StoreOperation& operation);
+/// The key of a set with `append_number`.
+std::string numbered_key(const SetKeyRequest& set, std::int64_t number);
+/// Combines the results that two groups gave to an operation on all groups. Both have its reply type.
+void merge(const machine::StoreOperation& operation, StepResult& total, const StepResult& part);
+
+}  // namespace pawl::store

@@ -1,0 +1,255 @@
+#include "core/machine/store/reader.h"
+
+#include <algorithm>
+#include <compare>
+#include <iterator>
+#include <utility>
+
+#include "core/base/marks.h"
+#include "core/machine/refuse.h"
+#include "core/machine/store/decimal.h"
+
+namespace pawl::store {
+namespace {
+
+constexpr std::size_t kEventsPerPage = 2048;
+/// Bounds the work of a poll whose range matches few changes.
+constexpr std::size_t kChangesPerPage = 16384;
+
+/// Without a time to live, which would make a historical read unrepeatable.
+KeyValue past_entry(const Version& version, bool with_value = true) {
+  return {.key = version.key,
+          .value = with_value ? version.value : Bytes(),
+          .revision = version.position.revision,
+          .create_revision = version.create_revision,
+          .version = version.count,
+          .timestamp = version.timestamp,
+          .session = version.lifetime ? version.lifetime->session : std::nullopt,
+          .size = version.value.size()};
+}
+
+std::uint64_t ttl_of(const Version& version, ClusterTime now) {
+  if (version.expires().ns == 0) return 0;
+  return static_cast<std::uint64_t>(
+      std::max<std::int64_t>((version.expires() - now).ns / milliseconds(1).ns, 1));
+}
+
+Result<std::uint64_t> revision_to_read(const KeyTable& keys, std::string_view name, std::uint64_t revision,
+                                       std::uint64_t as_of) {
+  if (revision == 0 && as_of == 0) return keys.revision(name);
+  const Space& space = keys.space(name);
+  if (as_of > keys.clock()) return std::unexpected(future_revision(keys.clock()));
+  if (as_of != 0 && name.empty()) {
+    revision = as_of;
+  } else if (as_of != 0) {
+    if (as_of < space.head().dropped_timestamp) return std::unexpected(compacted(space.head().first_read));
+    const auto later = std::ranges::partition_point(
+        space.history(), [&](const Change& it) { return it.current->timestamp <= as_of; });
+    revision = later == space.history().end() ? keys.revision(name) : later->current->position.revision - 1;
+  }
+  if (revision > keys.revision(name)) return std::unexpected(future_revision(keys.revision(name)));
+  PAWL_SOMETIMES("store.read-is-compacted", revision < space.head().first_read);
+  if (revision < space.head().first_read) return std::unexpected(compacted(space.head().first_read));
+  return revision;
+}
+
+Result<GetKeyReply> execute(const Reader& reader, const GetKeyRequest& get) {
+  const auto revision = revision_to_read(reader.keys, get.space, get.revision, get.as_of);
+  if (!revision) return std::unexpected(revision.error());
+  const bool is_current = get.revision == 0 && get.as_of == 0;
+  GetKeyReply reply{.revision = *revision};
+  if (const Version* version = Space::at_revision(reader.keys.space(get.space).newest(get.key), *revision))
+    reply.entry =
+        is_current ? reader.entry_of(*version, !get.omit_value) : past_entry(*version, !get.omit_value);
+  else if (get.include_sequence && is_current)
+    reply.entry = reader.sequence_entry(get.space, get.key);
+  return reply;
+}
+
+Result<KeyExistsReply> execute(const Reader& reader, const KeyExistsRequest& request) {
+  return KeyExistsReply{.exists = reader.keys.find(request.space, request.key) != nullptr};
+}
+
+Result<ScanKeysReply> execute(const Reader& reader, const ScanKeysRequest& scan) {
+  const auto revision = revision_to_read(reader.keys, scan.space, scan.revision, scan.as_of);
+  if (!revision) return std::unexpected(revision.error());
+  const std::size_t limit = scan.limit == 0 ? kDefaultPageKeys : scan.limit;
+  ScanKeysReply page{.revision = *revision};
+  std::size_t bytes = 0;
+  reader.keys.space(scan.space).for_each(range_of(scan), [&](const VersionPtr& newest) {
+    const Version* version = Space::at_revision(newest.get(), *revision);
+    if (version == nullptr) return true;
+    if (scan.count) ++page.count;
+    if (!page.next.empty()) return true;
+    KeyValue entry = past_entry(*version, !scan.omit_values);
+    bytes += encoded_size(entry);
+    if (page.entries.size() == limit || bytes > kPageBytesMax)
+      page.next = version->key;
+    else
+      page.entries.push_back(std::move(entry));
+    return scan.count || page.next.empty();
+  });
+  PAWL_SOMETIMES("store.scan-has-another-page", !page.next.empty());
+  return page;
+}
+
+Result<SpaceReply> execute(const Reader& reader, const GetSpaceRequest& request) {
+  return reader.describe(request.space);
+}
+
+Event event_of(const Change& change, bool with_previous) {
+  const Version& version = *change.current;
+  Event event{
+      .deleted = version.count == 0, .entry = past_entry(version), .ordinal = version.position.ordinal};
+  if (with_previous && if_live(change.previous.get()) != nullptr)
+    event.previous = past_entry(*change.previous);
+  return event;
+}
+
+Result<ReadEventsReply> execute(const Reader& reader, const ReadEventsRequest& poll) {
+  const Space& space = reader.keys.space(poll.space);
+  Position end{reader.keys.revision(poll.space) + 1, 0};
+  if (poll.space.empty()) end.revision = std::min(end.revision, reader.frontier);
+  if (poll.revision == 0) return ReadEventsReply{.revision = end.revision};
+  if (poll.revision < space.head().first_event) return std::unexpected(compacted(space.head().first_event));
+  const Position from{poll.revision, poll.ordinal};
+  const KeyRange range = range_of(poll);
+  ReadEventsReply page;
+  Position next = std::max(from, end);
+  std::size_t bytes = 0;
+  std::size_t seen = 0;
+  for (auto it = space.history_from(from); it != space.history().end() && it->current->position < end; ++it) {
+    std::optional<Event> event;
+    if (range.contains(it->current->key))
+      bytes += encoded_size(event.emplace(event_of(*it, poll.with_previous)));
+    page.more = ++seen > kChangesPerPage || page.events.size() == kEventsPerPage ||
+                (bytes > kPageBytesMax && !page.events.empty());
+    if (page.more) {
+      next = it->current->position;
+      break;
+    }
+    if (event) page.events.push_back(*std::move(event));
+  }
+  page.revision = next.revision;
+  page.ordinal = next.ordinal;
+  return page;
+}
+
+bool satisfies(std::strong_ordering order, Relation relation) {
+  switch (relation) {
+    case Relation::NotEqual: return std::is_neq(order);
+    case Relation::Less: return std::is_lt(order);
+    case Relation::LessOrEqual: return std::is_lteq(order);
+    case Relation::Greater: return std::is_gt(order);
+    case Relation::GreaterOrEqual: return std::is_gteq(order);
+    default: return std::is_eq(order);
+  }
+}
+
+bool satisfies(const Version& version, const KeyCompare& compare) {
+  const auto by_number = [&](auto number) {
+    return satisfies(static_cast<std::int64_t>(number) <=> compare.number, compare.relation);
+  };
+  const auto by_bytes = [&](std::string_view bytes) {
+    return satisfies(bytes <=> compare.value.view(), compare.relation);
+  };
+  switch (compare.target) {
+    case Target::Revision: return by_number(version.position.revision);
+    case Target::CreateRevision: return by_number(version.create_revision);
+    case Target::Version: return by_number(version.count);
+    case Target::Number: return parse_integer(version.value.view()).transform(by_number).value_or(false);
+    case Target::Session:
+      return by_bytes(version.session() != nullptr ? version.session()->lock : std::string_view());
+    default: return version.count != 0 && by_bytes(version.value.view());
+  }
+}
+
+bool is_unchanged(const Space& space, const KeyCompare& compare) {
+  const auto is_old = [&](std::uint64_t timestamp) { return std::cmp_less_equal(timestamp, compare.number); };
+  if (const Version* version = space.newest(compare.key)) return is_old(version->timestamp);
+  // A key may have been created and deleted in the part of the history that is gone.
+  bool unchanged = is_old(space.head().dropped_timestamp);
+  space.for_each(range_of(compare),
+                 [&](const VersionPtr& it) { return unchanged = unchanged && is_old(it->timestamp); });
+  return unchanged;
+}
+
+}  // namespace
+
+Error compacted(std::uint64_t earliest) {
+  return {ErrorCode::Compacted,
+          "the requested history has been compacted; the earliest available revision is " +
+              std::to_string(earliest),
+          earliest};
+}
+
+Error future_revision(std::uint64_t current) {
+  return {
+      ErrorCode::FutureRevision,
+      "the requested revision or timestamp is in the future; the current one is " + std::to_string(current),
+      current};
+}
+
+machine::Outcome Reader::read(const Step& step) const {
+  const auto dispatch = [&]<class Request>(const Request& request) -> machine::Outcome {
+    if constexpr (Request::kWrites) {
+      return machine::refuse(ErrorCode::InvalidArgument, "a write was sent as a read");
+    } else {
+      Result<typename Request::Reply> reply = execute(*this, request);
+      if (!reply) return std::unexpected(std::move(reply.error()));
+      return result({*std::move(reply)});
+    }
+  };
+  return std::visit(dispatch, step.value);
+}
+
+bool Reader::holds(const KeyCompare& compare) const {
+  const Space& space = keys.space(compare.space);
+  if (compare.target == Target::UnchangedSince) return is_unchanged(space, compare);
+  bool held = satisfies(Version{}, compare);
+  space.for_each(range_of(compare), [&](const VersionPtr& it) {
+    if (it->count == 0) return true;
+    held = satisfies(*it, compare);
+    return held;
+  });
+  return held;
+}
+
+KeyValue Reader::entry_of(const Version& version, bool with_value) const {
+  KeyValue entry = past_entry(version, with_value);
+  entry.ttl_ms = ttl_of(version, now);
+  return entry;
+}
+
+std::optional<KeyValue> Reader::sequence_entry(std::string_view space, const std::string& name) const {
+  const auto place = space.empty() ? sequences.find(name) : machine::SequenceTable::Place::None;
+  if (place == machine::SequenceTable::Place::None) return std::nullopt;
+  const machine::SequenceView sequence = sequences[place];
+  const Version* expiry = expiry_of(name, sequence.incarnation);
+  const std::string value = std::to_string(sequence.current);
+  return KeyValue{.key = name,
+                  .value = Bytes(value),
+                  .revision = sequence.revision,
+                  .create_revision = sequence.incarnation,
+                  .ttl_ms = expiry == nullptr ? 0 : ttl_of(*expiry, now),
+                  .size = value.size(),
+                  .is_sequence = true};
+}
+
+const Version* Reader::expiry_of(std::string_view name, std::uint64_t incarnation) const {
+  const Version* expiry = keys.find(kSequenceExpiries, name);
+  return expiry != nullptr && expiry->value.view() == std::to_string(incarnation) ? expiry : nullptr;
+}
+
+SpaceReply Reader::describe(std::string_view space) const {
+  const Space& it = keys.space(space);
+  return {.revision = keys.revision(space),
+          .timestamp = keys.clock(),
+          .first_revision = it.head().first_read,
+          .keys = it.key_count(),
+          .bytes = it.key_bytes(),
+          .history_bytes = it.history_bytes(),
+          .manual = it.head().manual};
+}
+
+}  // namespace pawl::store

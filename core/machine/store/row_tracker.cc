@@ -1,0 +1,104 @@
+#include "core/machine/store/row_tracker.h"
+
+#include <algorithm>
+#include <memory>
+#include <numeric>
+#include <utility>
+
+#include "core/base/overloaded.h"
+#include "core/machine/kinds.h"
+#include "core/machine/store/fields.h"
+#include "core/machine/store/version.h"
+
+namespace pawl::machine {
+namespace {
+
+/// Big-endian, so that keys sort by number.
+std::string with_number(std::string key, std::uint64_t number, int bytes = 8) {
+  for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8) key.push_back(static_cast<char>(number >> shift));
+  return key;
+}
+
+std::string space_row_key(const std::string& space) { return 's' + space + '\0'; }
+
+}  // namespace
+
+/// These bytes are stored. Versions are ordered by position, so new rows mostly go to the end.
+StoreRowKey key_of(const StoreRow& row) {
+  if (row.version) {
+    const store::Position position = row.version->position;
+    return {with_number(with_number(space_row_key(row.space), position.revision), position.ordinal, 4)};
+  }
+  return {std::visit(
+      Overloaded{[](const commit::StoreHead&) { return std::string("a"); },
+                 [](const commit::LedgerHead&) { return std::string("b"); },
+                 [](const commit::Finish& it) { return with_number(with_number("d", it.group), it.number); },
+                 [](const commit::Fence& it) { return with_number("f", it.group); },
+                 [](const commit::Hold& it) { return with_number("h", it.number); },
+                 [](const commit::QueuedRequest& it) { return with_number("q", it.ticket); },
+                 [](const commit::SpaceHead& it) { return space_row_key(it.name); }},
+      row.record->value)};
+}
+
+Digest digest_of(const StoreRow& row) {
+  Hasher hasher = begin_hash(row.version ? RowKind::KeyVersion : RowKind::StoreRecord);
+  if (!row.version) {
+    add_to_hash(hasher, *row.record);
+    return hasher.finish();
+  }
+  const store::Version& it = *row.version;
+  hasher.add(row.space).add(it.key).add(it.value.view()).add(it.position.revision);
+  hasher.add(std::uint64_t{it.position.ordinal})
+      .add(it.timestamp)
+      .add(it.create_revision)
+      .add(it.count)
+      .add(it.expires().ns);
+  if (it.session() != nullptr) add_to_hash(hasher, *it.session());
+  return hasher.finish();
+}
+
+bool StoreRow::operator==(const StoreRow& other) const { return digest_of(*this) == digest_of(other); }
+
+}  // namespace pawl::machine
+
+namespace pawl::store {
+
+machine::StoreRow row_of(commit::Record record) {
+  return {.record = std::make_shared<const commit::Record>(std::move(record))};
+}
+
+void RowTracker::add(machine::StoreRow row) {
+  restore(row);
+  machine::StoreRowKey key = key_of(row);
+  changes_.push_back({std::move(key), std::move(row)});
+}
+
+void RowTracker::remove(const machine::StoreRow& row) {
+  digest_ = digest_.minus(digest_of(row));
+  changes_.push_back({key_of(row), {}});
+}
+
+void RowTracker::undo_add() {
+  digest_ = digest_.minus(digest_of(changes_.back().row));
+  changes_.pop_back();
+}
+
+void RowTracker::take_changes(machine::RowChanges& changes) {
+  std::vector<Change> all = std::exchange(changes_, {});
+  std::vector<std::size_t> order(all.size());
+  std::iota(order.begin(), order.end(), std::size_t{0});
+  std::ranges::sort(
+      order, [&](std::size_t a, std::size_t b) { return std::tie(all[a].key, a) < std::tie(all[b].key, b); });
+  const auto is_removal = [](const Change& it) { return !it.row.version && !it.row.record; };
+  for (std::size_t first = 0, last = 0; first < order.size(); first = ++last) {
+    while (last + 1 < order.size() && all[order[last + 1]].key == all[order[first]].key) ++last;
+    Change& newest = all[order[last]];
+    // A row that was added and removed since the last checkpoint never reaches the disk.
+    if (!is_removal(newest))
+      changes.add(std::move(newest.row));
+    else if (is_removal(all[order[first]]))
+      changes.remove(std::move(newest.key));
+  }
+}
+
+}  // namespace pawl::store

@@ -1,0 +1,79 @@
+#pragma once
+// The keys of one space in one group: an ordered index of their newest versions, and the history of recent
+// changes. The history serves watches, and keeps alive the older versions that historical reads need.
+
+#include <cstdint>
+#include <deque>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "core/machine/commit/messages.h"
+#include "core/machine/store/operations.h"
+#include "core/machine/store/version.h"
+
+namespace pawl::store {
+
+struct Change {
+  VersionPtr current;
+  /// Null or a deletion if the key was created.
+  VersionPtr previous;
+};
+
+class Space {
+ public:
+  explicit Space(commit::SpaceHead head) : head_(std::move(head)) {}
+
+  const commit::SpaceHead& head() const { return head_; }
+  commit::SpaceHead& head() { return head_; }
+  /// Ordered by position.
+  const std::deque<Change>& history() const { return history_; }
+  std::deque<Change>::const_iterator history_from(Position position) const;
+  std::uint64_t key_count() const { return key_count_; }
+  std::uint64_t key_bytes() const { return key_bytes_; }
+  std::uint64_t history_bytes() const { return history_bytes_; }
+
+  /// It may be a deletion. Null if there is none.
+  const Version* newest(std::string_view key) const;
+  /// Calls `visit` with the newest version of each key, deletions included, until it returns false.
+  void for_each(const KeyRange& range, const auto& visit) const {
+    for (auto it = index_.lower_bound(std::string_view(range.start)); it != index_.end(); ++it)
+      if ((!range.end.empty() && it->newest->key >= range.end) || !visit(it->newest)) return;
+  }
+  /// The key at a revision that is not compacted; null if it did not exist.
+  static const Version* at_revision(const Version* newest, std::uint64_t revision);
+
+  /// Adds a version that is newer than the key's others, and fills in its ordinal, count and create revision.
+  /// Beforehand, `count` only tells a write from a deletion.
+  Change add(Version version);
+  /// Adds a stored version, in the order of positions. None if the space cannot contain it.
+  std::optional<Change> restore(Version version);
+  /// Takes back the last add(), which returned this change.
+  void undo(const Change& change);
+  /// Removes the oldest change from the history.
+  Change drop_oldest();
+
+ private:
+  struct Slot {
+    /// Replacing it keeps the key, and so the order.
+    mutable VersionPtr newest;
+  };
+  struct ByKey {
+    using is_transparent = void;  // NOLINT(readability-identifier-naming)
+    static std::string_view key_of(const Slot& slot) { return slot.newest->key; }
+    static std::string_view key_of(std::string_view key) { return key; }
+    bool operator()(const auto& left, const auto& right) const { return key_of(left) < key_of(right); }
+  };
+
+  Change index(Version version, bool is_stored);
+  void account(const Version* added, const Version* removed);
+
+  commit::SpaceHead head_;
+  std::set<Slot, ByKey> index_;
+  std::deque<Change> history_;
+  std::uint64_t key_count_ = 0;
+  std::uint64_t key_bytes_ = 0;
+  std::uint64_t history_bytes_ = 0;
+};
+
+}  // namespace pawl::store

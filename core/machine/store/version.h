@@ -1,0 +1,59 @@
+#pragma once
+// One write to a key. Versions are immutable, and shared by the index, the history and the row writer.
+
+#include <compare>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/base/bytes.h"
+#include "core/base/time.h"
+#include "core/machine/locks/operations.h"
+
+namespace pawl::store {
+
+/// A place in the history of one space in one group.
+struct Position {
+  std::uint64_t revision = 0;
+  std::uint32_t ordinal = 0;
+  auto operator<=>(const Position&) const = default;
+};
+
+struct Lifetime {
+  /// Zero: no time to live.
+  ClusterTime expires{};
+  std::optional<machine::Guard> session{};
+
+  /// Null if the key is permanent.
+  std::shared_ptr<const Lifetime> share() const {
+    return expires.ns == 0 && !session ? nullptr : std::make_shared<const Lifetime>(*this);
+  }
+};
+
+struct Version {
+  std::string key;
+  Bytes value{};
+  Position position{};
+  std::uint64_t timestamp = 0;
+  std::uint64_t create_revision = 0;
+  /// Writes since the key was created; 0 for a deletion.
+  std::uint64_t count = 0;
+  std::shared_ptr<const Lifetime> lifetime{};
+  /// Valid only while this version's change is in the history, which owns the previous version.
+  const Version* previous = nullptr;
+
+  ClusterTime expires() const { return lifetime ? lifetime->expires : ClusterTime{}; }
+  const machine::Guard* session() const {
+    return lifetime && lifetime->session ? &*lifetime->session : nullptr;
+  }
+};
+
+using VersionPtr = std::shared_ptr<const Version>;
+
+/// Null for a deletion.
+inline const Version* if_live(const Version* version) {
+  return version != nullptr && version->count != 0 ? version : nullptr;
+}
+
+}  // namespace pawl::store

@@ -1,0 +1,291 @@
+#include "core/machine/store/writer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/marks.h"
+#include "core/base/overloaded.h"
+#include "core/machine/store/decimal.h"
+
+namespace pawl::store {
+namespace {
+
+constexpr std::size_t kRangeDeletionsMax = 100'000;
+constexpr std::uint64_t kTtlMsMax = 3'155'760'000'000;
+
+std::unexpected<Error> failure(ErrorCode code, std::string detail) {
+  return std::unexpected(Error{code, std::move(detail)});
+}
+
+std::unexpected<Error> is_a_sequence() {
+  return failure(ErrorCode::WrongType, "the name belongs to a sequence, not a key");
+}
+
+/// The name that an operation writes to, and the reply so far.
+class KeyUpdate {
+ public:
+  KeyUpdate(Writer& writer, const std::string& space, const std::string& key)
+      : writer_(writer), space_(space), key_(key), current_(writer.keys.find(space, key)) {
+    if (current_ == nullptr) sequence_ = writer.reader.sequence_entry(space, key);
+    reply_.existed = current_ != nullptr || sequence_;
+    reply_.revision = writer.keys.revision(space);
+  }
+
+  const Version* current() const { return current_; }
+  const std::optional<KeyValue>& sequence() const { return sequence_; }
+  std::shared_ptr<const Lifetime> lifetime() const {
+    return current_ == nullptr ? nullptr : current_->lifetime;
+  }
+  WriteReply& reply() { return reply_; }
+
+  void include_previous() {
+    reply_.previous = current_ == nullptr ? sequence_ : writer_.reader.entry_of(*current_);
+  }
+
+  bool matches(const std::optional<std::uint64_t>& revision, const std::optional<Bytes>& value) const {
+    if (revision && *revision != (current_ == nullptr ? 0 : current_->position.revision)) return false;
+    return !value || (current_ != nullptr && current_->value == *value);
+  }
+
+  WriteReply put(Bytes value, std::shared_ptr<const Lifetime> lifetime) {
+    reply_.revision = writer_.keys.put(space_, {.key = key_,
+                                                .value = std::move(value),
+                                                .timestamp = writer_.timestamp,
+                                                .lifetime = std::move(lifetime)});
+    return applied();
+  }
+
+  WriteReply erase() {
+    if (current_ != nullptr) reply_.revision = writer_.keys.erase(space_, key_, writer_.timestamp);
+    if (!sequence_) return applied();
+    writer_.deletes_sequence = true;
+    return schedule_deletion({});
+  }
+
+  /// Of the sequence; zero cancels it.
+  WriteReply schedule_deletion(ClusterTime expires) {
+    if (expires.ns != 0) {
+      writer_.keys.put(kSequenceExpiries, {.key = key_,
+                                           .value = Bytes(std::to_string(sequence_->create_revision)),
+                                           .timestamp = writer_.timestamp,
+                                           .lifetime = Lifetime{expires}.share()});
+    } else if (writer_.keys.find(kSequenceExpiries, key_) != nullptr) {
+      writer_.keys.erase(kSequenceExpiries, key_, writer_.timestamp);
+    }
+    return applied();
+  }
+
+ private:
+  WriteReply applied() {
+    writer_.keys.advance_clock(writer_.timestamp);
+    reply_.applied = true;
+    reply_.timestamp = writer_.timestamp;
+    return std::move(reply_);
+  }
+
+  Writer& writer_;
+  const std::string& space_;
+  const std::string& key_;
+  const Version* current_;
+  std::optional<KeyValue> sequence_;
+  WriteReply reply_;
+};
+
+/// Zero for no expiry, and negative if the time has passed.
+ClusterTime expiry_time(const Writer& writer, std::uint64_t ttl_ms, std::uint64_t expire_at_ms) {
+  if (expire_at_ms != 0) {
+    const auto now_ms =
+        static_cast<std::uint64_t>(std::max<std::int64_t>(writer.wall.ns, 0) / milliseconds(1).ns);
+    if (expire_at_ms <= now_ms) return {-1};
+    ttl_ms = std::min(expire_at_ms - now_ms, kTtlMsMax);
+  }
+  return ttl_ms == 0 ? ClusterTime{} : writer.reader.now + milliseconds(static_cast<std::int64_t>(ttl_ms));
+}
+
+Result<Lifetime> lifetime_of(const Writer& writer, const SetKeyRequest& set) {
+  Lifetime lifetime{expiry_time(writer, set.ttl_ms, set.expire_at_ms), set.session};
+  if (!lifetime.session) return lifetime;
+  auto& [name, token] = *lifetime.session;
+  const machine::Lock* lock = token == 0 ? writer.locks.first_holder(name) : writer.locks.find({name, token});
+  if (lock == nullptr || lock->ends <= writer.reader.now || !writer.locks.is_holder({name, lock->token}))
+    return failure(ErrorCode::Fenced,
+                   "nothing was changed: the session lock " + name + " is not held under that token");
+  token = lock->token;
+  return lifetime;
+}
+
+Result<WriteReply> execute(Writer& writer, const SetKeyRequest& set) {
+  const auto lifetime = lifetime_of(writer, set);
+  if (!lifetime) return std::unexpected(lifetime.error());
+  const std::string numbered = set.append_number ? numbered_key(set, writer.last_number) : std::string();
+  KeyUpdate update(writer, set.space, set.append_number ? numbered : set.key);
+  update.reply().key = numbered;
+  if (update.sequence() && !set.if_absent) return is_a_sequence();
+  if (set.return_previous) update.include_previous();
+  const bool has_wrong_presence = update.reply().existed ? set.if_absent : set.if_present;
+  if (has_wrong_presence || !update.matches(set.if_revision, set.if_value)) return update.reply();
+  if (set.keep_value && update.current() == nullptr) return failure(ErrorCode::NotFound, "no such key");
+  if (lifetime->expires.ns < 0) return update.erase();
+  return update.put(set.keep_value ? update.current()->value : set.value,
+                    set.keep_ttl ? update.lifetime() : lifetime->share());
+}
+
+Result<WriteReply> execute(Writer& writer, const DeleteKeyRequest& request) {
+  KeyUpdate update(writer, request.space, request.key);
+  if (update.sequence() && (!request.include_sequence || request.if_revision || request.if_value))
+    return is_a_sequence();
+  if (request.return_previous) update.include_previous();
+  if (!update.reply().existed || !update.matches(request.if_revision, request.if_value))
+    return update.reply();
+  return update.erase();
+}
+
+bool allows_expiry(const ExtendKeyRequest& extend, ClusterTime before, ClusterTime after) {
+  const auto end_of = [](ClusterTime expires) { return expires.ns == 0 ? INT64_MAX : expires.ns; };
+  if (before.ns == 0 ? extend.if_ttl : extend.if_no_ttl) return false;
+  if (extend.if_longer && end_of(after) <= end_of(before)) return false;
+  return !extend.if_shorter || end_of(after) < end_of(before);
+}
+
+Result<WriteReply> execute(Writer& writer, const ExtendKeyRequest& extend) {
+  KeyUpdate update(writer, extend.space, extend.key);
+  if (update.sequence() && !extend.include_sequence) return is_a_sequence();
+  if (extend.return_previous) update.include_previous();
+  const Version* timed = update.sequence()
+                             ? writer.reader.expiry_of(extend.key, update.sequence()->create_revision)
+                             : update.current();
+  Lifetime lifetime = timed != nullptr && timed->lifetime ? *timed->lifetime : Lifetime{};
+  const ClusterTime before =
+      std::exchange(lifetime.expires, expiry_time(writer, extend.ttl_ms, extend.expire_at_ms));
+  if (!update.reply().existed || !allows_expiry(extend, before, lifetime.expires)) return update.reply();
+  if (lifetime.expires.ns < 0) return update.erase();
+  if (update.current() == nullptr) return update.schedule_deletion(lifetime.expires);
+  return update.put(update.current()->value, lifetime.share());
+}
+
+Result<std::string> sum_of(std::string_view value, const IncrementKeyRequest& increment) {
+  if (increment.fractional) {
+    if (auto sum = add_decimals(value, increment.delta)) return *std::move(sum);
+    if (!add_decimals(value, "0")) return failure(ErrorCode::WrongType, "value is not a valid float");
+  } else {
+    auto sum = parse_integer(value);
+    if (!sum) return failure(ErrorCode::WrongType, "value is not an integer or out of range");
+    if (!__builtin_add_overflow(*sum, *parse_integer(increment.delta), &*sum)) return std::to_string(*sum);
+  }
+  return failure(ErrorCode::Exhausted, "increment or decrement would overflow");
+}
+
+Result<WriteReply> execute(Writer& writer, const IncrementKeyRequest& increment) {
+  KeyUpdate update(writer, increment.space, increment.key);
+  if (update.sequence()) return is_a_sequence();
+  const auto sum = sum_of(update.current() == nullptr ? "0" : update.current()->value.view(), increment);
+  if (!sum) return std::unexpected(sum.error());
+  update.reply().number = *sum;
+  return update.put(Bytes(*sum), update.lifetime());
+}
+
+Result<WriteReply> execute(Writer& writer, const AppendKeyRequest& append) {
+  KeyUpdate update(writer, append.space, append.key);
+  if (update.sequence()) return is_a_sequence();
+  std::string value(update.current() == nullptr ? "" : update.current()->value.view());
+  const std::size_t offset = append.offset.value_or(value.size());
+  update.reply().size = value.size();
+  if (append.offset && append.value.empty()) return update.reply();
+  if (offset + append.value.size() > kValueBytesMax)
+    return failure(ErrorCode::Exhausted,
+                   "the value would exceed the maximum of " + std::to_string(kValueBytesMax) + " bytes");
+  value.resize(std::max(value.size(), offset));
+  update.reply().size = value.replace(offset, append.value.size(), append.value.view()).size();
+  return update.put(Bytes(value), update.lifetime());
+}
+
+Result<DeleteRangeReply> execute(Writer& writer, const DeleteRangeRequest& request) {
+  std::vector<const Version*> found;
+  writer.keys.space(request.space).for_each(range_of(request), [&](const VersionPtr& it) {
+    if (it->count != 0) found.push_back(it.get());
+    return found.size() <= kRangeDeletionsMax;
+  });
+  if (found.size() > kRangeDeletionsMax)
+    return failure(
+        ErrorCode::Exhausted,
+        "nothing was deleted: the range has more than 100000 keys in one group; delete smaller ranges");
+  DeleteRangeReply reply{.deleted = found.size(), .revision = writer.keys.revision(request.space)};
+  if (request.return_previous)
+    for (const Version* version : found) reply.previous.push_back(writer.reader.entry_of(*version));
+  if (encoded_size(reply) > kResponseBytesMax) return std::unexpected(response_too_large());
+  for (const Version* version : found) {
+    reply.revision = writer.keys.erase(request.space, version->key, writer.timestamp);
+    reply.timestamp = writer.timestamp;
+  }
+  return reply;
+}
+
+Result<SpaceReply> execute(Writer& writer, const CompactRequest& request) {
+  const commit::SpaceHead& head = writer.keys.space(request.space).head();
+  if (request.revision > head.revision) return std::unexpected(future_revision(head.revision));
+  if (request.revision != 0 && request.revision <= head.first_read)
+    return std::unexpected(compacted(head.first_read));
+  writer.keys.compact(request);
+  return writer.reader.describe(request.space);
+}
+
+Result<ReceiptReply> execute(Writer& writer, const Receipt& receipt) {
+  writer.keys.advance_clock(writer.timestamp);
+  return ReceiptReply{.response = receipt.response, .timestamp = writer.timestamp};
+}
+
+}  // namespace
+
+machine::Outcome Writer::write(const Step& step) {
+  const auto dispatch = [&]<class Request>(const Request& request) -> machine::Outcome {
+    if constexpr (Request::kWrites) {
+      Result<typename Request::Reply> reply = execute(*this, request);
+      if (!reply) return std::unexpected(std::move(reply.error()));
+      return result({*std::move(reply)});
+    } else {
+      return reader.read(step);
+    }
+  };
+  return std::visit(dispatch, step.value);
+}
+
+machine::Outcome Writer::add_to_key(const machine::SequenceReserve& reserve) {
+  const auto reply =
+      execute(*this, IncrementKeyRequest{.key = reserve.name, .delta = std::to_string(reserve.count)});
+  if (!reply) return std::unexpected(reply.error());
+  const std::int64_t last = *parse_integer(reply->number);
+  return machine::Reserved{.first = last - reserve.count + 1, .last = last, .count = reserve.count};
+}
+
+void Writer::expire(const KeyName& name) {
+  PAWL_SOMETIMES("store.key-expires");
+  if (name.space == kSequenceExpiries) {
+    const auto sequence = reader.sequence_entry("", name.key);
+    deletes_sequence = sequence && sequence->ttl_ms != 0;
+  }
+  keys.erase(name.space, name.key, timestamp);
+}
+
+std::uint64_t added_bytes(const KeyTable& keys, const machine::StoreOperation& operation) {
+  using Count = std::uint64_t;
+  const auto estimate = Overloaded{
+      [](const DeleteKeyRequest&) -> Count { return 0; },
+      [](const DeleteRangeRequest&) -> Count { return 0; }, [](const Receipt&) -> Count { return 0; },
+      // Only manually compacted history counts against the quota.
+      [&](const ExtendKeyRequest& it) -> Count {
+        return keys.space(it.space).head().manual ? it.key.size() : 0;
+      },
+      [&](const CompactRequest& it) -> Count { return keys.has_space(it.space) ? 0 : it.space.size(); },
+      [](const SetKeyRequest& it) -> Count { return it.key.size() + it.value.size(); },
+      [](const AppendKeyRequest& it) -> Count {
+        return it.key.size() + it.offset.value_or(0) + it.value.size();
+      },
+      []<class Request>(const Request& it) -> Count { return Request::kWrites ? encoded_size(it) : 0; }};
+  return std::visit(estimate, operation.step->value);
+}
+
+Error response_too_large() {
+  return {ErrorCode::Exhausted, "the response would exceed 3 MiB: read fewer values at once"};
+}
+
+}  // namespace pawl::store

@@ -1,0 +1,35 @@
+#pragma once
+// The store's write operations, on one group's tables. An operation that fails has changed nothing.
+
+#include <cstdint>
+#include <optional>
+
+#include "core/machine/store/reader.h"
+
+namespace pawl::store {
+
+struct Writer {
+  KeyTable& keys;
+  Reader reader;
+  const machine::LockTable& locks;
+  WallTime wall;
+  /// Of every write of the request.
+  std::uint64_t timestamp;
+  /// For `append_number`.
+  std::int64_t last_number = 0;
+  /// Output: the caller must delete the sequence that the operation names.
+  bool deletes_sequence = false;
+
+  /// Also runs reads, as the steps of a transaction need.
+  machine::Outcome write(const Step& step);
+  /// Redis INCRBY on an existing key, answered like one on a sequence.
+  machine::Outcome add_to_key(const machine::SequenceReserve& reserve);
+  /// Deletes a key whose time to live or session has ended.
+  void expire(const KeyName& name);
+};
+
+/// How many bytes the operation may add to what the quota limits.
+std::uint64_t added_bytes(const KeyTable& keys, const machine::StoreOperation& operation);
+Error response_too_large();
+
+}  // namespace pawl::store

@@ -1,0 +1,80 @@
+#include "core/node/commit/snapshot_read.h"
+
+#include <utility>
+
+#include "core/machine/commit/footprint.h"
+#include "core/machine/refuse.h"
+
+namespace pawl::node {
+
+SnapshotRead::SnapshotRead(machine::StoreOperation operation, std::uint64_t groups)
+    : operation_(std::move(operation)),
+      groups_(groups),
+      target_(commit::group_of(machine::Query(operation_), groups)) {}
+
+void SnapshotRead::start(TaskOutput& out) {
+  if (target_)
+    out.requests.emplace_back(*target_, machine::Query(operation_));
+  else if (store::request_as<store::ReadEventsRequest>(operation_) != nullptr)
+    out.response =
+        machine::refuse(ErrorCode::InvalidArgument, "group must be below " + std::to_string(groups_));
+  else
+    ask_for_clocks(out);
+}
+
+void SnapshotRead::ask_for_clocks(TaskOutput& out) {
+  phase_ = Phase::Clocks;
+  asked_ = store::operation({store::GetSpaceRequest{}});
+  for (GroupId group; group.value < groups_; group = group.next())
+    out.requests.emplace_back(group, machine::Query(asked_));
+  outstanding_ = out.requests.size();
+}
+
+void SnapshotRead::read(TaskOutput& out) {
+  phase_ = Phase::Reading;
+  const std::uint64_t highest = std::get<store::SpaceReply>(merged_->value).timestamp;
+  merged_.reset();
+  asked_ = operation_;
+  if (store::read_timestamp(asked_) == 0) {
+    store::ScanKeysRequest scan = *store::request_as<store::ScanKeysRequest>(operation_);
+    scan.as_of = highest;
+    asked_ = store::operation({std::move(scan)});
+  }
+  for (const auto& [group, clock] : clocks_) {
+    if (target_ && group != *target_) continue;
+    if (clock >= store::read_timestamp(asked_))
+      out.requests.emplace_back(group, machine::Query(asked_));
+    else
+      out.requests.emplace_back(group, commit::request(group, {commit::LoggedRead{asked_, highest}}));
+  }
+  outstanding_ = out.requests.size();
+}
+
+void SnapshotRead::on_outcome(GroupId group, machine::Outcome outcome, TaskOutput& out) {
+  if (phase_ == Phase::FirstTry) {
+    if (!outcome && outcome.error().code == ErrorCode::FutureRevision) return ask_for_clocks(out);
+    out.response = std::move(outcome);
+    return;
+  }
+  if (outcome) {
+    const store::StepResult& part = *std::get<machine::StoreResult>(*outcome).result;
+    if (phase_ == Phase::Clocks) clocks_[group] = std::get<store::SpaceReply>(part.value).timestamp;
+    if (merged_)
+      store::merge(asked_, *merged_, part);
+    else
+      merged_ = part;
+  } else if (!failure_ || outcome.error().revision > failure_->revision) {
+    failure_ = std::move(outcome.error());
+  }
+  if (--outstanding_ > 0) return;
+  if (failure_ && failure_->code == ErrorCode::Compacted && store::read_timestamp(operation_) == 0)
+    failure_ = Error{ErrorCode::Overloaded, "history was compacted while the scan began; try again"};
+  if (failure_)
+    out.response = std::unexpected(*std::move(failure_));
+  else if (phase_ == Phase::Reading || asked_ == operation_)
+    out.response = store::result(*std::move(merged_));
+  else
+    read(out);
+}
+
+}  // namespace pawl::node

@@ -1,0 +1,160 @@
+#include "core/node/commit/transaction_driver.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/marks.h"
+#include "core/machine/commit/footprint.h"
+#include "core/machine/refuse.h"
+#include "core/machine/requests/asked.h"
+#include "core/machine/requests/request_table.h"
+#include "core/machine/responses.h"
+#include "core/machine/roots.h"
+#include "core/machine/store/operations.h"
+
+namespace pawl::node {
+namespace {
+
+bool took_else(const machine::Outcome& outcome) {
+  const auto* done = outcome ? std::get_if<machine::Transacted>(&*outcome) : nullptr;
+  return done != nullptr && done->branch == machine::Branch::Else;
+}
+
+/// Whatever became of a Prepare, a transaction that is never decided has no effect.
+Error not_committed(const Error& cause) {
+  if (certainty(cause.code) == Certainty::DidNotHappen) return cause;
+  return {ErrorCode::NotLeader,
+          "nothing was changed: a group of the transaction did not respond in time; try again"};
+}
+
+}  // namespace
+
+TransactionDriver::TransactionDriver(machine::Request request, const Options& options, std::uint64_t owner)
+    : request_(std::move(request)),
+      plan_(request_, options.groups),
+      identity_{options.raft.self.value, options.life, owner},
+      home_(commit::group_of_name(machine::first_name(request_), options.groups)),
+      record_bytes_max_(options.retention.answer_bytes_max) {}
+
+void TransactionDriver::prepare(GroupId group, bool wait, TaskOutput& out) {
+  commit::Prepare message = plan_.parts().at(group).prepare;
+  message.node = identity_.node;
+  message.boot_id = identity_.boot_id;
+  message.owner = identity_.owner;
+  message.home = home_.value;
+  message.wait = wait;
+  if (const auto earlier = votes_.find(group); earlier != votes_.end())
+    message.replaces = earlier->second.number;
+  if (const store::Receipt* receipt = store::receipt_of(request_.operation))
+    message.pin_owner = receipt->pin_owner;
+  out.requests.emplace_back(group, commit::request(group, {std::move(message)}));
+  ++outstanding_;
+}
+
+/// A transaction waits in a group only while it holds nothing in a higher one, so there is no deadlock.
+void TransactionDriver::prepare_missing(TaskOutput& out) {
+  if (const auto busy = std::exchange(busy_, std::nullopt)) {
+    PAWL_SOMETIMES("commit.transaction-waits-its-turn");
+    for (auto it = votes_.lower_bound(*busy); it != votes_.end(); it = votes_.erase(it))
+      out.deliveries.push_back(
+          {it->first, {commit::Finish{.group = it->first.value, .number = it->second.number}}});
+    return prepare(*busy, true, out);
+  }
+  const bool is_last = votes_.size() + 1 == plan_.parts().size();
+  for (const auto& [group, part] : plan_.parts())
+    if (!votes_.contains(group)) prepare(group, is_last, out);
+}
+
+void TransactionDriver::on_deadline() {
+  if (!failure_)
+    failure_ = Error{ErrorCode::Overloaded,
+                     "nothing was changed: the deadline passed while the transaction was waiting"};
+}
+
+void TransactionDriver::on_outcome(GroupId group, machine::Outcome outcome, TaskOutput& out) {
+  if (proposed_) return on_decision(std::move(outcome), out);
+  if (!outcome) {
+    failure_ = not_committed(outcome.error());
+  } else if (const auto* vote = commit::reply_as<commit::Vote>(*outcome); vote->busy) {
+    busy_ = std::min(busy_.value_or(group), group);
+  } else {
+    votes_[group] = *vote;
+  }
+  if (--outstanding_ == 0) on_votes(out);
+}
+
+void TransactionDriver::on_votes(TaskOutput& out) {
+  // An earlier attempt may be what filled the quota, and then its stored response is due.
+  const bool is_full =
+      failure_ && (failure_->code == ErrorCode::QuotaExceeded || failure_->code == ErrorCode::Overloaded);
+  if (is_full && request_.key) return decide(std::unexpected(*failure_), false, out);
+  if (failure_) return abandon(std::unexpected(*failure_), out);
+  if (busy_ || votes_.size() < plan_.parts().size()) return prepare_missing(out);
+  for (const GroupId group : plan_.resolve_numbers(votes_)) prepare(group, false, out);
+  if (outstanding_ > 0) return;
+  const bool has_guard_ended =
+      std::ranges::any_of(votes_, [](const auto& it) { return it.second.guard_ended; });
+  decide(plan_.outcome(votes_, commit_timestamp()), !has_guard_ended, out);
+}
+
+std::uint64_t TransactionDriver::commit_timestamp() const {
+  std::uint64_t timestamp = 0;
+  for (const auto& [group, vote] : votes_) timestamp = std::max(timestamp, vote.timestamp);
+  return timestamp;
+}
+
+/// A refusal is decided too: only the home group knows that no hold was released while the votes were
+/// collected.
+void TransactionDriver::decide(machine::Outcome outcome, bool may_record, TaskOutput& out) {
+  commit::Decide message{
+      .home = home_.value, .timestamp = outcome ? commit_timestamp() : 0, .took_else = took_else(outcome)};
+  for (const auto& [group, vote] : votes_) {
+    if (group == home_)
+      message.number = vote.number;
+    else
+      message.others.push_back({group.value, vote.number});
+  }
+  if (request_.key) {
+    message.request_key = request_.key;
+    message.root = machine::root_of(machine::first_name(request_));
+    message.fingerprint = machine::asked_by(request_, machine::Edition::Current).fingerprint;
+    if (may_record) message.record = machine::outcome_to_record(request_, outcome);
+    if (message.record && machine::RequestTable::bytes_of(*message.record) > record_bytes_max_)
+      message.record =
+          machine::shortened(outcome, machine::key_revision_in(outcome).value_or(message.timestamp));
+  }
+  proposed_ = std::move(outcome);
+  out.requests.emplace_back(home_, commit::request(home_, {std::move(message)}));
+}
+
+void TransactionDriver::on_decision(machine::Outcome outcome, TaskOutput& out) {
+  if (!outcome && certainty(outcome.error().code) == Certainty::DidNotHappen)
+    return abandon(std::move(outcome), out);
+  if (!outcome) {
+    PAWL_SOMETIMES("commit.decision-is-unknown");
+    for (const auto& [group, vote] : votes_)
+      out.deliveries.push_back({home_, {commit::Resolve{group.value, vote.number}}});
+    out.response = std::move(outcome);
+    return;
+  }
+  if (const auto& instead = commit::reply_as<commit::Decided>(*outcome)->instead) {
+    if (!instead->has_value() || machine::fits(request_, **instead)) return abandon(*instead, out);
+    return abandon(machine::refuse(ErrorCode::KeyReused, "the idempotency key was used for another request"),
+                   out);
+  }
+  if (!proposed_->has_value()) return abandon(*std::move(proposed_), out);
+  PAWL_SOMETIMES("commit.transaction-commits");
+  const std::uint64_t timestamp = commit_timestamp();
+  for (const auto& [group, vote] : votes_)
+    if (group != home_)
+      out.deliveries.push_back(
+          {group, {commit::Finish{group.value, vote.number, timestamp, took_else(*proposed_)}}, home_});
+  out.response = std::move(proposed_);
+}
+
+void TransactionDriver::abandon(machine::Outcome response, TaskOutput& out) const {
+  for (const auto& [group, part] : plan_.parts()) out.deliveries.push_back({group, {identity_}});
+  out.response = std::move(response);
+}
+
+}  // namespace pawl::node

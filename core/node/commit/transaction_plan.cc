@@ -1,0 +1,160 @@
+#include "core/node/commit/transaction_plan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/overloaded.h"
+#include "core/machine/commit/footprint.h"
+#include "core/machine/refuse.h"
+#include "core/machine/responses.h"
+#include "core/machine/store/writer.h"
+
+namespace pawl::node {
+namespace {
+
+const std::string& name_in(const auto& step_or_condition) {
+  return std::visit([](const auto& it) -> const std::string& { return it.name; }, step_or_condition);
+}
+
+const store::SetKeyRequest* numbered_set(const machine::Step& step) {
+  const auto* set = store::request_as<store::SetKeyRequest>(step);
+  return set != nullptr && set->append_number ? set : nullptr;
+}
+
+/// A step on all groups has a result from each.
+void add_result(const machine::Step& step, const machine::StepAnswer& part, machine::StepAnswer& total) {
+  const auto* earlier = std::get_if<machine::StoreResult>(&total);
+  if (earlier == nullptr) {
+    total = part;
+    return;
+  }
+  store::StepResult merged = *earlier->result;
+  store::merge(std::get<machine::StoreOperation>(step), merged, *std::get<machine::StoreResult>(part).result);
+  total = store::result(std::move(merged));
+}
+
+}  // namespace
+
+void TransactionPlan::for_each_part(std::string_view name, const auto& visit) {
+  if (!name.empty()) return visit(parts_[commit::group_of_name(name, groups_)]);
+  for (GroupId group; group.value < groups_; group = group.next()) visit(parts_[group]);
+}
+
+TransactionPlan::TransactionPlan(machine::Request request, std::uint64_t groups) : groups_(groups) {
+  if (auto* transaction = std::get_if<machine::Transaction>(&request.operation)) {
+    transaction_ = std::move(*transaction);
+  } else {
+    transaction_.steps.push_back(*machine::step_of(std::move(request.operation)));
+    is_single_ = true;
+  }
+  if (request.guard)
+    for_each_part(request.guard->lock, [&](Part& part) { part.prepare.guard = request.guard; });
+  for (std::size_t at = 0; at < transaction_.conditions.size(); ++at) {
+    for_each_part(name_in(transaction_.conditions[at]), [&](Part& part) {
+      part.prepare.part->conditions.push_back(transaction_.conditions[at]);
+      part.conditions.push_back(at);
+    });
+  }
+  for (const machine::Branch branch : machine::kBranches) {
+    std::size_t position = 0;
+    for (const machine::Step& step : steps_of(transaction_, branch)) add_step(branch, position++, step);
+  }
+}
+
+void TransactionPlan::add_step(machine::Branch branch, std::size_t position, const machine::Step& step) {
+  for_each_part(name_in(step), [&](Part& part) {
+    if (numbered_set(step) != nullptr) {
+      has_unresolved_ = true;
+      part.prepare.claims.push_back({.root = std::string(machine::root_of(name_in(step))), .writes = true});
+      return;
+    }
+    machine::Transaction& own = *part.prepare.part;
+    if (branch == machine::Branch::Else && !own.else_steps) own.else_steps.emplace();
+    std::vector<machine::Step>& steps = branch == machine::Branch::Then ? own.steps : *own.else_steps;
+    std::vector<std::size_t>& positions = part.steps[static_cast<std::size_t>(branch)];
+    const auto place = positions.insert(std::ranges::lower_bound(positions, position), position);
+    steps.insert(steps.begin() + (place - positions.begin()), step);
+  });
+}
+
+std::set<GroupId> TransactionPlan::resolve_numbers(const Votes& votes) {
+  if (!std::exchange(has_unresolved_, false)) return {};
+  const machine::Outcome first = combine(votes);
+  if (!first) return {};
+  const auto& done = std::get<machine::Transacted>(*first);
+  std::set<GroupId> changed;
+  std::int64_t number = 0;
+  for (std::size_t at = 0; at < done.answers.size(); ++at) {
+    if (const auto* reserved = std::get_if<machine::Reserved>(&done.answers[at])) number = reserved->first;
+    const store::SetKeyRequest* unresolved = numbered_set(steps_of(transaction_, done.branch)[at]);
+    if (unresolved == nullptr) continue;
+    store::SetKeyRequest set = *unresolved;
+    set.key = numbered_keys_[at] = store::numbered_key(set, number);
+    set.append_number = false;
+    set.digits = 0;
+    const machine::Step step = store::operation({std::move(set)});
+    add_step(done.branch, at, step);
+    changed.insert(commit::group_of_name(name_in(step), groups_));
+  }
+  return changed;
+}
+
+machine::Outcome TransactionPlan::combine(const Votes& votes) const {
+  std::size_t failed = SIZE_MAX;
+  for (const auto& [group, vote] : votes) {
+    if (vote.fenced) return *vote.fenced;
+    if (vote.failed_condition) failed = std::min(failed, parts_.at(group).conditions[*vote.failed_condition]);
+  }
+  if (failed == SIZE_MAX) return combine_branch(votes, machine::Branch::Then);
+  if (transaction_.else_steps) return combine_branch(votes, machine::Branch::Else);
+  return machine::refuse_condition(transaction_.conditions[failed]);
+}
+
+machine::Outcome TransactionPlan::combine_branch(const Votes& votes, machine::Branch branch) const {
+  const auto steps = steps_of(transaction_, branch);
+  machine::Transacted done{std::vector<machine::StepAnswer>(steps.size(), machine::Missing{}), branch};
+  std::map<std::size_t, Error> errors;
+  for (const auto& [group, vote] : votes) {
+    const std::vector<std::size_t>& positions = parts_.at(group).steps[static_cast<std::size_t>(branch)];
+    if (positions.empty()) continue;
+    const commit::Trial& trial = branch == machine::Branch::Then ? *vote.then_branch : *vote.else_branch;
+    if (!trial.outcome->has_value()) {
+      errors.emplace(positions[trial.failed_step], trial.outcome->error());
+      continue;
+    }
+    const auto& answers = std::get<machine::Transacted>(**trial.outcome).answers;
+    for (std::size_t at = 0; at < positions.size(); ++at)
+      add_result(steps[positions[at]], answers[at], done.answers[positions[at]]);
+  }
+  if (errors.empty()) return done;
+  const auto& [position, error] = *errors.begin();
+  if (is_single_) return std::unexpected(error);
+  done.answers.resize(position);
+  return machine::refuse_step(done, steps.size(), name_in(steps[position]), error);
+}
+
+machine::Outcome TransactionPlan::outcome(const Votes& votes, std::uint64_t timestamp) const {
+  machine::Outcome combined = combine(votes);
+  if (!combined) return combined;
+  auto& answers = std::get<machine::Transacted>(*combined).answers;
+  std::size_t bytes = 0;
+  for (std::size_t at = 0; at < answers.size(); ++at) {
+    const auto* pending = std::get_if<machine::StoreResult>(&answers[at]);
+    if (pending == nullptr) continue;
+    store::StepResult result = *pending->result;
+    replace_timestamp(result, store::kPendingTimestamp, timestamp);
+    if (numbered_keys_.contains(at)) std::get<store::WriteReply>(result.value).key = numbered_keys_.at(at);
+    bytes += encoded_size(result);
+    answers[at] = store::result(std::move(result));
+  }
+  if (bytes > store::kResponseBytesMax) return std::unexpected(store::response_too_large());
+  if (!is_single_) return combined;
+  return std::visit(Overloaded{[](const machine::Missing&) {
+                                 return machine::refuse(ErrorCode::NotFound,
+                                                        "no such sequence: nothing to delete");
+                               },
+                               [](const auto& answer) { return machine::Outcome(answer); }},
+                    answers.front());
+}
+
+}  // namespace pawl::node

@@ -1,0 +1,53 @@
+#pragma once
+// Splits a transaction into one part for each group, and combines the groups' votes into its response.
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "core/machine/commit/messages.h"
+
+namespace pawl::node {
+
+class TransactionPlan {
+ public:
+  struct Part {
+    /// Its `part`, `guard` and `claims` are set.
+    commit::Prepare prepare{.part = machine::Transaction{}};
+    /// Where the part's conditions, and its steps of each branch, stand in the whole transaction.
+    std::vector<std::size_t> conditions{};
+    std::array<std::vector<std::size_t>, 2> steps{};
+  };
+  using Votes = std::map<GroupId, commit::Vote>;
+
+  /// The request is valid, and is a transaction or could be a step of one.
+  TransactionPlan(machine::Request request, std::uint64_t groups);
+
+  const std::map<GroupId, Part>& parts() const { return parts_; }
+
+  /// A key with `append_number` is unknown until its sequence's group has voted. This adds such steps to
+  /// their parts, and returns the groups that must vote again.
+  std::set<GroupId> resolve_numbers(const Votes& votes);
+  /// Every part has a vote. An error means that no branch is applied.
+  machine::Outcome outcome(const Votes& votes, std::uint64_t timestamp) const;
+
+ private:
+  void for_each_part(std::string_view name, const auto& visit);
+  void add_step(machine::Branch branch, std::size_t position, const machine::Step& step);
+  machine::Outcome combine(const Votes& votes) const;
+  machine::Outcome combine_branch(const Votes& votes, machine::Branch branch) const;
+
+  std::uint64_t groups_;
+  machine::Transaction transaction_;
+  /// The request was one operation, and gets that operation's response.
+  bool is_single_ = false;
+  std::map<GroupId, Part> parts_;
+  /// By position in the chosen branch.
+  std::map<std::size_t, std::string> numbered_keys_;
+  bool has_unresolved_ = false;
+};
+
+}  // namespace pawl::node
