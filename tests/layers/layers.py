@@ -58,6 +58,8 @@ LAYERS = {
     "core/node": Layer(pawl=("core/base", "core/clock", "core/raft", "core/machine"), forbidden=IMPURE_HEADERS),
     "core/client": Layer(pawl=("core/base", "core/machine"), forbidden=IMPURE_HEADERS),
     "core/wire": Layer(pawl=CORE, headers=PROTOBUF, libraries=PROTOBUF_LIB, forbidden=IMPURE_HEADERS),
+    # A build tool, linked into nothing.
+    "core/wire/generator": Layer(headers=PROTOBUF, libraries=PROTOBUF_LIB),
     "core/journal": Layer(pawl=("core/base", "core/raft", "core/wire"), forbidden=IMPURE_HEADERS),
     "core/identity": Layer(pawl=("core/base", "core/birth", "core/raft", "core/node", "core/wire"), forbidden=IMPURE_HEADERS),
     # The simulator serves any system; pawl is one of them, in a folder of its own.
@@ -109,7 +111,7 @@ LAYERS = {
 def layer_of(path):
     """The key in LAYERS of the folder that `path`, relative to the root, lies in; None outside all of them."""
     parts = pathlib.PurePosixPath(path).parts
-    for length in (2, 1):
+    for length in (3, 2, 1):
         key = "/".join(parts[:length])
         if key in LAYERS:
             return key
