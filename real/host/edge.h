@@ -59,6 +59,9 @@ struct GroupStatus {
   /// This node leads the group, and a replica is disconnected, far behind or not a voter yet.
   bool is_under_replicated = false;
   FeatureLevel level = kBaseLevel;
+  /// Keys of the default space, and keys and sequences with a time to live in any space.
+  std::uint64_t default_keys = 0;
+  std::uint64_t expiring_keys = 0;
 };
 
 struct MemberStatus {

@@ -147,6 +147,11 @@ class Host final : public Edge {
   std::uint64_t replicas() const { return group_count() > 1 ? node_.placement().replicas() : kNodesMax; }
   std::uint64_t group_count() const { return node_.group_count(); }
   FeatureLevel highest_level() const { return node_.highest_level(); }
+  /// Whether requests may use the level. During finalization the data directory has it before any log does.
+  bool serves_level(FeatureLevel level) const {
+    return raft().members().level >= level || level_gate_.waits_for(level) || highest_level() >= level;
+  }
+  const node::Group& group(GroupId id) const { return node_.group(id); }
   const Meter& meter() const { return meter_; }
   void wait_for_leaders(Duration patience) { meter_.wait_for_leaders(patience); }
   ClientAddresses client_addresses(NodeId member) const;

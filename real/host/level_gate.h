@@ -18,6 +18,7 @@ class LevelGate {
   }
   /// While the gate is closed, requests wait and the node is not ready.
   bool is_closed() const { return closed_until_ != kNever; }
+  bool waits_for(FeatureLevel level) const { return is_closed() && level_ >= level; }
   Instant wake_at() const { return closed_until_; }
 
  private:

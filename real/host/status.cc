@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/member_id.h"
+#include "core/machine/store/key_table.h"
 #include "real/base/clock.h"
 #include "real/host/host.h"
 
@@ -45,7 +46,9 @@ void Host::add_groups(NodeStatus& status) const {
                              .wanted_nodes = node_.placement().nodes_of(id),
                              .is_elsewhere = own.is_hollow,
                              .is_catching_up = is_catching_up(group.raft()),
-                             .level = group.raft().settled_members().members.level});
+                             .level = group.raft().settled_members().members.level,
+                             .default_keys = group.machine().keys().space("").key_count(),
+                             .expiring_keys = own.store.expiring_keys});
     if (id == kFirstGroup) {
       status.groups.back().wanted_nodes = status.groups.back().nodes;
       status.node = own;

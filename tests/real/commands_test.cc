@@ -20,7 +20,7 @@ TEST(Commands, AreFoundInAnyCaseAndOnce) {
     EXPECT_TRUE(names.insert(command.name).second) << command.name;
     EXPECT_EQ(command.first_key == 0, command.key_step == 0) << command.name;
   }
-  EXPECT_EQ(find_command("set"), nullptr);
+  EXPECT_EQ(find_command("hset"), nullptr);
 }
 
 TEST(Commands, CountTheirWordsAsRedisDoes) {
@@ -36,7 +36,7 @@ TEST(Commands, OthersSayWhatToWriteInstead) {
     EXPECT_EQ(find_command(advice.name), nullptr) << advice.name;
     EXPECT_NE(unknown_command(upper(advice.name)).find(advice.text), std::string::npos);
   }
-  EXPECT_NE(unknown_command("SET").find("SEQ.CREATE"), std::string::npos);
+  EXPECT_NE(unknown_command("FLUSHALL").find("SCAN"), std::string::npos);
   EXPECT_TRUE(unknown_command("nothing").starts_with("ERR unknown command 'nothing'"));
 }
 

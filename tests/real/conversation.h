@@ -71,6 +71,9 @@ class Conversation final : private NodeSide, private Clients, private Touched {
   const std::string& unread() const { return unread_; }
 
   NodeStatus view;
+  FeatureLevel level = kSupportedLevel;
+  /// What the local replica reports for every key.
+  std::optional<std::size_t> replica_value_size = 0;
   /// Not answered yet.
   std::vector<Asked> asked;
   /// What the node says to everything instead; with NotLeader it names the leader of `view`.
@@ -110,6 +113,10 @@ class Conversation final : private NodeSide, private Clients, private Touched {
     return member == kNobody ? "" : view.members[member.value - 1].client_addresses.resp;
   }
   bool can_serve() const override { return true; }
+  bool has_store() const override { return level > kBaseLevel; }
+  std::optional<std::size_t> value_size(std::string_view /*key*/) const override {
+    return replica_value_size;
+  }
 
   std::vector<ClientFacts> clients() const override { return {session_->facts()}; }
   std::optional<ClientFacts> client(std::uint64_t id) const override {

@@ -136,8 +136,7 @@ TEST_F(Groups, RedisClientsAreSentOnlyWhereTheirSlotIs) {
   EXPECT_TRUE(nodes.contains(" 4682-7021") && nodes.contains("myself,master") && !nodes.contains("slave"))
       << nodes;
 
-  EXPECT_TRUE(ask(1, {"DEL", "bar", "foo"}).starts_with("-CROSSSLOT "));
-  EXPECT_EQ(ask(1, {"DEL", "bar", "bar/x"}), ":2");
+  EXPECT_EQ(ask(1, {"DEL", "bar", "foo", "bar/x"}), ":2");
   RawClient pipeline(resp_port(1));
   pipeline.send("INCR foo\r\nINCR bar\r\nMGET foo bar\r\nKEYS *\r\n");
   const std::string expected = ":1\r\n:1\r\n*2\r\n$1\r\n1\r\n$1\r\n1\r\n*2\r\n$3\r\nbar\r\n$3\r\nfoo\r\n";

@@ -97,10 +97,10 @@ TEST(Parser, RefusesAboveEachLimitAndTakesTheLimit) {
   EXPECT_EQ(state_of("*131073\r\n" + bulk("DEL")), ParseState::TooLarge);
   expect_problem("*1048577\r\n", "multibulk length");
   EXPECT_EQ(state_of(array_of({std::string(kArgumentBytesMax, 'a')})), ParseState::Complete);
-  EXPECT_EQ(state_of("*1\r\n$65537\r\n"), ParseState::TooLarge);
+  EXPECT_EQ(state_of("*1\r\n$1572865\r\n"), ParseState::TooLarge);
   expect_problem("*1\r\n$536870913\r\n", "bulk length");
-  std::vector<std::string> words(32, std::string(kArgumentBytesMax, 'a'));
-  words.back().resize(kArgumentBytesMax - (array_of(words).size() - kCommandBytesMax));
+  std::vector<std::string> words(2, std::string(kCommandBytesMax / 2, 'a'));
+  words.back().resize(kCommandBytesMax / 2 - (array_of(words).size() - kCommandBytesMax));
   EXPECT_EQ(state_of(array_of(words)), ParseState::Complete);
   words.back() += 'a';
   EXPECT_EQ(state_of(array_of(words)), ParseState::TooLarge);

@@ -58,7 +58,8 @@ TEST_F(RedisCommands, ATransactionThatIsGivenUpHasNoEffect) {
 
 TEST_F(RedisCommands, WhatCannotBeQueuedOrDoneSpoilsAllOfIt) {
   RawClient client(port_);
-  for (const char* wrong : {"SET a 1", "INCR", "SCAN 0", "SEQ.LIST", "LOCK.ACQUIRE a 1000", "LOCK.GET a"}) {
+  for (const char* wrong :
+       {"HSET a b 1", "INCR", "SCAN 0", "SEQ.LIST", "LOCK.ACQUIRE a 1000", "LOCK.GET a"}) {
     EXPECT_EQ(lines(client, {"MULTI", "INCR a"}, 2), "+OK|+QUEUED|");
     EXPECT_TRUE(lines(client, {wrong}, 1).starts_with("-ERR")) << wrong;
     EXPECT_EQ(lines(client, {"INCR a", "EXEC"}, 2),
@@ -232,6 +233,7 @@ TEST_F(RedisCommands, ConnectionsAreWhatClientsExpect) {
   EXPECT_TRUE(other.rest().has_value());
   EXPECT_NE(client.ask({"INFO", "server"}).find("redis_version:"), std::string::npos);
   EXPECT_EQ(client.ask({"INFO", "replication"}).find("redis_version:"), std::string::npos);
+  EXPECT_EQ(client.ask({"INCR", "a"}), ":1");
   EXPECT_TRUE(client.ask({"DECR", "a"}).find("cannot be decremented") != std::string::npos);
   EXPECT_EQ(client.ask({"INCR"}), "-ERR wrong number of arguments for 'incr' command");
 }
@@ -269,7 +271,8 @@ TEST_F(RedisCommands, AConnectionThatWasEndedIsNotCounted) {
 
 TEST_F(RedisCommands, CommandsAreListedByWhatTheyAre) {
   RawClient client(port_);
-  EXPECT_EQ(lines(client, {"COMMAND LIST FILTERBY PATTERN incr*"}, 5), "*2|$4|incr|$6|incrby|");
+  EXPECT_EQ(lines(client, {"COMMAND LIST FILTERBY PATTERN incr*"}, 7),
+            "*3|$4|incr|$6|incrby|$11|incrbyfloat|");
   EXPECT_EQ(lines(client, {"COMMAND LIST FILTERBY MODULE x", "COMMAND LIST FILTERBY ACLCAT x"}, 2), "*0|*0|");
   EXPECT_EQ(lines(client, {"COMMAND LIST x", "COMMAND LIST FILTERBY x y"}, 2),
             "-ERR syntax error|-ERR syntax error|");

@@ -98,6 +98,8 @@ TEST_F(Sessions, NamesThatAreAskedForOneByOneAndWordsOfOwnCommandsAreBounded) {
   words[0] = "EXISTS";
   EXPECT_EQ(readable(one_.talk(command_bytes(words))), ":0");
   words.emplace_back("a");
+  EXPECT_EQ(readable(one_.talk(command_bytes(words))), ":0") << "as one transaction";
+  one_.level = kBaseLevel;
   EXPECT_THAT(readable(one_.talk(command_bytes(words))), StartsWith("-ERR this command takes at most 16384"));
   words.resize(1024);
   words[0] = "INFO";
@@ -269,8 +271,9 @@ TEST(SessionsOfGroups, EachLeaderIsTheMasterOfItsSlots) {
   EXPECT_THAT(info, AllOf(StartsWith("cluster_state:fail"), HasSubstr("cluster_slots_fail:4096")));
 }
 
-TEST(SessionsOfGroups, WhatIsOneEntryHasOneRoot) {
+TEST(SessionsOfGroups, AtTheBaseLevelATransactionHasOnePartitionKey) {
   Conversation four(4);
+  four.level = kBaseLevel;
   EXPECT_THAT(told(four, "MULTI;INCR a;INCR b;EXEC"), StartsWith("+OK +QUEUED +QUEUED -CROSSSLOT "));
   EXPECT_THAT(told(four, "SEQ.BATCH 2 a 1 b 1 CREATE"), StartsWith("-CROSSSLOT "));
   EXPECT_THAT(told(four, "WATCH a b"), StartsWith("-CROSSSLOT "));
@@ -278,6 +281,50 @@ TEST(SessionsOfGroups, WhatIsOneEntryHasOneRoot) {
   EXPECT_EQ(told(four, "MGET a b"), "[nil nil]");
   EXPECT_EQ(told(four, "WATCH a/x;MULTI;INCR {a}y;SEQ.BATCH 2 a 1 a/x 1 CREATE;EXEC"),
             "+OK +OK +QUEUED +QUEUED [:1 [:1 :1]]");
+}
+
+TEST(SessionsOfGroups, ACommandOverSeveralGroupsRunsAlone) {
+  for (const std::string command : {"MSET a 2 b 2", "MULTI;INCR a;INCR b;EXEC"}) {
+    Conversation four(4);
+    four.send(pipeline("SET a 1;" + command));
+    EXPECT_EQ(four.asked.size(), 1U);
+    EXPECT_THAT(told(four, "GET a"), EndsWith(" 2"));
+    four.send(pipeline(command + ";GET a"));
+    EXPECT_EQ(four.unread(), "GET a\n");
+  }
+}
+
+TEST(SessionsOfGroups, MgetStartsWithoutTheLog) {
+  Conversation four(4);
+  told(four, "SET a 1;INCR b");
+  four.send("MGET a b c\n");
+  ASSERT_EQ(four.asked.size(), 3U);
+  for (const auto& it : four.asked) EXPECT_TRUE(std::holds_alternative<machine::Query>(it.content));
+  EXPECT_EQ(told(four, ""), "[1 1 nil]");
+}
+
+TEST_F(Sessions, StringCommandsOfOneGroupAreSubmittedTogether) {
+  EXPECT_TRUE(are_taken_at_once("GET a;SET a 5;INCR a;GET a;APPEND a x;INCR a;GET a;MSET a 1 b 2;GETDEL b"));
+  EXPECT_EQ(answers(), "nil +OK :6 6 :2 -ERR value is not an integer or out of range 6x +OK 2");
+}
+
+TEST_F(Sessions, FewReadsOfLargeOrUnknownValuesArePendingAtOnce) {
+  for (const auto size : {std::optional<std::size_t>(), std::optional(kArgumentBytesMax)}) {
+    one_.replica_value_size = size;
+    EXPECT_FALSE(are_taken_at_once("GET a;GETRANGE b 0 1;GET c;GET d"));
+    EXPECT_EQ(one_.unread(), "GET d\n");
+    EXPECT_THAT(answers(), EndsWith("nil nil"));
+    EXPECT_EQ(one_.session().responder().reserved_bytes(), 0U);
+  }
+}
+
+TEST_F(Sessions, ValuesThatTheReplicaUnderestimatesCannotFillMemory) {
+  one_.talk(command_bytes({"SETRANGE", "a", "1000000", "x"}));
+  std::string gets;
+  for (int i = 0; i < 200; ++i) gets += "GET a\n";
+  const std::string said = one_.talk(gets);
+  EXPECT_LT(said.size(), 50U << 20U);
+  EXPECT_TRUE(said.ends_with("use a shorter pipeline\r\n"));
 }
 
 }  // namespace

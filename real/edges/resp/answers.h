@@ -31,6 +31,9 @@ class Answers {
     return last();
   }
 
+  /// The part of the TransferWindow that an expected answer holds.
+  std::size_t& reserved_bytes(AnswerNumber number) { return waiting_[number - first_].reserved_bytes; }
+
   /// The next answer is known now: `write(std::string&)` appends it.
   template <class Write>
   void add(const Write& write) {
@@ -77,6 +80,7 @@ class Answers {
  private:
   struct Waiting {
     std::size_t missing = 1;
+    std::size_t reserved_bytes = 0;
     std::string text;
     std::vector<std::string> parts;
     Join join = Join::Each;

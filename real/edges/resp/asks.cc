@@ -9,9 +9,10 @@
 #include "core/base/check.h"
 #include "core/machine/requests/request_key.h"
 #include "core/machine/roots.h"
+#include "real/edges/resp/key_answer.h"
+#include "real/edges/resp/key_replies.h"
 #include "real/edges/resp/responder.h"
 #include "real/edges/resp/topology.h"
-#include "real/edges/resp/transaction.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -30,12 +31,10 @@ bool may_succeed_alone(const Group& group, const Error& error) {
 }
 
 /// It goes through the log, and so keeps its place among changes.
-machine::Request look_in_log(const std::string& name) {
-  return {{}, machine::Transaction{{}, {machine::SequenceGet{name}}}};
-}
-
-PlannedAnswer plan_of_look() {
-  return {.shape = Shape::CurrentOrNil, .join = Join::Each, .steps = 1, .text = {}};
+machine::Request look_in_log(const std::string& name, bool has_store) {
+  return {
+      {},
+      machine::Transaction{{}, {has_store ? machine::Step(value_read(name)) : machine::SequenceGet{name}}}};
 }
 
 std::string_view name_of(const node::Ask& ask) {
@@ -85,21 +84,22 @@ void Asks::seal() {
   for (Group& group : combiner_.take()) {
     machine::Request request =
         group.total == 0
-            ? look_in_log(group.name)
-            : machine::Request{{}, machine::SequenceReserve{group.name, group.total, on_missing_}};
+            ? look_in_log(group.name, has_store())
+            : machine::Request{{}, machine::SequenceReserve{group.name, group.total, on_missing()}};
     const node::WhenNotLeader when_not_leader = way_of(group.name, group.when_not_leader);
     if (!group.has_looks) {
       node_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(request),
                 when_not_leader);
       continue;
     }
-    machine::Request look = look_in_log(group.name);
+    machine::Request look = look_in_log(group.name, has_store());
     const std::uint64_t slot = mixed_.add({.group = std::move(group)});
     node_.ask({this, token_of(Of::NumbersOfMixed, slot)}, std::move(request), when_not_leader);
     node_.ask({this, token_of(Of::LookOfMixed, slot)}, std::move(look), when_not_leader);
   }
   for (Group& group : looks_.take()) {
-    machine::Query query = machine::SequenceGet{group.name};
+    machine::Query query =
+        has_store() ? machine::Query(value_read(group.name)) : machine::SequenceGet{group.name};
     const node::WhenNotLeader when_not_leader = way_of(group.name, group.when_not_leader);
     node_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(query), when_not_leader);
   }
@@ -108,6 +108,7 @@ void Asks::seal() {
 void Asks::answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) {
   const auto of = static_cast<Of>(token & ((1U << kOfBits) - 1));
   const std::uint64_t slot = token >> kOfBits;
+  if (outcome) sizes_.observe(*outcome);
   if (of == Of::Single) return answer(singles_.take(slot), outcome, leader);
   if (of == Of::Group) return answer(groups_.take(slot), outcome, leader, nullptr);
   Mixed& half = mixed_.at(slot);
@@ -135,8 +136,9 @@ void Asks::answer(const Group& group, const machine::Outcome& outcome, NodeId le
       ask_one_by_one(group, share);
     } else if (share.by == 0 && is_unchanged && look->has_value()) {
       share.responder->settle(share.answer, 1, [&](std::string& out) {
-        add_planned(out, {plan_of_look()}, std::get<machine::Transacted>(**look),
-                    share.responder->protocol());
+        std::string text;
+        add_get_outcome(text, *look, share.responder->protocol());
+        out += within_limit(text, share.responder->buffered_bytes());
       });
     } else {
       refuse(group, share, outcome.error(), leader);
@@ -159,23 +161,31 @@ void Asks::deal_out(const Group& group, const machine::Reserved& range) {
   }
 }
 
+/// The window keeps a connection far below this limit, unless values grew after their sizes were estimated.
+std::string_view Asks::within_limit(std::string_view response, std::size_t buffered_bytes) const {
+  constexpr std::size_t kShortBytes = 4096;
+  if (response.size() <= kShortBytes || buffered_bytes <= budget_.each_max() + TransferWindow::kAllMax)
+    return response;
+  return "-ALREADYDONE the command ran, but its response exceeds this connection's buffer: use a shorter "
+         "pipeline\r\n";
+}
+
 void Asks::tell(const Group& group, const machine::Outcome& outcome, NodeId leader) {
   if (!outcome && outcome.error().code == ErrorCode::NotLeader) {
     for (const Share& share : group.shares) refuse(group, share, outcome.error(), leader);
     return;
   }
-  const auto* in_log = outcome ? std::get_if<machine::Transacted>(&*outcome) : nullptr;
   std::string text;
   std::optional<Protocol> written_for;
   for (const Share& share : group.shares) {
     const Protocol protocol = share.responder->protocol();
     if (std::exchange(written_for, protocol) != protocol) {
       text.clear();
-      in_log != nullptr ? add_planned(text, {plan_of_look()}, *in_log, protocol)
-                        : add_outcome(text, Shape::CurrentOrNil, outcome, protocol);
+      add_get_outcome(text, outcome, protocol);
     }
     share.responder->settle(share.answer, share.count, [&](std::string& out) {
-      for (std::size_t i = 0; i < share.count; ++i) out += text;
+      const std::size_t buffered = share.responder->buffered_bytes();
+      for (std::size_t i = 0; i < share.count; ++i) out += within_limit(text, buffered + i * text.size());
     });
   }
 }
@@ -183,12 +193,14 @@ void Asks::tell(const Group& group, const machine::Outcome& outcome, NodeId lead
 void Asks::ask_one_by_one(const Group& group, const Share& share) {
   share.responder->split(share.answer, share.count, Join::Each);
   for (std::size_t part = 0; part < share.count; ++part) {
-    machine::Request request{{}, machine::SequenceReserve{group.name, share.by, on_missing_}};
+    machine::Request request{{}, machine::SequenceReserve{group.name, share.by, on_missing()}};
     Single single{share.responder, share.answer, part, Shape::LastNumber};
     single.slot = slot_to_tell(group.name);
     if (share.by == 0) {
-      request = look_in_log(group.name);
-      single.then = std::make_shared<StepsAnswer>(plan_of_look());
+      request = look_in_log(group.name, has_store());
+      single.then = std::make_shared<GetAnswer>();
+    } else {
+      single.then = std::make_shared<KeyAnswer>(replies::last_reserved, "");
     }
     node_.ask({this, token_of(Of::Single, singles_.add(single))}, std::move(request),
               way_of(group.name, group.when_not_leader));
@@ -217,7 +229,7 @@ void Asks::answer(const Single& single, const machine::Outcome& outcome, NodeId 
     if (is_elsewhere) {
       add_refusal(out, outcome.error(), leader, *single.responder, single.slot);
     } else if (single.then) {
-      out += made;
+      out += within_limit(made, single.responder->buffered_bytes());
     } else {
       add_outcome(out, single.shape, outcome, single.responder->protocol());
     }
@@ -251,7 +263,7 @@ node::WhenNotLeader Asks::way_of(std::string_view name, node::WhenNotLeader want
 
 void Asks::add_refusal(std::string& out, const Error& error, NodeId leader, const Responder& responder,
                        std::optional<std::uint16_t> slot) const {
-  if (error.code != ErrorCode::NotLeader || !responder.wants_redirect()) return add_error(out, error);
+  if (error.code != ErrorCode::NotLeader || !responder.wants_redirect()) return add_key_error(out, error);
   std::string address = node_.address_of(leader);
   // Clients in cluster mode ask again by themselves after this one.
   if (address.empty() || !slot)

@@ -19,6 +19,7 @@
 #include "real/edges/resp/node_side.h"
 #include "real/edges/resp/parser.h"
 #include "real/edges/resp/shape.h"
+#include "real/edges/resp/transfer_window.h"
 
 namespace pawl::real::resp {
 
@@ -52,7 +53,7 @@ class Asks final : public Asker {
                  const std::shared_ptr<Responder>& responder) {
     combiner_.add(name, by, when_not_leader, responder);
   }
-  /// The last number handed out.
+  /// GET.
   void look(std::string_view name, node::WhenNotLeader when_not_leader,
             const std::shared_ptr<Responder>& responder) {
     looks_.add(name, 0, when_not_leader, responder);
@@ -81,7 +82,13 @@ class Asks final : public Asker {
   NodeStatus status() const { return node_.status(); }
   std::uint64_t group_count() const { return node_.group_count(); }
   bool redirects() const { return redirects_; }
-  machine::OnMissing on_missing() const { return on_missing_; }
+  bool has_store() const { return node_.has_store(); }
+  machine::OnMissing on_missing() const {
+    return on_missing_ == machine::OnMissing::Create && has_store() ? machine::OnMissing::CreateOrAddToKey
+                                                                    : on_missing_;
+  }
+  TransferWindow& window() { return window_; }
+  SizeEstimator& sizes() { return sizes_; }
   /// Whether somebody leads, or will soon.
   bool can_serve() const { return node_.can_serve(); }
   Clients& clients() { return clients_; }
@@ -135,6 +142,7 @@ class Asks final : public Asker {
 
   void answer(const Group& group, const machine::Outcome& outcome, NodeId leader,
               const machine::Outcome* look);
+  std::string_view within_limit(std::string_view response, std::size_t buffered_bytes) const;
   void tell(const Group& group, const machine::Outcome& outcome, NodeId leader);
   void deal_out(const Group& group, const machine::Reserved& range);
   void ask_one_by_one(const Group& group, const Share& share);
@@ -159,6 +167,8 @@ class Asks final : public Asker {
   std::deque<std::shared_ptr<Responder>> waiting_to_list_;
   std::vector<std::pair<std::shared_ptr<Responder>, Instant>> awaiting_leaders_;
   LeftLines left_lines_{node_};
+  TransferWindow window_;
+  SizeEstimator sizes_{node_};
   Combiner combiner_;
   Combiner looks_;
   Slots<Group> groups_;

@@ -110,8 +110,9 @@ void add_info(std::string& out, const CommandFacts& command, Protocol protocol) 
 }
 
 std::string_view type_of(const Argument& argument, const CommandFacts& command) {
-  constexpr std::array<std::string_view, 9> kNumbers{"n",      "count", "token", "ms",     "lease-ms",
-                                                     "cursor", "slot",  "id",    "version"};
+  constexpr auto kNumbers = std::to_array<std::string_view>(
+      {"n", "count", "token", "ms", "lease-ms", "cursor", "slot", "id", "version", "seconds", "unix-seconds",
+       "unix-ms", "start", "end", "offset"});
   switch (argument.kind) {
     case Argument::Kind::Token: return "pure-token";
     case Argument::Kind::Block: return "block";

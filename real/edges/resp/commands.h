@@ -65,6 +65,7 @@ std::string unknown_command(std::string_view name);
 std::string wrong_arity(const CommandFacts& command);
 /// The whole error for words that cannot be read: how to write the command, which is in the table.
 std::string wrong_words(const Command& command);
+std::string wrong_words(const CommandFacts& facts);
 
 /// Whether two words are equal but for the case of ASCII letters; `upper` has no lower-case ones.
 bool is_word(std::string_view word, std::string_view upper);

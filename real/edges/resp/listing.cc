@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/machine/requests/request_key.h"
+#include "core/machine/store/operations.h"
 #include "real/edges/resp/asks.h"
 #include "real/edges/resp/budget.h"
 #include "real/edges/resp/commands.h"
@@ -23,34 +24,69 @@ const std::string* Cursors::find(std::uint64_t cursor) const {
   return &names_[cursor + names_.size() - next_];
 }
 
-machine::Query NamePages::query(std::optional<std::string> after) const {
-  return machine::SequenceList{.prefix = pattern_.substr(0, pattern_.find_first_of("*?[\\")),
-                               .after = std::move(after),
-                               .limit = page_};
+machine::Query NameReader::query(std::optional<std::string> after) {
+  after_ = after;
+  // No sequence name sorts between a long key and its first bytes.
+  if (after && after->size() > kNameBytesMax) after->resize(kNameBytesMax);
+  return machine::SequenceList{.prefix = prefix_, .after = std::move(after), .limit = page_};
 }
 
-bool NamePages::answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) {
+/// The keys within the range that the page of sequences covers.
+machine::Query NameReader::key_query() const {
+  store::ScanKeysRequest scan;
+  scan.prefix = prefix_;
+  if (after_) scan.start = *after_ + '\0';
+  if (more_) scan.end = names_.back();
+  scan.limit = static_cast<std::uint32_t>(page_);
+  scan.omit_values = true;
+  return store::operation({std::move(scan)});
+}
+
+void NameReader::merge_keys(const machine::Answer& answer) {
+  const auto& page = *store::reply_as<store::ScanKeysReply>(answer);
+  if (!page.next.empty()) {
+    std::erase_if(names_, [&](const std::string& name) { return name >= page.next; });
+    more_ = true;
+  }
+  for (const store::KeyValue& entry : page.entries) names_.push_back(entry.key);
+  std::ranges::sort(names_);
+  // A sequence can be replaced by a key between the two reads.
+  names_.erase(std::ranges::unique(names_).begin(), names_.end());
+}
+
+bool NameReader::answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) {
   if (!outcome) {
     add_error(out, outcome.error());
     return true;
   }
-  const auto& page = std::get<machine::Listed>(*outcome);
-  for (const machine::Sequence& sequence : page.sequences) {
-    const GroupId group =
-        group_of_slot(machine::slot_of_root(machine::root_of(sequence.name)), groups_.size());
-    if (!groups_[group.value] || !is_like(sequence.name, pattern_)) continue;
-    add_bulk(found_, sequence.name);
-    ++count_;
-  }
-  const bool goes_on = page.more && !page.sequences.empty();
-  if (until_ == Until::PageEnd) {
-    add_array(out, 2);
-    add_bulk(out, goes_on ? std::to_string(asks.cursors().add(page.sequences.back().name)) : "0");
-  } else if (goes_on) {
-    if (found_.size() < asks.budget().each_max()) {
-      asks.ask(single, query(page.sequences.back().name), node::WhenNotLeader::Forward);
+  if (const auto* page = std::get_if<machine::Listed>(&*outcome)) {
+    names_.clear();
+    for (const machine::Sequence& sequence : page->sequences) names_.push_back(sequence.name);
+    more_ = page->more && !names_.empty();
+    if (asks.has_store()) {
+      asks.ask(single, key_query(), node::WhenNotLeader::Forward);
       return false;
     }
+  } else {
+    merge_keys(*outcome);
+  }
+  if (take_page(names_, more_ && !names_.empty(), asks, out)) return true;
+  asks.ask(single, query(names_.back()), node::WhenNotLeader::Forward);
+  return false;
+}
+
+bool NamePages::take_page(const std::vector<std::string>& names, bool more, Asks& asks, std::string& out) {
+  for (const std::string& name : names) {
+    const GroupId group = group_of_slot(machine::slot_of_root(machine::root_of(name)), groups_.size());
+    if (!groups_[group.value] || !is_like(name, pattern_)) continue;
+    add_bulk(found_, name);
+    ++count_;
+  }
+  if (until_ == Until::PageEnd) {
+    add_array(out, 2);
+    add_bulk(out, more ? std::to_string(asks.cursors().add(names.back())) : "0");
+  } else if (more) {
+    if (found_.size() < asks.budget().each_max()) return false;
     add_error(out, "ERR too many matching names for one response: use SCAN");
     return true;
   }
@@ -59,30 +95,18 @@ bool NamePages::answer(const machine::Outcome& outcome, const Single& single, As
   return true;
 }
 
-machine::Query SlotNames::query(std::optional<std::string> after) {
-  return machine::SequenceList{.prefix = "", .after = std::move(after), .limit = kListPageMax};
-}
-
-bool SlotNames::answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) {
-  if (!outcome) {
-    add_error(out, outcome.error());
-    return true;
-  }
-  const auto& page = std::get<machine::Listed>(*outcome);
-  for (const machine::Sequence& sequence : page.sequences) {
+bool SlotNames::take_page(const std::vector<std::string>& names, bool more, Asks& asks, std::string& out) {
+  for (const std::string& name : names) {
     if (count_ == count_max_) break;
-    if (slot_of(sequence.name) != slot_) continue;
-    if (tell_ == Tell::Names) add_bulk(found_, sequence.name);
+    if (slot_of(name) != slot_) continue;
+    if (tell_ == Tell::Names) add_bulk(found_, name);
     ++count_;
   }
   if (found_.size() >= asks.budget().each_max()) {
     add_error(out, "ERR the names exceed the response size limit: request fewer");
     return true;
   }
-  if (count_ < count_max_ && page.more && !page.sequences.empty()) {
-    asks.ask(single, query(page.sequences.back().name), node::WhenNotLeader::Forward);
-    return false;
-  }
+  if (count_ < count_max_ && more) return false;
   tell_ == Tell::Names ? add_array(out, count_) : add_integer(out, static_cast<std::int64_t>(count_));
   out += found_;
   return true;

@@ -28,22 +28,44 @@ class Cursors {
   std::uint64_t next_ = 1;
 };
 
+/// Reads the names of sequences and keys as one list in byte order.
+class NameReader : public Continuation {
+ public:
+  NameReader(std::string prefix, std::uint64_t page) : prefix_(std::move(prefix)), page_(page) {}
+
+  /// Begins a page; `after` is where the previous one ended.
+  machine::Query query(std::optional<std::string> after);
+  bool answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) final;
+
+ private:
+  /// Appends the reply and returns true, or returns false to get the next page, which requires `more`.
+  virtual bool take_page(const std::vector<std::string>& names, bool more, Asks& asks, std::string& out) = 0;
+  machine::Query key_query() const;
+  void merge_keys(const machine::Answer& answer);
+
+  std::string prefix_;
+  std::uint64_t page_;
+  std::optional<std::string> after_;
+  std::vector<std::string> names_;
+  bool more_ = false;
+};
+
 /// A page of names that fit a pattern.
-class NamePages final : public Continuation {
+class NamePages final : public NameReader {
  public:
   enum class Until : std::uint8_t { PageEnd, End };
 
   /// `groups` says for each group whether its names are included.
   NamePages(std::string pattern, std::uint64_t page, Until until, std::vector<bool> groups)
-      : pattern_(std::move(pattern)), page_(page), until_(until), groups_(std::move(groups)) {}
-
-  /// What to ask first; `after`: where an earlier page ended.
-  machine::Query query(std::optional<std::string> after) const;
-  bool answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) override;
+      : NameReader(pattern.substr(0, pattern.find_first_of("*?[\\")), page),
+        pattern_(std::move(pattern)),
+        until_(until),
+        groups_(std::move(groups)) {}
 
  private:
+  bool take_page(const std::vector<std::string>& names, bool more, Asks& asks, std::string& out) override;
+
   std::string pattern_;
-  std::uint64_t page_;
   Until until_;
   std::vector<bool> groups_;
   std::string found_;
@@ -52,17 +74,16 @@ class NamePages final : public Continuation {
 
 /// The names of one slot, or how many there are. Nothing knows names by their slots, so all are looked at, a
 /// page at a time.
-class SlotNames final : public Continuation {
+class SlotNames final : public NameReader {
  public:
   enum class Tell : std::uint8_t { Count, Names };
 
   SlotNames(std::uint16_t slot, std::uint64_t count_max, Tell tell)
-      : slot_(slot), count_max_(count_max), tell_(tell) {}
-
-  static machine::Query query(std::optional<std::string> after);
-  bool answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) override;
+      : NameReader("", kListPageMax), slot_(slot), count_max_(count_max), tell_(tell) {}
 
  private:
+  bool take_page(const std::vector<std::string>& names, bool more, Asks& asks, std::string& out) override;
+
   std::uint16_t slot_;
   std::uint64_t count_max_;
   Tell tell_;

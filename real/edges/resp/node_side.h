@@ -3,7 +3,9 @@
 // state machine in memory.
 
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "core/node/effects.h"
 #include "real/host/edge.h"
@@ -23,6 +25,10 @@ class NodeSide {
   virtual std::string address_of(NodeId member) const = 0;
   /// Whether somebody leads, or will soon.
   virtual bool can_serve() const = 0;
+  /// Whether requests may use the key/value store and span groups (feature level 2).
+  virtual bool has_store() const = 0;
+  /// The length of a key's value in the local replica, which may lag; none without a replica.
+  virtual std::optional<std::size_t> value_size(std::string_view key) const = 0;
 
  protected:
   ~NodeSide() = default;

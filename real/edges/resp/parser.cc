@@ -82,7 +82,7 @@ ParseResult parse_array(std::string_view bytes, Command& command) {
     if (length.state == ParseState::Malformed) return malformed(kWrongLength);
     if (length.state == ParseState::Incomplete) return incomplete(at + rest_bytes_min, command);
     if (length.value > kArgumentBytesMax)
-      return too_large("an argument has at most 65536 bytes (names and keys 1024)");
+      return too_large("an argument has at most 1572864 bytes (keys 4096, other names 1024)");
     const std::size_t end = length.next + length.value;
     if (end + 2 > kCommandBytesMax) return too_large(kTooManyBytes);
     if (bytes.size() < end + 2) return incomplete(end + 2 + rest_bytes_min - kArgumentBytesMin, command);

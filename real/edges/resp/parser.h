@@ -16,8 +16,8 @@ namespace pawl::real::resp {
 
 /// More than the names and counts of the largest transaction.
 inline constexpr std::size_t kWordsMax = 1U << 17U;
-/// Far more than any name or key.
-inline constexpr std::size_t kArgumentBytesMax = 64U << 10U;
+/// The largest value of a key.
+inline constexpr std::size_t kArgumentBytesMax = 1536U << 10U;
 /// A whole command with its framing: as much as a transaction may count.
 inline constexpr std::size_t kCommandBytesMax = 2U << 20U;
 inline constexpr std::size_t kInlineBytesMax = 4096;

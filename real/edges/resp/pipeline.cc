@@ -2,8 +2,12 @@
 
 #include <utility>
 
+#include "core/machine/commit/footprint.h"
 #include "core/machine/roots.h"
+#include "core/machine/store/operations.h"
 #include "real/edges/resp/commands.h"
+#include "real/edges/resp/double_read.h"
+#include "real/edges/resp/key_answer.h"
 #include "real/edges/resp/lock_wait.h"
 #include "real/edges/resp/transaction.h"
 
@@ -23,6 +27,26 @@ std::string line_of(const machine::Request& request) {
   const bool is_the_connections =
       acquire != nullptr && acquire->wait > Duration{} && !request.key && !request.guard;
   return is_the_connections ? acquire->name : std::string();
+}
+
+bool is_single_read(const KeyCommand& command) {
+  const auto* operation = std::get_if<machine::StoreOperation>(&command.steps.front());
+  return command.steps.size() == 1 && operation != nullptr && !store::writes(*operation);
+}
+
+/// Moves the steps and options out of `command`.
+machine::Request take_request(KeyCommand& command) {
+  machine::Request request{std::move(command.idempotency_key), {}, std::move(command.guard)};
+  if (command.steps.size() > 1 || is_single_read(command)) {
+    machine::Transaction transaction{std::move(command.conditions), std::move(command.steps)};
+    if (!transaction.conditions.empty()) transaction.else_steps.emplace();
+    request.operation = std::move(transaction);
+  } else if (auto* reserve = std::get_if<machine::SequenceReserve>(&command.steps.front())) {
+    request.operation = std::move(*reserve);
+  } else {
+    request.operation = std::get<machine::StoreOperation>(std::move(command.steps.front()));
+  }
+  return request;
 }
 
 }  // namespace
@@ -54,29 +78,47 @@ bool Pipeline::may_change() {
 bool Pipeline::run_increment(std::string_view name, std::int64_t by) {
   if (responder_.pending_count() >= kPendingMax || !may_change()) return false;
   asked_kind_ = Kind::Change;
-  const bool is_sound = is_sound_name(name) && by >= 1 && by <= kCombinedCountMax;
-  if (is_sound) {
-    asks_.increment(name, by, when_not_leader(), responder_.shared_from_this());
-  } else {
-    // Alone, so that the node's refusal reaches nobody else.
-    machine::Request request{{}, machine::SequenceReserve{std::string(name), by, asks_.on_missing()}};
-    asks_.ask({responder_.shared_from_this(), responder_.answers().expect(), kWhole, Shape::LastNumber},
-              std::move(request), when_not_leader());
-  }
+  asks_.increment(name, by, when_not_leader(), responder_.shared_from_this());
   responder_.add_pending(1);
   return true;
 }
 
+Pipeline::Kind Pipeline::kind_of_read() {
+  if (responder_.pending_count() > 0) return asked_kind_;
+  return is_change_ahead() ? Kind::Change : Kind::Look;
+}
+
+void Pipeline::add_pending(Kind kind, std::size_t reserved_bytes) {
+  if (responder_.pending_count() == 0) written_bytes_ /= 2;
+  asked_kind_ = kind;
+  responder_.add_pending(1);
+  responder_.reserve(reserved_bytes);
+}
+
 bool Pipeline::run_look(std::string_view name) {
   if (responder_.pending_count() >= kPendingMax) return false;
-  if (responder_.pending_count() == 0) asked_kind_ = is_change_ahead() ? Kind::Change : Kind::Look;
-  if (asked_kind_ == Kind::Look) {
+  const std::size_t bytes = asks_.has_store() ? asks_.sizes().of_value(name, written_bytes_) : 0;
+  if (!asks_.window().admits(responder_, bytes)) return false;
+  const Kind kind = kind_of_read();
+  if (kind == Kind::Look) {
     asks_.look(name, when_not_leader(), responder_.shared_from_this());
   } else {
     asks_.look_among_changes(name, when_not_leader(), responder_.shared_from_this());
   }
-  responder_.add_pending(1);
+  add_pending(kind, bytes);
   return true;
+}
+
+bool Pipeline::ask(KeyCommand command) {
+  const bool is_query =
+      is_single_read(command) && !command.guard && !command.idempotency_key && kind_of_read() == Kind::Look;
+  node::Ask content =
+      is_query
+          ? node::Ask(machine::Query(std::get<machine::StoreOperation>(std::move(command.steps.front()))))
+          : take_request(command);
+  return submit(content,
+                std::make_shared<KeyAnswer>(std::move(command.reply), std::move(command.error_for_sequence)),
+                {.is_slow = command.is_slow, .may_skip_log = true});
 }
 
 bool Pipeline::ask(SequenceCommand command) {
@@ -87,14 +129,17 @@ bool Pipeline::ask(SequenceCommand command) {
     return responder_.say_error("ERR this command takes at most 16384 names: split it into several commands");
   if (query != nullptr) return ask_looks(std::move(command));
   if (responder_.pending_count() >= kPendingMax || !may_change()) return false;
+  const bool runs_alone = spans_groups(command.content);
+  if (runs_alone && responder_.pending_count() > 0) return false;
   asked_kind_ = Kind::Change;
   if (command.is_apart) return ask_parts(std::move(command));
   Single single{responder_.shared_from_this(), responder_.answers().expect(), kWhole, command.shape};
   const auto& request = std::get<machine::Request>(command.content);
   single.line = line_of(request);
   if (command.blocks) single.then = std::make_shared<LockWait>(request);
-  is_blocked_ = command.blocks;
-  asks_.ask(std::move(single), std::move(command.content), when_not_leader());
+  is_blocked_ = command.blocks || runs_alone;
+  asks_.ask(std::move(single), std::move(command.content),
+            runs_alone ? node::WhenNotLeader::Forward : when_not_leader());
   responder_.add_pending(1);
   return true;
 }
@@ -140,19 +185,46 @@ bool Pipeline::ask_together(SequenceCommand command) {
   if (!may_change()) return false;
   TransactionQueue steps;
   if (const auto added = steps.add(std::move(command)); !added) return responder_.say_error(added.error());
-  return ask_transaction({steps.take_key(), steps.take_transaction(), steps.take_guard()},
-                         std::make_shared<StepsAnswer>(std::move(steps.take_plan().front())));
+  node::Ask whole = machine::Request{steps.take_key(), steps.take_transaction(), steps.take_guard()};
+  return submit(whole, std::make_shared<StepsAnswer>(std::move(steps.take_plan().front())));
 }
 
-bool Pipeline::ask_transaction(machine::Request whole, std::shared_ptr<Continuation> then) {
-  if (asks_.group_count() > 1 && !machine::common_root(whole))
+bool Pipeline::spans_groups(const node::Ask& content) const {
+  const auto* request = std::get_if<machine::Request>(&content);
+  if (request == nullptr ||
+      (!request->guard && !std::holds_alternative<machine::Transaction>(request->operation)))
+    return false;
+  return asks_.has_store() && !commit::group_of(*request, asks_.group_count());
+}
+
+bool Pipeline::submit(node::Ask& content, std::shared_ptr<Continuation> then, SubmitOptions options) {
+  const auto* request = std::get_if<machine::Request>(&content);
+  if (responder_.pending_count() >= kPendingMax || (request != nullptr && !may_change())) return false;
+  if (request != nullptr && !asks_.has_store() && asks_.group_count() > 1 && !machine::common_root(*request))
     return responder_.say_error("CROSSSLOT Keys in request don't hash to the same slot: " +
                                 node::several_roots().detail);
-  asked_kind_ = Kind::Change;
-  asks_.ask({responder_.shared_from_this(), responder_.answers().expect(), kWhole, Shape::LastNumber,
-             std::move(then)},
-            std::move(whole), when_not_leader());
-  responder_.add_pending(1);
+  const bool runs_alone = spans_groups(content);
+  if (runs_alone && responder_.pending_count() > 0) return false;
+  const std::size_t sent = request != nullptr ? machine::size_bytes(*request) : 0;
+  const std::size_t bytes = std::max(sent + asks_.sizes().of_response(content, written_bytes_),
+                                     options.is_slow ? TransferWindow::kEachMax : 0);
+  if (!asks_.window().admits(responder_, bytes)) return false;
+  // Reading twice blocks the connection, so within one group a pipeline is faster through the log.
+  const bool is_only_command =
+      responder_.pending_count() == 0 && ahead_.empty() && !responder_.wants_redirect();
+  const bool reads_twice = options.may_skip_log && (runs_alone || is_only_command) && request != nullptr &&
+                           can_read_twice(*request);
+  Single single{responder_.shared_from_this(), responder_.answers().expect(), kWhole, Shape::LastNumber,
+                std::move(then)};
+  add_pending(request != nullptr ? Kind::Change : Kind::Look, bytes);
+  written_bytes_ = std::max(written_bytes_, sent);
+  is_blocked_ = runs_alone || reads_twice;
+  if (reads_twice) {
+    read_twice(asks_, std::move(single), std::get<machine::Request>(std::move(content)));
+  } else {
+    asks_.ask(std::move(single), std::move(content),
+              runs_alone ? node::WhenNotLeader::Forward : when_not_leader());
+  }
   return true;
 }
 

@@ -3,18 +3,25 @@
 //
 // Writes keep their order in the log. A read that follows pending writes, or has a write behind it in the
 // received bytes, goes through the log with them; other reads query the leader without writing anything.
+// A request over several groups has no place in one log, so it runs alone.
 
 #include <cstdint>
 #include <memory>
 #include <string_view>
 
 #include "real/edges/resp/asks.h"
+#include "real/edges/resp/key_command.h"
 #include "real/edges/resp/responder.h"
 #include "real/edges/resp/sequence_command.h"
 
 namespace pawl::real::resp {
 
-inline bool is_sound_name(std::string_view name) { return !name.empty() && name.size() <= kNameBytesMax; }
+struct SubmitOptions {
+  /// Writing the reply is expensive, so few such commands may be pending.
+  bool is_slow = false;
+  /// A transaction that only reads may run as in double_read.h.
+  bool may_skip_log = false;
+};
 
 /// A method that returns false has done nothing: call it again when responses have arrived.
 class Pipeline {
@@ -33,12 +40,14 @@ class Pipeline {
   bool awaits_change() const { return responder_.pending_count() > 0 && asked_kind_ == Kind::Change; }
   bool may_change();
 
-  /// The fast paths of INCR and GET, which are combined across connections.
+  /// The fast paths of INCR and GET, which are combined across connections. They require
+  /// is_sequence_name(name), and `by` from 1 to kCombinedCountMax.
   bool run_increment(std::string_view name, std::int64_t by);
   bool run_look(std::string_view name);
   bool ask(SequenceCommand command);
-  /// Requires may_change().
-  bool ask_transaction(machine::Request whole, std::shared_ptr<Continuation> then);
+  bool ask(KeyCommand command);
+  /// Moves from `content` unless it returns false.
+  bool submit(node::Ask& content, std::shared_ptr<Continuation> then, SubmitOptions options = {});
   bool list(std::shared_ptr<Continuation> then, machine::Query first);
 
  private:
@@ -46,6 +55,9 @@ class Pipeline {
   enum class Kind : std::uint8_t { Change, Look };
 
   bool is_change_ahead();
+  Kind kind_of_read();
+  bool spans_groups(const node::Ask& content) const;
+  void add_pending(Kind kind, std::size_t reserved_bytes);
   bool ask_looks(SequenceCommand command);
   bool ask_parts(SequenceCommand command);
   bool ask_together(SequenceCommand command);
@@ -58,6 +70,8 @@ class Pipeline {
   std::string_view ahead_;
   /// Consecutive searches of `ahead_` that found no write.
   int vain_looks_ahead_ = 0;
+  /// The size of the largest recent write, which the local replica may not show yet.
+  std::size_t written_bytes_ = 0;
   Kind asked_kind_ = Kind::Change;
   bool is_blocked_ = false;
 };

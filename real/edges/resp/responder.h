@@ -9,6 +9,7 @@
 #include "real/edges/resp/answers.h"
 #include "real/edges/resp/lock_places.h"
 #include "real/edges/resp/reply.h"
+#include "real/edges/resp/transfer_window.h"
 
 namespace pawl::real::resp {
 
@@ -24,8 +25,8 @@ class Touched {
 class Responder : public std::enable_shared_from_this<Responder> {
  public:
   /// `out` and `owner` must live until close().
-  Responder(std::string& out, Touched& owner, LeftLines& left_lines)
-      : out_(&out), answers_(out), owner_(&owner), lock_places_(left_lines) {}
+  Responder(std::string& out, Touched& owner, LeftLines& left_lines, TransferWindow& window)
+      : out_(&out), answers_(out), owner_(&owner), lock_places_(left_lines), window_(window) {}
 
   Protocol protocol() const { return protocol_; }
   void set_protocol(Protocol protocol) { protocol_ = protocol; }
@@ -55,6 +56,13 @@ class Responder : public std::enable_shared_from_this<Responder> {
   /// Commands, or parts of commands, that the node has not answered.
   std::size_t pending_count() const { return pending_count_; }
   void add_pending(std::size_t count) { pending_count_ += count; }
+  /// Holds a part of the window until the newest expected response arrives.
+  void reserve(std::size_t bytes) {
+    answers_.reserved_bytes(answers_.last()) += bytes;
+    reserved_bytes_ += bytes;
+    window_.reserve(bytes);
+  }
+  std::size_t reserved_bytes() const { return reserved_bytes_; }
   /// Records a request that was submitted alone, not combined with others.
   void has_asked(AnswerNumber number) { last_asked_ = number; }
   bool has_asked_behind(AnswerNumber number) const { return last_asked_ > number; }
@@ -62,6 +70,7 @@ class Responder : public std::enable_shared_from_this<Responder> {
   void settle(AnswerNumber number, std::size_t commands, const Write& write) {
     if (is_closed_) return;
     pending_count_ -= commands;
+    release(answers_.reserved_bytes(number));
     answers_.settle(number, write);
     owner_->touched();
   }
@@ -71,6 +80,7 @@ class Responder : public std::enable_shared_from_this<Responder> {
   void settle_part(AnswerNumber number, std::size_t part, std::string text) {
     if (is_closed_) return;
     --pending_count_;
+    release(std::exchange(answers_.reserved_bytes(number), 0));
     answers_.settle_part(number, part, std::move(text));
     owner_->touched();
   }
@@ -90,16 +100,25 @@ class Responder : public std::enable_shared_from_this<Responder> {
   /// The connection is gone: later responses are dropped.
   void close() {
     is_closed_ = true;
+    release(reserved_bytes_);
     lock_places_.close();
   }
   bool is_closing() const { return is_closing_; }
   bool is_closed() const { return is_closed_; }
 
  private:
+  void release(std::size_t bytes) {
+    if (bytes == 0) return;
+    reserved_bytes_ -= bytes;
+    window_.release(bytes);
+  }
+
   std::string* out_;
   Answers answers_;
   Touched* owner_;
   LockPlaces lock_places_;
+  TransferWindow& window_;
+  std::size_t reserved_bytes_ = 0;
   std::string* diverted_ = nullptr;
   std::size_t pending_count_ = 0;
   AnswerNumber last_asked_ = 0;

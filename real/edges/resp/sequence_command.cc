@@ -95,13 +95,13 @@ std::optional<Options> read_options(const Command& command, std::size_t at,
 
 Read read_increment(const Command& command, machine::OnMissing on_missing) {
   const bool has_count = is_word(command[0], "INCRBY");
-  const auto options = read_options(command, has_count ? 3 : 2, {"GUARD"});
+  const auto options = read_options(command, has_count ? 3 : 2, {"GUARD", "KEY"});
   if (!options) return std::unexpected(wrong_arity(*find_command(command[0])));
   const auto count = has_count ? read_integer(command[2]) : std::optional<std::int64_t>(1);
   if (!count) return no_integer();
-  return one(
-      Request{{}, machine::SequenceReserve{std::string(command[1]), *count, on_missing}, options->guard},
-      Shape::LastNumber);
+  return one(Request{options->key, machine::SequenceReserve{std::string(command[1]), *count, on_missing},
+                     options->guard},
+             Shape::LastNumber);
 }
 
 Read read_create(const Command& command) {

@@ -1,6 +1,6 @@
 #pragma once
 // The commands that ask the node something, from words to asks. Pure. How each is written stands in
-// commands.cc.
+// command_table.cc.
 
 #include <expected>
 #include <optional>

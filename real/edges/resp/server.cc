@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/machine/requests/request_key.h"
+#include "core/machine/store/key_table.h"
 #include "real/base/clock.h"
 #include "real/edges/resp/topology.h"
 
@@ -111,7 +113,16 @@ void Server::tell_that_one_gave_way() {
       connections_max_, counts_.gave_way - std::exchange(told_gave_way_, counts_.gave_way));
 }
 
+std::optional<std::size_t> Server::value_size(std::string_view key) const {
+  const node::Group& group =
+      host_.group(group_of_slot(machine::slot_of_root(machine::root_of(key)), group_count()));
+  if (group.raft().is_hollow() || is_catching_up(group.raft())) return std::nullopt;
+  const store::Version* version = group.machine().keys().find("", key);
+  return version == nullptr ? 0 : version->value.size();
+}
+
 void Server::work(Connection::Line& line, Instant until) {
+  has_store_ = host_.serves_level(kStoreLevel);
   for (std::size_t i = line.size(); i > 0 && !host_.is_full(); --i) {
     const std::shared_ptr<Connection> connection = std::move(line.front());
     line.pop_front();

@@ -62,6 +62,8 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   NodeId leader_of(GroupId group) const override { return host_.leader_of(group); }
   std::string address_of(NodeId member) const override { return host_.client_addresses(member).resp; }
   bool can_serve() const override { return host_.meter().can_serve(read_monotonic()); }
+  bool has_store() const override { return has_store_; }
+  std::optional<std::size_t> value_size(std::string_view key) const override;
 
   void on_accepted(boost::asio::ip::tcp::socket socket);
   /// False: nobody can, for the next milliseconds.
@@ -78,6 +80,7 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   Acceptor acceptor_;
   std::size_t connections_max_;
   Duration keepalive_;
+  bool has_store_ = false;
   Asks asks_;
   Connection::Surroundings surroundings_;
   std::map<std::uint64_t, std::shared_ptr<Connection>> connections_;

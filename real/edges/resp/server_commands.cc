@@ -180,7 +180,7 @@ bool ServerCommands::waits_for_leaders(const NodeStatus& status) {
 
 bool ServerCommands::count_names(const Command& /*command*/) {
   if (responder_.pending_count() > 0) return false;
-  const auto count = static_cast<std::int64_t>(count_listed(asks_.status(), asks_.redirects()));
+  const auto count = static_cast<std::int64_t>(count_listed(asks_.status(), asks_.redirects()).all);
   responder_.say([&](std::string& out) { add_integer(out, count); });
   return true;
 }
@@ -228,9 +228,9 @@ bool ServerCommands::names_in_slot(const Command& command) {
   if (!slot || !count_max) return responder_.say_error("ERR value is not an integer or out of range");
   if (*slot < 0 || *slot >= kSlots || *count_max < 0)
     return responder_.say_error(counts ? "ERR Invalid slot" : "ERR Invalid slot or number of keys");
-  return pipeline_.list(std::make_shared<SlotNames>(static_cast<std::uint16_t>(*slot), *count_max,
-                                                    counts ? SlotNames::Tell::Count : SlotNames::Tell::Names),
-                        SlotNames::query(std::nullopt));
+  const auto names = std::make_shared<SlotNames>(static_cast<std::uint16_t>(*slot), *count_max,
+                                                 counts ? SlotNames::Tell::Count : SlotNames::Tell::Names);
+  return pipeline_.list(names, names->query(std::nullopt));
 }
 
 }  // namespace pawl::real::resp

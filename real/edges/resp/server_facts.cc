@@ -69,8 +69,8 @@ std::string cpu_text(const ServerFacts&) {
 std::string cluster_text(const ServerFacts&) { return "cluster_enabled:1\r\n"; }
 
 std::string keyspace_text(const ServerFacts& facts) {
-  const std::uint64_t count = count_listed(facts.status, facts.is_cluster_mode());
-  return count == 0 ? "" : fmt::format("db0:keys={},expires=0,avg_ttl=0\r\n", count);
+  const NameCount count = count_listed(facts.status, facts.is_cluster_mode());
+  return count.all == 0 ? "" : fmt::format("db0:keys={},expires={},avg_ttl=0\r\n", count.all, count.expiring);
 }
 
 std::string node_text(const ServerFacts& facts) {

@@ -22,10 +22,20 @@ bool is_long(const Command& command) {
   return command.size() > kOwnWordsMax || bytes > kLongCommandBytes;
 }
 
+/// The count of an INCR or INCRBY that can be combined with others; otherwise not positive.
+std::int64_t combinable_count(const Command& command) {
+  std::int64_t by = 0;
+  if (command.size() == 2 && is_word(command[0], "INCR")) by = 1;
+  if (command.size() == 3 && is_word(command[0], "INCRBY")) by = read_integer(command[2]).value_or(0);
+  return by > 0 && by <= kCombinedCountMax && is_sequence_name(command[1]) ? by : 0;
+}
+
 }  // namespace
 
 Session::Session(Asks& asks, std::uint64_t id, std::string& out, Touched& owner)
-    : asks_(asks), responder_(std::make_shared<Responder>(out, owner, asks.left_lines())), client_{.id = id} {
+    : asks_(asks),
+      responder_(std::make_shared<Responder>(out, owner, asks.left_lines(), asks.window())),
+      client_{.id = id} {
   responder_->set_redirect(asks.redirects());
 }
 
@@ -101,13 +111,13 @@ void Session::refuse(std::string_view problem) {
 bool Session::run(const Command& command) {
   const std::string_view name = command[0];
   if (!transactions_.is_open()) {
-    if (command.size() == 2 && is_word(name, "INCR")) return run_increment(command[1], 1);
-    if (command.size() == 2 && is_word(name, "GET") && is_sound_name(command[1])) {
+    if (const std::int64_t by = combinable_count(command); by > 0) {
+      client_.last_command = "incr";
+      return pipeline_.run_increment(command[1], by);
+    }
+    if (command.size() == 2 && is_word(name, "GET") && is_sequence_name(command[1])) {
       client_.last_command = "get";
       return pipeline_.run_look(command[1]);
-    }
-    if (command.size() == 3 && is_word(name, "INCRBY")) {
-      if (const auto by = read_integer(command[2])) return run_increment(command[1], *by);
     }
   }
   if (waiting_count() > Pipeline::kPendingMax) return false;
@@ -116,15 +126,24 @@ bool Session::run(const Command& command) {
   if (!facts->takes(command.size())) return transactions_.complain(wrong_arity(*facts));
   client_.last_command = facts->name;
   if (facts->group == "transactions") return transactions_.run(command);
+  if (is_key_command(facts->name) && (asks_.has_store() || !is_sequence_command(name)))
+    return run_key_command(command, *facts);
   if (!is_sequence_command(name)) return run_own(command, *facts);
   if (transactions_.is_open()) return transactions_.queue(command);
   auto read = read_sequence_command(command, asks_.on_missing());
   return read ? pipeline_.ask(*std::move(read)) : responder_->say_error(read.error());
 }
 
-bool Session::run_increment(std::string_view name, std::int64_t by) {
-  client_.last_command = "incr";
-  return pipeline_.run_increment(name, by);
+bool Session::run_key_command(const Command& command, const CommandFacts& facts) {
+  if (!asks_.has_store() && !asks_.status().lineage.waiting.empty())
+    return transactions_.complain("LOADING this node is not a member of a cluster yet: try again");
+  if (!asks_.has_store())
+    return transactions_.complain(
+        "UNSUPPORTED " + upper(facts.name) +
+        " needs feature level 2: upgrade every node, then run `pawl upgrade finalize`");
+  auto read = read_key_command(facts, command.arguments(), asks_.on_missing());
+  if (!read) return transactions_.complain(read.error());
+  return transactions_.is_open() ? transactions_.queue(*std::move(read)) : pipeline_.ask(*std::move(read));
 }
 
 /// What the session answers itself.

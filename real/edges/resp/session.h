@@ -72,7 +72,7 @@ class Session {
 
   /// False, here and below: not now; the command is to be looked at again.
   bool run(const Command& command);
-  bool run_increment(std::string_view name, std::int64_t by);
+  bool run_key_command(const Command& command, const CommandFacts& facts);
   bool run_own(const Command& command, const CommandFacts& facts);
   bool dispatch_own(const Command& command, std::string_view name);
   bool ping(const Command& command);

@@ -286,11 +286,15 @@ std::vector<bool> listed_groups(const NodeStatus& status, bool is_cluster_mode) 
   return listed;
 }
 
-std::uint64_t count_listed(const NodeStatus& status, bool is_cluster_mode) {
-  if (!is_one_of_several_masters(status, is_cluster_mode)) return status.node.sequences;
+NameCount count_listed(const NodeStatus& status, bool is_cluster_mode) {
   const std::vector<bool> listed = listed_groups(status, is_cluster_mode);
-  std::uint64_t count = 0;
-  for (std::size_t id = 0; id < listed.size(); ++id) count += listed[id] ? status.groups[id].sequences : 0;
+  NameCount count;
+  for (std::size_t id = 0; id < listed.size(); ++id) {
+    const GroupStatus& group = status.groups[id];
+    const std::uint64_t names = listed[id] ? group.sequences + group.default_keys : 0;
+    count.all += names;
+    count.expiring += std::min(group.expiring_keys, names);
+  }
   return count;
 }
 

@@ -30,8 +30,12 @@ inline bool is_one_of_several_masters(const NodeStatus& status, bool is_cluster_
 }
 /// For each group, whether KEYS, SCAN and DBSIZE on this node cover it.
 std::vector<bool> listed_groups(const NodeStatus& status, bool is_cluster_mode);
-/// The number of sequences in those groups.
-std::uint64_t count_listed(const NodeStatus& status, bool is_cluster_mode);
+struct NameCount {
+  std::uint64_t all = 0;
+  std::uint64_t expiring = 0;
+};
+/// The keys and sequences in those groups.
+NameCount count_listed(const NodeStatus& status, bool is_cluster_mode);
 
 /// Whether each group has a leader, and this node can reach it.
 bool is_led(const NodeStatus& status);

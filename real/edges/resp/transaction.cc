@@ -7,6 +7,7 @@
 #include "core/base/limits.h"
 #include "core/base/overloaded.h"
 #include "real/edges/resp/asks.h"
+#include "real/edges/resp/key_answer.h"
 #include "real/edges/resp/transaction_commands.h"
 
 namespace pawl::real::resp {
@@ -14,6 +15,16 @@ namespace {
 
 /// Of a step with its strings and what it is answered.
 constexpr std::size_t kStepBytes = 256;
+
+constexpr std::size_t kSlowCommandsMax = 4;
+constexpr const char* kOptionsDiffer =
+    "ERR a MULTI takes one KEY and one GUARD: repeat the same value, or give it once";
+
+std::size_t held_bytes_of(const machine::Step& step) {
+  if (const auto* operation = std::get_if<machine::StoreOperation>(&step))
+    return kStepBytes + machine::size_bytes(machine::Request{{}, *operation});
+  return kStepBytes + std::visit([](const auto& it) { return it.name.size(); }, step);
+}
 
 machine::Outcome outcome_of(const machine::StepAnswer& answer) {
   return std::visit(Overloaded{[](const machine::Missing&) -> machine::Outcome {
@@ -32,7 +43,7 @@ const machine::Transacted& transacted(const machine::Outcome& outcome) {
 /// Refusals of what the transaction asks for; others are about the way to it, and keep their codes.
 bool is_of_steps(ErrorCode code) {
   return code == ErrorCode::NotFound || code == ErrorCode::AlreadyExists || code == ErrorCode::Exhausted ||
-         code == ErrorCode::InvalidArgument;
+         code == ErrorCode::InvalidArgument || code == ErrorCode::WrongType;
 }
 
 /// False if both say something, and not the same.
@@ -57,15 +68,30 @@ std::expected<void, std::string> TransactionQueue::add(SequenceCommand command) 
   for (node::Ask& more : command.more) asks.push_back(std::move(more));
   if (is_spoilt()) return {};
   for (node::Ask& ask : asks) {
-    if (!take_options(ask))
-      return std::unexpected(
-          "ERR a MULTI takes one KEY and one GUARD: repeat the same value, or give it once");
+    if (!take_options(ask)) return std::unexpected(kOptionsDiffer);
     auto step = step_of(std::move(ask));
     if (!step) return std::unexpected("ERR list and lock commands are not allowed in a MULTI");
-    held_bytes_ += kStepBytes + std::visit([](const auto& it) { return it.name.size(); }, *step);
+    held_bytes_ += held_bytes_of(*step);
     transaction_.steps.push_back(*std::move(step));
   }
   plan_.push_back({.shape = command.shape, .join = command.join, .steps = asks.size(), .text = {}});
+  return {};
+}
+
+std::expected<void, std::string> TransactionQueue::add(KeyCommand command) {
+  if (is_spoilt()) return {};
+  if (!command.conditions.empty())
+    return std::unexpected(
+        "ERR MSETNX of several keys is not allowed in a MULTI: use WATCH, EXISTS and MSET");
+  if (command.is_slow && ++slow_count_ > kSlowCommandsMax)
+    return std::unexpected("ERR a MULTI takes at most 4 LCS commands");
+  if (!agree(key_, std::move(command.idempotency_key)) || !agree(guard_, std::move(command.guard)))
+    return std::unexpected(kOptionsDiffer);
+  plan_.push_back({.steps = command.steps.size(), .text = {}, .reply = std::move(command.reply)});
+  for (machine::Step& step : command.steps) {
+    held_bytes_ += held_bytes_of(step);
+    transaction_.steps.push_back(std::move(step));
+  }
   return {};
 }
 
@@ -86,6 +112,11 @@ void add_planned(std::string& out, const std::vector<PlannedAnswer>& plan, const
                  Protocol protocol) {
   std::size_t at = 0;
   for (const PlannedAnswer& one : plan) {
+    if (one.reply) {
+      one.reply(out, results_of(std::span(done.answers).subspan(at, one.steps), protocol));
+      at += one.steps;
+      continue;
+    }
     out += one.text;
     if (one.join == Join::Last) at += one.steps - 1;
     if (one.join == Join::Last || (one.steps == 1 && one.join == Join::Each)) {
@@ -135,12 +166,7 @@ bool WatchAnswer::answer(const machine::Outcome& outcome, const Single& /*single
     return true;
   }
   const machine::Transacted& seen = transacted(outcome);
-  for (std::size_t i = 0; i < names_.size(); ++i) {
-    machine::SequenceStands stands{.name = names_[i]};
-    if (const auto* found = std::get_if<machine::Found>(&seen.answers[i]))
-      stands = {names_[i], found->sequence.incarnation, found->sequence.revision};
-    owner_.watch(stands);
-  }
+  for (std::size_t i = 0; i < names_.size(); ++i) owner_.watch(names_[i], seen.answers[i]);
   add_simple(out, "OK");
   return true;
 }

@@ -9,6 +9,7 @@
 
 #include "core/machine/operation.h"
 #include "real/edges/resp/continuation.h"
+#include "real/edges/resp/key_command.h"
 #include "real/edges/resp/sequence_command.h"
 
 namespace pawl::real::resp {
@@ -22,12 +23,15 @@ struct PlannedAnswer {
   std::size_t steps = 0;
   /// Of a command without steps: what it answers.
   std::string text;
+  /// Of a key command; replaces `shape` and `join`.
+  ReplyWriter reply{};
 };
 
 class TransactionQueue {
  public:
   /// Queues the command, unless it cannot stand in a transaction. The error is a whole error answer.
   std::expected<void, std::string> add(SequenceCommand command);
+  std::expected<void, std::string> add(KeyCommand command);
   /// Queues a command whose answer is known.
   void add(std::string text);
   /// Something could not be queued: nothing of it may be done.
@@ -52,6 +56,7 @@ class TransactionQueue {
   std::optional<machine::Guard> guard_;
   std::vector<PlannedAnswer> plan_;
   std::size_t held_bytes_ = 0;
+  std::size_t slow_count_ = 0;
   std::string_view why_spoilt_;
 };
 

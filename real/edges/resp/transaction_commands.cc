@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/machine/store/operations.h"
 #include "real/edges/resp/asks.h"
 #include "real/edges/resp/commands.h"
 
@@ -45,9 +46,36 @@ constexpr auto kHarmless = std::to_array<std::string_view>({"ping",
                                                             "cluster|myid",
                                                             "command|count"});
 
+machine::Condition never_true(const std::string& name) {
+  return machine::SequenceStands{is_sequence_name(name) ? name : "watched", kUnseen, 0};
+}
+
+machine::Step watch_step(const std::string& name, bool has_store) {
+  return has_store ? machine::Step(metadata_read(name)) : machine::SequenceGet{name};
+}
+
+/// `seen` answers watch_step(). The name may become a key or a sequence, whichever it is now.
+std::vector<machine::Condition> unchanged_since(const std::string& name, const machine::StepAnswer& seen) {
+  if (const auto* found = std::get_if<machine::Found>(&seen))
+    return {machine::SequenceStands{name, found->sequence.incarnation, found->sequence.revision}};
+  const auto* result = std::get_if<machine::StoreResult>(&seen);
+  if (result == nullptr) return {machine::SequenceStands{name}};
+  const auto& read = *store::reply_as<store::GetKeyReply>(*result);
+  if (read.entry && read.entry->is_sequence)
+    return {machine::SequenceStands{name, read.entry->create_revision, read.entry->revision}};
+  store::KeyCompare unchanged;
+  unchanged.key = name;
+  unchanged.target = store::Target::UnchangedSince;
+  unchanged.number = static_cast<std::int64_t>(read.revision);
+  std::vector<machine::Condition> conditions{store::condition(std::move(unchanged))};
+  if (!read.entry && is_sequence_name(name)) conditions.emplace_back(machine::SequenceStands{name});
+  return conditions;
+}
+
 }  // namespace
 
 bool TransactionCommands::run(const Command& command) {
+  if (prepared_) return submit_prepared();
   const std::string_view name = command[0];
   if (is_word(name, "MULTI")) {
     if (transaction_) return responder_.say_error("ERR MULTI calls can not be nested");
@@ -117,12 +145,7 @@ bool TransactionCommands::exec() {
   if (!pipeline_.may_change() || (responder_.pending_count() > 0 && is_watching_)) return false;
   is_watching_ = false;
   const std::unique_ptr<TransactionQueue> transaction = std::move(transaction_);
-  std::vector<machine::Condition> watched;
-  for (auto& [name, stands] : watched_) watched.emplace_back(std::move(stands));
-  // Whoever did not wait for the refusal relies on it.
-  if (watches_too_much_)
-    watched.emplace_back(machine::SequenceStands{.name = "watched", .incarnation = kUnseen, .revision = 0});
-  forget_watched();
+  std::vector<machine::Condition> watched = take_watched();
   if (transaction->is_spoilt())
     return responder_.say_error(
         fmt::format("EXECABORT Transaction discarded because of {}.", transaction->why_spoilt()));
@@ -130,7 +153,8 @@ bool TransactionCommands::exec() {
   std::vector<PlannedAnswer> plan = transaction->take_plan();
   if (whole.steps.empty() && !watched.empty()) {
     // A transaction has to do something: it looks at a name, and ExecAnswer tells nobody.
-    whole.steps.emplace_back(machine::SequenceGet{std::get<machine::SequenceStands>(watched.front()).name});
+    whole.steps.push_back(
+        std::visit([&](const auto& it) { return watch_step(it.name, asks_.has_store()); }, watched.front()));
   }
   if (whole.steps.empty()) {
     responder_.say([&](std::string& out) {
@@ -144,46 +168,64 @@ bool TransactionCommands::exec() {
   if (key && !watched.empty())
     return responder_.say_error("EXECABORT nothing was changed: use KEY or WATCH, not both");
   whole.conditions = std::move(watched);
-  return pipeline_.ask_transaction({std::move(key), std::move(whole), transaction->take_guard()},
-                                   std::make_shared<ExecAnswer>(std::move(plan)));
+  prepared_ = std::make_unique<Prepared>(
+      machine::Request{std::move(key), std::move(whole), transaction->take_guard()},
+      std::make_shared<ExecAnswer>(std::move(plan)));
+  return submit_prepared();
 }
 
-/// Through the log, so that one moment holds for all names.
+bool TransactionCommands::submit_prepared() {
+  if (!pipeline_.submit(prepared_->request, prepared_->then)) return false;
+  prepared_.reset();
+  return true;
+}
+
+std::vector<machine::Condition> TransactionCommands::take_watched() {
+  std::vector<machine::Condition> all;
+  for (auto& [name, conditions] : watched_) {
+    if (conditions.empty()) all.push_back(never_true(name));
+    std::ranges::move(conditions, std::back_inserter(all));
+  }
+  // A pipelining client has not seen that its WATCH was refused.
+  if (watches_too_much_) all.push_back(never_true({}));
+  forget_watched();
+  return all;
+}
+
 bool TransactionCommands::watch_names(const Command& command) {
   if (!pipeline_.may_change()) return false;
   std::size_t count = watched_.size();
+  const std::size_t name_bytes_max = asks_.has_store() ? store::kKeySizeMax : kNameBytesMax;
   bool is_sound = true;
   for (std::size_t i = 1; i < command.size(); ++i) {
     count += watched_.contains(command[i]) ? 0 : 1;
-    is_sound = is_sound && command[i].size() <= kNameBytesMax;
+    is_sound = is_sound && command[i].size() <= name_bytes_max;
   }
   if (!is_sound || count > kWatchedMax) {
     watches_too_much_ = true;
     return responder_.say_error(fmt::format("ERR at most {} names of up to {} bytes can be watched at a time",
-                                            kWatchedMax, kNameBytesMax));
+                                            kWatchedMax, name_bytes_max));
   }
   machine::Transaction looks;
-  std::vector<std::string> names;
-  for (std::size_t i = 1; i < command.size(); ++i) {
-    names.emplace_back(command[i]);
-    looks.steps.emplace_back(machine::SequenceGet{names.back()});
-    // A name that is watched already must stand as it was seen first.
-    const bool is_new =
-        watched_.try_emplace(names.back(), machine::SequenceStands{names.back(), kUnseen, 0}).second;
-    if (is_new) name_bytes_ += names.back().size();
-  }
+  const std::vector<std::string> names(command.arguments().begin() + 1, command.arguments().end());
+  for (const std::string& name : names) looks.steps.push_back(watch_step(name, asks_.has_store()));
+  node::Ask request = machine::Request{{}, std::move(looks)};
+  if (!pipeline_.submit(request, std::make_shared<WatchAnswer>(*this, names), {.may_skip_log = true}))
+    return false;
+  for (const std::string& name : names)
+    if (watched_.try_emplace(name).second) name_bytes_ += name.size();
   is_watching_ = true;
-  return pipeline_.ask_transaction({{}, std::move(looks)},
-                                   std::make_shared<WatchAnswer>(*this, std::move(names)));
+  return true;
 }
 
-void TransactionCommands::watch(const machine::SequenceStands& stands) {
-  const auto watched = watched_.find(stands.name);
-  if (watched != watched_.end() && watched->second.incarnation == kUnseen) watched->second = stands;
+void TransactionCommands::watch(const std::string& name, const machine::StepAnswer& seen) {
+  // A name that is watched twice must stay as it was seen first.
+  const auto watched = watched_.find(name);
+  if (watched != watched_.end() && watched->second.empty()) watched->second = unchanged_since(name, seen);
 }
 
 void TransactionCommands::forget_watched() {
-  for (const auto& [name, stands] : watched_) name_bytes_ -= name.size();
+  for (const auto& [name, conditions] : watched_) name_bytes_ -= name.size();
   watched_.clear();
   watches_too_much_ = false;
 }

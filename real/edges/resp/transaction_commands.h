@@ -23,13 +23,14 @@ class TransactionCommands {
   bool run(const Command& command);
   /// These require is_open().
   bool queue(const Command& command);
+  bool queue(KeyCommand command) { return confirm_queued(transaction_->add(std::move(command))); }
   /// For a command that the session answers itself, by `runner`; `name` is its name in the table.
   bool queue_own(const Command& command, std::string_view name, const std::function<bool()>& runner);
   /// Replies with an error, which also aborts an open transaction.
   bool complain(std::string_view text);
 
   /// Records the state of a watched name. Until then, EXEC fails.
-  void watch(const machine::SequenceStands& stands);
+  void watch(const std::string& name, const machine::StepAnswer& seen);
   /// A WATCH was refused, so the next EXEC must fail.
   void fail_watch() { watches_too_much_ = true; }
   /// Frees a large queue; its EXEC reports that.
@@ -49,6 +50,8 @@ class TransactionCommands {
  private:
   bool confirm_queued(std::expected<void, std::string> queued);
   bool exec();
+  bool submit_prepared();
+  std::vector<machine::Condition> take_watched();
   bool watch_names(const Command& command);
   void forget_watched();
 
@@ -56,7 +59,14 @@ class TransactionCommands {
   Responder& responder_;
   Pipeline& pipeline_;
   std::unique_ptr<TransactionQueue> transaction_;
-  std::map<std::string, machine::SequenceStands, std::less<>> watched_;
+  /// An EXEC that waits for the pipeline.
+  struct Prepared {
+    node::Ask request;
+    std::shared_ptr<Continuation> then;
+  };
+  std::unique_ptr<Prepared> prepared_;
+  /// The conditions under which each name is unchanged; empty until its WATCH has been answered.
+  std::map<std::string, std::vector<machine::Condition>, std::less<>> watched_;
   std::size_t name_bytes_ = 0;
   bool watches_too_much_ = false;
   /// A WATCH may still be pending.

@@ -1,0 +1,349 @@
+#include "real/edges/resp/key_command.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "core/machine/store/decimal.h"
+#include "core/machine/store/operations.h"
+#include "core/machine/validate.h"
+#include "real/edges/resp/key_arguments.h"
+#include "real/edges/resp/key_replies.h"
+
+namespace pawl::real::resp {
+namespace {
+
+using Plan = std::expected<KeyCommand, std::string>;
+
+static_assert(kArgumentBytesMax == store::kValueBytesMax);
+inline constexpr const char* kValueTooLong = "ERR string exceeds maximum allowed size (1572864 bytes)";
+
+template <class Request>
+Request request_for(std::string_view key) {
+  Request request;
+  request.key = key;
+  if constexpr (requires { request.include_sequence; }) request.include_sequence = true;
+  return request;
+}
+
+KeyCommand single_step(machine::Step step, ReplyWriter reply) {
+  KeyCommand command{.reply = std::move(reply)};
+  command.steps.push_back(std::move(step));
+  return command;
+}
+
+template <class Request>
+KeyCommand single_write(Request request, ReplyWriter reply) {
+  return single_step(store::operation({std::move(request)}), std::move(reply));
+}
+
+machine::StoreOperation key_write(std::string_view key, Bytes value, const ValueOptions& options) {
+  auto set = request_for<store::SetKeyRequest>(key);
+  set.value = std::move(value);
+  set.if_absent = options.if_absent;
+  set.if_present = options.if_present;
+  set.return_previous = options.get;
+  set.keep_ttl = options.keep_ttl;
+  set.ttl_ms = options.expiry.ttl_ms;
+  set.expire_at_ms = options.expiry.at_ms;
+  return store::operation({std::move(set)});
+}
+
+machine::StoreOperation key_deletion(std::string_view key) {
+  return store::operation({request_for<store::DeleteKeyRequest>(key)});
+}
+
+/// Without an expiry, it removes the time to live.
+store::ExtendKeyRequest extension(std::string_view key, const Expiry& expiry) {
+  auto extend = request_for<store::ExtendKeyRequest>(key);
+  extend.ttl_ms = expiry.ttl_ms;
+  extend.expire_at_ms = expiry.at_ms;
+  extend.persist = extend.if_ttl = expiry.ttl_ms == 0 && expiry.at_ms == 0;
+  return extend;
+}
+
+template <auto kStep, auto kReply>
+Plan plan_each(Words words) {
+  KeyCommand command{.reply = kReply};
+  for (const std::string_view key : words.subspan(1)) command.steps.emplace_back(kStep(key));
+  return command;
+}
+
+Plan plan_set(Words words) {
+  const auto options = read_set_options(words);
+  if (!options) return std::unexpected(options.error());
+  return single_step(key_write(words[1], Bytes(words[2]), *options),
+                     options->get ? replies::previous : replies::ok_if_applied);
+}
+
+Plan plan_setnx(Words words) {
+  return single_step(key_write(words[1], Bytes(words[2]), {.if_absent = true}), replies::applied_count);
+}
+
+template <TimeForm kForm>
+Plan plan_setex(Words words) {
+  const auto expiry = read_expiry(words, 2, kForm, NonPositive::Refuse);
+  if (!expiry) return std::unexpected(expiry.error());
+  return single_step(key_write(words[1], Bytes(words[3]), {.expiry = *expiry}), replies::ok);
+}
+
+Plan plan_getset(Words words) {
+  return single_step(key_write(words[1], Bytes(words[2]), {.get = true}), replies::previous);
+}
+
+Plan plan_mset(Words words) {
+  if (words.size() % 2 == 0) return std::unexpected(wrong_arity(*find_command(words[0])));
+  KeyCommand command{.reply = replies::ok};
+  for (std::size_t at = 1; at < words.size(); at += 2)
+    command.steps.emplace_back(key_write(words[at], Bytes(words[at + 1]), {}));
+  return command;
+}
+
+Plan plan_msetnx(Words words) {
+  if (words.size() == 3) return plan_setnx(words);
+  Plan command = plan_mset(words);
+  if (!command) return command;
+  command->reply = replies::conditions_held;
+  for (std::size_t at = 1; at < words.size(); at += 2) {
+    auto is_absent = request_for<store::KeyCompare>(words[at]);
+    is_absent.target = store::Target::Version;
+    is_absent.relation = store::Relation::Equal;
+    command->conditions.emplace_back(store::condition(std::move(is_absent)));
+    if (is_sequence_name(words[at]))
+      command->conditions.emplace_back(machine::SequenceStands{std::string(words[at])});
+  }
+  return command;
+}
+
+Plan plan_getdel(Words words) {
+  auto deletion = request_for<store::DeleteKeyRequest>(words[1]);
+  deletion.return_previous = true;
+  return single_write(std::move(deletion), replies::previous);
+}
+
+Plan plan_getex(Words words) {
+  if (words.size() == 2) return single_step(value_read(words[1]), replies::value);
+  const auto options = read_getex_options(words);
+  if (!options) return std::unexpected(options.error());
+  auto extend = extension(words[1], options->expiry);
+  extend.return_previous = true;
+  return single_write(std::move(extend), replies::previous);
+}
+
+Plan plan_getrange(Words words) {
+  const auto first = read_canonical_integer(words[2]);
+  const auto last = read_canonical_integer(words[3]);
+  if (!first || !last) return std::unexpected(kNotAnInteger);
+  return single_step(value_read(words[1]), replies::substring(*first, *last));
+}
+
+Plan plan_append(Words words) {
+  auto append = request_for<store::AppendKeyRequest>(words[1]);
+  append.value = Bytes(words[2]);
+  return single_write(std::move(append), replies::new_length);
+}
+
+Plan plan_setrange(Words words) {
+  const auto offset = read_canonical_integer(words[2]);
+  if (!offset) return std::unexpected(kNotAnInteger);
+  if (*offset < 0) return std::unexpected("ERR offset is out of range");
+  if (words[3].empty()) return single_step(metadata_read(words[1]), replies::length);
+  auto overwrite = request_for<store::AppendKeyRequest>(words[1]);
+  overwrite.value = Bytes(words[3]);
+  overwrite.offset = static_cast<std::uint64_t>(*offset);
+  if (*overwrite.offset + words[3].size() > kArgumentBytesMax) return std::unexpected(kValueTooLong);
+  return single_write(std::move(overwrite), replies::new_length);
+}
+
+Plan plan_lcs(Words words) {
+  const auto options = read_lcs_options(words);
+  if (!options) return std::unexpected(options.error());
+  return KeyCommand{.steps = {value_read(words[1]), value_read(words[2])},
+                    .reply = replies::lcs(*options),
+                    .is_slow = true};
+}
+
+KeyCommand add_to_key(std::string_view key, std::int64_t delta) {
+  auto increment = request_for<store::IncrementKeyRequest>(key);
+  increment.delta = std::to_string(delta);
+  return single_write(std::move(increment), replies::new_integer);
+}
+
+Plan plan_incr(Words words) {
+  const auto by = words.size() == 2 ? 1 : read_integer(words[2]);
+  if (!by) return std::unexpected(kNotAnInteger);
+  if (!is_sequence_name(words[1])) return add_to_key(words[1], *by);
+  machine::SequenceReserve reserve{std::string(words[1]), *by, machine::OnMissing::Create};
+  if (*by > 0) return single_step(std::move(reserve), replies::last_reserved);
+  KeyCommand command = add_to_key(words[1], *by);
+  command.error_for_sequence =
+      "ERR " + machine::validate(machine::Request{{}, std::move(reserve)}).error().detail;
+  return command;
+}
+
+Plan plan_decr(Words words) {
+  const auto by = words.size() == 2 ? 1 : read_canonical_integer(words[2]);
+  if (!by) return std::unexpected(kNotAnInteger);
+  if (*by == INT64_MIN) return std::unexpected("ERR decrement would overflow");
+  KeyCommand command = add_to_key(words[1], -*by);
+  command.error_for_sequence =
+      "WRONGTYPE sequences cannot be decremented: create the counter with SET or INCRBY name 0 instead of "
+      "INCR";
+  return command;
+}
+
+Plan plan_incrbyfloat(Words words) {
+  if (!store::add_decimals("0", words[2])) return std::unexpected("ERR value is not a valid float");
+  auto increment = request_for<store::IncrementKeyRequest>(words[1]);
+  increment.delta = words[2];
+  increment.fractional = true;
+  return single_write(std::move(increment), replies::new_decimal);
+}
+
+template <TimeForm kForm>
+Plan plan_expire(Words words) {
+  const auto options = read_expire_options(words);
+  if (!options) return std::unexpected(options.error());
+  const auto expiry = read_expiry(words, 2, kForm, NonPositive::ExpireNow);
+  if (!expiry) return std::unexpected(expiry.error());
+  auto extend = extension(words[1], *expiry);
+  extend.if_no_ttl = options->if_no_ttl;
+  extend.if_ttl = options->if_ttl;
+  extend.if_longer = options->if_longer;
+  extend.if_shorter = options->if_shorter;
+  return single_write(std::move(extend), replies::applied_count);
+}
+
+Plan plan_persist(Words words) { return single_write(extension(words[1], {}), replies::applied_count); }
+
+template <TimeForm kForm>
+Plan plan_ttl(Words words) {
+  return single_step(metadata_read(words[1]), replies::expiry(kForm));
+}
+
+/// Where a command takes GUARD and KEY.
+enum class Wrappers : std::uint8_t { None, AfterArguments, AfterOptions, GuardAfterNames };
+
+struct Planner {
+  std::string_view name;
+  Plan (*plan)(Words words);
+  Wrappers wrappers = Wrappers::None;
+};
+
+constexpr std::array kPlanners = std::to_array<Planner>({
+    {"set", plan_set, Wrappers::AfterOptions},
+    {"get", plan_each<value_read, replies::value>},
+    {"setnx", plan_setnx, Wrappers::AfterArguments},
+    {"setex", plan_setex<TimeForm::Seconds>, Wrappers::AfterArguments},
+    {"psetex", plan_setex<TimeForm::Milliseconds>, Wrappers::AfterArguments},
+    {"getset", plan_getset, Wrappers::AfterArguments},
+    {"getdel", plan_getdel, Wrappers::AfterArguments},
+    {"getex", plan_getex, Wrappers::AfterOptions},
+    {"getrange", plan_getrange},
+    {"substr", plan_getrange},
+    {"setrange", plan_setrange, Wrappers::AfterArguments},
+    {"append", plan_append, Wrappers::AfterArguments},
+    {"strlen", plan_each<metadata_read, replies::length>},
+    {"lcs", plan_lcs},
+    {"mset", plan_mset},
+    {"msetnx", plan_msetnx},
+    {"mget", plan_each<value_read, replies::values>},
+    {"incr", plan_incr, Wrappers::AfterArguments},
+    {"incrby", plan_incr, Wrappers::AfterArguments},
+    {"decr", plan_decr, Wrappers::AfterArguments},
+    {"decrby", plan_decr, Wrappers::AfterArguments},
+    {"incrbyfloat", plan_incrbyfloat, Wrappers::AfterArguments},
+    {"del", plan_each<key_deletion, replies::applied_count>, Wrappers::GuardAfterNames},
+    {"unlink", plan_each<key_deletion, replies::applied_count>, Wrappers::GuardAfterNames},
+    {"exists", plan_each<metadata_read, replies::existing_count>},
+    {"touch", plan_each<metadata_read, replies::existing_count>},
+    {"type", plan_each<metadata_read, replies::type>},
+    {"expire", plan_expire<TimeForm::Seconds>, Wrappers::AfterOptions},
+    {"pexpire", plan_expire<TimeForm::Milliseconds>, Wrappers::AfterOptions},
+    {"expireat", plan_expire<TimeForm::UnixSeconds>, Wrappers::AfterOptions},
+    {"pexpireat", plan_expire<TimeForm::UnixMilliseconds>, Wrappers::AfterOptions},
+    {"persist", plan_persist, Wrappers::AfterArguments},
+    {"ttl", plan_ttl<TimeForm::Seconds>},
+    {"pttl", plan_ttl<TimeForm::Milliseconds>},
+    {"expiretime", plan_ttl<TimeForm::UnixSeconds>},
+    {"pexpiretime", plan_ttl<TimeForm::UnixMilliseconds>},
+});
+
+/// The number of words before GUARD and KEY.
+std::size_t count_unwrapped(Words words, const CommandFacts& facts, Wrappers wrappers) {
+  if (wrappers == Wrappers::None) return words.size();
+  if (wrappers == Wrappers::GuardAfterNames)
+    return words.size() > 4 && is_word(words[words.size() - 3], "GUARD") ? words.size() - 3 : words.size();
+  auto count = static_cast<std::size_t>(-facts.arity);
+  if (wrappers == Wrappers::AfterArguments) return count;
+  while (count < words.size() && !is_word(words[count], "GUARD") && !is_word(words[count], "KEY")) ++count;
+  return count;
+}
+
+bool read_wrappers(Words words, KeyCommand& command) {
+  while (!words.empty()) {
+    if (is_word(words[0], "KEY") && words.size() >= 2 && !command.idempotency_key) {
+      command.idempotency_key = words[1];
+      words = words.subspan(2);
+      continue;
+    }
+    if (!is_word(words[0], "GUARD") || words.size() < 3 || command.guard) return false;
+    const auto token = read_integer(words[2]);
+    if (!token || *token < 1) return false;
+    command.guard = machine::Guard{std::string(words[1]), static_cast<std::uint64_t>(*token)};
+    words = words.subspan(3);
+  }
+  return true;
+}
+
+}  // namespace
+
+bool is_key_command(std::string_view name) {
+  return std::ranges::find(kPlanners, name, &Planner::name) != kPlanners.end();
+}
+
+Plan read_key_command(const CommandFacts& facts, Words words, machine::OnMissing on_missing) {
+  const Planner& planner = *std::ranges::find(kPlanners, facts.name, &Planner::name);
+  const std::size_t count = count_unwrapped(words, facts, planner.wrappers);
+  KeyCommand wrappers;
+  if (!read_wrappers(words.subspan(count), wrappers))
+    return std::unexpected(planner.wrappers == Wrappers::AfterArguments ? wrong_arity(facts)
+                                                                        : wrong_words(facts));
+  Plan command = planner.plan(words.first(count));
+  if (!command) return command;
+  command->idempotency_key = std::move(wrappers.idempotency_key);
+  command->guard = std::move(wrappers.guard);
+  if (auto* reserve = std::get_if<machine::SequenceReserve>(&command->steps.front()))
+    reserve->on_missing = on_missing;
+  return command;
+}
+
+void add_key_error(std::string& out, const Error& error, std::string_view error_for_sequence) {
+  // The state machine's codes are coarser than the errors that Redis clients tell apart.
+  if (error.code == ErrorCode::WrongType || error.code == ErrorCode::Exhausted) {
+    for (const char* text : {"value is not an integer or out of range", "value is not a valid float",
+                             "increment or decrement would overflow"})
+      if (error.detail.contains(text)) return add_error(out, std::string("ERR ") + text);
+    if (error.detail.contains("the value would exceed")) return add_error(out, kValueTooLong);
+  }
+  if (error.code == ErrorCode::WrongType && !error_for_sequence.empty())
+    return add_error(out, error_for_sequence);
+  add_error(out, error);
+}
+
+machine::StoreOperation value_read(std::string_view key) {
+  return store::operation({request_for<store::GetKeyRequest>(key)});
+}
+
+machine::StoreOperation metadata_read(std::string_view key) {
+  auto get = request_for<store::GetKeyRequest>(key);
+  get.omit_value = true;
+  return store::operation({std::move(get)});
+}
+
+bool is_sequence_name(std::string_view name) {
+  static constexpr machine::RequestLimits kLimits;
+  return machine::validate_name(name, kLimits).has_value();
+}
+
+}  // namespace pawl::real::resp
