@@ -1,137 +1,9 @@
 #include "real/edges/grpc/cluster_service.h"
 
-#include <fmt/format.h>
-
-#include <expected>
-#include <string>
-#include <utility>
-
-#include "core/base/address.h"
-#include "core/base/limits.h"
+#include "real/api/cluster.h"
 #include "real/edges/grpc/status.h"
 
 namespace pawl::real::api {
-namespace {
-
-v1::Role write_role(raft::Role role) {
-  switch (role) {
-    case raft::Role::Follower: return v1::FOLLOWER;
-    case raft::Role::PreCandidate: return v1::PRE_CANDIDATE;
-    case raft::Role::Candidate: return v1::CANDIDATE;
-    case raft::Role::Leader: return v1::LEADER;
-  }
-  std::unreachable();
-}
-
-v1::Standing write_standing(Standing standing) {
-  switch (standing) {
-    case Standing::Voter: return v1::VOTER;
-    case Standing::Learner: return v1::LEARNER;
-    case Standing::Leaving: return v1::LEAVING;
-    case Standing::Guest: return v1::GUEST;
-  }
-  std::unreachable();
-}
-
-void write_member(const MemberStatus& member, v1::Member& out) {
-  out.set_id(member.id.value);
-  out.set_peer_address(member.peer_address);
-  out.set_grpc_address(member.client_addresses.grpc);
-  out.set_resp_address(member.client_addresses.resp);
-  out.set_connected(member.is_connected);
-  out.set_standing(write_standing(member.standing));
-  out.set_priority(member.priority);
-  out.set_match_index(member.match.value);
-}
-
-std::string digest_text(const Digest& digest) {
-  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
-}
-
-void write_group(const GroupStatus& from, v1::Group& to) {
-  to.set_leader_id(from.leader.value);
-  to.set_term(from.term.value);
-  to.set_sequences(from.sequences);
-  to.set_voters(from.voters);
-  to.set_rests(from.rests);
-  for (const NodeId node : from.nodes) to.add_nodes(node.value);
-  for (const NodeId node : from.wanted_nodes) to.add_wanted_nodes(node.value);
-  to.set_catching_up(from.is_catching_up);
-  to.set_feature_level(from.level);
-  to.set_elsewhere(from.is_elsewhere);
-  if (from.is_elsewhere) return;
-  to.set_applied_index(from.applied.value);
-  to.set_digest(digest_text(from.digest));
-}
-
-void write_status(const NodeStatus& from, v1::StatusReply& to) {
-  const raft::Status& raft = from.node.raft;
-  to.set_cluster_id(from.cluster.value);
-  to.set_node_id(from.self.value);
-  to.set_role(write_role(raft.role));
-  to.set_term(raft.term.value);
-  to.set_leader_id(raft.leader.value);
-  to.set_last_index(raft.last.value);
-  to.set_durable_index(raft.durable.value);
-  to.set_commit_index(raft.commit.value);
-  to.set_applied_index(from.node.applied.value);
-  to.set_sequences(from.node.sequences);
-  to.set_waiting_requests(from.node.waiting_requests);
-  to.set_waiting_bytes(from.node.waiting_bytes);
-  to.set_write_us(static_cast<std::uint64_t>(from.write_time.ns / 1000));
-  to.set_digest(digest_text(from.node.digest));
-  to.set_retiring(from.node.is_retiring);
-  for (const MemberStatus& member : from.members) write_member(member, *to.add_members());
-  for (const MemberStatus& guest : from.guests) write_member(guest, *to.add_guests());
-  to.set_group_count(from.groups.size());
-  to.set_replicas(from.replicas);
-  to.set_groups_led(count_led(from));
-  to.set_feature_level(from.level);
-  to.set_supported_level(kSupportedLevel);
-  to.set_directory_level(from.lineage.directory_level);
-  to.set_ready(from.is_ready);
-  to.set_disk_stalled(from.node.disk_hangs);
-  to.set_disk_full(from.node.disk_is_full);
-  to.set_changing(from.is_changing);
-  to.set_cluster_name(from.lineage.cluster);
-  to.set_incarnation(from.lineage.incarnation);
-  to.set_life(from.lineage.life);
-  to.set_waiting(from.lineage.waiting);
-  for (const Fill& fill : from.fills) {
-    v1::Fill& out = *to.add_fills();
-    out.set_name(std::string(fill.name));
-    out.set_used(fill.used);
-    out.set_max(fill.max);
-  }
-}
-
-std::expected<Order, Error> read_change(const v1::ChangeMembersRequest& from) {
-  using Verb = node::MemberVerb;
-  const auto wrong = [](std::string why) {
-    return std::unexpected(Error{ErrorCode::InvalidArgument, std::move(why)});
-  };
-  node::MemberOrder order{.verb = Verb::Add,
-                          .node = {from.id()},
-                          .folder = {},
-                          .successor = {from.successor()},
-                          .address = from.address()};
-  if (from.id() == 0) return wrong("the node ID is missing");
-  switch (from.change()) {
-    case v1::ADD: break;
-    case v1::REMOVE: order.verb = Verb::Remove; break;
-    case v1::PROMOTE: order.verb = Verb::Promote; break;
-    case v1::REPLACE: order.verb = Verb::Replace; break;
-    case v1::SET_ADDRESS: order.verb = Verb::SetAddress; break;
-    default: return wrong("the membership change is missing or from a newer version");
-  }
-  if (order.address.empty() && order.verb != Verb::SetAddress) return order;
-  const auto address = parse_address(order.address);
-  if (!address || address->port == 0 || order.address.size() > kAddressBytesMax)
-    return wrong(fmt::format("'{}' is not a valid node address; use HOST:PORT", order.address));
-  return order;
-}
-
-}  // namespace
 
 grpc::ServerUnaryReactor* ClusterService::Status(grpc::CallbackServerContext* context,
                                                  const v1::StatusRequest* request, v1::StatusReply* reply) {
@@ -140,9 +12,7 @@ grpc::ServerUnaryReactor* ClusterService::Status(grpc::CallbackServerContext* co
     if (edge == nullptr)
       return reactor->Finish({grpc::StatusCode::UNAVAILABLE, "this node is still starting; try again"});
     edge->status([reactor, request, reply](const NodeStatus& status) {
-      write_status(status, *reply);
-      if (request->with_groups())
-        for (const GroupStatus& group : status.groups) write_group(group, *reply->add_groups());
+      *reply = status_reply(*request, status);
       reactor->Finish(grpc::Status::OK);
     });
   });
@@ -151,56 +21,46 @@ grpc::ServerUnaryReactor* ClusterService::Status(grpc::CallbackServerContext* co
 grpc::ServerUnaryReactor* ClusterService::ChangeMembers(grpc::CallbackServerContext* context,
                                                         const v1::ChangeMembersRequest* request,
                                                         v1::ChangeMembersReply* reply) {
-  return order({context, request, reply}, read_change(*request));
+  return order({context, request, reply});
 }
 
 grpc::ServerUnaryReactor* ClusterService::TransferLeadership(grpc::CallbackServerContext* context,
                                                              const v1::TransferLeadershipRequest* request,
                                                              v1::TransferLeadershipReply* reply) {
-  return order({context, request, reply}, node::HandOver{{request->to()}});
+  return order({context, request, reply});
 }
 
 grpc::ServerUnaryReactor* ClusterService::SetPriority(grpc::CallbackServerContext* context,
                                                       const v1::SetPriorityRequest* request,
                                                       v1::SetPriorityReply* reply) {
-  return order({context, request, reply},
-               node::SetPriority{.node = {request->id()}, .priority = request->priority()});
+  return order({context, request, reply});
 }
 
 grpc::ServerUnaryReactor* ClusterService::MoveGroup(grpc::CallbackServerContext* context,
                                                     const v1::MoveGroupRequest* request,
                                                     v1::MoveGroupReply* reply) {
-  return order({context, request, reply},
-               node::MoveGroup{
-                   .group = {request->group()}, .from = {request->from_node()}, .to = {request->to_node()}});
+  return order({context, request, reply});
 }
 
 grpc::ServerUnaryReactor* ClusterService::SetReplicas(grpc::CallbackServerContext* context,
                                                       const v1::SetReplicasRequest* request,
                                                       v1::SetReplicasReply* reply) {
-  return order({context, request, reply}, node::SetReplicas{request->replicas()});
+  return order({context, request, reply});
 }
 
 grpc::ServerUnaryReactor* ClusterService::FinalizeUpgrade(grpc::CallbackServerContext* context,
                                                           const v1::FinalizeUpgradeRequest* request,
                                                           v1::FinalizeUpgradeReply* reply) {
-  return order({context, request, reply}, real::FinalizeUpgrade{});
+  return order({context, request, reply});
 }
 
-grpc::ServerUnaryReactor* ClusterService::order(const ClusterCall& call,
-                                                const std::expected<Order, Error>& order) {
-  return relay_.route(call, [this, order](grpc::ServerUnaryReactor* reactor) {
-    Edge* edge = entrance_.edge();
-    if (!order) {
-      reactor->Finish(status_of(order.error(), {}));
-    } else if (edge == nullptr) {
-      reactor->Finish(status_of({ErrorCode::Overloaded, "this node is still starting; try again"}, {}));
-    } else {
-      edge->order(*order, [reactor](const Ordered& ordered) {
-        const wire::LeaderHint leader{.node = ordered.leader, .address = ordered.leader_addresses.grpc};
-        reactor->Finish(ordered.refusal ? status_of(*ordered.refusal, leader) : grpc::Status::OK);
-      });
-    }
+grpc::ServerUnaryReactor* ClusterService::order(const ClusterCall& call) {
+  return relay_.route(call, [this, order = read_order(*call.request)](grpc::ServerUnaryReactor* reactor) {
+    if (!order) return reactor->Finish(status_of(order.error(), {}));
+    entrance_.gateway().order({}, *order, [reactor](const Ordered& ordered) {
+      const wire::LeaderHint leader{.node = ordered.leader, .address = ordered.leader_addresses.grpc};
+      reactor->Finish(ordered.refusal ? status_of(*ordered.refusal, leader) : grpc::Status::OK);
+    });
   });
 }
 

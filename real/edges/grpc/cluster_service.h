@@ -35,7 +35,7 @@ class ClusterService final : public v1::Cluster::CallbackService {
                                             v1::FinalizeUpgradeReply* reply) override;
 
  private:
-  grpc::ServerUnaryReactor* order(const ClusterCall& call, const std::expected<Order, Error>& order);
+  grpc::ServerUnaryReactor* order(const ClusterCall& call);
 
   Entrance& entrance_;
   Relay relay_{entrance_};

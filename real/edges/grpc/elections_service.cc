@@ -1,13 +1,14 @@
 #include "real/edges/grpc/elections_service.h"
 
-#include "real/edges/grpc/lock_stream.h"
+#include "real/api/lock_stream.h"
+#include "real/edges/grpc/stream.h"
 #include "real/edges/grpc/unary.h"
 
 namespace pawl::real::api {
 
 grpc::ServerWriteReactor<v1::LockReply>* ElectionsService::Campaign(grpc::CallbackServerContext* context,
                                                                     const v1::AcquireRequest* request) {
-  return api::Campaign::start(entrance_, *context, *request);
+  return Stream<v1::LockReply>::start(entrance_, *context, api::Campaign::start, *request);
 }
 
 grpc::ServerUnaryReactor* ElectionsService::Proclaim(grpc::CallbackServerContext* context,
@@ -23,7 +24,7 @@ grpc::ServerUnaryReactor* ElectionsService::Resign(grpc::CallbackServerContext* 
 
 grpc::ServerWriteReactor<v1::LockReply>* ElectionsService::Observe(grpc::CallbackServerContext* context,
                                                                    const v1::GetLockRequest* request) {
-  return Observation::start(entrance_, *context, *request);
+  return Stream<v1::LockReply>::start(entrance_, *context, Observation::start, *request);
 }
 
 }  // namespace pawl::real::api

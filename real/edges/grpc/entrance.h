@@ -6,25 +6,21 @@
 #include <functional>
 #include <utility>
 
+#include "real/api/gateway.h"
 #include "real/edges/grpc/callers.h"
-#include "real/host/edge.h"
 
 namespace pawl::real::api {
 
 class Entrance {
  public:
-  /// From now on calls reach the node. `edge` outlives all calls.
-  void open(Edge& edge) { edge_.store(&edge, std::memory_order_release); }
+  explicit Entrance(std::shared_ptr<Gateway> gateway) : gateway_(std::move(gateway)) {}
 
-  /// As Edge::submit; before open() the answer is Overloaded.
+  Gateway& gateway() { return *gateway_; }
+
+  /// As Edge::submit; before Gateway::open() the answer is Overloaded.
   void submit(node::Ask content, node::WhenNotLeader when_not_leader, std::function<void(Answered)> done,
               Instant deadline = kNever) {
-    if (Edge* edge = edge_.load(std::memory_order_acquire)) {
-      return edge->submit(std::move(content), when_not_leader, deadline, std::move(done));
-    }
-    done({std::unexpected(Error{ErrorCode::Overloaded, "this node is still starting; try again"}),
-          kNobody,
-          {}});
+    gateway_->submit({.deadline = deadline}, {std::move(content), when_not_leader}, std::move(done));
   }
 
   Callers& callers() { return callers_; }
@@ -39,11 +35,11 @@ class Entrance {
   }
   void end_page() { pages_.fetch_sub(1, std::memory_order_relaxed); }
 
-  /// The node; null before open().
-  Edge* edge() const { return edge_.load(std::memory_order_acquire); }
+  /// The node; null before Gateway::open().
+  Edge* edge() const { return gateway_->edge(); }
 
  private:
-  std::atomic<Edge*> edge_ = nullptr;
+  std::shared_ptr<Gateway> gateway_;
   std::atomic<std::size_t> pages_ = 0;
   std::atomic<std::size_t> pages_max_ = 0;
   Callers callers_;

@@ -1,7 +1,8 @@
 #include "real/edges/grpc/locks_service.h"
 
-#include "real/edges/grpc/lock_stream.h"
+#include "real/api/lock_stream.h"
 #include "real/edges/grpc/page.h"
+#include "real/edges/grpc/stream.h"
 
 namespace pawl::real::api {
 
@@ -12,7 +13,7 @@ grpc::ServerUnaryReactor* LocksService::Acquire(grpc::CallbackServerContext* con
 
 grpc::ServerWriteReactor<v1::LockReply>* LocksService::Wait(grpc::CallbackServerContext* context,
                                                             const v1::AcquireRequest* request) {
-  return Campaign::start(entrance_, *context, *request);
+  return Stream<v1::LockReply>::start(entrance_, *context, Campaign::start, *request);
 }
 
 grpc::ServerUnaryReactor* LocksService::Renew(grpc::CallbackServerContext* context,

@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <mutex>
+#include <set>
 #include <utility>
 
 #include "real/base/clock.h"
@@ -33,13 +34,15 @@ void install_plugins() {
 
 }  // namespace
 
-Server::Server(const Settings& settings, const Log& log)
-    : door_(entrance_.callers(), settings.keepalive, log) {
+Server::Server(const Settings& settings, const Log& log, std::shared_ptr<Gateway> gateway)
+    : entrance_(std::move(gateway)), door_(entrance_.callers(), settings.keepalive, log) {
+  for (const auto* service : table_services()) table_services_.emplace_back(*service, entrance_);
   change(settings);
 }
 
 void Server::change(const Settings& settings) {
   door_.allow(settings.connections_max);
+  for (TableService& service : table_services_) service.limit_unread_bytes(settings.held_bytes_max);
   entrance_.allow_pages(settings.pages_max);
   exchanges_.allow({.held_bytes_max = settings.held_bytes_max,
                     .calls_max = settings.calls_max,
@@ -48,11 +51,12 @@ void Server::change(const Settings& settings) {
 
 Server::~Server() { stop(); }
 
-std::expected<std::unique_ptr<Server>, Failure> Server::listen(const Settings& settings, const Log& log) {
+std::expected<std::unique_ptr<Server>, Failure> Server::listen(const Settings& settings, const Log& log,
+                                                               std::shared_ptr<Gateway> gateway) {
   use_plain_mutexes();
   install_plugins();
   bring_grpc_log_to(log);
-  std::unique_ptr<Server> server(new Server(settings, log));
+  std::unique_ptr<Server> server(new Server(settings, log, std::move(gateway)));
   auto address = server->door_.listen(settings.address);
   if (!address) return std::unexpected(address.error());
   server->address_ = *std::move(address);
@@ -72,6 +76,7 @@ std::expected<std::unique_ptr<Server>, Failure> Server::listen(const Settings& s
   builder.RegisterService(&server->leases_);
   builder.RegisterService(&server->elections_);
   builder.RegisterService(&server->cluster_);
+  for (TableService& service : server->table_services_) builder.RegisterService(&service);
   server->server_ = builder.BuildAndStart();
   if (!server->server_) return std::unexpected(Failure{kExitUnavailable, "cannot start the gRPC server"});
   server->set_serving(false);
@@ -86,14 +91,13 @@ void Server::set_serving(bool is_serving) {
   grpc::HealthCheckServiceInterface& health = *server_->GetHealthCheckService();
   // Probes ask for the whole server or for a service by its name.
   health.SetServingStatus(is_serving);
-  for (const char* service :
-       {v1::Sequencer::service_full_name(), v1::Locks::service_full_name(), v1::Leases::service_full_name(),
-        v1::Elections::service_full_name(), v1::Cluster::service_full_name()})
-    health.SetServingStatus(service, is_serving);
+  std::set<std::string> services;
+  for (const Method& method : methods()) services.emplace(method.descriptor->service()->full_name());
+  for (const std::string& service : services) health.SetServingStatus(service, is_serving);
 }
 
 void Server::serve(Edge& edge, const Meter* meter) {
-  entrance_.open(edge);
+  entrance_.gateway().open(edge);
   meter_ = meter;
   set_serving(meter == nullptr || meter->is_ready(read_monotonic()));
 }
@@ -106,6 +110,7 @@ void Server::retire() {
 void Server::stop() {
   if (!server_) return;
   door_.close();
+  entrance_.gateway().retire();
   exchanges_.end_all();
   server_->Shutdown(std::chrono::system_clock::now() + kStopMax);
   server_->Wait();

@@ -5,6 +5,7 @@
 #include <grpcpp/server.h>
 
 #include <cstddef>
+#include <deque>
 #include <expected>
 #include <memory>
 #include <string>
@@ -19,6 +20,7 @@
 #include "real/edges/grpc/leases_service.h"
 #include "real/edges/grpc/locks_service.h"
 #include "real/edges/grpc/sequencer_service.h"
+#include "real/edges/grpc/table_service.h"
 #include "real/host/edge.h"
 #include "real/host/host.h"
 #include "real/host/meter.h"
@@ -53,7 +55,9 @@ class Server final : public TurnHook {
     std::size_t memory_bytes_max = 512U << 20U;
   };
   /// Listens. Calls are refused as Overloaded until serve(). Errors: the port is taken, or no such address.
-  static std::expected<std::unique_ptr<Server>, Failure> listen(const Settings& settings, const Log& log);
+  static std::expected<std::unique_ptr<Server>, Failure> listen(
+      const Settings& settings, const Log& log,
+      std::shared_ptr<Gateway> gateway = std::make_shared<Gateway>());
   ~Server() override;
 
   /// Takes over those settings that gRPC itself need not know.
@@ -90,7 +94,7 @@ class Server final : public TurnHook {
   void stop();
 
  private:
-  Server(const Settings& settings, const Log& log);
+  Server(const Settings& settings, const Log& log, std::shared_ptr<Gateway> gateway);
   void set_serving(bool is_serving);
 
   Address address_;
@@ -101,6 +105,7 @@ class Server final : public TurnHook {
   LeasesService leases_{entrance_, exchanges_};
   ElectionsService elections_{entrance_};
   ClusterService cluster_{entrance_};
+  std::deque<TableService> table_services_;
   Door door_;
   std::unique_ptr<grpc::Server> server_;
   /// None: clients are not let in yet, or not any more.

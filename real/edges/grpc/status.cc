@@ -35,10 +35,6 @@ grpc::StatusCode grpc_code(ErrorCode code) {
   std::unreachable();
 }
 
-wire::LeaderHint hint_of(const Answered& answered) {
-  return {.node = answered.leader, .address = answered.leader_addresses.grpc, .groups = answered.groups};
-}
-
 grpc::Status status_of(const Error& error, const wire::LeaderHint& leader) {
   // The trailers hold the text three times, and clients drop trailers above 8 KiB.
   constexpr std::size_t kTextBytesMax = 1024;

@@ -6,14 +6,11 @@
 
 #include "core/base/error.h"
 #include "core/wire/api.h"
-#include "real/host/edge.h"
+#include "real/api/call.h"
 
 namespace pawl::real::api {
 
 grpc::StatusCode grpc_code(ErrorCode code);
-
-/// Who leads, as an answer tells it.
-wire::LeaderHint hint_of(const Answered& answered);
 
 /// The status with a pawl.v1.Error in its details.
 grpc::Status status_of(const Error& error, const wire::LeaderHint& leader);

@@ -3,31 +3,24 @@
 // asks the node, writes, or pauses; whichever is done calls for the next. So no two threads are ever in it,
 // but for the word that the client has gone.
 
-#include <grpcpp/alarm.h>
-#include <grpcpp/support/server_callback.h>
-
 #include <atomic>
 #include <optional>
 #include <string>
 
-#include "core/wire/pawl.pb.h"
-#include "real/edges/grpc/entrance.h"
+#include "real/api/gateway.h"
 
 namespace pawl::real::api {
 
-class LockStream : public grpc::ServerWriteReactor<v1::LockReply> {
+/// Kept alive by its pending step.
+class LockStream : public std::enable_shared_from_this<LockStream> {
  public:
-  void OnWriteDone(bool /*ok*/) final { go_on(); }
-  void OnCancel() final { is_cancelled_ = true; }
-  void OnDone() final {
-    entrance_.callers().end(caller_);
-    delete this;
-  }
+  virtual ~LockStream() = default;
 
  protected:
-  LockStream(Entrance& entrance, const grpc::CallbackServerContext& context)
-      : entrance_(entrance), caller_(entrance.callers().begin(context)) {}
-  ~LockStream() override = default;
+  LockStream(Gateway& gateway, const CallContext& context, std::shared_ptr<ReplySink> sink)
+      : gateway_(gateway), context_(context), sink_(std::move(sink)) {}
+
+  Cancel canceller();
 
   /// Called after each thing that was done: does the next one, or ends.
   virtual void go_on() = 0;
@@ -44,26 +37,29 @@ class LockStream : public grpc::ServerWriteReactor<v1::LockReply> {
   bool is_cancelled() const { return is_cancelled_; }
   /// Whether the same may be asked again in a moment; if not, the stream has ended with that error.
   bool goes_on_after(const Answered& refusal);
-  void end() { Finish(grpc::Status::OK); }
+  void end() { sink_->finish(std::nullopt); }
+  void fail(const Answered& refusal) { sink_->finish(error_of(refusal)); }
 
  private:
-  Entrance& entrance_;
-  int caller_;
+  std::function<void()> next_step();
+
+  Gateway& gateway_;
+  CallContext context_;
+  std::shared_ptr<ReplySink> sink_;
   std::atomic<bool> is_cancelled_ = false;
-  grpc::Alarm alarm_;
-  v1::LockReply reply_;
 };
 
 /// Stands in line for a lock on behalf of a client that listens, and tells it when it holds it.
 class Campaign final : public LockStream {
  public:
-  static Campaign* start(Entrance& entrance, const grpc::CallbackServerContext& context,
-                         const v1::AcquireRequest& request);
+  static Cancel start(Gateway& gateway, const CallContext& context, const Message& request,
+                      std::shared_ptr<ReplySink> sink);
 
  private:
   enum class Stage { InLine, IsTurn, Leaves, IsTold };
 
-  Campaign(Entrance& entrance, const grpc::CallbackServerContext& context, machine::Request request);
+  Campaign(Gateway& gateway, const CallContext& context, std::shared_ptr<ReplySink> sink,
+           machine::Request request);
   void go_on() override;
   void answered(const Answered& answered) override;
   void leave();
@@ -80,12 +76,12 @@ class Campaign final : public LockStream {
 /// Tells who holds a lock, and again whenever that changes.
 class Observation final : public LockStream {
  public:
-  static Observation* start(Entrance& entrance, const grpc::CallbackServerContext& context,
-                            const v1::GetLockRequest& request);
+  static Cancel start(Gateway& gateway, const CallContext& context, const Message& request,
+                      std::shared_ptr<ReplySink> sink);
 
  private:
-  Observation(Entrance& entrance, const grpc::CallbackServerContext& context, std::string lock)
-      : LockStream(entrance, context), look_{std::move(lock)} {}
+  Observation(Gateway& gateway, const CallContext& context, std::shared_ptr<ReplySink> sink, std::string lock)
+      : LockStream(gateway, context, std::move(sink)), look_{std::move(lock)} {}
   void go_on() override;
   void answered(const Answered& answered) override;
 

@@ -1,11 +1,9 @@
-#include "real/edges/grpc/lock_stream.h"
+#include "real/api/lock_stream.h"
 
-#include <chrono>
 #include <utility>
 
 #include "core/wire/api.h"
 #include "real/base/clock.h"
-#include "real/edges/grpc/status.h"
 
 namespace pawl::real::api {
 namespace {
@@ -17,45 +15,51 @@ constexpr Duration kPause = milliseconds(100);
 
 }  // namespace
 
-void LockStream::ask(node::Ask content) {
-  entrance_.submit(std::move(content), node::WhenNotLeader::Forward,
-                   [this](const Answered& told) { answered(told); });
+Cancel LockStream::canceller() {
+  return [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->is_cancelled_ = true;
+  };
 }
 
-void LockStream::pause(Duration duration) {
-  alarm_.Set(std::chrono::system_clock::now() + std::chrono::nanoseconds(duration.ns),
-             [this](bool /*ok*/) { go_on(); });
+std::function<void()> LockStream::next_step() {
+  return [self = shared_from_this()] { self->go_on(); };
 }
+
+void LockStream::ask(node::Ask content) {
+  gateway_.submit(context_, {std::move(content), node::WhenNotLeader::Forward},
+                  [self = shared_from_this()](const Answered& told) { self->answered(told); });
+}
+
+void LockStream::pause(Duration duration) { gateway_.run_after(duration, next_step()); }
 
 void LockStream::tell(const machine::Answer& answer) {
-  reply_.Clear();
-  wire::write_answer(answer, reply_);
-  StartWrite(&reply_);
+  v1::LockReply reply;
+  wire::write_answer(answer, reply);
+  sink_->write(reply, next_step());
 }
 
-void LockStream::tell_that_nobody_holds_it() {
-  reply_.Clear();
-  StartWrite(&reply_);
-}
+void LockStream::tell_that_nobody_holds_it() { sink_->write(v1::LockReply(), next_step()); }
 
 bool LockStream::goes_on_after(const Answered& refusal) {
   const ErrorCode code = refusal.outcome.error().code;
   const bool is_passing = code == ErrorCode::NotLeader || code == ErrorCode::Overloaded ||
                           certainty(code) == Certainty::MayHaveHappened;
-  if (!is_passing) Finish(status_of(refusal.outcome.error(), hint_of(refusal)));
+  if (!is_passing) fail(refusal);
   return is_passing;
 }
 
-Campaign* Campaign::start(Entrance& entrance, const grpc::CallbackServerContext& context,
-                          const v1::AcquireRequest& request) {
-  wire::ApiAsk asked = wire::read_call(v1::AcquireRequest(request));
-  auto* campaign = new Campaign(entrance, context, std::get<machine::Request>(std::move(asked.content)));
+Cancel Campaign::start(Gateway& gateway, const CallContext& context, const Message& request,
+                       std::shared_ptr<ReplySink> sink) {
+  wire::ApiAsk asked = wire::read_call(v1::AcquireRequest(static_cast<const v1::AcquireRequest&>(request)));
+  const std::shared_ptr<Campaign> campaign(
+      new Campaign(gateway, context, std::move(sink), std::get<machine::Request>(std::move(asked.content))));
   campaign->ask(campaign->request_);
-  return campaign;
+  return campaign->canceller();
 }
 
-Campaign::Campaign(Entrance& entrance, const grpc::CallbackServerContext& context, machine::Request request)
-    : LockStream(entrance, context),
+Campaign::Campaign(Gateway& gateway, const CallContext& context, std::shared_ptr<ReplySink> sink,
+                   machine::Request request)
+    : LockStream(gateway, context, std::move(sink)),
       request_(std::move(request)),
       wanted_(std::get<machine::LockAcquire>(request_.operation)),
       // Under a key the place may be an old one, of which little is left.
@@ -90,7 +94,7 @@ void Campaign::answered(const Answered& told) {
   if (!told.outcome) {
     // A first request that may have been taken must not be made again: a key is what its client needs for
     // that.
-    if (token_ == 0) return Finish(status_of(told.outcome.error(), hint_of(told)));
+    if (token_ == 0) return fail(told);
     if (goes_on_after(told)) pause(kPause);
     return;
   }
@@ -121,11 +125,12 @@ void Campaign::leave() {
   ask(machine::Request{.key = {}, .operation = machine::LockRelease{.name = wanted_.name, .token = token_}});
 }
 
-Observation* Observation::start(Entrance& entrance, const grpc::CallbackServerContext& context,
-                                const v1::GetLockRequest& request) {
-  auto* observation = new Observation(entrance, context, request.name());
+Cancel Observation::start(Gateway& gateway, const CallContext& context, const Message& request,
+                          std::shared_ptr<ReplySink> sink) {
+  const std::shared_ptr<Observation> observation(new Observation(
+      gateway, context, std::move(sink), static_cast<const v1::GetLockRequest&>(request).name()));
   observation->go_on();
-  return observation;
+  return observation->canceller();
 }
 
 void Observation::go_on() {

@@ -1,0 +1,50 @@
+#pragma once
+// What a protocol front end and the handler of an API method pass to each other.
+
+#include <google/protobuf/message.h>
+
+#include <expected>
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "core/wire/api.h"
+#include "real/host/edge.h"
+
+namespace pawl::real::api {
+
+using google::protobuf::Message;
+using MessagePtr = std::unique_ptr<Message>;
+
+/// What the front end knows about a call apart from its request.
+struct CallContext {
+  Instant deadline = kNever;
+};
+
+using Response = std::expected<MessagePtr, wire::ApiError>;
+/// Called exactly once, on any thread. It must not block.
+using Respond = std::function<void(Response)>;
+
+/// The responses of a streaming call. Usable from any thread, by one at a time.
+class ReplySink {
+ public:
+  virtual ~ReplySink() = default;
+  /// Copies the message. `written` runs later, even if the client has gone; only then may another write
+  /// follow.
+  virtual void write(const Message& message, std::function<void()> written) = 0;
+  /// Must be called exactly once, also after a cancellation. If a write is pending, the stream is aborted.
+  virtual void finish(std::optional<wire::ApiError> error) = 0;
+};
+
+/// Tells a streaming handler that its client has gone. Safe on any thread, and after the stream has finished.
+using Cancel = std::function<void()>;
+
+inline wire::LeaderHint hint_of(const Answered& answered) {
+  return {.node = answered.leader, .address = answered.leader_addresses.grpc, .groups = answered.groups};
+}
+
+inline wire::ApiError error_of(const Answered& answered) {
+  return {answered.outcome.error(), hint_of(answered)};
+}
+
+}  // namespace pawl::real::api

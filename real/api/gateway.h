@@ -1,0 +1,53 @@
+#pragma once
+// The one way from gRPC and REST calls to the node. It owns a thread for watches and timers, so that fan-out
+// does not delay the node's loop. Thread-safe.
+
+#include <atomic>
+#include <expected>
+#include <functional>
+#include <memory>
+
+#include "core/client/watch_selection.h"
+#include "real/api/call.h"
+
+namespace pawl::real::api {
+
+class Gateway {
+ public:
+  struct Settings {
+    /// Events that all watchers together have not read yet.
+    std::uint64_t watch_bytes_max = 0;
+    Duration unread_timeout;
+  };
+
+  Gateway();
+  ~Gateway();
+
+  void change(const Settings& settings);
+  /// Until then, calls fail with Overloaded. `edge` must live until stop(), or until all calls have ended.
+  void open(Edge& edge) { edge_.store(&edge, std::memory_order_release); }
+  /// Null before open().
+  Edge* edge() const { return edge_.load(std::memory_order_acquire); }
+  /// Ends all watches with ShuttingDown, and refuses new ones.
+  void retire();
+  /// Joins the thread. Streams that are still open never finish.
+  void stop();
+
+  // As in Edge.
+  void submit(const CallContext& context, wire::ApiAsk ask, std::function<void(Answered)> done) const;
+  void status(const CallContext& context, std::function<void(std::expected<NodeStatus, Error>)> done) const;
+  void order(const CallContext& context, Order order, std::function<void(Ordered)> done) const;
+
+  /// Writes WatchReply messages to `sink`.
+  Cancel watch(const CallContext& context, client::WatchSpec spec, std::shared_ptr<ReplySink> sink);
+  /// Runs `task` on the gateway's thread.
+  void run_after(Duration delay, std::function<void()> task);
+
+ private:
+  struct Worker;
+
+  std::atomic<Edge*> edge_ = nullptr;
+  std::unique_ptr<Worker> worker_;
+};
+
+}  // namespace pawl::real::api
