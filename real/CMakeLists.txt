@@ -61,11 +61,12 @@ pawl_library(pawl_real_http edges/http/pages.cc edges/http/server.cc LIBS pawl_r
 
 add_subdirectory(api)
 add_subdirectory(edges/grpc)
+add_subdirectory(edges/rest)
 add_subdirectory(cli)
 
 add_library(pawl_sanitizer OBJECT sanitizer.cc)
 target_link_libraries(pawl_sanitizer PRIVATE pawl_warnings)
-pawl_program(pawld daemon.cc pawld.cc LIBS pawl_sanitizer pawl_real_offline pawl_real_resp pawl_real_http pawl_real_grpc pawl_real_host)
+pawl_program(pawld daemon.cc pawld.cc LIBS pawl_sanitizer pawl_real_offline pawl_real_resp pawl_real_http pawl_real_grpc pawl_real_rest pawl_real_host)
 # An allocator that is made for many small values takes a tenth off a request. Sanitizers have their own.
 find_library(JEMALLOC jemalloc)
 if(JEMALLOC AND NOT PAWL_SANITIZE)

@@ -23,7 +23,7 @@
 #include "real/disk/room.h"
 #include "real/disk/scrubber.h"
 #include "real/disk/store.h"
-#include "real/edges/grpc/server.h"
+#include "real/edges/api_ports.h"
 #include "real/edges/http/server.h"
 #include "real/edges/resp/server.h"
 #include "real/edges/settings.h"
@@ -102,14 +102,6 @@ LogMessage loaded_message(const std::string& path, const std::vector<node::Boot>
   return message;
 }
 
-/// The gRPC edge, unless it is switched off.
-std::expected<std::unique_ptr<api::Server>, Failure> listen_grpc_if(const Config& config,
-                                                                    const api::Server::Settings& settings,
-                                                                    const Log& log) {
-  if (!config.grpc) return std::unique_ptr<api::Server>{};
-  return api::Server::listen(settings, log);
-}
-
 /// What others are told of a port: what was said, else where it listens. An address that means "all of this
 /// machine's" is none for others, who know this node by its own entry among the members.
 std::string advertised(const std::optional<Address>& told, const std::optional<Address>& listening,
@@ -133,6 +125,7 @@ void warn_of_open_ports(const Config& config, const Address& peer, const Log& lo
   warn("--peer", peer, "act as a member; use a firewall to allow only cluster members");
   warn("--grpc", config.grpc, "change sequences, locks and members; allow only your own clients");
   warn("--resp", config.resp, "change sequences and locks; allow only your own clients");
+  warn("--rest", config.rest, "change keys, sequences, locks and members; allow only your own clients");
   warn("--http", config.http, "read this node's metrics");
 }
 
@@ -261,8 +254,8 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   if (!resp_acceptor) return std::unexpected(resp_acceptor.error());
   auto http_acceptor = listen_if(loop, config.http, {.clients = "HTTP clients", .flag = "--http"});
   if (!http_acceptor) return std::unexpected(http_acceptor.error());
-  auto grpc_server = listen_grpc_if(config, edges.grpc, log);
-  if (!grpc_server) return std::unexpected(grpc_server.error());
+  ApiPorts api_ports;
+  if (const auto bound = api_ports.listen(config, edges, log); !bound) return std::unexpected(bound.error());
 
   ProgressReporter progress("opening the data directory",
                             [&log](std::string_view phase, std::int64_t elapsed) {
@@ -326,9 +319,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
       .cluster = config.cluster,
       .self = config.id,
       .members = known.addresses,
-      .own_addresses = {.grpc =
-                            advertised(config.advertised_grpc, config.grpc,
-                                       *grpc_server ? (*grpc_server)->address().port : std::uint16_t{0}, own),
+      .own_addresses = {.grpc = advertised(config.advertised_grpc, config.grpc, api_ports.grpc_port(), own),
                         .resp = advertised(
                             config.advertised_resp, config.resp,
                             *resp_acceptor ? local_address(**resp_acceptor).port : std::uint16_t{0}, own)},
@@ -359,14 +350,11 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
     // Who cannot serve yet must be able to say so.
     http_server->start();
   }
-  if (api::Server* server = grpc_server->get()) {
-    log.info("server listens for gRPC clients address={}", text_of(server->address()));
-    host.add(*server);
-  }
+  api_ports.attach(host, log);
   warn_of_open_ports(config, peer, log);
   const auto apply_limits = [&] {
     const EdgeSettings fresh = edge_settings(config);
-    if (*grpc_server) (*grpc_server)->change(fresh.grpc);
+    api_ports.change(fresh);
     if (resp_server) resp_server->change(fresh.resp);
     if (http_server) http_server->change(fresh.http);
     host.wait_for_leaders(milliseconds(config.numbers.ready_ms));
@@ -375,12 +363,12 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   follow_hangups(hangups, [&] { reload(config, read_again(), apply_limits, log); });
   host.when_it_can_serve([&] {
     if (resp_server) resp_server->start();
-    if (*grpc_server) (*grpc_server)->serve(host, &host.meter());
+    api_ports.serve(host);
   });
   peers.start();
 
-  const auto retire = [&host, &grpc_server](std::string_view why) {
-    if (*grpc_server) (*grpc_server)->retire();
+  const auto retire = [&host, &api_ports](std::string_view why) {
+    api_ports.retire();
     host.retire(why);
   };
   signals.async_wait([retire](const boost::system::error_code& error, int) {
@@ -397,7 +385,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   serving = &host;
   host.run();
   serving = nullptr;
-  if (*grpc_server) (*grpc_server)->stop();
+  api_ports.stop();
   if (is_confirmed) record_marks(MarkedAs::Stopped);
   log.info("shutdown complete");
   if (known.is_removed) return std::unexpected(kept->failure_of(identity::Refusal::Removed));

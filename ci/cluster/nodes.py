@@ -92,6 +92,12 @@ class Node:
             "--log", "info",
         ]
         self.process = None
+        self.rest = None
+
+    def serve_rest(self, port=None):
+        """Adds --rest, which is off by default and unknown to earlier releases."""
+        self.rest = f"{self.resp[0]}:{port or free_ports(1)[0]}"
+        self.command += ["--rest", self.rest]
 
     def start(self, **options):
         with open(self.log_path, "ab") as log:

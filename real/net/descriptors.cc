@@ -19,11 +19,13 @@ constexpr std::size_t kEachMin = 16;
 ConnectionLimits connection_limits(std::size_t descriptors, ConnectionLimits wanted) {
   const std::size_t left = descriptors > kReserved ? descriptors - kReserved : 0;
   const std::size_t http = std::min(wanted.http, kHttpReserved + left / 8);
-  const std::size_t shared = left - (std::max(http, kHttpReserved) - kHttpReserved);
+  const std::size_t rest = std::min(wanted.rest, left / 4);
+  const std::size_t shared = left - rest - (std::max(http, kHttpReserved) - kHttpReserved);
   // Each of gRPC's takes two.
   return {.resp = std::clamp(shared / 4 * 3, kEachMin, wanted.resp),
           .grpc = std::clamp(shared / 8, kEachMin, wanted.grpc),
-          .http = http};
+          .http = http,
+          .rest = std::max(rest, kEachMin)};
 }
 
 }  // namespace

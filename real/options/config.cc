@@ -230,6 +230,10 @@ std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbe
   if (!http) return std::unexpected(http.error());
   config.http = *std::move(http);
 
+  auto rest = parse_edge("rest", given.has_rest() ? given.rest() : "off");
+  if (!rest) return std::unexpected(rest.error());
+  config.rest = *std::move(rest);
+
   if (given.has_advertise_grpc()) {
     auto advertised = parse_named("advertise-grpc", given.advertise_grpc());
     if (!advertised) return std::unexpected(advertised.error());
@@ -290,6 +294,7 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
          "--resp-create", [&to](bool it) { to.set_resp_create(it); },
          "yes or no: whether INCR creates a missing sequence, as Redis does [yes]")
       ->check([](const std::string& word) { return std::string(word.empty() ? "use yes or no" : ""); });
+  text("rest", "HOST:PORT for REST clients, or off [off]");
   text("http", "HOST:PORT for /livez, /readyz and /metrics (Prometheus), or off [off]");
   text("advertise-grpc",
        "gRPC HOST:PORT to advertise to clients [the --grpc address, with this member's host in place of a "

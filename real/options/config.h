@@ -49,6 +49,7 @@ struct Config {
   std::optional<Address> grpc;
   std::optional<Address> resp;
   std::optional<Address> http;
+  std::optional<Address> rest;
   RespMode resp_mode = RespMode::Proxy;
   /// Where clients elsewhere find them, if it was said.
   std::optional<Address> advertised_grpc;

@@ -44,6 +44,7 @@ struct Numbers {
   std::uint32_t grpc_streams = 1000;
   std::uint32_t grpc_message_mb = 4;
   std::uint32_t grpc_memory_mb = 512;
+  std::uint32_t rest_connections = 2000;
   std::uint32_t http_connections = 64;
   std::uint32_t http_seconds = 10;
   bool operator==(const Numbers&) const = default;
@@ -141,6 +142,10 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"grpc-message-mb", &Numbers::grpc_message_mb, 4, 16, "maximum size of a gRPC request message"},
     {"grpc-memory-mb", &Numbers::grpc_memory_mb, 64, 65536,
      "memory limit for gRPC's buffers across all connections; above it gRPC closes connections"},
+    {"rest-connections", &Numbers::rest_connections, 16, 16000,
+     "maximum number of REST connections, subject to the open file limit; at the limit the longest idle one "
+     "is closed",
+     Holds::AtOnce},
     {"http-connections", &Numbers::http_connections, 4, 4096,
      "maximum number of HTTP connections; at the limit the longest idle one is closed", Holds::AtOnce},
     {"http-seconds", &Numbers::http_seconds, 1, 3600,

@@ -20,7 +20,7 @@ from cluster import nodes  # noqa: E402
 
 class LocalCluster(unittest.TestCase):
     def setUp(self):
-        self.port = next(port for port in nodes.PORTS[::50] if all(nodes.reserve(port + i) for i in range(23)))
+        self.port = next(port for port in nodes.PORTS[::50] if all(nodes.reserve(port + i) for i in range(25)))
         data = self.enterContext(tempfile.TemporaryDirectory())
         self.command = [ROOT / "ci/local-cluster", "--bin", BIN, "--data", data, "--port", str(self.port)]
 
@@ -40,6 +40,7 @@ class LocalCluster(unittest.TestCase):
                 output = subprocess.check_output(["sh", "-ec", commands], text=True)
             self.assertIn(f"next tickets {number}\n", output)
             self.assertIn("holding the lock\n", output)
+            self.assertIn('"applied":true', output)
 
     def test_a_port_in_use_is_named(self):
         with socket.create_server((nodes.LOOPBACK, self.port + 11)):

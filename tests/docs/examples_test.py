@@ -47,6 +47,7 @@ class Examples(unittest.TestCase):
     def check(self, example, directory, **variables):
         # --no-raw makes redis-cli print as it does on a terminal.
         command = re.sub(r"redis-cli( -p 7422)?", "redis-cli --no-raw -p $REDIS_PORT", example.command)
+        command = re.sub(r"(localhost|127\.0\.0\.1):7424", variables.get("REST", ""), command)
         result = subprocess.run(["sh", "-c", command], input=example.typed, cwd=directory, text=True, timeout=120,
                                 env={**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}", **variables},
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -58,7 +59,8 @@ class Examples(unittest.TestCase):
         by_page[README] += [Example(command) for command in re.findall(r"`(pawl [^`]+)`", prose(read(README)))]
         for page, examples in by_page.items():
             with self.subTest(page=page.name), running_cluster(node_count) as cluster:
-                variables = {"PAWL_ENDPOINTS": cluster.endpoints, "REDIS_PORT": str(cluster.nodes[0].resp[1])}
+                variables = {"PAWL_ENDPOINTS": cluster.endpoints, "REDIS_PORT": str(cluster.nodes[0].resp[1]),
+                             "REST": cluster.nodes[0].rest}
                 # redis-cli does not retry, so its node must know a leader for every group first.
                 self.check(Example('until [ "$(redis-cli PING)" = PONG ]; do sleep 0.05; done'), ROOT, **variables)
                 for example in examples:

@@ -42,6 +42,7 @@ def running_cluster(node_count, *flags):
         cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", pathlib.Path(directory), node_count, groups=None)
         for node in cluster.nodes:
             node.command += flags
+            node.serve_rest()
         try:
             cluster.start()
             cluster.leader(60)

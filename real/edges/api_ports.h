@@ -1,0 +1,68 @@
+#pragma once
+// The gRPC and REST ports, either of which may be off, and the gateway that they share.
+
+#include <expected>
+#include <memory>
+
+#include "real/edges/rest/server.h"
+#include "real/edges/settings.h"
+
+namespace pawl::real {
+
+class ApiPorts {
+ public:
+  std::expected<void, Failure> listen(const Config& config, const EdgeSettings& settings, const Log& log) {
+    if (config.grpc) {
+      auto server = api::Server::listen(settings.grpc, log, gateway_);
+      if (!server) return std::unexpected(server.error());
+      grpc_ = *std::move(server);
+    }
+    if (config.rest) {
+      auto server = rest::Server::listen(settings.rest, *gateway_, log);
+      if (!server) return std::unexpected(server.error());
+      rest_ = *std::move(server);
+    }
+    return {};
+  }
+
+  std::uint16_t grpc_port() const { return grpc_ ? grpc_->address().port : std::uint16_t{0}; }
+
+  void attach(Host& host, const Log& log) {
+    if (rest_) log.info("server listens for REST clients address={}", text_of(rest_->address()));
+    if (!grpc_) return;
+    log.info("server listens for gRPC clients address={}", text_of(grpc_->address()));
+    host.add(*grpc_);
+  }
+
+  void change(const EdgeSettings& settings) {
+    gateway_->change(settings.gateway);
+    if (grpc_) grpc_->change(settings.grpc);
+    if (rest_) rest_->change(settings.rest);
+  }
+
+  void serve(Host& host) {
+    gateway_->open(host);
+    if (grpc_) grpc_->serve(host, &host.meter());
+    if (rest_) rest_->start();
+  }
+
+  void retire() {
+    gateway_->retire();
+    if (grpc_) grpc_->retire();
+  }
+
+  /// Call when the host has stopped, and before it is destroyed.
+  void stop() {
+    gateway_->retire();
+    if (grpc_) grpc_->stop();
+    if (rest_) rest_->stop();
+    gateway_->stop();
+  }
+
+ private:
+  std::shared_ptr<api::Gateway> gateway_ = std::make_shared<api::Gateway>();
+  std::unique_ptr<api::Server> grpc_;
+  std::unique_ptr<rest::Server> rest_;
+};
+
+}  // namespace pawl::real

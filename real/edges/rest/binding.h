@@ -1,0 +1,26 @@
+#pragma once
+// Builds the request message of an API method from an HTTP request.
+
+#include "real/edges/rest/routes.h"
+
+namespace pawl::real::rest {
+
+/// What a request means for the form of its response.
+struct Presentation {
+  bool wants_json = false;
+  /// A write that is not applied has failed a precondition.
+  bool is_conditional = false;
+};
+
+struct BoundRequest {
+  api::MessagePtr message;
+  Presentation presentation;
+};
+
+/// The largest body that a route takes.
+std::uint64_t body_limit(const Route& route);
+
+/// Consumes the body of `request`.
+OrRefusal<BoundRequest> bind_request(const Route& route, HttpRequest& request);
+
+}  // namespace pawl::real::rest

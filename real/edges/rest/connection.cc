@@ -1,0 +1,251 @@
+#include "real/edges/rest/connection.h"
+
+#include <fmt/format.h>
+
+#include <boost/asio/post.hpp>
+#include <boost/beast/core/string.hpp>
+#include <utility>
+
+#include "real/base/clock.h"
+#include "real/edges/rest/json.h"
+#include "real/edges/rest/openapi.h"
+#include "real/edges/rest/origin.h"
+#include "real/edges/rest/responses.h"
+
+namespace pawl::real::rest {
+namespace {
+
+/// Bodies up to this size are served even when the buffers are full.
+constexpr std::uint64_t kSmallBodyBytes = 16U << 10U;
+constexpr Duration kHeartbeatInterval = seconds(15);
+
+HttpResponse buffers_full() {
+  return error_response({{ErrorCode::Overloaded, "this node's client buffers are full; retry later"}, {}});
+}
+
+}  // namespace
+
+/// Passes a stream's messages from any thread to the connection's.
+class Connection::EventSink final : public api::ReplySink {
+ public:
+  explicit EventSink(Connection& connection)
+      : loop_(connection.shared_.loop), connection_(connection.weak_from_this()) {}
+
+  void write(const api::Message& message, std::function<void()> written) override {
+    api::MessagePtr copy(message.New());
+    copy->CopyFrom(message);
+    boost::asio::post(loop_, [weak = connection_, copy = std::move(copy), written = std::move(written)] {
+      if (const auto connection = weak.lock()) return connection->send_event(format_event(*copy), written);
+      written();
+    });
+  }
+
+  void finish(std::optional<wire::ApiError> error) override {
+    boost::asio::post(loop_, [weak = connection_, error = std::move(error)] {
+      if (const auto connection = weak.lock()) connection->end_stream(error);
+    });
+  }
+
+ private:
+  boost::asio::io_context& loop_;
+  std::weak_ptr<Connection> connection_;
+};
+
+void Connection::enter(State state) {
+  state_ = state;
+  state_since_ = read_monotonic();
+}
+
+void Connection::hold(std::uint64_t bytes) {
+  shared_.held_bytes -= std::exchange(held_bytes_, bytes);
+  shared_.held_bytes += bytes;
+}
+
+bool Connection::has_room_for(std::uint64_t bytes) const {
+  return bytes <= kSmallBodyBytes || shared_.held_bytes - held_bytes_ < shared_.settings.held_bytes_max;
+}
+
+Instant Connection::idle_since() const {
+  const bool is_serving =
+      state_ == State::Calling || state_ == State::Streaming || state_ == State::Responding;
+  return is_serving ? kNever : state_since_;
+}
+
+void Connection::close() {
+  if (std::exchange(state_, State::Closed) == State::Closed) return;
+  transport_->close();
+  hold(0);
+  if (cancel_stream_) cancel_stream_();
+  shared_.closed(shared_from_this());
+}
+
+void Connection::tick(Instant now) {
+  const Settings& settings = shared_.settings;
+  if (writing_since_ && now - *writing_since_ >= settings.unread_timeout) return close();
+  const Duration elapsed = now - state_since_;
+  if (state_ == State::Idle && elapsed >= settings.idle_timeout) return close();
+  if (state_ == State::Streaming && elapsed >= kHeartbeatInterval) return send_event(":\n\n", [] {});
+  if (elapsed < settings.request_timeout) return;
+  if (state_ == State::Draining) return close();
+  if (state_ == State::Head || state_ == State::Body)
+    respond(refuse(408, "the request did not arrive within --http-seconds").error());
+}
+
+void Connection::await_request() {
+  if (shared_.is_stopping) return close();
+  enter(State::Idle);
+  reader_.emplace();
+  request_ = {};
+  if (input_.empty()) return read();
+  received(std::exchange(input_, {}));
+}
+
+void Connection::read() {
+  if (std::exchange(is_reading_, true)) return;
+  transport_->read([self = shared_from_this()](std::string_view bytes) {
+    self->is_reading_ = false;
+    self->received(bytes);
+  });
+}
+
+void Connection::received(std::string_view bytes) {
+  if (bytes.empty() || state_ == State::Closed) return close();
+  if (state_ == State::Idle) enter(State::Head);
+  // In other states a read is pending only on a connection that takes no further request.
+  if (state_ != State::Head && state_ != State::Body) return read();
+  input_ += bytes;
+  if (const auto response = advance()) return respond(*response);
+  if (state_ != State::Calling) read();
+}
+
+std::optional<HttpResponse> Connection::advance() {
+  const bool had_head = state_ == State::Body;
+  if (!had_head) {
+    const auto has_head = reader_->read_head(input_, request_);
+    if (!has_head) return has_head.error();
+    if (!*has_head) return std::nullopt;
+    if (auto response = select_route()) return response;
+    state_ = State::Body;
+  }
+  const auto has_body = reader_->read_body(input_, body_limit(*route_), request_);
+  if (!has_body) return has_body.error();
+  if (!*has_body) {
+    if (!has_room_for(reader_->body_bytes())) return buffers_full();
+    hold(reader_->body_bytes());
+    if (!had_head && request_.is_http_1_1 &&
+        boost::beast::iequals(request_.header("expect").value_or(""), "100-continue"))
+      write("HTTP/1.1 100 Continue\r\n\r\n", [] {});
+    return std::nullopt;
+  }
+  auto bound = bind_request(*route_, request_);
+  if (!bound) return bound.error();
+  call(*std::move(bound));
+  return std::nullopt;
+}
+
+std::optional<HttpResponse> Connection::select_route() {
+  if (const auto allowed = check_origin(request_, shared_.settings.address); !allowed) return allowed.error();
+  if (request_.path == "/openapi.json" && (request_.method == "GET" || request_.method == "HEAD"))
+    return HttpResponse{.body = openapi_document()};
+  const auto route = find_route(request_);
+  if (!route) return route.error();
+  route_ = *route;
+  return std::nullopt;
+}
+
+void Connection::call(BoundRequest bound) {
+  enter(State::Calling);
+  const api::Method& method = *route_->method;
+  const api::CallContext context;
+  if (method.stream) {
+    request_.keep_alive = false;
+    cancel_stream_ =
+        method.stream(shared_.gateway, context, *bound.message, std::make_shared<EventSink>(*this));
+    // Notices when the client disconnects.
+    return read();
+  }
+  const auto finish = [weak = weak_from_this(),
+                       presentation = bound.presentation](const api::Response& result) {
+    const auto self = weak.lock();
+    if (!self || self->state_ == State::Closed) return;
+    if (result && !self->route_->method->writes && !self->has_room_for((*result)->ByteSizeLong()))
+      return self->respond(buffers_full());
+    self->respond(make_response(self->request_, presentation, result));
+  };
+  method.unary(shared_.gateway, context, std::move(bound.message),
+               [&loop = shared_.loop, finish](api::Response result) {
+                 boost::asio::post(loop, [finish, result = std::move(result)] { finish(result); });
+               });
+}
+
+void Connection::respond(const HttpResponse& response) {
+  const bool keep_alive = request_.keep_alive && reader_->is_done() && !shared_.is_stopping;
+  reader_.reset();
+  hold(0);
+  std::string bytes = format_head(response);
+  if (response.status != 304) bytes += fmt::format("Content-Length: {}\r\n", response.body.size());
+  bytes += keep_alive ? "Connection: keep-alive\r\n\r\n" : "Connection: close\r\n\r\n";
+  if (request_.method != "HEAD") bytes += response.body;
+  enter(State::Responding);
+  write(std::move(bytes),
+        [this, keep_alive] { keep_alive&& state_ != State::Closed ? await_request() : drain(); });
+}
+
+/// Empty text ends the body.
+void Connection::send_event(std::string_view text, std::function<void()> written) {
+  if (state_ != State::Calling && state_ != State::Streaming) return written();
+  std::string bytes;
+  if (state_ == State::Calling) {
+    bytes = format_head({.content_type = "text/event-stream", .headers = {{"X-Accel-Buffering", "no"}}});
+    if (request_.is_http_1_1) bytes += "Transfer-Encoding: chunked\r\n";
+    bytes += "Connection: close\r\n\r\n";
+  }
+  if (request_.method == "HEAD") {
+    cancel_stream_();
+  } else {
+    bytes += request_.is_http_1_1 ? fmt::format("{:x}\r\n{}\r\n", text.size(), text) : std::string(text);
+  }
+  enter(State::Streaming);
+  write(std::move(bytes), std::move(written));
+}
+
+void Connection::end_stream(const std::optional<wire::ApiError>& error) {
+  if (state_ == State::Closed) return;
+  if (state_ == State::Calling && error) return respond(error_response(*error));
+  if (writing_since_ && read_monotonic() - *writing_since_ >= seconds(1)) return close();
+  if (error) send_event(format_error_event(*error), [] {});
+  send_event("", [this] { drain(); });
+  enter(State::Responding);
+}
+
+void Connection::write(std::string bytes, std::function<void()> written) {
+  shared_.held_bytes += bytes.size();
+  queued_.bytes = queued_.bytes.empty() ? std::move(bytes) : queued_.bytes + bytes;
+  queued_.callbacks.push_back(std::move(written));
+  flush();
+}
+
+void Connection::flush() {
+  if (writing_since_ || queued_.callbacks.empty()) return;
+  writing_since_ = read_monotonic();
+  Output output = std::exchange(queued_, {});
+  auto done = [self = shared_from_this(), size = output.bytes.size(),
+               callbacks = std::move(output.callbacks)](bool ok) {
+    self->writing_since_.reset();
+    self->shared_.held_bytes -= size;
+    if (!ok) self->close();
+    for (const auto& callback : callbacks) callback();
+    self->flush();
+  };
+  transport_->write(std::move(output.bytes), std::move(done));
+}
+
+/// Closing with unread input resets the connection, which can lose the response (RFC 9112, section 9.6).
+void Connection::drain() {
+  if (state_ == State::Closed || shared_.is_stopping) return close();
+  enter(State::Draining);
+  transport_->shutdown_send();
+  read();
+}
+
+}  // namespace pawl::real::rest

@@ -1,0 +1,83 @@
+#include "real/edges/rest/json.h"
+
+#include <google/protobuf/util/json_util.h>
+
+#include <utility>
+
+#include "core/base/check.h"
+
+namespace pawl::real::rest {
+namespace {
+
+/// A template because protobuf has renamed an option.
+template <class Options = google::protobuf::util::JsonPrintOptions>
+std::string print_json(const api::Message& message, bool with_defaults) {
+  Options options;
+  options.preserve_proto_field_names = true;
+  if constexpr (requires { options.always_print_fields_with_no_presence; }) {
+    options.always_print_fields_with_no_presence = with_defaults;
+  } else {
+    options.always_print_primitive_fields = with_defaults;
+  }
+  std::string text;
+  const bool is_printed = google::protobuf::util::MessageToJsonString(message, &text, options).ok();
+  PAWL_CHECK(is_printed);
+  return text;
+}
+
+unsigned http_status(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::InvalidArgument:
+    case ErrorCode::KeyFromFuture:
+    case ErrorCode::FutureRevision: return 400;
+    case ErrorCode::Unauthenticated: return 401;
+    case ErrorCode::PermissionDenied: return 403;
+    case ErrorCode::NotFound: return 404;
+    case ErrorCode::AlreadyExists:
+    case ErrorCode::AlreadyDone:
+    case ErrorCode::Exhausted:
+    case ErrorCode::Conflict:
+    case ErrorCode::LockHeld:
+    case ErrorCode::Fenced:
+    case ErrorCode::WrongType: return 409;
+    case ErrorCode::Compacted: return 410;
+    case ErrorCode::KeyReused:
+    case ErrorCode::KeyExpired:
+    case ErrorCode::ScriptFailed: return 422;
+    case ErrorCode::KeysFull:
+    case ErrorCode::Overloaded: return 429;
+    case ErrorCode::LeadershipLost: return 500;
+    case ErrorCode::Unsupported: return 501;
+    // Proxies retry after 503, so it is only for requests that had no effect.
+    case ErrorCode::NotLeader:
+    case ErrorCode::ShuttingDown: return 503;
+    case ErrorCode::TimedOut: return 504;
+    case ErrorCode::QuotaExceeded: return 507;
+  }
+  std::unreachable();
+}
+
+}  // namespace
+
+std::string message_json(const api::Message& message) { return print_json(message, true); }
+
+HttpResponse error_response(const wire::ApiError& error, const api::Message* response) {
+  v1::Error message;
+  wire::write_error(error.error, error.leader, message);
+  HttpResponse result{.status = http_status(error.error.code), .body = print_json(message, false)};
+  if (response != nullptr)
+    result.body.insert(result.body.size() - 1, ",\"response\":" + message_json(*response));
+  result.body += '\n';
+  if (result.status == 429 || result.status == 503) result.headers.emplace_back("Retry-After", "1");
+  return result;
+}
+
+std::unexpected<HttpResponse> refuse(unsigned status, std::string detail, ErrorCode code) {
+  constexpr std::size_t kDetailBytesMax = 1024;
+  if (detail.size() > kDetailBytesMax) detail.replace(kDetailBytesMax, std::string::npos, "...");
+  HttpResponse response = error_response({{code, std::move(detail)}, {}});
+  response.status = status;
+  return std::unexpected(std::move(response));
+}
+
+}  // namespace pawl::real::rest

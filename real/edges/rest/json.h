@@ -1,0 +1,20 @@
+#pragma once
+// Messages and errors in protobuf's JSON mapping.
+
+#include <string>
+
+#include "real/api/call.h"
+#include "real/edges/rest/message.h"
+
+namespace pawl::real::rest {
+
+/// One line, with the field names of the .proto file and with default values.
+std::string message_json(const api::Message& message);
+
+/// A pawl.v1.Error. `response`, if given, is added under that name.
+HttpResponse error_response(const wire::ApiError& error, const api::Message* response = nullptr);
+
+std::unexpected<HttpResponse> refuse(unsigned status, std::string detail,
+                                     ErrorCode code = ErrorCode::InvalidArgument);
+
+}  // namespace pawl::real::rest

@@ -1,0 +1,100 @@
+#include "real/edges/rest/responses.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <boost/beast/http/status.hpp>
+#include <ctime>
+
+#include "core/wire/store.pb.h"
+#include "real/edges/rest/json.h"
+
+namespace pawl::real::rest {
+namespace {
+
+std::string entity_tag(std::uint64_t revision) { return fmt::format("\"{}\"", revision); }
+
+HttpResponse json_response(const api::Message& reply) { return {.body = message_json(reply) + '\n'}; }
+
+HttpResponse key_not_found(const api::Message& reply) {
+  return error_response({{ErrorCode::NotFound, "the key does not exist"}, {}}, &reply);
+}
+
+HttpResponse precondition_failed(const api::Message* reply) {
+  HttpResponse response =
+      error_response({{ErrorCode::Conflict, "the request's condition does not hold"}, {}}, reply);
+  response.status = 412;
+  return response;
+}
+
+HttpResponse value_response(const HttpRequest& request, Presentation presentation,
+                            const v1::GetKeyReply& reply) {
+  if (!reply.has_entry()) return key_not_found(reply);
+  const std::string tag = entity_tag(reply.entry().revision());
+  const auto matches = [&](std::string_view tags) { return tags == "*" || tags.contains(tag); };
+  HttpResponse response;
+  if (!matches(request.header("if-match").value_or("*"))) {
+    response = precondition_failed(nullptr);
+  } else if (matches(request.header("if-none-match").value_or(""))) {
+    response.status = 304;
+  } else if (presentation.wants_json) {
+    response = json_response(reply);
+  } else {
+    response = {.content_type = "application/octet-stream", .body = reply.entry().value()};
+  }
+  response.headers = {{"ETag", tag}, {"Vary", "Accept"}, {"Pawl-Revision", std::to_string(reply.revision())}};
+  return response;
+}
+
+HttpResponse write_response(const HttpRequest& request, Presentation presentation,
+                            const v1::WriteReply& reply) {
+  if (!reply.applied() && presentation.is_conditional) return precondition_failed(&reply);
+  if (!reply.applied() && !reply.existed()) return key_not_found(reply);
+  HttpResponse response = json_response(reply);
+  if (reply.applied() && request.method != "DELETE")
+    response.headers.emplace_back("ETag", entity_tag(reply.revision()));
+  return response;
+}
+
+}  // namespace
+
+HttpResponse make_response(const HttpRequest& request, Presentation presentation,
+                           const api::Response& response) {
+  if (!response) return error_response(response.error());
+  const api::Message* reply = response->get();
+  if (const auto* get = dynamic_cast<const v1::GetKeyReply*>(reply))
+    return value_response(request, presentation, *get);
+  if (const auto* write = dynamic_cast<const v1::WriteReply*>(reply))
+    return write_response(request, presentation, *write);
+  return json_response(*reply);
+}
+
+std::string format_head(const HttpResponse& response) {
+  const auto reason = boost::beast::http::obsolete_reason(boost::beast::http::int_to_status(response.status));
+  // The last three headers keep browsers from rendering a stored value, or loading it into another site's
+  // page.
+  std::string head = fmt::format(
+      "HTTP/1.1 {} {}\r\n"
+      "Date: {:%a, %d %b %Y %H:%M:%S} GMT\r\n"
+      "Cache-Control: no-store\r\n"
+      "X-Content-Type-Options: nosniff\r\n"
+      "Content-Security-Policy: default-src 'none'; sandbox\r\n"
+      "Cross-Origin-Resource-Policy: same-origin\r\n",
+      response.status, std::string_view(reason.data(), reason.size()), fmt::gmtime(std::time(nullptr)));
+  if (response.status != 304) head += fmt::format("Content-Type: {}\r\n", response.content_type);
+  for (const auto& [name, value] : response.headers) head += fmt::format("{}: {}\r\n", name, value);
+  return head;
+}
+
+std::string format_event(const api::Message& message) {
+  const FieldDescriptor* cursor = message.GetDescriptor()->FindFieldByName("cursor");
+  const std::string id =
+      cursor != nullptr ? "id: " + message.GetReflection()->GetString(message, cursor) + '\n' : "";
+  return id + "data: " + message_json(message) + "\n\n";
+}
+
+std::string format_error_event(const wire::ApiError& error) {
+  return "event: error\ndata: " + error_response(error).body + '\n';
+}
+
+}  // namespace pawl::real::rest

@@ -1,0 +1,25 @@
+#pragma once
+// The address, limits and timeouts of the REST port.
+
+#include <cstdint>
+
+#include "core/base/address.h"
+#include "core/base/time.h"
+
+namespace pawl::real::rest {
+
+struct Settings {
+  Address address;
+  std::size_t connections_max = 0;
+  /// Request bodies and unread responses of all connections. Above it, large bodies and large reads are
+  /// refused.
+  std::uint64_t held_bytes_max = 0;
+  /// From the first byte of a request to its last.
+  Duration request_timeout;
+  /// For the client to read a response or event.
+  Duration unread_timeout;
+  Duration idle_timeout;
+  Duration keepalive;
+};
+
+}  // namespace pawl::real::rest
