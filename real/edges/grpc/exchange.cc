@@ -16,9 +16,10 @@ constexpr std::uint64_t kOutstandingAlways = 64;
 constexpr std::uint64_t kGatheredBytesMax = 4U << 20U;
 /// The same where all streams together hold too much.
 constexpr std::uint64_t kCrowdedBytesMax = 64U << 10U;
-/// A message goes no further than the answer that passes this; a largest answer is about a megabyte, and gRPC
-/// clients take four.
+/// Only a single response may make a message larger than this. gRPC clients take 4 MiB.
 constexpr std::uint64_t kReplyBytes = 2U << 20U;
+/// Larger reads of keys are refused while the buffers are full.
+constexpr std::uint64_t kLargeReadBytes = 16U << 10U;
 
 /// What a call takes in memory beside its bytes.
 constexpr std::uint64_t kCallBytes = 128;
@@ -151,19 +152,25 @@ void Exchange::submit(v1::Call call) {
                   {ErrorCode::Overloaded, "this node's client buffers are full: retry the listing later"});
   if (!kind || !ask)
     return refuse(id, is_page, {ErrorCode::InvalidArgument, ask ? kind.error().detail : ask.error().detail});
+  const bool is_read = std::holds_alternative<machine::Query>(ask->content);
   entrance_.submit(std::move(ask->content), ask->when_not_leader,
-                   [self = shared_from_this(), id, kind = *kind](const Answered& done) {
-                     self->answered(id, kind, done);
+                   [self = shared_from_this(), id, kind = *kind, is_read](const Answered& done) {
+                     self->answered(id, kind, is_read, done);
                    });
 }
 
-void Exchange::answered(std::uint64_t id, wire::ApiCall kind, const Answered& answered) {
+void Exchange::answered(std::uint64_t id, wire::ApiCall kind, bool is_read, const Answered& answered) {
   v1::Answer answer;
   answer.set_id(id);
   if (answered.outcome) {
     wire::write_answer(kind, *answered.outcome, answer);
   } else {
     wire::write_error(answered.outcome.error(), hint_of(answered), *answer.mutable_error());
+  }
+  // The size of a value is unknown until it is read, and thousands of reads can be outstanding.
+  if (is_read && answer.store().size() > kLargeReadBytes && !exchanges_.has_room()) {
+    wire::write_error({ErrorCode::Overloaded, "this node's client buffers are full; retry later"}, {},
+                      *answer.mutable_error());
   }
   if (gather(std::move(answer), kind == wire::ApiCall::List || kind == wire::ApiCall::ListLocks)) take_on();
 }
@@ -204,8 +211,10 @@ void Exchange::start_write() {
   } else {
     std::uint64_t bytes = 0;
     int count = 0;
-    while (count < gathered_.answers_size() && bytes <= kReplyBytes) {
-      bytes += gathered_.answers(count).ByteSizeLong();
+    while (count < gathered_.answers_size()) {
+      const std::uint64_t size = gathered_.answers(count).ByteSizeLong();
+      if (count > 0 && bytes + size > kReplyBytes) break;
+      bytes += size;
       *writing_.add_answers() = std::move(*gathered_.mutable_answers(count++));
     }
     gathered_.mutable_answers()->DeleteSubrange(0, count);

@@ -50,7 +50,7 @@ class Exchange final : public grpc::ServerBidiReactor<v1::ExchangeRequest, v1::E
   bool must_wait() const;
   void submit(v1::Call call);
   void refuse(std::uint64_t id, bool is_page, const Error& error);
-  void answered(std::uint64_t id, wire::ApiCall kind, const Answered& answered);
+  void answered(std::uint64_t id, wire::ApiCall kind, bool is_read, const Answered& answered);
   /// True: calls wait to be taken.
   bool gather(v1::Answer answer, bool is_page);
   void start_write();

@@ -61,7 +61,7 @@ class Http(ApiTest):
                       f"PUT /v1/keys/k?ttl_ms={2**64}", "PUT /v1/keys/k?ttl_ms=0&ttl_ms=2", "PUT /v1/keys/k?value=v",
                       "PUT /v1/keys/k?if_absent=maybe", "PUT /v1/keys/k?%ff", "PUT /v1/sequences/%ff",
                       "PUT /v1/keys/" + "k" * 4097, "GET /v1/keys/k?as_of=yesterday", "GET /v1/keys/k?format=xml",
-                      "GET /v1/events?group=99", "GET /v1/watch?key=a&prefix=b", "GET /v1/watch?space=%7B"):
+                      "GET /v1/watch?key=a&prefix=b", "GET /v1/watch?space=%7B"):
             with self.subTest(route[:50]):
                 self.rest(route, status=400, code="INVALID_ARGUMENT")
         self.rest("PUT /v1/sequences/one", {"name": "other"}, status=400)

@@ -2,7 +2,7 @@
 
 import unittest
 
-from api_fixture import VALUE_MAX, ApiTest, error_in
+from api_fixture import VALUE_MAX, ApiTest, error_in, protos
 from fixture import wait_for
 
 
@@ -27,8 +27,21 @@ class Store(ApiTest):
             reply = self.rpc("Store/Txn", node, steps=steps, idempotency_key="once").result()
             self.assertEqual(reply.results[1].write.key, b"orders/1")
 
+    def test_large_reads_on_an_exchange_stream_succeed_or_are_refused(self):
+        api, store = protos()
+        self.rpc("Store/Set", key=b"large", value=b"v" * VALUE_MAX).result()
+        calls = [{"id": number, "store": store.Step(get={"key": b"large"}).SerializeToString()} for number in range(50)]
+        channel = self.channel(self.cluster.sole_leader(60))
+        exchange = channel.stream_stream("/pawl.v1.Sequencer/Exchange", None, api.ExchangeReply.FromString)
+        replies = exchange(iter([api.ExchangeRequest(calls=calls).SerializeToString()]), timeout=60)
+        answers = [answer for reply in replies for answer in reply.answers]
+        self.assertEqual(sorted(answer.id for answer in answers), list(range(50)))
+        for answer in answers:
+            self.assertTrue(len(answer.store) > VALUE_MAX or answer.error.code == api.OVERLOADED, answer.error)
+
     def test_invalid_requests(self):
         for call in (self.rpc("Store/Get"), self.rpc("Store/Txn", steps=[{}]), self.rpc("Store/Watch", cursor="x"),
+                     self.rpc("Store/ReadEvents", group=99),
                      self.channel().unary_unary("/pawl.v1.Store/Set").future(b"\xff"),
                      self.channel().unary_stream("/pawl.v1.Store/Watch")(b"\xff")):
             self.assertEqual((call.code().name, error_in(call)[1]), ("INVALID_ARGUMENT", "INVALID_ARGUMENT"))
