@@ -153,6 +153,8 @@ void DiskImage::Rows::apply(const machine::RowChange& change) {
     apply(*lock, change.row, locks);
   } else if (const auto* root = std::get_if<machine::RootRowKey>(&change.key)) {
     apply(*root, change.row, roots);
+  } else if (const auto* stored = std::get_if<machine::StoreRowKey>(&change.key)) {
+    apply(*stored, change.row, store);
   } else if (const auto* request = std::get_if<machine::RequestRowKey>(&change.key)) {
     forget_numbers(request->order);
     apply(request->order, change.row, requests);
@@ -171,6 +173,7 @@ std::vector<machine::Row> DiskImage::Rows::in_order() const {
   for (; usual != numbers.end(); ++usual) rows.emplace_back(usual->whole());
   std::map<std::string, machine::Row> by_slots;
   for (const auto& [key, root] : roots) by_slots.emplace(wire::encode_row_key(key), root);
+  for (const auto& [key, row] : store) by_slots.emplace(wire::encode_row_key(key), row);
   for (const auto& [key, lock] : locks) by_slots.emplace(wire::encode_row_key(key), lock);
   for (const auto& [name, sequence] : sequences)
     by_slots.emplace(wire::encode_row_key(machine::SequenceRowKey{name}), sequence);
@@ -219,6 +222,7 @@ node::Boot DiskImage::boot() const {
   boot.state.head = rows_.head;
   for (const auto& [key, lock] : rows_.locks) boot.state.locks.push_back(lock);
   for (const auto& [key, root] : rows_.roots) boot.state.roots.push_back(root);
+  for (const auto& [key, row] : rows_.store) boot.state.store.push_back(row);
   // As pawld does, on two threads.
   machine::StoredState later;
   for (const auto& [name, sequence] : rows_.sequences)

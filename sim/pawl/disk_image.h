@@ -65,6 +65,7 @@ class DiskImage {
     std::map<std::string, machine::Sequence> sequences;
     std::map<machine::LockRowKey, machine::Lock> locks;
     std::map<machine::RootRowKey, machine::Root> roots;
+    std::map<machine::StoreRowKey, machine::StoreRow> store;
     /// Remembered requests by their order: the usual ones, which come at the end and go near the beginning,
     /// and the others.
     std::deque<machine::RememberedNumbers> numbers;

@@ -7,6 +7,7 @@
 
 #include "core/base/overloaded.h"
 #include "core/node/command.h"
+#include "sim/pawl/render_store.h"
 
 namespace pawl::sim {
 namespace {
@@ -139,6 +140,7 @@ std::string raft_message_text(const raft::Message& message) {
 std::string condition_text(const machine::Condition& condition) {
   if (const auto* it = std::get_if<machine::SequenceStands>(&condition))
     return fmt::format(" {} at r{} of {};", it->name, it->revision, it->incarnation);
+  if (const auto* it = std::get_if<machine::StoreCondition>(&condition)) return " " + message_text(*it) + ";";
   constexpr std::array kNumbers{"value", "revision", "incarnation"};
   constexpr std::array kRelations{"=", "!=", "<", "<=", ">", ">="};
   const auto& it = std::get<machine::SequenceCompare>(condition);
@@ -149,9 +151,13 @@ std::string condition_text(const machine::Condition& condition) {
 std::string steps_text(const std::vector<machine::Step>& steps) {
   constexpr std::array kWords{"create", "reserve", "delete", "alter", "get"};
   std::string text;
-  for (const machine::Step& step : steps)
-    text += fmt::format(" {} {};", kWords[step.index()],
-                        std::visit([](const auto& it) { return it.name; }, step));
+  for (const machine::Step& step : steps) {
+    if (const auto* operation = std::get_if<machine::StoreOperation>(&step))
+      text += " " + message_text(*operation) + ";";
+    else
+      text += fmt::format(" {} {};", kWords[step.index()],
+                          std::visit([](const auto& it) { return it.name; }, step));
+  }
   return text;
 }
 
@@ -263,6 +269,8 @@ std::string to_text(const node::Ask& ask) {
             [](const machine::LockRelease& o) {
               return fmt::format("{} {} token {}", o.is_over ? "expire" : "unlock", o.name, o.token);
             },
+            [](const machine::StoreOperation& o) { return message_text(o); },
+            [](const machine::CommitOperation& o) { return message_text(o); },
             [](const machine::Transaction& o) { return transaction_text(o); }},
         request.operation);
     if (request.guard)
@@ -276,6 +284,7 @@ std::string to_text(const node::Ask& ask) {
                                  [](const machine::LockAwait& q) {
                                    return fmt::format("await {} token {}", q.name, q.token);
                                  },
+                                 [](const machine::StoreOperation& q) { return message_text(q); },
                                  [](const machine::LockList& q) { return "list locks " + q.prefix; }},
                       query);
   };
@@ -304,6 +313,8 @@ std::string to_text(const machine::Outcome& outcome) {
                  [](const machine::Released& a) { return fmt::format("released {}", a.token); },
                  [](const machine::Listed& a) { return fmt::format("listed {}", a.sequences.size()); },
                  [](const machine::LocksListed& a) { return fmt::format("listed {}", a.claims.size()); },
+                 [](const machine::StoreResult& a) { return message_text(a); },
+                 [](const machine::CommitResult& a) { return message_text(a); },
                  [](const machine::Transacted& a) {
                    return fmt::format("did {} {}steps", a.answers.size(),
                                       a.branch == machine::Branch::Else ? "else " : "");

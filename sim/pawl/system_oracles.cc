@@ -190,6 +190,16 @@ void PawlOracles::answered(HostId, const Answer<Pawl>& answer) {
     case ErrorCode::LockHeld: PAWL_SOMETIMES("answer.lock-held"); break;
     case ErrorCode::Fenced: PAWL_SOMETIMES("answer.fenced"); break;
     case ErrorCode::AlreadyDone: PAWL_SOMETIMES("answer.already-done"); break;
+    case ErrorCode::Compacted: PAWL_SOMETIMES("answer.compacted"); break;
+    case ErrorCode::FutureRevision: PAWL_SOMETIMES("answer.future-revision"); break;
+    case ErrorCode::WrongType: PAWL_SOMETIMES("answer.wrong-type"); break;
+    case ErrorCode::QuotaExceeded: PAWL_SOMETIMES("answer.quota-exceeded"); break;
+    case ErrorCode::Unsupported:
+    case ErrorCode::Unauthenticated:
+    case ErrorCode::PermissionDenied:
+    case ErrorCode::ScriptFailed:
+      findings_->violated(oracle::kModel, fmt::format("no simulated request should fail with {}",
+                                                      name(answer.reply.outcome.error().code)));
   }
 }
 
