@@ -98,6 +98,14 @@ class Watches(WatchTest):
         for watch in (quick, slow):
             self.assert_events(take(watch, len(pairs))[0], pairs)
 
+    def test_many_watchers_replay_large_values_through_a_follower(self):
+        leader = self.cluster.leader_of("large", 60)
+        follower = next(node for node in self.cluster.nodes if node is not leader)
+        value = b"v" * 1_500_000
+        self.rest("PUT /v1/keys/k?space=large", value)
+        for watch in [self.rpc("Store/Watch", follower, space="large", from_revision=1) for _ in range(50)]:
+            self.assert_events(take(watch, 1)[0], [(b"k", value)])
+
 
 class StalledWatcher(WatchTest):
     node_count = 1
