@@ -86,7 +86,11 @@ constexpr std::size_t kLongBytes = 64;
 
 std::size_t size_of(const SequenceCreate& create) { return kLongBytes + create.name.size(); }
 std::size_t size_of(const SequenceAlter& alter) { return kLongBytes + alter.name.size(); }
-std::size_t size_of(const StoreOperation& operation) { return kShortBytes + encoded_size(*operation.step); }
+std::size_t size_of(const StoreOperation& operation) {
+  // Two tags and lengths. With more, a Redis DEL would take fewer names than at feature level 1.
+  constexpr std::size_t kWrapperBytes = 12;
+  return kWrapperBytes + encoded_size(*operation.step);
+}
 std::size_t size_of(const StoreCondition& condition) {
   return kShortBytes + encoded_size(*condition.compare);
 }
