@@ -18,7 +18,9 @@ std::string text(const machine::Request& request) {
   const std::string guard =
       request.guard ? " while " + request.guard->lock + ":" + std::to_string(request.guard->token) : "";
   const std::string key = guard + (request.key ? " key=" + *request.key : "");
-  return std::visit(Overloaded{[](const machine::SequenceCreate& it) {
+  return std::visit(Overloaded{[](const machine::StoreOperation&) { return std::string("store"); },
+                               [](const machine::CommitOperation&) { return std::string("commit"); },
+                               [](const machine::SequenceCreate& it) {
                                  const auto& p = it.parameters;
                                  return "create " + it.name + " " + std::to_string(p.initial) + " " +
                                         std::to_string(p.increment) + " " + text(p.min) + " " + text(p.max) +
@@ -63,6 +65,7 @@ std::string text(const machine::Request& request) {
 std::string text(const machine::Query& query) {
   return std::visit(
       Overloaded{
+          [](const machine::StoreOperation&) { return std::string("store"); },
           [](const machine::SequenceGet& it) { return "get " + it.name; },
           [](const machine::LockGet& it) {
             return "who holds " + it.name +

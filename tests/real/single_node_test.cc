@@ -244,8 +244,9 @@ TEST_F(SingleNode, ReadsItsConfigurationAgainAtSighup) {
 
 TEST_F(SingleNode, RefusesWrongCounts) {
   RawClient client(resp_port_);
+  EXPECT_EQ(client.ask({"INCR", "sequence"}), ":1");
   for (const char* count : {"0", "-1", "-9223372036854775808"}) {
-    EXPECT_TRUE(client.ask({"INCRBY", "a", count}).starts_with("-ERR")) << count;
+    EXPECT_TRUE(client.ask({"INCRBY", "sequence", count}).starts_with("-ERR")) << count;
     EXPECT_TRUE(client.ask({"SEQ.RESERVE", "a", count, "CREATE"}).starts_with("-ERR")) << count;
   }
   EXPECT_TRUE(client.ask({"INCRBY", "a", "9223372036854775808"}).starts_with("-ERR"));
@@ -257,9 +258,11 @@ TEST_F(SingleNode, RefusesWrongCounts) {
 TEST_F(SingleNode, RefusesNamesAboveTheLimit) {
   RawClient client(resp_port_);
   EXPECT_EQ(client.ask({"INCR", std::string(1024, 'n')}), ":1");
-  EXPECT_NE(client.ask({"INCR", std::string(1025, 'n')}).find("1024"), std::string::npos);
+  EXPECT_NE(client.ask({"SEQ.NEXT", std::string(1025, 'n'), "CREATE"}).find("1024"), std::string::npos);
+  EXPECT_EQ(client.ask({"INCR", std::string(4096, 'n')}), ":1") << "as a key";
+  EXPECT_NE(client.ask({"INCR", std::string(4097, 'n')}).find("4096"), std::string::npos);
   EXPECT_TRUE(client.ask({"INCR", ""}).starts_with("-ERR"));
-  EXPECT_TRUE(client.ask({"INCR", std::string(1U << 20U, 'n')}).starts_with("-ERR an argument has at most"));
+  EXPECT_TRUE(client.ask({"INCR", std::string(2U << 20U, 'n')}).starts_with("-ERR an argument has at most"));
   EXPECT_EQ(client.ask({"PING"}), "+PONG");
   expect_alive();
 }
