@@ -1,4 +1,5 @@
 # pawl: the command line and the shell.
+find_package(absl CONFIG REQUIRED)
 find_package(fmt REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
@@ -6,9 +7,10 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(libedit REQUIRED IMPORTED_TARGET libedit)
 
 pawl_library(pawl_real_cli command.cc flags.cc groups.cc lock_command.cc member_command.cc members.cc render.cc runner.cc shell.cc status.cc supervisor.cc
-             transact_command.cc under_lock.cc
+             transact_command.cc under_lock.cc words.cc
              discovery.cc health.cc member_list.cc survey.cc
+             help.cc store_command.cc store_fields.cc store_render.cc store_runner.cc store_table.cc watch.cc watch_stream.cc
              LIBS pawl_real_grpc_client pawl_real_config fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json
-                  PkgConfig::libedit)
+                  PkgConfig::libedit absl::strings absl::time)
 pawl_knows_version(flags.cc)
 pawl_program(pawl pawl.cc LIBS pawl_sanitizer pawl_real_cli)

@@ -4,12 +4,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/wire/utf8.h"
+#include "real/cli/store_command.h"
 #include "real/cli/transact_command.h"
 
 namespace pawl::real::cli {
@@ -34,10 +34,13 @@ constexpr std::array<Usage, 27> kUsages{{
     {Verb::Batch, "batch-sequences", "NAME COUNT [NAME COUNT ...] [--guard LOCK:TOKEN] [--key KEY]",
      "allocate values from several sequences atomically"},
     {Verb::Transact, "transact",
-     "[if NAME value|revision|incarnation RELATION N [and ...] then] STEP [and ...] [else [STEP [and ...]]] "
-     "[--guard LOCK:TOKEN] [--key KEY]",
-     "run the steps of one branch atomically; without else, a failed comparison is an error. RELATION is = "
-     "!= < <= > >=, or eq ne lt le gt ge; STEP is create-, next-, reserve-, get-, delete- or alter-sequence, "
+     "[if CONDITION [and ...] then] STEP [and ...] [else [STEP [and ...]]] [--guard LOCK:TOKEN] [--key KEY]",
+     "run the steps of one branch atomically; without else, a failed condition is an error. CONDITION is "
+     "'SEQUENCE value|revision|incarnation RELATION N', 'key KEY exists|missing', 'key KEY unchanged-since "
+     "TIME' or "
+     "'key KEY value|number|revision|create-revision|version|session RELATION X'. RELATION is = "
+     "!= < <= > >=, or eq ne lt le gt ge; STEP is a key command such as set or get, or create-, next-, "
+     "reserve-, get-, delete- or alter-sequence, "
      "or timestamp, followed by a NAME"},
     {Verb::Timestamp, "timestamp", "[NAME [KEY]] [--guard LOCK:TOKEN]",
      "allocate a strictly increasing timestamp, in microseconds since 1970; NAME defaults to 'timestamps'"},
@@ -79,7 +82,7 @@ constexpr std::array<Usage, 27> kUsages{{
     {Verb::Upgrade, "upgrade", "status | finalize",
      "show each node's feature level, or raise the cluster's level, which rules out a rollback"},
     {Verb::Inspect, "inspect", "DATA-DIR", "verify the data directory of a stopped node (read-only)"},
-    {Verb::Help, "help", "", "show the list of commands"},
+    {Verb::Help, "help", "[COMMAND]", "list the commands, or show the options of one"},
     {Verb::Quit, "quit", "", "exit the shell (also: exit, Ctrl-D)"},
     {Verb::Quit, "exit", "", ""},
 }};
@@ -90,6 +93,10 @@ const Usage* usage_of(std::string_view word) {
 }
 
 std::unexpected<std::string> wrong(std::string text) { return std::unexpected(std::move(text)); }
+
+std::unexpected<std::string> unknown_command(const std::string& word) {
+  return wrong(fmt::format("unknown command '{}'; 'help' lists the commands", wire::to_utf8(word)));
+}
 
 std::string how_to(const Usage& usage) { return fmt::format("usage: {} {}", usage.word, usage.arguments); }
 
@@ -237,6 +244,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Upgrade:
     case Verb::Inspect:
     case Verb::Alter: return {1, 1};
+    case Verb::Help:
     case Verb::List:
     case Verb::ListLocks: return {0, 1};
     case Verb::Member:
@@ -245,7 +253,8 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Health: return {0, SIZE_MAX};
     case Verb::Transact:  // it reads its words itself
     case Verb::Status:
-    case Verb::Help:
+    case Verb::Store:
+    case Verb::Watch:
     case Verb::Quit: return {0, 0};
   }
   std::unreachable();
@@ -266,48 +275,30 @@ std::optional<std::expected<MemberCommand, std::string>> read_admin_words(Verb v
 
 }  // namespace
 
-std::span<const Usage> usages() { return kUsages; }
-
-std::expected<std::vector<std::string>, std::string> split_words(std::string_view line) {
-  std::vector<std::string> words;
-  bool is_in_word = false;
-  char quote = 0;
-  for (const char c : line) {
-    if (quote != 0) {
-      if (c == quote) {
-        quote = 0;
-      } else {
-        words.back().push_back(c);
-      }
-      continue;
-    }
-    const bool is_blank = c == ' ' || c == '\t' || c == '\r' || c == '\n';
-    if (is_blank) {
-      is_in_word = false;
-      continue;
-    }
-    if (!std::exchange(is_in_word, true)) words.emplace_back();
-    if (c == '\'' || c == '"') {
-      quote = c;
-    } else {
-      words.back().push_back(c);
-    }
-  }
-  if (quote != 0) return wrong(fmt::format("missing closing quote ({})", quote));
-  return words;
+std::span<const Usage> usages() {
+  static const std::vector<Usage> all = [] {
+    std::vector<Usage> list;
+    for (const StoreSyntax& it : store_commands())
+      list.push_back({it.step == nullptr ? Verb::Watch : Verb::Store, it.word, it.arguments, it.summary});
+    list.insert(list.end(), kUsages.begin(), kUsages.end());
+    return list;
+  }();
+  return all;
 }
 
-std::expected<Command, std::string> parse_command(std::span<const std::string> words) {
+std::expected<Command, std::string> parse_command(std::span<const std::string> words, StandardInput input) {
   const Usage* usage = usage_of(words.front());
-  const auto behind = std::ranges::find(words, "--");
-  const auto odd =
-      std::find_if(words.begin(), behind, [](const std::string& it) { return wire::to_utf8(it) != it; });
-  if (odd != behind && (usage == nullptr || usage->verb != Verb::Inspect))
-    return wrong(fmt::format("'{}' is not valid UTF-8; use the Redis protocol for names with other bytes",
-                             wire::to_utf8(*odd)));
-  if (usage == nullptr)
-    return wrong(fmt::format("unknown command '{}'; 'help' lists the commands", words.front()));
-  if (usage->verb == Verb::Transact) return read_transact_words(words.subspan(1));
+  if (usage == nullptr) {
+    const StoreSyntax* syntax = find_store_command(words.front());
+    if (syntax == nullptr) return unknown_command(words.front());
+    return parse_store_command(*syntax, words.subspan(1), input);
+  }
+  if (usage->verb == Verb::Transact) return read_transact_words(words.subspan(1), input);
+  for (const std::string& word : std::span(words.begin(), std::ranges::find(words, "--")))
+    if (auto valid = require_utf8(word); !valid && usage->verb != Verb::Inspect) return wrong(valid.error());
+  if (usage->verb == Verb::Help && words.size() > 1 &&
+      std::ranges::count(usages(), words[1], &Usage::word) == 0)
+    return unknown_command(words[1]);
   auto arguments = sort_arguments(*usage, words);
   if (!arguments) return std::unexpected(arguments.error());
   std::vector<std::string>& plain = arguments->plain;
@@ -410,16 +401,6 @@ machine::Operation operation_of(const Command& command) {
     case Verb::Transact: return command.transaction;
     default: PAWL_CHECK(command.verb == Verb::Delete); return machine::SequenceDelete{command.name};
   }
-}
-
-std::expected<std::int64_t, std::string> parse_number(std::string_view what, std::string_view text) {
-  std::string_view digits = text;
-  if (digits.starts_with('+') && !digits.starts_with("+-")) digits.remove_prefix(1);
-  std::int64_t number = 0;
-  const auto [stop, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  if (error == std::errc{} && stop == digits.data() + digits.size()) return number;
-  return wrong(
-      fmt::format("{} is '{}': expected an integer from {} to {}", what, text, INT64_MIN, INT64_MAX));
 }
 
 }  // namespace pawl::real::cli

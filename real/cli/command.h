@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <expected>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -12,6 +13,7 @@
 #include "core/machine/operation.h"
 #include "real/cli/lock_command.h"
 #include "real/cli/member_command.h"
+#include "real/cli/words.h"
 
 namespace pawl::real::cli {
 
@@ -39,9 +41,16 @@ enum class Verb : std::uint8_t {
   Health,
   Upgrade,
   Inspect,
+  Store,
+  Watch,
   Help,
   Quit
 };
+
+struct StoreCommand;
+
+/// What standard input carries: the shell's commands, or data that a command may read.
+enum class StandardInput : std::uint8_t { Commands, Data };
 
 struct Command {
   Verb verb = Verb::Help;
@@ -66,6 +75,8 @@ struct Command {
   std::optional<std::int64_t> initial{};
   /// Batch, Transact.
   machine::Transaction transaction{};
+  /// Store, Watch.
+  std::shared_ptr<const StoreCommand> store{};
 };
 
 /// How a command is called, with which arguments, and what it does: for help and completion.
@@ -77,16 +88,11 @@ struct Usage {
 };
 std::span<const Usage> usages();
 
-/// Splits a line into words at blanks; '...' and "..." keep blanks together. The error says what is open.
-std::expected<std::vector<std::string>, std::string> split_words(std::string_view line);
-
 /// Reads the words of one command; there is at least one. The error says what to write instead.
-std::expected<Command, std::string> parse_command(std::span<const std::string> words);
+std::expected<Command, std::string> parse_command(std::span<const std::string> words,
+                                                  StandardInput input = StandardInput::Commands);
 
 /// What a command that changes sequences asks for.
 machine::Operation operation_of(const Command& command);
-
-/// Reads a whole number in the range of int64. `what` names it in the error.
-std::expected<std::int64_t, std::string> parse_number(std::string_view what, std::string_view text);
 
 }  // namespace pawl::real::cli

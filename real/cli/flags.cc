@@ -12,6 +12,7 @@
 
 #include "core/base/address.h"
 #include "real/base/defaults.h"
+#include "real/cli/store_table.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -61,9 +62,11 @@ std::string footer() {
     if (usage.meaning.empty()) continue;
     text += fmt::format("  {} {}\n        {}\n", usage.word, usage.arguments, usage.meaning);
   }
+  text += "pawl COMMAND --help lists the OPTIONS of a key command.\n";
   text += "Lock commands can also be written as flags: pawl --lock deploy 30000.\n";
   text +=
-      "Exit codes: 0 success, 1 refused, 2 outcome unknown, 3 already done (response too large to store), 64 "
+      "Exit codes: 0 success, 1 refused, not found or not applied, 2 outcome unknown, 3 already done "
+      "(response too large to store), 64 "
       "usage error, 69 no node available, 74 cannot write the output.\n"
       "With a command under a lock: the command's exit code, 127 if it is not found, 75 if the lock was "
       "lost.\n"
@@ -180,7 +183,7 @@ std::expected<Flags, Failure> check(const Raw& raw) {
     if (!raw.words.empty()) return usage_error(fmt::format("unexpected argument '{}'", raw.words.front()));
     if (auto read = read_numbers(raw, **command); !read) return usage_error(read.error());
   } else if (!raw.words.empty()) {
-    auto parsed = parse_command(raw.words);
+    auto parsed = parse_command(raw.words, StandardInput::Data);
     if (!parsed) return usage_error(parsed.error());
     *command = *std::move(parsed);
   }
@@ -205,8 +208,10 @@ std::string_view without_dashes(std::string_view word) {
   return std::ranges::find(kVerbs, word) == kVerbs.end() ? word : word.substr(2);
 }
 
-/// The words of the command line, those that may stand anywhere first.
-std::vector<std::string> in_reading_order(std::span<const char* const> words) {
+/// The words of the command line, those that may stand anywhere first. A command's own words go to
+/// `command` instead, because CLI11 would split a value such as [1,2].
+std::vector<std::string> in_reading_order(std::span<const char* const> words,
+                                          std::vector<std::string>& command) {
   std::vector<std::string> first;
   std::vector<std::string> rest;
   for (std::size_t i = 0; i < words.size();) {
@@ -216,7 +221,8 @@ std::vector<std::string> in_reading_order(std::span<const char* const> words) {
     i += std::max<std::size_t>(free_count, 1);
   }
   if (!rest.empty()) rest.front() = std::string(without_dashes(rest.front()));
-  first.insert(first.end(), rest.begin(), rest.end());
+  std::vector<std::string>& to = rest.empty() || rest.front().starts_with('-') ? first : command;
+  to.insert(to.end(), rest.begin(), rest.end());
   return first;
 }
 
@@ -227,30 +233,34 @@ std::expected<Flags, Failure> read_flags(int argc, const char* const* argv) {
   if (const char* endpoints = std::getenv("PAWL_ENDPOINTS"); endpoints != nullptr && *endpoints != '\0')
     raw.endpoints = endpoints;
   CLI::App app(
-      "Command-line client for pawl: gap-free sequences, locks and cluster administration. Starts a shell if "
+      "Command-line client for pawl: gap-free sequences, locks, keys and cluster administration. Starts a "
+      "shell if "
       "no command is given.",
       "pawl");
   app.set_version_flag("--version", "pawl " PAWL_VERSION);
   declare(app, raw);
-  app.footer(footer());
   // The options of a command in the shell's form are its own.
   app.prefix_command();
   // What stands behind -- is another program's.
   const auto given = std::span(argv, static_cast<std::size_t>(argc)).subspan(1);
   const auto end = std::ranges::find(given, std::string_view("--"));
+  std::vector<std::string> command;
   // The parser takes the last word first.
-  std::vector<std::string> words = in_reading_order(std::span(given.begin(), end));
+  std::vector<std::string> words = in_reading_order(std::span(given.begin(), end), command);
   std::ranges::reverse(words);
   try {
     app.parse(std::move(words));
   } catch (const CLI::CallForHelp&) {
-    return std::unexpected(Failure{0, app.help()});
+    app.footer(footer());
+    const StoreSyntax* syntax = command.empty() ? nullptr : find_store_command(command.front());
+    return std::unexpected(Failure{0, syntax == nullptr ? app.help() : store_help(*syntax)});
   } catch (const CLI::CallForVersion& version) {
     return std::unexpected(Failure{0, version.what()});
   } catch (const CLI::ParseError& error) {
     return usage_error(error.what());
   }
   for (const std::string& word : app.remaining()) raw.words.push_back(word);
+  raw.words.insert(raw.words.end(), command.begin(), command.end());
   raw.words.insert(raw.words.end(), end, given.end());
   raw.has_list = app.count("--list-sequences") > 0;
   return check(raw);

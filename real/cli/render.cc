@@ -7,6 +7,7 @@
 
 #include "core/base/overloaded.h"
 #include "real/base/failure.h"
+#include "real/cli/store_render.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -86,7 +87,9 @@ Json lock_json(const machine::Lock& lock) {
 std::string answer_text(const Command& command, const machine::Answer& answer) {
   return std::visit(
       Overloaded{
-          [](const machine::StoreResult&) { return std::string(); },
+          [](const machine::StoreResult& it) {
+            return render_store_result(Format::Text, step_result_of(it));
+          },
           [](const machine::CommitResult&) { return std::string(); },
           [](const machine::Created& created) {
             return sequence_text(created.is_new ? "created" : "exists", created.sequence);
@@ -133,7 +136,9 @@ std::string answer_text(const Command& command, const machine::Answer& answer) {
 std::string answer_json(const Command& command, const machine::Answer& answer) {
   return std::visit(
       Overloaded{
-          [](const machine::StoreResult&) { return std::string(); },
+          [](const machine::StoreResult& it) {
+            return render_store_result(Format::Json, step_result_of(it));
+          },
           [](const machine::CommitResult&) { return std::string(); },
           [](const machine::Created& created) {
             Json json = sequence_json(created.sequence);

@@ -7,8 +7,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cerrno>
-#include <csignal>
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
@@ -21,46 +19,18 @@
 #include "real/base/failure.h"
 #include "real/cli/groups.h"
 #include "real/cli/health.h"
+#include "real/cli/help.h"
 #include "real/cli/members.h"
+#include "real/cli/output.h"
 #include "real/cli/render.h"
 #include "real/cli/signal_handlers.h"
 #include "real/cli/status.h"
+#include "real/cli/store_runner.h"
 #include "real/cli/under_lock.h"
+#include "real/cli/watch.h"
 
 namespace pawl::real::cli {
 namespace {
-
-std::string help_text() {
-  std::string text;
-  for (const Usage& usage : usages()) {
-    if (!usage.meaning.empty())
-      text += fmt::format("{} {}\n    {}\n", usage.word, usage.arguments, usage.meaning);
-  }
-  return text;
-}
-
-/// Writes what the person asked for; `code` if that went well. An answer that nobody sees is no success; what
-/// a change was answered with is said all the same.
-int write_out(const std::string& text, int code, bool is_change = false) {
-  const std::size_t written = std::fwrite(text.data(), 1, text.size(), stdout);
-  if (std::fflush(stdout) == 0 && written == text.size()) return code;
-  const int why = errno;
-  fmt::print(stderr, "pawl: cannot write the output: {}\n{}", std::strerror(why),
-             is_change && code == 0 ? "the command succeeded; its output is\n" + text : "");
-  return kExitDisk;
-}
-
-/// While it lives signals that ask to end are noted, and end nothing.
-class EndNoted {
- public:
-  ~EndNoted() { sent = 0; }
-  static bool is_wanted() { return sent != 0; }
-  static int exit_code() { return 128 + sent; }
-
- private:
-  static inline volatile std::sig_atomic_t sent = 0;
-  SignalHandlers handlers_{{SIGINT, SIGTERM, SIGHUP}, [](int signal) { sent = signal; }};
-};
 
 /// While a program runs under a lock there must be time to ask another node when one is silent.
 Duration attempt_of(Duration lease) {
@@ -93,8 +63,14 @@ Runner::Runner(const Flags& flags) : flags_(flags), session_({.endpoints = flags
 
 int Runner::run(const Command& command) {
   switch (command.verb) {
-    case Verb::Help: return write_out(help_text(), 0);
+    case Verb::Help: return write_out(help_text(command.name), 0);
     case Verb::Quit: return 0;
+    case Verb::Store:
+    case Verb::Watch: {
+      const auto code = command.verb == Verb::Store ? run_store_command(session_, flags_, command)
+                                                    : run_key_watch(flags_, *command.store);
+      return code ? *code : print(command, std::unexpected(code.error()));
+    }
     case Verb::Status: return run_status();
     case Verb::Health: return run_survey(command);
     case Verb::Upgrade:

@@ -31,4 +31,16 @@ class SignalHandlers {
   std::map<int, struct sigaction> previous_;
 };
 
+/// While it lives signals that ask to end are noted, and end nothing.
+class EndNoted {
+ public:
+  ~EndNoted() { sent = 0; }
+  static bool is_wanted() { return sent != 0; }
+  static int exit_code() { return 128 + sent; }
+
+ private:
+  static inline volatile std::sig_atomic_t sent = 0;
+  SignalHandlers handlers_{{SIGINT, SIGTERM, SIGHUP}, [](int signal) { sent = signal; }};
+};
+
 }  // namespace pawl::real::cli

@@ -12,6 +12,7 @@
 namespace pawl::real::cli {
 
 /// Reads what stands behind the verb. The error says what to write instead.
-std::expected<Command, std::string> read_transact_words(std::span<const std::string> words);
+std::expected<Command, std::string> read_transact_words(std::span<const std::string> words,
+                                                        StandardInput input);
 
 }  // namespace pawl::real::cli

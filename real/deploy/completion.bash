@@ -11,8 +11,8 @@ _pawl_complete() {
     if [ -z "$command" ] && grep -qxF -- "$word" <<<"$commands"; then command=$word; fi
   done
   if [[ $current == -* ]]; then
-    # Only pawl-sim has a separate help text for each command.
-    if [[ -n $command && $program == *-sim ]]; then help=$("$program" "$command" --help 2>/dev/null); fi
+    # Only pawl and pawl-sim have separate help texts for their commands.
+    if [[ -n $command && ($program == *-sim || $program == *pawl) ]]; then help=$("$program" "$command" --help 2>/dev/null); fi
     candidates=$(grep -oE -- '--[a-z][a-z0-9-]*' <<<"$help")
   elif [[ -z $command && ${COMP_WORDS[COMP_CWORD - 1]} != -* ]]; then
     candidates=$commands

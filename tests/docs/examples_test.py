@@ -51,7 +51,9 @@ class Examples(unittest.TestCase):
         result = subprocess.run(["sh", "-c", command], input=example.typed, cwd=directory, text=True, timeout=120,
                                 env={**os.environ, "PATH": f"{BIN}:{os.environ['PATH']}", **variables},
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.assertRegex(result.stdout, rf"\A{example.output_pattern}\Z", example.command)
+        # `pawl get` ends a value with a line feed only on a terminal.
+        output = re.sub(r"(?<=.)\Z", "\n", result.stdout) if "pawl get " in command else result.stdout
+        self.assertRegex(output, rf"\A{example.output_pattern}\Z", example.command)
         self.assertEqual(example.exit_code, result.returncode, f"{example.command}\n{result.stdout}")
 
     def check_pages(self, node_count):

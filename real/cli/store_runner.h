@@ -1,0 +1,16 @@
+#pragma once
+// Runs a key/value command and prints its result.
+
+#include <expected>
+
+#include "core/base/error.h"
+#include "real/cli/flags.h"
+#include "real/edges/grpc/session.h"
+
+namespace pawl::real::cli {
+
+/// Returns the exit code, or an error for the caller to print.
+std::expected<int, Error> run_store_command(api::Session& session, const Flags& flags,
+                                            const Command& command);
+
+}  // namespace pawl::real::cli

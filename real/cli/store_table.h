@@ -1,0 +1,51 @@
+#pragma once
+// The key/value commands, derived from the `command` options and the comments of store.proto.
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/wire/store.pb.h"
+
+namespace pawl::real::cli {
+
+namespace pb = google::protobuf;
+
+/// How a field's value is written on the command line.
+enum class Notation : std::uint8_t { Plain, Duration, UnixMilliseconds, File, Base64 };
+
+struct StoreFlag {
+  std::string name;
+  const pb::FieldDescriptor* field = nullptr;
+  Notation notation = Notation::Plain;
+};
+
+struct StoreSyntax {
+  std::string word;
+  const pb::MethodDescriptor* method = nullptr;
+  /// The operation's field in v1::Step; null for `watch`.
+  const pb::FieldDescriptor* step = nullptr;
+  v1::OperationRules rules;
+  std::vector<const pb::FieldDescriptor*> positionals;
+  /// How many of the positional fields are mandatory.
+  std::size_t required = 0;
+  std::vector<StoreFlag> flags;
+  /// For help, as in "KEY VALUE [OPTIONS]".
+  std::string arguments;
+  std::string summary;
+};
+
+std::span<const StoreSyntax> store_commands();
+
+/// Null if there is no such command.
+const StoreSyntax* find_store_command(std::string_view word);
+
+/// The usage line and every option.
+std::string store_help(const StoreSyntax& syntax);
+
+/// A protobuf name as the command line spells it: CREATE_REVISION becomes create-revision.
+std::string dashed_name(std::string_view name);
+
+}  // namespace pawl::real::cli
