@@ -44,6 +44,8 @@ foreach(part grpc cli clients data_directory)
   endif()
 endforeach()
 
+add_subdirectory(../campaigns campaigns)
+
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(PAWL_OLD_BIN "" CACHE PATH "Programs of the previous release; enables the rolling_upgrade test")
 if(PAWL_BENCH)

@@ -1,0 +1,13 @@
+# The store's fault campaigns. tests/real/clients finds the interpreter that has gRPC.
+add_test(NAME store_events_test COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/store_events_test.py)
+
+function(store_campaign name labels)
+  add_test(NAME store_campaign_${name}
+           COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/store.py --bin ${CMAKE_BINARY_DIR}/bin ${ARGN})
+  set_tests_properties(store_campaign_${name} PROPERTIES LABELS "${labels}" TIMEOUT 900 SKIP_RETURN_CODE 77)
+endfunction()
+
+store_campaign(short real --rounds 2 --fault-seconds 1)
+store_campaign(kills "real;campaign" --rounds 20 --faults kill pause kill kill-all)
+store_campaign(power_cuts "real;campaign" --rounds 12 --faults power-cut power-cut-all)
+store_campaign(partitions "real;campaign" --rounds 16 --faults partition kill partition pause)

@@ -1,0 +1,70 @@
+"""The store campaign's faults. Each lasts for the body of a `with` statement."""
+
+import contextlib
+import random
+import runpy
+import signal
+
+from operated import campaign, require
+from cluster import network
+
+NAMES = ("kill", "kill-all", "power-cut", "power-cut-all", "pause", "partition")
+
+
+def needs_disks(names):
+    return any(name.startswith("power-cut") for name in names)
+
+
+class Faults:
+    def __init__(self, cluster, names, cleanup):
+        """Prepares the disks or the network of a cluster that has not started yet."""
+        self.nodes = cluster.nodes
+        self.disks = {}
+        if needs_disks(names):
+            make_disk = runpy.run_path(str(campaign.ROOT / "ci/power-cut"))["Disk"]
+            for node in self.nodes:
+                disk = self.disks[node.id] = make_disk(cluster.folder, node.id)
+                cleanup.callback(disk.unmount)
+                disk.mount()
+        if "partition" in names:
+            self.network = cleanup.enter_context(contextlib.closing(network.Network(cluster)))
+
+    def inject(self, name):
+        faults = {"kill": self.kill, "power-cut": self.power_cut, "pause": self.pause, "partition": self.partition}
+        return faults[name.removesuffix("-all")](self.nodes if name.endswith("-all") else [random.choice(self.nodes)])
+
+    @contextlib.contextmanager
+    def kill(self, victims):
+        for node in victims:
+            node.kill()
+        yield
+        for node in victims:
+            node.start()
+
+    @contextlib.contextmanager
+    def power_cut(self, victims):
+        disks = [self.disks[node.id] for node in victims]
+        for disk in disks:
+            require(disk.place.is_mount(), f"{disk.place} is not a file system of its own")
+            disk.cut()
+        with self.kill(victims):
+            for disk in disks:
+                disk.unmount()
+                disk.mount()
+            yield
+
+    @contextlib.contextmanager
+    def pause(self, victims):
+        for node in victims:
+            node.process.send_signal(signal.SIGSTOP)
+        yield
+        for node in victims:
+            node.process.send_signal(signal.SIGCONT)
+
+    @contextlib.contextmanager
+    def partition(self, victims):
+        """Cuts some or all links of the victims. Clients still reach every node."""
+        links = [(victim, other) for victim in victims for other in self.nodes if other not in victims]
+        self.network.cut(random.sample(links, random.randint(1, len(links))))
+        yield
+        self.network.cut([])
