@@ -14,6 +14,7 @@ pawl_program(unknown_bench unknown_bench.cc LIBS pawl_checker fmt::fmt)
 pawl_program(sync_bench sync_bench.cc LIBS fmt::fmt)
 
 if(PAWL_REAL)
+  add_subdirectory(store_load)
   pawl_program(rows_bench rows_bench.cc LIBS pawl_real_disk pawl_machine fmt::fmt)
   # Sanitizers want to come before the C library themselves.
   if(NOT PAWL_SANITIZE)

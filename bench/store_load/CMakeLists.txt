@@ -1,0 +1,17 @@
+# The gRPC load program of bench/store.
+set(generated ${CMAKE_CURRENT_BINARY_DIR}/etcd_subset.pb)
+add_custom_command(
+  OUTPUT ${generated}.cc ${generated}.h
+  COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --cpp_out=${CMAKE_BINARY_DIR}
+          ${CMAKE_CURRENT_SOURCE_DIR}/etcd_subset.proto
+  DEPENDS etcd_subset.proto)
+add_library(store_load_proto STATIC ${generated}.cc)
+target_include_directories(store_load_proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
+target_link_libraries(store_load_proto PUBLIC protobuf::libprotobuf)
+
+pawl_program(store_load etcd_client.cc main.cc pawl_client.cc workloads.cc
+             LIBS store_load_proto pawl_real_grpc_client fmt::fmt CLI11::CLI11)
+if(JEMALLOC AND NOT PAWL_SANITIZE)
+  target_link_options(store_load PRIVATE -Wl,--no-as-needed)
+  target_link_libraries(store_load PRIVATE jemalloc)
+endif()
