@@ -17,6 +17,9 @@
 namespace pawl::machine {
 namespace {
 
+/// Each small append adds a whole value to the history, so one entry can add gigabytes.
+constexpr std::size_t kRequestsPerTrim = 64;
+
 void sort_by_keys(std::vector<StoreRow>& rows) {
   const auto by_key = [](const StoreRow& a, const StoreRow& b) { return key_of(a) < key_of(b); };
   if (!std::ranges::is_sorted(rows, by_key)) std::ranges::sort(rows, by_key);
@@ -76,6 +79,7 @@ void StateMachine::apply(const ApplyContext& said, std::span<const Request> requ
   participant.expire_pins();
   for (std::size_t at = 0; at < requests.size(); ++at) {
     if (at % kForeseen == 0) foresee(requests.subspan(at));
+    if (at != 0 && at % kRequestsPerTrim == 0) keys_->settle(context, ledger_->frontier());
     outcomes.push_back(participant.apply(requests[at]));
   }
   keys_->settle(context, ledger_->frontier());

@@ -87,6 +87,20 @@ void account_for(Outcome& outcome, std::int64_t& last_number, std::size_t& respo
   if (response_bytes > store::kResponseBytesMax) outcome = std::unexpected(store::response_too_large());
 }
 
+/// A step of a few bytes can write a new version of a large value, and all versions stay until the commit.
+void limit_writes(const Step& step, const store::KeyTable& keys, Outcome& outcome,
+                  std::size_t& written_bytes) {
+  constexpr std::size_t kWrittenBytesMax = 8U << 20U;
+  const auto* write = outcome ? store::reply_as<store::WriteReply>(*outcome) : nullptr;
+  if (write == nullptr || !write->applied) return;
+  const store::Selection target = store::selection_of(*std::get<StoreOperation>(step).step);
+  if (const store::Version* version = keys.find(target.space, write->key.empty() ? target.key : write->key))
+    written_bytes += version->value.size();
+  if (written_bytes > kWrittenBytesMax)
+    outcome = std::unexpected(
+        Error{ErrorCode::Exhausted, "the transaction would write more than 8 MiB of values in one group"});
+}
+
 bool only_reads(const Step& step) {
   const auto* operation = std::get_if<StoreOperation>(&step);
   return operation != nullptr ? !store::writes(*operation) : std::holds_alternative<SequenceGet>(step);
@@ -162,6 +176,7 @@ Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, 
   Applying applying{context, &numbers, part == nullptr ? 0 : part->timestamp};
   const bool is_trial = part != nullptr && part->is_trial;
   std::size_t response_bytes = 0;
+  std::size_t written_bytes = 0;
   keys_->begin();
   const std::uint64_t first_incarnation = next_incarnation_;
   Transacted done{.answers = {}, .branch = branch};
@@ -174,6 +189,7 @@ Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, 
     Outcome outcome = std::visit(Overloaded{[&](const SequenceGet& it) { return look(it); },
                                             [&](const auto& it) { return change(it, applying); }},
                                  step);
+    limit_writes(step, *keys_, outcome, written_bytes);
     account_for(outcome, applying.last_number, response_bytes);
     if (!outcome && may_find_nothing(step) && outcome.error().code == ErrorCode::NotFound) {
       done.answers.emplace_back(Missing{});

@@ -10,7 +10,7 @@
 #include "core/machine/sequences/eight_bytes.h"
 #include "core/machine/sequences/validate.h"
 #include "core/machine/store/fields.h"
-#include "core/machine/store/messages.h"
+#include "core/machine/store/operations.h"
 #include "core/machine/store/validate.h"
 
 namespace pawl::machine {
@@ -84,12 +84,18 @@ Valid validate_key(std::string_view key, const RequestLimits& limits) {
 constexpr std::size_t kShortBytes = 32;
 constexpr std::size_t kLongBytes = 64;
 
+/// The quota is checked against applied writes, so pending ones must count the zeros that they may fill in.
+std::size_t gap_of(const StoreOperation& operation) {
+  const auto* append = store::request_as<store::AppendKeyRequest>(operation);
+  return append == nullptr ? 0 : std::min<std::size_t>(append->offset.value_or(0), store::kValueBytesMax);
+}
+
 std::size_t size_of(const SequenceCreate& create) { return kLongBytes + create.name.size(); }
 std::size_t size_of(const SequenceAlter& alter) { return kLongBytes + alter.name.size(); }
 std::size_t size_of(const StoreOperation& operation) {
   // Two tags and lengths. With more, a Redis DEL would take fewer names than at feature level 1.
   constexpr std::size_t kWrapperBytes = 12;
-  return kWrapperBytes + encoded_size(*operation.step);
+  return kWrapperBytes + encoded_size(*operation.step) + gap_of(operation);
 }
 std::size_t size_of(const StoreCondition& condition) {
   return kShortBytes + encoded_size(*condition.compare);
@@ -199,7 +205,7 @@ std::uint32_t size_bytes(const Request& request) {
   const auto* renew = std::get_if<LockRenew>(&request.operation);
   if (renew != nullptr && renew->owner) more_bytes += renew->owner->size();
   if (const auto* store = std::get_if<StoreOperation>(&request.operation))
-    more_bytes += encoded_size(*store->step);
+    more_bytes += encoded_size(*store->step) + gap_of(*store);
   if (const auto* commit = std::get_if<CommitOperation>(&request.operation))
     more_bytes += encoded_size(*commit->request);
   const auto* transaction = std::get_if<Transaction>(&request.operation);

@@ -48,9 +48,10 @@ class World {
     const auto code = static_cast<ErrorCode>(*rc::gen::inRange(0, kErrorCodeCount));
     if (!succeeds && certainty(code) == Certainty::DidNotHappen) call.may_happen[attempt] = false;
     // The machine remembers these under the key: no attempt of the call can have another end.
-    const bool binds_all = code == ErrorCode::NotFound || code == ErrorCode::AlreadyExists ||
-                           code == ErrorCode::Exhausted || code == ErrorCode::Conflict ||
-                           code == ErrorCode::LockHeld || code == ErrorCode::Fenced;
+    const bool binds_all =
+        code == ErrorCode::NotFound || code == ErrorCode::AlreadyExists || code == ErrorCode::Exhausted ||
+        code == ErrorCode::Conflict || code == ErrorCode::LockHeld || code == ErrorCode::Fenced ||
+        code == ErrorCode::Compacted || code == ErrorCode::FutureRevision || code == ErrorCode::WrongType;
     if (!succeeds && binds_all) {
       for (auto& [id, may_happen] : call.may_happen) may_happen = false;
     }

@@ -14,6 +14,7 @@ std::string text(const RowKey& key) {
           [](const SequenceRowKey& sequence) { return sequence.name; },
           [](const LockRowKey& lock) { return "lock " + lock.name + " " + std::to_string(lock.token); },
           [](const RequestRowKey& request) { return "#" + std::to_string(request.order); },
+          [](const StoreRowKey& stored) { return "store " + stored.bytes; },
           [](const HeadRowKey&) { return std::string("head"); },
           [](const RootRowKey& root) { return "root " + root.name; },
       },

@@ -46,6 +46,8 @@ inline std::string text(const Outcome& outcome) {
           [](const Found& found) { return text(found.sequence); },
           [](const Locked& locked) { return "locked " + std::to_string(locked.lock.token); },
           [](const InLine& in_line) { return "in line " + std::to_string(in_line.token); },
+          [](const StoreResult&) { return std::string("store result"); },
+          [](const CommitResult&) { return std::string("commit result"); },
           [](const Released&) { return std::string("released"); },
           [](const LocksListed& listed) { return std::to_string(listed.claims.size()) + " claims"; },
           [](const Listed& listed) {

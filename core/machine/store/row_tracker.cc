@@ -75,6 +75,16 @@ void RowTracker::add(machine::StoreRow row) {
 
 void RowTracker::remove(const machine::StoreRow& row) {
   digest_ = digest_.minus(digest_of(row));
+  // A large version that no checkpoint has taken yet is freed now; small appends can make thousands of them.
+  constexpr std::size_t kLargeValueBytes = 16U << 10U;
+  if (row.version && row.version->value.size() >= kLargeValueBytes) {
+    const auto added =
+        std::ranges::find_if(changes_, [&](const Change& it) { return it.row.version == row.version; });
+    if (added != changes_.end()) {
+      changes_.erase(added);
+      return;
+    }
+  }
   changes_.push_back({key_of(row), {}});
 }
 
