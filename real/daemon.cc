@@ -73,7 +73,9 @@ node::Options node_options(const identity::Membership& membership, const Numbers
   options.retention = {.time = seconds(numbers.remembered_seconds),
                        .timed_max = numbers.remembered_keys,
                        .free_form_max = numbers.remembered_free_keys,
-                       .answer_bytes_max = numbers.remembered_answer_bytes};
+                       .answer_bytes_max = numbers.remembered_answer_bytes,
+                       .history_time = seconds(numbers.history_seconds),
+                       .history_bytes = numbers.history_mb * kMegabyte};
   options.quota = {.sequence_bytes = numbers.quota_mb * kMegabyte,
                    .lock_bytes = numbers.quota_mb * kMegabyte / 4};
   options.disk.room_warned_bytes = numbers.disk_warning_mb * kMegabyte;

@@ -1,11 +1,14 @@
 #include "real/disk/row_writer.h"
 
+#include <algorithm>
 #include <future>
 #include <memory>
 #include <system_error>
 #include <utility>
 
+#include "core/base/overloaded.h"
 #include "real/base/give_way.h"
+#include "real/disk/value_bytes.h"
 
 namespace pawl::real {
 namespace {
@@ -54,6 +57,11 @@ RowWriter::~RowWriter() {
 }
 
 void RowWriter::write(node::RowsWrite rows, std::uint64_t log_bytes, GroupId group) {
+  std::uint64_t values = 0;
+  rows.changes.for_each(
+      Overloaded{[&](const machine::RowChange& it) { values += it.row ? value_bytes(*it.row) : 0; },
+                 [](const auto&) {}});
+  rows.entry_bytes = std::max(rows.entry_bytes, values);
   {
     const std::lock_guard lock(mutex_);
     waiting_bytes_ += rows.entry_bytes;

@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/base/member_id.h"
 #include "real/base/clock.h"
+#include "real/disk/value_bytes.h"
 #include "real/host/shares.h"
 #include "real/host/stand_in.h"
 
@@ -81,13 +82,6 @@ void Host::begin(NodeId self, raft::Configuration members, std::uint64_t groups)
   expect_level();
 }
 
-void Host::expect_level() {
-  // A node that waits to join has no log to wait for.
-  if (mail_ == nullptr || !raft().members().is_member(options_.raft.self)) return;
-  level_gate_.expect(mail_->lineage().directory_level, read_monotonic());
-  meter_.set_caught_up(false);
-}
-
 void Host::run() {
   expect_level();
   const auto guard = boost::asio::make_work_guard(loop_);
@@ -118,6 +112,9 @@ bool Host::turn() {
   // It would keep those with the highest indices, however old.
   if (!is_one_log) cache_.clear();
   for (auto& [to, frames] : thrift_.take_due(now.monotonic)) mail_->send(to, std::move(frames));
+  if (!large_replies_.empty())
+    send(large_replies_.take_due(now.monotonic, [this](NodeId to) { return mail_->unsent_bytes(to); }),
+         now.monotonic);
   while (const auto due = state_rate_.take_due(now.monotonic)) read(*due);
   follow_members();
   continue_finalization();
@@ -140,6 +137,7 @@ void Host::let_clients_in() {
 void Host::gather() {
   Instant until = retire_until_ ? std::min(wake_at_, *retire_until_) : wake_at_;
   until = std::min({until, thrift_.wake_at(), state_rate_.wake_at(), level_gate_.wake_at()});
+  if (!large_replies_.empty()) until = std::min(until, woke_at_ + milliseconds(1));
   for (const TurnHook* hook : hooks_) until = std::min(until, hook->wake_at());
   // Asks of the last turn's end were not looked at yet: they wait only if the pacing says so.
   const bool has_asks = !level_gate_.is_closed() &&
@@ -166,6 +164,7 @@ bool Host::run_handlers() {
 
 bool Host::admit_asks(Instant now) {
   if (asks_.empty() || level_gate_.is_closed() || pacing_.should_hold(now, asks_.size())) return false;
+  if (raft().members().level < kSupportedLevel) refuse_until_level_is_known(now);
   for (node::FromClient& each : asks_) {
     if (group_count() > 1 && std::holds_alternative<machine::Request>(each.content))
       pacing_.asked(each.client);
@@ -187,7 +186,12 @@ void Host::empty_inbox() {
   for (const node::RowsPersisted rows : content.rows_persisted) inputs_.emplace_back(rows);
   if (content.room) inputs_.emplace_back(node::DiskRoom{*content.room});
   if (content.failure) take_failure(*std::move(content.failure));
-  for (node::RowsRead& read : content.rows_read) inputs_.emplace_back(std::move(read));
+  for (node::RowsRead& read : content.rows_read) {
+    const std::uint64_t last_bytes = read.rows.empty() ? 0 : value_bytes(read.rows.back());
+    if (last_bytes > options_.state_part_bytes)
+      state_rate_.charge(last_bytes - options_.state_part_bytes, woke_at_);
+    inputs_.emplace_back(std::move(read));
+  }
   if (content.is_flushed) std::ranges::move(held_parts_.flushed(), std::back_inserter(inputs_));
   if (next_submission_ == submissions_.size()) {
     submissions_ = std::move(content.submissions);
@@ -230,12 +234,6 @@ void Host::follow_members() {
   settings_.members = mail_->follow(followed_, raft.settled_members());
 }
 
-void Host::continue_finalization() {
-  if (mail_ == nullptr || retire_until_) return;
-  if (auto target = mail_->continue_finalization())
-    inputs_.emplace_back(node::ChangeMembers{*std::move(target)});
-}
-
 /// Whether nobody else votes: there is nobody to hand over to, or to wait for.
 bool Host::is_alone() const {
   const raft::Configuration& members = raft().members();
@@ -249,6 +247,7 @@ void Host::step(Now now) {
   node::NodeEffects effects = node_.step(now, std::move(inputs_), choices_);
   const Instant stepped = read_monotonic();
   meter_.stepped(stepped - now.monotonic, effects);
+  meter_.set_commits(node_.commit_counts());
   perform(std::move(effects), stepped);
   retention_.check(node_, options_.retention.time, stepped, log_);
 }
@@ -265,6 +264,8 @@ void Host::send(const std::vector<node::Envelope>& envelopes, Instant now) {
 }
 
 void Host::perform(node::NodeEffects effects, Instant now) {
+  for (node::Envelope& envelope : effects.send)
+    large_replies_.take_from(envelope, now + options_.forward_timeout);
   if (mail_ != nullptr) send(effects.send, now);
   if (effects.write.must_sync || !effects.reply.empty()) state_rate_.served(now);
   if (!effects.write.parts.empty()) persist(std::move(effects.write));
@@ -275,16 +276,18 @@ void Host::perform(node::NodeEffects effects, Instant now) {
       states.clear();
       return {};
     });
-  for (node::ClientReply& reply : effects.reply) {
-    meter_.answered(reply.outcome);
-    pacing_.answered(reply.client, now);
-    if (const auto waiter = waiters_.take(reply.client)) {
-      meter_.waited(now - waiter->since);
-      waiter->asker->answered(waiter->token, std::move(reply.outcome), node_of(reply.leader));
-    }
-  }
+  for (node::ClientReply& reply : effects.reply) respond(std::move(reply), now);
   for (const node::GroupEvents& happened : effects.events) tell(happened);
   wake_at_ = effects.wake_at;
+}
+
+void Host::respond(node::ClientReply&& reply, Instant now) {
+  meter_.answered(reply.outcome);
+  pacing_.answered(reply.client, now);
+  if (const auto waiter = waiters_.take(reply.client)) {
+    meter_.waited(now - waiter->since);
+    waiter->asker->answered(waiter->token, std::move(reply.outcome), node_of(reply.leader));
+  }
 }
 
 /// A state is worth nothing once the entries behind it are dropped, and they are kept only so far.
@@ -379,7 +382,7 @@ bool Host::is_retired(Instant now) const {
   if (now >= *retire_until_ || (failure_ && is_alone())) return true;
   if (!inputs_.empty() || !asks_.empty() || next_submission_ < submissions_.size()) return false;
   const bool has_handed_over = node_.count_led() == 0 || is_alone();
-  return has_handed_over && node_.count_waiting() == 0 &&
+  return has_handed_over && large_replies_.empty() && node_.count_waiting() == 0 &&
          std::ranges::all_of(hooks_, [](const TurnHook* hook) { return hook->is_drained(); });
 }
 

@@ -26,6 +26,7 @@
 #include "real/host/edge.h"
 #include "real/host/held_parts.h"
 #include "real/host/inbox.h"
+#include "real/host/large_replies.h"
 #include "real/host/level_gate.h"
 #include "real/host/limit_usage.h"
 #include "real/host/meter.h"
@@ -46,6 +47,7 @@ class Mail {
   /// What members have sent is received now, before all that waits in the loop.
   virtual void receive_now() = 0;
   virtual bool is_connected(NodeId member) const = 0;
+  virtual std::size_t unsent_bytes(NodeId member) const = 0;
   /// The member said what cannot be true: `what`. Its connection ends; it may come back.
   virtual void hang_up(NodeId member, std::string_view what) = 0;
   /// As the member told; empty before it did.
@@ -187,6 +189,8 @@ class Host final : public Edge {
   void write_line(const node::Event& event, GroupId group);
   void let_clients_in();
   void expect_level();
+  void refuse_until_level_is_known(Instant now);
+  void respond(node::ClientReply&& reply, Instant now);
   void follow_members();
   void continue_finalization();
   bool is_alone() const;
@@ -238,6 +242,7 @@ class Host final : public Edge {
   Thrift thrift_;
   StateRate state_rate_;
   HeldParts held_parts_;
+  LargeReplies large_replies_;
   /// What this turn wants written is not handed to the disk thread (stand_in.h).
   bool writes_here_ = false;
   bool has_left_ = false;

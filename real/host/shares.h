@@ -30,7 +30,8 @@ inline node::Options shared_out(node::Options options, std::uint64_t groups) {
       // A log of the minimum size must fit one journal batch, so that the journal can move it forward.
       .log_entries = std::min<std::uint64_t>(share(options.raft.log_entries_max, 1024), 32768),
       .log_bytes = std::min(share(options.raft.log_bytes_max, kMebibyte), 4 * kMebibyte),
-      .history_bytes = options.retention.history_bytes / groups};
+      // Watchers need time to read a change before it is compacted.
+      .history_bytes = share(options.retention.history_bytes, 64U << 10U)};
   options.raft.inflight_bytes_max = share(options.raft.inflight_bytes_max, kMebibyte / 4);
   options.forwarded_ids_max = share(options.forwarded_ids_max, 4096);
   options.rows_bytes = share(options.rows_bytes, 16U << 10U);

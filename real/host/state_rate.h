@@ -38,9 +38,14 @@ class StateRate {
     if (now < wake_at()) return std::nullopt;
     const node::ReadRows due = held_.front();
     held_.pop_front();
-    const auto micros = static_cast<std::int64_t>(due.bytes * 1'000'000 / bytes_per_second_);
-    next_at_ = std::max(next_at_, now - kLateMax) + microseconds(micros);
+    delay_for(due.bytes, now);
     return due;
+  }
+
+  /// A chunk that ends with a large value exceeded the requested size by `bytes`. Chunks that were not held
+  /// count too, so the debt is bounded.
+  void charge(std::uint64_t bytes, Instant now) {
+    if (bytes_per_second_ != 0 && next_at_ < now + kDebtMax) delay_for(bytes, now);
   }
 
   Instant wake_at() const { return held_.empty() ? kNever : next_at_; }
@@ -48,6 +53,12 @@ class StateRate {
  private:
   /// A loop wakes late, and makes up for so much.
   static constexpr Duration kLateMax = milliseconds(1);
+  static constexpr Duration kDebtMax = milliseconds(200);
+
+  void delay_for(std::uint64_t bytes, Instant now) {
+    const auto micros = static_cast<std::int64_t>(bytes * 1'000'000 / bytes_per_second_);
+    next_at_ = std::max(next_at_, now - kLateMax) + microseconds(micros);
+  }
 
   std::uint64_t bytes_per_second_;
   std::deque<node::ReadRows> held_;

@@ -15,6 +15,10 @@ void add_counts(const node::Status& group, node::Status& all) {
   all.waiting_requests += group.waiting_requests;
   all.waiting_bytes += group.waiting_bytes + group.forwarded_bytes;
   all.sequences += group.sequences;
+  using Usage = machine::StoreUsage;
+  for (const auto field : {&Usage::keys, &Usage::bytes, &Usage::history_bytes, &Usage::expiring_keys,
+                           &Usage::holds, &Usage::queued})
+    all.store.*field += group.store.*field;
   all.timed_keys += group.timed_keys;
   all.free_form_keys += group.free_form_keys;
   all.oldest_key = std::max(all.oldest_key, group.oldest_key);

@@ -56,6 +56,11 @@ Json group_json(const GroupView& group) {
   json["sequences"] = state.sequence_count();
   json["lock_claims"] = state.locks().count();
   json["remembered"] = state.remembered_count();
+  const machine::StoreUsage store = state.store_usage();
+  json["keys"] = store.keys;
+  json["key_bytes"] = store.bytes;
+  json["history_bytes"] = store.history_bytes;
+  json["holds"] = store.holds;
   json["digest"] = digest_text(state.digest());
   return json;
 }
@@ -77,6 +82,9 @@ std::string group_text(const GroupView& group) {
           ? fmt::format("log: empty after entry {} of term {}\n", last.index.value, last.term.value)
           : fmt::format("log: entries {} to {}, last term {}\n", first, last.index.value, last.term.value);
   text += fmt::format("checkpoint: at entry {}\n", boot.raft.applied.value);
+  if (const auto store = state.store_usage(); store.bytes + store.history_bytes + store.holds > 0)
+    text += fmt::format("store: {} keys in {} bytes, {} bytes of history, {} holds of open transactions\n",
+                        store.keys, store.bytes, store.history_bytes, store.holds);
   return text + fmt::format(
                     "after the last entry: {} sequences, {} lock holders and waiters, {} idempotency "
                     "records, digest {}\n",
@@ -93,6 +101,7 @@ std::string folder_json(const FolderView& view) {
   json["cluster"] = identity.cluster.value;
   json["cluster_name"] = cluster_name(known.record);
   json["folder"] = known.self.number;
+  json["feature_level"] = known.level;
   json["removed"] = known.is_removed;
   for (const auto& [node, address] : known.addresses)
     json["members"].push_back({{"id", node.value},
@@ -116,6 +125,7 @@ std::string folder_text(const FolderView& view) {
   for (const auto& [node, address] : known.addresses)
     text += fmt::format("member {} at {} {}\n", node.value, text_of(address),
                         member_role_text(groups.front().members, node));
+  text += fmt::format("feature level: {}\n", known.level);
   for (std::size_t id = 0; id < groups.size(); ++id)
     text += (groups.size() > 1 ? fmt::format("group {}: ", id) : "") + group_text(groups[id]);
   return text + "intact: all data was read and verified";

@@ -16,6 +16,7 @@
 #include "real/disk/store.h"
 #include "real/offline/folder_view.h"
 #include "real/offline/lost_writes.h"
+#include "real/offline/recovered_store.h"
 #include "real/peers/kept_cluster.h"
 
 namespace pawl::real {
@@ -108,6 +109,9 @@ struct Recovered {
   bool has_copies = false;
   std::uint64_t sequences = 0;
   std::uint64_t remembered = 0;
+  std::uint64_t keys = 0;
+  std::uint64_t holds = 0;
+  FeatureLevel level = kBaseLevel;
   std::optional<std::uint64_t> counter_base;
   /// The contents of kLastKnownFile.
   std::string last_known;
@@ -118,6 +122,7 @@ Recovered gather_groups(Sources& sources, const Recovery& recovery) {
   bool is_stale = recovery.is_stale;
   for (const Source& source : sources.sound) {
     is_stale = is_stale || source.view.provenance == Provenance::Overwritten;
+    recovered.level = std::max(recovered.level, source.view.known.level);
     recovered.has_copies = recovered.has_copies || source.view.provenance != Provenance::Original;
   }
   for (std::size_t id = 0; id < sources.sound.front().view.groups.size(); ++id) {
@@ -135,9 +140,11 @@ Recovered gather_groups(Sources& sources, const Recovery& recovery) {
     ClusterTime time;
     const machine::StateMachine machine = replay(std::move(group.boot), time);
     recovered.sequences += machine.sequence_count();
+    recovered.keys += machine.store_usage().keys;
     recovered.remembered += machine.remembered_count();
     recovered.states.push_back({.last = group.last, .time = time, .rows = machine.rows()});
   }
+  recovered.holds = settle_holds(recovered.states);
   return recovered;
 }
 
@@ -147,6 +154,7 @@ std::expected<void, Failure> prevent_repeats(Recovered& recovered, const Recover
   const auto base = choose_counter_base(recovered.states, now, recovery.epoch);
   if (!base) return std::unexpected(base.error());
   recovered.counter_base = *base;
+  if (recovered.level >= kStoreLevel) restart_history(recovered.states, *base);
   for (const std::size_t id : recovered.stale) {
     Store::State& state = recovered.states[id];
     fence_locks(state, *base);
@@ -182,6 +190,17 @@ std::string loss_advice(const Recovered& recovered, const Recovery& recovery) {
       cause, std::ranges::count(recovered.last_known, '\n'), sequences, recovery.into, kLastKnownFile);
 }
 
+std::string store_advice(const Recovered& recovered) {
+  if (recovered.level < kStoreLevel) return {};
+  std::string text = fmt::format("Recovered {} keys, then settled {} holds of open transactions.\n",
+                                 recovered.keys, recovered.holds);
+  if (recovered.counter_base)
+    text += "The history of all keys is compacted: watchers must read their keys again.\n";
+  if (!recovered.stale.empty() && recovered.states.size() > 1)
+    text += "A transaction across groups may have survived only in part.\n";
+  return text;
+}
+
 std::string advice(const Source& best, const Recovery& recovery, const Recovered& recovered) {
   std::string text =
       recovered.stale.empty()
@@ -199,7 +218,7 @@ std::string advice(const Source& best, const Recovery& recovery, const Recovered
   return fmt::format(
       "{}Start the node with: pawld --id {} --data {} (and its previous addresses); then add nodes with "
       "--join and `pawl member add`. Keep the old data directories, but never start a node on them again.",
-      text, best.view.identity.node.value, recovery.into);
+      text + store_advice(recovered), best.view.identity.node.value, recovery.into);
 }
 
 std::optional<std::uint64_t> parse_count(std::string_view text) {
@@ -257,15 +276,12 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
         Failure{kExitData,
                 fmt::format("{} already contains a node's data; use an empty directory; nothing was changed",
                             recovery.into)});
-  for (const Source& source : sources->sound)
-    if (auto raised = folder->raise_level(source.view.known.level); !raised)
-      return std::unexpected(raised.error());
   Config alone;
   alone.id = best.view.identity.node;
   alone.cluster = best.view.identity.cluster;
   alone.peer = best.view.known.addresses.at(alone.id);
   alone.groups = best.view.groups.size();
-  alone.numbers.bootstrap_level = folder->level();
+  alone.numbers.bootstrap_level = recovered.level;
   if (auto founded = KeptCluster::open(*folder, alone); !founded) return std::unexpected(founded.error());
 
   std::vector<Store::State> states = std::exchange(recovered.states, {});

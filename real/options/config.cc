@@ -329,7 +329,7 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
   app.add_option_function<std::uint64_t>(
       "--groups", [&to](std::uint64_t it) { to.set_groups(it); },
       "number of Raft groups in a new cluster; must match on all initial members and cannot be changed "
-      "later. With more than one, all names in a transaction must share a partition key [16 for three or "
+      "later [16 for three or "
       "more initial members, otherwise 1]");
   for (const NumberOption& option : kNumberOptions) {
     const auto set = [&to, name = option.name](std::uint32_t it) {

@@ -27,6 +27,8 @@ struct Numbers {
   std::uint32_t remembered_seconds = 86'400;
   std::uint32_t remembered_answer_bytes = 256;
   std::uint32_t quota_mb = 1024;
+  std::uint32_t history_seconds = 3600;
+  std::uint32_t history_mb = 256;
   std::uint32_t disk_warning_mb = 1024;
   std::uint32_t disk_patience_ms = 5000;
   std::uint32_t scrub_seconds = 3600;
@@ -97,8 +99,13 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
      "largest response kept in an idempotency record, at 16 bytes per batch step; a larger one keeps only "
      "its revision"},
     {"quota-mb", &Numbers::quota_mb, 1, 1'048'576,
-     "memory quota for sequences; the quota for locks is a quarter of it; requests that exceed it are "
+     "memory quota for sequences and keys; the quota for locks is a quarter of it; requests that exceed it "
+     "are "
      "rejected"},
+    {"history-seconds", &Numbers::history_seconds, 1, 31'536'000,
+     "how long changes of keys are kept for watches and historical reads"},
+    {"history-mb", &Numbers::history_mb, 16, 1'048'576,
+     "memory limit for the history of keys; above it the oldest changes are compacted early"},
     {"disk-warning-mb", &Numbers::disk_warning_mb, 128, 1'048'576,
      "log a warning when free disk space falls below this"},
     {"disk-patience-ms", &Numbers::disk_patience_ms, 1000, 600'000,

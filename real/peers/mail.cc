@@ -57,6 +57,11 @@ bool Peers::is_connected(NodeId member) const {
   return link != links_.end() && link->second->is_connected();
 }
 
+std::size_t Peers::unsent_bytes(NodeId member) const {
+  const auto link = links_.find(node_of(member));
+  return link == links_.end() ? 0 : link->second->unsent_bytes();
+}
+
 void Peers::hang_up(NodeId member, std::string_view what) {
   std::vector<std::shared_ptr<PeerReader>> its;
   for (const auto& [number, reader] : readers_)

@@ -19,7 +19,8 @@ constexpr std::chrono::milliseconds kConnectMax{1000};
 /// configured otherwise, closes it at once.
 constexpr std::chrono::milliseconds kHeld{1000};
 /// Frames beyond this are dropped: a member so far behind is served better by what comes later.
-constexpr std::size_t kPendingBytesMax = 32U << 20U;
+/// It has room for the default --waiting-mb of forwarded requests, and for a large entry of every group.
+constexpr std::size_t kPendingBytesMax = 128U << 20U;
 
 /// What waits for a connection that is on its way. Large frames hold entries, which are sent again anyway.
 constexpr std::size_t kAheadBytesMax = 1U << 20U;

@@ -35,6 +35,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void send(const std::vector<std::string>& frames);
   const Address& address() const { return address_; }
   bool is_connected() const { return is_connected_; }
+  std::size_t unsent_bytes() const { return outbox_.pending_bytes(); }
 
  private:
   using tcp = boost::asio::ip::tcp;

@@ -41,6 +41,7 @@ class Peers final : public Mail {
   void send(NodeId to, std::vector<std::string> frames) override;
   void receive_now() override;
   bool is_connected(NodeId member) const override;
+  std::size_t unsent_bytes(NodeId member) const override;
   void hang_up(NodeId member, std::string_view what) override;
   ClientAddresses client_addresses(NodeId member) const override;
   AddressBook follow(const raft::Configuration& newest, const raft::MembersSince& settled) override;

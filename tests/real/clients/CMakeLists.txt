@@ -8,3 +8,7 @@ foreach(name generated_client locked_command one_endpoint redis_differential red
            COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(clients_${name}_test PROPERTIES LABELS real TIMEOUT 300)
 endforeach()
+
+add_test(NAME store_operations_test
+         COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/store_operations_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(store_operations_test PROPERTIES LABELS real TIMEOUT 600)

@@ -1,0 +1,101 @@
+#include "real/offline/recovered_store.h"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/machine/commit/ledger.h"
+#include "core/machine/commit/operations.h"
+#include "core/machine/state_machine.h"
+#include "core/machine/store/key_table.h"
+
+namespace pawl::real {
+namespace {
+
+/// At least what any flags allow, so that settling evicts nothing.
+constexpr machine::Retention kKeepEverything{.time = seconds(366L * 24 * 3600),
+                                             .timed_max = kRememberedMax,
+                                             .free_form_max = kRememberedMax,
+                                             .history_time = seconds(366L * 24 * 3600),
+                                             .history_bytes = kNumberMax};
+
+template <class T>
+const T* record_in(const machine::Row& row) {
+  const auto* stored = std::get_if<machine::StoreRow>(&row);
+  return stored != nullptr && stored->record ? std::get_if<T>(&stored->record->value) : nullptr;
+}
+
+void finish_holds(Store::State& state, std::span<const machine::Request> finishes) {
+  machine::StoredState stored;
+  for (machine::Row& row : state.rows)
+    if (record_in<commit::QueuedRequest>(row) == nullptr) stored.add(std::move(row));
+  machine::StateMachine machine(std::move(stored));
+  std::vector<machine::Outcome> outcomes;
+  machine.apply({state.last.index, state.time, machine.calendar(), kKeepEverything}, finishes, outcomes);
+  state.rows = machine.rows();
+}
+
+void restart_history_at(std::vector<machine::Row>& rows, std::uint64_t revision) {
+  std::map<std::string, commit::SpaceHead> spaces{{"", {.revision = 1}}};
+  // Versions come in the order of their revisions.
+  std::map<store::KeyName, store::VersionPtr> newest;
+  for (const machine::Row& row : rows) {
+    if (const auto* head = record_in<commit::SpaceHead>(row)) spaces[head->name] = *head;
+    if (const auto* it = std::get_if<machine::StoreRow>(&row); it != nullptr && it->version)
+      newest[{it->space, it->version->key}] = it->version;
+  }
+  std::erase_if(rows, [](const machine::Row& row) { return std::holds_alternative<machine::StoreRow>(row); });
+  rows.emplace_back(store::row_of({commit::StoreHead{revision}}));
+  for (auto& [name, head] : spaces) {
+    if (!name.empty()) head.revision = revision;
+    head.first_read = head.dropped_revision = head.dropped_timestamp = revision;
+    head.first_event = revision + 1;
+    rows.emplace_back(store::row_of({head}));
+  }
+  for (const auto& [name, version] : newest)
+    if (version->count != 0) rows.emplace_back(machine::StoreRow{.space = name.space, .version = version});
+}
+
+}  // namespace
+
+std::uint64_t settle_holds(std::span<Store::State> states) {
+  std::map<commit::Ledger::HoldKey, commit::Finish> decisions;
+  for (const Store::State& state : states)
+    for (const machine::Row& row : state.rows)
+      if (const auto* it = record_in<commit::Finish>(row)) decisions[{it->group, it->number}] = *it;
+  std::uint64_t count = 0;
+  for (GroupId group; group.value < states.size(); group = group.next()) {
+    Store::State& state = states[group.value];
+    std::vector<machine::Request> finishes;
+    for (const machine::Row& row : state.rows) {
+      const auto* hold = record_in<commit::Hold>(row);
+      if (hold == nullptr) continue;
+      ++count;
+      if (const auto decided = decisions.find({group.value, hold->number}); decided != decisions.end())
+        finishes.push_back(commit::request(group, {decided->second}));
+      // Aborts the part unless it has just committed.
+      finishes.push_back(
+          commit::request(group, {commit::Finish{.group = group.value, .number = hold->number}}));
+    }
+    if (!finishes.empty()) finish_holds(state, finishes);
+    // A group that lost writes reuses hold numbers, which must not meet old decisions or fences.
+    std::erase_if(state.rows, [](const machine::Row& row) {
+      return record_in<commit::Finish>(row) != nullptr || record_in<commit::Fence>(row) != nullptr;
+    });
+  }
+  return count;
+}
+
+void restart_history(std::span<Store::State> states, std::uint64_t base) {
+  std::uint64_t revision = std::min(base, store::kTimestampMax / 2);
+  // A space's revision never exceeds its group's clock.
+  for (const Store::State& state : states)
+    for (const machine::Row& row : state.rows)
+      if (const auto* head = record_in<commit::StoreHead>(row))
+        revision = std::max(revision, head->clock + 1);
+  for (Store::State& state : states) restart_history_at(state.rows, revision);
+}
+
+}  // namespace pawl::real
