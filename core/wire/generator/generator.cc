@@ -97,7 +97,7 @@ class Generator {
   /// Generates the message after everything that it uses, and returns its C++ name.
   std::string add(const pb::Descriptor& message) {
     std::string type(message.name());
-    if (message.file() != &file_) return "machine::" + type;
+    if (!is_own(message)) return "machine::" + type;
     if (!done_.insert(type).second) return type;
     Code code;
     add_traits(type, code);
@@ -125,6 +125,11 @@ class Generator {
   }
 
  private:
+  /// In NAME.proto or in the directory NAME.
+  bool is_own(const pb::Descriptor& message) const {
+    return std::string_view(message.file()->name()).starts_with("core/wire/" + name_);
+  }
+
   std::string add(const pb::EnumDescriptor& values) {
     std::string type(values.name());
     if (!done_.insert(type).second) return type;
@@ -152,7 +157,7 @@ class Generator {
     std::string types;
     for (int i = 0; i < message.field_count(); ++i) {
       const Field& field = *message.field(i);
-      if (field.message_type()->file() != &file_) continue;
+      if (!is_own(*field.message_type())) continue;
       const std::string type = name_ + "::" + add(*field.message_type());
       const std::string when = "  if (auto* it = std::get_if<" + type + ">(&m.value)) ";
       types += (types.empty() ? "" : ", ") + type;
@@ -196,7 +201,7 @@ class Generator {
           "\"$2\");\n",
           {name, std::to_string(max), field.cpp_type() == Field::CPPTYPE_STRING ? " bytes" : ""});
     }
-    const bool is_own_message = field.message_type() != nullptr && field.message_type()->file() == &file_;
+    const bool is_own_message = field.message_type() != nullptr && is_own(*field.message_type());
     if (is_own_message || option(field, "rules", "timestamp") != 0)
       code.stamp += fill("  fields::stamp(m.$0, from, to);\n", {name});
     add_conversions(field, type, code);
@@ -264,7 +269,7 @@ void generate_types(const std::string& descriptors, std::span<const std::string>
   if (file == nullptr) throw std::runtime_error("unknown file " + arguments[1]);
   Generator generator(*file, arguments[1]);
   for (const std::string& name : arguments.subspan(2)) {
-    const pb::Descriptor* message = file->FindMessageTypeByName(name);
+    const pb::Descriptor* message = pool.FindMessageTypeByName(fill("$0.$1", {file->package(), name}));
     if (message == nullptr) throw std::runtime_error("unknown message " + name);
     generator.add(*message);
   }

@@ -65,7 +65,7 @@ def next_event(stream):
 @functools.cache
 def protos():
     """The modules of pawl.proto and store.proto."""
-    files = [f"core/wire/{name}.proto" for name in ("store", "pawl", "call_options", "cluster", "error", "locks/api")]
+    files = [path.relative_to(ROOT) for path in ROOT.glob("core/wire/**/*.proto")]
     with tempfile.TemporaryDirectory() as directory:
         subprocess.run(["protoc", "-I.", f"--python_out={directory}", *files], cwd=ROOT, check=True)
         sys.path.insert(0, directory)
