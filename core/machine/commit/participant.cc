@@ -21,6 +21,12 @@ std::uint64_t pin_owner_of(const machine::Request& request) {
   return receipt == nullptr ? 0 : receipt->pin_owner;
 }
 
+bool is_historical_read(const machine::Request& request) {
+  const auto* read = request_as<LoggedRead>(request);
+  const auto* operation = read == nullptr ? nullptr : std::get_if<machine::StoreOperation>(&*read->query);
+  return operation != nullptr && store::read_timestamp(*operation) != 0;
+}
+
 Outcome aborted() {
   return machine::refuse(
       ErrorCode::Overloaded,
@@ -50,6 +56,8 @@ Outcome Participant::admit(const machine::Request& request) {
   const bool has_priority = pin_owner != 0 && release_all_of({.owner = pin_owner});
   const Claims claims = claims_of(request);
   if (!ledger_.conflicts(claims) && (has_priority || !ledger_.is_queued(claims))) return run(request);
+  // Queued writes will get later timestamps. Waiting here would make a transaction wait for its own pins.
+  if (is_historical_read(request) && !ledger_.conflicts(claims, Ledger::Against::Writes)) return run(request);
   const auto* prepare = request_as<Prepare>(request);
   if (prepare != nullptr && !prepare->wait) return reply({Vote{.busy = true}});
   if (ledger_.is_queue_full())
