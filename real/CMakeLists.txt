@@ -59,6 +59,7 @@ pawl_parses(pawl_real_resp)
 
 pawl_library(pawl_real_http edges/http/pages.cc edges/http/server.cc LIBS pawl_real_host)
 
+add_subdirectory(transactions)
 add_subdirectory(api)
 add_subdirectory(edges/grpc)
 add_subdirectory(edges/rest)

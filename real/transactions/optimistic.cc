@@ -1,0 +1,407 @@
+#include "real/transactions/optimistic.h"
+
+#include <algorithm>
+
+#include "core/base/check.h"
+#include "core/machine/responses.h"
+#include "core/machine/store/fields.h"
+#include "core/machine/validate.h"
+
+namespace pawl::real::transactions {
+namespace {
+
+using machine::Step;
+using store::request_as;
+
+/// Leaves room for a receipt with the longest key.
+constexpr std::size_t kWorkBytesMax = kTransactionBytesMax - 2 * store::kKeySizeMax;
+constexpr std::size_t kContentBytesMax = 64U << 20U;
+
+std::unexpected<Error> conflict(const std::string& cause) {
+  return std::unexpected(Error{ErrorCode::Conflict, cause + "; run the transaction again"});
+}
+
+std::unexpected<Error> changed_since_read() {
+  return conflict("a key or sequence has changed since the transaction read it; nothing was changed");
+}
+
+Error too_large() {
+  return {ErrorCode::Exhausted, "the transaction's writes and the names that it read exceed 2 MiB: split it"};
+}
+
+/// Whether the step is a store operation whose request satisfies the predicate.
+bool has_request(const Step& step, const auto& predicate) {
+  const auto* operation = std::get_if<machine::StoreOperation>(&step);
+  return operation != nullptr && std::visit(predicate, operation->step->value);
+}
+
+machine::Valid check_step(const Step& step) {
+  if (request_as<store::Receipt>(step) != nullptr) return machine::invalid("a receipt cannot be a step here");
+  auto valid = machine::validate(machine::Request{.key = {}, .operation = machine::Transaction{{}, {step}}});
+  constexpr std::string_view kPosition = "step 1: ";
+  if (!valid && valid.error().detail.starts_with(kPosition)) valid.error().detail.erase(0, kPosition.size());
+  const auto names_revision = [](const auto& it) {
+    if constexpr (requires { it.as_of; }) return it.revision != 0;
+    return false;
+  };
+  return has_request(step, names_revision) ? machine::invalid("a step cannot read at another revision")
+                                           : valid;
+}
+
+bool needs_current(const Step& step) {
+  const auto includes_sequence = [](const auto& it) {
+    if constexpr (requires { it.include_sequence; }) return it.include_sequence;
+    return false;
+  };
+  return !std::holds_alternative<machine::StoreOperation>(step) ||
+         request_as<store::ExtendKeyRequest>(step) != nullptr || has_request(step, includes_sequence);
+}
+
+/// The form in which an applied write is buffered. Validating the reads covers its conditions.
+Step unconditional(const Step& step) {
+  const auto* operation = std::get_if<machine::StoreOperation>(&step);
+  if (operation == nullptr) return step;
+  const auto strip = [](auto request) {
+    if constexpr (requires { request.return_previous; }) request.return_previous = false;
+    if constexpr (requires { request.if_absent; }) request.if_absent = request.if_present = false;
+    if constexpr (requires { request.if_revision; }) request.if_revision.reset();
+    if constexpr (requires { request.if_value; }) request.if_value.reset();
+    return store::operation({std::move(request)});
+  };
+  return std::visit(strip, operation->step->value);
+}
+
+bool overwrites(const Step& write) {
+  if (const auto* set = request_as<store::SetKeyRequest>(write)) return !set->keep_ttl && !set->keep_value;
+  return request_as<store::DeleteKeyRequest>(write) != nullptr;
+}
+
+bool is_blind(const Step& step) {
+  return request_as<store::SetKeyRequest>(step) != nullptr && overwrites(step) && unconditional(step) == step;
+}
+
+machine::Condition comparison(store::KeyCompare keys, store::Target target, std::uint64_t number) {
+  keys.target = target;
+  keys.number = static_cast<std::int64_t>(number);
+  return store::condition(std::move(keys));
+}
+
+/// A name in a group that the commit needs anyway.
+Name home_of(const machine::Transaction& work) {
+  if (!work.steps.empty()) return name_of(work.steps.front());
+  Name home;
+  if (!work.conditions.empty()) {
+    home = name_of(work.conditions.front());
+    if (home.key.empty())
+      home.key = std::visit([](const auto& it) { return it.name; }, work.conditions.front());
+  }
+  if (home.key.empty()) home.key = "transaction";
+  return home;
+}
+
+}  // namespace
+
+std::expected<Optimistic, Error> Optimistic::resume(const State& state) {
+  Optimistic result(state.snapshot);
+  result.state_.last_number = state.last_number;
+  Status status;
+  for (const machine::Condition& condition : state.work.conditions)
+    if (status) status = result.add_condition(condition);
+  for (const Step& write : state.work.steps)
+    if (status)
+      status = name_of(write).key.empty() ? machine::invalid("a write has no key") : check_step(write);
+  if (status) status = result.add_writes(state.work.steps);
+  if (status) status = machine::validate(machine::Request{.key = {}, .operation = result.validation({})});
+  if (!status) return std::unexpected(status.error());
+  return result;
+}
+
+Optimistic::Progress Optimistic::execute(const Step& step, WallTime now) {
+  const auto dispatch = [&]() -> Progress {
+    if (const auto* set = request_as<store::SetKeyRequest>(step); set != nullptr && set->append_number)
+      return execute_numbered(*set, now);
+    if (auto valid = check_step(step); !valid) return valid.error();
+    if (const auto* scan = request_as<store::ScanKeysRequest>(step)) return execute_scan(*scan, now);
+    if (const auto* range = request_as<store::DeleteRangeRequest>(step))
+      return execute_delete_range(*range, now);
+    return execute_on_name(step, now);
+  };
+  Progress progress = dispatch();
+  if (const auto* query = std::get_if<machine::Query>(&progress))
+    pending_read_ = *query;
+  else
+    scan_.reset();
+  return progress;
+}
+
+std::expected<machine::StepAnswer, Error> Optimistic::run(
+    const Step& step, WallTime now, const std::function<machine::Outcome(machine::Query)>& read) {
+  while (true) {
+    Progress progress = execute(step, now);
+    if (auto* answer = std::get_if<machine::StepAnswer>(&progress)) return std::move(*answer);
+    if (auto* error = std::get_if<Error>(&progress)) return std::unexpected(std::move(*error));
+    if (auto status = supply(read(std::get<machine::Query>(std::move(progress)))); !status)
+      return std::unexpected(status.error());
+  }
+}
+
+Optimistic::Progress Optimistic::execute_on_name(const Step& step, WallTime now) {
+  const Name name = name_of(step);
+  Record& record = records_[name];
+  record.needs_current = record.needs_current || needs_current(step);
+  const bool skips_read = is_blind(step) && next_read(name, record);
+  if (!skips_read)
+    if (auto progress = load(name, record, now)) return *std::move(progress);
+  auto result = preview(step, skips_read ? Content{} : record.content, now);
+  if (!result) return result.error();
+  if (result->written) {
+    if (auto added = add_writes({unconditional(step)}); !added) return added.error();
+    set_content(record, *std::move(result->written), record.writes.size());
+  }
+  if (const auto* reserved = std::get_if<machine::Reserved>(&result->answer))
+    state_.last_number = reserved->first;
+  return std::move(result->answer);
+}
+
+Optimistic::Progress Optimistic::execute_numbered(store::SetKeyRequest set, WallTime now) {
+  if (std::string error = check_limits(store::Step{set}); !error.empty())
+    return Error{ErrorCode::InvalidArgument, std::move(error)};
+  if (!state_.last_number)
+    return Error{ErrorCode::InvalidArgument,
+                 "append_number requires an earlier step that takes a number from a sequence"};
+  set.key = store::numbered_key(set, *state_.last_number);
+  set.append_number = false;
+  set.digits = 0;
+  const Step step = store::operation({set});
+  if (auto valid = check_step(step); !valid) return valid.error();
+  Progress progress = execute_on_name(step, now);
+  if (auto* answer = std::get_if<machine::StepAnswer>(&progress)) {
+    store::WriteReply reply = *store::reply_as<store::WriteReply>(*answer);
+    reply.key = set.key;
+    *answer = store::result({std::move(reply)});
+  }
+  return progress;
+}
+
+Optimistic::Progress Optimistic::execute_scan(const store::ScanKeysRequest& request, WallTime now) {
+  if (auto progress = load_range(request, now)) return *std::move(progress);
+  return machine::StepAnswer(store::result({scan_->reply()}));
+}
+
+Optimistic::Progress Optimistic::execute_delete_range(const store::DeleteRangeRequest& request,
+                                                      WallTime now) {
+  const store::ScanKeysRequest scan{.space = request.space,
+                                    .prefix = request.prefix,
+                                    .start = request.start,
+                                    .end = request.end,
+                                    .limit = UINT32_MAX,
+                                    .omit_values = !request.return_previous};
+  if (auto progress = load_range(scan, now)) return *std::move(progress);
+  const store::ScanKeysReply& found = scan_->reply();
+  if (!found.next.empty()) return too_large();
+  std::vector<Step> deletions;
+  deletions.reserve(found.entries.size());
+  for (const store::KeyValue& entry : found.entries)
+    deletions.emplace_back(
+        store::operation({store::DeleteKeyRequest{.space = request.space, .key = entry.key}}));
+  if (auto added = add_writes(deletions); !added) return added.error();
+  store::DeleteRangeReply reply{.deleted = deletions.size()};
+  if (request.return_previous) reply.previous = found.entries;
+  return machine::StepAnswer(store::result({std::move(reply)}));
+}
+
+std::optional<machine::Query> Optimistic::next_read(const Name& name, const Record& record) const {
+  if (record.is_overwritten || record.loaded == Loaded::Current) return std::nullopt;
+  if (record.loaded == Loaded::Snapshot && !record.needs_current) return std::nullopt;
+  if (record.loaded == Loaded::SequenceEntry) return machine::SequenceGet{name.key};
+  const std::uint64_t as_of = record.loaded == Loaded::Nothing ? state_.snapshot : 0;
+  return store::operation(
+      {store::GetKeyRequest{.space = name.space, .key = name.key, .as_of = as_of, .include_sequence = true}});
+}
+
+std::optional<Optimistic::Progress> Optimistic::load(const Name& name, Record& record, WallTime now) {
+  if (content_bytes_ > kContentBytesMax)
+    return Error{ErrorCode::Exhausted, "the transaction uses more than 64 MiB of values: split it"};
+  if (auto query = next_read(name, record)) return *std::move(query);
+  while (record.applied < record.writes.size()) {
+    const auto result = preview(record.writes[record.applied], record.content, now);
+    if (!result) return result.error();
+    set_content(record, result->written.value_or(record.content), record.applied + 1);
+  }
+  return std::nullopt;
+}
+
+std::optional<Optimistic::Progress> Optimistic::load_range(const store::ScanKeysRequest& request,
+                                                           WallTime now) {
+  if (!scan_) {
+    const store::KeyRange range = store::range_of(request);
+    MergedScan::Overlay overlay;
+    for (auto it = records_.lower_bound({request.space, range.start}); it != records_.end(); ++it) {
+      auto& [name, record] = *it;
+      if (name.space != request.space || !range.contains(name.key)) break;
+      if (record.writes.empty()) continue;
+      if (auto progress = load(name, record, now)) return progress;
+      overlay[name.key] = record.content.sequence ? std::nullopt : record.content.entry;
+    }
+    scan_.emplace(request, std::move(overlay));
+  }
+  if (scan_->is_complete()) return std::nullopt;
+  store::ScanKeysRequest page = scan_->next_request();
+  page.as_of = state_.snapshot;
+  // A range is validated by timestamp, and only the default space's revisions are timestamps.
+  if (page.as_of == 0 && !page.space.empty()) {
+    page.as_of = scan_timestamps_[page.space];
+    if (page.as_of == 0)
+      return machine::Query(store::operation({store::GetSpaceRequest{.space = page.space}}));
+  }
+  return machine::Query(store::operation({std::move(page)}));
+}
+
+Optimistic::Status Optimistic::supply(const machine::Outcome& outcome) {
+  PAWL_CHECK(pending_read_.has_value());
+  Status status = accept(*std::exchange(pending_read_, std::nullopt), outcome);
+  if (!status) scan_.reset();
+  return status;
+}
+
+Optimistic::Status Optimistic::accept(const machine::Query& query, const machine::Outcome& outcome) {
+  if (!outcome) {
+    const ErrorCode code = outcome.error().code;
+    if (code == ErrorCode::Compacted)
+      return conflict("the transaction's snapshot has been compacted; nothing was changed");
+    // The sequence has gone between its two reads.
+    if (code == ErrorCode::NotFound || code == ErrorCode::WrongType) return changed_since_read();
+    return std::unexpected(outcome.error());
+  }
+  if (!machine::fits(query, *outcome))
+    return std::unexpected(Error{ErrorCode::NotLeader, "the leader sent a response of the wrong type"});
+  if (const auto* get = request_as<store::GetKeyRequest>(query))
+    return accept_key(*get, *store::reply_as<store::GetKeyReply>(*outcome));
+  if (const auto* scan = request_as<store::ScanKeysRequest>(query)) {
+    const auto& page = *store::reply_as<store::ScanKeysReply>(*outcome);
+    return add_condition(comparison(scan_->add_page(page), store::Target::UnchangedSince,
+                                    scan->as_of != 0 ? scan->as_of : page.revision));
+  }
+  if (const auto* space = request_as<store::GetSpaceRequest>(query)) {
+    scan_timestamps_[space->space] = store::reply_as<store::SpaceReply>(*outcome)->timestamp;
+    return {};
+  }
+  return accept_sequence(std::get<machine::Found>(*outcome).sequence);
+}
+
+Optimistic::Status Optimistic::accept_key(const store::GetKeyRequest& get, const store::GetKeyReply& reply) {
+  const bool is_sequence = reply.entry && reply.entry->is_sequence;
+  const std::uint64_t revision = reply.entry && !is_sequence ? reply.entry->revision : 0;
+  const store::KeyCompare key{.space = get.space, .key = get.key};
+  // Unlike "is missing", "is unchanged" cannot become true again and let a delayed copy of a refused commit
+  // in.
+  Status status = add_condition(revision == 0 && state_.snapshot != 0
+                                    ? comparison(key, store::Target::UnchangedSince, state_.snapshot)
+                                    : comparison(key, store::Target::Revision, revision));
+  if (status && !reply.entry && get.as_of == 0 && get.space.empty() && machine::validate_name(get.key, {}))
+    status = add_condition(machine::SequenceStands{.name = get.key});
+  if (!status) return status;
+  Record& record = records_[{get.space, get.key}];
+  record.loaded = get.as_of != 0 ? Loaded::Snapshot : Loaded::Current;
+  if (is_sequence) record.loaded = Loaded::SequenceEntry;
+  set_content(record, {.entry = reply.entry}, 0);
+  return {};
+}
+
+/// Of the entry that was read before, only the time to live is kept: the sequence may have advanced since.
+Optimistic::Status Optimistic::accept_sequence(const machine::Sequence& sequence) {
+  Record& record = records_[{"", sequence.name}];
+  std::optional<store::KeyValue> entry = record.content.entry;
+  if (!entry || entry->create_revision != sequence.incarnation) return changed_since_read();
+  Status status =
+      add_condition(machine::SequenceStands{sequence.name, sequence.incarnation, sequence.revision});
+  if (!status) return status;
+  entry->value = Bytes(std::to_string(sequence.current));
+  entry->size = entry->value.size();
+  entry->revision = sequence.revision;
+  record.loaded = Loaded::Current;
+  set_content(record, {std::move(entry), sequence}, 0);
+  return {};
+}
+
+Optimistic::Status Optimistic::add_condition(const machine::Condition& condition) {
+  const Name name = name_of(condition);
+  // The ranges of a space share the record of the empty key, which remembers the latest one.
+  Record& record = records_[name];
+  auto& earlier = std::holds_alternative<machine::StoreCondition>(condition) ? record.key_condition
+                                                                             : record.sequence_condition;
+  if (earlier == condition) return {};
+  if (earlier && !name.key.empty()) return changed_since_read();
+  if (auto status = reserve_bytes({{condition}, {}}); !status) return status;
+  earlier = state_.work.conditions.emplace_back(condition);
+  return {};
+}
+
+Optimistic::Status Optimistic::add_writes(const std::vector<Step>& writes) {
+  if (auto status = reserve_bytes({{}, writes}); !status) return status;
+  for (const Step& write : writes) {
+    Record& record = records_[name_of(write)];
+    record.needs_current = record.needs_current || needs_current(write);
+    if (overwrites(write)) {
+      record.is_overwritten = true;
+      record.writes.clear();
+      set_content(record, {}, 0);
+    }
+    record.writes.push_back(write);
+    state_.work.steps.push_back(write);
+  }
+  return {};
+}
+
+Optimistic::Status Optimistic::reserve_bytes(const machine::Transaction& addition) {
+  const std::size_t bytes = encoded_size(addition) - encoded_size(machine::Transaction{});
+  if (work_bytes_ + bytes > kWorkBytesMax) return std::unexpected(too_large());
+  work_bytes_ += bytes;
+  return {};
+}
+
+void Optimistic::set_content(Record& record, Content content, std::size_t applied) {
+  if (record.content.entry) content_bytes_ -= record.content.entry->value.size();
+  if (content.entry) content_bytes_ += content.entry->value.size();
+  record.content = std::move(content);
+  record.applied = applied;
+}
+
+machine::Transaction Optimistic::validation(store::Receipt receipt) const {
+  if (receipt.key.empty()) {
+    Name home = home_of(state_.work);
+    receipt.space = std::move(home.space);
+    receipt.key = std::move(home.key);
+  }
+  return {state_.work.conditions, {store::operation({std::move(receipt)})}};
+}
+
+machine::Transaction Optimistic::commit(store::Receipt receipt) const {
+  machine::Transaction transaction = validation(std::move(receipt));
+  transaction.steps.insert(transaction.steps.end(), state_.work.steps.begin(), state_.work.steps.end());
+  return transaction;
+}
+
+std::uint64_t Optimistic::fingerprint() const {
+  return machine::fingerprint({.key = {}, .operation = machine::Transaction{{}, state_.work.steps}});
+}
+
+const store::ReceiptReply* receipt_in(const machine::Answer& answer) {
+  const auto* done = std::get_if<machine::Transacted>(&answer);
+  if (done == nullptr || done->answers.empty()) return nullptr;
+  return store::reply_as<store::ReceiptReply>(done->answers.front());
+}
+
+std::expected<std::uint64_t, Error> commit_timestamp(const machine::Outcome& outcome) {
+  if (outcome) {
+    if (const store::ReceiptReply* receipt = receipt_in(*outcome)) return receipt->timestamp;
+    return std::unexpected(Error{ErrorCode::LeadershipLost, "the leader sent a response of the wrong type"});
+  }
+  const Error& error = outcome.error();
+  if (error.code == ErrorCode::AlreadyDone) return error.revision;
+  if (error.code == ErrorCode::Conflict)
+    return conflict("the transaction's reads are out of date: " + error.detail);
+  return std::unexpected(error);
+}
+
+}  // namespace pawl::real::transactions

@@ -1,0 +1,118 @@
+#pragma once
+// An optimistic transaction, without I/O. It answers steps from what it has read and written so far, and ends
+// as one machine::Transaction: a condition for every read, then the buffered writes.
+//
+// Sequence numbers are exact if the commit succeeds. Revisions and timestamps of buffered key writes are 0.
+// An unconditional set reads nothing, so its `existed` may be wrongly false. Sessions, the quota and a set on
+// a sequence's name can still fail the commit.
+
+#include <expected>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "real/transactions/merged_scan.h"
+#include "real/transactions/preview.h"
+
+namespace pawl::real::transactions {
+
+class Optimistic {
+ public:
+  /// All that resume() needs; values are read again.
+  struct State {
+    /// 0 to read current values.
+    std::uint64_t snapshot = 0;
+    machine::Transaction work{};
+    /// For `append_number`.
+    std::optional<std::int64_t> last_number{};
+  };
+
+  /// The read that the step needs first, its answer, or its error. A failed step writes nothing, and the
+  /// transaction can go on. A get or delete of a missing sequence is answered with machine::Missing.
+  using Progress = std::variant<machine::Query, machine::StepAnswer, Error>;
+
+  /// Reads current values. Different keys can be inconsistent with each other; the commit then conflicts.
+  Optimistic() = default;
+  /// Reads keys as of a timestamp. Sequences have no history, so they are read when first used.
+  explicit Optimistic(std::uint64_t snapshot) : state_{.snapshot = snapshot} {}
+  /// Validates the state, which may come from a client.
+  static std::expected<Optimistic, Error> resume(const State& state);
+
+  /// After a Query, pass its outcome to supply() and execute the same step again.
+  Progress execute(const machine::Step& step, WallTime now);
+  /// An error ends the step. It is the read's own, or Conflict if the transaction has to start again.
+  std::expected<void, Error> supply(const machine::Outcome& outcome);
+  /// execute() and supply(), for a caller that can block.
+  std::expected<machine::StepAnswer, Error> run(const machine::Step& step, WallTime now,
+                                                const std::function<machine::Outcome(machine::Query)>& read);
+
+  /// A receipt without a key gets the first name that was written, or else read.
+  machine::Transaction commit(store::Receipt receipt) const;
+  /// The same without the writes.
+  machine::Transaction validation(store::Receipt receipt) const;
+  /// Identifies the writes, for Receipt::fingerprint.
+  std::uint64_t fingerprint() const;
+
+  bool has_reads() const { return !state_.work.conditions.empty(); }
+  bool has_writes() const { return !state_.work.steps.empty(); }
+  const State& state() const { return state_; }
+
+ private:
+  /// How much of a name has been read, in the order of the reads.
+  enum class Loaded : std::uint8_t { Nothing, Snapshot, SequenceEntry, Current };
+
+  struct Record {
+    Loaded loaded = Loaded::Nothing;
+    /// Some step depends on what a snapshot lacks: sequences and times to live.
+    bool needs_current = false;
+    /// The first of `writes` does not depend on the earlier content.
+    bool is_overwritten = false;
+    std::vector<machine::Step> writes;
+    /// After the first `applied` writes.
+    Content content;
+    std::size_t applied = 0;
+    std::optional<machine::Condition> key_condition;
+    std::optional<machine::Condition> sequence_condition;
+  };
+  using Status = std::expected<void, Error>;
+
+  Progress execute_on_name(const machine::Step& step, WallTime now);
+  Progress execute_numbered(store::SetKeyRequest set, WallTime now);
+  Progress execute_scan(const store::ScanKeysRequest& request, WallTime now);
+  Progress execute_delete_range(const store::DeleteRangeRequest& request, WallTime now);
+
+  std::optional<machine::Query> next_read(const Name& name, const Record& record) const;
+  /// Both return nothing once the record's content, or scan_, is complete.
+  std::optional<Progress> load(const Name& name, Record& record, WallTime now);
+  std::optional<Progress> load_range(const store::ScanKeysRequest& request, WallTime now);
+
+  Status accept(const machine::Query& query, const machine::Outcome& outcome);
+  Status accept_key(const store::GetKeyRequest& get, const store::GetKeyReply& reply);
+  Status accept_sequence(const machine::Sequence& sequence);
+
+  Status add_condition(const machine::Condition& condition);
+  /// All or none.
+  Status add_writes(const std::vector<machine::Step>& writes);
+  Status reserve_bytes(const machine::Transaction& addition);
+  void set_content(Record& record, Content content, std::size_t applied);
+
+  State state_;
+  std::map<Name, Record> records_;
+  /// Without a snapshot: the timestamp at which each named space is scanned.
+  std::map<std::string, std::uint64_t> scan_timestamps_;
+  std::optional<machine::Query> pending_read_;
+  std::optional<MergedScan> scan_;
+  std::size_t work_bytes_ = 0;
+  std::size_t content_bytes_ = 0;
+};
+
+/// The receipt in the response to commit() or validation(); null if there is none.
+const store::ReceiptReply* receipt_in(const machine::Answer& answer);
+/// The commit timestamp, from the outcome of commit(). Explains a conflict in the user's terms.
+std::expected<std::uint64_t, Error> commit_timestamp(const machine::Outcome& outcome);
+
+}  // namespace pawl::real::transactions
