@@ -8,8 +8,10 @@
 
 #include "core/base/check.h"
 #include "core/wire/store_api.h"
+#include "core/wire/transactions.pb.h"
 #include "real/api/cluster.h"
 #include "real/api/lock_stream.h"
+#include "real/api/transactions.h"
 
 namespace pawl::real::api {
 namespace {
@@ -164,8 +166,9 @@ Cancel serve_watch(Gateway& gateway, const CallContext& context, const Message& 
 /// own.
 UnaryHandler unary_handler(const pb::MethodDescriptor& method) {
   const std::map<const pb::Descriptor*, UnaryHandler> own{
-      {v1::TxnRequest::descriptor(), serve_txn},
-      {v1::StatusRequest::descriptor(), serve_status},
+      {v1::TxnRequest::descriptor(), serve_txn},           {v1::BeginRequest::descriptor(), serve_begin},
+      {v1::ExecuteRequest::descriptor(), serve_execute},   {v1::CommitRequest::descriptor(), serve_commit},
+      {v1::RollbackRequest::descriptor(), serve_rollback}, {v1::StatusRequest::descriptor(), serve_status},
   };
   const pb::Descriptor* input = method.input_type();
   const pb::Descriptor* output = method.output_type();
@@ -224,7 +227,8 @@ std::span<const Method> methods() {
 }
 
 std::span<const pb::ServiceDescriptor* const> table_services() {
-  static const std::array all{v1::Step::descriptor()->file()->FindServiceByName("Store")};
+  static const std::array all{v1::Step::descriptor()->file()->FindServiceByName("Store"),
+                              v1::BeginRequest::descriptor()->file()->FindServiceByName("Transactions")};
   return all;
 }
 

@@ -10,7 +10,8 @@ pawl_library(pawl_real_cli command.cc flags.cc groups.cc lock_command.cc member_
              transact_command.cc under_lock.cc words.cc
              discovery.cc health.cc member_list.cc survey.cc
              help.cc store_command.cc store_fields.cc store_render.cc store_runner.cc store_table.cc watch.cc watch_stream.cc
-             LIBS pawl_real_grpc_client pawl_real_config fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json
+             script_command.cc shell_transaction.cc
+             LIBS pawl_real_transactions pawl_real_grpc_client pawl_real_config fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json
                   PkgConfig::libedit absl::strings absl::time)
 pawl_knows_version(flags.cc)
 pawl_program(pawl pawl.cc LIBS pawl_sanitizer pawl_real_cli)

@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/wire/utf8.h"
+#include "real/cli/script_command.h"
 #include "real/cli/store_command.h"
 #include "real/cli/transact_command.h"
 
@@ -20,7 +21,7 @@ constexpr std::string_view kElect = "elect";
 constexpr Duration kForYears = seconds(std::int64_t{10} * 365 * 24 * 3600);
 constexpr const char* kTimestamps = "timestamps";
 
-constexpr std::array<Usage, 27> kUsages{{
+constexpr std::array<Usage, 31> kUsages{{
     {Verb::Create, "create-sequence",
      "NAME [INITIAL [INCREMENT [MAX]]] [--min N] [--max N] [--cycle] [--clock] [--guard LOCK:TOKEN] "
      "[--key KEY]",
@@ -42,6 +43,14 @@ constexpr std::array<Usage, 27> kUsages{{
      "!= < <= > >=, or eq ne lt le gt ge; STEP is a key command such as set or get, or create-, next-, "
      "reserve-, get-, delete- or alter-sequence, "
      "or timestamp, followed by a NAME"},
+    {Verb::Begin, "begin", "",
+     "in the shell: start a transaction; key and sequence commands then read a snapshot and buffer their "
+     "writes"},
+    {Verb::Commit, "commit", "[--guard LOCK:TOKEN] [--key KEY]",
+     "apply the transaction's writes, unless something that it read has changed"},
+    {Verb::Rollback, "rollback", "", "discard the transaction"},
+    {Verb::Run, "run", "FILE [--key KEY]... [ARG]... [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
+     "run a Lua script as one transaction; each --key adds to its KEYS, and each ARG to its ARGV"},
     {Verb::Timestamp, "timestamp", "[NAME [KEY]] [--guard LOCK:TOKEN]",
      "allocate a strictly increasing timestamp, in microseconds since 1970; NAME defaults to 'timestamps'"},
     {Verb::Get, "get-sequence", "NAME", "show a sequence"},
@@ -255,6 +264,10 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Status:
     case Verb::Store:
     case Verb::Watch:
+    case Verb::Begin:
+    case Verb::Commit:
+    case Verb::Rollback:
+    case Verb::Run:
     case Verb::Quit: return {0, 0};
   }
   std::unreachable();
@@ -293,6 +306,7 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
     if (syntax == nullptr) return unknown_command(words.front());
     return parse_store_command(*syntax, words.subspan(1), input);
   }
+  if (usage->verb == Verb::Run) return parse_run_command(words.subspan(1), input);
   if (usage->verb == Verb::Transact) return read_transact_words(words.subspan(1), input);
   for (const std::string& word : std::span(words.begin(), std::ranges::find(words, "--")))
     if (auto valid = require_utf8(word); !valid && usage->verb != Verb::Inspect) return wrong(valid.error());

@@ -43,10 +43,15 @@ enum class Verb : std::uint8_t {
   Inspect,
   Store,
   Watch,
+  Begin,
+  Commit,
+  Rollback,
+  Run,
   Help,
   Quit
 };
 
+struct ScriptCommand;
 struct StoreCommand;
 
 /// What standard input carries: the shell's commands, or data that a command may read.
@@ -77,6 +82,8 @@ struct Command {
   machine::Transaction transaction{};
   /// Store, Watch.
   std::shared_ptr<const StoreCommand> store{};
+  /// Run.
+  std::shared_ptr<const ScriptCommand> script{};
 };
 
 /// How a command is called, with which arguments, and what it does: for help and completion.

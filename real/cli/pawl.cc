@@ -26,5 +26,5 @@ int main(int argc, char** argv) {
     return flags.error().exit_code;
   }
   Runner runner(*flags);
-  return flags->command ? runner.run(*flags->command) : run_shell(runner, flags->keeps_going);
+  return flags->command ? runner.run(*flags->command) : runner.finish(run_shell(runner, flags->keeps_going));
 }

@@ -280,4 +280,10 @@ int exit_code_of(const machine::Outcome& outcome) {
   }
 }
 
+bool leaves_in_doubt(const Error& error, bool was_in_doubt) {
+  if (certainty(error.code) == Certainty::MayHaveHappened) return true;
+  return was_in_doubt && (error.code == ErrorCode::KeyExpired ||
+                          cli::exit_code_of(std::unexpected(error)) == kExitUnavailable);
+}
+
 }  // namespace pawl::real::cli

@@ -24,4 +24,8 @@ std::string render_error(Format format, const Command& command, const Error& err
 /// remembered, 69 no node serves.
 int exit_code_of(const machine::Outcome& outcome);
 
+/// Whether a write's outcome is unknown after this attempt. An unavailable node says nothing about earlier
+/// ones.
+bool leaves_in_doubt(const Error& error, bool was_in_doubt);
+
 }  // namespace pawl::real::cli

@@ -23,6 +23,7 @@
 #include "real/cli/members.h"
 #include "real/cli/output.h"
 #include "real/cli/render.h"
+#include "real/cli/script_command.h"
 #include "real/cli/signal_handlers.h"
 #include "real/cli/status.h"
 #include "real/cli/store_runner.h"
@@ -62,15 +63,22 @@ client::Content content_of(const Command& command, api::Session& session) {
 Runner::Runner(const Flags& flags) : flags_(flags), session_({.endpoints = flags.endpoints}) {}
 
 int Runner::run(const Command& command) {
+  if (transaction_)
+    if (auto admitted = transaction_->admit(command); !admitted)
+      return print(command, std::unexpected(admitted.error()));
+  const auto report = [&](const std::expected<int, Error>& code) {
+    return code ? *code : print(command, std::unexpected(code.error()));
+  };
   switch (command.verb) {
     case Verb::Help: return write_out(help_text(command.name), 0);
     case Verb::Quit: return 0;
     case Verb::Store:
-    case Verb::Watch: {
-      const auto code = command.verb == Verb::Store ? run_store_command(session_, flags_, command)
-                                                    : run_key_watch(flags_, *command.store);
-      return code ? *code : print(command, std::unexpected(code.error()));
-    }
+      return report(run_store_command(session_, std::bind_front(&Runner::execute, this), flags_, command));
+    case Verb::Watch: return report(run_key_watch(flags_, *command.store));
+    case Verb::Run: return report(run_script_command(flags_, command, session_.make_key()));
+    case Verb::Begin:
+    case Verb::Commit:
+    case Verb::Rollback: return run_transaction_command(command);
     case Verb::Status: return run_status();
     case Verb::Health: return run_survey(command);
     case Verb::Upgrade:
@@ -88,10 +96,55 @@ int Runner::run(const Command& command) {
     case Verb::Unlock: return run_lock(command);
     default: break;
   }
-  const machine::Outcome outcome =
-      api::call_and_wait(session_, {.content = content_of(command, session_), .deadline = flags_.timeout});
+  const machine::Outcome outcome = execute(content_of(command, session_));
   if (outcome && command.initial) return print(command, wire::numbers_in(*outcome));
   return print(command, outcome);
+}
+
+machine::Outcome Runner::send(client::Content content) {
+  return api::call_and_wait(session_, {.content = std::move(content), .deadline = flags_.timeout});
+}
+
+machine::Outcome Runner::execute(client::Content content) {
+  return transaction_ ? transaction_->execute(std::move(content)) : send(std::move(content));
+}
+
+int Runner::run_transaction_command(const Command& command) {
+  if (flags_.command)
+    return refuse_line(
+        "pawl: a transaction lasts for one shell: run pawl without a command, or use transact");
+  const bool is_json = flags_.format == Format::Json;
+  const auto report = [&](std::string_view state, const std::expected<std::uint64_t, Error>& timestamp) {
+    if (!timestamp) return print(command, std::unexpected(timestamp.error()));
+    return write_out(is_json ? fmt::format("{{\"{}\":true,\"timestamp\":{}}}\n", state, *timestamp)
+                             : fmt::format("{} timestamp {}\n", state, *timestamp),
+                     0, command.verb == Verb::Commit);
+  };
+  if (command.verb == Verb::Begin)
+    return report("begun",
+                  transaction_.emplace(std::bind_front(&Runner::send, this), session_.make_key()).begin());
+  if (!transaction_) return refuse_line("no transaction is open; start one with begin");
+  if (command.verb == Verb::Commit) {
+    const auto timestamp = transaction_->commit(command);
+    if (!transaction_->is_in_doubt()) transaction_.reset();
+    return report("committed", timestamp);
+  }
+  if (std::exchange(transaction_, std::nullopt)->is_in_doubt())
+    return print(command, std::unexpected(Error{ErrorCode::TimedOut,
+                                                "the transaction is closed, but may have committed"}));
+  return write_out(is_json ? "{\"rolled_back\":true}\n" : "rolled back\n", 0);
+}
+
+int Runner::refuse_line(const std::string& error) {
+  fmt::print(stderr, "{}\n", error);
+  if (transaction_) transaction_->abort();
+  return kExitUsage;
+}
+
+int Runner::finish(int code) {
+  if (!transaction_ || transaction_->is_in_doubt()) return code;
+  fmt::print(stderr, "pawl: the transaction was not committed; its writes are discarded\n");
+  return code == 0 ? 1 : code;
 }
 
 int Runner::run_status() {

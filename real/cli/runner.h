@@ -9,6 +9,7 @@
 
 #include "real/cli/command.h"
 #include "real/cli/flags.h"
+#include "real/cli/shell_transaction.h"
 #include "real/edges/grpc/session.h"
 
 namespace pawl::real::cli {
@@ -23,7 +24,17 @@ class Runner {
   /// Names that begin with `prefix`, a few of them, for completion; none if the cluster is slow to answer.
   std::vector<std::string> names(const std::string& prefix);
 
+  bool in_transaction() const { return transaction_.has_value(); }
+  /// Reports a line that is no valid command, and aborts an open transaction. Returns the exit code.
+  int refuse_line(const std::string& error);
+  /// When the shell ends: reports a transaction that is still open, and returns the shell's exit code.
+  int finish(int code);
+
  private:
+  machine::Outcome send(client::Content content);
+  /// In the open transaction, if there is one.
+  machine::Outcome execute(client::Content content);
+  int run_transaction_command(const Command& command);
   int run_status();
   int run_survey(const Command& command);
   int run_groups();
@@ -38,6 +49,7 @@ class Runner {
 
   Flags flags_;
   api::Session session_;
+  std::optional<ShellTransaction> transaction_;
   /// Of the locks that were taken here, by their names.
   std::map<std::string, std::vector<std::uint64_t>> tokens_;
 };

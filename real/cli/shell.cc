@@ -23,6 +23,7 @@ namespace pawl::real::cli {
 namespace {
 
 constexpr const char* kPrompt = "pawl> ";
+constexpr const char* kTransactionPrompt = "pawl*> ";
 constexpr int kHistoryLinesMax = 1000;
 
 /// readline calls back without a context, so the shell that is on the terminal stands here.
@@ -101,8 +102,8 @@ class Terminal {
   Terminal(const Terminal&) = delete;
   Terminal& operator=(const Terminal&) = delete;
 
-  std::optional<std::string> read() {
-    const std::unique_ptr<char, decltype(&std::free)> line(readline(kPrompt), std::free);
+  std::optional<std::string> read(const char* prompt) {
+    const std::unique_ptr<char, decltype(&std::free)> line(readline(prompt), std::free);
     if (!line) {
       fmt::print("\n");
       return std::nullopt;
@@ -136,16 +137,10 @@ bool read_script_line(std::string& line) {
 std::optional<int> run_line(Runner& runner, const std::string& line, int code_before) {
   if (is_comment(line)) return code_before;
   const auto words = split_words(line);
-  if (!words) {
-    fmt::print(stderr, "{}\n", words.error());
-    return kExitUsage;
-  }
+  if (!words) return runner.refuse_line(words.error());
   if (words->empty() || words->front().starts_with('#')) return code_before;
   const auto command = parse_command(*words);
-  if (!command) {
-    fmt::print(stderr, "{}\n", command.error());
-    return kExitUsage;
-  }
+  if (!command) return runner.refuse_line(command.error());
   if (command->verb == Verb::Quit) return std::nullopt;
   return runner.run(*command);
 }
@@ -172,7 +167,8 @@ int run_shell(Runner& runner, bool keeps_going) {
   if (::isatty(STDIN_FILENO) == 0) return run_script(runner, keeps_going);
   Terminal terminal(runner);
   int code = 0;
-  while (const std::optional<std::string> line = terminal.read()) {
+  while (const std::optional<std::string> line =
+             terminal.read(runner.in_transaction() ? kTransactionPrompt : kPrompt)) {
     const std::optional<int> next = run_line(runner, *line, code);
     if (!next) break;
     code = *next;

@@ -125,7 +125,8 @@ std::string write_text(v1::WriteReply reply) {
   reply.clear_applied();
   reply.clear_existed();
   if (reply.timestamp() == reply.revision()) reply.clear_timestamp();
-  return "ok " + render_fields(reply);
+  return (reply.revision() == 0 && reply.key().empty() && reply.size() == 0 ? "ok" : "ok ") +
+         render_fields(reply);
 }
 
 std::string page_text(const v1::ScanKeysReply& page) {

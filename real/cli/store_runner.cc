@@ -16,14 +16,13 @@ namespace {
 
 constexpr std::uint64_t kScanPageKeys = 1000;
 
-std::expected<int, Error> run_scan(api::Session& session, const Flags& flags, v1::Step step) {
+std::expected<int, Error> run_scan(const Execute& execute, const Flags& flags, v1::Step step) {
   v1::ScanKeysRequest& scan = *step.mutable_scan();
   std::uint64_t left = scan.limit() == 0 ? UINT64_MAX : scan.limit();
   std::string count_line;
   do {
     scan.set_limit(static_cast<std::uint32_t>(std::min(left, kScanPageKeys)));
-    const machine::Outcome outcome = api::call_and_wait(
-        session, {.content = machine::Query{store_operation_of(step)}, .deadline = flags.timeout});
+    const machine::Outcome outcome = execute(machine::Query{store_operation_of(step)});
     if (!outcome) return std::unexpected(outcome.error());
     const v1::StepResult result = step_result_of(*outcome);
     const v1::ScanKeysReply& page = result.scan();
@@ -50,10 +49,10 @@ std::string value_output(const Flags& flags, const std::string& value) {
 
 }  // namespace
 
-std::expected<int, Error> run_store_command(api::Session& session, const Flags& flags,
+std::expected<int, Error> run_store_command(api::Session& session, const Execute& execute, const Flags& flags,
                                             const Command& command) {
   const v1::Step& step = command.store->step;
-  if (step.has_scan()) return run_scan(session, flags, step);
+  if (step.has_scan()) return run_scan(execute, flags, step);
   const machine::StoreOperation operation = store_operation_of(step);
   const bool writes = store::writes(operation);
   client::Content content = machine::Query{operation};
@@ -61,8 +60,7 @@ std::expected<int, Error> run_store_command(api::Session& session, const Flags& 
     content = machine::Request{.key = command.key ? *command.key : session.make_key(),
                                .operation = operation,
                                .guard = command.guard};
-  const machine::Outcome outcome =
-      api::call_and_wait(session, {.content = std::move(content), .deadline = flags.timeout});
+  const machine::Outcome outcome = execute(std::move(content));
   if (!outcome) return std::unexpected(outcome.error());
   const v1::StepResult result = step_result_of(*outcome);
   if (flags.format == Format::Text && result.get().has_entry()) {

@@ -2,6 +2,7 @@
 // Runs a key/value command and prints its result.
 
 #include <expected>
+#include <functional>
 
 #include "core/base/error.h"
 #include "real/cli/flags.h"
@@ -9,8 +10,11 @@
 
 namespace pawl::real::cli {
 
+/// Sends a request to the cluster, or runs it in the open transaction.
+using Execute = std::function<machine::Outcome(client::Content)>;
+
 /// Returns the exit code, or an error for the caller to print.
-std::expected<int, Error> run_store_command(api::Session& session, const Flags& flags,
+std::expected<int, Error> run_store_command(api::Session& session, const Execute& execute, const Flags& flags,
                                             const Command& command);
 
 }  // namespace pawl::real::cli

@@ -1,0 +1,197 @@
+#include "real/cli/script_command.h"
+
+#include <absl/strings/escaping.h>
+#include <fmt/format.h>
+#include <grpcpp/generic/generic_stub.h>
+#include <grpcpp/impl/codegen/proto_utils.h>
+
+#include <algorithm>
+#include <chrono>
+#include <fstream>
+#include <nlohmann/json.hpp>
+#include <thread>
+#include <utility>
+
+#include "core/wire/api.h"
+#include "core/wire/transactions.pb.h"
+#include "core/wire/utf8.h"
+#include "real/base/clock.h"
+#include "real/cli/output.h"
+#include "real/cli/render.h"
+#include "real/cli/store_render.h"
+#include "real/edges/grpc/channel.h"
+
+namespace pawl::real::cli {
+
+struct ScriptCommand {
+  v1::RunScriptRequest request;
+};
+
+namespace {
+
+/// Below gRPC's message limit. The node applies its own limit.
+constexpr std::streamsize kScriptFileBytesMax = 3 << 20;
+constexpr Duration kScriptConnectTimeout = seconds(1);
+constexpr std::chrono::milliseconds kScriptRetryPause(50);
+
+std::expected<std::string, std::string> read_script_file(const std::string& path, StandardInput input) {
+  if (path == "-" && input == StandardInput::Commands)
+    return std::unexpected("the shell cannot read a script from standard input");
+  std::ifstream file(path == "-" ? "/dev/stdin" : path, std::ios::binary);
+  std::string source(kScriptFileBytesMax, '\0');
+  if (file.read(source.data(), kScriptFileBytesMax))
+    return std::unexpected(path + " is too large for a script");
+  if (!file.eof()) return std::unexpected(fmt::format("cannot read {}: {}", path, std::strerror(errno)));
+  source.resize(static_cast<std::size_t>(file.gcount()));
+  if (source.starts_with("\xEF\xBB\xBF")) source.erase(0, 3);
+  if (wire::to_utf8(source) != source) return std::unexpected(path + " is not UTF-8 text");
+  return source;
+}
+
+std::expected<void, std::string> set_run_option(const std::string& name, const std::string& value,
+                                                v1::RunScriptRequest& request) {
+  if (name == "--key") {
+    request.add_keys(value);
+    return {};
+  }
+  if (auto valid = require_utf8(value); !valid) return valid;
+  if (name == "--guard" ? request.has_options() : request.has_idempotency_key())
+    return std::unexpected(name + " is given twice");
+  if (name == "--idempotency-key") {
+    request.set_idempotency_key(value);
+    return {};
+  }
+  const auto guard = read_guard(value);
+  if (!guard) return std::unexpected(guard.error());
+  request.mutable_options()->mutable_guard()->set_lock(guard->lock);
+  request.mutable_options()->mutable_guard()->set_token(guard->token);
+  return {};
+}
+
+std::expected<v1::RunScriptReply, Error> send_script(const std::string& address,
+                                                     const v1::RunScriptRequest& request, Duration timeout) {
+  const auto after = [now = std::chrono::system_clock::now()](Duration delay) {
+    return now + std::chrono::nanoseconds(delay.ns);
+  };
+  const auto channel = api::make_channel(address, kScriptConnectTimeout);
+  // Connecting first tells a request that was never sent from one whose response was lost.
+  for (auto state = channel->GetState(true); state != GRPC_CHANNEL_READY; state = channel->GetState(true))
+    if (state == GRPC_CHANNEL_TRANSIENT_FAILURE ||
+        !channel->WaitForStateChange(state, after(std::min(timeout, kScriptConnectTimeout))))
+      return std::unexpected(Error{ErrorCode::NotLeader, "cannot connect to " + address});
+  grpc::TemplatedGenericStub<v1::RunScriptRequest, v1::RunScriptReply> stub(channel);
+  grpc::CompletionQueue queue;
+  grpc::ClientContext context;
+  context.set_deadline(after(timeout));
+  v1::RunScriptReply reply;
+  grpc::Status status;
+  void* tag = &context;
+  bool ok = false;
+  const auto call = stub.PrepareUnaryCall(&context, "/pawl.v1.Scripts/Run", request, &queue);
+  call->StartCall();
+  call->Finish(&reply, &status, tag);
+  queue.Next(&tag, &ok);
+  if (status.ok()) return reply;
+  if (const auto details = wire::decode_status_details(status.error_details()))
+    return std::unexpected(details->error);
+  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED)
+    return std::unexpected(Error{ErrorCode::Unsupported, "the node's release cannot run scripts"});
+  return std::unexpected(Error{ErrorCode::TimedOut, address + ": " + status.error_message()});
+}
+
+nlohmann::ordered_json script_value_json(const v1::ScriptValue& value) {
+  switch (value.kind_case()) {
+    case v1::ScriptValue::KIND_NOT_SET: return nullptr;
+    case v1::ScriptValue::kInteger: return value.integer();
+    case v1::ScriptValue::kNumber: return value.number();
+    case v1::ScriptValue::kBoolean: return value.boolean();
+    case v1::ScriptValue::kStatus: return {{"status", value.status()}};
+    case v1::ScriptValue::kError: return {{"error", value.error()}};
+    case v1::ScriptValue::kText:
+      if (wire::to_utf8(value.text()) == value.text()) return value.text();
+      return {{"base64", absl::Base64Escape(value.text())}};
+    case v1::ScriptValue::kList: break;
+  }
+  auto list = nlohmann::ordered_json::array();
+  for (const v1::ScriptValue& item : value.list().values()) list.push_back(script_value_json(item));
+  return list;
+}
+
+/// Lists are flattened to one item a line.
+std::string script_value_text(const v1::ScriptValue& value) {
+  switch (value.kind_case()) {
+    case v1::ScriptValue::KIND_NOT_SET: return "(nil)\n";
+    case v1::ScriptValue::kStatus: return value.status() + "\n";
+    case v1::ScriptValue::kError: return "(error) " + value.error() + "\n";
+    case v1::ScriptValue::kText: return value.text() + "\n";
+    case v1::ScriptValue::kList: break;
+    default: return script_value_json(value).dump() + "\n";
+  }
+  std::string text;
+  for (const v1::ScriptValue& item : value.list().values()) text += script_value_text(item);
+  return text;
+}
+
+std::string render_script_reply(Format format, const v1::RunScriptReply& reply) {
+  if (format == Format::Text) return escape_for_terminal(script_value_text(reply.value()));
+  const nlohmann::ordered_json json{{"value", script_value_json(reply.value())},
+                                    {"timestamp", reply.timestamp()}};
+  return json.dump() + "\n";
+}
+
+}  // namespace
+
+std::expected<Command, std::string> parse_run_command(std::span<const std::string> words,
+                                                      StandardInput input) {
+  const auto script = std::make_shared<ScriptCommand>();
+  std::vector<std::string> plain;
+  for (auto word = words.begin(); word != words.end(); ++word) {
+    if (*word == "--") {
+      plain.insert(plain.end(), word + 1, words.end());
+      break;
+    }
+    if (!word->starts_with("--")) {
+      plain.push_back(*word);
+      continue;
+    }
+    const std::string name = word->substr(0, word->find('='));
+    if (name != "--key" && name != "--idempotency-key" && name != "--guard")
+      return std::unexpected(fmt::format("run has no option {}; put -- before such an argument", name));
+    if (name == *word && word + 1 == words.end()) return std::unexpected(name + " needs a value");
+    const std::string value = name == *word ? *++word : word->substr(name.size() + 1);
+    if (auto set = set_run_option(name, value, script->request); !set) return std::unexpected(set.error());
+  }
+  if (plain.empty()) return std::unexpected("missing FILE; usage: run FILE [--key KEY]... [ARG]...");
+  auto source = read_script_file(plain.front(), input);
+  if (!source) return std::unexpected(source.error());
+  script->request.set_source(*std::move(source));
+  for (const std::string& argument : std::span(plain).subspan(1)) script->request.add_args(argument);
+  Command command;
+  command.verb = Verb::Run;
+  command.script = script;
+  return command;
+}
+
+std::expected<int, Error> run_script_command(const Flags& flags, const Command& command,
+                                             const std::string& idempotency_key) {
+  v1::RunScriptRequest request = command.script->request;
+  if (!request.has_idempotency_key()) request.set_idempotency_key(idempotency_key);
+  const Instant deadline = read_monotonic() + flags.timeout;
+  bool is_in_doubt = false;
+  for (std::size_t attempt = 0;; ++attempt) {
+    const auto reply =
+        send_script(flags.endpoints[attempt % flags.endpoints.size()], request, deadline - read_monotonic());
+    if (reply) return write_out(render_script_reply(flags.format, *reply), 0, true);
+    is_in_doubt = leaves_in_doubt(reply.error(), is_in_doubt);
+    if (!is_in_doubt && cli::exit_code_of(std::unexpected(reply.error())) != kExitUnavailable)
+      return std::unexpected(reply.error());
+    std::this_thread::sleep_for(kScriptRetryPause);
+    if (read_monotonic() < deadline) continue;
+    if (!is_in_doubt) return std::unexpected(reply.error());
+    return std::unexpected(
+        Error{ErrorCode::TimedOut,
+              "the script may have run; repeat it with --idempotency-key " + request.idempotency_key()});
+  }
+}
+
+}  // namespace pawl::real::cli
