@@ -55,9 +55,9 @@ class TransactionCall : public std::enable_shared_from_this<TransactionCall> {
 
   void commit(v1::CommitRequest& request) {
     if (!open(request.transaction())) return;
+    store::Receipt receipt = transaction_.work.receipt(request.has_idempotency_key());
+    receipt.pin_owner = transaction_.pins.owner;
     if (!request.has_idempotency_key()) request.set_idempotency_key(transaction_.idempotency_key);
-    const store::Receipt receipt{.fingerprint = transaction_.work.fingerprint(),
-                                 .pin_owner = transaction_.pins.owner};
     submit(wire::ask_of(request, transaction_.work.commit(receipt)),
            [this](const Answered& answered) { finish_commit(answered); });
   }
@@ -181,7 +181,7 @@ class TransactionCall : public std::enable_shared_from_this<TransactionCall> {
   }
 
   void finish_commit(const Answered& answered) {
-    const auto timestamp = transactions::commit_timestamp(answered.outcome);
+    const auto timestamp = transaction_.work.commit_timestamp(answered.outcome);
     // A commit releases the pins in its own groups.
     if (timestamp && !transaction_.pins.groups.empty())
       for (const machine::Request& pin : pin_requests()) transaction_.pins.groups.erase(pinned_group(pin));

@@ -90,10 +90,10 @@ std::expected<std::uint64_t, Error> ShellTransaction::commit(const Command& comm
   if (!was_in_doubt) {
     if (is_aborted_) return misplaced("an earlier error aborted the transaction; nothing was changed");
     commit_in_doubt_ = machine::Request{.key = command.key.value_or(idempotency_key_),
-                                        .operation = work_.commit({.fingerprint = work_.fingerprint()}),
+                                        .operation = work_.commit(work_.receipt(command.key.has_value())),
                                         .guard = command.guard};
   }
-  auto timestamp = transactions::commit_timestamp(send_(*commit_in_doubt_));
+  auto timestamp = work_.commit_timestamp(send_(*commit_in_doubt_));
   if (!timestamp && leaves_in_doubt(timestamp.error(), was_in_doubt))
     return std::unexpected(
         Error{ErrorCode::TimedOut, "the transaction may have committed; repeat commit to find out"});

@@ -382,26 +382,29 @@ machine::Transaction Optimistic::commit(store::Receipt receipt) const {
   return transaction;
 }
 
-std::uint64_t Optimistic::fingerprint() const {
-  return machine::fingerprint({.key = {}, .operation = machine::Transaction{{}, state_.work.steps}});
+store::Receipt Optimistic::receipt(bool has_user_key) const {
+  const std::uint64_t hash = machine::fingerprint({.key = {}, .operation = state_.work});
+  return {.fingerprint = has_user_key ? 0 : hash, .response = Bytes(std::to_string(hash))};
+}
+
+std::expected<std::uint64_t, Error> Optimistic::commit_timestamp(const machine::Outcome& outcome) const {
+  if (!outcome && outcome.error().code == ErrorCode::Conflict)
+    return conflict("the transaction's reads are out of date: " + outcome.error().detail);
+  if (!outcome) return std::unexpected(outcome.error());
+  const store::ReceiptReply* reply = receipt_in(*outcome);
+  if (reply == nullptr)
+    return std::unexpected(Error{ErrorCode::LeadershipLost, "the leader sent a response of the wrong type"});
+  if (reply->response == receipt(false).response) return reply->timestamp;
+  return std::unexpected(
+      Error{ErrorCode::AlreadyDone,
+            "an earlier run with this idempotency key has committed; discard this run's results",
+            reply->timestamp});
 }
 
 const store::ReceiptReply* receipt_in(const machine::Answer& answer) {
   const auto* done = std::get_if<machine::Transacted>(&answer);
   if (done == nullptr || done->answers.empty()) return nullptr;
   return store::reply_as<store::ReceiptReply>(done->answers.front());
-}
-
-std::expected<std::uint64_t, Error> commit_timestamp(const machine::Outcome& outcome) {
-  if (outcome) {
-    if (const store::ReceiptReply* receipt = receipt_in(*outcome)) return receipt->timestamp;
-    return std::unexpected(Error{ErrorCode::LeadershipLost, "the leader sent a response of the wrong type"});
-  }
-  const Error& error = outcome.error();
-  if (error.code == ErrorCode::AlreadyDone) return error.revision;
-  if (error.code == ErrorCode::Conflict)
-    return conflict("the transaction's reads are out of date: " + error.detail);
-  return std::unexpected(error);
 }
 
 }  // namespace pawl::real::transactions

@@ -54,8 +54,12 @@ class Optimistic {
   machine::Transaction commit(store::Receipt receipt) const;
   /// The same without the writes.
   machine::Transaction validation(store::Receipt receipt) const;
-  /// Identifies the writes, for Receipt::fingerprint.
-  std::uint64_t fingerprint() const;
+  /// The receipt of an interactive transaction. A user's idempotency key also covers reruns, whose reads and
+  /// writes can differ.
+  store::Receipt receipt(bool has_user_key) const;
+  /// From the outcome of a commit with receipt(). AlreadyDone if another run has committed instead, because
+  /// this run's results, such as sequence numbers, are then void.
+  std::expected<std::uint64_t, Error> commit_timestamp(const machine::Outcome& outcome) const;
 
   bool has_reads() const { return !state_.work.conditions.empty(); }
   bool has_writes() const { return !state_.work.steps.empty(); }
@@ -112,7 +116,5 @@ class Optimistic {
 
 /// The receipt in the response to commit() or validation(); null if there is none.
 const store::ReceiptReply* receipt_in(const machine::Answer& answer);
-/// The commit timestamp, from the outcome of commit(). Explains a conflict in the user's terms.
-std::expected<std::uint64_t, Error> commit_timestamp(const machine::Outcome& outcome);
 
 }  // namespace pawl::real::transactions
