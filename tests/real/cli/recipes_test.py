@@ -232,6 +232,51 @@ def late_writes_are_refused(place):
     expect(f"a late holder: {err}", (1, 6), (code, len(place.lines("config"))))
 
 
+def moved_reservations(place):
+    guests = ("ann", "ben", "cay")
+    place.run_all([("pawl", "set", f"seat-{guest}", guest) for guest in guests])
+    moves = {guest: place.start("move-seat", guest, guest, "window") for guest in guests}
+    codes = {guest: move.wait(120) for guest, move in moves.items()}
+    expect("one guest gets the seat", [0, 1, 1], sorted(codes.values()))
+    seats = sorted(f"seat-{guest if code else 'window'}\t{guest}\n" for guest, code in codes.items())
+    expect("each guest has one seat", ["".join(seats)], place.run_all([("pawl", "scan", "seat-")]))
+
+
+def stored_invoices(place):
+    orders = [f"order-{i}" for i in range(6)]
+    place.run_all([("file-invoice", order, order) for order in orders * 2])
+    words = place.run("pawl", "scan", "bills/")[1].split()
+    expect("numbers without a gap", [f"bills/{i:06}" for i in range(1, 7)], words[::2])
+    expect("one invoice for each order", orders, sorted(words[1::2]))
+
+
+def rate_limiter(place):
+    requests = [place.start("allow", "ann", "3", "1h") for _ in range(6)]
+    expect("three of six are allowed", [0, 0, 0, 1, 1, 1], sorted(request.wait(120) for request in requests))
+    place.run_all([("allow", "ben", "1", "100ms")])
+    wait_until(lambda: place.run("allow", "ben", "1", "100ms")[0] == 0, "the next window begins")
+
+
+def feature_flags(place):
+    place.run_all([("pawl", "set", "dark-mode", "on", "--space", "flags")])
+    follower = place.start("sh", "-c", "exec follow-flags > flags")
+    try:
+        wait_until(lambda: place.lines("flags"), "the flags are read")
+        place.run_all([("pawl", "set", "beta", "on", "--space", "flags")])
+        place.run_all([("pawl", "delete", "dark-mode", "--space", "flags")])
+        wait_until(lambda: len(place.lines("flags")) >= 3, "the changes arrive")
+        expect("flags, then changes", ["dark-mode\ton", "3 set beta\ton", "4 delete dark-mode"], place.lines("flags"))
+    finally:
+        follower.kill()
+
+
+def service_registry(place):
+    scan = ("pawl", "scan", "services/web/")
+    expect("a running instance is listed", ["services/web/host:80\thost:80\n"],
+           place.run_all([("register", "web", "host:80", *scan)]))
+    wait_until(lambda: place.run(*scan)[:2] == (0, ""), "the stopped instance is gone")
+
+
 def wait_until(holds, what):
     give_up = time.monotonic() + 60
     while time.monotonic() < give_up:
@@ -253,7 +298,8 @@ def a_silent_leader_costs_no_lock(place, cluster):
 
 
 RECIPES = (invoices, ids_in_blocks, one_report_a_day, a_stand_in, three_at_a_time, late_writes_are_refused,
-           late_numbers_are_refused, one_heartbeat)
+           late_numbers_are_refused, moved_reservations, stored_invoices, rate_limiter, feature_flags,
+           service_registry, one_heartbeat)
 
 
 def follow(recipe, place):

@@ -62,14 +62,19 @@ def next_event(stream):
     raise EOFError("the stream has ended")
 
 
+def protos(*names):
+    """The modules of these files in core/wire; by default, of pawl.proto and store.proto."""
+    modules = generated_modules()
+    return [modules[name] for name in names or ("pawl", "store")]
+
+
 @functools.cache
-def protos():
-    """The modules of pawl.proto and store.proto."""
+def generated_modules():
     files = [path.relative_to(ROOT) for path in ROOT.glob("core/wire/**/*.proto")]
     with tempfile.TemporaryDirectory() as directory:
         subprocess.run(["protoc", "-I.", f"--python_out={directory}", *files], cwd=ROOT, check=True)
         sys.path.insert(0, directory)
-        return [importlib.import_module(f"core.wire.{name}_pb2") for name in ("pawl", "store")]
+        return {name: importlib.import_module(f"core.wire.{name}_pb2") for name in ("pawl", "store", "transactions")}
 
 
 def error_in(call):
