@@ -92,8 +92,9 @@ class Transactions(ApiTest):
         replies = []
 
         def attempt():
+            send = next(self.channels).unary_unary(f"/pawl.v1.{service}/{name}")
             try:
-                replies.append(next(self.channels).unary_unary(f"/pawl.v1.{service}/{name}")(message, timeout=60))
+                replies.append(send(message, timeout=60, wait_for_ready=True))
             except grpc.RpcError as failure:
                 error, code = error_in(failure)
                 if code not in TRANSIENT:
