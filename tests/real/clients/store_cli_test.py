@@ -153,7 +153,7 @@ class SharedCluster(CliTest):
         proto, listing = (ROOT / "core/wire/store.proto").read_text(), self.run_line("help").stdout.decode()
         for command in re.findall(r'command: "(.*?)"', proto):
             self.assertIn(command, listing)
-        comment = re.search(r"// (.*)\n *bool if_absent", proto)[1]
+        comment = re.search(r"// (.*)\n *bool if_absent", (ROOT / "core/wire/store/keys.proto").read_text())[1]
         for line in ("help set", "set --help"):
             self.expect(line, rf"(?s:usage: set KEY VALUE.*--if-absent\s+{re.escape(comment)}.*)")
 
