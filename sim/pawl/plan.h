@@ -13,26 +13,34 @@ namespace pawl::sim {
 
 /// A script that a client runs; sim/pawl/client/scripts.cc tells each as a story.
 enum class Script : std::uint8_t {
-  Next,          ///< next and reserve with idempotency keys
-  Raw,           ///< next without keys
-  Reader,        ///< reads, and lists
-  Lifecycle,     ///< create, use, delete
-  Bounded,       ///< a sequence with an end, up to exhaustion and beyond
-  Cycling,       ///< a sequence that begins again
-  LateRetry,     ///< old keys again: the identical answer, or expired
-  Misuse,        ///< requests that must be refused
-  Lister,        ///< names come and go, and listings are walked through page by page
-  FreeKeys,      ///< keys without a time inside, until there is no room for them
-  OddKeys,       ///< keys whose time lies ahead or far behind, or that are no UUIDv7 at all
-  Malformed,     ///< what core/client would not send, and what is just within the limits
-  Flood,         ///< next, at its own pace: whether or not earlier ones were answered
-  Transactions,  ///< several changes as one, and sequences that get other parameters
-  Locks,         ///< locks taken, held too long, renewed, given back and left behind
-  Hoarder,       ///< many locks at once
-  Keeper,        ///< renews and force-releases locks that others took
-  Renewer,       ///< renews around the expiry and during elections
-  Pipeline,      ///< a series of writes to one node, without waiting for the responses
+  Next,             ///< next and reserve with idempotency keys
+  Raw,              ///< next without keys
+  Reader,           ///< reads, and lists
+  Lifecycle,        ///< create, use, delete
+  Bounded,          ///< a sequence with an end, up to exhaustion and beyond
+  Cycling,          ///< a sequence that begins again
+  LateRetry,        ///< old keys again: the identical answer, or expired
+  Misuse,           ///< requests that must be refused
+  Lister,           ///< names come and go, and listings are walked through page by page
+  FreeKeys,         ///< keys without a time inside, until there is no room for them
+  OddKeys,          ///< keys whose time lies ahead or far behind, or that are no UUIDv7 at all
+  Malformed,        ///< what core/client would not send, and what is just within the limits
+  Flood,            ///< next, at its own pace: whether or not earlier ones were answered
+  Transactions,     ///< several changes as one, and sequences that get other parameters
+  Locks,            ///< locks taken, held too long, renewed, given back and left behind
+  Hoarder,          ///< many locks at once
+  Keeper,           ///< renews and force-releases locks that others took
+  Renewer,          ///< renews around the expiry and during elections
+  Pipeline,         ///< a series of writes to one node, without waiting for the responses
+  KeyWriter,        ///< single writes to keys and sequences
+  KeyReader,        ///< gets and scans, current and historical
+  KeyTransactions,  ///< transactions on keys and sequences of any groups
+  Optimistic,       ///< reads, then commits if nothing that it read has changed
+  Sessions,         ///< holds the locks that the other store clients use as guards and sessions
+  Watcher,          ///< watches keys, and resumes on other nodes
 };
+
+constexpr bool is_store_script(Script script) { return script >= Script::KeyWriter; }
 
 /// Whether no reader of a history can judge it, but only the model, which knows the log: keys are used again
 /// that the cluster may have forgotten without knowing their age; or one call changes several names.
@@ -69,11 +77,14 @@ struct ServiceLevels {
   std::int64_t lock_turn_percent = 0;
   std::int64_t lock_news_percent = 0;
   std::int64_t bad_disk_percent = 0;
+  Duration store_response{};
 };
 
 struct Plan : RunPlan {
   /// `self` and `life` are set for each host and life.
   node::Options options;
+  /// Its clients run the store scripts.
+  bool uses_store() const { return options.raft.members.level >= kStoreLevel; }
   /// Everything that nodes say and write goes through its bytes, as in a real host, which remembers so many
   /// bytes of entries.
   bool goes_through_bytes = false;

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <string_view>
 
@@ -169,6 +170,19 @@ std::string transaction_text(const machine::Transaction& transaction) {
   return transaction.else_steps ? text + " else" + steps_text(*transaction.else_steps) : text;
 }
 
+std::string results_text(const machine::Transacted& done) {
+  std::string text =
+      fmt::format("did {} {}steps", done.answers.size(), done.branch == machine::Branch::Else ? "else " : "");
+  const auto is_of_store = [](const machine::StepAnswer& it) {
+    return std::holds_alternative<machine::StoreResult>(it);
+  };
+  if (std::ranges::none_of(done.answers, is_of_store)) return text;
+  const auto step_text = Overloaded{[](machine::Missing) { return std::string("missing"); },
+                                    [](const auto& it) { return to_text(machine::Outcome(it)); }};
+  for (const machine::StepAnswer& answer : done.answers) text += " [" + std::visit(step_text, answer) + "]";
+  return text;
+}
+
 }  // namespace
 
 std::string label_of(GroupId group) {
@@ -315,10 +329,7 @@ std::string to_text(const machine::Outcome& outcome) {
                  [](const machine::LocksListed& a) { return fmt::format("listed {}", a.claims.size()); },
                  [](const machine::StoreResult& a) { return message_text(a); },
                  [](const machine::CommitResult& a) { return message_text(a); },
-                 [](const machine::Transacted& a) {
-                   return fmt::format("did {} {}steps", a.answers.size(),
-                                      a.branch == machine::Branch::Else ? "else " : "");
-                 }},
+                 [](const machine::Transacted& a) { return results_text(a); }},
       *outcome);
 }
 

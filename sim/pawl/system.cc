@@ -17,6 +17,7 @@
 #include "sim/pawl/oracle/judgement.h"
 #include "sim/pawl/oracle/service.h"
 #include "sim/pawl/render.h"
+#include "sim/pawl/store/oracle.h"
 #include "sim/pawl/tell.h"
 #include "sim/pawl/wire/round_trip.h"
 #include "sim/run/strikes.h"
@@ -223,6 +224,7 @@ PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
     kept.free_form_max -= kept.free_form_max / 4;
     kept.time = kept.time + nanoseconds(kept.time.ns / 2);
     kept.answer_bytes_max *= 2;
+    if (boot.plan.uses_store()) kept.history_bytes *= 2;
   }
   std::optional<ByteForms> bytes;
   if (boot.plan.goes_through_bytes)
@@ -331,6 +333,11 @@ std::string Pawl::judge(const History& history, const Oracles& oracles, const Pl
         Figure{"digests compared", sum(&sim::Oracles::digests_compared)},
         Figure{"answers judged", sum(&sim::Oracles::answers_judged)}})
     figures.push_back(figure);
+  if (const StoreOracle* store = oracles.store()) {
+    figures.push_back({"store responses", store->responses_checked()});
+    figures.push_back({"cross-group commits", store->order().commits_across_groups()});
+    figures.push_back({"watch events", store->events_checked()});
+  }
   return counts.undecided;
 }
 

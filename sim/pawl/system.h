@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -30,6 +31,8 @@ namespace pawl::sim {
 /// Where one group of the run begins: with the sequences that are its own.
 Beginning beginning_of(GroupId group, const Plan& plan);
 
+class StoreOracle;
+
 /// Hands what happens to the oracles of pawl.
 class PawlOracles {
  public:
@@ -48,6 +51,8 @@ class PawlOracles {
 
   /// By group.
   std::span<const Oracles> groups() const { return groups_; }
+  /// Null unless the plan uses the store.
+  const StoreOracle* store() const { return store_.get(); }
   std::uint64_t compactions() const { return compactions_; }
   /// States of a leader that took the place of a follower's.
   std::uint64_t snapshots() const { return snapshots_; }
@@ -65,6 +70,7 @@ class PawlOracles {
   std::optional<BetweenGroups> between_;
   /// None: nobody says who is to lead.
   std::optional<Precedence> precedence_;
+  std::shared_ptr<StoreOracle> store_;
   DiskImage empty_;
   /// By group and node: what its folder holds.
   std::vector<std::vector<const DiskImage*>> disks_;

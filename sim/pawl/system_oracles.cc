@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
+#include "sim/pawl/store/oracle.h"
 #include "sim/pawl/system.h"
 #include "sim/run/strikes.h"
 
@@ -34,6 +35,7 @@ PawlOracles::PawlOracles(const Plan& plan, Findings& findings) : findings_(&find
     disks_.emplace_back(plan.hosts, &empty_);
   }
   if (groups_.size() > 1) between_.emplace(plan.hosts, plan.options, findings);
+  if (plan.uses_store()) store_ = std::make_shared<StoreOracle>(plan, findings);
   if (plan.sets_priorities) precedence_.emplace(plan.hosts, plan.options, findings);
 }
 
@@ -53,12 +55,14 @@ void PawlOracles::booted(HostId host, std::uint64_t life, const PawlNode& node, 
     in_group(group, [&](Oracles& it) { it.booted(id, life, node.node().group(group), folder.of(group)); });
   }
   phases_.started(id, life);
+  if (store_) store_->booted(id);
   if (!between_) return;
   between_->routing.booted(id);
   between_->vigil.booted(id);
 }
 
 void PawlOracles::stepped(const StepSeen<Pawl>& step) {
+  if (store_) store_->stepped(node_of(step.host), step.node.groups());
   if (between_) {
     look_at_groups(step);
   } else {
@@ -66,6 +70,8 @@ void PawlOracles::stepped(const StepSeen<Pawl>& step) {
     for (const Answer<Pawl>& answer : step.effects.answer) replies_.push_back(&answer.reply);
     look_at(kFirstGroup, step);
   }
+  if (store_)
+    for (const Answer<Pawl>& answer : step.effects.answer) store_->answered(answer.reply);
   if (precedence_) precedence_->stepped(node_of(step.host), step.node.node());
   const node::Persist* persist = written_by(kFirstGroup, step.effects);
   phases_.stepped(node_of(step.host), step.node.node().group(kFirstGroup), step.node.status().raft, persist);
@@ -92,6 +98,10 @@ void PawlOracles::look_at(GroupId group, const StepSeen<Pawl>& step) {
                                 .room_bytes = step.node.room_bytes(),
                                 .pulses = step.node.pulses()},
                                disks_[group.value]);
+  if (!store_) return;
+  Oracles& oracles = groups_[group.value];
+  store_->committed(group, oracles.logs(), seen.status,
+                    [&](const CommittedEntry& it) { oracles.executed(it); });
 }
 
 void PawlOracles::look_at_groups(const StepSeen<Pawl>& step) {
@@ -101,7 +111,7 @@ void PawlOracles::look_at_groups(const StepSeen<Pawl>& step) {
     const GroupStep& seen = step.node.groups()[group.value];
     if (!seen.is_new) continue;
     for (const node::FromClient& input : seen.asked) {
-      routing.given(group, input);
+      if (!store_) routing.given(group, input);
       groups_[group.value].asked(id, input);
     }
     replies_.clear();
@@ -111,7 +121,8 @@ void PawlOracles::look_at_groups(const StepSeen<Pawl>& step) {
     }
     in_group(group, [&](Oracles&) { look_at(group, step); });
   }
-  for (const Answer<Pawl>& answer : step.effects.answer) routing.answered(answer.reply);
+  if (!store_)
+    for (const Answer<Pawl>& answer : step.effects.answer) routing.answered(answer.reply);
   routing.stepped(id);
   const GroupsStep all{.node = id,
                        .now = step.shown.monotonic,
@@ -158,8 +169,9 @@ void PawlOracles::died(HostId host) { phases_.died(node_of(host)); }
 void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked) {
   const ClientRef client{request.value};
   if (precedence_) precedence_->asked();
+  if (store_) store_->asked(node_of(host), client, asked.content);
   if (!between_) return groups_.front().asked(node_of(host), {client, asked.content, asked.when_not_leader});
-  between_->routing.asked(node_of(host), client, asked.content);
+  if (!store_) between_->routing.asked(node_of(host), client, asked.content);
   between_->repose.asked();
 }
 

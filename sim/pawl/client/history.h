@@ -40,6 +40,9 @@ class ClientHistory {
   /// long after they were forgotten and are new requests then; transactions change several names at once.
   std::string to_edn() const {
     std::set<std::string> left_out;
+    // Operations on keys can change any sequence.
+    if (plan_->uses_store())
+      for (const CallRecord& call : chronicle_.calls()) left_out.insert(call.name());
     for (std::uint32_t group = 0; group < plan_->clients.size(); ++group)
       if (is_for_the_model(plan_->clients[group].script))
         for (std::uint64_t i = 0; i < plan_->clients[group].sequences; ++i)

@@ -6,8 +6,10 @@
 #include <utility>
 #include <vector>
 
+#include "core/machine/store/operations.h"
 #include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/repose.h"
+#include "sim/pawl/store/workloads.h"
 
 namespace pawl::sim {
 namespace {
@@ -265,6 +267,12 @@ PawlSession::Body script_of(Script script) {
     case Script::Keeper: return keeper_script;
     case Script::Renewer: return renewer_script;
     case Script::Pipeline: return pipeline_script;
+    case Script::KeyWriter: return key_writer_script;
+    case Script::KeyReader: return key_reader_script;
+    case Script::KeyTransactions: return key_transactions_script;
+    case Script::Optimistic: return optimistic_script;
+    case Script::Sessions: return sessions_script;
+    case Script::Watcher: return watcher_script;
   }
   return next_script;
 }
@@ -274,12 +282,16 @@ void probe(PawlSession& me, const std::string& name) {
   for (Duration patience = me.run().options.raft.election_timeout;; patience = patience * 2) {
     // Without a key: the table of keys may be full, and that is no lack of service.
     machine::Request request{std::nullopt, machine::SequenceReserve{name, 1, machine::OnMissing::Create}};
+    // Keys may have filled the quota.
+    if (me.run().uses_store())
+      request.operation = store::operation({store::DeleteKeyRequest{.key = name + "/key"}});
     if (me.ask(std::move(request), patience)) return;
     me.sleep(milliseconds(1));
   }
 }
 
 void read_all(PawlSession& me) {
+  if (me.run().uses_store()) return read_whole_store(me);
   for (std::uint32_t group = 0; group < me.run().clients.size(); ++group)
     for (std::uint64_t i = 0; i < me.run().clients[group].sequences; ++i)
       (void)me.get(sequence_name(group, i));

@@ -50,6 +50,12 @@ Term PawlSession::newest_term(const std::string& name) const {
   return clients_->oracles().groups()[model::group_of_name(name, run().options.groups).value].newest_term();
 }
 
+const std::optional<machine::Outcome>& PawlSession::outcome_of(std::int64_t call) const {
+  return clients_->history().chronicle().calls()[static_cast<std::size_t>(call)].outcome;
+}
+
+const StoreOracle& PawlSession::store_oracle() const { return *clients_->oracles().store(); }
+
 void PawlSession::blame(const std::string& what) { clients_->blame(number(), what); }
 
 Now PawlSession::clock() const {
@@ -66,7 +72,7 @@ machine::Outcome PawlSession::ask(node::Ask ask, Duration deadline) {
   PAWL_CHECK(!call_.has_value());
   const std::size_t record = clients_->history().begin(process_, ask, now());
   begins_call(record);
-  if (has_groups()) ways_.begin(model::group_of(ask, run().options.groups));
+  if (has_groups() && !run().uses_store()) ways_.begin(model::group_of(ask, run().options.groups));
   call_ = client_.begin(clock(), {std::move(ask), deadline}, choices());
   if (choices().chance("client.dies", goes_on() ? plan_.death_ppm : 0))
     dies_at_ = now() + choices().millis("client.dies_after", {0, 1'000}, Quiet::Most);

@@ -40,6 +40,10 @@ class PawlSession final : public Session {
   void pipe(HostId host, node::Ask ask);
   /// Waits until all those calls have ended.
   void await_all();
+  /// Of a call that newest_call() named; none until it has ended.
+  const std::optional<machine::Outcome>& outcome_of(std::int64_t call) const;
+  /// Only for store scripts.
+  const StoreOracle& store_oracle() const;
   const ClientPlan& plan() const { return plan_; }
   const Plan& run() const;
   /// Then the names of one request must have one root.

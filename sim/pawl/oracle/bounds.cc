@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/machine/commit/operations.h"
 #include "core/node/command.h"
 #include "sim/pawl/model/branches.h"
 #include "sim/pawl/oracle/rules.h"
@@ -40,6 +41,25 @@ bool holds_a_time_of_standing_by(const raft::Raft& raft, LogIndex needless) {
   return false;
 }
 
+bool only_releases_holds(const Command& command) {
+  return !command.requests.empty() && std::ranges::all_of(command.requests, commit::releases_holds);
+}
+
+/// What a node may keep beyond its limits: the messages that complete transactions, and clients whose
+/// requests are already in the replicated queue.
+node::Resources exempt_from_limits(const NodeStep& step) {
+  node::Resources exempt{.waiting_requests = step.status.store.queued};
+  if (step.machine.raft().members().level < kStoreLevel) return exempt;
+  for (LogIndex at = step.status.applied.next(); at <= step.status.raft.last; at = at.next()) {
+    const raft::Entry* entry = step.machine.raft().entry_at(at);
+    if (entry == nullptr || entry->command == nullptr) continue;
+    for (const machine::Request& request : entry->command->requests)
+      if (commit::releases_holds(request))
+        exempt += {.waiting_requests = 1, .waiting_bytes = machine::size_bytes(request)};
+  }
+  return exempt;
+}
+
 }  // namespace
 
 void Bounds::stepped(const NodeStep& step, const DiskImage& disk) {
@@ -61,9 +81,11 @@ void Bounds::stepped(const NodeStep& step, const DiskImage& disk) {
 
 void Bounds::check_memory(const NodeStep& step) const {
   const node::Status& status = step.status;
+  const node::Resources exempt = exempt_from_limits(step);
   at_most(step, "pending requests and queries", status.waiting_requests - status.forwarded_waiting,
-          options_.waiting_count_max);
-  at_most(step, "bytes of pending requests", status.waiting_bytes, options_.waiting_bytes_max);
+          options_.waiting_count_max + exempt.waiting_requests);
+  at_most(step, "bytes of pending requests", status.waiting_bytes,
+          options_.waiting_bytes_max + exempt.waiting_bytes);
   at_most(step, "pending forwarded requests", status.forwarded_waiting, options_.waiting_count_max);
   at_most(step, "bytes of pending forwarded requests", status.forwarded_bytes, options_.waiting_bytes_max);
   at_most(step, "forwarded request IDs kept for one sender", status.forwarded_ids,
@@ -78,7 +100,8 @@ void Bounds::check_entries(const NodeStep& step) const {
   if (step.persist == nullptr) return;
   for (const raft::Entry& entry : step.persist->log.append) {
     if (entry.command == nullptr) continue;
-    if (step.status.disk_is_full && entry.term == step.status.raft.term)
+    if (step.status.disk_is_full && entry.term == step.status.raft.term &&
+        !only_releases_holds(*entry.command))
       findings_->violated(oracle::kBounds,
                           fmt::format("node {} accepted a write although its disk is full", step.node.value));
     const std::vector<machine::Request>& requests = entry.command->requests;

@@ -85,7 +85,8 @@ void ClaimsKept::count(const NodeStep& step, Leader& leader, bool is_first) {
     // A renewal for less does not cut short what an earlier one said.
     if (claim.ends != machine::kNoEnd)
       leader.longest = std::max(leader.longest, machine::with_drift(claim.ends - step.status.applied_time));
-    if (claim.ends <= step.status.applied_time) late = &claim;
+    // StoreOracle checks the leases that a prepared transaction keeps alive.
+    if (claim.ends <= step.status.applied_time && step.status.store.holds == 0) late = &claim;
     if (claim.ends == machine::kNoEnd && !locks.is_holder({.name = claim.name, .token = claim.token}))
       findings_->violated(oracle::kBounds, fmt::format("node {}: waiter {} for lock {} has no expiry",
                                                        step.node.value, claim.token, claim.name));

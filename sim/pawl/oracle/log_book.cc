@@ -36,11 +36,12 @@ bool is_same(const std::shared_ptr<const raft::Configuration>& a,
 
 }  // namespace
 
-LogBook::LogBook(std::uint32_t nodes, const Beginning& beginning, Findings& findings)
+LogBook::LogBook(std::uint32_t nodes, const Beginning& beginning, Findings& findings, FeatureLevel level)
     : findings_(&findings), begin_(beginning.last()), first_term_(beginning.term), logs_(nodes + 1) {
   cells_.reserve(4096);
   ghost_.reserve(4096);
   raft::Configuration founders;
+  founders.level = level;
   for (std::uint64_t node = 1; node <= nodes; ++node) founders.voters.push_back({node});
   founders_ = std::make_shared<const raft::Configuration>(std::move(founders));
   for (std::uint64_t node = 0; node <= nodes; ++node) {

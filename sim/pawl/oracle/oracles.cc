@@ -14,7 +14,7 @@ namespace pawl::sim {
 Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginning& beginning,
                  Findings& findings, GroupId group, Assumptions assumptions)
     : findings_(&findings),
-      logs_(nodes, beginning, findings),
+      logs_(nodes, beginning, findings, options.raft.members.level),
       promises_(nodes, findings),
       answers_(nodes, group, options, beginning, findings),
       bounds_(options, findings),
@@ -25,7 +25,8 @@ Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginn
       member_changes_(nodes, group, options.raft.election_timeout, findings),
       seen_(nodes + 1),
       begin_(beginning.index),
-      room_least_bytes_(options.disk.room_least_bytes) {
+      room_least_bytes_(options.disk.room_least_bytes),
+      checks_answers_(options.raft.members.level < kStoreLevel) {
   states_.reserve(4096);
   if (assumptions.has_ordered_links) pipelines_.emplace(findings);
 }
@@ -37,7 +38,7 @@ Term Oracles::newest_term() const {
 }
 
 void Oracles::asked(NodeId node, const node::FromClient& input) {
-  answers_.asked(node, input, logs_);
+  if (checks_answers_) answers_.asked(node, input, logs_);
   leases_.asked(input);
   if (pipelines_) pipelines_->asked(node, input);
 }
@@ -66,7 +67,7 @@ void Oracles::stepped(const NodeStep& step, std::span<const DiskImage* const> di
     findings_->violated(oracle::kInvariant, fmt::format("node {}: {}", step.node.value, *broken));
   logs_.trusts(step.node, step.status.raft.durable, disk);
   attention_.stepped(step);
-  answers_.stepped(step);
+  if (checks_answers_) answers_.stepped(step);
   bounds_.stepped(step, disk);
   quotas_.stepped(step);
   claims_.stepped(step);
@@ -128,6 +129,7 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
         oracle::kInvariant,
         fmt::format("node {} uses a membership that differs from the one in its log", step.node.value));
   check_applied(step);
+  if (!checks_answers_) return;
   answers_.committed(logs_, [this](const CommittedEntry& entry) {
     leases_.committed(entry);
     if (pipelines_) pipelines_->committed(entry);

@@ -43,6 +43,8 @@ class Oracles {
   void asked(NodeId node, const node::FromClient& input);
   /// Called after every step, before its effects are performed.
   void stepped(const NodeStep& step, std::span<const DiskImage* const> disks);
+  /// StoreOracle reports what happened to locks.
+  void executed(const CommittedEntry& entry) { leases_.committed(entry); }
   /// Messages leave the node now.
   void leaving(NodeId from, NodeId to, const std::vector<node::PeerMessage>& messages,
                const DiskImage& image);
@@ -98,6 +100,8 @@ class Oracles {
   std::map<std::uint64_t, Term> old_in_;
   LogIndex begin_;
   std::uint64_t room_least_bytes_;
+  /// Otherwise StoreOracle does.
+  bool checks_answers_;
   /// By applied index, from that of the beginning on: the state of the first node that stood there.
   std::vector<std::optional<State>> states_;
   std::uint64_t digests_compared_ = 0;

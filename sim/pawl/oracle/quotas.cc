@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/overloaded.h"
+#include "core/machine/store/operations.h"
 #include "core/node/command.h"
 #include "sim/pawl/model/branches.h"
 #include "sim/pawl/oracle/rules.h"
@@ -37,6 +38,10 @@ bool lengthens_owner(const machine::Operation& operation, const machine::LockTab
   return claim != nullptr && renew->owner->size() > claim->owner.size();
 }
 
+bool is_new_set(const machine::Request& request) {
+  return !request.key && store::request_as<store::SetKeyRequest>(request.operation) != nullptr;
+}
+
 }  // namespace
 
 bool may_add_sequence(const machine::Operation& operation) { return !makes(operation).empty(); }
@@ -52,6 +57,9 @@ void Quotas::stepped(const NodeStep& step) {
   for (const raft::Entry& entry : step.persist->log.append) {
     if (entry.command == nullptr || entry.term != step.status.raft.term) continue;
     for (const machine::Request& request : entry.command->requests) {
+      if (shows_what_it_saw && is_new_set(request) &&
+          step.machine.machine().sequence_bytes() >= quota_.sequence_bytes)
+        object(step, "a value", step.machine.machine().sequence_bytes(), quota_.sequence_bytes);
       const bool renews = std::holds_alternative<machine::LockRenew>(request.operation);
       if (!renews && !may_add_claim(request.operation) && !may_add_sequence(request.operation)) continue;
       const bool is_new = !request.key || keys_.insert(*request.key).second;

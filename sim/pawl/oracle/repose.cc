@@ -77,6 +77,7 @@ void Repose::judge_places(GroupId id) const {
   const Group& group = groups_[id.value];
   const raft::Configuration& first = groups_.front().nodes.front().members;
   raft::Configuration wanted;
+  wanted.level = first.level;
   for (const NodeId voter : first.voters)
     (std::ranges::binary_search(group.wanted, node_of(voter)) ? wanted.voters : wanted.bystanders)
         .push_back(voter);

@@ -6,7 +6,7 @@ namespace pawl::sim {
 
 std::span<const OracleRule> rules_of_pawl() {
   using namespace oracle;
-  static constexpr std::array<OracleRule, 26> kRules{{
+  static constexpr std::array<OracleRule, 27> kRules{{
       {kInvariant,
        "A node's Raft invariants hold after every step, and the node applies each committed entry once."},
       {kOneLeader,
@@ -63,6 +63,9 @@ std::span<const OracleRule> rules_of_pawl() {
        "term, and only if it can reach a majority of the new voters (Raft thesis 4.1 to 4.3)."},
       {kPipeline,
        "Writes that one node forwards to a group take effect in their order of arrival, or not at all."},
+      {kSerializable,
+       "Responses, events and stored keys match a model that runs the requests of all groups one at a time, "
+       "each between its arrival and its response."},
   }};
   return kRules;
 }

@@ -36,6 +36,7 @@ inline constexpr std::string_view kOneCluster = "one-cluster";
 inline constexpr std::string_view kMemberStays = "sound-member-stays";
 inline constexpr std::string_view kMembership = "safe-membership-change";
 inline constexpr std::string_view kPipeline = "pipeline-order";
+inline constexpr std::string_view kSerializable = "strictly-serializable";
 }  // namespace oracle
 
 std::span<const OracleRule> rules_of_pawl();

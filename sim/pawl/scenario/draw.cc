@@ -103,6 +103,10 @@ void draw_node(const proto::Cluster& cluster, Stream& choices, node::Options& op
                    options.locks_under_one_max);
   knobs.draw_time("lease_checkpoint", cluster.has_lease_checkpoint_ms(), cluster.lease_checkpoint_ms(),
                   options.lease_checkpoint_interval);
+  knobs.draw_limit("history_time", cluster.has_history_ms(), cluster.history_ms(),
+                   options.retention.history_time);
+  knobs.draw_limit("history_bytes", cluster.has_history_bytes_max(), cluster.history_bytes_max(),
+                   options.retention.history_bytes);
 }
 
 void draw_request_limits(const proto::Cluster& cluster, Stream& choices, machine::RequestLimits& limits) {
@@ -164,7 +168,8 @@ void draw_groups(const proto::Cluster& cluster, Stream& choices, node::Options& 
                            .lock_bytes = part(all.lock_bytes),
                            .timed_keys = part(all.timed_keys),
                            .log_entries = part(all.log_entries),
-                           .log_bytes = part(all.log_bytes)};
+                           .log_bytes = part(all.log_bytes),
+                           .history_bytes = part(all.history_bytes)};
 }
 
 // One draw a statement: compilers differ in the order in which they evaluate what stands in one.
@@ -212,7 +217,8 @@ ServiceLevels service_of(const proto::Expect& expect) {
           .reads_p99_percent = expect.reads_p99_percent(),
           .lock_turn_percent = expect.lock_turn_percent(),
           .lock_news_percent = expect.lock_news_percent(),
-          .bad_disk_percent = expect.bad_disk_percent()};
+          .bad_disk_percent = expect.bad_disk_percent(),
+          .store_response = milliseconds(expect.store_response_ms())};
 }
 
 /// What one of the numbers is where an old cluster begins: nothing, or a little before a number that readers
@@ -258,6 +264,14 @@ Beginning draw_beginning(const Plan& plan, Stream& choices) {
     beginning.sequences.push_back({.name = name, .incarnation = ++incarnation});
   beginning.next_incarnation = incarnation + 1;
   return beginning;
+}
+
+void enable_store(const proto::Expect& expect, Plan& plan) {
+  plan.options.raft.members.level = kStoreLevel;
+  // The store scripts send only requests that are valid under the default limits.
+  plan.options.request_limits = {};
+  plan.expect.floors.push_back({"cross-group commits", expect.cross_group_commits_min()});
+  plan.expect.floors.push_back({"watch events", expect.watch_events_min()});
 }
 
 }  // namespace
@@ -323,6 +337,7 @@ Plan Scenario::draw(Stream& choices) const {
   }
   plan.expect = expect_of(scenario.expect());
   plan.service = service_of(scenario.expect());
+  if (is_store_script(plan.clients.front().script)) enable_store(scenario.expect(), plan);
   return plan;
 }
 

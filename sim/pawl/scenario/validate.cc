@@ -72,6 +72,22 @@ Complaint check_clients(const proto::Scenario& scenario, const Spot& top) {
   return std::nullopt;
 }
 
+Complaint check_store(const proto::Scenario& scenario, const Spot& top) {
+  const auto uses_store = [&](int i) {
+    return is_store_script(static_cast<Script>(scenario.clients(i).script()));
+  };
+  for (int i = 1; i < scenario.clients_size(); ++i)
+    if (uses_store(i) != uses_store(0))
+      return complaint_at(top, "clients", i, "clients: store scripts cannot be mixed with other scripts");
+  const proto::Cluster& cluster = scenario.cluster();
+  if (uses_store(0) &&
+      (cluster.begins_late_percent() != 0 || cluster.has_retention_ms() || cluster.lies_permille() != 0))
+    return complaint_at(
+        top, "cluster", -1,
+        "cluster: store scripts do not support begins_late_percent, retention_ms or lies_permille");
+  return std::nullopt;
+}
+
 /// Whose a folder is, pawld looks at before there is a core.
 Complaint check_folders(const proto::Scenario& scenario, const Spot& top) {
   for (int i = 0; i < scenario.fault_size(); ++i)
@@ -101,6 +117,7 @@ std::expected<void, std::string> validate(const proto::Scenario& scenario,
   if (Complaint it = check_cluster(scenario, top)) return std::unexpected(*it);
   if (Complaint it = check_groups(scenario, top)) return std::unexpected(*it);
   if (Complaint it = check_clients(scenario, top)) return std::unexpected(*it);
+  if (Complaint it = check_store(scenario, top)) return std::unexpected(*it);
   if (Complaint it = check_folders(scenario, top)) return std::unexpected(*it);
   if (Complaint it = check_judges(scenario, top)) return std::unexpected(*it);
   if (Complaint it = check_faults(top, scenario.fault(), aim_names<Pawl>())) return std::unexpected(*it);

@@ -1,0 +1,183 @@
+#include "sim/pawl/store/cluster_state.h"
+
+#include <algorithm>
+
+#include "core/machine/store/operations.h"
+#include "sim/pawl/model/model.h"
+
+namespace pawl::sim::model {
+namespace {
+
+struct PointRead {
+  ReadPoint point;
+  std::uint64_t revision = 0;
+};
+
+std::expected<PointRead, ErrorCode> point_of(const StateView& view, const auto& read) {
+  ReadPoint point{view.serial};
+  if (read.as_of != 0) point.timestamp = read.as_of;
+  if (read.revision != 0) point.revision = read.revision;
+  if (read.space.empty()) return PointRead{point, std::max(read.as_of, read.revision)};
+  const std::uint64_t revision = view.state.keys.revision(read.space, point);
+  if (read.revision > revision) return std::unexpected(ErrorCode::FutureRevision);
+  if (revision < view.state.objects[view.serial].compaction(read.space).revision)
+    return std::unexpected(ErrorCode::Compacted);
+  return PointRead{point, revision};
+}
+
+machine::Outcome read_keys(const StateView& view, const store::GetKeyRequest& get) {
+  const auto at = point_of(view, get);
+  if (!at) return failure(at.error());
+  store::GetKeyReply reply{.revision = at->revision};
+  if (get.as_of == 0 && get.revision == 0)
+    reply.entry = view.entry({get.space, get.key});
+  else if (const auto found = view.state.keys.live(keys_of(get), at->point); !found.empty())
+    reply.entry = found.front()->entry;
+  if (reply.entry && reply.entry->is_sequence && !get.include_sequence) reply.entry.reset();
+  if (reply.entry && !reply.entry->is_sequence && get.omit_value) reply.entry->value = {};
+  return store::result({reply});
+}
+
+machine::Outcome read_keys(const StateView& view, const store::KeyExistsRequest& request) {
+  return store::result(
+      {store::KeyExistsReply{!view.state.keys.live(keys_of(request), {view.serial}).empty()}});
+}
+
+machine::Outcome read_keys(const StateView& view, const store::ScanKeysRequest& scan) {
+  const auto at = point_of(view, scan);
+  if (!at) return failure(at.error());
+  const auto found = view.state.keys.live(keys_of(scan), at->point);
+  store::ScanKeysReply page{.revision = at->revision, .count = scan.count ? found.size() : 0};
+  for (const KeyWrite* write : found) {
+    if (page.entries.size() == (scan.limit == 0 ? 100 : scan.limit)) {
+      page.next = write->entry.key;
+      break;
+    }
+    page.entries.push_back(write->entry);
+    if (scan.omit_values) page.entries.back().value = {};
+  }
+  return store::result({page});
+}
+
+machine::Outcome read_keys(const StateView& view, const store::GetSpaceRequest& request) {
+  const store::CompactRequest compaction = view.state.objects[view.serial].compaction(request.space);
+  return store::result(
+      {store::SpaceReply{.revision = view.revision(request.space),
+                         .timestamp = view.state.keys.last_timestamp({request.space}, {view.serial}),
+                         .first_revision = compaction.revision,
+                         .keys = view.state.keys.live({request.space}, {view.serial}).size(),
+                         .manual = compaction.manual.value_or(false)}});
+}
+
+machine::Outcome read_keys(const StateView&, const auto&) { return failure(ErrorCode::InvalidArgument); }
+
+bool matches_result(const machine::StoreResult& expected, const machine::StoreResult& actual) {
+  const auto is_equal = [&]<class Reply>(Reply wanted) {
+    const Reply* given = store::reply_as<Reply>(actual);
+    if (given == nullptr) return false;
+    if constexpr (requires { wanted.revision; })
+      if (wanted.revision == kAnyRevision && given->revision <= store::kTimestampMax)
+        wanted.revision = given->revision;
+    if constexpr (std::is_same_v<Reply, store::SpaceReply>) {
+      wanted.timestamp = std::max(wanted.timestamp, given->timestamp);
+      wanted.first_revision = std::max(wanted.first_revision, given->first_revision);
+      wanted.bytes = given->bytes;
+      wanted.history_bytes = given->history_bytes;
+    }
+    return wanted == *given;
+  };
+  return std::visit(is_equal, expected.result->value);
+}
+
+template <class AnyAnswer>
+bool matches_answer(const AnyAnswer& expected, const AnyAnswer& actual) {
+  const auto* wanted = std::get_if<machine::StoreResult>(&expected);
+  const auto* given = std::get_if<machine::StoreResult>(&actual);
+  return wanted != nullptr && given != nullptr ? matches_result(*wanted, *given) : expected == actual;
+}
+
+}  // namespace
+
+std::optional<machine::Sequence> Objects::sequence(const KeyName& name) const {
+  if (!name.first.empty()) return std::nullopt;
+  const machine::Outcome found = sequences.query(machine::SequenceGet{name.second}, {});
+  return found ? std::optional(std::get<machine::Found>(*found).sequence) : std::nullopt;
+}
+
+const machine::Lock* Objects::holder(const machine::Guard& guard) const {
+  const auto found = locks.find(guard.lock);
+  return found != locks.end() && (guard.token == 0 || guard.token == found->second.token) ? &found->second
+                                                                                          : nullptr;
+}
+
+store::CompactRequest Objects::compaction(const std::string& space) const {
+  return compactions.contains(space) ? compactions.at(space) : store::CompactRequest{};
+}
+
+Horizon ClusterState::horizon(const KeySet& selected) const {
+  const std::optional<GroupId> group = selected.group ? selected.group : keys.only_group(selected);
+  Horizon highest;
+  for (const auto& [place, it] : horizons) {
+    if (place.first != selected.space || (group && group != place.second)) continue;
+    for (const auto field : {&Horizon::first_read, &Horizon::first_event, &Horizon::dropped_timestamp})
+      highest.*field = std::max(highest.*field, it.*field);
+  }
+  return highest;
+}
+
+machine::Outcome StateView::read(const machine::Query& query) const {
+  if (const auto* get = std::get_if<machine::SequenceGet>(&query)) {
+    if (const auto sequence = state.objects[serial].sequence({"", get->name}))
+      return machine::Found{*sequence};
+    return failure(entry({"", get->name}) ? ErrorCode::WrongType : ErrorCode::NotFound);
+  }
+  if (const auto* await = std::get_if<machine::LockAwait>(&query)) {
+    const machine::Lock* lock = state.objects[serial].holder({await->name, await->token});
+    return lock == nullptr ? failure(ErrorCode::Fenced) : machine::Locked{*lock};
+  }
+  return std::visit([&](const auto& it) { return read_keys(*this, it); },
+                    std::get<machine::StoreOperation>(query).step->value);
+}
+
+std::optional<store::KeyValue> StateView::entry(const KeyName& name) const {
+  store::KeyValue found;
+  if (const auto live = state.keys.live({name.first, name.second}, {serial}); !live.empty()) {
+    found = live.front()->entry;
+  } else if (const auto sequence = state.objects[serial].sequence(name)) {
+    const std::string value = std::to_string(sequence->current);
+    found = {.key = name.second,
+             .value = Bytes(value),
+             .revision = sequence->revision,
+             .create_revision = sequence->incarnation,
+             .size = value.size(),
+             .is_sequence = true};
+  } else {
+    return std::nullopt;
+  }
+  if (const ClusterTime end = expiry(name).at; end.ns != 0)
+    found.ttl_ms = static_cast<std::uint64_t>(std::max<std::int64_t>((end - now).ns / 1'000'000, 1));
+  return found;
+}
+
+Expiry StateView::expiry(const KeyName& name) const {
+  if (const auto live = state.keys.live({name.first, name.second}, {serial}); !live.empty())
+    return live.front()->expiry;
+  const auto& scheduled = state.objects[serial].sequence_expiries;
+  return name.first.empty() && scheduled.contains(name.second) ? scheduled.at(name.second) : Expiry{};
+}
+
+std::uint64_t StateView::revision(const std::string& space) const {
+  return space.empty() ? kAnyRevision : state.keys.revision(space, {serial});
+}
+
+bool matches(const machine::Outcome& expected, const machine::Outcome& actual) {
+  if (!expected || !actual) return !expected && !actual && expected.error().code == actual.error().code;
+  const auto* wanted = std::get_if<machine::Transacted>(&*expected);
+  const auto* given = std::get_if<machine::Transacted>(&*actual);
+  if (wanted == nullptr || given == nullptr)
+    return matches_answer(*expected, *actual) || is_same(expected, actual);
+  return wanted->branch == given->branch &&
+         std::ranges::equal(wanted->answers, given->answers, matches_answer<machine::StepAnswer>);
+}
+
+}  // namespace pawl::sim::model

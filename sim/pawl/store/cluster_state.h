@@ -1,0 +1,71 @@
+#pragma once
+// The whole cluster as one database that runs one request at a time, and reads of it. It has no holds, queues
+// or votes, and uses only the message types of core/machine/store.
+
+#include <deque>
+
+#include "sim/pawl/model/sequences.h"
+#include "sim/pawl/store/key_history.h"
+
+namespace pawl::sim::model {
+
+/// In an expected response, stands for a group's clock, which the model does not predict.
+inline constexpr std::uint64_t kAnyRevision = 0;
+
+inline machine::Outcome failure(ErrorCode code) { return std::unexpected(Error{code, {}}); }
+
+/// Everything except keys.
+struct Objects {
+  Sequences sequences{Beginning{}};
+  std::map<std::string, Expiry> sequence_expiries{};
+  /// Exclusive locks without waiters.
+  std::map<std::string, machine::Lock> locks{};
+  /// The highest sequence revision or lock token of each partition key.
+  std::map<std::string, std::uint64_t> numbers{};
+  /// The requested compaction of each named space.
+  std::map<std::string, store::CompactRequest> compactions{};
+  /// The highest commit timestamp so far.
+  std::uint64_t timestamp = 0;
+
+  std::optional<machine::Sequence> sequence(const KeyName& name) const;
+  /// Token 0 matches any holder.
+  const machine::Lock* holder(const machine::Guard& guard) const;
+  store::CompactRequest compaction(const std::string& space) const;
+};
+
+/// How much history a group has discarded.
+struct Horizon {
+  std::uint64_t first_read = 0;
+  std::uint64_t first_event = 0;
+  std::uint64_t dropped_timestamp = 0;
+};
+
+struct ClusterState {
+  KeyHistory keys;
+  /// After each request of the serial order.
+  std::deque<Objects> objects{Objects{}};
+  std::map<std::pair<std::string, GroupId>, Horizon> horizons{};
+
+  std::uint64_t serial() const { return objects.size() - 1; }
+  /// The highest among the groups that can hold the keys.
+  Horizon horizon(const KeySet& selected) const;
+};
+
+/// The state after one request of the serial order.
+struct StateView {
+  const ClusterState& state;
+  std::uint64_t serial;
+  /// Times to live count from here.
+  ClusterTime now;
+
+  machine::Outcome read(const machine::Query& query) const;
+  /// The key or sequence of that name.
+  std::optional<store::KeyValue> entry(const KeyName& name) const;
+  Expiry expiry(const KeyName& name) const;
+  std::uint64_t revision(const std::string& space) const;
+};
+
+/// Whether a response is the expected one.
+bool matches(const machine::Outcome& expected, const machine::Outcome& actual);
+
+}  // namespace pawl::sim::model

@@ -1,0 +1,125 @@
+#include "sim/pawl/store/execution.h"
+
+#include <algorithm>
+
+namespace pawl::sim::model {
+
+using machine::Outcome;
+
+Execution::Execution(ClusterState& state, ClusterChoices choices)
+    : state_(state),
+      objects_(state.objects.emplace_back(state.objects.back())),
+      choices_(std::move(choices)) {
+  objects_.sequences.names().take_gone();
+}
+
+Execution::~Execution() {
+  if (is_committed_) return;
+  for (const KeyName& name : written_) state_.keys.writes_to(name).pop_back();
+  state_.objects.pop_back();
+}
+
+bool Execution::commit() {
+  is_committed_ = true;
+  const std::uint64_t timestamp = choices_.timestamp;
+  if (timestamp == 0) return written_.empty();
+  objects_.timestamp = std::max(objects_.timestamp, timestamp);
+  for (const KeyName& name : written_)
+    if (state_.keys.sealed_until(name) >= timestamp) return false;
+  for (const KeySet& keys : touched_) {
+    if (state_.keys.last_timestamp(keys, {state_.serial() - 1}) >= timestamp) return false;
+    state_.keys.seal(keys, timestamp);
+  }
+  return true;
+}
+
+std::uint64_t Execution::take_number(const std::string& name) {
+  const std::string root(root_of(name));
+  std::uint64_t number = state_.objects[state_.serial() - 1].numbers[root] + 1;
+  if (auto& chosen = choices_.numbers[name]; !chosen.empty()) {
+    number = std::max(number, chosen.front());
+    objects_.numbers[root] = std::max(objects_.numbers[root], chosen.front());
+    chosen.pop_front();
+  }
+  return number;
+}
+
+template <class SequenceChange>
+Outcome Execution::apply(const SequenceChange& change) {
+  constexpr bool kDeletes = std::is_same_v<SequenceChange, machine::SequenceDelete>;
+  Beginning before;
+  if (!kDeletes) before.floor = take_number(change.name) - 1;
+  if (!kDeletes && !state_.keys.live({"", change.name}).empty()) {
+    if constexpr (std::is_same_v<SequenceChange, machine::SequenceReserve>)
+      if (change.on_missing == machine::OnMissing::CreateOrAddToKey) return add_to_key(change);
+    return failure(ErrorCode::WrongType);
+  }
+  // A scheduled deletion belongs to one incarnation.
+  if (kDeletes || std::is_same_v<SequenceChange, machine::SequenceAlter>)
+    objects_.sequence_expiries.erase(change.name);
+  Counters counters(before);
+  return objects_.sequences.apply(moment({"", change.name}), change, counters);
+}
+
+Outcome Execution::apply(const machine::SequenceGet& get) { return view({"", get.name}).read(get); }
+
+const machine::Lock* Execution::holder(const machine::Guard& guard) {
+  const machine::Lock* lock = objects_.holder(guard);
+  return lock != nullptr && lock->ends > moment({"", guard.lock}).now ? lock : nullptr;
+}
+
+Outcome Execution::apply(const machine::LockAcquire& acquire) {
+  if (holder({acquire.name}) != nullptr) return failure(ErrorCode::LockHeld);
+  const ClusterTime ends = moment({"", acquire.name}).now + Duration{acquire.lease.ns * 17 / 16};
+  objects_.locks[acquire.name] = {acquire.name, acquire.owner, take_number(acquire.name), acquire.lease,
+                                  ends};
+  return machine::Locked{objects_.locks[acquire.name]};
+}
+
+Outcome Execution::apply(const machine::LockRenew& renew) {
+  if (holder({renew.name, renew.token}) == nullptr) return failure(ErrorCode::Fenced);
+  machine::Lock& lock = objects_.locks.at(renew.name);
+  const Duration logged{renew.lease.ns * 17 / 16 * (renew.is_generous ? 2 : 1)};
+  lock.lease = renew.lease;
+  lock.ends = std::max(lock.ends, moment({"", renew.name}).now + logged);
+  return machine::Locked{lock};
+}
+
+Outcome Execution::apply(const machine::LockRelease& release) {
+  if (holder({release.name, release.token}) == nullptr) return failure(ErrorCode::Fenced);
+  end_lock(release.name);
+  return machine::Released{release.token};
+}
+
+bool Execution::holds(const machine::Condition& condition) {
+  if (const auto* on_keys = std::get_if<machine::StoreCondition>(&condition)) return holds(*on_keys->compare);
+  Counters unused(Beginning{});
+  return objects_.sequences.apply({}, machine::Transaction{{condition}, {}}, unused).has_value();
+}
+
+Outcome Execution::apply(const machine::Transaction& transaction) {
+  const bool all_hold =
+      std::ranges::all_of(transaction.conditions, [&](const auto& it) { return holds(it); });
+  if (!all_hold && !transaction.else_steps) return failure(ErrorCode::Conflict);
+  machine::Transacted done{{}, all_hold ? machine::Branch::Then : machine::Branch::Else};
+  for (const machine::Step& step : steps_of(transaction, done.branch)) {
+    Outcome outcome = std::visit([&](const auto& it) { return apply(it); }, step);
+    if (outcome) {
+      if (const auto* reserved = std::get_if<machine::Reserved>(&*outcome)) last_number_ = reserved->first;
+      machine::add_step_answer(*std::move(outcome), done.answers);
+      continue;
+    }
+    const bool may_be_missing = std::holds_alternative<machine::SequenceGet>(step) ||
+                                std::holds_alternative<machine::SequenceDelete>(step);
+    if (!may_be_missing || outcome.error().code != ErrorCode::NotFound) return outcome;
+    done.answers.emplace_back(machine::Missing{});
+  }
+  return done;
+}
+
+Outcome Execution::run(const machine::Request& request) {
+  if (request.guard && holder(*request.guard) == nullptr) return failure(ErrorCode::Fenced);
+  return std::visit([&](const auto& it) { return apply(it); }, request.operation);
+}
+
+}  // namespace pawl::sim::model

@@ -1,0 +1,94 @@
+#pragma once
+// Runs one request on the model, atomically, whatever groups it involves.
+
+#include "sim/pawl/store/cluster_state.h"
+
+namespace pawl::sim::model {
+
+/// What the cluster is free to choose. The model adopts these values and checks that they are allowed.
+struct ClusterChoices {
+  /// 0 if the request reported none.
+  std::uint64_t timestamp = 0;
+  /// When each group evaluated its part.
+  std::map<GroupId, Moment> moments{};
+  /// By name: the revision or token of each step that may take one.
+  std::map<std::string, std::deque<std::uint64_t>> numbers{};
+  /// Decides an UNCHANGED_SINCE whose history is compacted.
+  bool has_failed_condition = false;
+  /// When a node first received the request.
+  SimTime received{};
+};
+
+/// The changes are undone on destruction unless commit() was called.
+class Execution {
+ public:
+  Execution(ClusterState& state, ClusterChoices choices);
+  Execution(const Execution&) = delete;
+  Execution& operator=(const Execution&) = delete;
+  ~Execution();
+
+  machine::Outcome run(const machine::Request& request);
+  const machine::Lock* holder(const machine::Guard& guard);
+  /// Deletes a key or a sequence.
+  void erase(const KeyName& name);
+  void end_lock(const std::string& name) { objects_.locks.erase(name); }
+  /// False if the timestamp contradicts the serial order or an earlier read.
+  [[nodiscard]] bool commit();
+
+ private:
+  using Outcome = machine::Outcome;
+  /// The name that a write refers to, before the write.
+  struct Target {
+    KeyName name;
+    std::optional<store::KeyValue> before;
+    /// For the new version.
+    Expiry expiry;
+    std::optional<machine::Guard> session;
+    store::WriteReply reply;
+
+    bool is_sequence() const { return before && before->is_sequence; }
+    bool satisfies(const std::optional<std::uint64_t>& revision, const std::optional<Bytes>& value) const;
+  };
+
+  const Moment& moment(const KeyName& name) { return choices_.moments[state_.keys.group_of(name)]; }
+  StateView view(const KeyName& name) { return {state_, state_.serial(), moment(name).now}; }
+  std::uint64_t take_number(const std::string& name);
+
+  // execution.cc
+  Outcome apply(const machine::Transaction& transaction);
+  Outcome apply(const machine::SequenceGet& get);
+  Outcome apply(const machine::LockAcquire& acquire);
+  Outcome apply(const machine::LockRenew& renew);
+  Outcome apply(const machine::LockRelease& release);
+  template <class SequenceChange>
+  Outcome apply(const SequenceChange& change);
+  bool holds(const machine::Condition& condition);
+
+  // key_writes.cc
+  Outcome apply(const machine::StoreOperation& operation);
+  bool holds(const store::KeyCompare& compare);
+  Outcome add_to_key(const machine::SequenceReserve& reserve);
+  Outcome write(const store::SetKeyRequest& set);
+  Outcome write(const store::DeleteKeyRequest& request);
+  Outcome write(const store::ExtendKeyRequest& extend);
+  Outcome write(const store::IncrementKeyRequest& increment);
+  Outcome write(const store::AppendKeyRequest& append);
+  Outcome write(const store::DeleteRangeRequest& request);
+  Outcome write(const store::CompactRequest& request);
+  Outcome write(const store::Receipt& receipt) const;
+  Target target(const KeyName& name, bool returns_previous = false);
+  /// None if that time has passed.
+  std::optional<Expiry> expiry(const KeyName& name, std::uint64_t ttl_ms, std::uint64_t expire_at_ms);
+  /// No value deletes the name.
+  Outcome put(Target& target, const std::optional<Bytes>& value);
+
+  ClusterState& state_;
+  Objects& objects_;
+  ClusterChoices choices_;
+  std::vector<KeySet> touched_;
+  std::vector<KeyName> written_;
+  std::int64_t last_number_ = 0;
+  bool is_committed_ = false;
+};
+
+}  // namespace pawl::sim::model

@@ -1,0 +1,280 @@
+// Each statement draws at most once, because compilers evaluate operands in different orders.
+
+#include "sim/pawl/store/generator.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/machine/store/operations.h"
+#include "sim/pawl/store/oracle.h"
+#include "sim/world/clock.h"
+
+namespace pawl::sim {
+
+StoreGenerator::StoreGenerator(PawlSession& me) : me_(me), state_(me.store_oracle().order().state()) {}
+
+std::string StoreGenerator::root() {
+  // Of four groups, the first four have one each; e shares a group with a, and f with b.
+  return {static_cast<char>('a' + below("store.root", me_.plan().sequences) % 26)};
+}
+
+std::string StoreGenerator::space() { return chance("store.space", 30) ? "b" : "a"; }
+
+model::KeySet StoreGenerator::key() {
+  const std::string suffix = chance("store.binary", 30) ? std::string("k\xff\0", 3) : "k";
+  switch (below("store.key", 7)) {
+    case 1: return {"", root()};
+    case 2: return {space(), suffix};
+    case 3: return {space(), "m" + suffix};
+    case 4: return {"", root() + "/k"};
+    default: return {"", "{" + root() + "}" + suffix};
+  }
+}
+
+model::KeySet StoreGenerator::range() {
+  switch (below("store.range", 8)) {
+    case 1: return {.start = std::string(1, '\0')};
+    case 2: return {.prefix = "{"};
+    case 3: return {.start = root(), .end = "{b}k"};
+    case 4: return {.space = space(), .start = "a"};
+    case 5: return {.space = space(), .prefix = "k\xff"};
+    default: return {.prefix = "{" + root() + "}"};
+  }
+}
+
+/// A bare partition key is used both as a key and as a sequence.
+std::string StoreGenerator::sequence() { return chance("store.shared_name", 30) ? root() : root() + "/s"; }
+
+Bytes StoreGenerator::value() {
+  const std::uint64_t unique = ++values_ * 100 + me_.number();
+  switch (below("store.value", 12)) {
+    case 1: return {};
+    case 2: return Bytes(std::to_string(INT64_MAX - 1));
+    case 3: return Bytes(std::string(200, '\xfe'));
+    case 4: return Bytes(fmt::format("v{}", unique));
+    default: return Bytes(std::to_string(unique));
+  }
+}
+
+std::uint64_t StoreGenerator::revision(const std::string& space) {
+  if (space.empty() && chance("store.wall_time", 30)) {
+    const Duration offset = me_.choices().millis("store.wall_offset", {-100, 100}, Quiet::Nearest0);
+    return static_cast<std::uint64_t>(kWallBegin.ns + me_.now().ns + offset.ns) / 1000;
+  }
+  const std::uint64_t reach = chance("store.long_ago", 50) ? 40 : 2;
+  const std::uint64_t serial = state_.serial() - std::min(state_.serial(), below("store.age", reach));
+  const std::uint64_t exact =
+      space.empty() ? state_.objects[serial].timestamp : state_.keys.revision(space, {serial});
+  return std::max<std::uint64_t>(exact + below("store.beside", 3), 2) - 1;
+}
+
+std::optional<machine::Guard> StoreGenerator::guard() {
+  const auto& locks =
+      state_.objects[state_.serial() - std::min(state_.serial(), below("store.age", 3))].locks;
+  if (locks.empty()) return std::nullopt;
+  const machine::Lock& lock =
+      std::next(locks.begin(), static_cast<std::ptrdiff_t>(below("store.guard", locks.size())))->second;
+  return machine::Guard{lock.name, lock.token};
+}
+
+store::KeyValue StoreGenerator::current(const model::KeySet& keys) const {
+  const auto live = state_.keys.live(keys);
+  return live.empty() ? store::KeyValue{} : live.front()->entry;
+}
+
+void StoreGenerator::add_expiry(auto& request) {
+  const std::uint64_t longest_ms = chance("store.short_ttl", 40) ? 50 : 800;
+  const std::uint64_t ms = 1 + below("store.ttl", longest_ms);
+  if (chance("store.expire_at", 25))
+    request.expire_at_ms = static_cast<std::uint64_t>(kWallBegin.ns + me_.now().ns) / 1'000'000 + ms - 30;
+  else
+    request.ttl_ms = ms;
+}
+
+void StoreGenerator::add_precondition(auto& request) {
+  const store::KeyValue seen = current(model::keys_of(request));
+  switch (below("store.precondition", 12)) {
+    case 1: request.if_revision = seen.revision; break;
+    case 2: request.if_revision = seen.create_revision; break;
+    case 3: request.if_value = seen.value; break;
+    default: break;
+  }
+  request.return_previous = chance("store.previous", 30);
+}
+
+store::SetKeyRequest StoreGenerator::set() {
+  auto request = request_for<store::SetKeyRequest>(key());
+  request.keep_value = chance("store.keep_value", 4);
+  if (!request.keep_value) request.value = value();
+  request.if_absent = chance("store.if_absent", 10);
+  if (!request.if_absent) {
+    request.if_present = chance("store.if_present", 10);
+    add_precondition(request);
+  }
+  request.keep_ttl = chance("store.keep_ttl", 10);
+  if (request.keep_ttl) return request;
+  if (chance("store.expires", 25)) add_expiry(request);
+  const std::string lock =
+      std::string(request.space.empty() ? model::root_of(request.key) : request.space) + "/lock";
+  const machine::Lock* holder = state_.objects.back().holder({lock});
+  if (chance("store.session", holder != nullptr ? 50 : 2))
+    request.session = {lock, holder != nullptr && chance("store.token", 50) ? holder->token : 0};
+  return request;
+}
+
+store::ExtendKeyRequest StoreGenerator::extend() {
+  auto request = request_for<store::ExtendKeyRequest>(key());
+  request.include_sequence = chance("store.sequence", 30);
+  if (request.include_sequence) request.key = sequence();
+  request.persist = chance("store.persist", 20);
+  if (!request.persist) add_expiry(request);
+  for (bool* flag : {&request.if_no_ttl, &request.if_ttl, &request.if_longer, &request.if_shorter,
+                     &request.return_previous})
+    *flag = chance("store.flag", 15);
+  return request;
+}
+
+machine::Step StoreGenerator::sequence_write() {
+  using enum machine::OnMissing;
+  switch (below("store.sequence_write", 12)) {
+    case 1: return machine::SequenceCreate{sequence(), {.max = 3}};
+    case 2: return machine::SequenceAlter{.name = sequence(), .restart = 1};
+    case 3: return machine::SequenceReserve{sequence(), 3, Refuse};
+    case 4: return machine::SequenceReserve{"b/time", 1, CreateFollowingClock};
+    case 5:
+    case 6: return machine::SequenceReserve{root(), 2, CreateOrAddToKey};
+    case 7:
+    case 8:
+    case 9: return machine::SequenceDelete{sequence()};
+    default: return machine::SequenceReserve{sequence(), 1, Create};
+  }
+}
+
+machine::Step StoreGenerator::write() {
+  if (chance("store.writes_sequence", 25)) return sequence_write();
+  if (chance("store.deletes_range", 4)) {
+    auto request = request_for<store::DeleteRangeRequest>(range());
+    request.return_previous = chance("store.previous", 50);
+    return store::operation({request});
+  }
+  switch (below("store.write", 9)) {
+    case 1:
+    case 2: {
+      auto request = request_for<store::DeleteKeyRequest>(key());
+      request.include_sequence = chance("store.sequence", 50);
+      add_precondition(request);
+      return store::operation({request});
+    }
+    case 3: return store::operation({extend()});
+    case 4: {
+      auto request = request_for<store::IncrementKeyRequest>(key());
+      request.delta = std::array{"1", "7", "-3", "-1.5"}[below("store.delta", 4)];
+      request.fractional = request.delta.contains('.');
+      return store::operation({request});
+    }
+    case 5: {
+      auto request = request_for<store::AppendKeyRequest>(key());
+      if (!chance("store.empty", 10)) request.value = Bytes(fmt::format("x{}", me_.number()));
+      if (chance("store.overwrites", 30)) request.offset = below("store.offset", 8);
+      return store::operation({request});
+    }
+    default: return store::operation({set()});
+  }
+}
+
+store::GetKeyRequest StoreGenerator::get() {
+  auto request = request_for<store::GetKeyRequest>(key());
+  request.omit_value = chance("store.omit", 10);
+  request.include_sequence = chance("store.sequence", 30);
+  return request;
+}
+
+store::ScanKeysRequest StoreGenerator::scan() {
+  auto request = request_for<store::ScanKeysRequest>(range());
+  request.limit = static_cast<std::uint32_t>(below("store.limit", 4) * 2);
+  request.omit_values = chance("store.omit", 10);
+  request.count = chance("store.count", 50);
+  return request;
+}
+
+machine::Query StoreGenerator::read() {
+  const auto maybe_earlier = [&](auto request) {
+    const std::uint64_t when = below("store.when", 4);
+    if (when == 1) request.revision = revision(request.space);
+    if (when == 2) request.as_of = revision("");
+    return store::operation({request});
+  };
+  switch (below("store.read", 12)) {
+    case 1: return machine::SequenceGet{sequence()};
+    case 2: return store::operation({request_for<store::KeyExistsRequest>(key())});
+    case 3: return store::operation({request_for<store::GetSpaceRequest>(key())});
+    case 4: {
+      auto poll = request_for<store::ReadEventsRequest>(range());
+      poll.group = static_cast<std::uint32_t>(below("store.group", me_.run().options.groups));
+      poll.revision = revision(poll.space);
+      poll.ordinal = static_cast<std::uint32_t>(below("store.ordinal", 2));
+      return store::operation({poll});
+    }
+    default: return chance("store.scans", 50) ? maybe_earlier(scan()) : maybe_earlier(get());
+  }
+}
+
+machine::Condition StoreGenerator::condition() {
+  if (chance("store.compares_sequence", 25)) {
+    const std::string name = sequence();
+    const machine::Sequence seen = state_.objects.back().sequence({"", name}).value_or(machine::Sequence{});
+    if (chance("store.unchanged", 50)) return machine::SequenceStands{name, seen.incarnation, seen.revision};
+    return machine::SequenceCompare{name, machine::Compared::Value, machine::Relation::LessOrEqual,
+                                    seen.current};
+  }
+  const model::KeySet keys =
+      chance("store.compares_range", 20) ? model::KeySet{.prefix = "{" + root() + "}"} : key();
+  const store::KeyValue seen = current(keys);
+  auto compare = request_for<store::KeyCompare>(keys);
+  compare.target = static_cast<store::Target>(below("store.target", 6));
+  if (chance("store.unequal", 50))
+    compare.relation = static_cast<store::Relation>(below("store.relation", 7));
+  switch (compare.target) {
+    case store::Target::Value: compare.value = seen.value; break;
+    case store::Target::Session: compare.value = Bytes(seen.session.value_or(machine::Guard{}).lock); break;
+    case store::Target::Revision:
+    case store::Target::CreateRevision: compare.number = static_cast<std::int64_t>(seen.revision); break;
+    default: compare.number = static_cast<std::int64_t>(seen.version);
+  }
+  return store::condition(compare);
+}
+
+std::vector<machine::Step> StoreGenerator::steps(std::uint64_t count) {
+  std::vector<machine::Step> drawn;
+  while (drawn.size() < count) {
+    switch (below("store.step", 14)) {
+      case 1: drawn.emplace_back(store::operation({scan()})); break;
+      case 2: drawn.emplace_back(machine::SequenceGet{sequence()}); break;
+      case 3:
+      case 4: drawn.emplace_back(store::operation({get()})); break;
+      case 5: {
+        drawn.emplace_back(machine::SequenceReserve{sequence(), 1, machine::OnMissing::Create});
+        store::SetKeyRequest numbered{.value = value(), .append_number = true};
+        numbered.key = chance("store.number_decides_group", 20) ? "n" : "{" + root() + "}n";
+        numbered.digits = static_cast<std::uint32_t>(below("store.digits", 3));
+        drawn.emplace_back(store::operation({numbered}));
+        break;
+      }
+      default: drawn.push_back(write());
+    }
+  }
+  return drawn;
+}
+
+machine::Transaction StoreGenerator::transaction() {
+  machine::Transaction drawn;
+  while (drawn.conditions.size() < 3 && chance("store.condition", 35))
+    drawn.conditions.push_back(condition());
+  drawn.steps = steps(2 + below("store.steps", 3));
+  if (!drawn.conditions.empty() && chance("store.else", 50))
+    drawn.else_steps = steps(below("store.else_steps", 3));
+  return drawn;
+}
+
+}  // namespace pawl::sim

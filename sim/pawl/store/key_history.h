@@ -1,0 +1,102 @@
+#pragma once
+// Every write to every key of the cluster. Nothing is ever compacted.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/machine/store/messages.h"
+#include "sim/world/event_queue.h"
+
+namespace pawl::sim::model {
+
+/// A space and a key.
+using KeyName = std::pair<std::string, std::string>;
+
+struct KeySet {
+  std::string space{};
+  std::string key{};
+  std::string prefix{};
+  std::string start{};
+  std::string end{};
+  std::optional<GroupId> group{};
+
+  bool contains(const KeyName& name, GroupId its_group) const;
+  auto operator<=>(const KeySet&) const = default;
+};
+
+KeySet keys_of(const auto& request) {
+  KeySet keys{request.space};
+  if constexpr (requires { request.key; }) keys.key = request.key;
+  if constexpr (requires { request.prefix; }) {
+    keys.prefix = request.prefix;
+    keys.start = request.start;
+    keys.end = request.end;
+  }
+  return keys;
+}
+
+struct Expiry {
+  /// Zero: never.
+  ClusterTime at{};
+  /// The same in true time, allowing for drift.
+  SimTime not_before{};
+
+  bool is_due(ClusterTime now) const { return at.ns != 0 && at <= now; }
+};
+
+struct KeyWrite {
+  /// As in an event.
+  store::KeyValue entry{};
+  Expiry expiry{};
+  /// The place of its request in the serial order.
+  std::uint64_t serial = 0;
+  /// Known once its group has stored it.
+  std::optional<std::uint32_t> ordinal{};
+
+  bool is_deletion() const { return entry.version == 0; }
+};
+
+/// A reader sees the writes within all three bounds.
+struct ReadPoint {
+  std::uint64_t serial = UINT64_MAX;
+  std::uint64_t timestamp = UINT64_MAX;
+  std::uint64_t revision = UINT64_MAX;
+};
+
+class KeyHistory {
+ public:
+  struct Log {
+    GroupId group;
+    std::vector<KeyWrite> writes{};
+  };
+
+  explicit KeyHistory(std::uint64_t groups) : groups_(groups) {}
+
+  GroupId group_of(const KeyName& name) const;
+  /// The one group that can hold the keys, if there is one.
+  std::optional<GroupId> only_group(const KeySet& keys) const;
+
+  const std::map<KeyName, Log>& logs() const { return logs_; }
+  std::vector<KeyWrite>& writes_to(const KeyName& name);
+  /// The last write to each key, in key order. live() leaves out deletions.
+  std::vector<const KeyWrite*> newest(const KeySet& keys, ReadPoint point = {}) const;
+  std::vector<const KeyWrite*> live(const KeySet& keys, ReadPoint point = {}) const;
+  std::uint64_t last_timestamp(const KeySet& keys, ReadPoint point = {}) const;
+  /// Of a named space.
+  std::uint64_t revision(const std::string& space, ReadPoint point = {}) const;
+
+  /// Somebody has seen the keys as of this timestamp, so later writes to them need a larger one.
+  void seal(const KeySet& keys, std::uint64_t timestamp);
+  std::uint64_t sealed_until(const KeyName& name) const;
+
+ private:
+  std::uint64_t groups_;
+  std::map<KeyName, Log> logs_;
+  std::map<KeySet, std::uint64_t> seals_;
+};
+
+}  // namespace pawl::sim::model

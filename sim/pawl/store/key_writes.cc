@@ -1,0 +1,259 @@
+// The model's operations and conditions on keys, as core/wire/store.proto describes them.
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/machine/store/operations.h"
+#include "sim/pawl/store/execution.h"
+
+namespace pawl::sim::model {
+namespace {
+
+/// The workloads use at most one decimal place.
+using Tenths = __int128_t;
+
+std::optional<Tenths> parse_tenths(std::string_view text) {
+  if (text.empty() || text.find_first_not_of("-.0123456789") != std::string_view::npos) return std::nullopt;
+  Tenths value = 0;
+  for (const char c : text)
+    if (c >= '0') value = value * 10 + (c - '0');
+  return value * (text.contains('.') ? 1 : 10) * (text.starts_with('-') ? -1 : 1);
+}
+
+std::string format_tenths(Tenths value) {
+  const Tenths size = value < 0 ? -value : value;
+  const std::string whole = fmt::format("{}{}", value < 0 ? "-" : "", size / 10);
+  return size % 10 == 0 ? whole : fmt::format("{}.{}", whole, size % 10);
+}
+
+bool is_int64(std::optional<Tenths> value) {
+  return value && *value % 10 == 0 && *value / 10 >= INT64_MIN && *value / 10 <= INT64_MAX;
+}
+
+bool is_related(const auto& left, store::Relation relation, const auto& right) {
+  using enum store::Relation;
+  if (left < right) return relation == Less || relation == LessOrEqual || relation == NotEqual;
+  if (left > right) return relation == Greater || relation == GreaterOrEqual || relation == NotEqual;
+  return relation != Less && relation != Greater && relation != NotEqual;
+}
+
+bool passes(const store::KeyValue& entry, const store::KeyCompare& compare) {
+  const auto by_number = [&](Tenths number) { return is_related(number, compare.relation, compare.number); };
+  const auto by_text = [&](std::string_view text) {
+    return is_related(text, compare.relation, compare.value.view());
+  };
+  const auto number = parse_tenths(entry.value.view());
+  switch (compare.target) {
+    case store::Target::Revision: return by_number(entry.revision);
+    case store::Target::CreateRevision: return by_number(entry.create_revision);
+    case store::Target::Version: return by_number(entry.version);
+    case store::Target::Number: return is_int64(number) && by_number(*number / 10);
+    case store::Target::Session: return by_text(entry.session.value_or(machine::Guard{}).lock);
+    default: return entry.version != 0 && by_text(entry.value.view());
+  }
+}
+
+}  // namespace
+
+using machine::Outcome;
+
+bool Execution::holds(const store::KeyCompare& compare) {
+  const KeySet& keys = touched_.emplace_back(keys_of(compare));
+  const auto live = state_.keys.live(keys);
+  if (compare.target == store::Target::UnchangedSince) {
+    const auto since = static_cast<std::uint64_t>(compare.number);
+    const bool may_be_unknown =
+        (keys.key.empty() || live.empty()) && state_.horizon(keys).dropped_timestamp > since;
+    return state_.keys.last_timestamp(keys) <= since && !(may_be_unknown && choices_.has_failed_condition);
+  }
+  if (live.empty()) return passes({}, compare);
+  return std::ranges::all_of(live, [&](const KeyWrite* it) { return passes(it->entry, compare); });
+}
+
+Outcome Execution::apply(const machine::StoreOperation& operation) {
+  const auto dispatch = [&]<class Request>(const Request& request) {
+    if constexpr (Request::kWrites) {
+      return write(request);
+    } else {
+      const KeySet& keys = touched_.emplace_back(keys_of(request));
+      return view({keys.space, keys.key}).read(operation);
+    }
+  };
+  return std::visit(dispatch, operation.step->value);
+}
+
+bool Execution::Target::satisfies(const std::optional<std::uint64_t>& revision,
+                                  const std::optional<Bytes>& value) const {
+  if (!before) return revision.value_or(0) == 0 && !value;
+  return revision.value_or(before->revision) == before->revision &&
+         value.value_or(before->value) == before->value;
+}
+
+Execution::Target Execution::target(const KeyName& name, bool returns_previous) {
+  touched_.push_back({name.first, name.second});
+  const StateView current = view(name);
+  const auto before = current.entry(name);
+  return {name,
+          before,
+          current.expiry(name),
+          before ? before->session : std::nullopt,
+          {.existed = before.has_value(),
+           .revision = current.revision(name.first),
+           .previous = returns_previous ? before : std::nullopt}};
+}
+
+std::optional<Expiry> Execution::expiry(const KeyName& name, std::uint64_t ttl_ms,
+                                        std::uint64_t expire_at_ms) {
+  if (ttl_ms == 0 && expire_at_ms == 0) return Expiry{};
+  const std::int64_t from_ms = ttl_ms != 0 ? 0 : moment(name).wall.ns / 1'000'000;
+  const Duration ttl = milliseconds(static_cast<std::int64_t>(ttl_ms + expire_at_ms) - from_ms);
+  if (ttl.ns <= 0) return std::nullopt;
+  return Expiry{moment(name).now + ttl, choices_.received + Duration{ttl.ns * 16 / 17}};
+}
+
+Outcome Execution::put(Target& target, const std::optional<Bytes>& value) {
+  const auto& [space, key] = target.name;
+  store::WriteReply& reply = target.reply;
+  reply.applied = true;
+  reply.timestamp = choices_.timestamp;
+  if (target.is_sequence()) {
+    objects_.sequence_expiries.erase(key);
+    if (value && target.expiry.at.ns != 0) objects_.sequence_expiries[key] = target.expiry;
+    if (!value) objects_.sequences.names().write({}, key, std::nullopt);
+  }
+  if (target.is_sequence() || (!value && !target.before)) return store::result({reply});
+
+  // A failed request reports no timestamp, but its later steps must not take this key for missing.
+  reply.revision = space.empty() ? std::max<std::uint64_t>(reply.timestamp, 1)
+                                 : state_.keys.revision(space, {state_.serial() - 1}) + 1;
+  if (!space.empty()) touched_.push_back({space});
+  KeyWrite added{.entry = {.key = key, .revision = reply.revision, .timestamp = reply.timestamp},
+                 .serial = state_.serial()};
+  if (value) {
+    added.entry.value = *value;
+    added.entry.size = value->size();
+    added.entry.create_revision = target.before ? target.before->create_revision : reply.revision;
+    added.entry.version = target.before ? target.before->version + 1 : 1;
+    added.entry.session = target.session;
+    added.expiry = target.expiry;
+  }
+  state_.keys.writes_to(target.name).push_back(std::move(added));
+  written_.push_back(target.name);
+  return store::result({reply});
+}
+
+void Execution::erase(const KeyName& name) {
+  Target it = target(name);
+  std::ignore = put(it, std::nullopt);
+}
+
+Outcome Execution::write(const store::SetKeyRequest& set) {
+  const machine::Lock* session = set.session ? holder(*set.session) : nullptr;
+  if (set.session && session == nullptr) return failure(ErrorCode::Fenced);
+  const std::string number = set.append_number ? fmt::format("{:0{}}", last_number_, set.digits) : "";
+  Target it = target({set.space, set.key + number}, set.return_previous);
+  if (set.append_number) it.reply.key = it.name.second;
+  if (it.is_sequence() && !set.if_absent) return failure(ErrorCode::WrongType);
+  if ((set.if_absent && it.before) || (set.if_present && !it.before) ||
+      !it.satisfies(set.if_revision, set.if_value))
+    return store::result({it.reply});
+  if (set.keep_value && !it.before) return failure(ErrorCode::NotFound);
+  const auto ends = expiry(it.name, set.ttl_ms, set.expire_at_ms);
+  if (!ends) return put(it, std::nullopt);
+  if (!set.keep_ttl) {
+    it.expiry = *ends;
+    it.session =
+        session == nullptr ? std::nullopt : std::optional(machine::Guard{session->name, session->token});
+  }
+  return put(it, set.keep_value ? it.before->value : set.value);
+}
+
+Outcome Execution::write(const store::DeleteKeyRequest& request) {
+  Target it = target({request.space, request.key}, request.return_previous);
+  const bool accepts_sequence = request.include_sequence && !request.if_revision && !request.if_value;
+  if (it.is_sequence() && !accepts_sequence) return failure(ErrorCode::WrongType);
+  if (it.before && it.satisfies(request.if_revision, request.if_value)) return put(it, std::nullopt);
+  return store::result({it.reply});
+}
+
+Outcome Execution::write(const store::ExtendKeyRequest& extend) {
+  Target it = target({extend.space, extend.key}, extend.return_previous);
+  if (it.is_sequence() && !extend.include_sequence) return failure(ErrorCode::WrongType);
+  const auto ends = expiry(it.name, extend.ttl_ms, extend.expire_at_ms);
+  const bool has_ttl = it.expiry.at.ns != 0;
+  const std::int64_t old_end = has_ttl ? it.expiry.at.ns : INT64_MAX;
+  const std::int64_t new_end = extend.persist ? INT64_MAX : ends.value_or(Expiry{}).at.ns;
+  if (!it.before || (extend.if_ttl && !has_ttl) || (extend.if_no_ttl && has_ttl) ||
+      (extend.if_longer && new_end <= old_end) || (extend.if_shorter && new_end >= old_end))
+    return store::result({it.reply});
+  if (!ends) return put(it, std::nullopt);
+  it.expiry = *ends;
+  return put(it, it.before->value);
+}
+
+Outcome Execution::write(const store::IncrementKeyRequest& increment) {
+  Target it = target({increment.space, increment.key});
+  const auto number = parse_tenths(it.before ? it.before->value.view() : "0");
+  if (it.is_sequence() || !number || (!increment.fractional && !is_int64(number)))
+    return failure(ErrorCode::WrongType);
+  const Tenths sum = *number + *parse_tenths(increment.delta);
+  if (!increment.fractional && !is_int64(sum)) return failure(ErrorCode::Exhausted);
+  it.reply.number = format_tenths(sum);
+  return put(it, Bytes(it.reply.number));
+}
+
+Outcome Execution::add_to_key(const machine::SequenceReserve& reserve) {
+  Outcome added =
+      write(store::IncrementKeyRequest{.key = reserve.name, .delta = std::to_string(reserve.count)});
+  if (!added) return added;
+  const std::int64_t last = std::stoll(store::reply_as<store::WriteReply>(*added)->number);
+  return machine::Reserved{.first = last - (reserve.count - 1), .last = last, .count = reserve.count};
+}
+
+Outcome Execution::write(const store::AppendKeyRequest& append) {
+  Target it = target({append.space, append.key});
+  if (it.is_sequence()) return failure(ErrorCode::WrongType);
+  std::string value(it.before ? it.before->value.view() : "");
+  std::size_t at = append.offset.value_or(value.size());
+  if (at + append.value.size() > store::kValueBytesMax) return failure(ErrorCode::Exhausted);
+  for (const char byte : append.value.view()) {
+    if (at >= value.size()) value.resize(at + 1);
+    value[at++] = byte;
+  }
+  it.reply.size = value.size();
+  if (append.offset && append.value.empty()) return store::result({it.reply});
+  return put(it, Bytes(value));
+}
+
+Outcome Execution::write(const store::DeleteRangeRequest& request) {
+  touched_.push_back(keys_of(request));
+  store::DeleteRangeReply reply{.revision = view({}).revision(request.space)};
+  for (const KeyWrite* found : state_.keys.live(keys_of(request))) {
+    Target it = target({request.space, found->entry.key});
+    std::ignore = put(it, std::nullopt);
+    ++reply.deleted;
+    reply.revision = it.reply.revision;
+    reply.timestamp = it.reply.timestamp;
+    if (request.return_previous) reply.previous.push_back(*it.before);
+  }
+  return store::result({reply});
+}
+
+Outcome Execution::write(const store::CompactRequest& request) {
+  store::CompactRequest& current = objects_.compactions[request.space];
+  if (request.revision > state_.keys.revision(request.space)) return failure(ErrorCode::FutureRevision);
+  if (request.revision != 0) {
+    if (request.revision <= std::max(current.revision, state_.horizon({request.space}).first_read))
+      return failure(ErrorCode::Compacted);
+    current.revision = request.revision;
+  }
+  if (request.manual) current.manual = request.manual;
+  return view({}).read(store::operation({store::GetSpaceRequest{request.space}}));
+}
+
+Outcome Execution::write(const store::Receipt& receipt) const {
+  return store::result({store::ReceiptReply{receipt.response, choices_.timestamp}});
+}
+
+}  // namespace pawl::sim::model

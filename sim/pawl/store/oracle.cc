@@ -1,0 +1,145 @@
+#include "sim/pawl/store/oracle.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/check.h"
+#include "core/machine/commit/footprint.h"
+#include "core/machine/commit/operations.h"
+#include "core/machine/store/operations.h"
+#include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/render.h"
+
+namespace pawl::sim {
+namespace {
+
+/// Such an error says nothing about the data.
+bool is_unavailable(const machine::Outcome& response) {
+  if (response) return false;
+  using enum ErrorCode;
+  const ErrorCode code = response.error().code;
+  return code == NotLeader || code == Overloaded || code == ShuttingDown || code == LeadershipLost ||
+         code == TimedOut;
+}
+
+}  // namespace
+
+void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask) {
+  Call call{node, ask, findings_->now(), {order_.state().serial()}};
+  if (const auto* request = std::get_if<machine::Request>(&ask)) {
+    call.earlier_results = writes_.received(*request);
+    if (!commit::group_of(*request, plan_->options.groups)) uncoordinated_[node].push_back(*request);
+  } else {
+    call.start = start_of(std::get<machine::Query>(ask));
+  }
+  calls_.insert_or_assign(client, std::move(call));
+}
+
+ReadStart StoreOracle::start_of(const machine::Query& query) const {
+  ReadStart start{order_.state().serial()};
+  const auto group = commit::group_of(query, plan_->options.groups);
+  if (!group) return start;
+  const GroupReplay& replay = order_.replay(*group);
+  start.time = replay.context().now;
+  if (const auto* poll = store::request_as<store::ReadEventsRequest>(query)) {
+    const machine::Outcome position =
+        replay.machine().query(store::operation({store::ReadEventsRequest{poll->space}}));
+    start.event_revision = store::reply_as<store::ReadEventsReply>(*position)->revision;
+  }
+  return start;
+}
+
+/// A coordinator numbers its transactions in their order of arrival.
+void StoreOracle::stepped(NodeId node, std::span<const GroupStep> groups) {
+  std::set<SerialOrder::AttemptId> attempts;
+  for (const GroupStep& group : groups) {
+    for (const node::FromClient& input : group.asked) {
+      const auto* request = std::get_if<machine::Request>(&input.content);
+      if (const auto* prepare = request == nullptr ? nullptr : commit::request_as<commit::Prepare>(*request))
+        attempts.emplace(prepare->boot_id, prepare->owner);
+    }
+  }
+  for (const SerialOrder::AttemptId& attempt : attempts) {
+    if (order_.knows(attempt)) continue;
+    std::deque<machine::Request>& waiting = uncoordinated_[node];
+    PAWL_CHECK(!waiting.empty());
+    order_.coordinates(attempt, std::move(waiting.front()));
+    waiting.pop_front();
+  }
+}
+
+void StoreOracle::committed(GroupId group, const LogBook& logs, const node::Status& status,
+                            const SerialOrder::LockObserver& observe) {
+  const GroupReplay& replay = order_.replay(group);
+  if (replay.context().index == logs.committed_last()) return;
+  while (replay.context().index < logs.committed_last()) {
+    order_.apply(group, logs.committed_command(replay.context().index.next()), observe);
+    peak_bytes_ = std::max(peak_bytes_, replay.machine().sequence_bytes());
+  }
+  if (status.applied == logs.committed_last() && !status.is_hollow &&
+      status.digest != replay.machine().digest())
+    findings_->violated(oracle::kDigest, fmt::format("the state at index {} differs from a replay of the log",
+                                                     status.applied.value));
+}
+
+void StoreOracle::answered(const node::ClientReply& reply) {
+  const auto found = calls_.extract(reply.client);
+  if (!found) return findings_->violated(oracle::kSerializable, "a response matches no pending request");
+  const Call& call = found.mapped();
+  ++responses_checked_;
+  check_latency(call);
+  if (const auto* page = reply.outcome ? store::reply_as<store::ReadEventsReply>(*reply.outcome) : nullptr)
+    events_checked_ += page->events.size();
+  const auto* query = std::get_if<machine::Query>(&call.ask);
+  if (query != nullptr && is_unavailable(reply.outcome)) return;
+  const std::string fault = query != nullptr ? check_read(order_.state(), *query, call.start, reply.outcome)
+                                             : check_write(call, reply.outcome);
+  if (fault.empty()) return;
+  findings_->violated(oracle::kSerializable,
+                      fmt::format("node {} responded to {} with {}; {}", call.node.value, to_text(call.ask),
+                                  to_text(reply.outcome), fault),
+                      query != nullptr ? "response to a read" : "response to a write");
+}
+
+std::string StoreOracle::check_write(const Call& call, const machine::Outcome& response) {
+  const auto& request = std::get<machine::Request>(call.ask);
+  // A pin has no visible effect.
+  if (std::holds_alternative<machine::CommitOperation>(request.operation)) return {};
+  const bool is_over_quota = !response && response.error().code == ErrorCode::QuotaExceeded;
+  if (is_over_quota && !may_exceed_quota(request)) return "the quota allows this request";
+  if (is_over_quota || is_unavailable(response)) {
+    if (certainty(response.error().code) == Certainty::DidNotHappen) writes_.count_end(request);
+    return {};
+  }
+  if (writes_.is_replay(request, response) || writes_.take_result(request, call.earlier_results, response))
+    return {};
+  // A leader may renew a lease without an entry.
+  if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
+      renew != nullptr && !request.key)
+    return check_read(order_.state(), machine::LockAwait{renew->name, renew->token}, call.start, response);
+  const machine::Outcome* expected = writes_.last_result(request);
+  return expected == nullptr ? "the model has no such result" : "the model's result is " + to_text(*expected);
+}
+
+bool StoreOracle::may_exceed_quota(const machine::Request& request) const {
+  if (store::request_as<store::DeleteKeyRequest>(request.operation) != nullptr ||
+      store::request_as<store::DeleteRangeRequest>(request.operation) != nullptr)
+    return false;
+  const node::Options& options = plan_->options;
+  return peak_bytes_ + machine::size_bytes(request) >
+         (options.group_minimum ? options.group_minimum->sequence_bytes : options.quota.sequence_bytes);
+}
+
+void StoreOracle::check_latency(const Call& call) const {
+  const Duration limit = plan_->service.store_response;
+  const Duration taken = findings_->now() - std::max(call.received, SimTime{} + plan_->span.warmup);
+  const auto* query = std::get_if<machine::Query>(&call.ask);
+  if (limit == Duration{} || taken <= limit || (query != nullptr && machine::may_wait(*query))) return;
+  findings_->violated(oracle::kService,
+                      fmt::format("{} took {} ms; the limit is {} ms", to_text(call.ask),
+                                  taken.ns / 1'000'000, limit.ns / 1'000'000),
+                      "slow response");
+}
+
+}  // namespace pawl::sim

@@ -1,0 +1,63 @@
+#pragma once
+// Checks every response of a run with store workloads against one model of the whole cluster. It replaces
+// Answers and Routing, which assume that a request belongs to one group.
+
+#include <deque>
+
+#include "sim/pawl/oracle/log_book.h"
+#include "sim/pawl/oracle/step_seen.h"
+#include "sim/pawl/plan.h"
+#include "sim/pawl/store/read_checks.h"
+#include "sim/pawl/store/serial_order.h"
+
+namespace pawl::sim {
+
+class StoreOracle {
+ public:
+  StoreOracle(const Plan& plan, Findings& findings)
+      : plan_(&plan),
+        findings_(&findings),
+        writes_(findings),
+        order_(plan.options.groups, writes_, findings) {}
+  StoreOracle(const StoreOracle&) = delete;
+  StoreOracle& operator=(const StoreOracle&) = delete;
+
+  void booted(NodeId node) { uncoordinated_.erase(node); }
+  void asked(NodeId node, ClientRef client, const node::Ask& ask);
+  // For each step of a node, in this order.
+  void stepped(NodeId node, std::span<const GroupStep> groups);
+  void committed(GroupId group, const LogBook& logs, const node::Status& status,
+                 const SerialOrder::LockObserver& observe);
+  void answered(const node::ClientReply& reply);
+
+  const SerialOrder& order() const { return order_; }
+  std::uint64_t responses_checked() const { return responses_checked_; }
+  std::uint64_t events_checked() const { return events_checked_; }
+
+ private:
+  struct Call {
+    NodeId node;
+    node::Ask ask;
+    SimTime received;
+    ReadStart start;
+    std::size_t earlier_results = 0;
+  };
+  ReadStart start_of(const machine::Query& query) const;
+  std::string check_write(const Call& call, const machine::Outcome& response);
+  bool may_exceed_quota(const machine::Request& request) const;
+  void check_latency(const Call& call) const;
+
+  const Plan* plan_;
+  Findings* findings_;
+  WriteChecks writes_;
+  SerialOrder order_;
+  std::map<ClientRef, Call> calls_;
+  /// Each node's transactions across groups whose first Prepare has not appeared yet.
+  std::map<NodeId, std::deque<machine::Request>> uncoordinated_;
+  /// The most that any group has counted against the quota.
+  std::uint64_t peak_bytes_ = 0;
+  std::uint64_t responses_checked_ = 0;
+  std::uint64_t events_checked_ = 0;
+};
+
+}  // namespace pawl::sim

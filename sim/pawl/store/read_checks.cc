@@ -1,0 +1,140 @@
+#include "sim/pawl/store/read_checks.h"
+
+#include <algorithm>
+
+#include "core/base/marks.h"
+#include "core/machine/store/operations.h"
+#include "sim/pawl/render.h"
+
+namespace pawl::sim {
+namespace {
+
+/// The leader's clock may be later than the one that the model counts from.
+void allow_shorter_ttl(machine::Outcome& expected, const machine::Outcome& response) {
+  const auto* wanted = expected ? store::reply_as<store::GetKeyReply>(*expected) : nullptr;
+  const auto* given = response ? store::reply_as<store::GetKeyReply>(*response) : nullptr;
+  if (wanted == nullptr || given == nullptr || !wanted->entry || !given->entry || given->entry->ttl_ms == 0)
+    return;
+  store::GetKeyReply reply = *wanted;
+  reply.entry->ttl_ms = std::min(reply.entry->ttl_ms, given->entry->ttl_ms);
+  expected = store::result({reply});
+}
+
+struct ReadCheck {
+  model::ClusterState& state;
+  const ReadStart& start;
+  const machine::Outcome& response;
+
+  bool failed_with(ErrorCode code) const { return !response && response.error().code == code; }
+
+  /// The response must be right at some point of the serial order from `first` on.
+  std::string linearizable(const machine::Query& query, std::uint64_t first) const {
+    for (std::uint64_t serial = first;; ++serial) {
+      machine::Outcome expected = model::StateView{state, serial, start.time}.read(query);
+      allow_shorter_ttl(expected, response);
+      if (model::matches(expected, response)) return {};
+      if (serial == state.serial())
+        return "that was never true during the request; the model now has " + to_text(expected);
+    }
+  }
+
+  /// A get or a scan.
+  template <class Read>
+  std::string check(const Read& read) const {
+    const machine::Query query = store::operation({read});
+    const model::KeySet keys = model::keys_of(read);
+    const std::uint64_t timestamp = read.space.empty() ? std::max(read.as_of, read.revision) : read.as_of;
+    if (failed_with(ErrorCode::Compacted)) {
+      const model::Horizon horizon = state.horizon(keys);
+      if (timestamp != 0 ? timestamp < horizon.dropped_timestamp
+                         : read.revision != 0 && read.revision < horizon.first_read)
+        return {};
+    }
+    if (failed_with(ErrorCode::FutureRevision) && timestamp > state.objects[start.serial].timestamp)
+      return {};
+    const auto* reply = response ? store::reply_as<typename Read::Reply>(*response) : nullptr;
+    if (reply == nullptr || (timestamp == 0 && !read.space.empty())) return linearizable(query, start.serial);
+
+    const std::uint64_t snapshot = timestamp != 0 ? timestamp : reply->revision;
+    state.keys.seal(keys, snapshot);
+    if (timestamp == 0 && state.keys.last_timestamp(keys, {start.serial}) > snapshot)
+      return "its revision is below that of a write that had committed before the request";
+    // The response must include every write up to its timestamp, however late that committed.
+    std::uint64_t first = start.serial;
+    for (const model::KeyWrite* write : state.keys.newest(keys, {.timestamp = snapshot}))
+      first = std::max(first, write->serial);
+    PAWL_SOMETIMES("oracle.read-sees-an-older-version", state.keys.last_timestamp(keys) > snapshot);
+    if (timestamp != 0 || state.keys.only_group(keys)) return linearizable(query, first);
+    Read at_snapshot = read;
+    at_snapshot.as_of = snapshot;
+    return linearizable(store::operation({at_snapshot}), first);
+  }
+
+  std::string check_all_groups(const store::SpaceReply& space) const {
+    return space.timestamp < state.objects[start.serial].timestamp
+               ? "its timestamp is below that of a committed write"
+               : "";
+  }
+
+  std::string check(const store::ReadEventsRequest& poll) const {
+    model::KeySet keys = model::keys_of(poll);
+    keys.group = state.keys.only_group(keys).value_or(GroupId{poll.group});
+    if (failed_with(ErrorCode::Compacted) && poll.revision < response.error().revision &&
+        response.error().revision <= state.horizon(keys).first_event)
+      return {};
+    const auto* page = response ? store::reply_as<store::ReadEventsReply>(*response) : nullptr;
+    if (page == nullptr) return "these events are available";
+    if (!page->more && page->revision < start.event_revision) return "the page is stale";
+    const store::Position to{page->revision, page->ordinal};
+    if (page->revision > poll.revision) {
+      if (poll.space.empty())
+        state.keys.seal(keys, page->revision - 1);
+      else if (page->revision > state.keys.revision(poll.space) + 1)
+        return "the page ends in the future";
+    }
+    return check_events(state,
+                        {keys, poll.revision == 0 ? to : store::Position{poll.revision, poll.ordinal}, to,
+                         poll.with_previous},
+                        page->events);
+  }
+};
+
+}  // namespace
+
+std::string check_read(model::ClusterState& state, const machine::Query& query, const ReadStart& start,
+                       const machine::Outcome& response) {
+  const ReadCheck read{state, start, response};
+  if (const auto* get = store::request_as<store::GetKeyRequest>(query)) return read.check(*get);
+  if (const auto* scan = store::request_as<store::ScanKeysRequest>(query)) return read.check(*scan);
+  if (const auto* poll = store::request_as<store::ReadEventsRequest>(query)) return read.check(*poll);
+  const auto* get_space = store::request_as<store::GetSpaceRequest>(query);
+  const auto* space = response ? store::reply_as<store::SpaceReply>(*response) : nullptr;
+  if (get_space != nullptr && space != nullptr && !state.keys.only_group({get_space->space}))
+    return read.check_all_groups(*space);
+  return read.linearizable(query, start.serial);
+}
+
+std::string check_events(const model::ClusterState& state, const EventRange& range,
+                         std::span<const store::Event> events) {
+  if (range.to < range.from) return "the position went back";
+  std::map<store::Position, store::Event> by_position;
+  for (const auto& [name, log] : state.keys.logs()) {
+    if (!range.keys.contains(name, log.group)) continue;
+    for (std::size_t at = 0; at < log.writes.size(); ++at) {
+      const model::KeyWrite& write = log.writes[at];
+      const store::Position position{write.entry.revision, write.ordinal.value_or(UINT32_MAX)};
+      if (position < range.from || position >= range.to) continue;
+      store::Event event{.deleted = write.is_deletion(), .entry = write.entry, .ordinal = position.ordinal};
+      if (range.with_previous && at > 0 && !log.writes[at - 1].is_deletion())
+        event.previous = log.writes[at - 1].entry;
+      if (!write.ordinal) return "the position is past a committed change that the group has not applied yet";
+      if (!by_position.emplace(position, std::move(event)).second) return "two changes share a position";
+    }
+  }
+  store::ReadEventsReply expected;
+  for (auto& [position, event] : by_position) expected.events.push_back(std::move(event));
+  if (std::ranges::equal(expected.events, events)) return {};
+  return "the model has other events: " + to_text(machine::Outcome(store::result({expected})));
+}
+
+}  // namespace pawl::sim

@@ -1,0 +1,82 @@
+#pragma once
+// Merges the committed logs of all groups into one serial order and runs it on the model. A request within a
+// group takes its place when it executes, and a transaction across groups when its Decide commits. Both
+// moments lie between request and response, so agreement with the model proves strict serializability.
+
+#include <set>
+
+#include "core/machine/commit/messages.h"
+#include "core/machine/store/version.h"
+#include "sim/pawl/oracle/committed_entry.h"
+#include "sim/pawl/store/execution.h"
+#include "sim/pawl/store/replay.h"
+#include "sim/pawl/store/write_checks.h"
+
+namespace pawl::sim {
+
+class SerialOrder {
+ public:
+  /// A coordinator's boot ID and its number for one attempt.
+  using AttemptId = std::pair<std::uint64_t, std::uint64_t>;
+  using LockObserver = std::function<void(const CommittedEntry&)>;
+
+  SerialOrder(std::uint64_t groups, WriteChecks& writes, Findings& findings)
+      : findings_(&findings), writes_(&writes), state_{model::KeyHistory(groups)}, replays_(groups) {}
+
+  bool knows(AttemptId attempt) const { return coordinated_.contains(attempt); }
+  void coordinates(AttemptId attempt, machine::Request request) {
+    coordinated_.emplace(attempt, std::move(request));
+  }
+  /// The group's next entry has been committed.
+  void apply(GroupId group, const Command* command, const LockObserver& observe);
+  /// Describes something that an idle cluster must still finish; empty if there is nothing.
+  std::string unfinished_work() const;
+
+  model::ClusterState& state() { return state_; }
+  const model::ClusterState& state() const { return state_; }
+  const GroupReplay& replay(GroupId group) const { return replays_[group.value]; }
+  std::uint64_t commits_across_groups() const { return commits_across_groups_; }
+
+ private:
+  using Executed = GroupReplay::Executed;
+  struct Prepared {
+    model::Moment moment{};
+    commit::Prepare prepare{};
+    commit::Vote vote{};
+  };
+
+  // serial_order.cc
+  void execute(const Executed& done);
+  void execute_in_group(const Executed& done);
+  void decide(const commit::Decide& decision);
+  std::uint64_t timestamp_of(const std::string& name, const auto& answer) const;
+  void commit(model::Execution& execution, const machine::Request* request);
+  model::Moment moment() const;
+
+  // stored_state.cc
+  /// The next version that the group has stored beyond those of the model; null if there is none.
+  const store::Version* next_stored(const model::KeyName& name) const;
+  bool is_due(const model::KeyWrite& write) const;
+  void expire_locks();
+  void expire_keys(const GroupReplay::Step& step);
+  void check_not_early(const model::KeyName& name, const model::Expiry& expiry) const;
+  void check_version(const model::KeyName& name, const store::VersionPtr& version);
+  void check_group_without_holds() const;
+  void check_compaction(const std::string& space);
+  void mismatch(std::string_view what, const model::KeyName& name) const;
+
+  Findings* findings_;
+  WriteChecks* writes_;
+  model::ClusterState state_;
+  std::vector<GroupReplay> replays_;
+  std::map<AttemptId, machine::Request> coordinated_;
+  /// By group and hold number.
+  std::map<std::pair<std::uint64_t, std::uint64_t>, Prepared> prepared_;
+  std::map<model::KeyName, std::vector<store::VersionPtr>> stored_;
+  std::uint64_t commits_across_groups_ = 0;
+  // During apply().
+  GroupId group_;
+  LockObserver observe_locks_;
+};
+
+}  // namespace pawl::sim

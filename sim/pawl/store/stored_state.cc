@@ -1,0 +1,162 @@
+// Checks what a group stores, expires and compacts against the model.
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/marks.h"
+#include "core/machine/commit/ledger.h"
+#include "core/machine/store/key_table.h"
+#include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/store/serial_order.h"
+
+namespace pawl::sim {
+
+void SerialOrder::mismatch(std::string_view what, const model::KeyName& name) const {
+  findings_->violated(oracle::kSerializable,
+                      fmt::format("group {}, entry {}: {}: {:?} in space {:?}", group_.value,
+                                  replay(group_).context().index.value, what, name.second, name.first),
+                      std::string(what));
+}
+
+const store::Version* SerialOrder::next_stored(const model::KeyName& name) const {
+  const auto log = state_.keys.logs().find(name);
+  const std::size_t known = log == state_.keys.logs().end() ? 0 : log->second.writes.size();
+  const auto stored = stored_.find(name);
+  return stored != stored_.end() && stored->second.size() > known ? stored->second[known].get() : nullptr;
+}
+
+bool SerialOrder::is_due(const model::KeyWrite& write) const {
+  return write.expiry.is_due(replay(group_).context().now) ||
+         (write.entry.session && state_.objects.back().holder(*write.entry.session) == nullptr);
+}
+
+void SerialOrder::expire_locks() {
+  for (const auto& [name, lock] : state_.objects.back().locks) {
+    if (state_.keys.group_of({"", name}) != group_ || lock.ends > moment().now ||
+        replay(group_).machine().locks().find({name, lock.token}) != nullptr)
+      continue;
+    model::Execution execution(state_, {});
+    execution.end_lock(name);
+    commit(execution, nullptr);
+    const model::HolderChange change{{name, lock.token}};
+    observe_locks_({.index = replay(group_).context().index, .holders = {&change, 1}});
+  }
+}
+
+/// A hold may delay an expiry, so the model deletes a key that is due only when the group does.
+void SerialOrder::expire_keys(const GroupReplay::Step& step) {
+  std::map<std::uint64_t, std::set<model::KeyName>> by_timestamp;
+  for (const machine::StoreRow& row : step.versions) {
+    if (row.version->count != 0) continue;
+    const bool is_sequence = row.space == store::kSequenceExpiries;
+    const model::KeyName name{is_sequence ? "" : row.space, row.version->key};
+    const model::Expiry expiry = model::StateView{state_, state_.serial(), {}}.expiry(name);
+    const auto live = state_.keys.live({name.first, name.second});
+    const bool expires =
+        is_sequence ? live.empty() && expiry.is_due(moment().now)
+                    : next_stored(name) == row.version.get() && !live.empty() && is_due(*live.front());
+    if (!expires) continue;
+    PAWL_SOMETIMES("oracle.sequence-expires", is_sequence);
+    PAWL_SOMETIMES("oracle.key-ends-with-its-session", !expiry.is_due(moment().now));
+    check_not_early(name, expiry);
+    by_timestamp[is_sequence ? 0 : row.version->timestamp].insert(name);
+  }
+  for (const auto& [timestamp, names] : by_timestamp) {
+    model::Execution execution(state_, {.timestamp = timestamp});
+    for (const model::KeyName& name : names) execution.erase(name);
+    commit(execution, nullptr);
+  }
+}
+
+void SerialOrder::check_not_early(const model::KeyName& name, const model::Expiry& expiry) const {
+  if (expiry.is_due(moment().now) && findings_->now() < expiry.not_before)
+    mismatch("a key expired early in true time", name);
+}
+
+void SerialOrder::check_version(const model::KeyName& name, const store::VersionPtr& version) {
+  std::vector<model::KeyWrite>& writes = state_.keys.writes_to(name);
+  const auto write = std::ranges::find_if(writes, [](const model::KeyWrite& it) { return !it.ordinal; });
+  if (write == writes.end()) return mismatch("a change was stored that no request or expiry explains", name);
+  const store::KeyValue entry{.key = version->key,
+                              .value = version->value,
+                              .revision = version->position.revision,
+                              .create_revision = version->create_revision,
+                              .version = version->count,
+                              .timestamp = version->timestamp,
+                              .session = version->lifetime ? version->lifetime->session : std::nullopt,
+                              .size = version->value.size()};
+  if (entry != write->entry || version->expires() != write->expiry.at)
+    mismatch("a stored version differs from the model's", name);
+  write->ordinal = version->position.ordinal;
+}
+
+/// Only a hold lets a group lag behind the model.
+void SerialOrder::check_group_without_holds() const {
+  for (const auto& [name, log] : state_.keys.logs()) {
+    if (log.group != group_ || log.writes.empty()) continue;
+    if (!log.writes.back().ordinal) mismatch("a committed write was not stored", name);
+    if (is_due(log.writes.back())) mismatch("a key outlived its time to live or its session", name);
+  }
+  const model::Objects& objects = state_.objects.back();
+  const machine::StateMachine& stored = replay(group_).machine();
+  const auto is_here = [&](const std::string& name) { return state_.keys.group_of({"", name}) == group_; };
+  for (const auto& [name, expiry] : objects.sequence_expiries)
+    if (is_here(name) && expiry.is_due(moment().now))
+      mismatch("a sequence outlived its time to live", {"", name});
+  for (const auto& [name, lock] : objects.locks)
+    if (is_here(name) && (lock.ends <= moment().now || stored.locks().find({name, lock.token}) == nullptr))
+      mismatch("a lock did not end with its lease", {"", name});
+  const machine::Query all = machine::SequenceList{.prefix = {}, .limit = kListPageMax};
+  auto expected = std::get<machine::Listed>(*objects.sequences.query(all, {})).sequences;
+  std::erase_if(expected, [&](const machine::Sequence& it) { return !is_here(it.name); });
+  if (expected != std::get<machine::Listed>(*stored.query(all)).sequences)
+    findings_->violated(oracle::kSerializable,
+                        fmt::format("group {}, entry {}: the stored sequences differ from the model's",
+                                    group_.value, replay(group_).context().index.value));
+}
+
+void SerialOrder::check_compaction(const std::string& space) {
+  // More than any one change of the workloads takes.
+  constexpr std::uint64_t kChangeBytesMax = 1500;
+  const machine::StateMachine& stored = replay(group_).machine();
+  const machine::Retention& limits = replay(group_).context().retention;
+  const std::uint64_t bytes = stored.store_usage().history_bytes;
+  if (bytes > limits.history_bytes && !stored.ledger().has_holds())
+    findings_->violated(oracle::kBounds, fmt::format("group {} keeps {} bytes of history; the limit is {}",
+                                                     group_.value, bytes, limits.history_bytes));
+
+  const commit::SpaceHead& head = stored.keys().space(space).head();
+  const model::Horizon before = std::exchange(state_.horizons.at({space, group_}),
+                                              {head.first_read, head.first_event, head.dropped_timestamp});
+  const store::CompactRequest requested = state_.objects.back().compaction(space);
+  if (head.first_event <= std::max(before.first_event, requested.revision)) return;
+  const bool is_old =
+      std::cmp_less(head.dropped_timestamp, moment().wall.ns / 1000 - limits.history_time.ns / 1000);
+  if (requested.manual == true || (!is_old && bytes + kChangeBytesMax <= limits.history_bytes))
+    findings_->violated(
+        oracle::kSerializable,
+        fmt::format("group {} discarded history of space {:?} that it should keep", group_.value, space));
+}
+
+std::string SerialOrder::unfinished_work() const {
+  for (GroupId group; group.value < replays_.size(); group = group.next()) {
+    const commit::Ledger& ledger = replay(group).machine().ledger();
+    if (ledger.has_holds() || !ledger.queue().empty() || !ledger.decisions().empty())
+      return fmt::format("group {} has {} holds, {} queued requests and {} decisions", group.value,
+                         ledger.holds().size(), ledger.queue().size(), ledger.decisions().size());
+  }
+  // A wrong wall clock can turn expire_at_ms into a very long time to live.
+  constexpr Duration kSoon = seconds(5);
+  const auto is_soon = [&](const model::Expiry& it) {
+    return it.at.ns != 0 && it.not_before < findings_->now() + kSoon;
+  };
+  for (const auto& [name, log] : state_.keys.logs())
+    if (!log.writes.empty() && (!log.writes.back().ordinal || is_soon(log.writes.back().expiry)))
+      return fmt::format("key {:?} is still to be stored or to expire", name.second);
+  for (const auto& [name, expiry] : state_.objects.back().sequence_expiries)
+    if (is_soon(expiry)) return fmt::format("sequence {} has not expired", name);
+  return state_.objects.back().locks.empty() ? "" : "a lock has not expired";
+}
+
+}  // namespace pawl::sim

@@ -1,0 +1,150 @@
+// Runs the production WatchHub against one node after another, and checks each batch: its events are exactly
+// the model's changes between the previous cursor and its own.
+
+#include <algorithm>
+
+#include "core/base/marks.h"
+#include "core/client/watch_hub.h"
+#include "sim/pawl/store/generator.h"
+#include "sim/pawl/store/oracle.h"
+#include "sim/pawl/store/workloads.h"
+
+namespace pawl::sim {
+namespace {
+
+class WatchClient {
+ public:
+  explicit WatchClient(PawlSession& me)
+      : me_(me),
+        draw_(me),
+        state_(me.store_oracle().order().state()),
+        groups_(me.run().options.groups),
+        hub_(groups_) {}
+
+  void run() {
+    connect();
+    while (me_.goes_on()) {
+      if (watches_.size() < 3) add(new_watch());
+      exchange();
+      me_.think();
+      if (draw_.chance("watch.reconnects", 4)) connect();
+    }
+  }
+
+ private:
+  struct Watch {
+    /// With the latest cursor.
+    client::WatchSpec spec;
+    std::vector<GroupId> groups;
+    /// Where the next batch must begin in each group; revision 0 before a watch from now is confirmed.
+    std::vector<store::Position> positions;
+    bool is_slow = false;
+  };
+
+  Instant now() const { return {me_.now().ns + 1}; }
+
+  Watch new_watch() {
+    const model::KeySet keys = draw_.chance("watch.key", 25) ? draw_.key() : draw_.range();
+    Watch watch{request_for<client::WatchSpec>(keys), {}, {}, draw_.chance("watch.slow", 30)};
+    watch.spec.with_previous = draw_.chance("store.previous", 50);
+    if (draw_.chance("watch.from_revision", 50)) watch.spec.from_revision = draw_.revision(keys.space);
+    for (GroupId group; group.value < groups_; group = group.next())
+      if (state_.keys.only_group(keys).value_or(group) == group) watch.groups.push_back(group);
+    watch.positions.assign(watch.groups.size(), {watch.spec.from_revision});
+    return watch;
+  }
+
+  void add(Watch watch) {
+    PAWL_SOMETIMES("client.resumes-a-watch", !watch.spec.cursor.empty());
+    last_id_ = last_id_.next();
+    hub_.add(last_id_, watch.spec, now());
+    watches_.emplace(last_id_, std::move(watch));
+  }
+
+  void connect() {
+    host_ = {1 + draw_.below("watch.node", me_.run().hosts)};
+    client::WatchOptions options{.progress_interval = milliseconds(300), .unavailable_timeout = seconds(1)};
+    if (draw_.chance("watch.small_buffer", 50)) options.buffer_bytes = 600;
+    if (draw_.chance("watch.small_tail", 50)) options.tail_bytes = 600;
+    hub_ = client::WatchHub(groups_, options);
+    polls_.clear();
+    for (auto& [id, watch] : std::exchange(watches_, {}))
+      if (!draw_.chance("watch.closes", 20)) add(std::move(watch));
+  }
+
+  void exchange() {
+    std::erase_if(polls_, [&](const auto& poll) {
+      const std::optional<machine::Outcome>& outcome = me_.outcome_of(poll.first);
+      if (outcome) hub_.polled(poll.second, *outcome, now());
+      return outcome.has_value();
+    });
+    for (const auto& [id, watch] : watches_)
+      if (!watch.is_slow || draw_.chance("watch.reads", 15)) hub_.acknowledge(id);
+    const client::WatchOutput output = hub_.take(now());
+    for (const client::WatchPoll& poll : output.polls) {
+      me_.pipe(host_, poll.query);
+      polls_.emplace(me_.newest_call(), poll.id);
+    }
+    for (const client::WatchBatch& batch : output.batches) check(watches_.at(batch.watcher), batch);
+    for (const client::WatchEnd& end : output.ends) {
+      Watch watch = std::move(watches_.extract(end.watcher).mapped());
+      if (end.error.code == ErrorCode::Compacted)
+        check_compacted(watch);
+      else if (end.error.code == ErrorCode::InvalidArgument)
+        me_.blame("a valid watch was refused: " + end.error.detail);
+      else
+        add(std::move(watch));
+    }
+  }
+
+  static model::KeySet keys_in(const Watch& watch, std::size_t lane) {
+    model::KeySet keys = model::keys_of(watch.spec);
+    keys.group = watch.groups[lane];
+    return keys;
+  }
+
+  void check(Watch& watch, const client::WatchBatch& batch) {
+    const auto ends =
+        client::decode_cursor(client::cursor_scope(watch.spec, groups_), watch.groups.size(), batch.cursor);
+    if (!ends) return me_.blame("a watch returned an invalid cursor");
+    PAWL_SOMETIMES("client.watch-delivers-events", !batch.events.empty());
+    watch.spec.cursor = batch.cursor;
+    std::map<GroupId, std::vector<store::Event>> events;
+    for (const store::Event& event : batch.events)
+      events[state_.keys.group_of({watch.spec.space, event.entry->key})].push_back(event);
+    for (std::size_t lane = 0; lane < watch.groups.size(); ++lane) {
+      const store::Position to{(*ends)[lane].revision, (*ends)[lane].ordinal};
+      const store::Position from = std::exchange(watch.positions[lane], to);
+      const std::string fault = check_events(
+          state_, {keys_in(watch, lane), from.revision == 0 ? to : from, to, watch.spec.with_previous},
+          events[watch.groups[lane]]);
+      if (!fault.empty()) me_.blame("a watch delivered a wrong batch: " + fault);
+      if (batch.complete_revision >= to.revision) me_.blame("a watch reported progress beyond its cursor");
+    }
+    if (events.size() > watch.groups.size()) me_.blame("a watch delivered events of other keys");
+  }
+
+  void check_compacted(const Watch& watch) {
+    PAWL_SOMETIMES("client.watch-is-compacted");
+    for (std::size_t lane = 0; lane < watch.groups.size(); ++lane)
+      if (watch.positions[lane].revision < state_.horizon(keys_in(watch, lane)).first_event) return;
+    me_.blame("a watch ended as compacted although its events are available");
+  }
+
+  PawlSession& me_;
+  StoreGenerator draw_;
+  const model::ClusterState& state_;
+  std::uint64_t groups_;
+  client::WatchHub hub_;
+  HostId host_;
+  client::WatchId last_id_;
+  std::map<client::WatchId, Watch> watches_;
+  /// By call number.
+  std::map<std::int64_t, client::PollId> polls_;
+};
+
+}  // namespace
+
+void watcher_script(PawlSession& me) { WatchClient(me).run(); }
+
+}  // namespace pawl::sim

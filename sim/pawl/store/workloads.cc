@@ -1,0 +1,184 @@
+#include "sim/pawl/store/workloads.h"
+
+#include "core/base/marks.h"
+#include "core/base/overloaded.h"
+#include "core/machine/commit/operations.h"
+#include "core/machine/store/operations.h"
+#include "sim/pawl/store/generator.h"
+#include "sim/pawl/store/oracle.h"
+
+namespace pawl::sim {
+namespace {
+
+constexpr Duration kCallTimeout = seconds(1);
+
+/// Sends the operation, sometimes with a guard, and sometimes twice under one idempotency key.
+void submit(PawlSession& me, StoreGenerator& draw, machine::Operation operation) {
+  machine::Request request{std::nullopt, std::move(operation)};
+  const bool may_have_guard = store::request_as<store::CompactRequest>(request.operation) == nullptr;
+  if (may_have_guard && draw.chance("store.guarded", 25)) request.guard = draw.guard();
+  if (draw.chance("store.idempotent", 60)) request.key = me.fresh_key();
+  if (request.key && draw.chance("store.races_itself", 10)) me.ask_and_go_on(request);
+  (void)me.ask(request, kCallTimeout);
+  if (!request.key || !draw.chance("store.repeats", 15)) return;
+  if (const auto* set = store::request_as<store::SetKeyRequest>(request.operation);
+      set != nullptr && draw.chance("store.reuses_key", 30))
+    request.operation = store::operation({store::DeleteKeyRequest{set->space, set->key}});
+  (void)me.ask(request, kCallTimeout);
+}
+
+/// Returns the revision that was read; 0 on failure.
+std::uint64_t read_revision(PawlSession& me, store::Step read) {
+  const machine::Outcome outcome = me.ask(machine::Query(store::operation(std::move(read))), kCallTimeout);
+  if (!outcome) return 0;
+  const auto revision_of = [](const auto& reply) -> std::uint64_t {
+    if constexpr (requires { reply.revision; }) return reply.revision;
+    return 0;
+  };
+  return std::visit(revision_of, std::get<machine::StoreResult>(*outcome).result->value);
+}
+
+/// Reads the keys, now or as of a timestamp, and adds the condition that they stay unchanged.
+bool read_for(machine::Transaction& transaction, PawlSession& me, const model::KeySet& keys,
+              std::uint64_t as_of) {
+  const auto at_snapshot = [&](auto read) {
+    read.as_of = as_of;
+    return store::Step{read};
+  };
+  const std::uint64_t revision =
+      read_revision(me, keys.key.empty() ? at_snapshot(request_for<store::ScanKeysRequest>(keys))
+                                         : at_snapshot(request_for<store::GetKeyRequest>(keys)));
+  auto unchanged = request_for<store::KeyCompare>(keys);
+  unchanged.target = store::Target::UnchangedSince;
+  unchanged.number = static_cast<std::int64_t>(as_of != 0 ? as_of : revision);
+  transaction.conditions.emplace_back(store::condition(unchanged));
+  return revision != 0;
+}
+
+/// An interactive transaction, on the snapshot of the first group that it reads.
+void run_on_snapshot(PawlSession& me, StoreGenerator& draw) {
+  const std::uint64_t snapshot = read_revision(me, {store::GetKeyRequest{.key = draw.root()}});
+  machine::Transaction transaction;
+  if (snapshot == 0 || !read_for(transaction, me, draw.key(), snapshot)) return;
+  if (draw.chance("store.scans", 60) && !read_for(transaction, me, draw.range(), snapshot)) return;
+  me.think();
+  transaction.steps.push_back(draw.write());
+  submit(me, draw, transaction);
+}
+
+/// Acts like a script: reads current values, and after a conflict pins them and computes its writes anew.
+void run_with_receipt(PawlSession& me, StoreGenerator& draw, std::uint64_t id) {
+  constexpr int kAttempts = 4;
+  std::array<std::string, 2> keys;
+  for (std::string& key : keys) key = "{" + draw.root() + "}k";
+  const std::string idempotency_key = me.fresh_key();
+  for (int attempt = 0, conflicts = 0; attempt < kAttempts; ++attempt) {
+    machine::Transaction transaction;
+    transaction.steps.emplace_back(store::operation(
+        {store::Receipt{.key = keys[0], .fingerprint = id, .response = draw.value(), .pin_owner = id}}));
+    for (const std::string& key : keys) {
+      if (!read_for(transaction, me, {"", key}, 0)) return;
+      transaction.steps.emplace_back(
+          store::operation({store::SetKeyRequest{.key = key, .value = draw.value()}}));
+    }
+    me.sleep(me.choices().millis("store.computes", {1, 40}, Quiet::Least));
+    const machine::Request request{idempotency_key, transaction};
+    const machine::Outcome outcome = me.ask(request, kCallTimeout);
+    PAWL_SOMETIMES("client.commits-under-pins", outcome && conflicts > 0);
+    if (outcome && !draw.chance("store.repeats", 20)) return;
+    if (outcome || outcome.error().code != ErrorCode::Conflict) continue;
+    if (++conflicts == kAttempts && me.run().service.store_response != Duration{})
+      me.blame("an optimistic transaction keeps conflicting although it has pinned its keys");
+    for (machine::Request& pin :
+         commit::pins_for(request, me.run().options.groups, {.owner = id, .duration_ms = 300}))
+      (void)me.ask(std::move(pin), kCallTimeout);
+  }
+}
+
+}  // namespace
+
+void key_writer_script(PawlSession& me) {
+  StoreGenerator draw(me);
+  const auto alone = Overloaded{[](const machine::SequenceGet&) -> machine::Operation { std::unreachable(); },
+                                [](const auto& step) -> machine::Operation { return step; }};
+  while (me.goes_on()) {
+    me.think();
+    if (!draw.chance("store.compacts", 4)) {
+      submit(me, draw, std::visit(alone, draw.write()));
+      continue;
+    }
+    store::CompactRequest compact{draw.space()};
+    if (draw.chance("store.sets_mode", 30))
+      compact.manual = draw.chance("store.manual", 50);
+    else
+      compact.revision = draw.revision(compact.space);
+    submit(me, draw, store::operation({compact}));
+  }
+}
+
+void key_reader_script(PawlSession& me) {
+  StoreGenerator draw(me);
+  while (me.goes_on()) {
+    me.think();
+    for (machine::Query query = draw.read();;) {
+      const machine::Outcome outcome = me.ask(query, kCallTimeout);
+      const auto* page = outcome ? store::reply_as<store::ScanKeysReply>(*outcome) : nullptr;
+      if (page == nullptr || page->next.empty() || !draw.chance("store.next_page", 60)) break;
+      store::ScanKeysRequest scan = *store::request_as<store::ScanKeysRequest>(query);
+      scan.start = page->next;
+      scan.revision = page->revision;
+      scan.as_of = 0;
+      query = store::operation({scan});
+    }
+  }
+}
+
+void key_transactions_script(PawlSession& me) {
+  StoreGenerator draw(me);
+  while (me.goes_on()) {
+    me.think();
+    submit(me, draw, draw.transaction());
+  }
+}
+
+void optimistic_script(PawlSession& me) {
+  StoreGenerator draw(me);
+  for (std::uint64_t id = std::uint64_t{me.number()} << 32U; me.goes_on();) {
+    me.think();
+    if (draw.chance("store.receipt", 50))
+      run_with_receipt(me, draw, ++id);
+    else
+      run_on_snapshot(me, draw);
+  }
+}
+
+void sessions_script(PawlSession& me) {
+  StoreGenerator draw(me);
+  while (me.goes_on()) {
+    me.think();
+    const std::string name = draw.root() + "/lock";
+    const Duration lease = kLeaseMin + me.choices().millis("store.lease", {20, 300}, Quiet::Most);
+    const machine::Outcome outcome =
+        me.ask(machine::Request{me.fresh_key(), machine::LockAcquire{name, "", lease}}, kCallTimeout);
+    if (!outcome) continue;
+    const std::uint64_t token = std::get<machine::Locked>(*outcome).lock.token;
+    while (me.goes_on() && draw.chance("store.renews", 50)) {
+      me.think();
+      (void)me.ask(machine::Request{std::nullopt, machine::LockRenew{name, token, lease}}, kCallTimeout);
+    }
+    me.think();
+    if (draw.chance("store.releases", 40))
+      (void)me.ask(machine::Request{std::nullopt, machine::LockRelease{name, token}}, kCallTimeout);
+  }
+}
+
+void read_whole_store(PawlSession& me) {
+  const SerialOrder& order = me.store_oracle().order();
+  for (const SimTime deadline = me.now() + seconds(60); !order.unfinished_work().empty();
+       me.sleep(milliseconds(100)))
+    if (me.now() > deadline) return me.blame("a minute after the last request, " + order.unfinished_work());
+  for (const char* space : {"", "a", "b"})
+    read_revision(me, {store::ScanKeysRequest{.space = space, .limit = 10'000}});
+}
+
+}  // namespace pawl::sim

@@ -1,0 +1,73 @@
+#include "sim/pawl/store/write_checks.h"
+
+#include <fmt/format.h>
+
+#include "core/machine/store/operations.h"
+#include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/render.h"
+#include "sim/pawl/store/cluster_state.h"
+
+namespace pawl::sim {
+
+WriteChecks::Attempts& WriteChecks::attempts_of(const machine::Request& request) {
+  const std::tuple identity{machine::fingerprint(request), request.guard ? request.guard->token : 0,
+                            std::string(machine::sequence_name(request.operation)), request.key.value_or("")};
+  return attempts_.try_emplace(identity, Attempts{findings_->now()}).first->second;
+}
+
+std::size_t WriteChecks::received(const machine::Request& request) {
+  Attempts& attempts = attempts_of(request);
+  ++attempts.received;
+  return attempts.results.size();
+}
+
+void WriteChecks::count_end(const machine::Request& request) {
+  Attempts& attempts = attempts_of(request);
+  if (++attempts.ended <= attempts.received) return;
+  findings_->violated(oracle::kRefused,
+                      fmt::format("{}: executed or definitely refused {} times, but sent only {} times",
+                                  to_text(node::Ask(request)), attempts.ended, attempts.received),
+                      "more ends than attempts");
+}
+
+void WriteChecks::add_result(const machine::Request& request, const machine::Outcome& outcome) {
+  attempts_of(request).results.push_back({outcome});
+}
+
+bool WriteChecks::take_result(const machine::Request& request, std::size_t earlier,
+                              const machine::Outcome& response) {
+  for (Result& result : std::span(attempts_of(request).results).subspan(earlier))
+    if (model::matches(result.outcome, response) && !std::exchange(result.is_taken, true)) return true;
+  return false;
+}
+
+const machine::Outcome* WriteChecks::last_result(const machine::Request& request) {
+  const std::vector<Result>& results = attempts_of(request).results;
+  return results.empty() ? nullptr : &results.back().outcome;
+}
+
+void WriteChecks::remember(const machine::Request& request, machine::Outcome outcome) {
+  if (!request.key) return;
+  if (store::receipt_of(request.operation) != nullptr) {
+    if (!outcome && outcome.error().code == ErrorCode::Conflict) return;
+    if (outcome) std::get<machine::Transacted>(*outcome).answers.resize(1);
+  }
+  records_.try_emplace(*request.key, request.operation, std::move(outcome));
+}
+
+bool WriteChecks::is_replay(const machine::Request& request, const machine::Outcome& response) const {
+  const auto is = [&](ErrorCode code) { return !response && response.error().code == code; };
+  // The sequence scenarios check when a key may be refused for its age.
+  if (request.key && (is(ErrorCode::KeyExpired) || is(ErrorCode::KeyFromFuture) || is(ErrorCode::KeysFull)))
+    return true;
+  if (!is_remembered(request)) return false;
+  const auto& [operation, outcome] = records_.at(*request.key);
+  const store::Receipt* first = store::receipt_of(operation);
+  const store::Receipt* again = store::receipt_of(request.operation);
+  const bool is_same = first != nullptr && again != nullptr ? first->fingerprint == again->fingerprint
+                                                            : operation == request.operation;
+  if (!is_same) return is(ErrorCode::KeyReused);
+  return model::matches(outcome, response) || (outcome && is(ErrorCode::AlreadyDone));
+}
+
+}  // namespace pawl::sim
