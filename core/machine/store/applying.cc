@@ -41,7 +41,10 @@ store::Writer StateMachine::writer(Applying& applying) {
 Outcome StateMachine::change(const StoreOperation& operation, Applying& applying) {
   store::Writer keys = writer(applying);
   Outcome outcome = keys.write(*operation.step);
-  if (keys.deletes_sequence) std::ignore = change(SequenceDelete{operation.name}, applying);
+  if (!keys.deletes_sequence) return outcome;
+  // The map keeps a view of the name, which must not point into the temporary below.
+  if (applying.numbers != nullptr) applying.numbers->try_emplace(root_of(operation.name));
+  std::ignore = change(SequenceDelete{operation.name}, applying);
   return outcome;
 }
 
