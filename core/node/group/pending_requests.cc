@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
+#include "core/machine/commit/operations.h"
 
 namespace pawl::node {
 
@@ -17,8 +18,11 @@ void PendingRequests::on_applied(const raft::Entry& entry, std::vector<machine::
       PAWL_CHECK(waiting.waiters.size() == outcomes.size());
       // The requests of an entry usually have the same source.
       const NodeId peer = waiting.waiters.front().peer;
-      peer == kNobody ? ctx.effects.reply.reserve(outcomes.size())
-                      : ctx.mail_to(peer).reserve(outcomes.size());
+      // A queued request gets no response yet, and would leave the envelope empty.
+      if (peer == kNobody)
+        ctx.effects.reply.reserve(outcomes.size());
+      else if (!outcomes.front() || commit::reply_as<commit::Queued>(*outcomes.front()) == nullptr)
+        ctx.mail_to(peer).reserve(outcomes.size());
       for (std::size_t i = 0; i < outcomes.size(); ++i)
         ctx.respond(waiting.waiters[i], std::move(outcomes[i]));
     } else {
