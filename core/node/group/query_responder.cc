@@ -47,6 +47,10 @@ void QueryResponder::relay(const ForwardedOut::Unanswered& request, ForwardedOut
     PAWL_SOMETIMES("node.follower-is-behind-what-it-is-told-of-a-lock", ctx.state.index() < response.as_of);
     if (ctx.has_applied(response.as_of.next())) response.outcome = leases.evaluate(*query, ctx);
     if (auto news = machine::StateMachine::awaited(*query, response.outcome)) {
+      if (std::holds_alternative<machine::StoreOperation>(*query) &&
+          parked_.count() >= ctx.options.waiting_count_max)
+        return ctx.refuse({.client = request.client}, ErrorCode::Overloaded,
+                          "too many pending requests; retry later");
       PAWL_SOMETIMES("node.follower-keeps-who-waits-for-a-lock");
       return parked_.add(
           ctx.now.monotonic + ctx.options.await_max, *std::move(news),
