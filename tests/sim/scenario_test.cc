@@ -30,6 +30,13 @@ TEST(Scenario, TheSmallestHasDefaults) {
   EXPECT_TRUE(plan.faults.empty());
 }
 
+TEST(Scenario, StoreScriptsRefuseWhatTheirModelLacks) {
+  const std::string store = "title: \"t\"\nclients { script: KEY_WRITER }\n";
+  EXPECT_EQ(error_in(store + "clients { script: WATCHER }"), "none");
+  EXPECT_TRUE(error_in(store + "clients { script: NEXT }").contains("cannot be mixed"));
+  EXPECT_TRUE(error_in(store + "cluster { begins_late_percent: 5 }").contains("do not support"));
+}
+
 TEST(Scenario, RangesAreDrawnWithinTheirBounds) {
   const std::string text = std::string(kSmallestScenario) + "cluster { compaction_keep { min: 3 max: 9 } }";
   const auto scenario = Scenario::parse("f", text);

@@ -106,6 +106,9 @@ void ClaimsKept::count(const NodeStep& step, Leader& leader, bool is_first) {
 
 /// What was given back stays in the book until its lease would have been over in the log.
 void ClaimsKept::check_book(const NodeStep& step, Leader& leader) const {
+  // The book forgets an ended lease only when the requests queued before its end have run.
+  if (step.status.store.queued > 0)
+    for (auto& [at, count] : leader.ended) at = step.now;
   // Meanwhile nobody looks into the book.
   if (step.status.disk_is_full || step.status.raft.is_handing_over) return;
   if (step.status.booked_leases <= leader.claims.size()) return;

@@ -11,6 +11,19 @@
 #include "sim/pawl/store/serial_order.h"
 
 namespace pawl::sim {
+namespace {
+
+/// An upper bound. History is discarded in whole revisions, so it can fall that far below its limit.
+std::uint64_t largest_revision_bytes(const std::map<model::KeyName, std::vector<store::VersionPtr>>& stored) {
+  constexpr std::uint64_t kChangeBytesMax = 1000;
+  std::map<std::uint64_t, std::uint64_t> changes;
+  std::uint64_t most = 0;
+  for (const auto& [name, versions] : stored)
+    for (const store::VersionPtr& version : versions) most = std::max(most, ++changes[version->timestamp]);
+  return most * kChangeBytesMax;
+}
+
+}  // namespace
 
 void SerialOrder::mismatch(std::string_view what, const model::KeyName& name) const {
   findings_->violated(oracle::kSerializable,
@@ -117,8 +130,6 @@ void SerialOrder::check_group_without_holds() const {
 }
 
 void SerialOrder::check_compaction(const std::string& space) {
-  // More than any one change of the workloads takes.
-  constexpr std::uint64_t kChangeBytesMax = 1500;
   const machine::StateMachine& stored = replay(group_).machine();
   const machine::Retention& limits = replay(group_).context().retention;
   const std::uint64_t bytes = stored.store_usage().history_bytes;
@@ -133,7 +144,8 @@ void SerialOrder::check_compaction(const std::string& space) {
   if (head.first_event <= std::max(before.first_event, requested.revision)) return;
   const bool is_old =
       std::cmp_less(head.dropped_timestamp, moment().wall.ns / 1000 - limits.history_time.ns / 1000);
-  if (requested.manual == true || (!is_old && bytes + kChangeBytesMax <= limits.history_bytes))
+  if (requested.manual == true ||
+      (!is_old && bytes + largest_revision_bytes(stored_) <= limits.history_bytes))
     findings_->violated(
         oracle::kSerializable,
         fmt::format("group {} discarded history of space {:?} that it should keep", group_.value, space));
