@@ -1,3 +1,7 @@
+add_library(pawl_generated INTERFACE)
+target_include_directories(pawl_generated SYSTEM INTERFACE ${CMAKE_BINARY_DIR})
+add_dependencies(pawl_generated pawl_generate)
+
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/store/messages.cc ${CMAKE_CURRENT_BINARY_DIR}/commit/messages.cc)
 pawl_core_library(pawl_machine counting.cc fingerprint.cc quota.cc restore.cc root_table.cc roots.cc row.cc row_changes.cc slot.cc state_machine.cc stored_state.cc transaction.cc validate.cc
              locks/digest.cc locks/lock_table.cc locks/locking.cc locks/validate.cc

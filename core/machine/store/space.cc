@@ -32,10 +32,7 @@ std::deque<Change>::const_iterator Space::history_from(Position position) const 
                                       [&](const Change& it) { return it.current->position < position; });
 }
 
-const Version* Space::newest(std::string_view key) const {
-  const auto slot = index_.find(key);
-  return slot == index_.end() ? nullptr : slot->newest.get();
-}
+const Version* Space::newest(std::string_view key) const { return index_.find(index_.locate(key), key); }
 
 const Version* Space::at_revision(const Version* newest, std::uint64_t revision) {
   while (newest != nullptr && newest->position.revision > revision) newest = newest->previous;
@@ -54,9 +51,8 @@ void Space::account(const Version* added, const Version* removed) {
 }
 
 Change Space::index(Version version, bool is_stored) {
-  const auto slot = index_.lower_bound(std::string_view(version.key));
-  const bool is_indexed = slot != index_.end() && slot->newest->key == version.key;
-  version.previous = is_indexed ? slot->newest.get() : nullptr;
+  const KeyIndex::Place place = index_.locate(version.key);
+  version.previous = index_.find(place, version.key);
   if (!is_stored && version.count != 0) {
     const Version* before = if_live(version.previous);
     version.count = before == nullptr ? 1 : before->count + 1;
@@ -64,10 +60,10 @@ Change Space::index(Version version, bool is_stored) {
   }
   account(&version, version.previous);
   Change change{std::make_shared<const Version>(std::move(version)), nullptr};
-  if (is_indexed)
-    change.previous = std::exchange(slot->newest, change.current);
+  if (change.current->previous != nullptr)
+    change.previous = index_.replace(place, change.current);
   else
-    index_.insert(slot, Slot{change.current});
+    index_.insert(place, change.current);
   return change;
 }
 
@@ -95,11 +91,11 @@ void Space::undo(const Change& change) {
   history_bytes_ -= memory_of(change);
   history_.erase(history_from(change.current->position));
   account(change.previous.get(), change.current.get());
-  const auto slot = index_.find(std::string_view(change.current->key));
+  const KeyIndex::Place place = index_.locate(change.current->key);
   if (change.previous)
-    slot->newest = change.previous;
+    index_.replace(place, change.previous);
   else
-    index_.erase(slot);
+    index_.erase(place);
 }
 
 Change Space::drop_oldest() {
@@ -108,8 +104,8 @@ Change Space::drop_oldest() {
   history_bytes_ -= memory_of(change);
   const Version& dropped = *change.current;
   if (dropped.count == 0) {
-    const auto slot = index_.find(std::string_view(dropped.key));
-    if (slot->newest->position == dropped.position) index_.erase(slot);
+    const KeyIndex::Place place = index_.locate(dropped.key);
+    if (index_.find(place, dropped.key) == &dropped) index_.erase(place);
   }
   head_.dropped_revision = dropped.position.revision;
   head_.dropped_ordinal = dropped.position.ordinal;

@@ -4,11 +4,11 @@
 
 #include <cstdint>
 #include <deque>
-#include <set>
 #include <string_view>
 #include <utility>
 
 #include "core/machine/commit/messages.h"
+#include "core/machine/store/key_index.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/store/version.h"
 
@@ -37,8 +37,9 @@ class Space {
   const Version* newest(std::string_view key) const;
   /// Calls `visit` with the newest version of each key, deletions included, until it returns false.
   void for_each(const KeyRange& range, const auto& visit) const {
-    for (auto it = index_.lower_bound(std::string_view(range.start)); it != index_.end(); ++it)
-      if ((!range.end.empty() && it->newest->key >= range.end) || !visit(it->newest)) return;
+    index_.for_each(index_.locate(range.start), [&](const VersionPtr& it) {
+      return (range.end.empty() || it->key < range.end) && visit(it);
+    });
   }
   /// The key at a revision that is not compacted; null if it did not exist.
   static const Version* at_revision(const Version* newest, std::uint64_t revision);
@@ -54,22 +55,11 @@ class Space {
   Change drop_oldest();
 
  private:
-  struct Slot {
-    /// Replacing it keeps the key, and so the order.
-    mutable VersionPtr newest;
-  };
-  struct ByKey {
-    using is_transparent = void;  // NOLINT(readability-identifier-naming)
-    static std::string_view key_of(const Slot& slot) { return slot.newest->key; }
-    static std::string_view key_of(std::string_view key) { return key; }
-    bool operator()(const auto& left, const auto& right) const { return key_of(left) < key_of(right); }
-  };
-
   Change index(Version version, bool is_stored);
   void account(const Version* added, const Version* removed);
 
   commit::SpaceHead head_;
-  std::set<Slot, ByKey> index_;
+  KeyIndex index_;
   std::deque<Change> history_;
   std::uint64_t key_count_ = 0;
   std::uint64_t key_bytes_ = 0;

@@ -27,7 +27,3 @@ add_custom_command(
   DEPENDS pawl-generator ${protos}
   COMMENT "Generating the store's types")
 add_custom_target(pawl_generate DEPENDS ${outputs})
-
-add_library(pawl_generated INTERFACE)
-target_include_directories(pawl_generated SYSTEM INTERFACE ${CMAKE_BINARY_DIR})
-add_dependencies(pawl_generated pawl_generate)
