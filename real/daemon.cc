@@ -342,7 +342,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   std::optional<resp::Server> resp_server;
   if (*resp_acceptor) {
     log.info("server listens for Redis clients address={}", text_of(local_address(**resp_acceptor)));
-    resp_server.emplace(host, std::move(**resp_acceptor), edges.resp, log);
+    resp_server.emplace(host, api_ports.gateway(), std::move(**resp_acceptor), edges.resp, log);
     host.add(*resp_server);
   }
   std::optional<http::Server> http_server;

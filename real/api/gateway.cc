@@ -6,6 +6,7 @@
 #include <thread>
 #include <utility>
 
+#include "real/api/scripts.h"
 #include "real/api/watches.h"
 
 namespace pawl::real::api {
@@ -35,7 +36,10 @@ void Gateway::change(const Settings& settings) {
       {.total_bytes = settings.watch_bytes_max, .unread_timeout = settings.unread_timeout});
 }
 
-void Gateway::retire() { worker_->watches.retire(); }
+void Gateway::retire() {
+  worker_->watches.retire();
+  script_runner_.retire();
+}
 
 void Gateway::stop() {
   worker_->loop.stop();
@@ -62,6 +66,10 @@ void Gateway::order(const CallContext& /*context*/, Order order, std::function<v
 Cancel Gateway::watch(const CallContext& /*context*/, client::WatchSpec spec,
                       std::shared_ptr<ReplySink> sink) {
   return worker_->watches.start(std::move(spec), std::move(sink));
+}
+
+void Gateway::run_script(const CallContext& context, scripts::Job job, scripts::Runner::Done done) {
+  script_runner_.submit(std::move(job), script_backend(*this, context), std::move(done));
 }
 
 void Gateway::run_after(Duration delay, std::function<void()> task) {

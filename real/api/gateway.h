@@ -9,6 +9,7 @@
 
 #include "core/client/watch_selection.h"
 #include "real/api/call.h"
+#include "real/scripts/runner.h"
 
 namespace pawl::real::api {
 
@@ -28,7 +29,7 @@ class Gateway {
   void open(Edge& edge) { edge_.store(&edge, std::memory_order_release); }
   /// Null before open().
   Edge* edge() const { return edge_.load(std::memory_order_acquire); }
-  /// Ends all watches with ShuttingDown, and refuses new ones.
+  /// Ends all watches and scripts with ShuttingDown, and refuses new ones.
   void retire();
   /// Joins the thread. Streams that are still open never finish.
   void stop();
@@ -40,6 +41,9 @@ class Gateway {
 
   /// Writes WatchReply messages to `sink`.
   Cancel watch(const CallContext& context, client::WatchSpec spec, std::shared_ptr<ReplySink> sink);
+  /// The job's reads and its commit go through submit(), with `context`.
+  void run_script(const CallContext& context, scripts::Job job, scripts::Runner::Done done);
+  scripts::Runner& script_runner() { return script_runner_; }
   /// Runs `task` on the gateway's thread.
   void run_after(Duration delay, std::function<void()> task);
 
@@ -48,6 +52,7 @@ class Gateway {
 
   std::atomic<Edge*> edge_ = nullptr;
   std::unique_ptr<Worker> worker_;
+  scripts::Runner script_runner_;
 };
 
 }  // namespace pawl::real::api

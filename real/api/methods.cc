@@ -11,6 +11,7 @@
 #include "core/wire/transactions.pb.h"
 #include "real/api/cluster.h"
 #include "real/api/lock_stream.h"
+#include "real/api/scripts.h"
 #include "real/api/transactions.h"
 
 namespace pawl::real::api {
@@ -169,6 +170,7 @@ UnaryHandler unary_handler(const pb::MethodDescriptor& method) {
       {v1::TxnRequest::descriptor(), serve_txn},           {v1::BeginRequest::descriptor(), serve_begin},
       {v1::ExecuteRequest::descriptor(), serve_execute},   {v1::CommitRequest::descriptor(), serve_commit},
       {v1::RollbackRequest::descriptor(), serve_rollback}, {v1::StatusRequest::descriptor(), serve_status},
+      {v1::RunScriptRequest::descriptor(), serve_script},
   };
   const pb::Descriptor* input = method.input_type();
   const pb::Descriptor* output = method.output_type();
@@ -228,7 +230,8 @@ std::span<const Method> methods() {
 
 std::span<const pb::ServiceDescriptor* const> table_services() {
   static const std::array all{v1::Step::descriptor()->file()->FindServiceByName("Store"),
-                              v1::BeginRequest::descriptor()->file()->FindServiceByName("Transactions")};
+                              v1::BeginRequest::descriptor()->file()->FindServiceByName("Transactions"),
+                              v1::RunScriptRequest::descriptor()->file()->FindServiceByName("Scripts")};
   return all;
 }
 

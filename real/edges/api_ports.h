@@ -25,6 +25,7 @@ class ApiPorts {
     return {};
   }
 
+  api::Gateway& gateway() { return *gateway_; }
   std::uint16_t grpc_port() const { return grpc_ ? grpc_->address().port : std::uint16_t{0}; }
 
   void attach(Host& host, const Log& log) {
@@ -54,6 +55,7 @@ class ApiPorts {
   /// Call when the host has stopped, and before it is destroyed.
   void stop() {
     gateway_->retire();
+    gateway_->script_runner().stop();
     if (grpc_) grpc_->stop();
     if (rest_) rest_->stop();
     gateway_->stop();

@@ -33,7 +33,7 @@ FMT = ("fmt/",)
 COMMAND_LINE = ("CLI/",)
 JSON = ("nlohmann/",)
 TESTING = ("gtest/", "gmock/", "rapidcheck.h", "rapidcheck/")
-REAL_HEADERS = ("absl/", "boost/", "rocksdb/", "grpc/", "grpcpp/", "openssl/", "editline/", "spdlog/")
+REAL_HEADERS = ("absl/", "boost/", "rocksdb/", "grpc/", "grpcpp/", "openssl/", "editline/", "spdlog/", "lua")
 
 PROTOBUF_LIB = (r"protobuf::libprotobuf(-lite)?",)
 FMT_LIB = (r"fmt::fmt(-header-only)?",)
@@ -42,7 +42,7 @@ JSON_LIB = (r"nlohmann_json(::nlohmann_json)?",)
 THREADS_LIB = (r"Threads::Threads", r"pthread")
 REAL_LIBS = (
     r"Boost::\w+", r"gRPC::grpc\+\+(_reflection)?", r"RocksDB::rocksdb(-shared)?", r"rocksdb", r"OpenSSL::\w+",
-    r"PkgConfig::\w+", r"jemalloc", r"spdlog::spdlog", r"absl::\w+",
+    r"PkgConfig::\w+", r"jemalloc", r"spdlog::spdlog", r"absl::\w+", r"lua5\.1-\w+",
 )
 
 CORE = ("core/base", "core/clock", "core/birth", "core/raft", "core/machine", "core/node", "core/client", "core/wire",

@@ -14,7 +14,7 @@
 
 namespace pawl::real::resp {
 
-class Conversation final : private NodeSide, private Clients, private Touched {
+class Conversation final : private NodeSide, private Clients, private Touched, private scripts::Backend {
  public:
   struct Asked {
     Waiter waiter;
@@ -78,6 +78,10 @@ class Conversation final : private NodeSide, private Clients, private Touched {
   std::vector<Asked> asked;
   /// What the node says to everything instead; with NotLeader it names the leader of `view`.
   std::optional<ErrorCode> refusal;
+  /// Applied once, between a script's reads and its commit.
+  std::optional<machine::Request> before_script_commit;
+  /// The next commit of a script is applied, but times out.
+  bool loses_script_commit = false;
 
  private:
   machine::Outcome apply(const machine::Request& request) {
@@ -117,6 +121,20 @@ class Conversation final : private NodeSide, private Clients, private Touched {
   std::optional<std::size_t> value_size(std::string_view /*key*/) const override {
     return replica_value_size;
   }
+  scripts::Runner& script_runner() override { return script_runner_; }
+  void run_script(scripts::Job job, scripts::Runner::Done done) override {
+    scripts::Controls controls;
+    done(scripts::run_job(job, *this, controls));
+  }
+
+  machine::Outcome submit(node::Ask content) override {
+    if (const auto* query = std::get_if<machine::Query>(&content)) return look(*query);
+    if (const auto request = std::exchange(before_script_commit, {})) std::ignore = apply(*request);
+    machine::Outcome outcome = apply(std::get<machine::Request>(content));
+    if (std::exchange(loses_script_commit, false)) return std::unexpected(Error{ErrorCode::TimedOut, "lost"});
+    return outcome;
+  }
+  Instant deadline() const override { return kNever; }
 
   std::vector<ClientFacts> clients() const override { return {session_->facts()}; }
   std::optional<ClientFacts> client(std::uint64_t id) const override {
@@ -134,6 +152,7 @@ class Conversation final : private NodeSide, private Clients, private Touched {
   machine::StateMachine machine_;
   machine::ApplyContext context_;
   ClientCounts counts_;
+  scripts::Runner script_runner_;
   std::string unread_;
   std::string out_;
   Asks asks_{*this, *this, Budget(32U << 20U, 256U << 20U), false, machine::OnMissing::Create};

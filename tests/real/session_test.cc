@@ -186,6 +186,23 @@ TEST_F(Sessions, SubcommandsCountTheirWordsAsRedisDoes) {
   }
 }
 
+TEST_F(Sessions, AScriptRunsAgainAfterAConflictButNotAfterAnUnknownOutcome) {
+  const std::string script = R"lua(EVAL "return redis.call('incr', 'a')" 0)lua";
+  one_.before_script_commit = {{}, machine::SequenceReserve{"a", 10, machine::OnMissing::Create}};
+  EXPECT_EQ(say(script), ":11");
+  one_.loses_script_commit = true;
+  EXPECT_THAT(say(script), StartsWith("-TIMEDOUT it may have happened"));
+  EXPECT_EQ(say("GET a"), "12");
+}
+
+TEST_F(Sessions, AScriptsErrorIsNotReportedIfItsReadsWereStale) {
+  for (const std::string failure : {"error('no')", "string.rep('x', 1e4):rep(1e5)"}) {
+    say("DEL a");
+    one_.before_script_commit = {{}, machine::SequenceReserve{"a", 1, machine::OnMissing::Create}};
+    EXPECT_EQ(say("EVAL \"return redis.call('mget', 'a', 'b')[1] or " + failure + "\" 0"), "1");
+  }
+}
+
 TEST_F(Sessions, WhatChangesNothingMayStandInAMulti) {
   EXPECT_EQ(say("MULTI;INCR a;CLIENT ID;INFO cluster;ECHO x;EXEC"),
             "+OK +QUEUED +QUEUED +QUEUED +QUEUED [:1 :1 # Cluster\r\ncluster_enabled:1\r\n x]");

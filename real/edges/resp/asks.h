@@ -79,6 +79,7 @@ class Asks final : public Asker {
   bool are_leaders_awaited() const { return !awaiting_leaders_.empty(); }
   void look_for_leaders(Instant now);
 
+  NodeSide& node() { return node_; }
   NodeStatus status() const { return node_.status(); }
   std::uint64_t group_count() const { return node_.group_count(); }
   bool redirects() const { return redirects_; }

@@ -10,6 +10,7 @@
 #include "core/node/effects.h"
 #include "real/host/edge.h"
 #include "real/host/waiters.h"
+#include "real/scripts/runner.h"
 
 namespace pawl::real::resp {
 
@@ -29,6 +30,9 @@ class NodeSide {
   virtual bool has_store() const = 0;
   /// The length of a key's value in the local replica, which may lag; none without a replica.
   virtual std::optional<std::size_t> value_size(std::string_view key) const = 0;
+  virtual scripts::Runner& script_runner() = 0;
+  /// `done` is called on the loop's thread.
+  virtual void run_script(scripts::Job job, scripts::Runner::Done done) = 0;
 
  protected:
   ~NodeSide() = default;

@@ -228,6 +228,13 @@ bool Pipeline::submit(node::Ask& content, std::shared_ptr<Continuation> then, Su
   return true;
 }
 
+AnswerNumber Pipeline::block() {
+  const AnswerNumber number = responder_.answers().expect();
+  add_pending(Kind::Change, 0);
+  is_blocked_ = true;
+  return number;
+}
+
 bool Pipeline::list(std::shared_ptr<Continuation> then, machine::Query first) {
   if (responder_.pending_count() > 0 || !asks_.may_list(responder_.shared_from_this())) return false;
   asked_kind_ = Kind::Look;

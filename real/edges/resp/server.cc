@@ -1,7 +1,9 @@
 #include "real/edges/resp/server.h"
 
 #include <algorithm>
+#include <boost/asio/post.hpp>
 #include <utility>
+#include "real/api/gateway.h"
 
 #include "core/machine/requests/request_key.h"
 #include "core/machine/store/key_table.h"
@@ -31,8 +33,11 @@ constexpr Duration kLeaderLookInterval = milliseconds(2);
 
 }  // namespace
 
-Server::Server(Host& host, boost::asio::ip::tcp::acceptor acceptor, const Settings& settings, const Log& log)
+Server::Server(Host& host, api::Gateway& gateway, boost::asio::ip::tcp::acceptor acceptor,
+               const Settings& settings, const Log& log)
     : host_(host),
+      gateway_(gateway),
+      loop_(acceptor.get_executor()),
       log_(log),
       acceptor_(std::move(acceptor), "Redis clients", log,
                 [this](boost::asio::ip::tcp::socket socket) { on_accepted(std::move(socket)); }),
@@ -55,6 +60,14 @@ void Server::change(const Settings& settings) {
   const std::size_t held = asks_.budget().held();
   asks_.budget() = settings.budget;
   asks_.budget().change(0, held);
+}
+
+scripts::Runner& Server::script_runner() { return gateway_.script_runner(); }
+
+void Server::run_script(scripts::Job job, scripts::Runner::Done done) {
+  gateway_.run_script({}, std::move(job), [loop = loop_, done = std::move(done)](scripts::JobResult result) {
+    boost::asio::post(loop, [done, result = std::move(result)]() mutable { done(std::move(result)); });
+  });
 }
 
 void Server::on_accepted(boost::asio::ip::tcp::socket socket) {

@@ -16,6 +16,10 @@
 #include "real/host/host.h"
 #include "real/net/acceptor.h"
 
+namespace pawl::real::api {
+class Gateway;
+}
+
 namespace pawl::real::resp {
 
 class Server final : public TurnHook, public Clients, private NodeSide {
@@ -33,7 +37,8 @@ class Server final : public TurnHook, public Clients, private NodeSide {
     Duration keepalive;
   };
   /// `acceptor` listens for clients.
-  Server(Host& host, boost::asio::ip::tcp::acceptor acceptor, const Settings& settings, const Log& log);
+  Server(Host& host, api::Gateway& gateway, boost::asio::ip::tcp::acceptor acceptor, const Settings& settings,
+         const Log& log);
   ~Server() override;
 
   void start();
@@ -64,6 +69,8 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   bool can_serve() const override { return host_.meter().can_serve(read_monotonic()); }
   bool has_store() const override { return has_store_; }
   std::optional<std::size_t> value_size(std::string_view key) const override;
+  scripts::Runner& script_runner() override;
+  void run_script(scripts::Job job, scripts::Runner::Done done) override;
 
   void on_accepted(boost::asio::ip::tcp::socket socket);
   /// False: nobody can, for the next milliseconds.
@@ -76,6 +83,8 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   void check_deadlines(Instant now);
 
   Host& host_;
+  api::Gateway& gateway_;
+  boost::asio::any_io_executor loop_;
   Log log_;
   Acceptor acceptor_;
   std::size_t connections_max_;

@@ -126,6 +126,8 @@ bool Session::run(const Command& command) {
   if (!facts->takes(command.size())) return transactions_.complain(wrong_arity(*facts));
   client_.last_command = facts->name;
   if (facts->group == "transactions") return transactions_.run(command);
+  if (facts->name.starts_with("eval") && !asks_.has_store()) return refuse_without_store(*facts);
+  if (facts->group == "scripting") return scripts_.run(command, *facts, transactions_);
   if (is_key_command(facts->name) && (asks_.has_store() || !is_sequence_command(name)))
     return run_key_command(command, *facts);
   if (!is_sequence_command(name)) return run_own(command, *facts);
@@ -134,13 +136,16 @@ bool Session::run(const Command& command) {
   return read ? pipeline_.ask(*std::move(read)) : responder_->say_error(read.error());
 }
 
-bool Session::run_key_command(const Command& command, const CommandFacts& facts) {
-  if (!asks_.has_store() && !asks_.status().lineage.waiting.empty())
+bool Session::refuse_without_store(const CommandFacts& facts) {
+  if (!asks_.status().lineage.waiting.empty())
     return transactions_.complain("LOADING this node is not a member of a cluster yet: try again");
-  if (!asks_.has_store())
-    return transactions_.complain(
-        "UNSUPPORTED " + upper(facts.name) +
-        " needs feature level 2: upgrade every node, then run `pawl upgrade finalize`");
+  return transactions_.complain(
+      "UNSUPPORTED " + upper(facts.name) +
+      " needs feature level 2: upgrade every node, then run `pawl upgrade finalize`");
+}
+
+bool Session::run_key_command(const Command& command, const CommandFacts& facts) {
+  if (!asks_.has_store()) return refuse_without_store(facts);
   auto read = read_key_command(facts, command.arguments(), asks_.on_missing());
   if (!read) return transactions_.complain(read.error());
   return transactions_.is_open() ? transactions_.queue(*std::move(read)) : pipeline_.ask(*std::move(read));

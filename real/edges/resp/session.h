@@ -73,6 +73,7 @@ class Session {
   /// False, here and below: not now; the command is to be looked at again.
   bool run(const Command& command);
   bool run_key_command(const Command& command, const CommandFacts& facts);
+  bool refuse_without_store(const CommandFacts& facts);
   bool run_own(const Command& command, const CommandFacts& facts);
   bool dispatch_own(const Command& command, std::string_view name);
   bool ping(const Command& command);
@@ -83,7 +84,8 @@ class Session {
   ClientState client_;
   Turn turn_{*responder_};
   Pipeline pipeline_{asks_, *responder_};
-  TransactionCommands transactions_{asks_, *responder_, pipeline_};
+  ScriptCommands scripts_{asks_, *responder_, pipeline_};
+  TransactionCommands transactions_{asks_, *responder_, pipeline_, scripts_};
   Subscriptions subscriptions_{*responder_, asks_.budget()};
   ServerCommands server_{asks_, *responder_, pipeline_};
   /// Fewer bytes hold no whole command.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/base/overloaded.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -121,6 +122,14 @@ bool add_missing(std::string& out, Shape shape, Protocol protocol) {
   }
 }
 
+machine::Outcome outcome_of(const machine::StepAnswer& answer) {
+  return std::visit(Overloaded{[](const machine::Missing&) -> machine::Outcome {
+                                 return std::unexpected(Error{ErrorCode::NotFound, "no such sequence"});
+                               },
+                               [](const auto& it) -> machine::Outcome { return it; }},
+                    answer);
+}
+
 }  // namespace
 
 void add_outcome(std::string& out, Shape shape, const machine::Outcome& outcome, Protocol protocol) {
@@ -172,6 +181,16 @@ void add_joined(std::string& out, Join join, std::span<const std::string> parts)
   }
   if (join == Join::Array) add_array(out, parts.size());
   for (const std::string& part : parts) out += part;
+}
+
+void add_step_answers(std::string& out, Shape shape, Join join, std::span<const machine::StepAnswer> answers,
+                      Protocol protocol) {
+  if (join == Join::Last || (answers.size() == 1 && join == Join::Each))
+    return add_outcome(out, shape, outcome_of(answers.back()), protocol);
+  std::vector<std::string> parts;
+  for (const machine::StepAnswer& answer : answers)
+    add_outcome(parts.emplace_back(), shape, outcome_of(answer), protocol);
+  add_joined(out, join, parts);
 }
 
 }  // namespace pawl::real::resp

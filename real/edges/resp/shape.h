@@ -45,4 +45,8 @@ void add_outcome(std::string& out, Shape shape, const machine::Outcome& outcome,
 /// belong together is the answer of all.
 void add_joined(std::string& out, Join join, std::span<const std::string> parts);
 
+/// Appends the reply of a command that ran as steps of a transaction.
+void add_step_answers(std::string& out, Shape shape, Join join, std::span<const machine::StepAnswer> answers,
+                      Protocol protocol);
+
 }  // namespace pawl::real::resp

@@ -5,7 +5,6 @@
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
-#include "core/base/overloaded.h"
 #include "real/edges/resp/asks.h"
 #include "real/edges/resp/key_answer.h"
 #include "real/edges/resp/transaction_commands.h"
@@ -24,14 +23,6 @@ std::size_t held_bytes_of(const machine::Step& step) {
   if (const auto* operation = std::get_if<machine::StoreOperation>(&step))
     return kStepBytes + machine::size_bytes(machine::Request{{}, *operation});
   return kStepBytes + std::visit([](const auto& it) { return it.name.size(); }, step);
-}
-
-machine::Outcome outcome_of(const machine::StepAnswer& answer) {
-  return std::visit(Overloaded{[](const machine::Missing&) -> machine::Outcome {
-                                 return std::unexpected(Error{ErrorCode::NotFound, "no such sequence"});
-                               },
-                               [](const auto& it) -> machine::Outcome { return it; }},
-                    answer);
 }
 
 const machine::Transacted& transacted(const machine::Outcome& outcome) {
@@ -95,6 +86,13 @@ std::expected<void, std::string> TransactionQueue::add(KeyCommand command) {
   return {};
 }
 
+void TransactionQueue::add(scripts::Script script) {
+  if (is_spoilt()) return;
+  has_scripts_ = true;
+  held_bytes_ += kStepBytes + script.size_bytes();
+  plan_.push_back({.text = {}, .script = std::make_shared<const scripts::Script>(std::move(script))});
+}
+
 void TransactionQueue::add(std::string text) {
   if (is_spoilt()) return;
   held_bytes_ += kStepBytes + text.size();
@@ -112,20 +110,14 @@ void add_planned(std::string& out, const std::vector<PlannedAnswer>& plan, const
                  Protocol protocol) {
   std::size_t at = 0;
   for (const PlannedAnswer& one : plan) {
-    if (one.reply) {
-      one.reply(out, results_of(std::span(done.answers).subspan(at, one.steps), protocol));
-      at += one.steps;
-      continue;
-    }
+    const auto answers = std::span(done.answers).subspan(at, one.steps);
+    at += one.steps;
     out += one.text;
-    if (one.join == Join::Last) at += one.steps - 1;
-    if (one.join == Join::Last || (one.steps == 1 && one.join == Join::Each)) {
-      add_outcome(out, one.shape, outcome_of(done.answers[at++]), protocol);
-      continue;
+    if (one.reply) {
+      one.reply(out, results_of(answers, protocol));
+    } else if (!answers.empty()) {
+      add_step_answers(out, one.shape, one.join, answers, protocol);
     }
-    std::vector<std::string> parts(one.steps);
-    for (std::string& part : parts) add_outcome(part, one.shape, outcome_of(done.answers[at++]), protocol);
-    if (one.steps > 0) add_joined(out, one.join, parts);
   }
   PAWL_CHECK(at == done.answers.size());
 }

@@ -11,6 +11,7 @@
 #include "real/edges/resp/continuation.h"
 #include "real/edges/resp/key_command.h"
 #include "real/edges/resp/sequence_command.h"
+#include "real/scripts/lua/interpreter.h"
 
 namespace pawl::real::resp {
 
@@ -25,6 +26,8 @@ struct PlannedAnswer {
   std::string text;
   /// Of a key command; replaces `shape` and `join`.
   ReplyWriter reply{};
+  /// Of EVAL, which has no steps.
+  std::shared_ptr<const scripts::Script> script{};
 };
 
 class TransactionQueue {
@@ -32,11 +35,14 @@ class TransactionQueue {
   /// Queues the command, unless it cannot stand in a transaction. The error is a whole error answer.
   std::expected<void, std::string> add(SequenceCommand command);
   std::expected<void, std::string> add(KeyCommand command);
+  void add(scripts::Script script);
   /// Queues a command whose answer is known.
   void add(std::string text);
   /// Something could not be queued: nothing of it may be done.
   void spoil(std::string_view why = "previous errors");
 
+  bool has_scripts() const { return has_scripts_; }
+  bool has_key() const { return key_.has_value(); }
   bool is_spoilt() const { return !why_spoilt_.empty(); }
   std::string_view why_spoilt() const { return why_spoilt_; }
   std::size_t size() const { return plan_.size(); }
@@ -57,6 +63,7 @@ class TransactionQueue {
   std::vector<PlannedAnswer> plan_;
   std::size_t held_bytes_ = 0;
   std::size_t slow_count_ = 0;
+  bool has_scripts_ = false;
   std::string_view why_spoilt_;
 };
 

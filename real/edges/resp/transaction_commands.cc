@@ -44,6 +44,9 @@ constexpr auto kHarmless = std::to_array<std::string_view>({"ping",
                                                             "client|trackinginfo",
                                                             "cluster|keyslot",
                                                             "cluster|myid",
+                                                            "script|load",
+                                                            "script|exists",
+                                                            "script|flush",
                                                             "command|count"});
 
 machine::Condition never_true(const std::string& name) {
@@ -142,13 +145,18 @@ void TransactionCommands::drop_large_transaction() {
 }
 
 bool TransactionCommands::exec() {
-  if (!pipeline_.may_change() || (responder_.pending_count() > 0 && is_watching_)) return false;
+  const bool must_wait = is_watching_ || transaction_->has_scripts();
+  if (!pipeline_.may_change() || (responder_.pending_count() > 0 && must_wait)) return false;
   is_watching_ = false;
   const std::unique_ptr<TransactionQueue> transaction = std::move(transaction_);
   std::vector<machine::Condition> watched = take_watched();
   if (transaction->is_spoilt())
     return responder_.say_error(
         fmt::format("EXECABORT Transaction discarded because of {}.", transaction->why_spoilt()));
+  // A repetition would watch what the first one has changed, and be another request.
+  if (transaction->has_key() && !watched.empty())
+    return responder_.say_error("EXECABORT nothing was changed: use KEY or WATCH, not both");
+  if (transaction->has_scripts()) return scripts_.exec(*transaction, std::move(watched));
   machine::Transaction whole = transaction->take_transaction();
   std::vector<PlannedAnswer> plan = transaction->take_plan();
   if (whole.steps.empty() && !watched.empty()) {
@@ -163,13 +171,9 @@ bool TransactionCommands::exec() {
     });
     return true;
   }
-  std::optional<std::string> key = transaction->take_key();
-  // A repetition would watch what the first one has changed, and be another request.
-  if (key && !watched.empty())
-    return responder_.say_error("EXECABORT nothing was changed: use KEY or WATCH, not both");
   whole.conditions = std::move(watched);
   prepared_ = std::make_unique<Prepared>(
-      machine::Request{std::move(key), std::move(whole), transaction->take_guard()},
+      machine::Request{transaction->take_key(), std::move(whole), transaction->take_guard()},
       std::make_shared<ExecAnswer>(std::move(plan)));
   return submit_prepared();
 }

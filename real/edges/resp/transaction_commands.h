@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "real/edges/resp/pipeline.h"
+#include "real/edges/resp/script_commands.h"
 #include "real/edges/resp/transaction.h"
 
 namespace pawl::real::resp {
@@ -17,13 +18,17 @@ namespace pawl::real::resp {
 /// A command handler that returns false has done nothing: call it again later.
 class TransactionCommands {
  public:
-  TransactionCommands(Asks& asks, Responder& responder, Pipeline& pipeline)
-      : asks_(asks), responder_(responder), pipeline_(pipeline) {}
+  TransactionCommands(Asks& asks, Responder& responder, Pipeline& pipeline, ScriptCommands& scripts)
+      : asks_(asks), responder_(responder), pipeline_(pipeline), scripts_(scripts) {}
 
   bool run(const Command& command);
   /// These require is_open().
   bool queue(const Command& command);
   bool queue(KeyCommand command) { return confirm_queued(transaction_->add(std::move(command))); }
+  bool queue(scripts::Script script) {
+    transaction_->add(std::move(script));
+    return confirm_queued({});
+  }
   /// For a command that the session answers itself, by `runner`; `name` is its name in the table.
   bool queue_own(const Command& command, std::string_view name, const std::function<bool()>& runner);
   /// Replies with an error, which also aborts an open transaction.
@@ -58,6 +63,7 @@ class TransactionCommands {
   Asks& asks_;
   Responder& responder_;
   Pipeline& pipeline_;
+  ScriptCommands& scripts_;
   std::unique_ptr<TransactionQueue> transaction_;
   /// An EXEC that waits for the pipeline.
   struct Prepared {

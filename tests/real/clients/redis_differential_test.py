@@ -28,6 +28,16 @@ def is_listening(address):
         return probe.connect_ex(address) == 0
 
 
+def start_redis(test):
+    address = (nodes.LOOPBACK, *nodes.free_ports(1))
+    server = test.enterContext(nodes.start(
+        ["redis-server", "--bind", address[0], "--port", str(address[1]), "--save", ""],
+        cwd=test.directory(), stdout=subprocess.DEVNULL))
+    test.addCleanup(server.kill)
+    wait_for(lambda: is_listening(address), "redis-server does not start")
+    return address
+
+
 class Generator(random.Random):
     def some(self, words, most=2):
         return self.choices(words, k=self.randint(0, most))
@@ -86,18 +96,9 @@ class Generator(random.Random):
 
 @unittest.skipUnless(has_redis_7_0(), "redis-server 7.0 is not installed")
 class Differential(ClusterTest):
-    def start_redis(self):
-        address = (nodes.LOOPBACK, *nodes.free_ports(1))
-        server = self.enterContext(nodes.start(
-            ["redis-server", "--bind", address[0], "--port", str(address[1]), "--save", ""],
-            cwd=self.directory(), stdout=subprocess.DEVNULL))
-        self.addCleanup(server.kill)
-        wait_for(lambda: is_listening(address), "redis-server does not start")
-        return address
-
     def compare(self, node_count):
         pawl = self.enterContext(Client(self.start(node_count).nodes[-1].resp))
-        redis = self.enterContext(Client(self.start_redis()))
+        redis = self.enterContext(Client(start_redis(self)))
         for seed in range(int(os.environ.get("PAWL_REDIS_SEEDS", 4))):
             generator = Generator(f"{node_count}/{seed}")
             commands = [command for _ in range(120) for command in generator.commands()]

@@ -1,0 +1,148 @@
+#include "real/scripts/attempt.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "real/base/clock.h"
+#include "real/edges/resp/key_command.h"
+#include "real/edges/resp/sequence_command.h"
+
+namespace pawl::real::scripts {
+namespace {
+
+constexpr auto kResp2 = resp::Protocol::Resp2;
+constexpr const char* kNotAllowed = "ERR This Redis command is not allowed from script";
+
+std::size_t value_bytes(const machine::StepAnswer& answer) {
+  const auto* read = store::reply_as<store::GetKeyReply>(answer);
+  return read != nullptr && read->entry ? read->entry->value.size() : 0;
+}
+
+bool shows_entry(const machine::StepAnswer& answer) {
+  return store::reply_as<store::GetKeyReply>(answer)->entry.has_value();
+}
+
+void add_time(std::string& out) {
+  const std::int64_t ns = read_wall().ns;
+  resp::add_array(out, 2);
+  resp::add_bulk(out, std::to_string(ns / seconds(1).ns));
+  resp::add_bulk(out, std::to_string(ns % seconds(1).ns / microseconds(1).ns));
+}
+
+}  // namespace
+
+Reply Attempt::run(const Script& script) {
+  Reply reply = interpret(script, job_.protocol, budget_, [&](const resp::Command& command) {
+    std::string out;
+    if (budget_.charge_call()) {
+      call(command, script.is_read_only, out);
+    } else {
+      resp::add_error(out, *budget_.stop_reason());
+    }
+    return out;
+  });
+  if (reply && partial_failure_)
+    return script_failed("ERR a command on several names failed part-way: " + partial_failure_->detail);
+  return reply;
+}
+
+std::expected<std::vector<machine::StepAnswer>, Error> Attempt::execute(
+    std::span<const machine::Step> steps) {
+  const std::size_t earlier_writes = transaction().steps.size();
+  std::vector<machine::StepAnswer> answers;
+  std::size_t bytes = 0;
+  for (const machine::Step& step : steps) {
+    auto answer =
+        optimistic_.run(step, read_wall(), [this](machine::Query query) { return read(std::move(query)); });
+    if (!answer && answer.error().code == ErrorCode::Conflict) budget_.stop(answer.error());
+    if (!budget_.charge_instructions(1)) return std::unexpected(*budget_.stop_reason());
+    if (!answer) {
+      if (transaction().steps.size() != earlier_writes) partial_failure_ = answer.error();
+      return std::unexpected(answer.error());
+    }
+    bytes += value_bytes(*answer);
+    if (bytes > kReplyBytesMax)
+      return std::unexpected(Error{ErrorCode::Exhausted, "the command's reply is too large"});
+    answers.push_back(*std::move(answer));
+  }
+  return answers;
+}
+
+machine::Outcome Attempt::read(machine::Query query) {
+  ++read_count_;
+  machine::Outcome outcome = backend_.submit(std::move(query));
+  if (outcome) {
+    // The transaction keeps what it has read.
+    if (const auto* result = std::get_if<machine::StoreResult>(&*outcome))
+      budget_.charge_memory(value_bytes(*result));
+    return outcome;
+  }
+  const Error& error = outcome.error();
+  // The transaction turns a sequence that has just been deleted into a conflict.
+  if (error.code == ErrorCode::NotFound || error.code == ErrorCode::WrongType) return outcome;
+  budget_.stop(certainty(error.code) == Certainty::DidNotHappen
+                   ? error
+                   : Error{ErrorCode::Overloaded,
+                           "a read of the script got no response; nothing was changed, try again"});
+  return outcome;
+}
+
+void Attempt::call(const resp::Command& command, bool is_read_only, std::string& out) {
+  const resp::CommandFacts* facts = resp::find_command(command[0]);
+  if (facts == nullptr) return resp::add_error(out, resp::unknown_command(command[0]));
+  if (!facts->takes(command.size())) return resp::add_error(out, resp::wrong_arity(*facts));
+  if (is_read_only && facts->has_flag("write"))
+    return resp::add_error(out, "ERR Write commands are not allowed from read-only scripts.");
+  if (resp::is_key_command(facts->name)) return call_on_keys(command, *facts, out);
+  if (resp::is_sequence_command(facts->name)) return call_on_sequences(command, out);
+  if (facts->name == "time") return add_time(out);
+  if (facts->name != "ping" && facts->name != "echo") return resp::add_error(out, kNotAllowed);
+  command.size() == 1 ? resp::add_simple(out, "PONG") : resp::add_bulk(out, command[1]);
+}
+
+void Attempt::call_on_keys(const resp::Command& command, const resp::CommandFacts& facts, std::string& out) {
+  auto plan = resp::read_key_command(facts, command.arguments(), job_.on_missing);
+  if (!plan) return resp::add_error(out, plan.error());
+  if (!adopt_options(plan->idempotency_key.has_value(), plan->guard, out)) return;
+  // Only MSETNX has conditions: that none of its names exists.
+  std::vector<machine::Step> checks;
+  checks.reserve(plan->conditions.size());
+  for (const machine::Condition& condition : plan->conditions)
+    checks.emplace_back(resp::metadata_read(transactions::name_of(condition).key));
+  auto answers = execute(checks);
+  if (answers && std::ranges::any_of(*answers, shows_entry)) plan->steps.clear();
+  if (answers) answers = execute(plan->steps);
+  if (!answers) return resp::add_key_error(out, answers.error(), plan->error_for_sequence);
+  plan->reply(out, {*answers, kResp2, read_wall().ns / milliseconds(1).ns});
+}
+
+void Attempt::call_on_sequences(const resp::Command& command, std::string& out) {
+  auto plan = resp::read_sequence_command(command, job_.on_missing);
+  if (!plan) return resp::add_error(out, plan.error());
+  plan->more.insert(plan->more.begin(), std::move(plan->content));
+  std::vector<machine::Step> steps;
+  for (node::Ask& ask : plan->more) {
+    auto* request = std::get_if<machine::Request>(&ask);
+    if (request != nullptr &&
+        !adopt_options(request->key.has_value(), std::exchange(request->guard, {}), out))
+      return;
+    auto step = resp::step_of(std::move(ask));
+    if (!step) return resp::add_error(out, kNotAllowed);
+    steps.push_back(*std::move(step));
+  }
+  const auto answers = execute(steps);
+  if (!answers) return resp::add_error(out, answers.error());
+  resp::add_step_answers(out, plan->shape, plan->join, *answers, kResp2);
+}
+
+bool Attempt::adopt_options(bool has_idempotency_key, const std::optional<machine::Guard>& guard,
+                            std::string& out) {
+  if (has_idempotency_key || (guard && guard_ && guard != guard_)) {
+    resp::add_error(out, "ERR the commands of a script take no KEY, and must all name the same GUARD");
+    return false;
+  }
+  if (guard) guard_ = guard;
+  return true;
+}
+
+}  // namespace pawl::real::scripts
