@@ -7,6 +7,7 @@
 #include "core/machine/commit/footprint.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/store/operations.h"
+#include "real/base/clock.h"
 #include "real/base/random_choices.h"
 #include "real/edges/resp/key_command.h"
 #include "real/scripts/attempt.h"
@@ -34,7 +35,7 @@ std::string first_name_in(const machine::Transaction& transaction) {
 /// Delays other writers until the next commit. A pin that fails or expires only costs another conflict.
 class Pins {
  public:
-  explicit Pins(Backend& backend) : backend_(backend) {}
+  Pins(Backend& backend, Controls& controls) : backend_(backend), controls_(controls) {}
 
   /// 0 without pins.
   std::uint64_t owner() const { return groups_.empty() ? 0 : owner_; }
@@ -44,7 +45,10 @@ class Pins {
     owner_ = RandomChoices::fresh() | 1U;
     for (machine::Request& pin :
          commit::pins_for(attempt, backend_.group_count(), {.owner = owner_, .duration_ms = duration_ms})) {
-      groups_.insert(std::get<machine::CommitOperation>(pin.operation).group);
+      const GroupId group = std::get<machine::CommitOperation>(pin.operation).group;
+      const std::scoped_lock turn(controls_.pin_turns[group.value % controls_.pin_turns.size()]);
+      if (controls_.is_stopping || read_monotonic() > backend_.deadline()) return;
+      groups_.insert(group);
       if (!backend_.submit(std::move(pin))) return;
     }
   }
@@ -67,6 +71,7 @@ class Pins {
 
  private:
   Backend& backend_;
+  Controls& controls_;
   std::uint64_t owner_ = 0;
   std::set<GroupId> groups_;
 };
@@ -84,7 +89,7 @@ struct Draft {
 class Execution {
  public:
   Execution(const Job& job, Backend& backend, Controls& controls)
-      : job_(job), backend_(backend), controls_(controls), pins_(backend) {}
+      : job_(job), backend_(backend), controls_(controls), pins_(backend, controls) {}
 
   JobResult run() {
     JobResult result = run_until_committed();

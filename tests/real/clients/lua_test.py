@@ -70,6 +70,12 @@ class Scripts(ApiTest):
             replies = pool.map(lambda n: self.connect(n).pipeline(*[["EVAL", source, 2, "a", "b"]] * 5), range(12))
         self.assertCountEqual(sum(replies, []), range(1, 61))
 
+    def test_a_crowd_on_one_key_does_not_time_out(self):
+        clients = [self.connect(n) for n in range(100)]
+        for client in clients:
+            client.send([["EVAL", ADD, 1, "a"]] * 2)
+        self.assertCountEqual([client.read() for client in clients * 2], range(1, 201))
+
     def test_a_script_finishes_against_constant_increments(self):
         done, numbers = threading.Event(), []
 
