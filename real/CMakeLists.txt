@@ -52,13 +52,14 @@ pawl_library(pawl_real_resp edges/resp/asks.cc edges/resp/client_command.cc edge
              edges/resp/connection.cc edges/resp/connection_commands.cc edges/resp/listing.cc edges/resp/lock_wait.cc edges/resp/server.cc
              edges/resp/server_commands.cc edges/resp/server_facts.cc edges/resp/session.cc edges/resp/topology.cc
              edges/resp/transaction.cc edges/resp/transaction_commands.cc
-             edges/resp/lock_places.cc edges/resp/pipeline.cc edges/resp/subscriptions.cc
+             edges/resp/client_access.cc edges/resp/lock_places.cc edges/resp/pipeline.cc edges/resp/subscriptions.cc
              edges/resp/double_read.cc edges/resp/key_answer.cc edges/resp/transfer_window.cc edges/resp/script_commands.cc
              LIBS pawl_real_api pawl_real_resp_text pawl_real_host)
 pawl_parses(pawl_real_resp)
 
 pawl_library(pawl_real_http edges/http/pages.cc edges/http/server.cc LIBS pawl_real_host)
 
+add_subdirectory(auth)
 add_subdirectory(transactions)
 add_subdirectory(api)
 add_subdirectory(edges/grpc)

@@ -13,6 +13,7 @@
 #include <optional>
 #include <utility>
 
+#include "real/auth/policy_feed.h"
 #include "real/base/clock.h"
 #include "real/base/memory.h"
 #include "real/base/progress.h"
@@ -339,6 +340,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   log.info("server listens for peers address={}", text_of(local_address(*peer_acceptor)));
   Peers peers(loop, settings, *std::move(peer_acceptor), log, *kept, host, failed);
   host.connect(peers);
+  auth::PolicyFeed policy_feed(host, api_ports.gateway().access(), folder->path(), log);
   std::optional<resp::Server> resp_server;
   if (*resp_acceptor) {
     log.info("server listens for Redis clients address={}", text_of(local_address(**resp_acceptor)));

@@ -14,6 +14,7 @@
 #include "bench/store_load/client.h"
 #include "core/wire/api.h"
 #include "real/edges/grpc/channel.h"
+#include "real/edges/grpc/credentials.h"
 
 namespace pawl::bench {
 
@@ -30,6 +31,7 @@ class Channels {
   template <class Reply, class Request, class Done>
   void call(const char* method, const Request& request, Done done) {
     const auto state = std::make_shared<Call<Reply>>();
+    real::api::add_credentials(state->context);
     state->unary = next_stub().PrepareUnaryCall(&state->context, method, request, &queue_);
     state->unary->StartCall();
     auto finish = [this, method, request, state, done = std::move(done)](bool) {
@@ -50,6 +52,7 @@ class Channels {
   template <class Reply, class Request>
   void watch(const std::string& method, const Request& request, const std::function<void(int)>& on_reply) {
     const auto state = std::make_shared<Call<Reply>>();
+    real::api::add_credentials(state->context);
     state->stream = next_stub().PrepareCall(&state->context, method, &queue_);
     state->stream->StartCall(tag([state, request, on_reply](bool) {
       state->stream->WriteLast(request, {}, tag([state, on_reply](bool) { read(state, on_reply); }));

@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "core/wire/api.h"
+#include "real/auth/access.h"
 #include "real/host/edge.h"
 
 namespace pawl::real::api {
@@ -19,7 +20,25 @@ using MessagePtr = std::unique_ptr<Message>;
 /// What the front end knows about a call apart from its request.
 struct CallContext {
   Instant deadline = kNever;
+  /// The common name of a verified client certificate.
+  std::string certificate_name{};
+  /// The header of that name: "Basic ..." or "Bearer ...".
+  std::string authorization{};
+  /// If set, it stands for the credentials above.
+  auth::LoginPtr login{};
 };
+
+inline auth::LoginPtr login_of(const CallContext& context) {
+  if (context.login) return context.login;
+  return std::make_shared<auth::Login>(
+      auth::read_credentials(context.authorization, context.certificate_name));
+}
+
+/// For a call with several requests: they are authenticated once, and keep their order.
+inline CallContext with_login(CallContext context) {
+  context.login = login_of(context);
+  return context;
+}
 
 using Response = std::expected<MessagePtr, wire::ApiError>;
 /// Called exactly once, on any thread. It must not block.

@@ -9,6 +9,7 @@
 #include "core/base/address.h"
 #include "core/base/check.h"
 #include "core/base/limits.h"
+#include "core/base/overloaded.h"
 
 namespace pawl::real::api {
 namespace {
@@ -131,7 +132,34 @@ std::expected<Order, Error> read_change(const v1::ChangeMembersRequest& from) {
   return order;
 }
 
+std::string_view verb_name(node::MemberVerb verb) {
+  switch (verb) {
+    case node::MemberVerb::Add: return "add";
+    case node::MemberVerb::Remove: return "remove";
+    case node::MemberVerb::Promote: return "promote";
+    case node::MemberVerb::Replace: return "replace";
+    default: return "set-address";
+  }
+}
+
 }  // namespace
+
+std::string describe_order(const Order& order) {
+  return std::visit(
+      Overloaded{[](const node::MemberOrder& it) {
+                   return fmt::format("member {} {}", verb_name(it.verb), it.node.value);
+                 },
+                 [](const node::HandOver&) { return std::string("leader transfer"); },
+                 [](const node::SetPriority& it) {
+                   return fmt::format("leader priority {} {}", it.node.value, it.priority);
+                 },
+                 [](const node::MoveGroup& it) {
+                   return fmt::format("group move {} {} {}", it.group.value, it.from.value, it.to.value);
+                 },
+                 [](const node::SetReplicas& it) { return fmt::format("group replicas {}", it.count); },
+                 [](const FinalizeUpgrade&) { return std::string("upgrade finalize"); }},
+      order);
+}
 
 v1::StatusReply status_reply(const v1::StatusRequest& request, const NodeStatus& status) {
   v1::StatusReply reply;

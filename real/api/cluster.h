@@ -11,5 +11,7 @@ v1::StatusReply status_reply(const v1::StatusRequest& request, const NodeStatus&
 
 /// `request` belongs to any method of the service except Status.
 std::expected<Order, Error> read_order(const Message& request);
+/// For the log.
+std::string describe_order(const Order& order);
 
 }  // namespace pawl::real::api

@@ -6,6 +6,9 @@
 #include <thread>
 #include <utility>
 
+#include "core/machine/store/operations.h"
+#include "real/api/cluster.h"
+#include "real/api/guarded_streams.h"
 #include "real/api/scripts.h"
 #include "real/api/watches.h"
 
@@ -17,17 +20,20 @@ Error still_starting() { return {ErrorCode::Overloaded, "this node is still star
 }  // namespace
 
 struct Gateway::Worker {
-  explicit Worker(Gateway& gateway) : watches(gateway, loop) {}
+  explicit Worker(Gateway& gateway) : watches(gateway, loop), streams(gateway) {}
 
   boost::asio::io_context loop{1};
   Watches watches;
+  GuardedStreams streams;
   std::thread thread{[this] {
     const auto guard = boost::asio::make_work_guard(loop);
     loop.run();
   }};
 };
 
-Gateway::Gateway() : worker_(std::make_unique<Worker>(*this)) {}
+Gateway::Gateway() : worker_(std::make_unique<Worker>(*this)) {
+  access_.on_change([this] { worker_->streams.recheck(); });
+}
 
 Gateway::~Gateway() { stop(); }
 
@@ -37,19 +43,55 @@ void Gateway::change(const Settings& settings) {
 }
 
 void Gateway::retire() {
+  access_.retire();
   worker_->watches.retire();
   script_runner_.retire();
 }
 
 void Gateway::stop() {
+  access_.passwords().stop();
   worker_->loop.stop();
   if (worker_->thread.joinable()) worker_->thread.join();
 }
 
-void Gateway::submit(const CallContext& context, wire::ApiAsk ask, std::function<void(Answered)> done) const {
+void Gateway::require(const CallContext& context, Rule rule, auth::Identified done) const {
+  if (edge() == nullptr) return done(std::unexpected(still_starting()));
+  access_.identify(login_of(context),
+                   [this, rule = std::move(rule), done = std::move(done)](const auth::Identity& identity) {
+                     const auth::Denial denial = identity ? rule(identity->get()) : identity.error();
+                     if (!denial) return done(identity);
+                     access_.audit().denial(*denial);
+                     done(std::unexpected(*denial));
+                   });
+}
+
+Cancel Gateway::guard(const CallContext& context, Rule rule, std::shared_ptr<ReplySink> sink,
+                      StartStream start) {
+  return worker_->streams.start(context, std::move(rule), std::move(sink), std::move(start));
+}
+
+void Gateway::submit_unchecked(wire::ApiAsk ask, std::function<void(Answered)> done, Instant deadline) const {
   if (Edge* node = edge())
-    return node->submit(std::move(ask.content), ask.when_not_leader, context.deadline, std::move(done));
+    return node->submit(std::move(ask.content), ask.when_not_leader, deadline, std::move(done));
   done({std::unexpected(still_starting()), kNobody, {}});
+}
+
+void Gateway::submit(const CallContext& context, wire::ApiAsk ask, std::function<void(Answered)> done) const {
+  if (edge() == nullptr) return done({std::unexpected(still_starting()), kNobody, {}});
+  const bool may_wait =
+      ask.when_not_leader == node::WhenNotLeader::Forward || access_.holding() == auth::Holding::All;
+  auto proceed = [this, ask = std::move(ask), done = std::move(done),
+                  deadline = context.deadline](const auth::Identity& identity) mutable {
+    if (auto denial = access_.authorize(identity, ask.content))
+      return done({.outcome = std::unexpected(*std::move(denial)),
+                   .leader = kNobody,
+                   .leader_addresses = {},
+                   .is_denial = true});
+    submit_unchecked(std::move(ask), std::move(done), deadline);
+  };
+  if (access_.is_open() && !(context.login && context.login->is_busy())) return proceed(nullptr);
+  if (!may_wait && !access_.is_current()) return proceed(std::unexpected(auth::policy_not_current()));
+  access_.identify(login_of(context), std::move(proceed));
 }
 
 void Gateway::status(const CallContext& /*context*/,
@@ -58,14 +100,26 @@ void Gateway::status(const CallContext& /*context*/,
   done(std::unexpected(still_starting()));
 }
 
-void Gateway::order(const CallContext& /*context*/, Order order, std::function<void(Ordered)> done) const {
-  if (Edge* node = edge()) return node->order(std::move(order), std::move(done));
-  done({still_starting(), kNobody, {}});
+void Gateway::order(const CallContext& context, Order order, std::function<void(Ordered)> done) const {
+  require(context, auth::require_admin,
+          [this, order = std::move(order), done = std::move(done)](const auth::Identity& identity) {
+            if (!identity) return done({identity.error(), kNobody, {}});
+            edge()->order(order,
+                          [this, user = *identity, action = describe_order(order), done](Ordered ordered) {
+                            if (user) access_.audit().action(user.get(), action, ordered.refusal);
+                            done(std::move(ordered));
+                          });
+          });
 }
 
-Cancel Gateway::watch(const CallContext& /*context*/, client::WatchSpec spec,
-                      std::shared_ptr<ReplySink> sink) {
-  return worker_->watches.start(std::move(spec), std::move(sink));
+Cancel Gateway::watch(const CallContext& context, client::WatchSpec spec, std::shared_ptr<ReplySink> sink) {
+  const Rule may_read = [spec](const auth::User* user) {
+    return auth::decide(user, auth::Right::Read, {spec.space, spec.key, spec.prefix, spec.start, spec.end});
+  };
+  return guard(context, may_read, std::move(sink),
+               [this, spec = std::move(spec)](std::shared_ptr<ReplySink> guarded) {
+                 return worker_->watches.start(spec, std::move(guarded));
+               });
 }
 
 void Gateway::run_script(const CallContext& context, scripts::Job job, scripts::Runner::Done done) {

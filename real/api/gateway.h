@@ -34,7 +34,19 @@ class Gateway {
   /// Joins the thread. Streams that are still open never finish.
   void stop();
 
-  // As in Edge.
+  using Rule = std::function<auth::Denial(const auth::User*)>;
+  using StartStream = std::function<Cancel(std::shared_ptr<ReplySink>)>;
+
+  auth::Access& access() const { return access_; }
+  /// Passes on the caller if `rule` allows it, and otherwise the error, which is logged.
+  void require(const CallContext& context, Rule rule, auth::Identified done) const;
+  /// Runs a stream for as long as `rule` allows its caller.
+  Cancel guard(const CallContext& context, Rule rule, std::shared_ptr<ReplySink> sink, StartStream start);
+  /// For the node's own requests.
+  void submit_unchecked(wire::ApiAsk ask, std::function<void(Answered)> done,
+                        Instant deadline = kNever) const;
+
+  // As in Edge, with the caller's rights. The status needs none.
   void submit(const CallContext& context, wire::ApiAsk ask, std::function<void(Answered)> done) const;
   void status(const CallContext& context, std::function<void(std::expected<NodeStatus, Error>)> done) const;
   void order(const CallContext& context, Order order, std::function<void(Ordered)> done) const;
@@ -51,6 +63,7 @@ class Gateway {
   struct Worker;
 
   std::atomic<Edge*> edge_ = nullptr;
+  mutable auth::Access access_;
   std::unique_ptr<Worker> worker_;
   scripts::Runner script_runner_;
 };

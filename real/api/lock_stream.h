@@ -18,7 +18,7 @@ class LockStream : public std::enable_shared_from_this<LockStream> {
 
  protected:
   LockStream(Gateway& gateway, const CallContext& context, std::shared_ptr<ReplySink> sink)
-      : gateway_(gateway), context_(context), sink_(std::move(sink)) {}
+      : gateway_(gateway), context_(with_login(context)), sink_(std::move(sink)) {}
 
   Cancel canceller();
 

@@ -7,12 +7,15 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/wire/auth.pb.h"
 #include "core/wire/store_api.h"
 #include "core/wire/transactions.pb.h"
 #include "real/api/cluster.h"
 #include "real/api/lock_stream.h"
+#include "real/api/method_access.h"
 #include "real/api/scripts.h"
 #include "real/api/transactions.h"
+#include "real/api/users.h"
 
 namespace pawl::real::api {
 namespace {
@@ -175,6 +178,7 @@ UnaryHandler unary_handler(const pb::MethodDescriptor& method) {
   const pb::Descriptor* input = method.input_type();
   const pb::Descriptor* output = method.output_type();
   if (own.contains(input)) return own.at(input);
+  if (method.service()->name() == "Auth") return auth_handler(method);
   if (method.service()->name() == "Cluster") return order_handler(prototype_of(output));
   if (const auto* field = field_of_type(v1::Call::descriptor(), input))
     return call_handler(field, field_of_type(v1::Answer::descriptor(), output));
@@ -218,6 +222,7 @@ std::vector<Method> make_methods() {
         pb::DescriptorPool::generated_pool()->FindMethodByName("pawl.v1." + std::string(name));
     all.push_back(make_method(descriptor, route, !route.starts_with("GET ")));
   }
+  for (Method& method : all) restrict_access(method);
   return all;
 }
 
@@ -230,6 +235,7 @@ std::span<const Method> methods() {
 
 std::span<const pb::ServiceDescriptor* const> table_services() {
   static const std::array all{v1::Step::descriptor()->file()->FindServiceByName("Store"),
+                              v1::AuthRequest::descriptor()->file()->FindServiceByName("Auth"),
                               v1::BeginRequest::descriptor()->file()->FindServiceByName("Transactions"),
                               v1::RunScriptRequest::descriptor()->file()->FindServiceByName("Scripts")};
   return all;

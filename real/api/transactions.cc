@@ -33,7 +33,7 @@ class TransactionCall : public std::enable_shared_from_this<TransactionCall> {
 
   void begin(const v1::BeginRequest& request) {
     if (request.retry().empty()) return take_snapshot();
-    if (!open(request.retry())) return;
+    if (!open(request.retry()) || !is_allowed(machine::Request{{}, transaction_.work.state().work})) return;
     read_clock([this](std::uint64_t) {
       release_pins();
       transaction_.pins.owner = RandomChoices::fresh() | 1U;
@@ -48,6 +48,7 @@ class TransactionCall : public std::enable_shared_from_this<TransactionCall> {
     steps.mutable_steps()->Swap(request.mutable_steps());
     auto ask = wire::read_call(std::move(steps));
     if (!ask) return fail({ErrorCode::InvalidArgument, ask.error().detail});
+    if (!is_allowed(ask->content)) return;
     steps_ =
         std::move(std::get<machine::Transaction>(std::get<machine::Request>(ask->content).operation).steps);
     run_steps();
@@ -74,6 +75,14 @@ class TransactionCall : public std::enable_shared_from_this<TransactionCall> {
  private:
   void fail(Error error, wire::LeaderHint leader = {}) {
     respond_(std::unexpected(wire::ApiError{std::move(error), std::move(leader)}));
+  }
+
+  /// For what reaches the node later or not at all: buffered writes, and the names that a retry pins.
+  bool is_allowed(node::Ask ask) {
+    const auth::Denial denial =
+        gateway_.access().authorize(gateway_.access().recall(*login_of(context_)), ask);
+    if (denial) fail(*denial);
+    return !denial;
   }
 
   bool open(const std::string& token) {

@@ -86,12 +86,12 @@ void Watches::flush() {
   for (const client::WatchEnd& end : output.ends) finish(end.watcher, end.error);
   if (is_retired_) return;
   for (client::WatchPoll& poll : output.polls) {
-    gateway_.submit({}, {std::move(poll.query), node::WhenNotLeader::Forward},
-                    [this, id = poll.id](Answered answered) {
-                      post([this, id, outcome = std::move(answered.outcome)] {
-                        hub_->polled(id, outcome, read_monotonic());
-                      });
-                    });
+    gateway_.submit_unchecked({std::move(poll.query), node::WhenNotLeader::Forward},
+                              [this, id = poll.id](Answered answered) {
+                                post([this, id, outcome = std::move(answered.outcome)] {
+                                  hub_->polled(id, outcome, read_monotonic());
+                                });
+                              });
   }
   if (hub_->wake_at() == timer_at_) return;
   timer_at_ = hub_->wake_at();

@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/wire/utf8.h"
+#include "real/cli/access_command.h"
 #include "real/cli/script_command.h"
 #include "real/cli/store_command.h"
 #include "real/cli/transact_command.h"
@@ -21,7 +22,7 @@ constexpr std::string_view kElect = "elect";
 constexpr Duration kForYears = seconds(std::int64_t{10} * 365 * 24 * 3600);
 constexpr const char* kTimestamps = "timestamps";
 
-constexpr std::array<Usage, 31> kUsages{{
+constexpr std::array<Usage, 34> kUsages{{
     {Verb::Create, "create-sequence",
      "NAME [INITIAL [INCREMENT [MAX]]] [--min N] [--max N] [--cycle] [--clock] [--guard LOCK:TOKEN] "
      "[--key KEY]",
@@ -77,6 +78,12 @@ constexpr std::array<Usage, 31> kUsages{{
     {Verb::ListLocks, "list-locks", "[PREFIX]",
      "list lock holders and waiters; `unlock NAME --token N` removes one"},
     {Verb::Status, "status", "", "show the status of each node"},
+    {Verb::Access, "user",
+     "list | add|passwd|delete NAME | grant|revoke NAME ROLE | add-token|delete-token NAME LABEL",
+     "manage users; add and passwd prompt, or take --new-password-file FILE or --no-password"},
+    {Verb::Access, "role", "list | add|delete NAME | grant|revoke NAME RIGHTS PREFIX [--space SPACE]",
+     "manage roles; RIGHTS is a list from read,write,allocate,lock,admin"},
+    {Verb::Access, "auth", "status|enable|disable", "show or switch access control"},
     {Verb::Health, "health", "[ID ...]",
      "show whether every group serves and which nodes can be stopped; exits with 0 if the cluster is healthy "
      "or, with IDs, if those nodes can be stopped together"},
@@ -264,6 +271,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Status:
     case Verb::Store:
     case Verb::Watch:
+    case Verb::Access:
     case Verb::Begin:
     case Verb::Commit:
     case Verb::Rollback:
@@ -306,6 +314,7 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
     if (syntax == nullptr) return unknown_command(words.front());
     return parse_store_command(*syntax, words.subspan(1), input);
   }
+  if (usage->verb == Verb::Access) return parse_access_command(words);
   if (usage->verb == Verb::Run) return parse_run_command(words.subspan(1), input);
   if (usage->verb == Verb::Transact) return read_transact_words(words.subspan(1), input);
   for (const std::string& word : std::span(words.begin(), std::ranges::find(words, "--")))

@@ -38,6 +38,7 @@ enum class Verb : std::uint8_t {
   Member,
   Leader,
   Group,
+  Access,
   Health,
   Upgrade,
   Inspect,
@@ -51,6 +52,7 @@ enum class Verb : std::uint8_t {
   Quit
 };
 
+struct AccessCommand;
 struct ScriptCommand;
 struct StoreCommand;
 
@@ -84,6 +86,8 @@ struct Command {
   std::shared_ptr<const StoreCommand> store{};
   /// Run.
   std::shared_ptr<const ScriptCommand> script{};
+  /// Access.
+  std::shared_ptr<const AccessCommand> access{};
 };
 
 /// How a command is called, with which arguments, and what it does: for help and completion.

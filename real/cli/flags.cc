@@ -35,6 +35,7 @@ struct Raw {
   std::optional<std::string> count;
   std::optional<std::string> key;
   std::vector<std::string> list;
+  LoginFlags login;
   bool has_list = false;
   bool cycle = false;
   bool keeps_going = false;
@@ -80,6 +81,10 @@ void declare(CLI::App& app, Raw& raw) {
                  "comma-separated gRPC addresses (HOST:PORT); also read from PAWL_ENDPOINTS")
       ->capture_default_str();
   app.add_flag("--keep-going", raw.keeps_going, "continue a script on standard input after a command fails");
+  app.add_option("--user", raw.login.user, "log in as this user; also read from PAWL_USER");
+  app.add_option("--password-file", raw.login.password_file,
+                 "file with the user's password [PAWL_PASSWORD, or a prompt]");
+  app.add_option("--token-file", raw.login.token_file, "file with an access token [PAWL_TOKEN]");
   app.add_option("--format", raw.format, "output format: text or json")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
@@ -187,6 +192,7 @@ std::expected<Flags, Failure> check(const Raw& raw) {
     if (!parsed) return usage_error(parsed.error());
     *command = *std::move(parsed);
   }
+  flags.login = raw.login;
   flags.command = *std::move(command);
   return flags;
 }
@@ -197,7 +203,8 @@ std::size_t word_count_of_free_flag(std::string_view word) {
   if (word == "--help" || word == "-h" || word == "--keep-going") return 1;
   const std::size_t equals = word.find('=');
   const std::string_view name = word.substr(0, equals);
-  if (name != "--endpoints" && name != "--format" && name != "--timeout") return 0;
+  const bool is_login = name == "--user" || name == "--password-file" || name == "--token-file";
+  if (!is_login && name != "--endpoints" && name != "--format" && name != "--timeout") return 0;
   return equals == std::string_view::npos ? 2 : 1;
 }
 

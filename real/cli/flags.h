@@ -9,6 +9,7 @@
 #include "core/base/time.h"
 #include "real/base/failure.h"
 #include "real/cli/command.h"
+#include "real/cli/login.h"
 
 namespace pawl::real::cli {
 
@@ -24,6 +25,7 @@ struct Flags {
   bool keeps_going = false;
   /// None: a shell.
   std::optional<Command> command;
+  LoginFlags login{};
 };
 
 /// Reads the command line. A request for help is a Failure with exit code 0 whose text is the help.

@@ -20,6 +20,7 @@
 #include "real/cli/groups.h"
 #include "real/cli/member_list.h"
 #include "real/cli/status.h"
+#include "real/edges/grpc/credentials.h"
 #include "real/edges/grpc/link.h"
 
 namespace pawl::real::cli {
@@ -284,6 +285,7 @@ class Operator {
   /// None: it begins.
   std::optional<Error> ask(const View& leader, const Step& step) {
     grpc::ClientContext context;
+    api::add_credentials(context);
     context.set_deadline(std::chrono::system_clock::now() + std::chrono::nanoseconds(kAnswerMax.ns));
     context.AddMetadata(api::kMemberHeader, std::to_string(leader.status.node_id()));
     const auto stub = v1::Cluster::NewStub(api::make_channel(leader.endpoint, kAnswerMax));

@@ -25,6 +25,10 @@ int main(int argc, char** argv) {
     fmt::print(is_help ? stdout : stderr, "{}{}\n", is_help ? "" : "pawl: ", flags.error().what);
     return flags.error().exit_code;
   }
+  if (const auto logged_in = log_in(flags->login); !logged_in) {
+    fmt::print(stderr, "pawl: {}\n", logged_in.error());
+    return pawl::real::kExitUsage;
+  }
   Runner runner(*flags);
   return flags->command ? runner.run(*flags->command) : runner.finish(run_shell(runner, flags->keeps_going));
 }

@@ -17,6 +17,7 @@
 #include "core/wire/sequences/api.h"
 #include "real/base/clock.h"
 #include "real/base/failure.h"
+#include "real/cli/access_command.h"
 #include "real/cli/groups.h"
 #include "real/cli/health.h"
 #include "real/cli/help.h"
@@ -72,6 +73,7 @@ int Runner::run(const Command& command) {
   switch (command.verb) {
     case Verb::Help: return write_out(help_text(command.name), 0);
     case Verb::Quit: return 0;
+    case Verb::Access: return report(run_access_command(flags_, *command.access));
     case Verb::Store:
       return report(run_store_command(session_, std::bind_front(&Runner::execute, this), flags_, command));
     case Verb::Watch: return report(run_key_watch(flags_, *command.store));

@@ -2,8 +2,6 @@
 
 #include <absl/strings/escaping.h>
 #include <fmt/format.h>
-#include <grpcpp/generic/generic_stub.h>
-#include <grpcpp/impl/codegen/proto_utils.h>
 
 #include <algorithm>
 #include <chrono>
@@ -19,7 +17,7 @@
 #include "real/cli/output.h"
 #include "real/cli/render.h"
 #include "real/cli/store_render.h"
-#include "real/edges/grpc/channel.h"
+#include "real/cli/unary_call.h"
 
 namespace pawl::real::cli {
 
@@ -31,7 +29,6 @@ namespace {
 
 /// Below gRPC's message limit. The node applies its own limit.
 constexpr std::streamsize kScriptFileBytesMax = 3 << 20;
-constexpr Duration kScriptConnectTimeout = seconds(1);
 constexpr std::chrono::milliseconds kScriptRetryPause(50);
 
 std::expected<std::string, std::string> read_script_file(const std::string& path, StandardInput input) {
@@ -70,33 +67,10 @@ std::expected<void, std::string> set_run_option(const std::string& name, const s
 
 std::expected<v1::RunScriptReply, Error> send_script(const std::string& address,
                                                      const v1::RunScriptRequest& request, Duration timeout) {
-  const auto after = [now = std::chrono::system_clock::now()](Duration delay) {
-    return now + std::chrono::nanoseconds(delay.ns);
-  };
-  const auto channel = api::make_channel(address, kScriptConnectTimeout);
-  // Connecting first tells a request that was never sent from one whose response was lost.
-  for (auto state = channel->GetState(true); state != GRPC_CHANNEL_READY; state = channel->GetState(true))
-    if (state == GRPC_CHANNEL_TRANSIENT_FAILURE ||
-        !channel->WaitForStateChange(state, after(std::min(timeout, kScriptConnectTimeout))))
-      return std::unexpected(Error{ErrorCode::NotLeader, "cannot connect to " + address});
-  grpc::TemplatedGenericStub<v1::RunScriptRequest, v1::RunScriptReply> stub(channel);
-  grpc::CompletionQueue queue;
-  grpc::ClientContext context;
-  context.set_deadline(after(timeout));
   v1::RunScriptReply reply;
-  grpc::Status status;
-  void* tag = &context;
-  bool ok = false;
-  const auto call = stub.PrepareUnaryCall(&context, "/pawl.v1.Scripts/Run", request, &queue);
-  call->StartCall();
-  call->Finish(&reply, &status, tag);
-  queue.Next(&tag, &ok);
-  if (status.ok()) return reply;
-  if (const auto details = wire::decode_status_details(status.error_details()))
-    return std::unexpected(details->error);
-  if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED)
-    return std::unexpected(Error{ErrorCode::Unsupported, "the node's release cannot run scripts"});
-  return std::unexpected(Error{ErrorCode::TimedOut, address + ": " + status.error_message()});
+  if (const auto sent = call_unary(address, "/pawl.v1.Scripts/Run", request, reply, timeout); !sent)
+    return std::unexpected(sent.error());
+  return reply;
 }
 
 nlohmann::ordered_json script_value_json(const v1::ScriptValue& value) {

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "real/base/failure.h"
+#include "real/cli/access_command.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -108,7 +109,7 @@ class Terminal {
       fmt::print("\n");
       return std::nullopt;
     }
-    if (line.get()[0] != '\0') add_history(line.get());
+    if (line.get()[0] != '\0' && !may_hold_secret(line.get())) add_history(line.get());
     return std::string(line.get());
   }
 

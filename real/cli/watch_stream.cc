@@ -7,6 +7,7 @@
 
 #include "real/base/clock.h"
 #include "real/edges/grpc/channel.h"
+#include "real/edges/grpc/credentials.h"
 
 namespace pawl::real::cli {
 
@@ -16,6 +17,7 @@ grpc::Status stream_watch(const WatchCall& call, const v1::WatchRequest& request
       api::make_channel(call.address, call.first_timeout));
   grpc::CompletionQueue queue;
   grpc::ClientContext context;
+  api::add_credentials(context);
   Instant deadline = read_monotonic() + call.first_timeout;
   // Only one operation is pending at a time.
   void* tag = &context;

@@ -35,6 +35,8 @@ struct Answered {
   ClientAddresses leader_addresses;
   /// Of the cluster; that node leads the one that was asked.
   std::uint64_t groups = 1;
+  /// Access control refused the request, on any thread, before it reached the node.
+  bool is_denial = false;
 };
 
 /// With more groups than this, metrics, INFO and the log give only totals.

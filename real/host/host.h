@@ -149,6 +149,10 @@ class Host final : public Edge {
   std::uint64_t replicas() const { return group_count() > 1 ? node_.placement().replicas() : kNodesMax; }
   std::uint64_t group_count() const { return node_.group_count(); }
   FeatureLevel highest_level() const { return node_.highest_level(); }
+  /// Requires connect().
+  FeatureLevel directory_level() const { return mail_->lineage().directory_level; }
+  /// How long requests wait for the first election.
+  Duration leader_wait() const { return options_.raft.election_timeout * 4; }
   /// Whether requests may use the level. During finalization the data directory has it before any log does.
   bool serves_level(FeatureLevel level) const {
     return raft().members().level >= level || level_gate_.waits_for(level) || highest_level() >= level;

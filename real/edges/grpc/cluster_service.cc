@@ -1,6 +1,7 @@
 #include "real/edges/grpc/cluster_service.h"
 
 #include "real/api/cluster.h"
+#include "real/edges/grpc/call_context.h"
 #include "real/edges/grpc/status.h"
 
 namespace pawl::real::api {
@@ -55,13 +56,14 @@ grpc::ServerUnaryReactor* ClusterService::FinalizeUpgrade(grpc::CallbackServerCo
 }
 
 grpc::ServerUnaryReactor* ClusterService::order(const ClusterCall& call) {
-  return relay_.route(call, [this, order = read_order(*call.request)](grpc::ServerUnaryReactor* reactor) {
-    if (!order) return reactor->Finish(status_of(order.error(), {}));
-    entrance_.gateway().order({}, *order, [reactor](const Ordered& ordered) {
-      const wire::LeaderHint leader{.node = ordered.leader, .address = ordered.leader_addresses.grpc};
-      reactor->Finish(ordered.refusal ? status_of(*ordered.refusal, leader) : grpc::Status::OK);
-    });
-  });
+  return relay_.route(
+      call, [this, call, order = read_order(*call.request)](grpc::ServerUnaryReactor* reactor) {
+        if (!order) return reactor->Finish(status_of(order.error(), {}));
+        entrance_.gateway().order(call_context(*call.context), *order, [reactor](const Ordered& ordered) {
+          const wire::LeaderHint leader{.node = ordered.leader, .address = ordered.leader_addresses.grpc};
+          reactor->Finish(ordered.refusal ? status_of(*ordered.refusal, leader) : grpc::Status::OK);
+        });
+      });
 }
 
 }  // namespace pawl::real::api

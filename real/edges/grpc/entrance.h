@@ -17,12 +17,6 @@ class Entrance {
 
   Gateway& gateway() { return *gateway_; }
 
-  /// As Edge::submit; before Gateway::open() the answer is Overloaded.
-  void submit(node::Ask content, node::WhenNotLeader when_not_leader, std::function<void(Answered)> done,
-              Instant deadline = kNever) {
-    gateway_->submit({.deadline = deadline}, {std::move(content), when_not_leader}, std::move(done));
-  }
-
   Callers& callers() { return callers_; }
 
   /// A page takes a megabyte, and clients may be slow to take it.

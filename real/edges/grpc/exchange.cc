@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "real/edges/grpc/call_context.h"
 #include "real/edges/grpc/status.h"
 
 namespace pawl::real::api {
@@ -40,6 +41,7 @@ Exchange* Exchange::start(grpc::CallbackServerContext& context, Entrance& entran
   std::shared_ptr<Exchange> exchange(new Exchange(entrance, exchanges));
   exchange->self_ = exchange;
   exchange->context_ = &context;
+  exchange->call_context_ = with_login(call_context(context));
   exchange->caller_ = entrance.callers().begin(context);
   exchanges.add(exchange);
   const std::lock_guard lock(exchange->mutex_);
@@ -153,10 +155,10 @@ void Exchange::submit(v1::Call call) {
   if (!kind || !ask)
     return refuse(id, is_page, {ErrorCode::InvalidArgument, ask ? kind.error().detail : ask.error().detail});
   const bool is_read = std::holds_alternative<machine::Query>(ask->content);
-  entrance_.submit(std::move(ask->content), ask->when_not_leader,
-                   [self = shared_from_this(), id, kind = *kind, is_read](const Answered& done) {
-                     self->answered(id, kind, is_read, done);
-                   });
+  entrance_.gateway().submit(call_context_, *std::move(ask),
+                             [self = shared_from_this(), id, kind = *kind, is_read](const Answered& done) {
+                               self->answered(id, kind, is_read, done);
+                             });
 }
 
 void Exchange::answered(std::uint64_t id, wire::ApiCall kind, bool is_read, const Answered& answered) {
@@ -173,6 +175,8 @@ void Exchange::answered(std::uint64_t id, wire::ApiCall kind, bool is_read, cons
                       *answer.mutable_error());
   }
   if (gather(std::move(answer), kind == wire::ApiCall::List || kind == wire::ApiCall::ListLocks)) take_on();
+  // A denial does not come from a turn of the loop, whose end would write it.
+  if (answered.is_denial) flush();
 }
 
 bool Exchange::gather(v1::Answer answer, bool is_page) {

@@ -59,6 +59,7 @@ class Exchange final : public grpc::ServerBidiReactor<v1::ExchangeRequest, v1::E
 
   Entrance& entrance_;
   Exchanges& exchanges_;
+  CallContext call_context_;
   int caller_ = -1;
   std::shared_ptr<Exchange> self_;  // until OnDone
   v1::ExchangeRequest request_;

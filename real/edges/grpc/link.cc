@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/wire/api.h"
+#include "real/edges/grpc/credentials.h"
 
 namespace pawl::real::api {
 namespace {
@@ -32,6 +33,7 @@ class Stream {
   Stream(Link& link, v1::Sequencer::Stub& stub, grpc::CompletionQueue& queue)
       : link_(&link), rpc_(stub.PrepareAsyncExchange(&context_, &queue)) {
     ++steps_;
+    add_credentials(context_);
     rpc_->StartCall(&started_);
   }
 

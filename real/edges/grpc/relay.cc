@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "core/wire/pawl.grpc.pb.h"
+#include "real/edges/grpc/call_context.h"
 #include "real/edges/grpc/channel.h"
 #include "real/edges/grpc/status.h"
 
@@ -70,6 +71,12 @@ void Relay::pass_on(const ClusterCall& call, const MemberStatus& member, const s
   context->set_deadline(std::chrono::system_clock::now() + kRelayTimeout);
   context->AddMetadata(kMemberHeader, std::to_string(member.id.value));
   context->AddMetadata(kRelayedHeader, cluster);
+  // The member checks the caller's rights. gRPC aborts on a header that is not printable.
+  if (const auto authorization = request_header(call, kAuthorizationHeader)) {
+    const bool is_printable =
+        std::ranges::all_of(*authorization, [](char c) { return c >= ' ' && c <= '~'; });
+    context->AddMetadata(kAuthorizationHeader, is_printable ? *authorization : "malformed");
+  }
   const auto path = std::make_shared<std::string>(method_path(call));
   grpc::TemplatedGenericStub<google::protobuf::Message, google::protobuf::Message> stub(channel_to(member));
   stub.UnaryCall(context.get(), *path, grpc::StubOptions(), call.request, call.reply,

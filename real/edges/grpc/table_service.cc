@@ -6,7 +6,7 @@
 
 // For gRPC's handler templates, whose header has moved between versions.
 #include "core/wire/pawl.grpc.pb.h"
-#include "real/edges/grpc/deadline.h"
+#include "real/edges/grpc/call_context.h"
 #include "real/edges/grpc/stream.h"
 
 namespace pawl::real::api {
@@ -78,7 +78,7 @@ grpc::ServerUnaryReactor* TableService::serve_unary(const Method& method,
     return reactor;
   }
   const int caller = entrance_.callers().begin(context);
-  method.unary(entrance_.gateway(), {.deadline = deadline_of(context)}, std::move(request),
+  method.unary(entrance_.gateway(), call_context(context, deadline_of(context)), std::move(request),
                [this, &method, &output, reactor, caller](const Response& response) {
                  entrance_.callers().end(caller);
                  reactor->Finish(write_response(method, response, output));

@@ -9,7 +9,7 @@
 
 #include "core/base/check.h"
 #include "core/wire/api.h"
-#include "real/edges/grpc/deadline.h"
+#include "real/edges/grpc/call_context.h"
 #include "real/edges/grpc/entrance.h"
 #include "real/edges/grpc/status.h"
 
@@ -41,15 +41,14 @@ grpc::ServerUnaryReactor* serve_by(grpc::ServerUnaryReactor* reactor, Entrance& 
     return reactor;
   }
   const int caller = entrance.callers().begin(context);
-  entrance.submit(
-      std::move(ask->content), ask->when_not_leader,
+  entrance.gateway().submit(
+      call_context(context, deadline_of(context)), *std::move(ask),
       [&entrance, caller, reactor, reply](const Answered& answered) {
         entrance.callers().end(caller);
         if (!answered.outcome) return reactor->Finish(status_of(answered.outcome.error(), hint_of(answered)));
         write_part<Part>(*answered.outcome, *reply);
         reactor->Finish(grpc::Status::OK);
-      },
-      deadline_of(context));
+      });
   return reactor;
 }
 

@@ -50,6 +50,11 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
   single.lists = query != nullptr && machine::is_listing(*query);
   listing_count_ += single.lists ? 1 : 0;
   single.responder->has_asked(single.answer);
+  if (const auth::Denial denial = single.responder->access().authorize(content)) {
+    return node_.post([this, token = token_of(Of::Single, singles_.add(std::move(single))), error = *denial] {
+      answered(token, std::unexpected(error), kNobody);
+    });
+  }
   if (when_not_leader == node::WhenNotLeader::Redirect) {
     single.slot = slot_to_tell(name_of(content));
     when_not_leader = way_of(name_of(content), when_not_leader);

@@ -23,11 +23,11 @@ std::string line_of(const ClientFacts& client) {
       "id={} addr={} laddr={} fd=-1 name={} age={} idle={} flags={} db=0 sub=0 psub=0 ssub=0 multi={} "
       "qbuf={} "
       "qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem={} tot-mem={} events=r cmd={} "
-      "user=default redir=-1 resp={}\n",
+      "user={} redir=-1 resp={}\n",
       client.id, client.address, client.local_address, client.name, client.age.ns / seconds(1).ns,
       client.idle.ns / seconds(1).ns, client.queued >= 0 ? "x" : "N", client.queued, client.received_bytes,
       client.unsent_bytes, client.held_bytes, client.last_command.empty() ? "NULL" : client.last_command,
-      static_cast<int>(client.protocol));
+      client.user, static_cast<int>(client.protocol));
 }
 
 bool is_number(std::string_view value) { return read_integer(value).value_or(0) > 0; }
@@ -56,7 +56,8 @@ constexpr std::array kFilters = std::to_array<Filter>({
      [](const ClientFacts& client, std::string_view value) { return value == client.local_address; }},
     {"TYPE", is_type, "Unknown client type",
      [](const ClientFacts&, std::string_view value) { return is_word(value, "NORMAL"); }},
-    {"USER", is_user, "No such user", [](const ClientFacts&, std::string_view) { return true; }},
+    {"USER", is_user, "No such user",
+     [](const ClientFacts& client, std::string_view value) { return value == client.user; }},
 });
 
 const Filter* find_filter(std::string_view word) {
@@ -205,7 +206,8 @@ bool ClientCommand::kill_clients(const Command& command) {
     }
     const Filter* filter = find_filter(command[i]);
     if (filter == nullptr) return responder_.say_error("ERR syntax error");
-    if (!filter->can_be(value)) return responder_.say_error(problem_of(*filter, value));
+    const bool has_other_users = filter->word == "USER" && !responder_.access().is_open();
+    if (!has_other_users && !filter->can_be(value)) return responder_.say_error(problem_of(*filter, value));
     wanted.emplace_back(filter, value);
   }
   if (wanted.size() > kFiltersMax) return responder_.say_error("ERR syntax error");

@@ -29,6 +29,7 @@ struct ClientFacts {
   std::size_t unsent_bytes = 0;
   std::size_t held_bytes = 0;
   Protocol protocol = Protocol::Resp2;
+  std::string user = "default";
 };
 
 /// Of this edge since the node started.

@@ -172,7 +172,7 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
      "[version [AUTH user password] [SETNAME name]]",
      "Selects protocol version 2 or 3 and returns server information"},
     {"auth", -2, "noscript loading stale fast no_auth allow_busy", 0, 0, 0, "connection", "[user] password",
-     "Returns OK for the user default; passwords are not supported"},
+     "Logs in with a password or a token"},
     {"select", 2, "loading stale fast", 0, 0, 0, "connection", "0", "Selects database 0, the only database"},
     {"client", -2, "noscript loading stale", 0, 0, 0, "connection", "HELP|subcommand [argument ...]",
      "Inspects and manages client connections"},

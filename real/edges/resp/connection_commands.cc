@@ -11,16 +11,6 @@
 #include "real/edges/resp/server_facts.h"
 
 namespace pawl::real::resp {
-namespace {
-
-/// As Redis says it, for clients show it.
-constexpr std::string_view kNoPassword =
-    "ERR AUTH <password> called without any password configured for the default user. Are you sure your "
-    "configuration "
-    "is correct?";
-constexpr std::string_view kNoSuchUser = "WRONGPASS invalid username-password pair or user is disabled.";
-
-}  // namespace
 
 bool run_hello(const Command& command, Responder& responder, ClientState& client, const Asks& asks) {
   // The answers before it are written in the protocol that was in force.
@@ -34,9 +24,10 @@ bool run_hello(const Command& command, Responder& responder, ClientState& client
     wanted = *version == 3 ? Protocol::Resp3 : Protocol::Resp2;
   }
   std::string_view wanted_name = client.name;
+  std::size_t user_at = 0;
   while (at < command.size()) {
     if (is_word(command[at], "AUTH") && at + 2 < command.size()) {
-      if (command[at + 1] != "default") return responder.say_error(kNoSuchUser);
+      user_at = at + 1;
       at += 3;
     } else if (is_word(command[at], "SETNAME") && at + 1 < command.size() &&
                is_client_name(command[at + 1])) {
@@ -47,6 +38,12 @@ bool run_hello(const Command& command, Responder& responder, ClientState& client
           fmt::format("ERR Syntax error in HELLO option '{}'", command[at].substr(0, 64)));
     }
   }
+  ClientAccess& access = responder.access();
+  const ClientAccess::Admission admission = user_at == 0
+                                                ? access.admit(command, *find_command("hello"))
+                                                : access.log_in(command[user_at], command[user_at + 1]);
+  if (admission.must_wait) return false;
+  if (!admission.refusal.empty()) return responder.say_error(admission.refusal);
   client.name = std::string(wanted_name);
   responder.set_protocol(wanted);
   if (responder.protocol() == Protocol::Resp2) client.tracking = {};
@@ -70,11 +67,12 @@ bool run_hello(const Command& command, Responder& responder, ClientState& client
   return true;
 }
 
-/// As Redis without a password: the user default gets in with any.
 bool run_auth(const Command& command, Responder& responder) {
   if (command.size() > 3) return responder.say_error("ERR syntax error");
-  if (command.size() == 2) return responder.say_error(kNoPassword);
-  return command[1] == "default" ? responder.say_ok() : responder.say_error(kNoSuchUser);
+  const ClientAccess::Admission admission =
+      responder.access().log_in(command.size() == 3 ? command[1] : "", command[command.size() - 1]);
+  if (admission.must_wait) return false;
+  return admission.refusal.empty() ? responder.say_ok() : responder.say_error(admission.refusal);
 }
 
 bool run_select(const Command& command, Responder& responder) {

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/node/effects.h"
+#include "real/auth/access.h"
 #include "real/host/edge.h"
 #include "real/host/waiters.h"
 #include "real/scripts/runner.h"
@@ -33,6 +34,14 @@ class NodeSide {
   virtual scripts::Runner& script_runner() = 0;
   /// `done` is called on the loop's thread.
   virtual void run_script(scripts::Job job, scripts::Runner::Done done) = 0;
+
+  // A node without access control needs none of these.
+  virtual auth::Access* access() { return nullptr; }
+  /// Runs `task` later on the loop's thread. Thread-safe.
+  virtual void post(const std::function<void()>& /*task*/) {}
+  virtual void run_script_as(const auth::LoginPtr& /*login*/, scripts::Job job, scripts::Runner::Done done) {
+    run_script(std::move(job), std::move(done));
+  }
 
  protected:
   ~NodeSide() = default;

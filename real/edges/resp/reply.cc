@@ -32,6 +32,10 @@ void add_error(std::string& out, const Error& error) {
   std::string text;
   if (error.code == ErrorCode::InvalidArgument) {
     text = "ERR";
+  } else if (error.code == ErrorCode::Unauthenticated) {
+    text = "NOAUTH";
+  } else if (error.code == ErrorCode::PermissionDenied) {
+    text = "NOPERM";
   } else {
     for (const char c : name(error.code)) {
       if (c != '-') text += static_cast<char>(c - 'a' + 'A');

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "real/edges/resp/answers.h"
+#include "real/edges/resp/client_access.h"
 #include "real/edges/resp/lock_places.h"
 #include "real/edges/resp/reply.h"
 #include "real/edges/resp/transfer_window.h"
@@ -85,6 +86,7 @@ class Responder : public std::enable_shared_from_this<Responder> {
     owner_->touched();
   }
 
+  ClientAccess& access() { return access_; }
   Answers& answers() { return answers_; }
   LockPlaces& lock_places() { return lock_places_; }
   std::size_t buffered_bytes() const { return out_->size() + answers_.waiting_bytes(); }
@@ -115,6 +117,7 @@ class Responder : public std::enable_shared_from_this<Responder> {
 
   std::string* out_;
   Answers answers_;
+  ClientAccess access_;
   Touched* owner_;
   LockPlaces lock_places_;
   TransferWindow& window_;

@@ -71,6 +71,9 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   std::optional<std::size_t> value_size(std::string_view key) const override;
   scripts::Runner& script_runner() override;
   void run_script(scripts::Job job, scripts::Runner::Done done) override;
+  void run_script_as(const auth::LoginPtr& login, scripts::Job job, scripts::Runner::Done done) override;
+  auth::Access* access() override;
+  void post(const std::function<void()>& task) override;
 
   void on_accepted(boost::asio::ip::tcp::socket socket);
   /// False: nobody can, for the next milliseconds.

@@ -37,6 +37,7 @@ Session::Session(Asks& asks, std::uint64_t id, std::string& out, Touched& owner)
       responder_(std::make_shared<Responder>(out, owner, asks.left_lines(), asks.window())),
       client_{.id = id} {
   responder_->set_redirect(asks.redirects());
+  responder_->access().attach(asks.node(), *responder_);
 }
 
 Consumed Session::consume(std::string_view bytes) {
@@ -53,6 +54,7 @@ Consumed Session::consume(std::string_view bytes) {
     if (one.bytes == 0) break;
   }
   if (responder_->is_closing()) consumed.progress = Progress::Closing;
+  if (consumed.progress == Progress::NeedsBytes) responder_->access().end_batch();
   return consumed;
 }
 
@@ -110,12 +112,15 @@ void Session::refuse(std::string_view problem) {
 
 bool Session::run(const Command& command) {
   const std::string_view name = command[0];
+  ClientAccess& access = responder_->access();
   if (!transactions_.is_open()) {
-    if (const std::int64_t by = combinable_count(command); by > 0) {
+    if (const std::int64_t by = combinable_count(command);
+        by > 0 && access.allows(auth::Right::Allocate, command[1])) {
       client_.last_command = "incr";
       return pipeline_.run_increment(command[1], by);
     }
-    if (command.size() == 2 && is_word(name, "GET") && is_sequence_name(command[1])) {
+    if (command.size() == 2 && is_word(name, "GET") && is_sequence_name(command[1]) &&
+        access.allows(auth::Right::Read, command[1])) {
       client_.last_command = "get";
       return pipeline_.run_look(command[1]);
     }
@@ -125,6 +130,11 @@ bool Session::run(const Command& command) {
   if (facts == nullptr) return transactions_.complain(unknown_command(name));
   if (!facts->takes(command.size())) return transactions_.complain(wrong_arity(*facts));
   client_.last_command = facts->name;
+  if (!access.is_open() && !facts->has_flag("no_auth")) {
+    const ClientAccess::Admission admission = access.admit(command, *facts);
+    if (admission.must_wait) return false;
+    if (!admission.refusal.empty()) return transactions_.deny(facts->name, admission.refusal);
+  }
   if (facts->group == "transactions") return transactions_.run(command);
   if (facts->name.starts_with("eval") && !asks_.has_store()) return refuse_without_store(*facts);
   if (facts->group == "scripting") return scripts_.run(command, *facts, transactions_);
@@ -205,6 +215,7 @@ bool Session::ping(const Command& command) {
 
 bool Session::reset() {
   if (responder_->pending_count() > 0) return false;
+  responder_->access().log_out();
   transactions_.reset();
   subscriptions_.clear();
   client_.tracking = {};
@@ -219,6 +230,7 @@ ClientFacts Session::facts() const {
   ClientFacts facts;
   facts.id = client_.id;
   facts.name = client_.name;
+  facts.user = responder_->access().user_name();
   facts.last_command = client_.last_command;
   facts.queued = transactions_.queued_count();
   facts.protocol = responder_->protocol();

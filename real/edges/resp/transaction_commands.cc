@@ -105,6 +105,13 @@ bool TransactionCommands::complain(std::string_view text) {
   return responder_.say_error(text);
 }
 
+bool TransactionCommands::deny(std::string_view name, std::string_view text) {
+  prepared_.reset();
+  if (name == "exec") reset();
+  if (name == "watch") fail_watch();
+  return complain(text);
+}
+
 bool TransactionCommands::queue(const Command& command) {
   auto read = read_sequence_command(command, asks_.on_missing());
   return confirm_queued(read ? transaction_->add(*std::move(read))

@@ -33,6 +33,8 @@ class TransactionCommands {
   bool queue_own(const Command& command, std::string_view name, const std::function<bool()>& runner);
   /// Replies with an error, which also aborts an open transaction.
   bool complain(std::string_view text);
+  /// As complain(), for a command that may also be WATCH or EXEC.
+  bool deny(std::string_view name, std::string_view text);
 
   /// Records the state of a watched name. Until then, EXEC fails.
   void watch(const std::string& name, const machine::StepAnswer& seen);

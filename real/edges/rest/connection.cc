@@ -156,7 +156,7 @@ std::optional<HttpResponse> Connection::select_route() {
 void Connection::call(BoundRequest bound) {
   enter(State::Calling);
   const api::Method& method = *route_->method;
-  const api::CallContext context;
+  const api::CallContext context{.authorization = std::string(request_.header("authorization").value_or(""))};
   if (method.stream) {
     request_.keep_alive = false;
     cancel_stream_ =

@@ -68,6 +68,8 @@ HttpResponse error_response(const wire::ApiError& error, const api::Message* res
   if (response != nullptr)
     result.body.insert(result.body.size() - 1, ",\"response\":" + message_json(*response));
   result.body += '\n';
+  // A Basic challenge would make browsers store the password and send it unasked.
+  if (result.status == 401) result.headers.emplace_back("WWW-Authenticate", "Bearer realm=\"pawl\"");
   if (result.status == 429 || result.status == 503) result.headers.emplace_back("Retry-After", "1");
   return result;
 }

@@ -3,7 +3,7 @@
 find_program(PAWL_SYSTEM_PYTHON python3 HINTS /usr/bin REQUIRED)
 
 foreach(name generated_client locked_command one_endpoint redis_differential redis_masters redis_strings script
-             lua lua_sandbox rest rest_http run_command store_cli store_grpc transactions watch)
+             access access_matrix lua lua_sandbox rest rest_http run_command store_cli store_grpc transactions watch)
   add_test(NAME clients_${name}_test
            COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(clients_${name}_test PROPERTIES LABELS real TIMEOUT 300)
@@ -12,3 +12,7 @@ endforeach()
 add_test(NAME store_operations_test
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/store_operations_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(store_operations_test PROPERTIES LABELS real TIMEOUT 600)
+
+add_test(NAME access_faults_test
+         COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/access_faults_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(access_faults_test PROPERTIES LABELS campaign TIMEOUT 600)

@@ -74,7 +74,8 @@ def generated_modules():
     with tempfile.TemporaryDirectory() as directory:
         subprocess.run(["protoc", "-I.", f"--python_out={directory}", *files], cwd=ROOT, check=True)
         sys.path.insert(0, directory)
-        return {name: importlib.import_module(f"core.wire.{name}_pb2") for name in ("pawl", "store", "transactions")}
+        names = [path.stem for path in files if "\nservice " in (ROOT / path).read_text()]
+        return {name: importlib.import_module(f"core.wire.{name}_pb2") for name in names}
 
 
 def error_in(call):

@@ -1,0 +1,30 @@
+#pragma once
+// Logs administrative actions and denials. Thread-safe.
+
+#include <mutex>
+#include <optional>
+
+#include "core/base/error.h"
+#include "core/base/time.h"
+#include "real/auth/policy.h"
+#include "real/base/log.h"
+
+namespace pawl::real::auth {
+
+class Audit {
+ public:
+  /// Nothing is logged before this.
+  void open(const Log& log);
+  void action(const User* user, std::string_view what, const std::optional<Error>& failure = std::nullopt);
+  /// Rate-limited. The next line counts the denials that were left out.
+  void denial(const Error& error);
+
+ private:
+  std::mutex mutex_;
+  std::optional<Log> log_;
+  Instant window_end_;
+  int lines_in_window_ = 0;
+  std::uint64_t suppressed_ = 0;
+};
+
+}  // namespace pawl::real::auth

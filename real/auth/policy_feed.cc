@@ -1,0 +1,161 @@
+#include "real/auth/policy_feed.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+#include "core/machine/store/key_table.h"
+#include "core/node/command.h"
+#include "real/base/clock.h"
+
+namespace pawl::real::auth {
+namespace {
+
+constexpr Duration kPolicyLease = seconds(4);
+constexpr Duration kProbeInterval = seconds(1);
+constexpr Duration kRetryInterval = milliseconds(50);
+
+bool has_caught_up(const raft::Raft& raft) {
+  const raft::Status status = raft.status();
+  if (status.leader == kNobody || raft.is_hollow() || raft.term_at(status.commit) != status.term)
+    return false;
+  const auto* follower = std::get_if<raft::Follower>(raft.view().role);
+  return follower == nullptr || status.commit >= follower->leader_commit;
+}
+
+bool changes_policy(const machine::Request& request) {
+  const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
+  if (transaction == nullptr || transaction->steps.empty()) return false;
+  const auto* first = std::get_if<machine::StoreOperation>(&transaction->steps.front());
+  return first != nullptr && store::selection_of(*first->step).space == kPolicySpace;
+}
+
+LogIndex last_unapplied_change(const raft::Raft& raft) {
+  LogIndex last;
+  for (LogIndex index = raft.status().commit.next(); index <= raft.last_index(); index = index.next()) {
+    const raft::Entry* entry = raft.entry_at(index);
+    if (entry != nullptr && entry->command && std::ranges::any_of(entry->command->requests, changes_policy))
+      last = index;
+  }
+  return last;
+}
+
+}  // namespace
+
+PolicyFeed::PolicyFeed(Host& host, Access& access, const std::string& data_directory, const Log& log)
+    : host_(host),
+      access_(access),
+      log_(log),
+      policy_(std::make_shared<const Policy>(Policy{.is_enabled = true})),
+      unapplied_change_(last_unapplied_change(host.raft())) {
+  access_.audit().open(log);
+  load_recovery_token(data_directory + "/recovery-token");
+  reload();
+  access_.publish(policy_, valid_until_);
+  host.add(*this);
+}
+
+void PolicyFeed::load_recovery_token(const std::string& path) {
+  constexpr std::size_t kTokenBytesMin = 32;
+  std::error_code ignored;
+  if (!std::filesystem::exists(path, ignored)) return;
+  std::string token;
+  std::ifstream(path) >> token;
+  if (token.size() < kTokenBytesMin)
+    return log_.error(
+        "recovery token ignored: the file must be readable and hold at least 32 characters path={}", path);
+  access_.set_recovery_token(token);
+  log_.warn("recovery token grants admin rights: delete the file and restart after use path={}", path);
+}
+
+bool PolicyFeed::reload() {
+  // Until then the initial policy stays, which admits nobody.
+  if (host_.raft().status().commit < unapplied_change_ && !has_caught_up(host_.raft())) return false;
+  unapplied_change_ = {};
+  const store::Space& space = host_.group(kFirstGroup).machine().keys().space(kPolicySpace);
+  if (space.head().revision == policy_->revision) return false;
+  Records records;
+  space.for_each({}, [&](const store::VersionPtr& version) {
+    if (store::if_live(version.get()) != nullptr) records.emplace(version->key, version->value.view());
+    return true;
+  });
+  policy_ = std::make_shared<const Policy>(derive_policy(std::move(records), space.head().revision));
+  if (!policy_->records.empty())
+    log_.info("access policy loaded enabled={} users={} revision={}", policy_->is_enabled,
+              policy_->users.size(), policy_->revision);
+  return true;
+}
+
+bool PolicyFeed::is_member() const { return host_.raft().members().is_member(host_.raft().options().self); }
+
+bool PolicyFeed::trusts_disabled_policy() const {
+  // A cluster has no store, and so no policy, before the data directories of all members allow it.
+  return has_caught_up(host_.raft()) ||
+         (is_member() && host_.directory_level() < kStoreLevel && host_.highest_level() < kStoreLevel);
+}
+
+void PolicyFeed::before_step() {
+  // The process may have been suspended since the last turn.
+  if (is_current_ && !access_.is_current()) after_step(read_monotonic());
+}
+
+void PolicyFeed::after_step(Instant now) {
+  const bool has_changed = reload();
+  if (policy_->is_enabled) {
+    if (valid_until_ == kNever) valid_until_ = has_caught_up(host_.raft()) ? now + kPolicyLease : now;
+    renew_lease(now);
+  } else if (valid_until_ != kNever) {
+    valid_until_ = trusts_disabled_policy() ? kNever : Instant{};
+  } else if (!has_changed) {
+    return;
+  }
+  const bool was_current = std::exchange(is_current_, now < valid_until_);
+  if (has_changed || was_current != is_current_) {
+    access_.publish(policy_, valid_until_);
+  } else {
+    access_.extend(valid_until_);
+  }
+  if (was_current && !is_current_)
+    log_.warn("access policy is unconfirmed: refusing requests until group 0 is reachable");
+  if (!is_current_) return limit_waits(now);
+  leaderless_since_ = kNever;
+  access_.release_held(kNever);
+  wake_at_ = policy_->is_enabled ? std::min(valid_until_, next_probe_) : kNever;
+}
+
+void PolicyFeed::renew_lease(Instant now) {
+  if (confirmation_ && policy_->revision >= confirmation_->revision)
+    valid_until_ = std::max(valid_until_, confirmation_->at + kPolicyLease);
+  if (now < next_probe_) return;
+  probed_at_ = now;
+  next_probe_ = kNever;
+  host_.ask({this, 0},
+            machine::Query(store::operation({store::GetSpaceRequest{.space = std::string(kPolicySpace)}})),
+            node::WhenNotLeader::Forward);
+}
+
+void PolicyFeed::answered(std::uint64_t /*token*/, machine::Outcome&& outcome, NodeId /*leader*/) {
+  const auto* space = outcome ? store::reply_as<store::SpaceReply>(*outcome) : nullptr;
+  if (space != nullptr) confirmation_ = Confirmation{space->revision, probed_at_};
+  next_probe_ = space != nullptr ? probed_at_ + kProbeInterval : read_monotonic() + kRetryInterval;
+}
+
+/// Requests wait about as long as they would inside the node for a leader.
+void PolicyFeed::limit_waits(Instant now) {
+  const bool is_bootstrapping = host_.serves_level(kStoreLevel) && host_.highest_level() < kStoreLevel;
+  const bool has_leader = host_.raft().leader() != kNobody;
+  leaderless_since_ = has_leader || !is_member() ? kNever : std::min(leaderless_since_, now);
+  if (is_bootstrapping || has_leader) {
+    access_.set_holding(Holding::All);
+    if (!is_bootstrapping) access_.release_held(Instant{now.ns - host_.leader_wait().ns});
+  } else if (is_member() && now < leaderless_since_ + host_.leader_wait()) {
+    access_.set_holding(Holding::Forwarded);
+  } else {
+    access_.set_holding(Holding::None);
+    access_.release_held(kNever);
+  }
+  wake_at_ = now + kRetryInterval;
+}
+
+}  // namespace pawl::real::auth

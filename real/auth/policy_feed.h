@@ -1,0 +1,56 @@
+#pragma once
+// Derives the policy from the local replica of group 0, and tells Access how long to trust it. Belongs to the
+// loop's thread.
+//
+// A disabled policy is trusted once the replica has caught up with a leader, and then costs no requests. An
+// enabled one is a lease, which linearizable reads of the space's revision renew.
+
+#include "real/auth/access.h"
+#include "real/host/host.h"
+
+namespace pawl::real::auth {
+
+class PolicyFeed final : public TurnHook, private Asker {
+ public:
+  /// Adds itself to the host. Construct it before the front ends, so that it runs first in each turn.
+  PolicyFeed(Host& host, Access& access, const std::string& data_directory, const Log& log);
+
+  void before_step() override;
+  void after_step(Instant now) override;
+  Instant wake_at() const override { return wake_at_; }
+  bool is_drained() const override { return true; }
+
+ private:
+  /// The policy had at most this revision at that time.
+  struct Confirmation {
+    std::uint64_t revision = 0;
+    Instant at;
+  };
+
+  void answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) override;
+  void load_recovery_token(const std::string& path);
+  /// True if the policy has changed.
+  bool reload();
+  bool is_member() const;
+  bool trusts_disabled_policy() const;
+  void renew_lease(Instant now);
+  void limit_waits(Instant now);
+
+  Host& host_;
+  Access& access_;
+  Log log_;
+  std::shared_ptr<const Policy> policy_;
+  /// The last entry that changes the policy and was not applied at the start; zero once that is settled.
+  LogIndex unapplied_change_;
+  Instant valid_until_;
+  bool is_current_ = false;
+  Instant probed_at_;
+  /// kNever while a probe is under way.
+  Instant next_probe_;
+  std::optional<Confirmation> confirmation_;
+  /// kNever unless requests wait for an election.
+  Instant leaderless_since_ = kNever;
+  Instant wake_at_;
+};
+
+}  // namespace pawl::real::auth

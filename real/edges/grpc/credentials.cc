@@ -1,0 +1,38 @@
+#include "real/edges/grpc/credentials.h"
+
+#include <absl/strings/escaping.h>
+
+#include <cstdlib>
+
+namespace pawl::real::api {
+namespace {
+
+/// Tokens are encoded too, because gRPC aborts on a header that is not printable.
+std::string basic_authorization(const std::string& user, const std::string& secret) {
+  return user.empty() && secret.empty() ? "" : "Basic " + absl::Base64Escape(user + ":" + secret);
+}
+
+std::string& process_authorization() {
+  static std::string header =
+      environment_text("PAWL_TOKEN").empty()
+          ? basic_authorization(environment_text("PAWL_USER"), environment_text("PAWL_PASSWORD"))
+          : basic_authorization("", environment_text("PAWL_TOKEN"));
+  return header;
+}
+
+}  // namespace
+
+std::string environment_text(const char* name) {
+  const char* value = std::getenv(name);
+  return value == nullptr ? "" : value;
+}
+
+void set_credentials(const std::string& user, const std::string& secret) {
+  process_authorization() = basic_authorization(user, secret);
+}
+
+void add_credentials(grpc::ClientContext& context) {
+  if (!process_authorization().empty()) context.AddMetadata(kAuthorizationHeader, process_authorization());
+}
+
+}  // namespace pawl::real::api
