@@ -10,7 +10,7 @@ import grpc
 from google.protobuf import json_format, symbol_database
 
 from access_fixture import POLICY_SPACE, AccessTest, bearer
-from api_fixture import generated_modules, protos, send
+from api_fixture import b64, generated_modules, protos, send
 
 # What each user has on app/. "user" is any login, "some" any right anywhere, and "all" a right on all names.
 DATA = "read write allocate lock"
@@ -160,17 +160,20 @@ class Matrix(AccessTest):
         cls.tokens = {"anonymous": None, "forged": "pawl_0",
                       "root": cls.manage("POST /v1/users/root:add-token", label="main")["token"],
                       **{role: cls.add_user(role, *grant) for role, grant in grants.items()}}
-        empty = cls.manage("POST /v1/transactions:begin")["transaction"]
-        steps = [{step: {"key": "YXBwL3Q="}} for step in ("get", "set")]
-        filled = cls.manage("POST /v1/transactions:execute", transaction=empty, steps=steps)["transaction"]
-        cls.transactions = {"empty": empty, "filled": filled}
+
+    def transaction(self, kind):
+        token = self.manage("POST /v1/transactions:begin")["transaction"]
+        # A retry pins its partition key, so each has its own.
+        key = b64(b"app/{%s}" % token.encode())
+        steps = [{step: {"key": key}} for step in ("get", "set") if kind == "filled"]
+        return self.manage("POST /v1/transactions:execute", transaction=token, steps=steps)["transaction"]
 
     def check(self, call):
         """`call` returns the name of an error code, or None if the protocol does not carry the method."""
         wrong, count = [], 0
         for name, method in all_methods().items():
             for (needs, row), role in itertools.product(METHODS[name], ROLES):
-                fields = row | {key: self.transactions[row[key]] for key in row.keys() & {"retry", "transaction"}}
+                fields = row | {key: self.transaction(row[key]) for key in row.keys() & {"retry", "transaction"}}
                 message = symbol_database.Default().GetSymbol(method.input_type.full_name)(**fields)
                 code = call(name, message, fields, bearer(self.tokens[role]))
                 count += code is not None
