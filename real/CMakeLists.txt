@@ -34,9 +34,9 @@ pawl_library(pawl_real_disk disk/disk_writer.cc disk/durable_file.cc disk/folder
 pawl_library(pawl_real_host net/acceptor.cc net/crowds.cc net/descriptors.cc net/queues.cc host/event_text.cc
              host/host.cc net/listener.cc disk/members_file.cc peers/identity_text.cc peers/kept_cluster.cc peers/twins.cc base/memory.cc
              host/limit_usage.cc host/meter.cc host/orders.cc host/stand_in.cc host/status.cc host/thrift.cc peers/mail.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc
-             base/seldom.cc healing/healer.cc healing/outvoted.cc healing/renewal.cc healing/restore_check.cc
-             host/events.cc host/large_replies.cc host/levels.cc host/readiness.cc peers/name_lookup.cc
-             LIBS pawl_real_disk pawl_real_config pawl_identity pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
+             healing/healer.cc healing/outvoted.cc healing/renewal.cc healing/restore_check.cc
+             host/events.cc host/large_replies.cc host/levels.cc host/readiness.cc
+             LIBS pawl_real_tls pawl_real_disk pawl_real_config pawl_identity pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
 pawl_library(pawl_real_offline offline/folder_text.cc offline/folder_view.cc offline/lost_writes.cc offline/migration.cc
              offline/offline.cc offline/recovery.cc offline/format1/database.cc offline/format1/replay.cc
              offline/format1/wal_check.cc offline/recovered_store.cc
@@ -66,6 +66,7 @@ add_subdirectory(edges/grpc)
 add_subdirectory(edges/rest)
 add_subdirectory(cli)
 add_subdirectory(scripts)
+add_subdirectory(tls)
 
 add_library(pawl_sanitizer OBJECT sanitizer.cc)
 target_link_libraries(pawl_sanitizer PRIVATE pawl_warnings)

@@ -26,6 +26,7 @@
 #include "real/disk/store.h"
 #include "real/edges/api_ports.h"
 #include "real/edges/http/server.h"
+#include "real/edges/node_tls.h"
 #include "real/edges/resp/server.h"
 #include "real/edges/settings.h"
 #include "real/healing/healer.h"
@@ -116,7 +117,6 @@ std::string advertised(const std::optional<Address>& told, const std::optional<A
   return text_of(address);
 }
 
-/// There is no encryption and no password.
 void warn_of_open_ports(const Config& config, const Address& peer, const Log& log) {
   const auto warn = [&](std::string_view flag, const std::optional<Address>& address, std::string_view can) {
     if (!address || is_loopback(*address)) return;
@@ -125,7 +125,9 @@ void warn_of_open_ports(const Config& config, const Address& peer, const Log& lo
         "connect can {}\"",
         flag, text_of(*address), can);
   };
-  warn("--peer", peer, "act as a member; use a firewall to allow only cluster members");
+  if (config.tls && config.tls->requires_client_certificate) return;
+  if (!config.tls || config.tls->mode != tls::Mode::Require)
+    warn("--peer", peer, "act as a member; use a firewall to allow only cluster members");
   warn("--grpc", config.grpc, "change sequences, locks and members; allow only your own clients");
   warn("--resp", config.resp, "change sequences and locks; allow only your own clients");
   warn("--rest", config.rest, "change keys, sequences, locks and members; allow only your own clients");
@@ -242,11 +244,12 @@ std::vector<Scrubber::Text> texts_of(Folder& folder, const KeptCluster& kept, bo
 }
 
 /// What a SIGHUP changes in `config` holds for the next life, too.
-std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, const Log& log) {
+std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, const NodeTls& tls,
+                                 const Log& log) {
   boost::asio::io_context loop(1);
   boost::asio::signal_set signals(loop, SIGTERM, SIGINT);
   boost::asio::signal_set hangups(loop, SIGHUP);
-  const EdgeSettings edges = edge_settings(config);
+  const EdgeSettings edges = edge_settings(config, tls);
 
   // Listening comes first: a port that is taken is found before a folder is made.
   const Address peer =
@@ -338,7 +341,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   progress.finish();
   if (probes) probes->stop_accepting();
   log.info("server listens for peers address={}", text_of(local_address(*peer_acceptor)));
-  Peers peers(loop, settings, *std::move(peer_acceptor), log, *kept, host, failed);
+  Peers peers(loop, settings, *std::move(peer_acceptor), log, *kept, host, failed, tls);
   host.connect(peers);
   auth::PolicyFeed policy_feed(host, api_ports.gateway().access(), folder->path(), log);
   std::optional<resp::Server> resp_server;
@@ -357,14 +360,17 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   api_ports.attach(host, log);
   warn_of_open_ports(config, peer, log);
   const auto apply_limits = [&] {
-    const EdgeSettings fresh = edge_settings(config);
+    const EdgeSettings fresh = edge_settings(config, tls);
     api_ports.change(fresh);
     if (resp_server) resp_server->change(fresh.resp);
     if (http_server) http_server->change(fresh.http);
     host.wait_for_leaders(milliseconds(config.numbers.ready_ms));
   };
   apply_limits();
-  follow_hangups(hangups, [&] { reload(config, read_again(), apply_limits, log); });
+  follow_hangups(hangups, [&] {
+    reload(config, read_again(), apply_limits, log);
+    reload_tls(tls, config);
+  });
   host.when_it_can_serve([&] {
     if (resp_server) resp_server->start();
     api_ports.serve(host);
@@ -402,6 +408,8 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
 std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& read_again, const Log& log) {
   give_back_free_memory_in_time();
   Config running = config;
+  const auto tls = start_tls(config, log);
+  if (!tls) return std::unexpected(tls.error());
   // Signals mean the same between two lives as within one.
   boost::asio::io_context between(1);
   const boost::asio::signal_set hangups(between, SIGHUP);
@@ -409,7 +417,7 @@ std::expected<void, Failure> run_daemon(const Config& config, const ReadAgain& r
   bool is_asked_to_stop = false;
   signals.async_wait([&](const boost::system::error_code&, int) { is_asked_to_stop = true; });
   while (!is_asked_to_stop) {
-    const auto end = live(running, read_again, log);
+    const auto end = live(running, read_again, *tls, log);
     if (!end) return std::unexpected(end.error());
     if (*end == End::Left) break;
     between.poll();

@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "real/base/defaults.h"
+#include "real/edges/grpc/client_tls.h"
 
 namespace pawl::bench {
 namespace {
@@ -98,6 +99,8 @@ std::expected<LoadOptions, LoadStop> read_load_options(int argc, const char* con
       ->capture_default_str();
   app.add_flag("--json", options.json, "print the result as one JSON object");
   add_lock_options(app, options);
+  real::tls::Files tls;
+  real::api::declare_tls_flags(app, tls);
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {
@@ -107,6 +110,8 @@ std::expected<LoadOptions, LoadStop> read_load_options(int argc, const char* con
   } catch (const CLI::ParseError& error) {
     return std::unexpected(LoadStop{.exit_code = 64, .text = error.what()});
   }
+  if (const auto secured = real::api::configure_client_tls(tls); !secured)
+    return std::unexpected(LoadStop{.exit_code = 64, .text = secured.error()});
   auto parsed = parse_mix(mix);
   if (!parsed) return std::unexpected(LoadStop{.exit_code = 64, .text = "--mix: " + parsed.error()});
   std::istringstream parts(endpoints);

@@ -10,6 +10,7 @@
 #include "bench/load/options.h"
 #include "bench/load/recorder.h"
 #include "bench/load/report.h"
+#include "real/edges/grpc/client_tls.h"
 
 namespace {
 
@@ -28,6 +29,7 @@ int main(int argc, char** argv) {
   auto recorder = Recorder::open(options->history);
   if (!recorder) return stop(74, recorder.error());
   const auto result = options->locks == Locks::None ? run_load(*options, *recorder) : run_locks(*options);
+  if (!result) pawl::real::api::report_tls_problems("pawl-load", options->endpoints);
   if (!result) return stop(69, result.error());
   fmt::print("{}", options->json ? json_report(*options, *result) : text_report(*options, *result));
   if (const auto closed = recorder->close(); !closed) return stop(74, closed.error());

@@ -7,6 +7,7 @@
 #include <cstdlib>
 
 #include "bench/store_load/workloads.h"
+#include "real/edges/grpc/client_tls.h"
 #include "real/edges/grpc/plain_mutexes.h"
 
 void pawl::bench::abort_load(const std::string& reason) {
@@ -36,6 +37,8 @@ int main(int argc, char** argv) try {
   CLI11_PARSE(app, argc, argv);
 
   pawl::real::api::use_plain_mutexes();
+  if (system != "etcd")
+    if (const auto secured = pawl::real::api::configure_client_tls({}); !secured) abort_load(secured.error());
   const auto client =
       system == "etcd" ? make_etcd_client(endpoints) : make_pawl_client(endpoints, system == "pawl-exchange");
   const Measurement result = run_workload(*client, workload);

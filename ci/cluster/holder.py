@@ -17,10 +17,9 @@ import time
 import uuid
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 
-import pipeline  # noqa: E402
-import probe  # noqa: E402
+from cluster import pipeline, probe  # noqa: E402
 
 LOCK, SEQUENCE = "held/lock", "held/numbers"
 LEASE_MS = 400

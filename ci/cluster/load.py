@@ -18,11 +18,13 @@ class Load:
             "--mix", "next=9,read=1" if self.is_judged_at_once else "next=8,reserve=1,read=1",
             "--sequence", self.sequence, "--history", str(self.history), "--json",
         ]
+        self.cluster = cluster
         self.process = None
 
     def start(self, seconds):
         with open(self.log, "wb") as log:
-            self.process = nodes.start([*self.command, "--seconds", str(seconds)], stdout=log, stderr=log)
+            command = [*self.command, *self.cluster.client_flags, "--seconds", str(seconds)]
+            self.process = nodes.start(command, stdout=log, stderr=log)
         if self.is_judged_at_once:
             self.judge.follow()
 

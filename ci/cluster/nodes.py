@@ -12,6 +12,8 @@ import subprocess
 import threading
 import time
 
+from . import tls
+
 LOOPBACK = "127.0.0.1"
 # Below the range from which Linux takes the ports of outgoing connections: a node that is down keeps its port free.
 PORTS = range(20000, 32000)
@@ -45,6 +47,7 @@ def reserve(port):
 def give_back_ports():
     """Those that this thread was given: a campaign has more stories than there are ports for."""
     for reservation in reservations.pop(threading.get_ident(), []):
+        tls.contexts.pop(reservation.getsockname(), None)
         reservation.close()
 
 
@@ -138,13 +141,33 @@ class Cluster:
         for node in self.nodes if groups is not None and (groups > 1 or knows_groups(pawld)) else []:
             node.command[1:1] = ["--groups", str(groups)]
         self.endpoints = ",".join(node.grpc for node in self.nodes)
+        self.client_flags = []
+
+    def use_tls(self):
+        """Call before start(). ask(), Load and the probe then present the certificate of the user root."""
+        certificates = tls.Certificates(self.pawl, self.folder / "certs", [node.resp[0] for node in self.nodes])
+        self.client_flags = certificates.flags()
+        for node in self.nodes:
+            node.command += certificates.flags(f"node-{node.id}")
+            tls.contexts[node.resp] = certificates.context()
+        return certificates
+
+    def start_secured(self):
+        """Starts the nodes with TLS and access control, and returns the certificates."""
+        certificates = self.use_tls()
+        self.start()
+        self.leader_of("orders", 60)
+        for command in "user add root --no-password", "user grant root admin", "auth enable":
+            if (done := self.ask(*command.split())).returncode != 0:
+                raise ClusterError(f"`pawl {command}` failed: {done.stdout}{done.stderr}")
+        return certificates
 
     def start(self):
         for node in self.nodes:
             node.start()
 
     def ask(self, *words):
-        return subprocess.run([self.pawl, "--endpoints", self.endpoints, "--format", "json", *words],
+        return subprocess.run([self.pawl, *self.client_flags, "--endpoints", self.endpoints, "--format", "json", *words],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
 
     def group_leaders(self):

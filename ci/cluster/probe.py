@@ -4,6 +4,8 @@ import socket
 import threading
 import time
 
+from . import tls
+
 
 class RespError(Exception):
     """The node answered, but with an error."""
@@ -14,6 +16,9 @@ class Connection:
 
     def __init__(self, address, timeout_s):
         self.socket = socket.create_connection(address, timeout=timeout_s)
+        if context := tls.contexts.get(address):
+            self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            self.socket = context.wrap_socket(self.socket, server_hostname=address[0])
         self.reader = self.socket.makefile("rb")
 
     def __enter__(self):

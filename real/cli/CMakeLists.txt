@@ -7,7 +7,7 @@ find_package(OpenSSL REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(libedit REQUIRED IMPORTED_TARGET libedit)
 
-pawl_library(pawl_real_cli command.cc flags.cc groups.cc lock_command.cc member_command.cc members.cc render.cc runner.cc shell.cc status.cc supervisor.cc
+pawl_library(pawl_real_cli certs.cc command.cc flags.cc groups.cc lock_command.cc member_command.cc members.cc render.cc runner.cc shell.cc status.cc supervisor.cc
              transact_command.cc under_lock.cc words.cc
              access_command.cc login.cc unary_call.cc
              discovery.cc health.cc member_list.cc survey.cc

@@ -13,6 +13,7 @@
 #include "core/base/address.h"
 #include "real/base/defaults.h"
 #include "real/cli/store_table.h"
+#include "real/edges/grpc/client_tls.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -36,6 +37,7 @@ struct Raw {
   std::optional<std::string> key;
   std::vector<std::string> list;
   LoginFlags login;
+  tls::Files tls;
   bool has_list = false;
   bool cycle = false;
   bool keeps_going = false;
@@ -63,6 +65,8 @@ std::string footer() {
     if (usage.meaning.empty()) continue;
     text += fmt::format("  {} {}\n        {}\n", usage.word, usage.arguments, usage.meaning);
   }
+  text += "  certs DIR [--node HOST[,HOST...]]... [--client NAME]... [--days N]\n";
+  text += "        create a CA and TLS certificates (only as the first argument of pawl)\n";
   text += "pawl COMMAND --help lists the OPTIONS of a key command.\n";
   text += "Lock commands can also be written as flags: pawl --lock deploy 30000.\n";
   text +=
@@ -91,6 +95,7 @@ void declare(CLI::App& app, Raw& raw) {
   app.add_option("--timeout", raw.timeout_s, "timeout per command in seconds, including retries")
       ->check(CLI::Range(0.01, 1e6))
       ->capture_default_str();
+  api::declare_tls_flags(app, raw.tls);
   app.add_option("--create-sequence", raw.create, "create this sequence");
   app.add_option("--initial-value", raw.initial,
                  "initial value of a new sequence; the first value is initial + increment [0]");
@@ -193,6 +198,7 @@ std::expected<Flags, Failure> check(const Raw& raw) {
     *command = *std::move(parsed);
   }
   flags.login = raw.login;
+  flags.tls = raw.tls;
   flags.command = *std::move(command);
   return flags;
 }
@@ -204,7 +210,8 @@ std::size_t word_count_of_free_flag(std::string_view word) {
   const std::size_t equals = word.find('=');
   const std::string_view name = word.substr(0, equals);
   const bool is_login = name == "--user" || name == "--password-file" || name == "--token-file";
-  if (!is_login && name != "--endpoints" && name != "--format" && name != "--timeout") return 0;
+  const bool is_tls = name == "--tls-ca" || name == "--tls-cert" || name == "--tls-key";
+  if (!is_login && !is_tls && name != "--endpoints" && name != "--format" && name != "--timeout") return 0;
   return equals == std::string_view::npos ? 2 : 1;
 }
 

@@ -10,6 +10,7 @@
 #include "real/base/failure.h"
 #include "real/cli/command.h"
 #include "real/cli/login.h"
+#include "real/tls/options.h"
 
 namespace pawl::real::cli {
 
@@ -26,6 +27,7 @@ struct Flags {
   /// None: a shell.
   std::optional<Command> command;
   LoginFlags login{};
+  tls::Files tls{};
 };
 
 /// Reads the command line. A request for help is a Failure with exit code 0 whose text is the help.

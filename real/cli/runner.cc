@@ -30,6 +30,7 @@
 #include "real/cli/store_runner.h"
 #include "real/cli/under_lock.h"
 #include "real/cli/watch.h"
+#include "real/edges/grpc/client_tls.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -64,6 +65,15 @@ client::Content content_of(const Command& command, api::Session& session) {
 Runner::Runner(const Flags& flags) : flags_(flags), session_({.endpoints = flags.endpoints}) {}
 
 int Runner::run(const Command& command) {
+  const int code = dispatch(command);
+  // These succeed although some nodes are unreachable.
+  const bool lists_nodes = command.verb == Verb::Status || command.verb == Verb::Health;
+  if (code == kExitUnavailable || (api::channel_tls() && (code == 2 || lists_nodes)))
+    api::report_tls_problems("pawl", flags_.endpoints);
+  return code;
+}
+
+int Runner::dispatch(const Command& command) {
   if (transaction_)
     if (auto admitted = transaction_->admit(command); !admitted)
       return print(command, std::unexpected(admitted.error()));

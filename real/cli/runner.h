@@ -31,6 +31,7 @@ class Runner {
   int finish(int code);
 
  private:
+  int dispatch(const Command& command);
   machine::Outcome send(client::Content content);
   /// In the open transaction, if there is one.
   machine::Outcome execute(client::Content content);

@@ -21,13 +21,15 @@ struct EdgeSettings {
 };
 
 /// No more connections than the limit of open files allows, which it raises as far as it can.
-inline EdgeSettings edge_settings(const Config& config) {
+inline EdgeSettings edge_settings(const Config& config,
+                                  const std::shared_ptr<tls::Credentials>& tls = nullptr) {
   const Numbers& numbers = config.numbers;
   const auto bytes = [](std::uint64_t megabytes) { return megabytes << 20U; };
   const ConnectionLimits limits = share_descriptors({.resp = numbers.resp_connections,
                                                      .grpc = numbers.grpc_connections,
                                                      .http = numbers.http_connections,
-                                                     .rest = config.rest ? numbers.rest_connections : 0});
+                                                     .rest = config.rest ? numbers.rest_connections : 0},
+                                                    tls != nullptr);
   const Duration keepalive = seconds(numbers.keepalive_seconds);
   return {.grpc = {.address = config.grpc.value_or(Address{}),
                    .connections_max = limits.grpc,
@@ -39,7 +41,8 @@ inline EdgeSettings edge_settings(const Config& config) {
                    .keepalive = keepalive,
                    .streams_max = static_cast<int>(numbers.grpc_streams),
                    .message_bytes_max = bytes(numbers.grpc_message_mb),
-                   .memory_bytes_max = bytes(numbers.grpc_memory_mb)},
+                   .memory_bytes_max = bytes(numbers.grpc_memory_mb),
+                   .tls = tls},
           .resp = {.connections_max = limits.resp,
                    .budget = resp::Budget(bytes(numbers.client_mb), bytes(numbers.clients_mb)),
                    .patience = {.unread = seconds(numbers.unread_seconds),
@@ -47,17 +50,20 @@ inline EdgeSettings edge_settings(const Config& config) {
                                 .half_sent = seconds(numbers.half_sent_seconds)},
                    .redirects = config.resp_mode == RespMode::Cluster,
                    .creates = config.resp_create,
-                   .keepalive = keepalive},
+                   .keepalive = keepalive,
+                   .tls = tls},
           .http = {.connections_max = limits.http,
                    .patience = seconds(numbers.http_seconds),
-                   .keepalive = keepalive},
+                   .keepalive = keepalive,
+                   .tls = tls},
           .rest = {.address = config.rest.value_or(Address{}),
                    .connections_max = limits.rest,
                    .held_bytes_max = bytes(numbers.clients_mb),
                    .request_timeout = seconds(numbers.http_seconds),
                    .unread_timeout = seconds(numbers.unread_seconds),
                    .idle_timeout = seconds(numbers.idle_seconds),
-                   .keepalive = keepalive},
+                   .keepalive = keepalive,
+                   .tls = tls},
           .gateway = {.watch_bytes_max = bytes(numbers.clients_mb),
                       .unread_timeout = seconds(numbers.unread_seconds)}};
 }

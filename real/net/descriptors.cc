@@ -16,21 +16,23 @@ constexpr std::size_t kReserved = 480;
 constexpr std::size_t kHttpReserved = 64;
 constexpr std::size_t kEachMin = 16;
 
-ConnectionLimits connection_limits(std::size_t descriptors, ConnectionLimits wanted) {
+ConnectionLimits connection_limits(std::size_t descriptors, ConnectionLimits wanted, bool uses_tls) {
+  // For unfinished handshakes.
+  if (uses_tls) descriptors -= descriptors / 6;
   const std::size_t left = descriptors > kReserved ? descriptors - kReserved : 0;
   const std::size_t http = std::min(wanted.http, kHttpReserved + left / 8);
   const std::size_t rest = std::min(wanted.rest, left / 4);
   const std::size_t shared = left - rest - (std::max(http, kHttpReserved) - kHttpReserved);
-  // Each of gRPC's takes two.
+  // Each of gRPC's takes two, or four with TLS.
   return {.resp = std::clamp(shared / 4 * 3, kEachMin, wanted.resp),
-          .grpc = std::clamp(shared / 8, kEachMin, wanted.grpc),
+          .grpc = std::clamp(shared / (uses_tls ? 16 : 8), kEachMin, wanted.grpc),
           .http = http,
           .rest = std::max(rest, kEachMin)};
 }
 
 }  // namespace
 
-ConnectionLimits share_descriptors(ConnectionLimits wanted) {
+ConnectionLimits share_descriptors(ConnectionLimits wanted, bool uses_tls) {
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
   // More than anybody needs is a burden for some libraries, which close every number at a start.
@@ -40,7 +42,8 @@ ConnectionLimits share_descriptors(ConnectionLimits wanted) {
     ::setrlimit(RLIMIT_NOFILE, &limit);
     ::getrlimit(RLIMIT_NOFILE, &limit);
   }
-  return connection_limits(static_cast<std::size_t>(std::min<rlim_t>(limit.rlim_cur, 1U << 20U)), wanted);
+  return connection_limits(static_cast<std::size_t>(std::min<rlim_t>(limit.rlim_cur, 1U << 20U)), wanted,
+                           uses_tls);
 }
 
 Descriptors count_descriptors() {

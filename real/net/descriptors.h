@@ -15,7 +15,7 @@ struct ConnectionLimits {
 
 /// Raises the soft limit of open files to the hard one, and shares out what the node itself does not need, no
 /// more than is `wanted`.
-ConnectionLimits share_descriptors(ConnectionLimits wanted);
+ConnectionLimits share_descriptors(ConnectionLimits wanted, bool uses_tls = false);
 
 struct Descriptors {
   std::size_t open = 0;

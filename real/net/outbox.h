@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "real/tls/stream.h"
+
 namespace pawl::real {
 
 class Outbox {
@@ -17,11 +19,11 @@ class Outbox {
   std::size_t pending_bytes() const { return bytes_.size() - sent_; }
 
   /// Writes what the kernel takes now. The socket is non-blocking. The error is not would_block.
-  boost::system::error_code flush(boost::asio::ip::tcp::socket& socket) {
+  boost::system::error_code flush(tls::Stream& stream) {
     boost::system::error_code error;
     while (pending_bytes() > 0) {
       const auto rest = boost::asio::buffer(bytes_.data() + sent_, pending_bytes());
-      sent_ += socket.write_some(rest, error);
+      sent_ += stream.write_some(rest, error);
       if (error == boost::asio::error::would_block) break;
       if (error) return error;
     }

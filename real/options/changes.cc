@@ -20,6 +20,7 @@ Changes take_changes(Config& running, const Config& fresh) {
     if (option.holds == Holds::AtOnceButForGrpc && running.grpc)
       changes.left.push_back(text + " for gRPC clients");
   }
+  if (running.tls && fresh.tls) running.tls->files = fresh.tls->files;
   Config rest = fresh;
   rest.numbers = running.numbers;
   if (rest != running) changes.left.emplace_back("settings other than limits and the log level");

@@ -20,6 +20,7 @@
 #include "real/base/defaults.h"
 #include "real/base/text_file.h"
 #include "real/options/config.pb.h"
+#include "real/options/tls_options.h"
 
 namespace pawl::real {
 namespace {
@@ -264,6 +265,9 @@ std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbe
   if (known == kConfirms.end())
     return std::unexpected(fmt::format("--confirm: invalid value '{}'; use moved, always or never", confirm));
   config.confirm = known->second;
+  auto tls = read_tls_options(given);
+  if (!tls) return std::unexpected(tls.error());
+  config.tls = *std::move(tls);
   return config;
 }
 
@@ -321,6 +325,13 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
        "when a starting node checks its log against all other members before it votes: moved (if its data "
        "directory was moved or restored), always (use if whole disks can be rolled back) or never (only if "
        "no newer copy of the data has ever run) [moved]");
+  text("tls-cert", "this node's certificate (PEM); enables TLS on all ports; SIGHUP reloads it");
+  text("tls-key", "private key of the certificate (PEM)");
+  text("tls-ca", "CAs that sign node and client certificates (PEM)");
+  text("tls-mode",
+       "to move a running cluster to TLS: allow (also accept plain text, and connect without TLS), then "
+       "prefer (connect with TLS), then require [require]");
+  text("tls-client-cert", "whether clients need a certificate: optional or require [optional]");
   text("log", "log level: debug, info, warn or error [info]");
   text("log-format", "log format: text, or json for one object per line [text]");
   app.add_option_function<std::uint64_t>(

@@ -14,6 +14,7 @@
 #include "real/base/failure.h"
 #include "real/base/log.h"
 #include "real/options/numbers.h"
+#include "real/tls/options.h"
 
 namespace pawl::real {
 
@@ -71,6 +72,7 @@ struct Config {
   Confirm confirm = Confirm::Moved;
   LogLevel log = LogLevel::Info;
   LogFormat log_format = LogFormat::Text;
+  std::optional<tls::Options> tls;
   Numbers numbers;
   bool operator==(const Config&) const = default;
 };

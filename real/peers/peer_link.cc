@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "real/net/acceptor.h"
+#include "real/tls/credentials.h"
+#include "real/tls/errors.h"
 
 namespace pawl::real {
 namespace {
@@ -34,24 +36,25 @@ bool says_gone(const boost::system::error_code& error) {
 }  // namespace
 
 PeerLink::PeerLink(boost::asio::io_context& loop, NodeId member, Address address,
-                   std::function<std::string()> greeting, const Log& log, std::function<void()> gone)
+                   std::function<std::string()> greeting, const Log& log, std::function<void()> gone,
+                   std::shared_ptr<tls::Credentials> tls)
     : who_(member.value),
       address_(std::move(address)),
       greeting_(std::move(greeting)),
       log_(log),
       gone_(std::move(gone)),
       resolver_(loop),
-      socket_(loop),
+      tls_(std::move(tls)),
+      stream_(tcp::socket(loop)),
       timer_(loop),
       backoff_(kBackoffMin) {}
 
 void PeerLink::stop() {
   is_stopped_ = true;
   is_connected_ = false;
-  boost::system::error_code ignored;
   timer_.cancel();
   resolver_.cancel();
-  socket_.close(ignored);
+  stream_.close();
 }
 
 /// The lookup has no timeout but the resolver's own, so a link never has more than one lookup thread.
@@ -63,15 +66,18 @@ void PeerLink::connect() {
   });
 }
 
-void PeerLink::connect_to(const NameLookup::Endpoints& endpoints) {
-  timer_.expires_after(kConnectMax);
+void PeerLink::close_unless_connected_within(std::chrono::milliseconds timeout) {
+  timer_.expires_after(timeout);
   timer_.async_wait([self = shared_from_this()](const boost::system::error_code& error) {
     if (error || self->is_connected_) return;
-    boost::system::error_code ignored;
-    self->socket_.close(ignored);
+    self->stream_.close();
   });
+}
+
+void PeerLink::connect_to(const NameLookup::Endpoints& endpoints) {
+  close_unless_connected_within(kConnectMax);
   boost::asio::async_connect(
-      socket_, endpoints,
+      stream_.socket(), endpoints,
       [self = shared_from_this()](const boost::system::error_code& error, const tcp::endpoint&) {
         self->on_connected(error);
       });
@@ -81,13 +87,26 @@ void PeerLink::on_connected(const boost::system::error_code& error) {
   if (is_stopped_) return;
   timer_.cancel();
   boost::system::error_code refused = error;
-  if (!refused) socket_.set_option(tcp::no_delay(true), refused);
-  if (!refused) socket_.non_blocking(true, refused);
+  if (!refused) stream_.socket().set_option(tcp::no_delay(true), refused);
+  if (!refused) stream_.socket().non_blocking(true, refused);
   if (refused) {
     reconnect(refused);
     return;
   }
-  end_when_silent(socket_);
+  end_when_silent(stream_.socket());
+  const auto context = tls_ ? tls_->outgoing_context() : nullptr;
+  if (!context) return on_established();
+  close_unless_connected_within(tls::kHandshakeTimeout);
+  stream_.connect_tls(*context, tls::Protocol::Peer, address_.host,
+                      [self = shared_from_this()](boost::system::error_code failed) {
+                        if (failed == boost::asio::error::operation_aborted)
+                          failed = boost::asio::error::timed_out;
+                        if (failed) return self->reconnect(failed);
+                        self->on_established();
+                      });
+}
+
+void PeerLink::on_established() {
   is_connected_ = true;
   if (!is_unwanted_) {
     log_.info("connected to peer peer={} address={}", who_, text_of(address_));
@@ -138,22 +157,22 @@ void PeerLink::keep_ahead(const std::vector<std::string>& frames) {
 
 void PeerLink::flush() {
   if (is_waiting_for_room_ || !is_connected_) return;
-  if (const auto error = outbox_.flush(socket_)) {
+  if (const auto error = outbox_.flush(stream_)) {
     reconnect(error);
     return;
   }
   if (outbox_.pending_bytes() == 0) return;
   is_waiting_for_room_ = true;
-  socket_.async_wait(tcp::socket::wait_write,
-                     [self = shared_from_this()](const boost::system::error_code& error) {
-                       self->is_waiting_for_room_ = false;
-                       if (!error) self->flush();
-                     });
+  stream_.socket().async_wait(tcp::socket::wait_write,
+                              [self = shared_from_this()](const boost::system::error_code& error) {
+                                self->is_waiting_for_room_ = false;
+                                if (!error) self->flush();
+                              });
 }
 
 /// The other side never sends here; a read that ends tells that the connection is gone.
 void PeerLink::watch() {
-  socket_.async_read_some(boost::asio::buffer(unwanted_),
+  stream_.async_read_some(boost::asio::buffer(unwanted_),
                           [self = shared_from_this()](const boost::system::error_code& error, std::size_t) {
                             if (self->is_stopped_ || error == boost::asio::error::operation_aborted) return;
                             if (error) {
@@ -168,11 +187,10 @@ void PeerLink::reconnect(const boost::system::error_code& error) {
   if (is_stopped_) return;
   if (says_gone(error)) gone_();
   is_unwanted_ = is_connected_ && !is_held_;
-  if (!has_complained_) complain(error);
+  if (!has_complained_ || (tls::is_tls_error(error) && error != logged_error_)) complain(error);
   is_connected_ = false;
   is_held_ = false;
-  boost::system::error_code ignored;
-  socket_.close(ignored);
+  stream_.close();
   outbox_.clear();
   drop_ahead();
   timer_.expires_after(backoff_);
@@ -189,6 +207,7 @@ void PeerLink::complain(const boost::system::error_code& error) {
   log_.warn("{}: retrying{} peer={} address={} error={}", what, is_unwanted_ ? " (see the peer's log)" : "",
             who_, text_of(address_), error.message());
   has_complained_ = true;
+  logged_error_ = error;
 }
 
 }  // namespace pawl::real

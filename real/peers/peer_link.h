@@ -26,7 +26,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   /// every connection. `gone` is called when the member's machine says that nobody is there: it closed or
   /// reset the connection, or refused one.
   PeerLink(boost::asio::io_context& loop, NodeId member, Address address,
-           std::function<std::string()> greeting, const Log& log, std::function<void()> gone);
+           std::function<std::string()> greeting, const Log& log, std::function<void()> gone,
+           std::shared_ptr<tls::Credentials> tls = nullptr);
 
   void start() { connect(); }
   /// For good.
@@ -43,6 +44,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void connect();
   void connect_to(const NameLookup::Endpoints& endpoints);
   void on_connected(const boost::system::error_code& error);
+  void close_unless_connected_within(std::chrono::milliseconds timeout);
+  void on_established();
   void on_held();
   void keep_ahead(const std::vector<std::string>& frames);
   void drop_ahead();
@@ -58,7 +61,8 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   Log log_;
   std::function<void()> gone_;
   NameLookup resolver_;
-  tcp::socket socket_;
+  std::shared_ptr<tls::Credentials> tls_;
+  tls::Stream stream_;
   boost::asio::steady_timer timer_;
   Outbox outbox_;
   /// Frames for the connection that is on its way.
@@ -72,6 +76,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   bool is_waiting_for_room_ = false;
   bool is_stopped_ = false;
   bool has_complained_ = false;
+  boost::system::error_code logged_error_;
 };
 
 }  // namespace pawl::real

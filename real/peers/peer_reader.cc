@@ -24,12 +24,12 @@ std::string remote_text(const boost::asio::ip::tcp::socket& socket) {
 
 }  // namespace
 
-PeerReader::PeerReader(boost::asio::ip::tcp::socket socket, ClusterId cluster, PeerReaderSink sink)
-    : socket_(std::move(socket)),
-      timer_(socket_.get_executor()),
+PeerReader::PeerReader(tls::Stream stream, ClusterId cluster, PeerReaderSink sink)
+    : stream_(std::move(stream)),
+      timer_(stream_.get_executor()),
       cluster_(cluster),
       sink_(std::move(sink)),
-      remote_(remote_text(socket_)),
+      remote_(remote_text(stream_.socket())),
       buffer_(kFirstBufferBytes, '\0') {}
 
 void PeerReader::start() {
@@ -42,28 +42,28 @@ void PeerReader::start() {
 
 void PeerReader::stop() {
   has_ended_ = true;
-  boost::system::error_code ignored;
   timer_.cancel();
-  socket_.close(ignored);
+  stream_.close();
 }
 
 /// The loop only says that there are some: bytes that it had read would stand in its queue, behind clients.
 void PeerReader::await_bytes() {
-  socket_.async_wait(boost::asio::ip::tcp::socket::wait_read,
-                     [self = shared_from_this()](const boost::system::error_code&) {
-                       self->read_now();
-                       if (!self->has_ended_) self->await_bytes();
-                     });
+  stream_.async_wait_readable([self = shared_from_this()](const boost::system::error_code&) {
+    self->read_now();
+    if (!self->has_ended_) self->await_bytes();
+  });
 }
 
 void PeerReader::read_now() {
   if (has_ended_) return;
   boost::system::error_code error;
   const std::size_t bytes =
-      socket_.read_some(boost::asio::buffer(buffer_.data() + end_, buffer_.size() - end_), error);
+      stream_.read_some(boost::asio::buffer(buffer_.data() + end_, buffer_.size() - end_), error);
   if (error == boost::asio::error::would_block) return;
   if (error) return end(error == boost::asio::error::eof ? "" : error.message());
   on_read(bytes);
+  // A pending wait on the socket would miss the bytes that TLS has read ahead.
+  if (stream_.has_buffered_input()) stream_.socket().cancel(error);
 }
 
 void PeerReader::on_read(std::size_t bytes) {

@@ -14,6 +14,7 @@
 
 #include "core/base/ids.h"
 #include "core/wire/frame.h"
+#include "real/tls/stream.h"
 
 namespace pawl::real {
 
@@ -28,8 +29,8 @@ struct PeerReaderSink {
 
 class PeerReader : public std::enable_shared_from_this<PeerReader> {
  public:
-  /// `socket` does not block.
-  PeerReader(boost::asio::ip::tcp::socket socket, ClusterId cluster, PeerReaderSink sink);
+  /// `stream` does not block.
+  PeerReader(tls::Stream stream, ClusterId cluster, PeerReaderSink sink);
 
   void start();
   void stop();
@@ -46,7 +47,7 @@ class PeerReader : public std::enable_shared_from_this<PeerReader> {
   bool take_frame();
   void take(const wire::FrameHeader& header, std::string_view payload);
 
-  boost::asio::ip::tcp::socket socket_;
+  tls::Stream stream_;
   boost::asio::steady_timer timer_;
   ClusterId cluster_;
   PeerReaderSink sink_;

@@ -26,13 +26,16 @@ wire::Greeting own_greeting(const HostSettings& settings) {
 
 Peers::Peers(boost::asio::io_context& loop, const HostSettings& settings,
              boost::asio::ip::tcp::acceptor acceptor, const Log& log, KeptCluster& kept, Host& host,
-             std::function<void(Failure)> failed)
+             std::function<void(Failure)> failed, std::shared_ptr<tls::Credentials> tls)
     : loop_(loop),
       self_(settings.self),
       cluster_(settings.cluster),
       log_(log),
+      tls_(std::move(tls)),
+      handshaker_(tls_, tls::Protocol::Peer, "--peer",
+                  [this](tls::Stream stream) { on_accepted(std::move(stream)); }),
       acceptor_(std::move(acceptor), "members", log,
-                [this](boost::asio::ip::tcp::socket socket) { on_accepted(std::move(socket)); }),
+                [this](boost::asio::ip::tcp::socket socket) { handshaker_.take(std::move(socket)); }),
       kept_(kept),
       host_(host),
       failed_(std::move(failed)),
@@ -54,18 +57,18 @@ void Peers::start() {
   acceptor_.start();
 }
 
-void Peers::on_accepted(boost::asio::ip::tcp::socket socket) {
+void Peers::on_accepted(tls::Stream stream) {
   if (readers_.size() >= kReadersMax) make_way();
-  end_when_silent(socket);
+  end_when_silent(stream.socket());
   const Connection number = last_reader_ = last_reader_.next();
   boost::system::error_code ignored;
-  const std::string host = socket.remote_endpoint(ignored).address().to_string();
+  const std::string host = stream.socket().remote_endpoint(ignored).address().to_string();
   PeerReaderSink sink{
       .greeted = [this, number](NodeId, const wire::Greeting& greeting) { return greeted(number, greeting); },
       .received = [this, number](wire::ReceivedEnvelope envelope) { received(number, std::move(envelope)); },
       .ended = [this, number](const std::string& remote,
                               const std::string& why) { ended(number, remote, why); }};
-  auto reader = std::make_shared<PeerReader>(std::move(socket), cluster_, std::move(sink));
+  auto reader = std::make_shared<PeerReader>(std::move(stream), cluster_, std::move(sink));
   readers_.emplace(number, Reader{.connection = reader, .host = host, .address = host});
   reader->start();
 }
@@ -180,7 +183,7 @@ std::shared_ptr<PeerLink> Peers::open_link(NodeId node, const Address& address) 
   const auto gone = [this, node] {
     if (node != kNobody) host_.peer_gone(others_.member_at(node));
   };
-  auto link = std::make_shared<PeerLink>(loop_, node, address, greeting, log_, gone);
+  auto link = std::make_shared<PeerLink>(loop_, node, address, greeting, log_, gone, tls_);
   link->start();
   return link;
 }

@@ -24,6 +24,7 @@
 #include "real/peers/kept_cluster.h"
 #include "real/peers/peer_link.h"
 #include "real/peers/peer_reader.h"
+#include "real/tls/handshaker.h"
 
 namespace pawl::real {
 
@@ -33,7 +34,8 @@ class Peers final : public Mail {
   /// of the cluster goes to `kept`, and `host` begins to vote when that has begun. `failed` is called when
   /// the disk does not take it, or the node must not go on.
   Peers(boost::asio::io_context& loop, const HostSettings& settings, boost::asio::ip::tcp::acceptor acceptor,
-        const Log& log, KeptCluster& kept, Host& host, std::function<void(Failure)> failed);
+        const Log& log, KeptCluster& kept, Host& host, std::function<void(Failure)> failed,
+        std::shared_ptr<tls::Credentials> tls = nullptr);
   ~Peers() override;
 
   void start();
@@ -76,7 +78,7 @@ class Peers final : public Mail {
   };
 
   // peers.cc: what comes in, and what follows from it.
-  void on_accepted(boost::asio::ip::tcp::socket socket);
+  void on_accepted(tls::Stream stream);
   void make_way();
   std::expected<void, std::string> greeted(Connection connection, const wire::Greeting& greeting);
   void received(Connection connection, wire::ReceivedEnvelope envelope);
@@ -98,6 +100,8 @@ class Peers final : public Mail {
   NodeId self_;
   ClusterId cluster_;
   Log log_;
+  std::shared_ptr<tls::Credentials> tls_;
+  tls::Handshaker handshaker_;
   Acceptor acceptor_;
   KeptCluster& kept_;
   Host& host_;

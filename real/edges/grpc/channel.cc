@@ -5,8 +5,41 @@
 
 #include <algorithm>
 #include <climits>
+#include <mutex>
 
 namespace pawl::real::api {
+namespace {
+
+struct ChannelTls {
+  std::mutex mutex;
+  std::shared_ptr<const tls::Context> context;
+};
+
+/// Never destroyed, because OpenSSL's exit handler may run first.
+ChannelTls& process_tls() {
+  static auto* const instance = new ChannelTls;
+  return *instance;
+}
+
+std::shared_ptr<grpc::ChannelCredentials> transport_credentials() {
+  const auto context = channel_tls();
+  if (!context) return grpc::InsecureChannelCredentials();
+  return grpc::SslCredentials({.pem_root_certs = context->ca_pem,
+                               .pem_private_key = context->key_pem,
+                               .pem_cert_chain = context->cert_pem});
+}
+
+}  // namespace
+
+void set_channel_tls(std::shared_ptr<const tls::Context> context) {
+  const std::lock_guard lock(process_tls().mutex);
+  process_tls().context = std::move(context);
+}
+
+std::shared_ptr<const tls::Context> channel_tls() {
+  const std::lock_guard lock(process_tls().mutex);
+  return process_tls().context;
+}
 
 std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Duration patience) {
   grpc::ChannelArguments arguments;
@@ -18,7 +51,7 @@ std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Duration
   // Each link has a connection of its own, and what is around says nothing about the node.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  return grpc::CreateCustomChannel(address, grpc::InsecureChannelCredentials(), arguments);
+  return grpc::CreateCustomChannel(address, transport_credentials(), arguments);
 }
 
 }  // namespace pawl::real::api

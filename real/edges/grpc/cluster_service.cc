@@ -59,10 +59,11 @@ grpc::ServerUnaryReactor* ClusterService::order(const ClusterCall& call) {
   return relay_.route(
       call, [this, call, order = read_order(*call.request)](grpc::ServerUnaryReactor* reactor) {
         if (!order) return reactor->Finish(status_of(order.error(), {}));
-        entrance_.gateway().order(call_context(*call.context), *order, [reactor](const Ordered& ordered) {
-          const wire::LeaderHint leader{.node = ordered.leader, .address = ordered.leader_addresses.grpc};
-          reactor->Finish(ordered.refusal ? status_of(*ordered.refusal, leader) : grpc::Status::OK);
-        });
+        entrance_.gateway().order(
+            call_context(entrance_.callers(), *call.context), *order, [reactor](const Ordered& ordered) {
+              const wire::LeaderHint leader{.node = ordered.leader, .address = ordered.leader_addresses.grpc};
+              reactor->Finish(ordered.refusal ? status_of(*ordered.refusal, leader) : grpc::Status::OK);
+            });
       });
 }
 

@@ -31,6 +31,13 @@ bool is_over(const tcp_info& info) {
 
 }  // namespace
 
+Door::Door(Callers& callers, Duration keepalive, const Log& log, std::shared_ptr<tls::Credentials> tls)
+    : callers_(callers),
+      keepalive_(keepalive),
+      log_(log),
+      handshaker_(std::move(tls), tls::Protocol::Grpc, "--grpc",
+                  [this](tls::Stream stream) { on_accepted(std::move(stream)); }) {}
+
 std::expected<Address, Failure> Door::listen(const Address& address) {
   auto acceptor =
       real::listen(loop_, address, {.clients = "gRPC clients", .flag = "--grpc", .backlog = kBacklog});
@@ -42,7 +49,7 @@ std::expected<Address, Failure> Door::listen(const Address& address) {
 void Door::open(std::function<void(int)> take) {
   take_ = std::move(take);
   acceptor_.emplace(*std::exchange(listening_, std::nullopt), "gRPC clients", log_,
-                    [this](tcp::socket socket) { on_accepted(std::move(socket)); });
+                    [this](tcp::socket socket) { handshaker_.take(std::move(socket)); });
   acceptor_->start();
   sweep();
   thread_ = std::thread([this] { loop_.run(); });
@@ -58,13 +65,20 @@ void Door::close() {
   for (const Entry& entry : std::exchange(entries_, {})) ::close(entry.descriptor);
 }
 
-void Door::on_accepted(tcp::socket socket) {
+void Door::on_accepted(tls::Stream stream) {
   if (entries_.size() >= connections_max_) make_way();
-  end_when_gone(socket, keepalive_);
-  boost::system::error_code error;
-  const int descriptor = socket.release(error);
-  if (error) return;
-  const int second = ::fcntl(descriptor, F_DUPFD_CLOEXEC, 0);
+  end_when_gone(stream.socket(), keepalive_);
+  if (stream.is_encrypted() && !tunnels_) tunnels_.emplace();
+  tls::Identity identity = stream.identity();
+  const int second = ::fcntl(stream.socket().native_handle(), F_DUPFD_CLOEXEC, 0);
+  boost::system::error_code ignored;
+  const int descriptor =
+      stream.is_encrypted() ? tunnels_->open(std::move(stream)) : stream.socket().release(ignored);
+  if (descriptor < 0) {
+    if (second >= 0) ::close(second);
+    return;
+  }
+  callers_.connected(descriptor, std::move(identity));
   if (second >= 0) entries_.push_back({.descriptor = second, .handed = descriptor});
   take_(descriptor);
 }

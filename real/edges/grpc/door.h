@@ -18,14 +18,15 @@
 #include "real/edges/grpc/callers.h"
 #include "real/net/acceptor.h"
 #include "real/net/listener.h"
+#include "real/tls/handshaker.h"
+#include "real/tls/tunnels.h"
 
 namespace pawl::real::api {
 
 class Door {
  public:
   /// `keepalive`: as for end_when_gone().
-  Door(const Callers& callers, Duration keepalive, const Log& log)
-      : callers_(callers), keepalive_(keepalive), log_(log) {}
+  Door(Callers& callers, Duration keepalive, const Log& log, std::shared_ptr<tls::Credentials> tls = nullptr);
   ~Door() { close(); }
   Door(const Door&) = delete;
   Door& operator=(const Door&) = delete;
@@ -53,17 +54,20 @@ class Door {
     std::uint32_t idle_ms = 0;
   };
 
-  void on_accepted(tcp::socket socket);
+  void on_accepted(tls::Stream stream);
   void sweep();
   /// Forgets those that are closed, and notes for how long the others have said nothing.
   void look_at_all();
   void make_way();
 
-  const Callers& callers_;
+  Callers& callers_;
   Duration keepalive_;
   std::atomic<std::size_t> connections_max_ = 0;
   Log log_;
   boost::asio::io_context loop_{1};
+  tls::Handshaker handshaker_;
+  /// Started by the first TLS connection.
+  std::optional<tls::Tunnels> tunnels_;
   std::optional<tcp::acceptor> listening_;
   std::optional<Acceptor> acceptor_;
   boost::asio::steady_timer timer_{loop_};

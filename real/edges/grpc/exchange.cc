@@ -41,7 +41,7 @@ Exchange* Exchange::start(grpc::CallbackServerContext& context, Entrance& entran
   std::shared_ptr<Exchange> exchange(new Exchange(entrance, exchanges));
   exchange->self_ = exchange;
   exchange->context_ = &context;
-  exchange->call_context_ = with_login(call_context(context));
+  exchange->call_context_ = with_login(call_context(entrance.callers(), context));
   exchange->caller_ = entrance.callers().begin(context);
   exchanges.add(exchange);
   const std::lock_guard lock(exchange->mutex_);

@@ -37,6 +37,7 @@ Sink& sink() {
 void write_error(const std::string& message) {
   Sink& to = sink();
   const std::lock_guard lock(to.mutex);
+  if (!to.log) return;
   const auto now = std::chrono::steady_clock::now();
   if (now < to.next) {
     ++to.withheld;
@@ -74,6 +75,10 @@ void bring_grpc_log_to(const Log& log) {
     const std::lock_guard lock(sink().mutex);
     sink().log.emplace(log);
   }
+  capture_grpc_log();
+}
+
+void capture_grpc_log() {
   static std::once_flag once;
   std::call_once(once, redirect_errors);
 }

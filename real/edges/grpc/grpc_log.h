@@ -7,5 +7,7 @@ namespace pawl::real::api {
 
 /// For the whole process, from now on.
 void bring_grpc_log_to(const Log& log);
+/// Discards them instead, until bring_grpc_log_to() is called.
+void capture_grpc_log();
 
 }  // namespace pawl::real::api

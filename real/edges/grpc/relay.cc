@@ -69,6 +69,7 @@ void Relay::pass_on(const ClusterCall& call, const MemberStatus& member, const s
   const std::shared_ptr<grpc::ClientContext> context =
       grpc::ClientContext::FromCallbackServerContext(*call.context);
   context->set_deadline(std::chrono::system_clock::now() + kRelayTimeout);
+  context->AddMetadata(kRelayedCertificateHeader, entrance_.callers().certificate_name(*call.context));
   context->AddMetadata(kMemberHeader, std::to_string(member.id.value));
   context->AddMetadata(kRelayedHeader, cluster);
   // The member checks the caller's rights. gRPC aborts on a header that is not printable.
@@ -88,8 +89,9 @@ std::shared_ptr<grpc::Channel> Relay::channel_to(const MemberStatus& member) {
   const std::lock_guard lock(mutex_);
   Connection& connection = connections_[member.id];
   // The explicit scheme keeps gRPC from reading a peer's text as another kind of target.
-  if (connection.address != address)
-    connection = {.address = address, .channel = make_channel("dns:///" + address, seconds(1))};
+  if (connection.address != address || connection.tls != channel_tls())
+    connection = {
+        .address = address, .tls = channel_tls(), .channel = make_channel("dns:///" + address, seconds(1))};
   return connection.channel;
 }
 

@@ -14,6 +14,7 @@
 #include <string>
 
 #include "real/edges/grpc/entrance.h"
+#include "real/tls/context.h"
 
 namespace pawl::real::api {
 
@@ -35,6 +36,7 @@ class Relay {
  private:
   struct Connection {
     std::string address;
+    std::shared_ptr<const tls::Context> tls;
     std::shared_ptr<grpc::Channel> channel;
   };
 

@@ -35,7 +35,7 @@ void install_plugins() {
 }  // namespace
 
 Server::Server(const Settings& settings, const Log& log, std::shared_ptr<Gateway> gateway)
-    : entrance_(std::move(gateway)), door_(entrance_.callers(), settings.keepalive, log) {
+    : entrance_(std::move(gateway)), door_(entrance_.callers(), settings.keepalive, log, settings.tls) {
   for (const auto* service : table_services()) table_services_.emplace_back(*service, entrance_);
   change(settings);
 }

@@ -53,6 +53,8 @@ class Server final : public TurnHook {
     std::size_t message_bytes_max = 4U << 20U;
     /// What gRPC may hold for all connections.
     std::size_t memory_bytes_max = 512U << 20U;
+    /// Null: plain text only.
+    std::shared_ptr<tls::Credentials> tls{};
   };
   /// Listens. Calls are refused as Overloaded until serve(). Errors: the port is taken, or no such address.
   static std::expected<std::unique_ptr<Server>, Failure> listen(

@@ -32,7 +32,7 @@ class Stream final : public grpc::ServerWriteReactor<Reply>, public ReplySink {
     const auto stream = std::make_shared<Stream>(entrance, context);
     stream->self_ = stream;
     // No deadline: a handler must still be able to clean up when it has passed.
-    stream->cancel_ = handler(entrance.gateway(), call_context(context), request, stream);
+    stream->cancel_ = handler(entrance.gateway(), call_context(entrance.callers(), context), request, stream);
     return stream.get();
   }
 

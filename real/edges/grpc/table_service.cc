@@ -78,8 +78,8 @@ grpc::ServerUnaryReactor* TableService::serve_unary(const Method& method,
     return reactor;
   }
   const int caller = entrance_.callers().begin(context);
-  method.unary(entrance_.gateway(), call_context(context, deadline_of(context)), std::move(request),
-               [this, &method, &output, reactor, caller](const Response& response) {
+  method.unary(entrance_.gateway(), call_context(entrance_.callers(), context, deadline_of(context)),
+               std::move(request), [this, &method, &output, reactor, caller](const Response& response) {
                  entrance_.callers().end(caller);
                  reactor->Finish(write_response(method, response, output));
                });

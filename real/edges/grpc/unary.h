@@ -42,7 +42,7 @@ grpc::ServerUnaryReactor* serve_by(grpc::ServerUnaryReactor* reactor, Entrance& 
   }
   const int caller = entrance.callers().begin(context);
   entrance.gateway().submit(
-      call_context(context, deadline_of(context)), *std::move(ask),
+      call_context(entrance.callers(), context, deadline_of(context)), *std::move(ask),
       [&entrance, caller, reactor, reply](const Answered& answered) {
         entrance.callers().end(caller);
         if (!answered.outcome) return reactor->Finish(status_of(answered.outcome.error(), hint_of(answered)));

@@ -4,6 +4,7 @@
 #include <fmt/chrono.h>
 
 #include <algorithm>
+#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/beast/core.hpp>
 #include <boost/beast/http.hpp>
@@ -16,6 +17,7 @@
 
 #include "real/base/clock.h"
 #include "real/edges/http/pages.h"
+#include "real/tls/credentials.h"
 
 namespace pawl::real::http {
 namespace {
@@ -61,8 +63,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   using Pages = std::function<Page(std::string_view target)>;
   enum class Reuse : std::uint8_t { KeepAlive, OneRequest };
 
-  Connection(Pages pages, Reuse reuse, const Server::Settings& settings, boost::asio::ip::tcp::socket socket)
-      : pages_(std::move(pages)), reuse_(reuse), settings_(settings), stream_(std::move(socket)) {}
+  Connection(Pages pages, Reuse reuse, const Server::Settings& settings, tls::Stream stream)
+      : pages_(std::move(pages)), reuse_(reuse), settings_(settings), stream_(std::move(stream)) {}
 
   /// Closes the longest idle connections until one more fits. Returns whether it closed any.
   static bool make_room(std::vector<std::weak_ptr<Connection>>& all, std::size_t limit) {
@@ -83,7 +85,10 @@ class Connection : public std::enable_shared_from_this<Connection> {
     parser_->header_limit(kHeaderBytesMax);
     // A body is never parsed: its connection is closed after the response.
     parser_->body_limit(UINT64_MAX);
-    stream_.expires_after(std::chrono::nanoseconds(settings_.patience.ns));
+    timer_.expires_after(std::chrono::nanoseconds(settings_.patience.ns));
+    timer_.async_wait([weak = weak_from_this()](const beast::error_code& cancelled) {
+      if (const auto self = weak.lock(); self && !cancelled) self->stream_.close();
+    });
     beast::http::async_read_header(stream_, buffer_, *parser_,
                                    [self = shared_from_this()](const beast::error_code& error, std::size_t) {
                                      if (!error) return self->answer();
@@ -118,13 +123,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
     response_.prepare_payload();
     // The head of an answer tells of the body that a GET would have had.
     if (request.method() == beast::http::verb::head) response_.body().clear();
-    beast::http::async_write(
-        stream_, response_, [self = shared_from_this()](beast::error_code error, std::size_t) {
-          if (error) return;
-          if (self->response_.keep_alive()) return self->read();
-          self->stream_.socket().shutdown(boost::asio::socket_base::shutdown_send, error);
-          if (!self->parser_->is_done()) self->discard_input(kDiscardedBytesMax);
-        });
+    beast::http::async_write(stream_, response_,
+                             [self = shared_from_this()](beast::error_code error, std::size_t) {
+                               if (error) return;
+                               if (self->response_.keep_alive()) return self->read();
+                               self->stream_.shutdown_send();
+                               if (!self->parser_->is_done()) self->discard_input(kDiscardedBytesMax);
+                             });
   }
 
   /// Closing with unread input resets the connection, which can lose the response (RFC 9112, section 9.6).
@@ -141,7 +146,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Reuse reuse_;
   const Server::Settings& settings_;
   Instant idle_since_;
-  beast::tcp_stream stream_;
+  tls::Stream stream_;
+  boost::asio::steady_timer timer_{stream_.get_executor()};
   beast::flat_buffer buffer_{kHeaderBytesMax};
   std::optional<Request> parser_;
   Response response_;
@@ -152,10 +158,12 @@ Server::Server(const Host& host, boost::asio::ip::tcp::acceptor acceptor, const 
     : host_(host),
       settings_(settings),
       log_(log),
+      handshaker_(settings.tls, tls::Protocol::Http, "--http",
+                  [this](tls::Stream stream) { on_accepted(std::move(stream)); }),
       acceptor_(std::move(acceptor), "HTTP clients", log,
-                [this](auto socket) { on_accepted(std::move(socket)); }) {}
+                [this](auto socket) { handshaker_.take(std::move(socket)); }) {}
 
-void Server::on_accepted(boost::asio::ip::tcp::socket socket) {
+void Server::on_accepted(tls::Stream stream) {
   if (Connection::make_room(connections_, settings_.connections_max)) {
     const auto line = seldom_.pass(
         log_message("HTTP connection limit reached: closing the longest idle connection limit={}",
@@ -163,26 +171,36 @@ void Server::on_accepted(boost::asio::ip::tcp::socket socket) {
         read_monotonic());
     if (line) log_.write(LogLevel::Warn, *line);
   }
-  end_when_gone(socket, settings_.keepalive);
-  const auto pages = [&host = host_](std::string_view target) {
-    return page_at(target, host.status(), host.meter(), read_monotonic());
+  end_when_gone(stream.socket(), settings_.keepalive);
+  const auto pages = [this](std::string_view target) {
+    Page page = page_at(target, host_.status(), host_.meter(), read_monotonic());
+    if (settings_.tls && target.substr(0, target.find('?')) == "/metrics")
+      page.body += settings_.tls->metrics();
+    return page;
   };
   const auto connection =
-      std::make_shared<Connection>(pages, Connection::Reuse::KeepAlive, settings_, std::move(socket));
+      std::make_shared<Connection>(pages, Connection::Reuse::KeepAlive, settings_, std::move(stream));
   connections_.push_back(connection);
   connection->read();
 }
 
 StartupServer::StartupServer(boost::asio::ip::tcp::acceptor& acceptor, const Server::Settings& settings,
                              std::function<std::string_view()> phase)
-    : settings_(settings), phase_(std::move(phase)) {
+    : settings_(settings),
+      phase_(std::move(phase)),
+      handshaker_(settings.tls, tls::Protocol::Http, "--http",
+                  [this](tls::Stream stream) { serve(std::move(stream)); }) {
   beast::error_code error;
   const auto protocol = acceptor.local_endpoint(error).protocol();
   if (!error) acceptor_.assign(protocol, ::fcntl(acceptor.native_handle(), F_DUPFD_CLOEXEC, 0), error);
   // Without a spare descriptor, clients wait in the backlog until the node has started.
   if (error) return;
   accept();
-  thread_ = std::jthread([this] { loop_.run(); });
+  thread_ = std::jthread([this] {
+    // Handshakes may finish after the acceptor has closed.
+    const auto guard = boost::asio::make_work_guard(loop_);
+    loop_.run();
+  });
 }
 
 void StartupServer::stop_accepting() {
@@ -197,19 +215,21 @@ void StartupServer::stop_accepting() {
   done.wait();
 }
 
-void StartupServer::accept() {
+void StartupServer::serve(tls::Stream stream) {
   const auto pages = [this](std::string_view target) {
     if (target.substr(0, target.find('?')) == "/livez") return Page{.body = "alive\n"};
     return Page{.status = 503, .body = fmt::format("starting: {}\n", phase_())};
   };
-  acceptor_.async_accept([this, pages](const beast::error_code& error, boost::asio::ip::tcp::socket socket) {
-    if (!error) {
-      Connection::make_room(connections_, settings_.connections_max);
-      const auto connection =
-          std::make_shared<Connection>(pages, Connection::Reuse::OneRequest, settings_, std::move(socket));
-      connections_.push_back(connection);
-      connection->read();
-    }
+  Connection::make_room(connections_, settings_.connections_max);
+  const auto connection =
+      std::make_shared<Connection>(pages, Connection::Reuse::OneRequest, settings_, std::move(stream));
+  connections_.push_back(connection);
+  connection->read();
+}
+
+void StartupServer::accept() {
+  acceptor_.async_accept([this](const beast::error_code& error, boost::asio::ip::tcp::socket socket) {
+    if (!error) handshaker_.take(std::move(socket));
     if (!acceptor_.is_open()) return;
     if (error) std::this_thread::sleep_for(std::chrono::milliseconds(10));
     accept();

@@ -13,6 +13,7 @@
 #include "real/base/log.h"
 #include "real/host/host.h"
 #include "real/net/acceptor.h"
+#include "real/tls/handshaker.h"
 
 namespace pawl::real::http {
 
@@ -27,6 +28,8 @@ class Server {
     Duration patience;
     /// As for end_when_gone().
     Duration keepalive;
+    /// Null: plain text only.
+    std::shared_ptr<tls::Credentials> tls{};
   };
   /// Serves connections of `acceptor` from start() on.
   Server(const Host& host, boost::asio::ip::tcp::acceptor acceptor, const Settings& settings, const Log& log);
@@ -36,13 +39,14 @@ class Server {
   void start() { acceptor_.start(); }
 
  private:
-  void on_accepted(boost::asio::ip::tcp::socket socket);
+  void on_accepted(tls::Stream stream);
 
   const Host& host_;
   Settings settings_;
   Log log_;
   Seldom seldom_;
   std::vector<std::weak_ptr<Connection>> connections_;
+  tls::Handshaker handshaker_;
   Acceptor acceptor_;
 };
 
@@ -59,12 +63,14 @@ class StartupServer {
 
  private:
   void accept();
+  void serve(tls::Stream stream);
 
   Server::Settings settings_;
   std::function<std::string_view()> phase_;
   boost::asio::io_context loop_;
   boost::asio::ip::tcp::acceptor acceptor_{loop_};
   std::vector<std::weak_ptr<Connection>> connections_;
+  tls::Handshaker handshaker_;
   std::jthread thread_;
 };
 

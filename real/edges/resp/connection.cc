@@ -31,9 +31,9 @@ bool is_overdue(Watch& watch, bool is_pending, std::uint64_t moved, Instant now,
 
 }  // namespace
 
-Connection::Connection(boost::asio::ip::tcp::socket socket, Asks& asks, std::uint64_t id,
-                       Surroundings& surroundings, std::function<void()> closed)
-    : socket_(std::move(socket)),
+Connection::Connection(tls::Stream stream, Asks& asks, std::uint64_t id, Surroundings& surroundings,
+                       std::function<void()> closed)
+    : stream_(std::move(stream)),
       asks_(asks),
       surroundings_(surroundings),
       places_(&surroundings.by_idleness),
@@ -43,6 +43,8 @@ Connection::Connection(boost::asio::ip::tcp::socket socket, Asks& asks, std::uin
       buffer_(kFirstBufferBytes, '\0'),
       began_(surroundings.now),
       heard_at_(surroundings.now) {
+  if (stream_.is_encrypted())
+    session_->responder().access().set_certificate_name(stream_.identity().common_name);
   account();
 }
 
@@ -52,8 +54,7 @@ void Connection::close() {
   session_->responder().close();
   places_->erase(place_);
   asks_.budget().change(std::exchange(held_bytes_, 0), 0);
-  boost::system::error_code ignored;
-  socket_.close(ignored);
+  stream_.close();
   closed_();
 }
 
@@ -66,7 +67,7 @@ bool Connection::has_something_to_lose() {
   if (!is_idle() || !session_->responder().lock_places().empty()) return true;
   // What the kernel has not sent is lost, too, if the client says another word to a socket that is closed.
   int unsent = 0;
-  return ::ioctl(socket_.native_handle(), SIOCOUTQNSD, &unsent) == 0 && unsent > 0;
+  return ::ioctl(stream_.socket().native_handle(), SIOCOUTQNSD, &unsent) == 0 && unsent > 0;
 }
 
 void Connection::move_to(Places& places) {
@@ -90,8 +91,8 @@ ClientFacts Connection::facts() const {
     return fmt::format("{}:{}", endpoint.address().to_string(), endpoint.port());
   };
   if (address_.empty()) {
-    address_ = text(socket_.remote_endpoint(ignored));
-    local_address_ = text(socket_.local_endpoint(ignored));
+    address_ = text(stream_.socket().remote_endpoint(ignored));
+    local_address_ = text(stream_.socket().local_endpoint(ignored));
   }
   facts.address = address_;
   facts.local_address = local_address_;
@@ -106,7 +107,7 @@ ClientFacts Connection::facts() const {
 void Connection::read() {
   if (is_reading_ || phase_ != Phase::Open || !make_room()) return;
   is_reading_ = true;
-  socket_.async_read_some(
+  stream_.async_read_some(
       boost::asio::buffer(buffer_.data() + end_, buffer_.size() - end_),
       [self = shared_from_this()](const boost::system::error_code& error, std::size_t bytes) {
         self->is_reading_ = false;
@@ -202,7 +203,7 @@ void Connection::work(const Line& line) {
 void Connection::flush() {
   if (is_waiting_for_room_ || phase_ != Phase::Open) return;
   const std::size_t before = outbox_.pending_bytes();
-  if (outbox_.flush(socket_)) {
+  if (outbox_.flush(stream_)) {
     close();
     return;
   }
@@ -212,22 +213,21 @@ void Connection::flush() {
     return;
   }
   is_waiting_for_room_ = true;
-  socket_.async_wait(boost::asio::ip::tcp::socket::wait_write,
-                     [self = shared_from_this()](const boost::system::error_code& error) {
-                       self->is_waiting_for_room_ = false;
-                       if (!error) self->touched();
-                     });
+  stream_.socket().async_wait(boost::asio::ip::tcp::socket::wait_write,
+                              [self = shared_from_this()](const boost::system::error_code& error) {
+                                self->is_waiting_for_room_ = false;
+                                if (!error) self->touched();
+                              });
 }
 
 void Connection::linger() {
   phase_ = Phase::Lingering;
-  boost::system::error_code ignored;
-  socket_.shutdown(boost::asio::ip::tcp::socket::shutdown_send, ignored);
+  stream_.shutdown_send();
   if (!is_reading_) discard();
 }
 
 void Connection::discard() {
-  socket_.async_read_some(boost::asio::buffer(buffer_),
+  stream_.async_read_some(boost::asio::buffer(buffer_),
                           [self = shared_from_this()](const boost::system::error_code& error, std::size_t) {
                             if (self->phase_ != Phase::Lingering) return;
                             if (error) {
@@ -248,7 +248,7 @@ void Connection::look_after_idle(Duration idle) {
   // The read that is under way ends, and begins again with a small buffer.
   boost::system::error_code ignored;
   const bool only_reads = is_reading_ && !is_waiting_for_room_ && begin_ == end_;
-  if (idle > kBusyMax && only_reads && buffer_.size() > kFirstBufferBytes) socket_.cancel(ignored);
+  if (idle > kBusyMax && only_reads && buffer_.size() > kFirstBufferBytes) stream_.socket().cancel(ignored);
 }
 
 void Connection::check_deadlines(Instant now) {

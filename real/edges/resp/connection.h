@@ -49,7 +49,7 @@ class Connection final : public Touched, public std::enable_shared_from_this<Con
   };
 
   /// `closed` is called once, when the connection is over.
-  Connection(boost::asio::ip::tcp::socket socket, Asks& asks, std::uint64_t id, Surroundings& surroundings,
+  Connection(tls::Stream stream, Asks& asks, std::uint64_t id, Surroundings& surroundings,
              std::function<void()> closed);
 
   void start() { read(); }
@@ -97,7 +97,7 @@ class Connection final : public Touched, public std::enable_shared_from_this<Con
   bool make_room();
   void account();
 
-  boost::asio::ip::tcp::socket socket_;
+  tls::Stream stream_;
   Asks& asks_;
   Surroundings& surroundings_;
   Places* places_;

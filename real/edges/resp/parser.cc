@@ -156,7 +156,7 @@ ParseResult parse_inline(std::string_view bytes, Command& command) {
   std::string_view line = looked_at.substr(0, end);
   if (line.ends_with('\r')) line.remove_suffix(1);
   if (!std::ranges::all_of(line, is_text)) {
-    return malformed("Protocol error: not the Redis protocol (TLS is not supported)");
+    return malformed("Protocol error: not the Redis protocol (TLS is not supported without --tls-cert)");
   }
   if (end == std::string_view::npos) {
     return looked_at.size() == kInlineBytesMax ? malformed("Protocol error: too big inline request")

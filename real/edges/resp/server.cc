@@ -39,8 +39,10 @@ Server::Server(Host& host, api::Gateway& gateway, boost::asio::ip::tcp::acceptor
       gateway_(gateway),
       loop_(acceptor.get_executor()),
       log_(log),
+      handshaker_(settings.tls, tls::Protocol::Redis, "--resp",
+                  [this](tls::Stream stream) { on_accepted(std::move(stream)); }),
       acceptor_(std::move(acceptor), "Redis clients", log,
-                [this](boost::asio::ip::tcp::socket socket) { on_accepted(std::move(socket)); }),
+                [this](boost::asio::ip::tcp::socket socket) { handshaker_.take(std::move(socket)); }),
       connections_max_(settings.connections_max),
       keepalive_(settings.keepalive),
       asks_(*this, *this, settings.budget, settings.redirects,
@@ -79,20 +81,20 @@ void Server::run_script_as(const auth::LoginPtr& login, scripts::Job job, script
       });
 }
 
-void Server::on_accepted(boost::asio::ip::tcp::socket socket) {
+void Server::on_accepted(tls::Stream stream) {
   surroundings_.now = read_monotonic();
   while (connections_.size() - surroundings_.leaving.size() > connections_max_ && make_way()) continue;
   if (connections_.size() - surroundings_.leaving.size() >= connections_max_ && !make_way()) {
     // Redis's words, after which its clients connect again.
     constexpr std::string_view kFull = "-ERR max number of clients reached\r\n";
     boost::system::error_code ignored;
-    socket.write_some(boost::asio::buffer(kFull), ignored);
+    stream.write_some(boost::asio::buffer(kFull), ignored);
     return;
   }
-  end_when_gone(socket, keepalive_);
+  end_when_gone(stream.socket(), keepalive_);
   ++counts_.connections;
   const std::uint64_t id = next_id_++;
-  auto connection = std::make_shared<Connection>(std::move(socket), asks_, id, surroundings_,
+  auto connection = std::make_shared<Connection>(std::move(stream), asks_, id, surroundings_,
                                                  [this, id] { connections_.erase(id); });
   connections_.emplace(id, connection);
   connection->start();

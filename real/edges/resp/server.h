@@ -15,6 +15,7 @@
 #include "real/edges/resp/node_side.h"
 #include "real/host/host.h"
 #include "real/net/acceptor.h"
+#include "real/tls/handshaker.h"
 
 namespace pawl::real::api {
 class Gateway;
@@ -35,6 +36,8 @@ class Server final : public TurnHook, public Clients, private NodeSide {
     bool creates = true;
     /// As for end_when_gone().
     Duration keepalive;
+    /// Null: plain text only.
+    std::shared_ptr<tls::Credentials> tls{};
   };
   /// `acceptor` listens for clients.
   Server(Host& host, api::Gateway& gateway, boost::asio::ip::tcp::acceptor acceptor, const Settings& settings,
@@ -75,7 +78,7 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   auth::Access* access() override;
   void post(const std::function<void()>& task) override;
 
-  void on_accepted(boost::asio::ip::tcp::socket socket);
+  void on_accepted(tls::Stream stream);
   /// False: nobody can, for the next milliseconds.
   bool make_way();
   void tell_that_one_gave_way();
@@ -89,6 +92,7 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   api::Gateway& gateway_;
   boost::asio::any_io_executor loop_;
   Log log_;
+  tls::Handshaker handshaker_;
   Acceptor acceptor_;
   std::size_t connections_max_;
   Duration keepalive_;

@@ -156,7 +156,8 @@ std::optional<HttpResponse> Connection::select_route() {
 void Connection::call(BoundRequest bound) {
   enter(State::Calling);
   const api::Method& method = *route_->method;
-  const api::CallContext context{.authorization = std::string(request_.header("authorization").value_or(""))};
+  const api::CallContext context{.certificate_name = transport_->certificate_name(),
+                                 .authorization = std::string(request_.header("authorization").value_or(""))};
   if (method.stream) {
     request_.keep_alive = false;
     cancel_stream_ =

@@ -11,6 +11,7 @@
 #include "real/edges/rest/connection.h"
 #include "real/net/acceptor.h"
 #include "real/net/listener.h"
+#include "real/tls/handshaker.h"
 
 namespace pawl::real::rest {
 namespace {
@@ -22,7 +23,9 @@ class ThreadedServer final : public Server {
  public:
   ThreadedServer(const Settings& settings, api::Gateway& gateway, const Log& log)
       : log_(log),
-        shared_{gateway, loop_, settings, [this](const auto& connection) { forget(connection); }} {}
+        shared_{gateway, loop_, settings, [this](const auto& connection) { forget(connection); }},
+        handshaker_(settings.tls, tls::Protocol::Http, "--rest",
+                    [this](tls::Stream stream) { accept(std::move(stream)); }) {}
   ~ThreadedServer() override { stop(); }
 
   std::expected<void, Failure> bind() {
@@ -31,7 +34,7 @@ class ThreadedServer final : public Server {
     if (!socket) return std::unexpected(socket.error());
     address_ = local_address(*socket);
     acceptor_.emplace(*std::move(socket), "REST clients", log_,
-                      [this](tcp::socket client) { accept(std::move(client)); });
+                      [this](tcp::socket client) { handshaker_.take(std::move(client)); });
     return {};
   }
 
@@ -84,10 +87,10 @@ class ThreadedServer final : public Server {
     return true;
   }
 
-  void accept(tcp::socket socket) {
+  void accept(tls::Stream stream) {
     if (!make_room()) return;
-    end_when_gone(socket, shared_.settings.keepalive);
-    const auto connection = std::make_shared<Connection>(shared_, tcp_transport(std::move(socket)));
+    end_when_gone(stream.socket(), shared_.settings.keepalive);
+    const auto connection = std::make_shared<Connection>(shared_, tcp_transport(std::move(stream)));
     connections_.insert(connection);
     connection->await_request();
   }
@@ -105,6 +108,7 @@ class ThreadedServer final : public Server {
   boost::asio::io_context loop_{1};
   boost::asio::steady_timer timer_{loop_};
   SharedState shared_;
+  tls::Handshaker handshaker_;
   Address address_;
   std::optional<Acceptor> acceptor_;
   std::set<std::shared_ptr<Connection>> connections_;

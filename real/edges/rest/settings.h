@@ -2,9 +2,11 @@
 // The address, limits and timeouts of the REST port.
 
 #include <cstdint>
+#include <memory>
 
 #include "core/base/address.h"
 #include "core/base/time.h"
+#include "real/tls/options.h"
 
 namespace pawl::real::rest {
 
@@ -20,6 +22,8 @@ struct Settings {
   Duration unread_timeout;
   Duration idle_timeout;
   Duration keepalive;
+  /// Null: plain text only.
+  std::shared_ptr<tls::Credentials> tls{};
 };
 
 }  // namespace pawl::real::rest

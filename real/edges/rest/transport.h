@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "real/tls/stream.h"
+
 namespace pawl::real::rest {
 
 class Transport {
@@ -19,8 +21,10 @@ class Transport {
   virtual void shutdown_send() = 0;
   /// Pending operations fail.
   virtual void close() = 0;
+  /// The common name of the verified client certificate, if any.
+  virtual const std::string& certificate_name() const = 0;
 };
 
-std::unique_ptr<Transport> tcp_transport(boost::asio::ip::tcp::socket socket);
+std::unique_ptr<Transport> tcp_transport(tls::Stream stream);
 
 }  // namespace pawl::real::rest

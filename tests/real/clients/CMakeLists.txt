@@ -16,3 +16,9 @@ set_tests_properties(store_operations_test PROPERTIES LABELS real TIMEOUT 600)
 add_test(NAME access_faults_test
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/access_faults_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(access_faults_test PROPERTIES LABELS campaign TIMEOUT 600)
+
+foreach(name tls_test tls_operations_test)
+  add_test(NAME ${name} COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${CMAKE_BINARY_DIR}/bin)
+endforeach()
+set_tests_properties(tls_test PROPERTIES LABELS real TIMEOUT 300)
+set_tests_properties(tls_operations_test PROPERTIES LABELS "real;campaign" TIMEOUT 600)
