@@ -1,0 +1,127 @@
+{{- $domain := include "pawl.domain" . }}
+{{- $members := list }}
+{{- $peers := list }}
+{{- range until (int .Values.initialMembers) }}
+  {{- $peer := printf "%s-%d.%s:7421" $.Release.Name . $domain }}
+  {{- $peers = append $peers $peer }}
+  {{- $members = append $members (printf "%d=%s" (add1 .) $peer) }}
+{{- end }}
+{{- $repository := required "set image.repository to the image that you built" .Values.image.repository }}
+{{- $scheme := empty .Values.tls.secretName | ternary "HTTP" "HTTPS" -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name | quote }}
+  labels: {{ include "pawl.labels" . }}
+spec:
+  serviceName: {{ .Release.Name }}-peers
+  replicas: {{ add .Values.initialMembers .Values.addedMembers }}
+  # Bootstrap needs all initial members, so no pod may wait for another to be ready. Updates still go one by one.
+  podManagementPolicy: Parallel
+  minReadySeconds: 5
+  selector:
+    matchLabels: {{ include "pawl.labels" . }}
+  template:
+    metadata:
+      labels: {{ include "pawl.labels" . }}
+      annotations: {{ toJson .Values.podAnnotations }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      tolerations: {{ toJson .Values.tolerations }}
+      {{- if .Values.spreadBy }}
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: {{ .Values.spreadBy | quote }}
+              labelSelector:
+                matchLabels: {{ include "pawl.labels" . }}
+      {{- end }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 7420
+        runAsGroup: 7420
+        fsGroup: 7420
+        # A recursive chown would make the data directory look like a restored copy.
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      containers:
+        - name: pawld
+          image: {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          command:
+            - sh
+            - -ec
+            - |
+              id=$((${POD_NAME##*-} + 1))
+              if [ "$id" -le {{ .Values.initialMembers }} ]; then
+                exec pawld --id="$id" --peer=0.0.0.0:7421 --members={{ join "," $members }} "$@"
+              fi
+              exec pawld --id="$id" --peer="$POD_NAME.{{ $domain }}:7421" --join={{ join "," $peers }} "$@"
+            - pawld
+          args:
+            - --data=/var/lib/pawl/data
+            - --grpc=0.0.0.0:7420
+            - --resp=0.0.0.0:7422
+            - --http=0.0.0.0:7423
+            - --rest=0.0.0.0:7424
+            {{- if .Values.tls.secretName }}
+            - --tls-ca=/etc/pawl/tls/ca.crt
+            - --tls-cert=/etc/pawl/tls/tls.crt
+            - --tls-key=/etc/pawl/tls/tls.key
+            {{- end }}
+            {{- range .Values.extraArgs }}
+            - {{ quote . }}
+            {{- end }}
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef: {fieldPath: metadata.name}
+            # For `kubectl exec POD -- pawl ...`.
+            - {name: PAWL_ENDPOINTS, value: "$(POD_NAME).{{ $domain }}:7420"}
+            {{- if .Values.tls.secretName }}
+            - {name: PAWL_TLS_CA, value: /etc/pawl/tls/ca.crt}
+            {{- end }}
+          ports:
+            - {name: grpc, containerPort: 7420}
+            - {name: peer, containerPort: 7421}
+            - {name: resp, containerPort: 7422}
+            - {name: http, containerPort: 7423}
+            - {name: rest, containerPort: 7424}
+          # /livez needs no quorum, and responds while the node loads its data.
+          livenessProbe:
+            httpGet: {path: /livez, port: 7423, scheme: {{ $scheme }}}
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: 7423, scheme: {{ $scheme }}}
+            periodSeconds: 2
+            timeoutSeconds: 2
+          resources: {{ toJson .Values.resources }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+          volumeMounts:
+            - {name: data, mountPath: /var/lib/pawl}
+      {{- with .Values.tls.secretName }}
+            - {name: tls, mountPath: /etc/pawl/tls, readOnly: true}
+      volumes:
+        - name: tls
+          secret: {secretName: {{ quote . }}, defaultMode: 0440}
+      {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+        # Claim templates are immutable, so Kubernetes rejects an upgrade that changes initialMembers.
+        annotations: {pawl/initial-members: {{ quote .Values.initialMembers }}}
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ quote .Values.storage.size }}}

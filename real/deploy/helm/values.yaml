@@ -1,0 +1,35 @@
+image:
+  # Required: where you pushed the image built from the Containerfile.
+  repository: ""
+  # Defaults to the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  pullSecrets: []
+
+# The nodes that bootstrap the cluster. Permanent.
+initialMembers: 3
+# Further nodes. Each starts with --join and becomes ready after `pawl member add ID`.
+addedMembers: 0
+# More flags for pawld, such as --groups=4.
+extraArgs: []
+clusterDomain: cluster.local
+
+tls:
+  # A secret with ca.crt, tls.crt and tls.key. Empty disables TLS.
+  secretName: ""
+
+storage:
+  size: 10Gi
+  # Empty selects the default storage class.
+  className: ""
+
+# pawld scales its default memory budgets to a limit below 4Gi.
+resources:
+  requests: {cpu: 500m, memory: 2Gi}
+  limits: {memory: 2Gi}
+
+# No two pods run on machines with the same value of this label. Empty allows it.
+spreadBy: kubernetes.io/hostname
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}

@@ -1,0 +1,86 @@
+"""Installs the .deb on machines that run systemd, and runs the commands of docs/deploy.md."""
+
+import machines
+from support import eventually, require, shell_blocks
+
+# /mnt holds every machine's home directory. Exports last from one block to the next, as in one terminal.
+TERMINAL = """
+scp() { local host=${!#}; cp "${@:1:$#-1}" "/mnt/${host%:}/"; }
+touch .exports; . ./.exports; trap 'export -p >.exports' EXIT
+"""
+
+
+def unit(machine, name):
+    return machine.run("systemctl", "show", "pawld", "--value", "--property", name)
+
+
+class Service(machines.MachineTest):
+    def node(self, name):
+        machine = self.server(name)
+        self.addCleanup(lambda: print(machine.shell("journalctl -u pawld -n 15")))
+        return machine
+
+    def test_the_page_gives_a_secured_cluster(self):
+        nodes, workstation = [self.node(name) for name in "abc"], self.server("workstation")
+        places = {"# On all machines": [*nodes, workstation], "# On each node": nodes,
+                  "# On the workstation": [workstation]}
+        for block in shell_blocks("docs/deploy.md", "Three nodes"):
+            for number, machine in enumerate(places[block.splitlines()[0]], 1):
+                printed = machine.shell(TERMINAL + block.replace("\nID=1 ", f"\nID={number} "))
+        self.assertIn("next shop/orders 1", printed)
+
+        def refusal(command):
+            return workstation.shell(f"! {command} 2>&1")
+
+        for node in nodes:
+            plain = f"pawl --endpoints {node.name}:7420"
+            tls = f"{plain} --tls-ca certs/ca.crt"
+            self.assertIn("unauthenticated", refusal(f"{tls} next-sequence shop/orders"))
+            self.assertIn("denied", refusal(f"{tls} --token-file shop.token next-sequence other --create"))
+            refusal(f"{plain} --timeout 0.5 --token-file shop.token next-sequence shop/orders")
+            workstation.wait_for(f"curl -fsS --cacert certs/ca.crt https://{node.name}:7423/readyz")
+
+        for value, node in enumerate(nodes, 2):
+            node.shell("systemctl stop pawld")
+            self.assertEqual(("success", "0"), (unit(node, "Result"), unit(node, "NRestarts")))
+            self.assertIn(f"next shop/orders {value}", workstation.shell(TERMINAL + "pawl next-sequence shop/orders"))
+            node.shell("systemctl start pawld")
+            workstation.wait_for(TERMINAL + "pawl health")
+
+    def test_life_cycle_keeps_the_data(self):
+        node = self.node("a")
+        install, allocate = "dpkg -i pawl_*.deb", "pawl next-sequence orders --create"
+        node.shell(install)
+        self.assertEqual(("inactive", "disabled"), (unit(node, "ActiveState"), unit(node, "UnitFileState")))
+
+        # An unconfigured node creates no cluster, and is not restarted.
+        node.shell("systemctl enable --now pawld")
+        node.wait_for("systemctl is-failed pawld")
+        self.assertEqual(("65", "0"), (unit(node, "ExecMainStatus"), unit(node, "NRestarts")))
+
+        node.shell("echo 'alone: true' >>/etc/pawl/pawld.conf; systemctl start pawld")
+        self.assertIn("next orders 1", node.shell(allocate))
+        pid = unit(node, "MainPID")
+        self.assertEqual("pawl", node.shell(f"ps -o user= {pid}"))
+        self.assertIn("Seccomp:\t2", node.shell(f"cat /proc/{pid}/status"))
+        self.assertRegex(node.shell(f"findmnt --task {pid} -no VFS-OPTIONS /etc"), "^ro,")
+
+        node.shell("sed -i 's/^alone: true/ready_ms: 3000/' /etc/pawl/pawld.conf; systemctl reload pawld")
+        node.wait_for("journalctl -u pawld | grep ready.ms")
+        node.shell(f"{install}; grep ready_ms /etc/pawl/pawld.conf")
+        self.assertEqual(pid, unit(node, "MainPID"))
+
+        node.shell(f"kill -KILL {pid}")
+        eventually(lambda: self.assertEqual("1", unit(node, "NRestarts")))
+        self.assertIn("next orders 2", node.shell(allocate))
+
+        node.shell("touch /etc/pawl/node.key; dpkg --remove pawl; test -e /etc/pawl/pawld.conf; ! pgrep pawld")
+        self.assertEqual("node.key", node.shell("dpkg --purge pawl >&2; ls /etc/pawl"))
+        node.shell(f"{install}; systemctl start pawld")
+        self.assertEqual("disabled", unit(node, "UnitFileState"))
+        self.assertIn("next orders 3", node.shell(allocate))
+
+
+if __name__ == "__main__":
+    require("/lib/systemd/systemd")
+    machines.main()
