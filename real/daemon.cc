@@ -344,6 +344,8 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   Peers peers(loop, settings, *std::move(peer_acceptor), log, *kept, host, failed, tls);
   host.connect(peers);
   auth::PolicyFeed policy_feed(host, api_ports.gateway().access(), folder->path(), log);
+  backup::Source backups(host, store->rows(), settings.state_bytes_per_second, log);
+  api_ports.gateway().serve_backups(backups);
   std::optional<resp::Server> resp_server;
   if (*resp_acceptor) {
     log.info("server listens for Redis clients address={}", text_of(local_address(**resp_acceptor)));

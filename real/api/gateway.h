@@ -11,6 +11,10 @@
 #include "real/api/call.h"
 #include "real/scripts/runner.h"
 
+namespace pawl::real::backup {
+class Source;
+}
+
 namespace pawl::real::api {
 
 class Gateway {
@@ -27,6 +31,10 @@ class Gateway {
   void change(const Settings& settings);
   /// Until then, calls fail with Overloaded. `edge` must live until stop(), or until all calls have ended.
   void open(Edge& edge) { edge_.store(&edge, std::memory_order_release); }
+  /// Call before open(). `source` must live as long as the edge.
+  void serve_backups(backup::Source& source) { backups_ = &source; }
+  /// Null before open().
+  backup::Source* backups() const { return edge() == nullptr ? nullptr : backups_; }
   /// Null before open().
   Edge* edge() const { return edge_.load(std::memory_order_acquire); }
   /// Ends all watches and scripts with ShuttingDown, and refuses new ones.
@@ -62,6 +70,7 @@ class Gateway {
  private:
   struct Worker;
 
+  backup::Source* backups_ = nullptr;
   std::atomic<Edge*> edge_ = nullptr;
   mutable auth::Access access_;
   std::unique_ptr<Worker> worker_;

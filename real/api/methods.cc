@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/wire/auth.pb.h"
+#include "core/wire/backup.pb.h"
 #include "core/wire/store_api.h"
 #include "core/wire/transactions.pb.h"
 #include "real/api/cluster.h"
@@ -16,6 +17,7 @@
 #include "real/api/scripts.h"
 #include "real/api/transactions.h"
 #include "real/api/users.h"
+#include "real/backup/source.h"
 
 namespace pawl::real::api {
 namespace {
@@ -166,6 +168,13 @@ Cancel serve_watch(Gateway& gateway, const CallContext& context, const Message& 
                        std::move(sink));
 }
 
+Cancel serve_backup(Gateway& gateway, const CallContext& /*context*/, const Message& request,
+                    std::shared_ptr<ReplySink> sink) {
+  if (backup::Source* source = gateway.backups()) return source->start(request, std::move(sink));
+  sink->finish(wire::ApiError{{ErrorCode::Overloaded, "this node is still starting; try again"}, {}});
+  return [] {};
+}
+
 /// Handlers are found by request type. Only a method that is not a single operation of the node needs its
 /// own.
 UnaryHandler unary_handler(const pb::MethodDescriptor& method) {
@@ -189,6 +198,7 @@ UnaryHandler unary_handler(const pb::MethodDescriptor& method) {
 StreamHandler stream_handler(const pb::MethodDescriptor& method) {
   const std::map<const pb::Descriptor*, StreamHandler> own{
       {v1::WatchRequest::descriptor(), serve_watch},
+      {v1::ReadBackupRequest::descriptor(), serve_backup},
       {v1::AcquireRequest::descriptor(), Campaign::start},
       {v1::GetLockRequest::descriptor(), Observation::start},
   };
@@ -237,6 +247,7 @@ std::span<const pb::ServiceDescriptor* const> table_services() {
   static const std::array all{v1::Step::descriptor()->file()->FindServiceByName("Store"),
                               v1::AuthRequest::descriptor()->file()->FindServiceByName("Auth"),
                               v1::BeginRequest::descriptor()->file()->FindServiceByName("Transactions"),
+                              v1::BackupPart::descriptor()->file()->FindServiceByName("Backups"),
                               v1::RunScriptRequest::descriptor()->file()->FindServiceByName("Scripts")};
   return all;
 }

@@ -10,6 +10,7 @@
 #include "core/base/limits.h"
 #include "core/wire/utf8.h"
 #include "real/cli/access_command.h"
+#include "real/cli/resume_command.h"
 #include "real/cli/script_command.h"
 #include "real/cli/store_command.h"
 #include "real/cli/transact_command.h"
@@ -22,7 +23,7 @@ constexpr std::string_view kElect = "elect";
 constexpr Duration kForYears = seconds(std::int64_t{10} * 365 * 24 * 3600);
 constexpr const char* kTimestamps = "timestamps";
 
-constexpr std::array<Usage, 34> kUsages{{
+constexpr std::array<Usage, 37> kUsages{{
     {Verb::Create, "create-sequence",
      "NAME [INITIAL [INCREMENT [MAX]]] [--min N] [--max N] [--cycle] [--clock] [--guard LOCK:TOKEN] "
      "[--key KEY]",
@@ -98,6 +99,10 @@ constexpr std::array<Usage, 34> kUsages{{
     {Verb::Upgrade, "upgrade", "status | finalize",
      "show each node's feature level, or raise the cluster's level, which rules out a rollback"},
     {Verb::Inspect, "inspect", "DATA-DIR", "verify the data directory of a stopped node (read-only)"},
+    {Verb::Backup, "backup", "FILE", "save a consistent backup of the running cluster, for pawld restore"},
+    {Verb::VerifyBackup, "verify-backup", "FILE", "check that a backup file is complete and undamaged"},
+    {Verb::Resume, "resume", "sequence NAME NEXT | [new-sequences] [new-spaces] [locks]",
+     "after a restore: set a sequence's next value, or end suspensions and list those that remain"},
     {Verb::Help, "help", "[COMMAND]", "list the commands, or show the options of one"},
     {Verb::Quit, "quit", "", "exit the shell (also: exit, Ctrl-D)"},
     {Verb::Quit, "exit", "", ""},
@@ -259,6 +264,8 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Get:
     case Verb::Upgrade:
     case Verb::Inspect:
+    case Verb::Backup:
+    case Verb::VerifyBackup:
     case Verb::Alter: return {1, 1};
     case Verb::Help:
     case Verb::List:
@@ -268,6 +275,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Group: return {1, 4};
     case Verb::Health: return {0, SIZE_MAX};
     case Verb::Transact:  // it reads its words itself
+    case Verb::Resume:
     case Verb::Status:
     case Verb::Store:
     case Verb::Watch:
@@ -317,6 +325,7 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
   if (usage->verb == Verb::Access) return parse_access_command(words);
   if (usage->verb == Verb::Run) return parse_run_command(words.subspan(1), input);
   if (usage->verb == Verb::Transact) return read_transact_words(words.subspan(1), input);
+  if (usage->verb == Verb::Resume) return parse_resume_command(words.subspan(1));
   for (const std::string& word : std::span(words.begin(), std::ranges::find(words, "--")))
     if (auto valid = require_utf8(word); !valid && usage->verb != Verb::Inspect) return wrong(valid.error());
   if (usage->verb == Verb::Help && words.size() > 1 &&

@@ -18,12 +18,14 @@
 #include "real/base/clock.h"
 #include "real/base/failure.h"
 #include "real/cli/access_command.h"
+#include "real/cli/backup_command.h"
 #include "real/cli/groups.h"
 #include "real/cli/health.h"
 #include "real/cli/help.h"
 #include "real/cli/members.h"
 #include "real/cli/output.h"
 #include "real/cli/render.h"
+#include "real/cli/resume_command.h"
 #include "real/cli/script_command.h"
 #include "real/cli/signal_handlers.h"
 #include "real/cli/status.h"
@@ -103,6 +105,9 @@ int Runner::dispatch(const Command& command) {
     case Verb::ListLocks: return run_list_locks(command);
     case Verb::WatchLock: return run_watch(command);
     case Verb::Inspect: return run_inspect(command);
+    case Verb::Backup: return run_backup(flags_, command.name);
+    case Verb::VerifyBackup: return run_verify_backup(flags_, command.name);
+    case Verb::Resume: return report(run_resume(session_, flags_, command));
     case Verb::Lock:
     case Verb::ExtendLock:
     case Verb::Unlock: return run_lock(command);

@@ -92,6 +92,8 @@ class RowStore {
   bool does_gathering_pay() const { return does_gathering_pay_; }
 
  private:
+  friend class RowSnapshot;
+
   RowStore(std::unique_ptr<rocksdb::DB> database, bool only_looks)
       : database_(std::move(database)), only_looks_(only_looks) {}
 

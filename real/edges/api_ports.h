@@ -4,6 +4,7 @@
 #include <expected>
 #include <memory>
 
+#include "real/backup/source.h"
 #include "real/edges/rest/server.h"
 #include "real/edges/settings.h"
 
@@ -48,12 +49,14 @@ class ApiPorts {
   }
 
   void retire() {
+    if (backup::Source* backups = gateway_->backups()) backups->retire();
     gateway_->retire();
     if (grpc_) grpc_->retire();
   }
 
   /// Call when the host has stopped, and before it is destroyed.
   void stop() {
+    if (backup::Source* backups = gateway_->backups()) backups->stop();
     gateway_->retire();
     gateway_->script_runner().stop();
     if (grpc_) grpc_->stop();

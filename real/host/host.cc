@@ -165,6 +165,7 @@ bool Host::run_handlers() {
 bool Host::admit_asks(Instant now) {
   if (asks_.empty() || level_gate_.is_closed() || pacing_.should_hold(now, asks_.size())) return false;
   if (raft().members().level < kSupportedLevel) refuse_until_level_is_known(now);
+  refuse_suspended(now);
   for (node::FromClient& each : asks_) {
     if (group_count() > 1 && std::holds_alternative<machine::Request>(each.content))
       pacing_.asked(each.client);

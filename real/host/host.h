@@ -194,6 +194,7 @@ class Host final : public Edge {
   void let_clients_in();
   void expect_level();
   void refuse_until_level_is_known(Instant now);
+  void refuse_suspended(Instant now);
   void respond(node::ClientReply&& reply, Instant now);
   void follow_members();
   void continue_finalization();

@@ -10,6 +10,7 @@
 #include "real/offline/folder_view.h"
 #include "real/offline/migration.h"
 #include "real/offline/recovery.h"
+#include "real/offline/restore.h"
 
 namespace pawl::real {
 namespace {
@@ -47,12 +48,12 @@ std::optional<Failure> run_offline(std::span<const char* const> words) {
   if (words.empty()) return std::nullopt;
   const std::string_view command = words.front();
   if (command == "inspect") return inspect(words.subspan(1));
-  if (command != "recover" && command != "migrate") return std::nullopt;
+  if (command != "recover" && command != "migrate" && command != "restore") return std::nullopt;
   ProgressReporter progress("reading the data directories", [](std::string_view phase, std::int64_t elapsed) {
     std::fputs(fmt::format("pawld: {} ({} s)\n", phase, elapsed).c_str(), stderr);
   });
-  if (command == "migrate") {
-    const auto report = migrate(words.subspan(1), progress);
+  if (command != "recover") {
+    const auto report = (command == "migrate" ? migrate : restore)(words.subspan(1), progress);
     return report ? Failure{0, *report} : report.error();
   }
   const auto recovery = read_recovery(words.subspan(1));

@@ -3,6 +3,7 @@
 //
 //   pawld inspect [--format json] FOLDER
 //   pawld recover --into NEW [--stale] [--skip COUNT] [--epoch N] FOLDER...
+//   pawld restore --into NEW [--skip COUNT] [--epoch N] FILE
 //   pawld migrate --into NEW (--alone | --members LIST) FOLDER...
 
 #include <optional>

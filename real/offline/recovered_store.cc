@@ -27,16 +27,6 @@ const T* record_in(const machine::Row& row) {
   return stored != nullptr && stored->record ? std::get_if<T>(&stored->record->value) : nullptr;
 }
 
-void finish_holds(Store::State& state, std::span<const machine::Request> finishes) {
-  machine::StoredState stored;
-  for (machine::Row& row : state.rows)
-    if (record_in<commit::QueuedRequest>(row) == nullptr) stored.add(std::move(row));
-  machine::StateMachine machine(std::move(stored));
-  std::vector<machine::Outcome> outcomes;
-  machine.apply({state.last.index, state.time, machine.calendar(), kKeepEverything}, finishes, outcomes);
-  state.rows = machine.rows();
-}
-
 void restart_history_at(std::vector<machine::Row>& rows, std::uint64_t revision) {
   std::map<std::string, commit::SpaceHead> spaces{{"", {.revision = 1}}};
   // Versions come in the order of their revisions.
@@ -60,6 +50,16 @@ void restart_history_at(std::vector<machine::Row>& rows, std::uint64_t revision)
 
 }  // namespace
 
+void apply_offline(Store::State& state, std::span<const machine::Request> requests) {
+  machine::StoredState stored;
+  for (machine::Row& row : state.rows)
+    if (record_in<commit::QueuedRequest>(row) == nullptr) stored.add(std::move(row));
+  machine::StateMachine machine(std::move(stored));
+  std::vector<machine::Outcome> outcomes;
+  machine.apply({state.last.index, state.time, machine.calendar(), kKeepEverything}, requests, outcomes);
+  state.rows = machine.rows();
+}
+
 std::uint64_t settle_holds(std::span<Store::State> states) {
   std::map<commit::Ledger::HoldKey, commit::Finish> decisions;
   for (const Store::State& state : states)
@@ -79,7 +79,7 @@ std::uint64_t settle_holds(std::span<Store::State> states) {
       finishes.push_back(
           commit::request(group, {commit::Finish{.group = group.value, .number = hold->number}}));
     }
-    if (!finishes.empty()) finish_holds(state, finishes);
+    if (!finishes.empty()) apply_offline(state, finishes);
     // A group that lost writes reuses hold numbers, which must not meet old decisions or fences.
     std::erase_if(state.rows, [](const machine::Row& row) {
       return record_in<commit::Finish>(row) != nullptr || record_in<commit::Fence>(row) != nullptr;

@@ -8,6 +8,9 @@
 
 namespace pawl::real {
 
+/// Drops the requests that wait for holds, and applies `requests` without advancing the time.
+void apply_offline(Store::State& state, std::span<const machine::Request> requests);
+
 /// Commits each prepared part whose decision is on record, aborts the others, and drops the requests that
 /// waited for them, none of which was acknowledged. `states` has every group. Returns the number of holds.
 std::uint64_t settle_holds(std::span<Store::State> states);

@@ -28,7 +28,6 @@ constexpr std::string_view kHowTo =
     "  --stale       the directories are backups, which may lack writes even if they cover a majority\n"
     "  --skip COUNT  skip COUNT values of each sequence instead of suspending it; implies --stale\n"
     "  --epoch N     start fencing tokens and revisions at N * 2^48 or above [the time in microseconds]";
-constexpr const char* kLastKnownFile = "recovered-sequences";
 
 struct Source {
   std::string path;
@@ -99,24 +98,6 @@ std::vector<std::uint64_t> missed(const std::vector<Source>& sources, const raft
   return missed;
 }
 
-/// The state of every group, and what is known about its completeness.
-struct Recovered {
-  std::vector<Store::State> states;
-  /// The groups that may lack acknowledged writes.
-  std::vector<std::size_t> stale;
-  std::set<std::uint64_t> absent_voters;
-  /// Some directory is a copy, whose age only the operator knows.
-  bool has_copies = false;
-  std::uint64_t sequences = 0;
-  std::uint64_t remembered = 0;
-  std::uint64_t keys = 0;
-  std::uint64_t holds = 0;
-  FeatureLevel level = kBaseLevel;
-  std::optional<std::uint64_t> counter_base;
-  /// The contents of kLastKnownFile.
-  std::string last_known;
-};
-
 Recovered gather_groups(Sources& sources, const Recovery& recovery) {
   Recovered recovered;
   bool is_stale = recovery.is_stale;
@@ -146,27 +127,6 @@ Recovered gather_groups(Sources& sources, const Recovery& recovery) {
   }
   recovered.holds = settle_holds(recovered.states);
   return recovered;
-}
-
-std::expected<void, Failure> prevent_repeats(Recovered& recovered, const Recovery& recovery) {
-  if (recovered.stale.empty() && !recovered.has_copies && !recovery.epoch) return {};
-  const WallTime now = read_wall();
-  const auto base = choose_counter_base(recovered.states, now, recovery.epoch);
-  if (!base) return std::unexpected(base.error());
-  recovered.counter_base = *base;
-  if (recovered.level >= kStoreLevel) restart_history(recovered.states, *base);
-  for (const std::size_t id : recovered.stale) {
-    Store::State& state = recovered.states[id];
-    fence_locks(state, *base);
-    expire_unknown_keys(state.rows, now);
-    recovered.last_known += skip_values(state.rows, recovery.skip);
-  }
-  for (Store::State& state : recovered.states) {
-    raise_counters(state.rows, *base);
-    // A node that joins gets a snapshot only if the log does not start at the first entry.
-    if (state.last.index == LogIndex{}) state.last = {Term{1}, LogIndex{1}};
-  }
-  return {};
 }
 
 std::string loss_advice(const Recovered& recovered, const Recovery& recovery) {
@@ -230,13 +190,18 @@ std::optional<std::uint64_t> parse_count(std::string_view text) {
 }  // namespace
 
 std::expected<Recovery, Failure> read_recovery(std::span<const char* const> words) {
-  const auto wrong = [](std::string what) {
-    return std::unexpected(Failure{kExitUsage, fmt::format("{}; {}", what, kHowTo)});
+  return read_recovery(words, {.usage = kHowTo, .no_source = "no data directory given to recover from"});
+}
+
+std::expected<Recovery, Failure> read_recovery(std::span<const char* const> words,
+                                               const RecoverySyntax& syntax) {
+  const auto wrong = [&](std::string what) {
+    return std::unexpected(Failure{kExitUsage, fmt::format("{}; {}", what, syntax.usage)});
   };
   Recovery recovery;
   for (std::size_t i = 0; i < words.size(); ++i) {
     const std::string_view word = words[i];
-    if (word == "--help" || word == "-h") return std::unexpected(Failure{0, std::string(kHowTo)});
+    if (word == "--help" || word == "-h") return std::unexpected(Failure{0, std::string(syntax.usage)});
     if (word == "--into") {
       if (++i == words.size()) return wrong("--into requires a directory");
       recovery.into = words[i];
@@ -253,11 +218,55 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
     }
   }
   if (recovery.into.empty()) return wrong("--into is required");
-  if (recovery.from.empty()) return wrong("no data directory given to recover from");
+  if (recovery.from.empty()) return wrong(std::string(syntax.no_source));
   if (recovery.epoch && (*recovery.epoch == 0 || *recovery.epoch > kEpochMax))
     return wrong(fmt::format("--epoch must be from 1 to {}", kEpochMax));
   recovery.is_stale = recovery.is_stale || recovery.skip.has_value();
   return recovery;
+}
+
+std::expected<void, Failure> prevent_repeats(Recovered& recovered, const Recovery& recovery) {
+  if (recovered.stale.empty() && !recovered.has_copies && !recovery.epoch) return {};
+  const WallTime now = read_wall();
+  const auto base = choose_counter_base(recovered.states, now, recovery.epoch);
+  if (!base) return std::unexpected(base.error());
+  recovered.counter_base = *base;
+  if (recovered.level >= kStoreLevel) restart_history(recovered.states, *base);
+  for (const std::size_t id : recovered.stale) {
+    Store::State& state = recovered.states[id];
+    fence_locks(state, *base);
+    expire_unknown_keys(state.rows, now);
+    recovered.last_known += skip_values(state.rows, recovery.skip);
+  }
+  for (Store::State& state : recovered.states) {
+    raise_counters(state.rows, *base);
+    // A node that joins gets a snapshot only if the log does not start at the first entry.
+    if (state.last.index == LogIndex{}) state.last = {Term{1}, LogIndex{1}};
+  }
+  return {};
+}
+
+std::expected<void, Failure> write_recovered(Recovered& recovered, const std::string& into, Identity identity,
+                                             const Address& peer) {
+  auto folder = Folder::open(into, identity);
+  if (!folder) return std::unexpected(folder.error());
+  if (!folder->is_new())
+    return std::unexpected(Failure{
+        kExitData,
+        fmt::format("{} already contains a node's data; use an empty directory; nothing was changed", into)});
+  Config alone;
+  alone.id = identity.node;
+  alone.cluster = identity.cluster;
+  alone.peer = peer;
+  alone.groups = recovered.states.size();
+  alone.numbers.bootstrap_level = recovered.level;
+  if (auto founded = KeptCluster::open(*folder, alone); !founded) return std::unexpected(founded.error());
+
+  std::expected<void, Failure> done;
+  if (!recovered.stale.empty()) done = folder->write(kLastKnownFile, recovered.last_known);
+  if (done) done = Store::fill(*folder, std::exchange(recovered.states, {}));
+  if (done) done = mark_place(*folder, MarkedAs::Stopped);
+  return done;
 }
 
 std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressReporter& progress) {
@@ -269,31 +278,15 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
   if (auto safe = prevent_repeats(recovered, recovery); !safe) return std::unexpected(safe.error());
 
   progress.enter("writing the new data directory");
-  auto folder = Folder::open(recovery.into, best.view.identity);
-  if (!folder) return std::unexpected(folder.error());
-  if (!folder->is_new())
-    return std::unexpected(
-        Failure{kExitData,
-                fmt::format("{} already contains a node's data; use an empty directory; nothing was changed",
-                            recovery.into)});
-  Config alone;
-  alone.id = best.view.identity.node;
-  alone.cluster = best.view.identity.cluster;
-  alone.peer = best.view.known.addresses.at(alone.id);
-  alone.groups = best.view.groups.size();
-  alone.numbers.bootstrap_level = recovered.level;
-  if (auto founded = KeptCluster::open(*folder, alone); !founded) return std::unexpected(founded.error());
-
-  std::vector<Store::State> states = std::exchange(recovered.states, {});
+  const std::vector<Store::State>& states = recovered.states;
   const raft::LogPosition last = states.front().last;
   const std::string whence =
       states.size() > 1
           ? fmt::format("with each of the {} groups taken from its most up-to-date replica", states.size())
           : fmt::format("taken from {} at entry {} of term {}", best.path, last.index.value, last.term.value);
-  std::expected<void, Failure> done;
-  if (!recovered.stale.empty()) done = folder->write(kLastKnownFile, recovered.last_known);
-  if (done) done = Store::fill(*folder, std::move(states));
-  if (done) done = mark_place(*folder, MarkedAs::Stopped);
+  const Identity identity = best.view.identity;
+  const auto done =
+      write_recovered(recovered, recovery.into, identity, best.view.known.addresses.at(identity.node));
   if (!done) return std::unexpected(done.error());
   return fmt::format("{}{} holds {} sequences and {} idempotency records, {}.\n{}", sources->left_out,
                      recovery.into, recovered.sequences, recovered.remembered, whence,

@@ -9,12 +9,15 @@
 #include <cstdint>
 #include <expected>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "core/base/address.h"
 #include "real/base/failure.h"
 #include "real/base/progress.h"
+#include "real/disk/store.h"
 
 namespace pawl::real {
 
@@ -36,5 +39,42 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
 /// Errors: kExitData if the folders are of several clusters or `into` holds something, else those of the
 /// first folder if none is sound.
 std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressReporter& progress);
+
+// The steps that `pawld restore` shares.
+
+struct RecoverySyntax {
+  std::string_view usage;
+  /// The error if only options are given.
+  std::string_view no_source;
+};
+std::expected<Recovery, Failure> read_recovery(std::span<const char* const> words,
+                                               const RecoverySyntax& syntax);
+
+inline constexpr const char* kLastKnownFile = "recovered-sequences";
+
+/// The state of every group, and what is known about its completeness.
+struct Recovered {
+  std::vector<Store::State> states;
+  /// The groups that may lack acknowledged writes.
+  std::vector<std::size_t> stale;
+  std::set<std::uint64_t> absent_voters;
+  /// Some directory is a copy, whose age only the operator knows.
+  bool has_copies = false;
+  std::uint64_t sequences = 0;
+  std::uint64_t remembered = 0;
+  std::uint64_t keys = 0;
+  std::uint64_t holds = 0;
+  FeatureLevel level = kBaseLevel;
+  std::optional<std::uint64_t> counter_base;
+  /// The contents of kLastKnownFile.
+  std::string last_known;
+};
+
+/// Applies lost_writes.h to states whose holds are settled.
+std::expected<void, Failure> prevent_repeats(Recovered& recovered, const Recovery& recovery);
+
+/// Moves the states into the data directory of a new one-node cluster.
+std::expected<void, Failure> write_recovered(Recovered& recovered, const std::string& into, Identity identity,
+                                             const Address& peer);
 
 }  // namespace pawl::real

@@ -401,7 +401,8 @@ std::expected<Config, Failure> read_config(int argc, const char* const* argv, co
                  "configuration file in protobuf text format, with fields named after these flags");
   app.footer(
       "Offline commands: `pawld inspect DIR` verifies a stopped node's data directory; `pawld recover` "
-      "creates a new cluster from surviving data directories after quorum loss; `pawld migrate` converts "
+      "creates a new cluster from surviving data directories after quorum loss; `pawld restore` creates one "
+      "from a backup file; `pawld migrate` converts "
       "data directories of format 1. Under a cgroup memory limit below 4 GiB, the default memory budgets "
       "shrink in proportion.");
   declare_flags(app, flags);

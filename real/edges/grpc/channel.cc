@@ -43,6 +43,8 @@ std::shared_ptr<const tls::Context> channel_tls() {
 
 std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Duration patience) {
   grpc::ChannelArguments arguments;
+  // One log entry in a backup can exceed the default of 4 MiB.
+  arguments.SetMaxReceiveMessageSize(256 << 20);
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 20);
   // Despite its name, how long one attempt may take.
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, static_cast<int>(std::clamp<std::int64_t>(

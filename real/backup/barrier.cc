@@ -1,0 +1,54 @@
+#include "real/backup/barrier.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/machine/commit/ledger.h"
+#include "core/machine/commit/operations.h"
+#include "core/machine/store/operations.h"
+
+namespace pawl::real::backup {
+
+// The prefix is part of the file format. It has no partition key, so the scan holds every group.
+Barrier::Barrier(std::uint64_t backup_id, Kind kind)
+    : prefix_(fmt::format("pawl.backup/{}/{}", backup_id, kind == Kind::Cut ? "cut" : "end")) {
+  transaction_.steps.emplace_back(store::operation({store::ScanKeysRequest{.prefix = prefix_, .limit = 1}}));
+}
+
+bool Barrier::matches(const machine::Transaction& transaction) const {
+  if (transaction.steps.size() != 1) return false;
+  const auto* scan = store::request_as<store::ScanKeysRequest>(transaction.steps.front());
+  return scan != nullptr && scan->prefix == prefix_;
+}
+
+bool Barrier::appears_in(const Command& command) const {
+  return std::ranges::any_of(command.requests, [&](const machine::Request& it) {
+    if (const auto* prepare = commit::request_as<commit::Prepare>(it)) return matches(*prepare->part);
+    const auto* transaction = std::get_if<machine::Transaction>(&it.operation);
+    return transaction != nullptr && matches(*transaction);
+  });
+}
+
+std::uint64_t Barrier::hold_in(const machine::StateMachine& machine) const {
+  for (const auto& [number, hold] : machine.ledger().holds())
+    if (matches(*hold->prepare->part)) return number;
+  return 0;
+}
+
+bool commits_hold(const Command& command, std::uint64_t hold) {
+  const auto commits = [&](const auto* it) {
+    return it != nullptr && it->number == hold && it->timestamp != 0;
+  };
+  return hold != 0 && std::ranges::any_of(command.requests, [&](const machine::Request& it) {
+           return commits(commit::request_as<commit::Decide>(it)) ||
+                  commits(commit::request_as<commit::Finish>(it));
+         });
+}
+
+std::string state_hash(const machine::StateMachine& machine) {
+  const Digest digest = machine.digest();
+  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
+}
+
+}  // namespace pawl::real::backup

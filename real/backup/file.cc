@@ -1,0 +1,184 @@
+#include "real/backup/file.h"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+#include "core/base/feature_level.h"
+#include "core/base/groups.h"
+#include "core/base/limits.h"
+#include "core/wire/crc32c.h"
+#include "core/wire/fixed_width.h"
+#include "real/disk/durable_file.h"
+
+namespace pawl::real::backup {
+namespace {
+
+constexpr std::string_view kSignature = "pawl-backup ";
+constexpr std::string_view kFirstLine = "pawl-backup 1\n";
+/// The part's length and the running checksum.
+constexpr std::size_t kFrameHeadBytes = 8;
+constexpr std::uint64_t kFrameBytesMax = 256U << 20U;
+/// One large sync at the end would stall a node that shares the disk.
+constexpr std::uint64_t kSyncBytes = 1U << 20U;
+
+/// Fewer bytes at the end of the file, or after an error.
+std::string read_bytes(const File& file, std::size_t count) {
+  std::string bytes(count, '\0');
+  bytes.resize(std::fread(bytes.data(), 1, count, file.get()));
+  return bytes;
+}
+
+bool may_replace(const std::string& path) {
+  std::error_code ignored;
+  const auto status = std::filesystem::symlink_status(path, ignored);
+  if (!exists(status)) return true;
+  if (!is_regular_file(status)) return false;
+  const File file(std::fopen(path.c_str(), "rbe"));
+  return file && kSignature.starts_with(read_bytes(file, kSignature.size()));
+}
+
+std::expected<File, Failure> open_backup(const std::string& path) {
+  File file(std::fopen(path.c_str(), "rbe"));
+  const std::string line = file ? read_bytes(file, kFirstLine.size()) : "";
+  if (!file || std::ferror(file.get()) != 0) return std::unexpected(cannot("read", path, kExitData));
+  if (kFirstLine.starts_with(line)) return file;
+  return std::unexpected(Failure{
+      kExitData,
+      path + (line.starts_with(kSignature)
+                  ? " has an unknown backup format: a newer version wrote it, or it was copied as text"
+                  : " is not a file from `pawl backup`; if it is compressed or encrypted, unpack it first")});
+}
+
+std::expected<std::string, std::string> read_frame(const File& file, std::uint32_t& checksum) {
+  const std::unexpected<std::string> truncated("the file is truncated");
+  const std::string head = read_bytes(file, kFrameHeadBytes);
+  if (head.size() < kFrameHeadBytes) return truncated;
+  const std::uint64_t size = wire::read_little(head, 0, 4);
+  if (size > kFrameBytesMax) return std::unexpected("invalid length");
+  std::string bytes = read_bytes(file, size);
+  if (bytes.size() < size) return truncated;
+  checksum = wire::crc32c(checksum, bytes);
+  if (checksum != wire::read_little(head, 4, 4)) return std::unexpected("checksum mismatch");
+  return bytes;
+}
+
+}  // namespace
+
+Checked Contents::add(const v1::BackupPart& part, std::uint64_t bytes) {
+  frame_bytes_ += kFrameHeadBytes + bytes;
+  if (stages_.empty()) {
+    header_ = part.header();
+    const bool is_name = header_.cluster_name().find_first_not_of("0123456789abcdef") == std::string::npos;
+    if (header_.groups() == 0 || header_.groups() > kGroupsMax || header_.feature_level() < kStoreLevel ||
+        !is_name)
+      return std::unexpected("invalid header");
+    stages_.resize(header_.groups());
+    return {};
+  }
+  if (part.has_header() || part.group() >= stages_.size())
+    return std::unexpected("a part belongs to no group");
+  Stage& stage = stages_[part.group()];
+  if (stage == Stage::Complete || part.has_checkpoint() != (stage == Stage::Absent) ||
+      (stage == Stage::Entries && !part.rows().empty()))
+    return std::unexpected("parts are out of order");
+  stage = std::max(stage, part.entries().empty() ? Stage::Rows : Stage::Entries);
+  if (part.state_hash().empty()) return {};
+  stage = Stage::Complete;
+  ++complete_groups_;
+  return {};
+}
+
+std::uint64_t Contents::bytes() const { return kFirstLine.size() + frame_bytes_; }
+
+std::string Contents::time() const {
+  constexpr std::int64_t kEndOfYear9999 = 253'402'300'799;
+  return fmt::format("{:%FT%TZ}", fmt::gmtime(std::clamp<std::int64_t>(header_.time(), 0, kEndOfYear9999)));
+}
+
+FileWriter::~FileWriter() {
+  if (!temporary_.empty()) ::unlink(temporary_.c_str());
+}
+
+std::expected<void, Failure> FileWriter::open() {
+  if (!may_replace(path_))
+    return std::unexpected(
+        Failure{kExitCannotCreate, path_ + " exists and is not a backup file; choose another name"});
+  std::string name = path_ + ".partial-XXXXXX";
+  const int descriptor = ::mkstemp(name.data());
+  if (descriptor < 0) return std::unexpected(cannot("create", path_));
+  temporary_ = name;
+  file_.reset(::fdopen(descriptor, "wb"));
+  if (file_) return write(kFirstLine);
+  ::close(descriptor);
+  return std::unexpected(cannot("create", path_));
+}
+
+std::expected<void, Failure> FileWriter::append(const v1::BackupPart& part) {
+  const std::string bytes = part.SerializeAsString();
+  const Checked added = bytes.size() > kFrameBytesMax ? std::unexpected("a part is too large")
+                                                      : contents_.add(part, bytes.size());
+  if (!added)
+    return std::unexpected(Failure{kExitUnavailable, "a node sent an invalid backup: " + added.error()});
+  checksum_ = wire::crc32c(checksum_, bytes);
+  std::string head;
+  wire::append_little(head, bytes.size(), 4);
+  wire::append_little(head, checksum_, 4);
+  return write(head + bytes);
+}
+
+std::expected<void, Failure> FileWriter::write(std::string_view bytes) {
+  if (std::fwrite(bytes.data(), 1, bytes.size(), file_.get()) != bytes.size())
+    return std::unexpected(cannot("write", path_, kExitDisk));
+  unsynced_bytes_ += bytes.size();
+  if (unsynced_bytes_ < kSyncBytes) return {};
+  return sync();
+}
+
+std::expected<void, Failure> FileWriter::sync() {
+  unsynced_bytes_ = 0;
+  if (std::fflush(file_.get()) == 0 && ::fdatasync(::fileno(file_.get())) == 0) return {};
+  return std::unexpected(cannot("write", path_, kExitDisk));
+}
+
+std::expected<void, Failure> FileWriter::commit() {
+  if (!contents_.is_complete())
+    return std::unexpected(Failure{kExitUnavailable, "a node sent an incomplete backup"});
+  if (auto synced = sync(); !synced) return synced;
+  if (std::rename(temporary_.c_str(), path_.c_str()) != 0) return std::unexpected(cannot("create", path_));
+  temporary_.clear();
+  return sync_folder(std::filesystem::path(path_).replace_filename("."), kExitDisk);
+}
+
+std::expected<Contents, Failure> read_backup(const std::string& path, const VisitPart& visit) {
+  const auto file = open_backup(path);
+  if (!file) return std::unexpected(file.error());
+  Contents contents;
+  std::uint64_t offset = 0;
+  const auto damaged = [&](std::string_view what) {
+    if (std::ferror(file->get()) != 0) return std::unexpected(cannot("read", path, kExitDisk));
+    return std::unexpected(Failure{
+        kExitDisk, fmt::format("{} is damaged after byte {}: {}; use another copy", path, offset, what)});
+  };
+  for (std::uint32_t checksum = 0; !contents.is_complete(); offset = contents.bytes()) {
+    const auto bytes = read_frame(*file, checksum);
+    if (!bytes) return damaged(bytes.error());
+    v1::BackupPart part;
+    if (!part.ParseFromString(*bytes)) return damaged("a part cannot be decoded");
+    if (part.header().feature_level() > kSupportedLevel)
+      return std::unexpected(
+          Failure{kExitData, fmt::format("{} has feature level {}; use a newer version of pawl", path,
+                                         part.header().feature_level())});
+    Checked checked = contents.add(part, bytes->size());
+    if (checked) checked = visit(part, contents);
+    if (!checked) return damaged(checked.error());
+  }
+  if (!read_bytes(*file, 1).empty()) return damaged("data follows the end of the backup");
+  return contents;
+}
+
+}  // namespace pawl::real::backup

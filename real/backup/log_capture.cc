@@ -1,0 +1,55 @@
+#include "real/backup/log_capture.h"
+
+#include <fmt/format.h>
+
+namespace pawl::real::backup {
+namespace {
+
+/// Entries and requests that one turn looks at.
+constexpr std::uint64_t kWorkPerTurn = 16384;
+/// How much the logs may grow while the barriers run.
+constexpr std::uint64_t kLogGrowthMax = 256U << 20U;
+
+std::unexpected<Error> lost_log(GroupId group) {
+  return std::unexpected(Error{
+      ErrorCode::Overloaded,
+      fmt::format("group {} is not on this node, or its log was just compacted; try again", group.value)});
+}
+
+}  // namespace
+
+std::expected<LogCapture::Progress, Error> LogCapture::advance(const Host& host) {
+  if (bytes_max_ == 0) {
+    bytes_max_ = kLogGrowthMax;
+    for (const CapturedGroup& it : groups_) bytes_max_ += host.group(it.id).raft().view().log->bytes();
+  }
+  Progress progress = Progress::Complete;
+  std::uint64_t work = 0;
+  for (CapturedGroup& captured : groups_) {
+    if (!captured.state_hash.empty()) continue;
+    const node::Group& group = host.group(captured.id);
+    if (group.raft().is_hollow()) return lost_log(captured.id);
+    const LogIndex applied = group.status().applied;
+    for (LogIndex index = captured.checkpoint.index.plus(captured.entries.size() + 1); index <= applied;
+         index = index.next()) {
+      if (++work > kWorkPerTurn) return Progress::HasBacklog;
+      const raft::Entry* entry = group.raft().view().log->at(index);
+      if (entry == nullptr) return lost_log(captured.id);
+      bytes_ += entry->bytes;
+      if (bytes_ > bytes_max_)
+        return std::unexpected(Error{
+            ErrorCode::Overloaded, "too much was written before the backup's barrier committed; try again"});
+      captured.entries.push_back(*entry);
+      if (entry->command == nullptr) continue;
+      work += entry->command->requests.size();
+      captured.has_end = captured.has_end || end_.appears_in(*entry->command);
+    }
+    if (captured.has_end)
+      captured.state_hash = state_hash(group.machine());
+    else
+      progress = Progress::Waiting;
+  }
+  return progress;
+}
+
+}  // namespace pawl::real::backup

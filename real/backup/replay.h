@@ -1,0 +1,22 @@
+#pragma once
+// Rebuilds the state of every group from a backup file.
+
+#include <vector>
+
+#include "real/backup/file.h"
+#include "real/disk/store.h"
+
+namespace pawl::real::backup {
+
+struct Replayed {
+  Contents contents;
+  /// By group, at the cut. The barrier's holds and the requests that wait for them are still there.
+  std::vector<Store::State> states;
+  std::uint64_t sequences = 0;
+  std::uint64_t keys = 0;
+};
+
+/// Validates every row and entry, and compares the state hashes. Errors as with read_backup().
+std::expected<Replayed, Failure> replay_backup(const std::string& path);
+
+}  // namespace pawl::real::backup

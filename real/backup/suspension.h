@@ -1,0 +1,17 @@
+#pragma once
+// What a restored cluster refuses until `pawl resume`. Each suspension is a key, so it is replicated and
+// durable.
+
+#include <array>
+
+namespace pawl::real::backup {
+
+/// The number gives the name slot 0, so the space is in group 0, which every node replicates.
+inline constexpr const char* kSuspensionSpace = "pawl.restore.68356";
+
+inline constexpr const char* kNewSequences = "new-sequences";
+inline constexpr const char* kNewSpaces = "new-spaces";
+inline constexpr const char* kLockGrants = "locks";
+inline constexpr std::array kSuspensions{kNewSequences, kNewSpaces, kLockGrants};
+
+}  // namespace pawl::real::backup

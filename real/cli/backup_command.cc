@@ -1,0 +1,213 @@
+#include "real/cli/backup_command.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <list>
+#include <map>
+#include <nlohmann/json.hpp>
+#include <thread>
+
+#include "real/backup/file.h"
+#include "real/base/random_choices.h"
+#include "real/cli/output.h"
+#include "real/cli/server_stream.h"
+#include "real/cli/signal_handlers.h"
+#include "real/cli/status.h"
+
+namespace pawl::real::cli {
+namespace {
+
+/// Longer than a node waits for the barriers, so that its reason arrives first.
+constexpr Duration kBackupIdleTimeout = seconds(45);
+constexpr std::size_t kBackupAttemptsMin = 3;
+
+using BackupResult = std::expected<backup::Contents, Failure>;
+/// The request for each address.
+using BackupPlan = std::map<std::string, v1::ReadBackupRequest>;
+
+class BackupProgress {
+ public:
+  void update(const backup::Contents& contents) {
+    if (read_monotonic() < due_) return;
+    due_ = read_monotonic() + seconds(1);
+    const std::string line =
+        fmt::format("pawl: {} of {} groups, {:.1f} MiB\n", contents.complete_groups(),
+                    contents.header().groups(), static_cast<double>(contents.bytes()) / (1U << 20U));
+    std::fputs(line.c_str(), stderr);
+  }
+
+ private:
+  Instant due_ = read_monotonic() + seconds(1);
+};
+
+std::expected<BackupPlan, Failure> assign_groups(const std::vector<NodeAnswer>& nodes,
+                                                 const v1::StatusReply& cluster) {
+  BackupPlan plan;
+  for (int group = 0; group < cluster.groups_size(); ++group) {
+    const auto source = std::ranges::find_if(nodes, [&](const NodeAnswer& it) {
+      if (it.status.cluster_name() != cluster.cluster_name() || group >= it.status.groups_size())
+        return false;
+      const v1::Group& replica = it.status.groups(group);
+      return !replica.elsewhere() && !replica.catching_up() && replica.leader_id() != 0;
+    });
+    if (source == nodes.end())
+      return std::unexpected(Failure{
+          kExitUnavailable, fmt::format("group {} has no leader, or no current replica on a reachable node; "
+                                        "run pawl health, and list all nodes in --endpoints",
+                                        group)});
+    plan[source->endpoint].add_groups(static_cast<std::uint64_t>(group));
+  }
+  return plan;
+}
+
+/// Prefers the configured endpoints, a different one in each attempt, to the members' advertised addresses.
+std::expected<BackupPlan, Failure> plan_backup(const Flags& flags, std::size_t attempt) {
+  v1::StatusRequest request;
+  request.set_with_groups(true);
+  const Duration timeout = std::min(flags.timeout, seconds(2));
+  std::vector<NodeAnswer> nodes = ask_status(flags.endpoints, timeout, request);
+  std::ranges::rotate(nodes, nodes.begin() + static_cast<std::ptrdiff_t>(attempt % nodes.size()));
+  const auto member = std::ranges::find_if(nodes, [](const NodeAnswer& it) {
+    return !it.status.cluster_name().empty() && !it.status.groups().empty();
+  });
+  if (member == nodes.end()) {
+    const NodeAnswer& first = nodes.front();
+    return std::unexpected(
+        Failure{kExitUnavailable, fmt::format("no member of a cluster responded ({}: {})", first.endpoint,
+                                              first.has_answered ? first.status.waiting() : first.trouble)});
+  }
+  const v1::StatusReply cluster = member->status;
+  if (auto plan = assign_groups(nodes, cluster)) return plan;
+  std::vector<std::string> others;
+  for (const v1::Member& it : cluster.members())
+    if (!it.grpc_address().empty() && std::ranges::count(flags.endpoints, it.grpc_address()) == 0)
+      others.push_back(it.grpc_address());
+  if (!others.empty()) std::ranges::move(ask_status(others, timeout, request), std::back_inserter(nodes));
+  return assign_groups(nodes, cluster);
+}
+
+struct BackupCall {
+  BackupCall(const std::string& to, const v1::ReadBackupRequest& request, Duration timeout,
+             std::function<bool()> should_stop)
+      : address(to), stream(to, "/pawl.v1.Backups/Read", request, timeout, std::move(should_stop)) {}
+
+  /// kExitUnavailable if another attempt may succeed.
+  Failure failure(const grpc::Status& status) const {
+    using enum grpc::StatusCode;
+    const grpc::StatusCode code = status.error_code();
+    const bool is_final = code == UNIMPLEMENTED || code == FAILED_PRECONDITION || code == INVALID_ARGUMENT ||
+                          code == UNAUTHENTICATED || code == PERMISSION_DENIED;
+    const bool is_old = code == UNIMPLEMENTED && status.error_message().empty();
+    return {is_final ? 1 : kExitUnavailable,
+            fmt::format("{}: {}", address,
+                        is_old ? "this version of pawld has no online backup" : status.error_message())};
+  }
+
+  std::string address;
+  ServerStream<v1::ReadBackupRequest, v1::BackupPart> stream;
+};
+
+/// Reads the calls in turn, so that no node waits long.
+std::expected<void, Failure> copy_parts(std::list<BackupCall>& calls, backup::FileWriter& file) {
+  while (!calls.empty()) {
+    BackupCall& call = calls.front();
+    call.stream.set_timeout(kBackupIdleTimeout);
+    if (v1::BackupPart part; call.stream.read(part)) {
+      if (auto appended = file.append(part); !appended) return appended;
+      calls.splice(calls.end(), calls, calls.begin());
+      continue;
+    }
+    if (const grpc::Status status = call.stream.finish(); !status.ok())
+      return std::unexpected(call.failure(status));
+    calls.pop_front();
+  }
+  return {};
+}
+
+BackupResult attempt_backup(const Flags& flags, const std::string& path, std::size_t attempt) {
+  backup::FileWriter file(path);
+  if (const auto opened = file.open(); !opened) return std::unexpected(opened.error());
+  auto plan = plan_backup(flags, attempt);
+  if (!plan) return std::unexpected(plan.error());
+  BackupProgress progress;
+  const auto poll = [&] {
+    progress.update(file.contents());
+    return EndNoted::is_wanted();
+  };
+  const std::uint64_t id = RandomChoices::fresh() | 1U;
+  // The last call runs the barriers. It is read first, because only it learns that they failed.
+  std::list<BackupCall> calls;
+  v1::BackupPart header;
+  for (auto& [address, request] : *plan) {
+    request.set_id(id);
+    request.set_more_calls(calls.size() + 1 < plan->size());
+    BackupCall& call = calls.emplace_front(address, request, flags.timeout, poll);
+    if (!call.stream.read(header)) return std::unexpected(call.failure(call.stream.finish()));
+  }
+  auto done = file.append(header);
+  if (done) done = copy_parts(calls, file);
+  if (done) done = file.commit();
+  if (!done) return std::unexpected(done.error());
+  return file.contents();
+}
+
+int report_backup(Format format, std::string_view verb, const std::string& path, const BackupResult& result) {
+  using Object = nlohmann::ordered_json;
+  const auto print_json = [](const Object& object, int code) {
+    return write_out(object.dump(-1, ' ', false, Object::error_handler_t::replace) + "\n", code);
+  };
+  if (!result) {
+    const Failure& failure = result.error();
+    if (format == Format::Json) return print_json({{"error", {{"detail", failure.what}}}}, failure.exit_code);
+    fmt::print(stderr, "pawl: {}\n", failure.what);
+    return failure.exit_code;
+  }
+  const v1::BackupHeader& header = result->header();
+  if (format == Format::Json)
+    return print_json({{"file", path},
+                       {"bytes", result->bytes()},
+                       {"groups", header.groups()},
+                       {"cluster_name", header.cluster_name()},
+                       {"time", result->time()}},
+                      0);
+  return write_out(fmt::format("{} {}: {} bytes, {} groups of cluster {} as of {}\n", verb, path,
+                               result->bytes(), header.groups(), header.cluster_name(), result->time()),
+                   0);
+}
+
+}  // namespace
+
+int run_backup(const Flags& flags, const std::string& path) {
+  const auto report = [&](const BackupResult& result) {
+    return report_backup(flags.format, "saved", path, result);
+  };
+  if (path.empty() || path == "-")
+    return report(
+        std::unexpected(Failure{kExitUsage, "backup needs a file name; it cannot write to standard output"}));
+  const EndNoted end;
+  const SignalHandlers file_size_limit({SIGXFSZ}, [](int) {});
+  const Instant deadline = read_monotonic() + flags.timeout;
+  std::string last_error;
+  for (std::size_t attempt = 0; !EndNoted::is_wanted(); ++attempt) {
+    const BackupResult result = attempt_backup(flags, path, attempt);
+    if (result || result.error().exit_code != kExitUnavailable) return report(result);
+    if (EndNoted::is_wanted()) break;
+    if (attempt + 1 >= kBackupAttemptsMin && read_monotonic() > deadline) return report(result);
+    if (std::exchange(last_error, result.error().what) != result.error().what)
+      fmt::print(stderr, "pawl: retrying: {}\n", last_error);
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+  return EndNoted::exit_code();
+}
+
+int run_verify_backup(const Flags& flags, const std::string& path) {
+  BackupProgress progress;
+  const auto show = [&](const v1::BackupPart&, const backup::Contents& contents) {
+    progress.update(contents);
+    return backup::Checked();
+  };
+  return report_backup(flags.format, "verified", path, backup::read_backup(path, show));
+}
+
+}  // namespace pawl::real::cli

@@ -1,0 +1,124 @@
+#include "real/offline/restore.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "core/machine/store/operations.h"
+#include "real/backup/replay.h"
+#include "real/backup/suspension.h"
+#include "real/base/defaults.h"
+#include "real/offline/lost_writes.h"
+#include "real/offline/recovered_store.h"
+#include "real/offline/recovery.h"
+#include "real/options/config.h"
+
+namespace pawl::real {
+namespace {
+
+constexpr RecoverySyntax kRestoreSyntax{
+    .usage =
+        "usage: pawld restore --into NEW-DIR [--skip COUNT] [--epoch N] FILE, or pawld restore --check FILE, "
+        "where FILE is from `pawl backup`\n"
+        "  --check       load the backup and compare its state hashes, but write nothing\n"
+        "  --skip COUNT  skip COUNT values of each sequence instead of suspending it\n"
+        "  --epoch N     start fencing tokens and revisions at N * 2^48 or above [the time in microseconds]",
+    .no_source = "no backup file given"};
+
+std::string describe_backup(const backup::Replayed& replayed) {
+  return fmt::format("{} sequences and {} keys in {} groups, as of {}", replayed.sequences, replayed.keys,
+                     replayed.states.size(), replayed.contents.time());
+}
+
+/// 0 if no lock was in use.
+std::uint64_t longest_lease_ms(std::span<const Store::State> states) {
+  Duration longest;
+  for (const Store::State& state : states)
+    for (const machine::Row& row : state.rows)
+      if (const auto* lock = std::get_if<machine::Lock>(&row))
+        longest = std::max(longest, machine::with_drift(lock->lease));
+  return static_cast<std::uint64_t>(longest.ns / milliseconds(1).ns);
+}
+
+void add_suspensions(Store::State& first_group, std::uint64_t lease_ms) {
+  std::vector<machine::Request> requests;
+  const auto suspend = [&](const char* what, std::uint64_t ttl_ms) {
+    requests.push_back(
+        {std::nullopt, store::operation({store::SetKeyRequest{
+                           .space = backup::kSuspensionSpace, .key = what, .ttl_ms = ttl_ms}})});
+  };
+  suspend(backup::kNewSequences, 0);
+  suspend(backup::kNewSpaces, 0);
+  if (lease_ms > 0) suspend(backup::kLockGrants, lease_ms);
+  apply_offline(first_group, requests);
+}
+
+std::string restore_advice(const Recovery& recovery, ClusterId cluster, std::uint64_t base,
+                           std::uint64_t lease_ms) {
+  const std::string sequences =
+      recovery.skip
+          ? fmt::format("skip {} values each; one that issued more since the backup WILL REPEAT values",
+                        *recovery.skip)
+          : "are SUSPENDED. Continue each beyond every value it may have issued: pawl resume sequence NAME "
+            "NEXT";
+  return fmt::format(
+      "Later writes are lost. Keys, including counters in keys, and cycling sequences have their old "
+      "values.\n"
+      "Sequences {0}. Their last known values are in {1}/{2}.\n"
+      "New sequences and spaces are SUSPENDED, because their names may have been used since the backup. Give "
+      "such sequences their next values, then run: pawl resume new-sequences new-spaces\n"
+      "Lock holders are fenced, and no lock is granted for {3} ms, the longest lease in the backup. If "
+      "clients use longer leases, keep them away until those have ended.\n"
+      "Fencing tokens and revisions continue above {4} (epoch {5}). If an earlier restore or recovery used "
+      "--epoch {6} or more, restore again with a higher one.\n"
+      "The history of all keys is compacted: watchers must read their keys again.\n"
+      "Stop the old cluster for good. Start the node with: pawld --id 1{7} --data {1} --peer HOST:PORT; then "
+      "add nodes with --join and `pawl member add`.",
+      sequences, recovery.into, kLastKnownFile, lease_ms, base, base >> kEpochShift,
+      ((base - 1) >> kEpochShift) + 1,
+      cluster == Config().cluster ? "" : fmt::format(" --cluster {}", cluster.value));
+}
+
+}  // namespace
+
+std::expected<std::string, Failure> restore(std::span<const char* const> words, ProgressReporter& progress) {
+  progress.enter("reading and verifying the backup");
+  if (words.size() == 2 && std::ranges::count(words, std::string_view("--check")) == 1) {
+    const char* path = words[words[0] == std::string_view("--check") ? 1 : 0];
+    const auto checked = backup::replay_backup(path);
+    if (!checked) return std::unexpected(checked.error());
+    return fmt::format("{} is intact: {}", path, describe_backup(*checked));
+  }
+  const auto recovery = read_recovery(words, kRestoreSyntax);
+  if (!recovery) return std::unexpected(recovery.error());
+  if (recovery->from.size() > 1)
+    return std::unexpected(Failure{kExitUsage, fmt::format("give only one file; {}", kRestoreSyntax.usage)});
+  auto replayed = backup::replay_backup(recovery->from.front());
+  if (!replayed)
+    return std::unexpected(
+        Failure{replayed.error().exit_code, replayed.error().what + "; nothing was created"});
+  const std::string description = describe_backup(*replayed);
+  const v1::BackupHeader& header = replayed->contents.header();
+
+  progress.enter("raising tokens and suspending sequences");
+  Recovered recovered;
+  recovered.states = std::move(replayed->states);
+  recovered.level = header.feature_level();
+  for (std::size_t group = 0; group < recovered.states.size(); ++group) recovered.stale.push_back(group);
+  const std::uint64_t lease_ms = longest_lease_ms(recovered.states);
+  settle_holds(recovered.states);
+  add_suspensions(recovered.states.front(), lease_ms);
+  if (auto safe = prevent_repeats(recovered, *recovery); !safe) return std::unexpected(safe.error());
+
+  progress.enter("writing the new data directory");
+  const Identity identity{.cluster = ClusterId{header.cluster_id()}, .node = NodeId{1}};
+  if (auto written =
+          write_recovered(recovered, recovery->into, identity, *parse_address(kDefaultPeerAddress));
+      !written)
+    return std::unexpected(written.error());
+  return fmt::format("{} holds {}.\n{}", recovery->into, description,
+                     restore_advice(*recovery, identity.cluster, *recovered.counter_base, lease_ms));
+}
+
+}  // namespace pawl::real
