@@ -64,6 +64,7 @@ METHODS = {
                              ("all", {"transaction": "empty", "steps": [{"set": {"key": b"z"}}]})],
     "Transactions.Commit": [("write read", {"transaction": "filled"})],
     "Transactions.Rollback": [("user", {"transaction": "empty"})],
+    "Backups.Read": [("admin", {"id": 1})],
     "Scripts.Run": [("user", {"source": "return 1"}), ("read", {"source": "return redis.call('GET', 'app/k')"}),
                     ("write read", {"source": "redis.pcall('GETSET', 'app/k', 1)"})],
     "Sequencer.Create": [("allocate", NAME)],

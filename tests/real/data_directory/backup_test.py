@@ -164,7 +164,7 @@ class Quick(BackupTest):
             set_flag(node, "--join", flag(first, "--peer"))
             node.start()
         for node in joined:
-            wait_for(lambda: node.grpc in self.pawl(first, "--format", "json", "member", "list"), "the new node")
+            wait_for(lambda: flag(node, "--peer") in self.pawl(first, "member", "list"), "the new node")
             self.pawl(first, "member", "add", node.id)
         for node in joined:
             self.assert_balanced(node)
