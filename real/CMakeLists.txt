@@ -58,7 +58,10 @@ pawl_library(pawl_real_resp edges/resp/asks.cc edges/resp/client_command.cc edge
              LIBS pawl_real_api pawl_real_resp_text pawl_real_host)
 pawl_parses(pawl_real_resp)
 
-pawl_library(pawl_real_http edges/http/pages.cc edges/http/server.cc LIBS pawl_real_host)
+add_subdirectory(edges/http/ui)
+pawl_library(pawl_real_http edges/http/pages.cc edges/http/process_metrics.cc edges/http/server.cc
+             edges/http/status_page.cc LIBS pawl_real_host pawl_real_ui_assets)
+pawl_knows_version(edges/http/process_metrics.cc)
 
 add_subdirectory(auth)
 add_subdirectory(transactions)

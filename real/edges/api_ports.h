@@ -45,7 +45,7 @@ class ApiPorts {
   void serve(Host& host) {
     gateway_->open(host);
     if (grpc_) grpc_->serve(host, &host.meter());
-    if (rest_) rest_->start();
+    if (rest_) rest_->start(host.meter());
   }
 
   void retire() {

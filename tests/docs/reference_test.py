@@ -38,7 +38,8 @@ class Reference(unittest.TestCase):
     def test_metrics(self):
         metrics = scrape_metrics()
         self.assertEqual(set(re.findall(r"^# TYPE (\w+) (\w+)$", metrics, re.MULTILINE)),
-                         set(re.findall(r"^\| `(pawl_\w+)` \| (\w+) \|", read("docs/monitoring.md"), re.MULTILINE)))
+                         set(re.findall(r"^\| `((?:pawl|process)_\w+)` \| (\w+) \|", read("docs/monitoring.md"),
+                                        re.MULTILINE)))
         self.assert_listed(re.findall(r'limit="(\w+)"', metrics), "docs/monitoring.md")
 
     def test_server_flags(self):

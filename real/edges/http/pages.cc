@@ -6,6 +6,8 @@
 #include <array>
 
 #include "real/base/memory.h"
+#include "real/edges/http/process_metrics.h"
+#include "real/edges/http/status_page.h"
 #include "real/net/descriptors.h"
 
 namespace pawl::real::http {
@@ -48,6 +50,10 @@ constexpr std::array kFigures = std::to_array<Figure>({
      [](const NodeStatus&, const Meter& it) { return it.group_leaders(); }},
     {"pawl_ready", "gauge", "1 if this node passes its readiness check, otherwise 0.",
      [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.is_ready; }},
+    {"pawl_disk_full", "gauge", "1 if this node's disk is full, otherwise 0.",
+     [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.node.disk_is_full; }},
+    {"pawl_disk_stalled", "gauge", "1 if writes to this node's disk hang, otherwise 0.",
+     [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.node.disk_hangs; }},
     {"pawl_feature_level", "gauge", "Lowest committed feature level of any Raft group.",
      [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.level; }},
     {"pawl_feature_level_supported", "gauge", "Highest feature level that this binary supports.",
@@ -241,8 +247,10 @@ std::string metrics_text(const NodeStatus& status, const Meter& meter) {
       meter.applies());
   add_histogram(text, "pawl_log_write_seconds", "Time for a log write to become durable, in seconds.",
                 meter.writes());
-  return text;
+  return text + process_metrics();
 }
+
+}  // namespace
 
 Page readiness(const NodeStatus& status, const Meter& meter, Instant now) {
   if (status.node.is_retiring) return {.status = 503, .body = "this node is shutting down\n"};
@@ -266,8 +274,6 @@ Page readiness(const NodeStatus& status, const Meter& meter, Instant now) {
                           std::ranges::count_if(status.members, is_there), status.members.size())};
 }
 
-}  // namespace
-
 Page page_at(std::string_view target, const NodeStatus& status, const Meter& meter, Instant now) {
   const std::string_view path = target.substr(0, target.find('?'));
   if (path == "/livez") return {.body = "alive\n"};
@@ -275,6 +281,9 @@ Page page_at(std::string_view target, const NodeStatus& status, const Meter& met
   if (path == "/metrics") {
     return {.type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_text(status, meter)};
   }
+  if (path == kStatusDocumentPath)
+    return {.type = "application/json", .body = status_document(status, meter, now, ServingPort::Http)};
+  if (auto file = status_page_file(path)) return *std::move(file);
   return {.status = 404, .body = "not found; use /livez, /readyz or /metrics\n"};
 }
 

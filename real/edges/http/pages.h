@@ -17,7 +17,10 @@ struct Page {
   std::string body;
 };
 
-/// The page at `target`, which may carry a query: /livez, /readyz, /metrics; else 404 with what there is.
+/// The response of /readyz.
+Page readiness(const NodeStatus& status, const Meter& meter, Instant now);
+
+/// The page at `target`, which may carry a query: /livez, /readyz, /metrics, /ui; else 404.
 Page page_at(std::string_view target, const NodeStatus& status, const Meter& meter, Instant now);
 
 }  // namespace pawl::real::http

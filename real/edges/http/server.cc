@@ -17,6 +17,7 @@
 
 #include "real/base/clock.h"
 #include "real/edges/http/pages.h"
+#include "real/edges/http/status_page.h"
 #include "real/tls/credentials.h"
 
 namespace pawl::real::http {
@@ -105,10 +106,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
     const auto& request = parser_->get();
     const bool is_look =
         request.method() == beast::http::verb::get || request.method() == beast::http::verb::head;
-    const std::string_view target(request.target().data(), request.target().size());
-    send(
-        is_look ? pages_(origin_form(target)) : Page{.status = 405, .body = "only GET and HEAD are served\n"},
-        request.keep_alive() && parser_->is_done() ? reuse_ : Reuse::OneRequest);
+    std::string_view target = origin_form({request.target().data(), request.target().size()});
+    // Only browsers get the status page at the root, so a probe of it does not pass on a node that is not
+    // ready.
+    const bool wants_html = request[beast::http::field::accept].find("text/html") != beast::string_view::npos;
+    if (wants_html && target.substr(0, target.find('?')) == "/") target = "/ui";
+    send(is_look ? pages_(target) : Page{.status = 405, .body = "only GET and HEAD are served\n"},
+         request.keep_alive() && parser_->is_done() ? reuse_ : Reuse::OneRequest);
   }
 
   void send(Page page, Reuse reuse) {
@@ -117,6 +121,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     response_.set(beast::http::field::content_type, beast::string_view(page.type.data(), page.type.size()));
     response_.set(beast::http::field::cache_control, "no-store");
     response_.set(beast::http::field::date, http_date());
+    response_.set("Content-Security-Policy", std::string(kPageSecurityPolicy));
+    response_.set("X-Content-Type-Options", "nosniff");
     if (page.status == 405) response_.set(beast::http::field::allow, "GET, HEAD");
     response_.keep_alive(reuse == Reuse::KeepAlive);
     response_.body() = std::move(page.body);

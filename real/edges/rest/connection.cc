@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "real/base/clock.h"
+#include "real/edges/http/status_page.h"
 #include "real/edges/rest/json.h"
 #include "real/edges/rest/openapi.h"
 #include "real/edges/rest/origin.h"
@@ -125,6 +126,10 @@ std::optional<HttpResponse> Connection::advance() {
     if (!has_head) return has_head.error();
     if (!*has_head) return std::nullopt;
     if (auto response = select_route()) return response;
+    if (route_ == nullptr) {
+      call_status();
+      return std::nullopt;
+    }
     state_ = State::Body;
   }
   const auto has_body = reader_->read_body(input_, body_limit(*route_), request_);
@@ -145,8 +150,16 @@ std::optional<HttpResponse> Connection::advance() {
 
 std::optional<HttpResponse> Connection::select_route() {
   if (const auto allowed = check_origin(request_, shared_.settings.address); !allowed) return allowed.error();
-  if (request_.path == "/openapi.json" && (request_.method == "GET" || request_.method == "HEAD"))
-    return HttpResponse{.body = openapi_document()};
+  route_ = nullptr;
+  if (request_.method == "GET" || request_.method == "HEAD") {
+    if (request_.path == "/openapi.json") return HttpResponse{.body = openapi_document()};
+    if (request_.path == real::http::kStatusDocumentPath) return std::nullopt;
+    if (auto file =
+            real::http::status_page_file(request_.path == "/" ? "/ui" : std::string_view(request_.path)))
+      return HttpResponse{.content_type = file->type,
+                          .body = std::move(file->body),
+                          .security_policy = real::http::kPageSecurityPolicy};
+  }
   const auto route = find_route(request_);
   if (!route) return route.error();
   route_ = *route;
@@ -177,6 +190,25 @@ void Connection::call(BoundRequest bound) {
                [&loop = shared_.loop, finish](api::Response result) {
                  boost::asio::post(loop, [finish, result = std::move(result)] { finish(result); });
                });
+}
+
+void Connection::call_status() {
+  enter(State::Calling);
+  shared_.gateway.status(
+      {}, [&shared = shared_, weak = weak_from_this()](std::expected<NodeStatus, Error> status) {
+        // A stopped node calls back on the caller's thread, which must not read the meter.
+        if (status && shared.loop.get_executor().running_in_this_thread())
+          status = std::unexpected(Error{ErrorCode::ShuttingDown, "this node has stopped"});
+        Meter meter = status ? *shared.meter : Meter{};
+        boost::asio::post(shared.loop, [weak, status = std::move(status), meter = std::move(meter),
+                                        now = read_monotonic()] {
+          const auto self = weak.lock();
+          if (!self || self->state_ == State::Closed) return;
+          if (!status) return self->respond(error_response({status.error(), {}}));
+          self->respond(
+              {.body = real::http::status_document(*status, meter, now, real::http::ServingPort::Rest)});
+        });
+      });
 }
 
 void Connection::respond(const HttpResponse& response) {

@@ -11,6 +11,7 @@
 #include "real/edges/rest/request_reader.h"
 #include "real/edges/rest/settings.h"
 #include "real/edges/rest/transport.h"
+#include "real/host/meter.h"
 
 namespace pawl::real::rest {
 
@@ -24,6 +25,8 @@ struct SharedState {
   std::function<void(const std::shared_ptr<Connection>&)> closed;
   std::uint64_t held_bytes = 0;
   bool is_stopping = false;
+  /// Read only on the node's thread.
+  const Meter* meter = nullptr;
 };
 
 class Connection : public std::enable_shared_from_this<Connection> {
@@ -52,6 +55,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::optional<HttpResponse> advance();
   std::optional<HttpResponse> select_route();
   void call(BoundRequest bound);
+  void call_status();
 
   void respond(const HttpResponse& response);
   void send_event(std::string_view text, std::function<void()> written);
@@ -79,6 +83,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   std::optional<RequestReader> reader_;
   HttpRequest request_;
+  /// Null for the status page's document.
   const Route* route_ = nullptr;
   api::Cancel cancel_stream_;
 };

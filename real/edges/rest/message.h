@@ -35,6 +35,7 @@ struct HttpResponse {
   /// Values never contain a client's text.
   std::vector<std::pair<std::string_view, std::string>> headers{};
   std::string body{};
+  std::string_view security_policy = "default-src 'none'; sandbox";
 };
 
 /// A value, or the response that refuses the request.

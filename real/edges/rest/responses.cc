@@ -78,9 +78,10 @@ std::string format_head(const HttpResponse& response) {
       "Date: {:%a, %d %b %Y %H:%M:%S} GMT\r\n"
       "Cache-Control: no-store\r\n"
       "X-Content-Type-Options: nosniff\r\n"
-      "Content-Security-Policy: default-src 'none'; sandbox\r\n"
+      "Content-Security-Policy: {}\r\n"
       "Cross-Origin-Resource-Policy: same-origin\r\n",
-      response.status, std::string_view(reason.data(), reason.size()), fmt::gmtime(std::time(nullptr)));
+      response.status, std::string_view(reason.data(), reason.size()), fmt::gmtime(std::time(nullptr)),
+      response.security_policy);
   if (response.status != 304) head += fmt::format("Content-Type: {}\r\n", response.content_type);
   for (const auto& [name, value] : response.headers) head += fmt::format("{}: {}\r\n", name, value);
   return head;

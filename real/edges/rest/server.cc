@@ -44,7 +44,8 @@ class ThreadedServer final : public Server {
     boost::asio::post(loop_, [this, settings] { shared_.settings = settings; });
   }
 
-  void start() override {
+  void start(const Meter& meter) override {
+    shared_.meter = &meter;
     thread_ = std::thread([this] {
       acceptor_->start();
       tick();

@@ -8,6 +8,7 @@
 #include "real/base/failure.h"
 #include "real/base/log.h"
 #include "real/edges/rest/settings.h"
+#include "real/host/meter.h"
 
 namespace pawl::real::rest {
 
@@ -21,7 +22,8 @@ class Server {
   /// With the port that was assigned.
   virtual Address address() const = 0;
   virtual void change(const Settings& settings) = 0;
-  virtual void start() = 0;
+  /// `meter` belongs to the node behind the gateway, and feeds the status page.
+  virtual void start(const Meter& meter) = 0;
   /// Sends pending responses for at most two seconds, then joins the thread.
   virtual void stop() = 0;
 };

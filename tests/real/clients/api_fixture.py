@@ -93,6 +93,10 @@ class ApiTest(unittest.TestCase):
     flags = []
 
     @classmethod
+    def prepare(cls, cluster):
+        """Runs before the nodes start."""
+
+    @classmethod
     def setUpClass(cls):
         directory = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="pawl-api-")))
         cls.cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", directory, cls.node_count)
@@ -100,6 +104,7 @@ class ApiTest(unittest.TestCase):
         for node in cls.cluster.nodes:
             node.serve_rest()
             node.command += cls.flags
+        cls.prepare(cls.cluster)
         cls.cluster.start()
         cls.cluster.leader_of("orders", 60)
         for node in cls.cluster.nodes:

@@ -1,0 +1,138 @@
+# Prometheus alert rules for pawl. After a change, run: promtool test rules alerts_test.yml
+groups:
+  - name: pawl
+    rules:
+      - alert: PawlNodeDown
+        expr: up == 0 and on (job, instance) (up{job="pawl"} or last_over_time(pawl_ready[1d]))
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Prometheus cannot scrape the node.
+
+      - alert: PawlGroupWithoutLeader
+        expr: pawl_groups_leaderless > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: A group has no leader, so its names are unavailable.
+
+      - alert: PawlDiskFull
+        expr: pawl_disk_full == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The disk is full.
+
+      - alert: PawlDiskStalled
+        expr: pawl_disk_stalled == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: Disk writes hang.
+
+      - alert: PawlCertificateExpiryImminent
+        expr: pawl_tls_certificate_expiry_timestamp_seconds - time() < 2 * 86400
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The certificate has expired, or will within 2 days.
+
+      - alert: PawlCertificateExpiresSoon
+        expr: pawl_tls_certificate_expiry_timestamp_seconds - time() < 21 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The certificate expires within 21 days.
+
+      - alert: PawlCaExpiresSoon
+        expr: pawl_tls_ca_expiry_timestamp_seconds - time() < 60 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The CA certificate expires within 60 days.
+
+      - alert: PawlCertificateReloadFailed
+        expr: pawl_tls_reload_failed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The node refused new certificates; see its log.
+
+      - alert: PawlNodeNotReady
+        expr: pawl_ready == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The node is not ready; /readyz gives the cause.
+
+      - alert: PawlMemberDisconnected
+        expr: pawl_member_connected == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A member is unreachable; another failure may lose the quorum.
+
+      - alert: PawlUnderReplicated
+        expr: pawl_groups_under_replicated > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A replica is down, far behind or not voting.
+
+      - alert: PawlFrequentElections
+        expr: increase(pawl_group_leader_changes_total[10m]) / pawl_groups > 4
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Groups average over 4 leader changes in 10 minutes.
+
+      - alert: PawlFrequentRestarts
+        expr: changes(process_start_time_seconds[30m]) > 2 and last_over_time(pawl_ready[30m])
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: The node restarted more than twice in 30 minutes.
+
+      - alert: PawlLimitNearlyFull
+        expr: pawl_limit_used{limit!~"history_bytes|remembered_keys"} / (pawl_limit_max > 0) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A limit that refuses requests is over 80% used.
+
+      - alert: PawlFileDescriptorsLow
+        expr: pawl_open_files / pawl_open_files_max > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Over 80% of the file descriptors are in use.
+
+      - alert: PawlShortRetryWindow
+        expr: pawl_remembered_seconds < 60 and pawl_remembered_requests / pawl_remembered_requests_max > 0.9
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Idempotency records are evicted within a minute.
+
+      - alert: PawlRequestsFailing
+        expr: >-
+          sum without (outcome) (rate(pawl_answers_total{outcome=~"overloaded|timed-out|leadership-lost"}[5m]))
+          / sum without (outcome) (rate(pawl_answers_total[5m])) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Over 5% of requests fail from overload, timeouts or lost leaders.
+
+      - alert: PawlSlowDisk
+        expr: histogram_quantile(0.99, rate(pawl_log_write_seconds_bucket[5m])) > 0.1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Over 1% of log writes take more than 100 ms.
+
+      - alert: PawlTransactionsStuck
+        expr: rate(pawl_cross_group_recoveries_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Cross-group transactions stay open and block their keys.
