@@ -94,7 +94,7 @@ groups:
           summary: The node restarted more than twice in 30 minutes.
 
       - alert: PawlLimitNearlyFull
-        expr: pawl_limit_used{limit!~"history_bytes|remembered_keys"} / (pawl_limit_max > 0) > 0.8
+        expr: pawl_limit_used{limit!~"history_bytes|log_.*|remembered_keys"} / (pawl_limit_max > 0) > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:

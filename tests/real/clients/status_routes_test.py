@@ -45,10 +45,13 @@ class StatusRoutesTest(StatusPageTest):
 
     def test_alert_rules_use_exported_metrics(self):
         text = self.rest("GET /metrics", node=self.monitoring).body.decode()
+        rules = (ROOT / "real/deploy/alerts.yml").read_text()
         # This node runs without TLS.
-        used = set(re.findall(r"\b(?:pawl|process)_(?!tls_)\w+", (ROOT / "real/deploy/alerts.yml").read_text()))
+        used = set(re.findall(r"\b(?:pawl|process)_(?!tls_)\w+", rules))
         self.assertIn("pawl_ready", used)
         self.assertEqual(used - set(re.findall(r"(?m)^\w+", text)), set())
+        for outcome in re.search(r'outcome=~"(.+?)"', rules)[1].split("|"):
+            self.assertIn(f'outcome="{outcome}"', text)
 
 
 if __name__ == "__main__":

@@ -34,7 +34,7 @@ function render() {
   if (!status) return;
   const received = new Date(receivedAt).toLocaleString();
   setText("freshness", isStale ? `Stale data from ${received}` : `Live, as node ${status.node} sees it`);
-  setText("identity", `cluster ${status.cluster || "not formed"} · version ${status.version}`);
+  setText("identity", `cluster ${status.cluster.slice(0, 8) || "not formed"} · version ${status.version}`);
   if (byId("cluster-view").hidden) return;
   renderCluster(status);
   renderPlots();

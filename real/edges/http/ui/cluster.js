@@ -6,7 +6,7 @@ import { count, size } from "./format.js";
 const NO_LEADER = "0";
 const LIMIT_WARNING = 0.8;
 // These limits evict old entries when they are full, and refuse nothing.
-const EVICTING_LIMITS = ["history_bytes", "remembered_keys"];
+const EVICTING_LIMITS = ["history_bytes", "log_bytes", "log_entries", "remembered_keys"];
 const TONES = ["bad", "warn", "good"];
 
 const usage = (limit) => (limit.max === "0" ? 0 : Number(limit.used) / Number(limit.max));
@@ -55,8 +55,8 @@ function percent(limit) {
 function renderTotals(status) {
   const totals = {
     "Nodes connected": `${status.members.filter((node) => node.connected).length} of ${status.members.length}`,
-    "Sequences on node": count(status.sequences),
-    "Keys on node": count(status.keys),
+    "Local sequences": count(status.sequences),
+    "Local keys": count(status.keys),
     "Resident memory": size(status.resident_bytes),
   };
   const tile = ([name, value]) => element("div", {}, element("dt", {}, name), element("dd", {}, value));
@@ -100,7 +100,7 @@ function renderLimits(status) {
     numberColumn("Used", amount("used")),
     numberColumn("Maximum", amount("max")),
     numberColumn("Usage", (limit) => colored(isNearlyFull(limit) ? "warn" : "", percent(limit), bar(limit))),
-  ], status.limits);
+  ], [...status.limits].sort((a, b) => a.name.localeCompare(b.name)));
 }
 
 export function renderCluster(status) {
