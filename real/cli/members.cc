@@ -408,6 +408,9 @@ MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
         const std::optional<Error> error = leader.ask(*view, step);
         if (error && error->code == ErrorCode::InvalidArgument)
           return done_or_refused(flags.format, leader.ask_leader(), command, *error);
+        if (error && !course.has_asked &&
+            (error->code == ErrorCode::Unauthenticated || error->code == ErrorCode::PermissionDenied))
+          return answer_of(flags.format, 1, "refused: " + error->detail);
         if (error) refusal = error->detail;
         if (!error || certainty(error->code) == Certainty::MayHaveHappened) course.has_asked = true;
       }

@@ -29,7 +29,7 @@ class Operations(TlsTest):
         def allocate():
             while not done.wait(0.05):
                 said = self.pawl(cluster.endpoints, *cluster.client_flags, "next-sequence", "orders", "--create")
-                numbers.append(int(said))
+                numbers.append(int(said.split()[-1]))
 
         load = self.enterContext(concurrent.futures.ThreadPoolExecutor()).submit(allocate)
         self.addCleanup(done.set)
