@@ -14,6 +14,7 @@ namespace {
 
 constexpr Duration kPolicyLease = seconds(4);
 constexpr Duration kProbeInterval = seconds(1);
+constexpr Duration kProbeTimeout = milliseconds(200);
 constexpr Duration kRetryInterval = milliseconds(50);
 
 bool has_caught_up(const raft::Raft& raft) {
@@ -21,7 +22,9 @@ bool has_caught_up(const raft::Raft& raft) {
   if (status.leader == kNobody || raft.is_hollow() || raft.term_at(status.commit) != status.term)
     return false;
   const auto* follower = std::get_if<raft::Follower>(raft.view().role);
-  return follower == nullptr || status.commit >= follower->leader_commit;
+  // A leader that has sent only parts of a snapshot has announced no commit index.
+  return follower == nullptr ||
+         (follower->leader_commit > LogIndex{} && status.commit >= follower->leader_commit);
 }
 
 bool changes_policy(const machine::Request& request) {
@@ -90,9 +93,12 @@ bool PolicyFeed::reload() {
 bool PolicyFeed::is_member() const { return host_.raft().members().is_member(host_.raft().options().self); }
 
 bool PolicyFeed::trusts_disabled_policy() const {
+  if (is_current_ || is_confirmed()) return true;
+  // A follower may have caught up only with old messages that were queued for it, so it needs the probe.
+  const raft::Raft& raft = host_.raft();
+  if (raft.members().level >= kStoreLevel) return raft.is_leader() && has_caught_up(raft);
   // A cluster has no store, and so no policy, before the data directories of all members allow it.
-  return has_caught_up(host_.raft()) ||
-         (is_member() && host_.directory_level() < kStoreLevel && host_.highest_level() < kStoreLevel);
+  return has_caught_up(raft) || (is_member() && host_.directory_level() < kStoreLevel);
 }
 
 void PolicyFeed::before_step() {
@@ -104,12 +110,13 @@ void PolicyFeed::after_step(Instant now) {
   const bool has_changed = reload();
   if (policy_->is_enabled) {
     if (valid_until_ == kNever) valid_until_ = has_caught_up(host_.raft()) ? now + kPolicyLease : now;
-    renew_lease(now);
+    if (is_confirmed()) valid_until_ = std::max(valid_until_, confirmation_->at + kPolicyLease);
   } else if (valid_until_ != kNever) {
     valid_until_ = trusts_disabled_policy() ? kNever : Instant{};
   } else if (!has_changed) {
     return;
   }
+  if (valid_until_ != kNever) probe_if_due(now);
   const bool was_current = std::exchange(is_current_, now < valid_until_);
   if (has_changed || was_current != is_current_) {
     access_.publish(policy_, valid_until_);
@@ -121,24 +128,24 @@ void PolicyFeed::after_step(Instant now) {
   if (!is_current_) return limit_waits(now);
   leaderless_since_ = kNever;
   access_.release_held(kNever);
-  wake_at_ = policy_->is_enabled ? std::min(valid_until_, next_probe_) : kNever;
+  wake_at_ =
+      policy_->is_enabled ? std::min(valid_until_, std::max(next_probe_, now + kRetryInterval)) : kNever;
 }
 
-void PolicyFeed::renew_lease(Instant now) {
-  if (confirmation_ && policy_->revision >= confirmation_->revision)
-    valid_until_ = std::max(valid_until_, confirmation_->at + kPolicyLease);
-  if (now < next_probe_) return;
-  probed_at_ = now;
-  next_probe_ = kNever;
-  host_.ask({this, 0},
-            machine::Query(store::operation({store::GetSpaceRequest{.space = std::string(kPolicySpace)}})),
-            node::WhenNotLeader::Forward);
+void PolicyFeed::probe_if_due(Instant now) {
+  if (now < next_probe_ || host_.raft().leader() == kNobody || host_.raft().members().level < kStoreLevel)
+    return;
+  next_probe_ = now + kProbeTimeout;
+  host_.ask_unmetered({this, static_cast<std::uint64_t>(now.ns)},
+                      store::operation({store::GetSpaceRequest{.space = std::string(kPolicySpace)}}));
 }
 
-void PolicyFeed::answered(std::uint64_t /*token*/, machine::Outcome&& outcome, NodeId /*leader*/) {
+void PolicyFeed::answered(std::uint64_t token, machine::Outcome&& outcome, NodeId /*leader*/) {
+  const Instant sent_at{static_cast<std::int64_t>(token)};
+  if (confirmation_ && confirmation_->at > sent_at) return;
   const auto* space = outcome ? store::reply_as<store::SpaceReply>(*outcome) : nullptr;
-  if (space != nullptr) confirmation_ = Confirmation{space->revision, probed_at_};
-  next_probe_ = space != nullptr ? probed_at_ + kProbeInterval : read_monotonic() + kRetryInterval;
+  if (space != nullptr) confirmation_ = Confirmation{space->revision, sent_at};
+  next_probe_ = space != nullptr ? sent_at + kProbeInterval : read_monotonic() + kRetryInterval;
 }
 
 /// Requests wait about as long as they would inside the node for a leader.

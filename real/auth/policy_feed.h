@@ -2,8 +2,8 @@
 // Derives the policy from the local replica of group 0, and tells Access how long to trust it. Belongs to the
 // loop's thread.
 //
-// A disabled policy is trusted once the replica has caught up with a leader, and then costs no requests. An
-// enabled one is a lease, which linearizable reads of the space's revision renew.
+// A probe is a linearizable read of the space's revision. A disabled policy needs one after the start, and
+// then costs no requests. An enabled policy is a lease, which probes renew.
 
 #include "real/auth/access.h"
 #include "real/host/host.h"
@@ -33,7 +33,8 @@ class PolicyFeed final : public TurnHook, private Asker {
   bool reload();
   bool is_member() const;
   bool trusts_disabled_policy() const;
-  void renew_lease(Instant now);
+  bool is_confirmed() const { return confirmation_ && policy_->revision >= confirmation_->revision; }
+  void probe_if_due(Instant now);
   void limit_waits(Instant now);
 
   Host& host_;
@@ -44,8 +45,6 @@ class PolicyFeed final : public TurnHook, private Asker {
   LogIndex unapplied_change_;
   Instant valid_until_;
   bool is_current_ = false;
-  Instant probed_at_;
-  /// kNever while a probe is under way.
   Instant next_probe_;
   std::optional<Confirmation> confirmation_;
   /// kNever unless requests wait for an election.

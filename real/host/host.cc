@@ -283,12 +283,13 @@ void Host::perform(node::NodeEffects effects, Instant now) {
 }
 
 void Host::respond(node::ClientReply&& reply, Instant now) {
-  meter_.answered(reply.outcome);
+  const auto waiter = waiters_.take(reply.client);
+  const bool is_metered = !waiter || waiter->since != kNever;
+  if (is_metered) meter_.answered(reply.outcome);
   pacing_.answered(reply.client, now);
-  if (const auto waiter = waiters_.take(reply.client)) {
-    meter_.waited(now - waiter->since);
-    waiter->asker->answered(waiter->token, std::move(reply.outcome), node_of(reply.leader));
-  }
+  if (!waiter) return;
+  if (is_metered) meter_.waited(now - waiter->since);
+  waiter->asker->answered(waiter->token, std::move(reply.outcome), node_of(reply.leader));
 }
 
 /// A state is worth nothing once the entries behind it are dropped, and they are kept only so far.

@@ -131,6 +131,11 @@ class Host final : public Edge {
     waiter.since = woke_at_;
     asks_.emplace_back(waiters_.add(waiter), std::move(content), when_not_leader, deadline);
   }
+  /// A read for the node's own purposes, which the request metrics leave out.
+  void ask_unmetered(Waiter waiter, machine::Query query) {
+    waiter.since = kNever;
+    asks_.emplace_back(waiters_.add(waiter), std::move(query), node::WhenNotLeader::Forward, kNever);
+  }
   /// Whether so much was asked in this turn that clients should wait for the next.
   bool is_full() const { return asks_.size() >= kAsksPerTurn; }
   /// `lead` is called once, at the end of the first turn in which a cluster of one leads, or at once in any
