@@ -117,7 +117,7 @@ std::string advertised(const std::optional<Address>& told, const std::optional<A
   return text_of(address);
 }
 
-void warn_of_open_ports(const Config& config, const Address& peer, const Log& log) {
+void warn_of_open_ports(const Config& config, const Address& peer, bool has_access_control, const Log& log) {
   const auto warn = [&](std::string_view flag, const std::optional<Address>& address, std::string_view can) {
     if (!address || is_loopback(*address)) return;
     log.warn(
@@ -128,10 +128,11 @@ void warn_of_open_ports(const Config& config, const Address& peer, const Log& lo
   if (config.tls && config.tls->requires_client_certificate) return;
   if (!config.tls || config.tls->mode != tls::Mode::Require)
     warn("--peer", peer, "act as a member; use a firewall to allow only cluster members");
+  warn("--http", config.http, "read this node's metrics");
+  if (has_access_control) return;
   warn("--grpc", config.grpc, "change sequences, locks and members; allow only your own clients");
   warn("--resp", config.resp, "change sequences and locks; allow only your own clients");
   warn("--rest", config.rest, "change keys, sequences, locks and members; allow only your own clients");
-  warn("--http", config.http, "read this node's metrics");
 }
 
 using ReadAgain = std::function<std::expected<Config, Failure>()>;
@@ -360,7 +361,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
     http_server->start();
   }
   api_ports.attach(host, log);
-  warn_of_open_ports(config, peer, log);
+  warn_of_open_ports(config, peer, api_ports.gateway().access().policy()->is_enabled, log);
   const auto apply_limits = [&] {
     const EdgeSettings fresh = edge_settings(config, tls);
     api_ports.change(fresh);

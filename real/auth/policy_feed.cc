@@ -27,18 +27,18 @@ bool has_caught_up(const raft::Raft& raft) {
          (follower->leader_commit > LogIndex{} && status.commit >= follower->leader_commit);
 }
 
-bool changes_policy(const machine::Request& request) {
+bool enables_policy(const machine::Request& request) {
   const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
   if (transaction == nullptr || transaction->steps.empty()) return false;
-  const auto* first = std::get_if<machine::StoreOperation>(&transaction->steps.front());
-  return first != nullptr && store::selection_of(*first->step).space == kPolicySpace;
+  const auto* set = store::request_as<store::SetKeyRequest>(transaction->steps.front());
+  return set != nullptr && set->space == kPolicySpace && set->key == kEnabledRecord;
 }
 
-LogIndex last_unapplied_change(const raft::Raft& raft) {
+LogIndex last_unapplied_enable(const raft::Raft& raft) {
   LogIndex last;
   for (LogIndex index = raft.status().commit.next(); index <= raft.last_index(); index = index.next()) {
     const raft::Entry* entry = raft.entry_at(index);
-    if (entry != nullptr && entry->command && std::ranges::any_of(entry->command->requests, changes_policy))
+    if (entry != nullptr && entry->command && std::ranges::any_of(entry->command->requests, enables_policy))
       last = index;
   }
   return last;
@@ -51,7 +51,7 @@ PolicyFeed::PolicyFeed(Host& host, Access& access, const std::string& data_direc
       access_(access),
       log_(log),
       policy_(std::make_shared<const Policy>(Policy{.is_enabled = true})),
-      unapplied_change_(last_unapplied_change(host.raft())) {
+      unapplied_enable_(last_unapplied_enable(host.raft())) {
   access_.audit().open(log);
   load_recovery_token(data_directory + "/recovery-token");
   reload();
@@ -74,8 +74,8 @@ void PolicyFeed::load_recovery_token(const std::string& path) {
 
 bool PolicyFeed::reload() {
   // Until then the initial policy stays, which admits nobody.
-  if (host_.raft().status().commit < unapplied_change_ && !has_caught_up(host_.raft())) return false;
-  unapplied_change_ = {};
+  if (host_.raft().status().commit < unapplied_enable_ && !has_caught_up(host_.raft())) return false;
+  unapplied_enable_ = {};
   const store::Space& space = host_.group(kFirstGroup).machine().keys().space(kPolicySpace);
   if (space.head().revision == policy_->revision) return false;
   Records records;

@@ -41,8 +41,8 @@ class PolicyFeed final : public TurnHook, private Asker {
   Access& access_;
   Log log_;
   std::shared_ptr<const Policy> policy_;
-  /// The last entry that changes the policy and was not applied at the start; zero once that is settled.
-  LogIndex unapplied_change_;
+  /// The last entry that enables the policy and was not applied at the start; zero once that is settled.
+  LogIndex unapplied_enable_;
   Instant valid_until_;
   bool is_current_ = false;
   Instant next_probe_;
