@@ -145,6 +145,7 @@ class BackupTest(support.Test):
         self.assertEqual([ask(node, f"INCR {it}") for it in ("invoices", "late")], ["-EXHAUSTED"] * 2)
         self.pawl(node, "resume", "sequence", "invoices", load.numbers[-1] + 1)
         load.take_number(node)
+        self.assertIn("not suspended", self.pawl(node, "resume", "sequence", "invoices", load.numbers[-1], status=1))
         self.assertEqual(load.numbers, sorted(set(load.numbers)))
         self.pawl(node, "resume", "locks")
         load.tokens.append(write(node, "LOCK.ACQUIRE late-lock 1000"))
@@ -279,6 +280,18 @@ class Long(BackupTest):
         self.assertIn("leader", self.pawl(third, "backup", self.file, timeout_s=2, status=69))
         node = self.restored(self.file)
         self.assertTrue(all(ask(node, f"GET {key}") == value for key, value in values.items()))
+
+    def test_users_survive(self):
+        old = self.started(1).nodes[0]
+        self.pawl(old, "user", "add", "root", "--no-password")
+        self.pawl(old, "user", "grant", "root", "admin")
+        root = os.environ | {"PAWL_TOKEN": self.pawl(old, "user", "add-token", "root", "main").strip()}
+        self.pawl(old, "auth", "enable", env=root)
+        self.assertIn("unauthenticated", self.pawl(old, "backup", self.file, status=1))
+        self.pawl(old, "backup", self.file, env=root)
+        node = self.restored(self.file)
+        self.pawl(node, "resume", "new-sequences", status=1)
+        self.assertEqual(self.pawl(node, "resume", "new-spaces", env=root), "suspended: new-sequences\n")
 
     def test_locks_resume_after_the_longest_lease(self):
         old = self.started(1).nodes[0]
