@@ -149,16 +149,21 @@ std::optional<HttpResponse> Connection::advance() {
 }
 
 std::optional<HttpResponse> Connection::select_route() {
-  if (const auto allowed = check_origin(request_, shared_.settings.address); !allowed) return allowed.error();
-  route_ = nullptr;
-  if (request_.method == "GET" || request_.method == "HEAD") {
-    if (request_.path == "/openapi.json") return HttpResponse{.body = openapi_document()};
-    if (request_.path == real::http::kStatusDocumentPath) return std::nullopt;
+  const bool is_read = request_.method == "GET" || request_.method == "HEAD";
+  // These files are public. Browsers send Origin for module scripts, which check_origin() refuses under a DNS
+  // name.
+  if (is_read) {
     if (auto file =
             real::http::status_page_file(request_.path == "/" ? "/ui" : std::string_view(request_.path)))
       return HttpResponse{.content_type = file->type,
                           .body = std::move(file->body),
                           .security_policy = real::http::kPageSecurityPolicy};
+  }
+  if (const auto allowed = check_origin(request_, shared_.settings.address); !allowed) return allowed.error();
+  route_ = nullptr;
+  if (is_read) {
+    if (request_.path == "/openapi.json") return HttpResponse{.body = openapi_document()};
+    if (request_.path == real::http::kStatusDocumentPath) return std::nullopt;
   }
   const auto route = find_route(request_);
   if (!route) return route.error();

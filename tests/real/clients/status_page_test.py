@@ -138,7 +138,7 @@ class SignInTest(BrowserTest):
 
         self.open("keys")
         self.sign_in("root", "wrong password")
-        self.expect("data-status", "UNAUTHENTICATED")
+        self.expect("login-error", "UNAUTHENTICATED")
         self.check_layout("sign-in")
         self.sign_in("root", password)
         self.assertEqual([row[0] for row in self.rows()], ["bank/a", "shop/a"])

@@ -24,6 +24,12 @@ class StatusRoutesTest(StatusPageTest):
             for path in ("/ui/assets.h", "/ui/../metrics", "/uix"):
                 self.rest(f"GET {path}", node=port, status=404)
 
+    def test_only_static_files_skip_the_origin_check(self):
+        headers = {"Host": "pawl.example", "Origin": "http://pawl.example"}
+        self.rest("GET /ui/app.js", headers=headers)
+        for path in ("/ui/status.json", "/v1/keys"):
+            self.rest(f"GET {path}", headers=headers, status=403)
+
     def test_the_monitoring_port_serves_no_user_data(self):
         self.rest("PUT /v1/keys/private", "private")
         self.assertIn("sandbox", self.rest("GET /v1/keys/private").headers["Content-Security-Policy"])

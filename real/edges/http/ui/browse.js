@@ -103,8 +103,7 @@ function showError(error) {
     const hint = error.status === 403 ? ". Enter a prefix that you may read." : "";
     return showStatus("bad", error.message + hint);
   }
-  if (authorization) showStatus("bad", error.message);
-  else showStatus("muted", "Sign in to browse.");
+  setText("login-error", authorization ? error.message : "");
   setAuthorization("");
   byId("login").hidden = false;
   byId("user").focus();
@@ -153,7 +152,7 @@ export function setUpBrowsing() {
   onSubmit(byId("sign-in"), ({ user, secret }, form) => {
     setAuthorization(authorizationOf(user.trim(), secret));
     form.reset();
-    byId("prefix").focus();
     load([]);
+    byId("prefix").focus();
   });
 }
