@@ -72,7 +72,8 @@ void Budget::become_heavy() {
 
 void Budget::exceed(std::uint64_t limit, const char* unit) {
   if (is_running_)
-    stop({ErrorCode::ScriptFailed, "ERR the script exceeded its limit of " + std::to_string(limit) + " " + unit});
+    stop({ErrorCode::ScriptFailed,
+          "ERR the script exceeded its limit of " + std::to_string(limit) + " " + unit});
 }
 
 }  // namespace pawl::real::scripts

@@ -23,14 +23,16 @@ void Runner::submit(Job job, std::unique_ptr<Backend> backend, Done done) {
 
 std::optional<Error> Runner::admit(const Job& job) {
   if (controls_.is_stopping) return Error{ErrorCode::ShuttingDown, "this node is shutting down; try another"};
-  if (queued_bytes_ + job.size_bytes > kQueueBytesMax) return Error{ErrorCode::Overloaded, "too many scripts are waiting on this node; try again"};
+  if (queued_bytes_ + job.size_bytes > kQueueBytesMax)
+    return Error{ErrorCode::Overloaded, "too many scripts are waiting on this node; try again"};
   if (idle_workers_ > queue_.size() || workers_.size() == kWorkersMax) return std::nullopt;
   try {
     workers_.emplace_back([this] {
       while (const auto task = next_task()) task->done(run_job(task->job, *task->backend, controls_));
     });
   } catch (const std::system_error& error) {
-    if (workers_.empty()) return Error{ErrorCode::Overloaded, std::string("cannot start a script worker: ") + error.what()};
+    if (workers_.empty())
+      return Error{ErrorCode::Overloaded, std::string("cannot start a script worker: ") + error.what()};
   }
   return std::nullopt;
 }

@@ -14,7 +14,8 @@ namespace pawl::real::resp {
 /// A command handler that returns false has done nothing: call it again later.
 class ScriptCommands {
  public:
-  ScriptCommands(Asks& asks, Responder& responder, Pipeline& pipeline) : asks_(asks), responder_(responder), pipeline_(pipeline) {}
+  ScriptCommands(Asks& asks, Responder& responder, Pipeline& pipeline)
+      : asks_(asks), responder_(responder), pipeline_(pipeline) {}
 
   bool run(const Command& command, const CommandFacts& facts, TransactionCommands& transactions);
   /// Requires that nothing is pending.

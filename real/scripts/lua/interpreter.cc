@@ -53,7 +53,8 @@ void set_global_list(lua_State* state, const char* name, const std::vector<std::
 }
 
 std::unexpected<Error> error_on_stack(lua_State* state) {
-  if (lua_type(state, -1) != LUA_TSTRING) return script_failed("ERR the script raised an error without a message");
+  if (lua_type(state, -1) != LUA_TSTRING)
+    return script_failed("ERR the script raised an error without a message");
   return script_failed("ERR " + std::string(string_at(state, -1).substr(0, kErrorBytesMax)));
 }
 
@@ -79,7 +80,8 @@ Reply run_script(lua_State* state, const Script& script, resp::Protocol protocol
   set_global_list(state, "ARGV", script.arguments);
   push_compiled(state, script.source.view());
   // Calls count too, because a library function can call another in a loop without running an instruction.
-  lua_sethook(state, [](lua_State* hooked, lua_Debug*) { charge(hooked, 1); }, LUA_MASKCOUNT | LUA_MASKCALL, 1);
+  lua_sethook(
+      state, [](lua_State* hooked, lua_Debug*) { charge(hooked, 1); }, LUA_MASKCOUNT | LUA_MASKCALL, 1);
   const int status = lua_pcall(state, 0, 1, 0);
   // The hook would interrupt the finalizer that frees cjson's buffer.
   lua_sethook(state, nullptr, 0, 0);
@@ -100,8 +102,10 @@ std::size_t Script::size_bytes() const {
   return bytes;
 }
 
-Reply interpret(const Script& script, resp::Protocol protocol, Budget& budget, const CommandHandler& handler) {
-  return lua::with_new_state({budget, &handler}, [&](lua_State* state) { return lua::run_script(state, script, protocol); });
+Reply interpret(const Script& script, resp::Protocol protocol, Budget& budget,
+                const CommandHandler& handler) {
+  return lua::with_new_state({budget, &handler},
+                             [&](lua_State* state) { return lua::run_script(state, script, protocol); });
 }
 
 std::expected<void, Error> check_syntax(std::string_view source, Budget& budget) {

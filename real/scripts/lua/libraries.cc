@@ -60,7 +60,8 @@ int table_length(lua_State* state) {
 
 int guarded_unpack(lua_State* state) {
   const std::int64_t last = luaL_optint(state, 3, table_length(state));
-  if (last == INT_MAX || last - luaL_optint(state, 2, 1) >= LUAI_MAXCSTACK) fail(state, "too many results to unpack");
+  if (last == INT_MAX || last - luaL_optint(state, 2, 1) >= LUAI_MAXCSTACK)
+    fail(state, "too many results to unpack");
   return call_original(state);
 }
 
@@ -139,7 +140,8 @@ void measure_json(lua_State* state, int depth, std::size_t& bytes) {
   constexpr std::size_t kBytesPerValue = 4;
   charge(state, 1);
   bytes += kBytesPerValue + (lua_type(state, -1) == LUA_TSTRING ? lua_objlen(state, -1) : 0);
-  if (bytes > kReplyBytesMax || depth > kJsonDepthMax) fail(state, "the value is too large or too deep for cjson.encode");
+  if (bytes > kReplyBytesMax || depth > kJsonDepthMax)
+    fail(state, "the value is too large or too deep for cjson.encode");
   if (!lua_istable(state, -1)) return;
   luaL_checkstack(state, LUA_MINSTACK, "cjson.encode");
   lua_pushnil(state);
@@ -170,7 +172,8 @@ int guarded_decode(lua_State* state) {
 }
 
 int missing_global(lua_State* state) {
-  return luaL_error(state, "Script attempted to access nonexistent global variable '%s'", luaL_checkstring(state, 2));
+  return luaL_error(state, "Script attempted to access nonexistent global variable '%s'",
+                    luaL_checkstring(state, 2));
 }
 
 /// Leaves the library's table on the stack. A replacement has the original as its upvalue; null removes it.
@@ -206,14 +209,25 @@ void open_json(lua_State* state) {
 
 void open_libraries(lua_State* state) {
   const int top = lua_gettop(state);
-  // newproxy makes finalizers, which run without hooks. Resuming a coroutine grows its stack outside protected
-  // mode, where reaching the memory limit would end the process.
+  // newproxy makes finalizers, which run without hooks. Resuming a coroutine grows its stack outside
+  // protected mode, where reaching the memory limit would end the process.
   open_library(state, luaopen_base,
-               {{"dofile", nullptr}, {"loadfile", nullptr}, {"load", nullptr}, {"loadstring", nullptr},
-                {"print", nullptr}, {"newproxy", nullptr}, {"coroutine", nullptr}, {"getfenv", nullptr}, {"setfenv", nullptr},
-                {"pcall", guarded_pcall}, {"xpcall", guarded_xpcall}, {"unpack", guarded_unpack}, {"collectgarbage", guarded_collectgarbage}});
+               {{"dofile", nullptr},
+                {"loadfile", nullptr},
+                {"load", nullptr},
+                {"loadstring", nullptr},
+                {"print", nullptr},
+                {"newproxy", nullptr},
+                {"coroutine", nullptr},
+                {"getfenv", nullptr},
+                {"setfenv", nullptr},
+                {"pcall", guarded_pcall},
+                {"xpcall", guarded_xpcall},
+                {"unpack", guarded_unpack},
+                {"collectgarbage", guarded_collectgarbage}});
   open_library(state, luaopen_string, {{"dump", nullptr}, {"gfind", nullptr}, {"rep", guarded_rep}});
-  open_library(state, luaopen_table, {{"insert", guarded_insert}, {"remove", guarded_remove}, {"sort", guarded_sort}});
+  open_library(state, luaopen_table,
+               {{"insert", guarded_insert}, {"remove", guarded_remove}, {"sort", guarded_sort}});
   open_library(state, luaopen_math, {{"random", private_random}, {"randomseed", private_randomseed}});
   open_library(state, luaopen_bit, {{"tohex", guarded_tohex}});
   open_json(state);

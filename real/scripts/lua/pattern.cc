@@ -12,8 +12,11 @@ constexpr std::size_t kNoMatch = std::string_view::npos;
 /// What `%` followed by each byte stands for.
 std::array<Pattern::ByteSet, 256> make_escapes() {
   constexpr std::pair<char, int (*)(int)> kClasses[] = {
-      {'a', ::isalpha}, {'c', ::iscntrl}, {'d', ::isdigit}, {'l', ::islower}, {'p', ::ispunct}, {'s', ::isspace},
-      {'u', ::isupper}, {'w', ::isalnum}, {'x', ::isxdigit}, {'z', [](int byte) { return byte == 0 ? 1 : 0; }}};
+      {'a', ::isalpha},  {'c', ::iscntrl},
+      {'d', ::isdigit},  {'l', ::islower},
+      {'p', ::ispunct},  {'s', ::isspace},
+      {'u', ::isupper},  {'w', ::isalnum},
+      {'x', ::isxdigit}, {'z', [](int byte) { return byte == 0 ? 1 : 0; }}};
   std::array<Pattern::ByteSet, 256> escapes;
   for (std::size_t byte = 0; byte < escapes.size(); ++byte) escapes[byte].set(byte);
   for (const auto& [letter, contains] : kClasses) {
@@ -71,7 +74,8 @@ Pattern::Item Pattern::parse_item() {
   if (skip("%f")) fail(state_, "missing '[' after '%f' in pattern");
   if (unparsed_.size() > 1 && unparsed_[0] == '%' && unparsed_[1] >= '0' && unparsed_[1] <= '9') {
     const auto capture = static_cast<std::size_t>(take(2)[1] - '1');
-    if (capture >= captures_.size() || std::ranges::count(open_captures_, capture) > 0) fail(state_, "invalid capture index");
+    if (capture >= captures_.size() || std::ranges::count(open_captures_, capture) > 0)
+      fail(state_, "invalid capture index");
     return {.kind = Kind::BackReference, .capture = capture};
   }
   const ByteSet set = parse_class();
@@ -129,7 +133,8 @@ std::size_t Pattern::match_repetition(std::size_t index, std::size_t at) {
     return kNoMatch;
   }
   std::size_t count = 0;
-  for (; (quantifier != '?' || count == 0) && match_item(item, at + count) != kNoMatch; ++count) charge(state_, 1);
+  for (; (quantifier != '?' || count == 0) && match_item(item, at + count) != kNoMatch; ++count)
+    charge(state_, 1);
   for (; count > 0; --count)
     if (const std::size_t end = match_from(index + 1, at + count); end != kNoMatch) return end;
   return quantifier == '+' ? kNoMatch : match_from(index + 1, at);

@@ -9,7 +9,9 @@
 namespace pawl::real::scripts::lua {
 namespace {
 
-void push_offset(lua_State* state, std::size_t offset) { lua_pushinteger(state, static_cast<lua_Integer>(offset)); }
+void push_offset(lua_State* state, std::size_t offset) {
+  lua_pushinteger(state, static_cast<lua_Integer>(offset));
+}
 
 int push_nil(lua_State* state) {
   lua_pushnil(state);
@@ -42,7 +44,8 @@ std::size_t offset_after(const Pattern::Span& match) { return std::max(match.end
 std::size_t start_offset(lua_State* state, std::string_view subject) {
   const lua_Integer position = luaL_optinteger(state, 3, 1);
   const lua_Integer size = std::ssize(subject);
-  return static_cast<std::size_t>(std::clamp<lua_Integer>(position < 0 ? size + position : position - 1, 0, size));
+  return static_cast<std::size_t>(
+      std::clamp<lua_Integer>(position < 0 ? size + position : position - 1, 0, size));
 }
 
 int string_find(lua_State* state) {
@@ -77,7 +80,8 @@ int string_match(lua_State* state) {
 int next_match(lua_State* state) {
   const std::string_view subject = string_at(state, lua_upvalueindex(1));
   Pattern pattern(state, string_at(state, lua_upvalueindex(2)), Pattern::Caret::IsLiteral);
-  const auto found = pattern.search(subject, static_cast<std::size_t>(lua_tointeger(state, lua_upvalueindex(3))));
+  const auto found =
+      pattern.search(subject, static_cast<std::size_t>(lua_tointeger(state, lua_upvalueindex(3))));
   if (!found) return 0;
   push_offset(state, offset_after(*found));
   lua_replace(state, lua_upvalueindex(3));
@@ -152,8 +156,11 @@ int string_gsub(lua_State* state) {
 }  // namespace
 
 void open_patterns(lua_State* state) {
-  static constexpr auto kFunctions = std::to_array<luaL_Reg>(
-      {{"find", string_find}, {"match", string_match}, {"gmatch", string_gmatch}, {"gsub", string_gsub}, {nullptr, nullptr}});
+  static constexpr auto kFunctions = std::to_array<luaL_Reg>({{"find", string_find},
+                                                              {"match", string_match},
+                                                              {"gmatch", string_gmatch},
+                                                              {"gsub", string_gsub},
+                                                              {nullptr, nullptr}});
   luaL_register(state, "string", kFunctions.data());
   lua_pop(state, 1);
 }

@@ -40,7 +40,8 @@ void push_reply(lua_State* state, std::string_view& bytes) {
 /// Lua's own conversion keeps only 14 digits.
 std::string exact_text(lua_Number number) {
   std::array<char, 32> text{};
-  return {text.data(), std::to_chars(text.data(), text.data() + text.size(), number, std::chars_format::general, 17).ptr};
+  return {text.data(),
+          std::to_chars(text.data(), text.data() + text.size(), number, std::chars_format::general, 17).ptr};
 }
 
 std::string execute_arguments(lua_State* state) {
@@ -48,7 +49,8 @@ std::string execute_arguments(lua_State* state) {
   resp::Command command;
   std::size_t bytes = 0;
   for (int index = 1; index <= lua_gettop(state); ++index) {
-    if (lua_isstring(state, index) == 0) return "-ERR Lua redis lib command arguments must be strings or integers\r\n";
+    if (lua_isstring(state, index) == 0)
+      return "-ERR Lua redis lib command arguments must be strings or integers\r\n";
     if (lua_type(state, index) == LUA_TNUMBER) {
       command.add_kept(exact_text(lua_tonumber(state, index)));
     } else {
@@ -100,7 +102,8 @@ void require_room(lua_State* state, std::size_t bytes) {
 }
 
 void add_table(lua_State* state, resp::Protocol protocol, std::string& out, int depth) {
-  if (const auto error = string_field(state, "err")) return resp::add_error(out, error->substr(0, kErrorBytesMax));
+  if (const auto error = string_field(state, "err"))
+    return resp::add_error(out, error->substr(0, kErrorBytesMax));
   if (const auto status = string_field(state, "ok")) {
     require_room(state, status->size());
     std::string line(*status);
@@ -150,9 +153,14 @@ void pop_reply(lua_State* state, resp::Protocol protocol, std::string& out, int 
 }
 
 void open_redis(lua_State* state) {
-  static constexpr auto kFunctions = std::to_array<luaL_Reg>({{"call", redis_call<true>}, {"pcall", redis_call<false>},
-      {"error_reply", redis_error_reply}, {"status_reply", redis_status_reply}, {"sha1hex", redis_sha1hex},
-      {"log", accept_and_ignore}, {"replicate_commands", accept_and_ignore}, {nullptr, nullptr}});
+  static constexpr auto kFunctions = std::to_array<luaL_Reg>({{"call", redis_call<true>},
+                                                              {"pcall", redis_call<false>},
+                                                              {"error_reply", redis_error_reply},
+                                                              {"status_reply", redis_status_reply},
+                                                              {"sha1hex", redis_sha1hex},
+                                                              {"log", accept_and_ignore},
+                                                              {"replicate_commands", accept_and_ignore},
+                                                              {nullptr, nullptr}});
   luaL_register(state, "redis", kFunctions.data());
   for (int level = 0; const char* name : {"LOG_DEBUG", "LOG_VERBOSE", "LOG_NOTICE", "LOG_WARNING"}) {
     lua_pushinteger(state, level++);
