@@ -11,15 +11,17 @@ namespace {
 
 template <class T>
 bool assign(std::expected<T, WireError> read, T& to) {
-  if (read) to = *std::move(read);
-  return read.has_value();
+  if (!read) return false;
+  to = *std::move(read);
+  return true;
 }
 
 template <class T>
 bool assign_ask(proto::Ask& ask, T& to) {
   auto read = read_ask(ask);
-  if (read) to = std::get<T>(*std::move(read));
-  return read.has_value();
+  if (!read) return false;
+  to = std::get<T>(*std::move(read));
+  return true;
 }
 
 }  // namespace

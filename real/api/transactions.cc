@@ -87,11 +87,12 @@ class TransactionCall : public std::enable_shared_from_this<TransactionCall> {
 
   bool open(const std::string& token) {
     auto decoded = decode_token(token);
-    if (decoded)
-      transaction_ = *std::move(decoded);
-    else
+    if (!decoded) {
       fail(decoded.error());
-    return decoded.has_value();
+      return false;
+    }
+    transaction_ = *std::move(decoded);
+    return true;
   }
 
   /// `next` runs on the gateway's thread, so that a large transaction does not delay the node's loop.

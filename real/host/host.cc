@@ -119,9 +119,9 @@ bool Host::turn() {
   follow_members();
   continue_finalization();
   level_gate_.update(node_, retire_until_ ? kNever : now.monotonic);
+  if (can_serve_) let_clients_in();
   if (!level_gate_.is_closed()) readiness_.update(node_, meter_, now.monotonic, log_);
   for (TurnHook* hook : hooks_) hook->after_step(now.monotonic);
-  if (can_serve_) let_clients_in();
   if (!is_retired(now.monotonic)) return true;
   if (failure_) failed_(*failure_);
   leave();

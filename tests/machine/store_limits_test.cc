@@ -6,6 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "core/machine/commit/ledger.h"
+#include "core/machine/commit/operations.h"
 #include "core/machine/store/key_table.h"
 #include "tests/machine/store_story.h"
 
@@ -37,6 +39,20 @@ TEST(StoreLimits, FieldsAreAcceptedUpToTheirBound) {
       EXPECT_EQ(status_of(story.run(step)), excess == 0 ? "ok" : "invalid-argument") << &step - steps.data();
   }
   EXPECT_TRUE(story.restart());
+}
+
+TEST(Pins, AnAbandonedPinLeavesTheQueue) {
+  machine::StateMachine state;
+  const auto pin = [](std::uint64_t owner) {
+    return commit::request({}, {commit::Pin{owner, {{.root = "k", .key = "k"}}, 1000}});
+  };
+  const std::vector requests{pin(1), pin(2), commit::request({}, {commit::Abandon{.owner = 2}}),
+                             commit::request({}, {commit::Abandon{.owner = 1}})};
+  machine::ApplyContext context;
+  context.index = LogIndex{1};
+  std::vector<machine::Outcome> outcomes;
+  state.apply(context, requests, outcomes);
+  EXPECT_FALSE(state.ledger().has_holds());
 }
 
 TEST(StoreLimits, ValuesAndResponsesStopGrowing) {

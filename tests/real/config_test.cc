@@ -55,20 +55,22 @@ TEST(Config, EachNumberIsAFlagAndAFieldWithinItsRangeAndIsDocumented) {
   for (const NumberOption& option : kNumberOptions) {
     const std::string flag = fmt::format("--{}", option.name);
     const std::uint32_t usual = Numbers{}.*option.value;
+    const std::uint32_t in_file = usual < option.max ? usual + 1 : usual - 1;
+    const std::uint32_t in_flag = in_file + 1;
     std::string field(option.name);
     std::ranges::replace(field, '-', '_');
-    std::ofstream(file) << field << ": " << usual + 1;
-    EXPECT_EQ(read({"--config", file.c_str()}).value().numbers.*option.value, usual + 1);
+    std::ofstream(file) << field << ": " << in_file;
+    EXPECT_EQ(read({"--config", file.c_str()}).value().numbers.*option.value, in_file);
     EXPECT_EQ(
-        read({"--config", file.c_str(), flag.c_str(), std::to_string(usual + 2).c_str()}).value().numbers.*
+        read({"--config", file.c_str(), flag.c_str(), std::to_string(in_flag).c_str()}).value().numbers.*
             option.value,
-        usual + 2);
+        in_flag);
     for (const std::uint32_t beyond : {option.min - 1, option.max + 1})
       expect_refused({flag.c_str(), std::to_string(beyond).c_str()}, kExitUsage,
                      fmt::format("at least {} and at most {}", option.min, option.max));
     Config running = read({}).value();
     const Changes changes = take_changes(running, read({"--config", file.c_str()}).value());
-    EXPECT_EQ(running.numbers.*option.value, usual + changes.taken.size());
+    EXPECT_EQ(running.numbers.*option.value, changes.taken.empty() ? usual : in_file);
     const char* at_sighup = changes.taken.empty() ? "no" : changes.left.empty() ? "yes" : "not for gRPC";
     const std::string line = fmt::format("| `{}` | {} | {} to {} | {} | {} |", flag, usual, option.min,
                                          option.max, at_sighup, option.about);

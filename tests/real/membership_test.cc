@@ -74,10 +74,13 @@ class Membership : public ::testing::Test {
     for (const auto& [id, node] : nodes_) all += node->log() + "\n";
     return all;
   }
+  /// Skips the bootstrap, which logs a membership change for the feature level.
   int times_said(int id, const std::string& words) const {
     const std::string log = nodes_.at(id)->log();
     int times = 0;
-    for (auto at = log.find(words); at != std::string::npos; at = log.find(words, at + 1)) ++times;
+    for (auto at = log.find(words, log.find("learners=1")); at != std::string::npos;
+         at = log.find(words, at + 1))
+      ++times;
     return times;
   }
   std::string folder(int id) const { return folder_ / ("node-" + std::to_string(id)); }
@@ -364,7 +367,8 @@ TEST_F(Membership, AWipedNodeIsTakenInAgain) {
     wipe(id);
     start_with(id, {1, 2, 3});
     EXPECT_TRUE(nodes_[id]->log_comes_to_hold("voters=2 learners=1")) << logs();
-    EXPECT_TRUE(nodes_[id]->log_comes_to_hold("voters=3 learners=0")) << logs();
+    EXPECT_TRUE(comes_true([&] { return times_said(id, "voters=3 learners=0") >= 2 * (last / 10); }))
+        << logs();
     count_on(id % 3 + 1);
   }
   // They are whole members: any one may be away, and each goes on from its own folder.

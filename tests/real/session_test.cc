@@ -337,6 +337,8 @@ TEST_F(Sessions, FewReadsOfLargeOrUnknownValuesArePendingAtOnce) {
 
 TEST_F(Sessions, ValuesThatTheReplicaUnderestimatesCannotFillMemory) {
   one_.talk(command_bytes({"SETRANGE", "a", "1000000", "x"}));
+  // The connection's own recent writes would correct the estimate.
+  for (int i = 0; i < 20; ++i) one_.talk("GET b\n");
   std::string gets;
   for (int i = 0; i < 200; ++i) gets += "GET a\n";
   const std::string said = one_.talk(gets);

@@ -60,6 +60,7 @@ class Strangers : public ::testing::Test {
     greeting.birth = {
         .from = known.self, .to = 0, .list = {NodeId{1}, NodeId{2}, NodeId{3}}, .record = known.record};
     greeting.life = 1;
+    greeting.levels = {.supported = kSupportedLevel, .directory = kSupportedLevel};
     greeting.peer_address = address(name);
     return wire::encode_greeting({.cluster = ClusterId{1}, .sender = known.self.node}, greeting);
   }

@@ -21,6 +21,12 @@ std::uint64_t pin_owner_of(const machine::Request& request) {
   return receipt == nullptr ? 0 : receipt->pin_owner;
 }
 
+std::optional<Abandon> owner_of(const machine::Request& request) {
+  if (const auto* it = request_as<Prepare>(request)) return Abandon{it->node, it->boot_id, it->owner};
+  if (const auto* pin = request_as<Pin>(request)) return Abandon{.owner = pin->owner};
+  return std::nullopt;
+}
+
 bool is_historical_read(const machine::Request& request) {
   const auto* read = request_as<LoggedRead>(request);
   const auto* operation = read == nullptr ? nullptr : std::get_if<machine::StoreOperation>(&*read->query);
@@ -231,8 +237,7 @@ Outcome Participant::execute(const Abandon& abandon) {
   release_all_of(abandon);
   for (auto next = ledger_.queue().begin(); next != ledger_.queue().end();) {
     const Claimant<QueuedRequest>& waiting = (next++)->second;
-    const auto* prepare = request_as<Prepare>(*waiting->request);
-    if (prepare == nullptr || abandon != Abandon{prepare->node, prepare->boot_id, prepare->owner}) continue;
+    if (owner_of(*waiting->request) != abandon) continue;
     machine_.completions_.push_back({ledger_.dequeue(waiting->ticket)->ticket, aborted()});
     has_released_ = true;
   }

@@ -31,7 +31,7 @@ class Elections : public ::testing::Test {
                                                                 "127.0.0.1:" + std::to_string(free_port()),
                                                                 "--resp", "off", "--grpc", address},
                                        folder_ / "log");
-    ASSERT_TRUE(node_->log_comes_to_hold("became leader")) << node_->log();
+    ASSERT_TRUE(node_->log_comes_to_hold("node is ready")) << node_->log();
     const auto channel = grpc::CreateChannel(address, grpc::InsecureChannelCredentials());
     elections_ = v1::Elections::NewStub(channel);
     leases_ = v1::Leases::NewStub(channel);
