@@ -45,6 +45,7 @@ foreach(part grpc cli clients data_directory)
 endforeach()
 
 add_subdirectory(../campaigns campaigns)
+add_subdirectory(../clients libraries)
 
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 set(PAWL_OLD_BIN "" CACHE PATH "Programs of the previous release; enables the rolling_upgrade test")

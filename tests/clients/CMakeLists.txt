@@ -1,0 +1,16 @@
+# The client libraries. Tests with the label `clients` need .NET, and run only in that step of ci/test.
+foreach(language cpp dotnet python typescript)
+  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${language}/CMakeLists.txt)
+    add_subdirectory(${language})
+  endif()
+endforeach()
+
+function(conformance name labels)
+  add_test(NAME conformance_${name}
+           COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/conformance.py --bin ${CMAKE_BINARY_DIR}/bin
+                   python python-asyncio typescript cpp ${ARGN})
+  set_tests_properties(conformance_${name} PROPERTIES LABELS "${labels}" TIMEOUT 900)
+endfunction()
+
+conformance(short real)
+conformance(long "real;clients" dotnet --kills 14)

@@ -1,0 +1,89 @@
+"""The scoped lock: renewal, fencing, loss and the wait queue."""
+
+import queue
+
+from case import Case
+from drivers import TIMEOUT_MS, wait_for
+from proxy import Fault
+
+LEASE_MS = 3000
+
+
+def token_of(lock):
+    return int(lock.result()["token"])
+
+
+class Locks(Case):
+    def held(self, client, **fields):
+        lock = client.lock(self.name, **fields)
+        lock.result()
+        return lock
+
+    def wait_for_waiters(self, count):
+        def matches():
+            return len(self.servers.cluster.ask("list-locks", self.name).stdout.splitlines()) == 1 + count
+        wait_for(matches, f"the lock did not come to have {count} waiters")
+
+    def test_lock_renews_itself(self):
+        lock = self.held(self.client, lease_ms=LEASE_MS)
+        self.assert_fails(self.client.lock(self.name, wait_ms=0), "LOCK_HELD")
+        self.assert_fails(self.client.lock(self.name, wait_ms=2 * LEASE_MS), "LOCK_HELD")
+        self.client("set", key=self.name + "data", value="1", guard=lock.request["handle"])
+        self.assertEqual(lock.events, [])
+        self.client.unlock(lock)
+        self.assertGreater(token_of(self.client.lock(self.name)), token_of(lock))
+
+    def test_loss_is_signalled_before_the_next_grant(self):
+        proxy, client = self.proxied(attempt_timeout_ms=TIMEOUT_MS)
+        lock = self.held(client, lease_ms=LEASE_MS)
+        successor = self.client.lock(self.name)
+        events_at_grant = queue.Queue()
+        successor.add_done_callback(lambda _: events_at_grant.put(list(lock.events)))
+        proxy.silence_all()
+        self.assertGreater(token_of(successor), token_of(lock))
+        self.assertEqual(events_at_grant.get(), [{"lost": True}])
+
+    def test_broken_lock_is_lost_and_fenced(self):
+        key = self.counter("data")
+        lock = self.held(self.client, lease_ms=2 * LEASE_MS)
+        self.servers.cluster.ask("unlock", self.name, "--token", str(token_of(lock))).check_returncode()
+        self.assert_fails(self.client.start("set", key=key, value="1", guard=lock.request["handle"]), "FENCED")
+        wait_for(lambda: lock.events, "the loss was not signalled")
+        self.assertEqual(self.client.number("get", key=key), 0)
+
+    def test_lock_owns_keys(self):
+        lock, key = self.client.lock(self.name + "/lock"), self.name + "/member"
+        lock.result()
+        self.client("set", key=key, value="1", session=lock.request["handle"])
+        self.assertEqual(self.client.number("get", key=key), 1)
+        self.client.unlock(lock)
+        self.assertIsNone(self.client("get", key=key)["value"])
+
+    def test_lock_survives_lost_responses(self):
+        proxy, client = self.proxied()
+        for wait_ms in 0, TIMEOUT_MS, 0:
+            proxy.drop(Fault.CUT)
+            lock = self.held(client, wait_ms=wait_ms)
+            proxy.drop(Fault.CUT)
+            client.unlock(lock)
+        self.assertEqual(proxy.dropped, 6)
+
+    def test_cancelled_waiter_leaves_the_queue(self):
+        lock = self.held(self.client)
+        waiter = self.client.lock(self.name, wait_ms=5 * TIMEOUT_MS, timeout_ms=5 * TIMEOUT_MS)
+        self.wait_for_waiters(1)
+        self.client.cancel(waiter)
+        self.error_of(waiter)
+        self.client.unlock(lock)
+        self.held(self.client)
+
+    def test_cancelled_acquire_releases_an_unseen_grant(self):
+        proxy, client = self.proxied()
+        proxy.drop(Fault.SILENCE)
+        lock = client.lock(self.name)
+        wait_for(lambda: proxy.dropped, "the node did not respond")
+        client.cancel(lock)
+        # On a slow machine, the retry can overtake the cancellation.
+        if lock.exception(TIMEOUT_MS / 1000) is None:
+            client.unlock(lock)
+        self.held(self.client)

@@ -1,0 +1,67 @@
+"""TLS, credentials and compaction, which need a node with other than the default flags."""
+
+import json
+
+from case import Case
+from drivers import nodes, wait_for
+
+PASSWORD = "corr\u00e9ct: horse"
+
+
+class SecuredNode:
+    """TLS, access control and one second of history. The user `app` has rights on `app/`."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        cluster.nodes[0].command += ["--history-seconds", "1"]
+        self.files = cluster.start_secured().files()
+        self.other_ca = nodes.tls.Certificates(cluster.pawl, cluster.folder / "other", [nodes.LOOPBACK]).ca
+        password_file = cluster.folder / "password"
+        password_file.touch(0o600)
+        password_file.write_text(PASSWORD, encoding="utf-8")
+        cluster.ask("user", "add", "app", "--new-password-file", password_file).check_returncode()
+        for command in "role add app", "role grant app admin app/", "user grant app app":
+            cluster.ask(*command.split()).check_returncode()
+        self.token = json.loads(cluster.ask("user", "add-token", "app", "test").stdout)["token"]
+
+
+class Secured(Case):
+    def setUp(self):
+        self.node = self.servers.secured
+        self.key = "app/" + self.name
+
+    def login(self, **options):
+        return self.connect(self.driver.endpoints(self.node.cluster), **{"ca": self.node.files["ca"], **options})
+
+    def test_credentials_are_accepted(self):
+        logins = [{"user": "app", "password": PASSWORD}, {"token": self.node.token},
+                  {"cert": self.node.files["cert"], "cert_key": self.node.files["key"]}]
+        self.assertEqual([self.login(**it).number("increment", key=self.key, delta="1") for it in logins], [1, 2, 3])
+
+    def test_credentials_are_refused(self):
+        for login in {}, {"user": "app", "password": "mistyped"}, {"token": "outdated"}:
+            self.assert_fails(self.login(**login).start("set", key=self.key, value=""), "UNAUTHENTICATED")
+        client = self.login(token=self.node.token)
+        self.assert_fails(client.start("set", key=self.name, value=""), "PERMISSION_DENIED")
+        self.assert_fails(client.watch(self.name, 1), "PERMISSION_DENIED")
+
+    def test_tls_verifies_the_ca(self):
+        client = self.login(token=self.node.token, ca=self.node.other_ca)
+        self.assert_fails(client.start("set", key=self.key, value="", timeout_ms=1000))
+        self.assertIsNone(self.login(token=self.node.token)("get", key=self.key)["value"])
+
+    def test_tls_verifies_the_host(self):
+        proxy = self.proxy(self.driver.endpoints(self.node.cluster))
+        client = self.connect(proxy.endpoints, token=self.node.token, ca=self.node.files["ca"])
+        self.assert_fails(client.start("set", key=self.key, value="", timeout_ms=1000))
+        self.assertIsNone(self.login(token=self.node.token)("get", key=self.key)["value"])
+
+    def test_compacted_watch_is_typed(self):
+        client = self.login(token=self.node.token)
+        first, _, third = (client("set", key=self.key, value=it)["revision"] for it in "abc")
+
+        def is_compacted():
+            client("set", key=self.key, value="later")
+            return self.node.cluster.ask("get", self.key, "--revision", third).returncode != 0
+        wait_for(is_compacted, "the history was not compacted", interval=0.5)
+        self.assert_fails(client.watch(self.key, first), "COMPACTED")
