@@ -1,0 +1,88 @@
+import { hasCode, ignoring, mayHaveHappened, PawlError } from "./errors.js";
+import { newIdempotencyKey } from "./idempotency-key.js";
+import { required } from "./input.js";
+import { Lock, renew, RENEW_AFTER, type Claim } from "./lock.js";
+import type { Fields } from "./options.js";
+import { Scope } from "./scope.js";
+import type { Transport } from "./transport.js";
+import * as wire from "./wire.js";
+
+const { method } = wire.Locks;
+
+/** How long a node delays its response to Await. */
+const LONG_POLL_MS = 1_000;
+
+/** One request for a lock, from joining the queue to the grant. */
+export class Acquisition {
+  readonly #idempotencyKey = newIdempotencyKey();
+  #token: bigint | undefined;
+  #unknown = false;
+
+  constructor(
+    private readonly transport: Transport,
+    private readonly request: Fields<wire.AcquireRequest> & Omit<Claim, "token">,
+  ) {}
+
+  /** Waits for the grant. Fails with `FENCED` if the queue position or the lease has ended meanwhile. */
+  async run(signal: AbortSignal): Promise<Lock> {
+    const { name, leaseMs } = this.request;
+    let sentAt = performance.now();
+    const { token, granted } = await this.#join(signal);
+    const claim = { name, token, leaseMs };
+    let queued = !granted;
+    try {
+      // Only a prompt response proves how much of the lease is left.
+      for (;;) {
+        const untilRenewalMs = sentAt + leaseMs * RENEW_AFTER - performance.now();
+        if (untilRenewalMs > 0) {
+          if (!queued) return new Lock(this.transport, claim, sentAt);
+          await this.#poll(claim, untilRenewalMs, signal);
+        }
+        sentAt = performance.now();
+        queued = (await renew(this.transport, claim, signal)).inLine;
+      }
+    } catch (error) {
+      if (!hasCode(error, "TIMED_OUT") || !queued) throw error;
+      throw new PawlError("LOCK_HELD", `timed out while waiting for lock ${name}`, { cause: error });
+    }
+  }
+
+  /** Gives up whatever a failed `run` obtained. If the cluster is unreachable, that ends with its lease instead. */
+  async abandon(): Promise<void> {
+    using scope = new Scope(2 * this.transport.attemptTimeoutMs);
+    try {
+      if (this.#unknown) await this.#join(scope.signal);
+      if (this.#token === undefined) return;
+      const request = { name: this.request.name, token: this.#token, signal: scope.signal };
+      await this.transport.call(method.release, request, { repeatable: true });
+    } catch (error) {
+      if (!(error instanceof PawlError)) throw error;
+    }
+  }
+
+  async #join(signal: AbortSignal): Promise<{ token: bigint; granted: boolean }> {
+    const request = { ...this.request, idempotencyKey: this.#idempotencyKey, signal, timeoutMs: Infinity };
+    try {
+      const { lock, inLine } = await this.transport.call(method.acquire, request);
+      this.#token = required(lock).token;
+      return { token: this.#token, granted: !inLine };
+    } catch (error) {
+      this.#unknown = mayHaveHappened(error);
+      if (!hasCode(error, "ALREADY_DONE")) throw error;
+      this.#token = error.revision;
+      return { token: this.#token, granted: false };
+    }
+  }
+
+  /** Returns when the lock is granted, or after `durationMs`. */
+  async #poll({ name, token }: Claim, durationMs: number, signal: AbortSignal): Promise<void> {
+    // A cancellation, unlike a timeout, does not count as a failure of the node.
+    using scope = new Scope(Infinity, signal, AbortSignal.timeout(Math.ceil(durationMs)));
+    const request = { name, token, signal: scope.signal, timeoutMs: Infinity };
+    const policy = { attemptTimeoutMs: LONG_POLL_MS + this.transport.attemptTimeoutMs };
+    for (;;) {
+      const response = await ignoring(this.transport.call(method.await, request, policy), "CANCELLED");
+      if (!response?.inLine) return;
+    }
+  }
+}

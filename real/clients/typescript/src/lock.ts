@@ -1,0 +1,100 @@
+import { setMaxListeners } from "node:events";
+import { hasCode, ignoring, PawlError } from "./errors.js";
+import type { CallOptions, Guard } from "./options.js";
+import type { Transport } from "./transport.js";
+import * as wire from "./wire.js";
+
+/** A lock is renewed after this part of its lease. */
+export const RENEW_AFTER = 1 / 3;
+/** A lock counts as lost after this part of its lease. The rest is the holder's time to stop. */
+const LOST_AFTER = 0.85;
+
+/** A holder or waiter of a lock. */
+export interface Claim {
+  name: string;
+  token: bigint;
+  leaseMs: number;
+}
+
+/** Renews a claim until `signal` aborts, with attempts short enough to try several nodes within one lease. */
+export function renew(transport: Transport, claim: Claim, signal: AbortSignal): Promise<wire.LockReply> {
+  const policy = { repeatable: true, attemptTimeoutMs: Math.min(transport.attemptTimeoutMs, claim.leaseMs / 6) };
+  return transport.call(wire.Locks.method.renew, { ...claim, signal, timeoutMs: Infinity }, policy);
+}
+
+/** A held lock that renews itself until it is released or lost. */
+export class Lock implements AsyncDisposable {
+  readonly name: string;
+  /** The fencing token, which is larger than that of every earlier holder. */
+  readonly token: bigint;
+  /** Pass as `guard` to fence a write, or as `session` to have a key deleted when the lock ends. */
+  readonly guard: Guard;
+  readonly #ended = new AbortController();
+  #lostAt = 0;
+  #timers: NodeJS.Timeout[] = [];
+  #released: Promise<void> | undefined;
+
+  constructor(private readonly transport: Transport, private readonly claim: Claim, sentAt: number) {
+    this.name = claim.name;
+    this.token = claim.token;
+    this.guard = { lock: claim.name, token: claim.token };
+    setMaxListeners(0, this.#ended.signal);
+    this.#schedule(sentAt);
+  }
+
+  /** Aborts when the lock is lost (reason `FENCED`), before its lease ends, or released (reason `CANCELLED`). */
+  get signal(): AbortSignal {
+    if (performance.now() >= this.#lostAt) this.#lose();
+    return this.#ended.signal;
+  }
+
+  /** Whether the lock is still held. Reads the clock, so it is right even after the event loop was blocked. */
+  get held(): boolean {
+    return !this.signal.aborted;
+  }
+
+  /** Stops renewing and releases the lock. If this fails, the lock ends with its lease. */
+  release(options?: CallOptions): Promise<void> {
+    return (this.#released ??= this.#release(options));
+  }
+
+  /** Like `release`, but never throws, so that it cannot hide the result of the protected work. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    const timeoutMs = Math.min(this.claim.leaseMs, 2 * this.transport.attemptTimeoutMs);
+    await this.release({ timeoutMs }).catch(() => undefined);
+  }
+
+  async #release(options?: CallOptions): Promise<void> {
+    this.#end(new PawlError("CANCELLED", `lock ${this.name} was released`));
+    const request = { ...options, name: this.name, token: this.token };
+    await ignoring(this.transport.call(wire.Locks.method.release, request, { repeatable: true }), "FENCED");
+  }
+
+  #schedule(sentAt: number): void {
+    const { leaseMs } = this.claim;
+    const at = (time: number, action: () => void) => setTimeout(action, Math.max(0, time - performance.now()));
+    this.#lostAt = sentAt + leaseMs * LOST_AFTER;
+    this.#timers.forEach(clearTimeout);
+    this.#timers = [at(this.#lostAt, () => this.#lose()), at(sentAt + leaseMs * RENEW_AFTER, () => void this.#renew())];
+  }
+
+  async #renew(): Promise<void> {
+    const sentAt = performance.now();
+    try {
+      await renew(this.transport, this.claim, this.signal);
+      if (this.held) this.#schedule(sentAt);
+    } catch (error) {
+      if (hasCode(error, "FENCED")) this.#end(error);
+      else this.#lose(error);
+    }
+  }
+
+  #lose(cause?: unknown): void {
+    this.#end(new PawlError("FENCED", `lock ${this.name} could not be renewed`, { cause }));
+  }
+
+  #end(reason: PawlError): void {
+    this.#timers.forEach(clearTimeout);
+    this.#ended.abort(reason);
+  }
+}

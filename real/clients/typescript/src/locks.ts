@@ -1,0 +1,93 @@
+import { setMaxListeners } from "node:events";
+import { Acquisition } from "./acquisition.js";
+import { hasCode, ignoring } from "./errors.js";
+import { required } from "./input.js";
+import type { Lock } from "./lock.js";
+import type { CallOptions, Options } from "./options.js";
+import { Scope } from "./scope.js";
+import type { Transport } from "./transport.js";
+import * as wire from "./wire.js";
+
+const { method } = wire.Locks;
+
+/** How long a failed acquire waits until it has left the queue. After that, it leaves in the background. */
+const ABANDON_WAIT_MS = 250;
+
+/** How to hold a lock. `signal` and `timeoutMs` apply only until the grant. */
+export interface LockOptions extends CallOptions {
+  /** How long the lock outlives a holder that has failed: 100 ms to 24 h. Default: 10 s. */
+  leaseMs?: number;
+  /** A name or address that other clients can read. */
+  owner?: string;
+  /** The most holders at once, this one included: above 1 for a semaphore, 1000 for a reader. Default: 1. */
+  holdersMax?: number;
+}
+
+/** Locks with leases and fencing tokens. */
+export class Locks {
+  readonly #closed = new AbortController();
+  readonly #held = new Set<Lock>();
+  readonly #pending = new Set<Promise<unknown>>();
+
+  constructor(private readonly transport: Transport) {
+    setMaxListeners(0, this.#closed.signal);
+  }
+
+  /** Waits in the lock's queue. Fails with `LOCK_HELD` if it is still queued after `timeoutMs`. */
+  acquire(name: string, options: LockOptions = {}): Promise<Lock> {
+    return this.#track(this.#acquire(name, options, true));
+  }
+
+  /** Acquires a lock without waiting; `undefined` if it is held. */
+  tryAcquire(name: string, options: LockOptions = {}): Promise<Lock | undefined> {
+    return ignoring(this.#track(this.#acquire(name, options, false)), "LOCK_HELD");
+  }
+
+  /** Reads the holder; `undefined` if the lock is free. */
+  async get(name: string, options?: Options<wire.GetLockRequest, "name" | "seen">): Promise<wire.Lock | undefined> {
+    return (await ignoring(this.transport.call(method.get, { ...options, name }), "NOT_FOUND"))?.lock;
+  }
+
+  /** Lists holders and waiters, by name and then in queue order. */
+  async *list({ ...request }: Options<wire.ListLocksRequest, "limit"> = {}): AsyncGenerator<wire.Claim> {
+    for (;;) {
+      const page = await this.transport.call(method.list, request);
+      yield* page.claims;
+      if (!page.more) return;
+      ({ name: request.after, token: request.afterToken } = required(page.claims.at(-1)?.lock));
+    }
+  }
+
+  /** Leaves all queues and releases all locks. `PawlClient.close` calls this. */
+  async close(): Promise<void> {
+    this.#closed.abort(new Error("the client is closed"));
+    while (this.#pending.size + this.#held.size > 0) {
+      await Promise.allSettled([...this.#pending, ...[...this.#held].map((lock) => lock[Symbol.asyncDispose]())]);
+    }
+  }
+
+  async #acquire(name: string, options: LockOptions, wait: boolean): Promise<Lock> {
+    const { signal, timeoutMs, leaseMs = 10_000, ...fields } = options;
+    using caller = new Scope(Infinity, signal, this.#closed.signal);
+    using scope = this.transport.scope({ signal: caller.signal, timeoutMs });
+    for (;;) {
+      const acquisition = new Acquisition(this.transport, { ...fields, name, leaseMs, waitMs: wait ? leaseMs : 0 });
+      try {
+        const lock = await acquisition.run(scope.signal);
+        lock.signal.addEventListener("abort", () => this.#held.delete(lock));
+        if (lock.held) this.#held.add(lock);
+        return lock;
+      } catch (error) {
+        if (hasCode(error, "FENCED")) continue;
+        using limit = new Scope(ABANDON_WAIT_MS);
+        await ignoring(limit.race(this.#track(acquisition.abandon())), "TIMED_OUT");
+        throw error;
+      }
+    }
+  }
+
+  #track<T>(work: Promise<T>): Promise<T> {
+    this.#pending.add(work);
+    return work.finally(() => this.#pending.delete(work));
+  }
+}

@@ -1,0 +1,3 @@
+# The npm package, the examples of its guide, and the tests of its API.
+add_test(NAME typescript_package COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/package_test.py)
+set_tests_properties(typescript_package PROPERTIES LABELS real TIMEOUT 900 ENVIRONMENT PAWL_BIN=${CMAKE_BINARY_DIR}/bin)

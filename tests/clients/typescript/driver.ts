@@ -1,0 +1,164 @@
+// The conformance driver. tests/clients/README.md describes its protocol.
+import { readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { hasCode, PawlClient, PawlError, text, type BlockAllocator, type CallOptions, type Lock } from "pawl-client";
+
+type Request =
+  & Record<"id" | "target" | "count" | "block" | "page" | "lease_ms" | "wait_ms", number>
+  & Record<"op" | "client" | "name" | "key" | "value" | "delta" | "prefix" | "expected", string>
+  & Record<"from" | "to" | "source" | "handle" | "after" | "password", string>
+  & Record<"endpoints" | "keys" | "args", string[]>
+  & Partial<Record<"timeout_ms" | "attempt_timeout_ms" | "pause_ms", number>>
+  & Partial<Record<"ca" | "cert" | "cert_key" | "user" | "token" | "idempotency_key" | "guard" | "session", string>>
+  & Partial<Record<"initial" | "increment" | "max", string>>;
+
+const clients = new Map<string, PawlClient>();
+const allocators = new Map<string, BlockAllocator>();
+const locks = new Map<string, Lock>();
+const running = new Map<number, AbortController>();
+
+function write(message: object): void {
+  console.log(JSON.stringify(message, function (this: Record<string, unknown>, name, json: unknown) {
+    const value = this[name];
+    if (value instanceof Uint8Array) return text(value);
+    return typeof value === "bigint" ? String(value) : json;
+  }));
+}
+
+function named<T>(objects: Map<string, T>, name: string): T {
+  const found = objects.get(name);
+  if (!found) throw new Error(`unknown name ${name}`);
+  return found;
+}
+
+const integer = (digits?: string) => (digits === undefined ? undefined : BigInt(digits));
+const guardOf = (handle?: string) => (handle === undefined ? undefined : named(locks, handle).guard);
+const file = (path?: string) => (path === undefined ? undefined : readFileSync(path));
+
+function connect({ endpoints, attempt_timeout_ms, ca, cert, cert_key, user, password, token }: Request): PawlClient {
+  return new PawlClient({
+    endpoints,
+    attemptTimeoutMs: attempt_timeout_ms,
+    ...(ca && { tls: { ca: file(ca), cert: file(cert), key: file(cert_key) } }),
+    ...(user && { credentials: { user, password } }),
+    ...(token && { credentials: { token } }),
+  });
+}
+
+function allocatorOf(pawl: PawlClient, { client, name, block }: Request): BlockAllocator {
+  const id = JSON.stringify([client, name]);
+  if (!allocators.has(id)) allocators.set(id, pawl.sequences.allocator(name, { blockSize: block }));
+  return named(allocators, id);
+}
+
+const operations: Record<string, (pawl: PawlClient, request: Request, options: CallOptions) => unknown> = {
+  connect: () => undefined,
+  close: (pawl) => pawl.close(),
+  cancel: (_, { target }) => running.get(target)?.abort(),
+  async create(pawl, { name, initial, increment, max }, options) {
+    const parameters = { initial: integer(initial), increment: integer(increment), max: integer(max) };
+    await pawl.sequences.create(name, { ...options, ...parameters });
+  },
+  async next(pawl, { name, idempotency_key }, options) {
+    return { value: await pawl.sequences.next(name, { ...options, idempotencyKey: idempotency_key }) };
+  },
+  async reserve(pawl, { name, count }, options) {
+    const { first, last } = await pawl.sequences.reserve(name, count, options);
+    return { first, last };
+  },
+  async current(pawl, { name }, options) {
+    return { value: (await pawl.sequences.get(name, options)).current };
+  },
+  async allocate(pawl, request, options) {
+    const allocator = allocatorOf(pawl, request);
+    const values = [];
+    while (values.length < request.count) values.push(await allocator.next(options));
+    return { values };
+  },
+  async drain(pawl, request, options) {
+    const allocator = allocatorOf(pawl, request);
+    let value;
+    for (let i = 0; i < request.count; i++) value = await allocator.next(options);
+    return { value };
+  },
+  async get(pawl, { key }, options) {
+    const entry = await pawl.keys.get(key, options);
+    return { value: entry?.value ?? null, revision: entry?.revision ?? 0n };
+  },
+  async set(pawl, { key, value, guard, session }, options) {
+    const reply = await pawl.keys.set(key, value, { ...options, guard: guardOf(guard), session: guardOf(session) });
+    return { revision: reply.revision };
+  },
+  async delete(pawl, { key }, options) {
+    await pawl.keys.delete(key, options);
+  },
+  async increment(pawl, { key, delta }, options) {
+    return { value: await pawl.keys.increment(key, BigInt(delta), options) };
+  },
+  async scan(pawl, { prefix, page }, options) {
+    const items = [];
+    for await (const { key, value } of pawl.keys.scan({ ...options, prefix, pageSize: page })) items.push([key, value]);
+    return { items };
+  },
+  async swap(pawl, { key, expected, value }, options) {
+    const txn = { if: [{ key: { key, value: expected } }], then: [{ set: { key, value } }], else: [{ get: { key } }] };
+    return { swapped: !(await pawl.txn(txn, options)).tookElse };
+  },
+  transfer(pawl, { from, to, pause_ms }, options) {
+    let runs = 0;
+    return pawl.transaction(async (tx) => {
+      runs++;
+      const read = async (key: string) => BigInt(text((await tx.get(key))?.value) ?? 0);
+      const [source, target] = await Promise.all([read(from), read(to)]);
+      if (pause_ms) await sleep(pause_ms);
+      await Promise.all([tx.set(from, String(source - 1n)), tx.set(to, String(target + 1n))]);
+      return { value: target + 1n, runs: String(runs) };
+    }, options);
+  },
+  async script(pawl, { source, keys, args }, options) {
+    return { value: await pawl.runScript(source, { ...options, keys, args }) };
+  },
+  async lock(pawl, { id, handle, name, lease_ms: leaseMs, wait_ms }, options) {
+    const lock = wait_ms
+      ? await pawl.locks.acquire(name, { ...options, leaseMs, timeoutMs: wait_ms })
+      : await pawl.locks.tryAcquire(name, { ...options, leaseMs });
+    if (!lock) throw new PawlError("LOCK_HELD", "tryAcquire returned nothing");
+    locks.set(handle, lock);
+    lock.signal.addEventListener("abort", () => {
+      if (hasCode(lock.signal.reason, "FENCED")) write({ id, event: { lost: true } });
+    });
+    return { token: lock.token };
+  },
+  unlock: (_, { handle }) => named(locks, handle)[Symbol.asyncDispose](),
+  async watch(pawl, { id, prefix, after }, options) {
+    const watch = await pawl.keys.watch({ ...options, prefix, fromRevision: BigInt(after) + 1n });
+    for await (const { entry, deleted } of watch) {
+      write({ id, event: { key: entry?.key, value: deleted ? null : entry?.value, revision: entry?.revision } });
+    }
+  },
+};
+
+async function serve(request: Request): Promise<void> {
+  const { id, op, client } = request;
+  const controller = new AbortController();
+  running.set(id, controller);
+  try {
+    const operation = operations[op];
+    if (!operation) throw new Error(`unknown operation ${op}`);
+    if (op === "connect") clients.set(client, connect(request));
+    const options = { signal: controller.signal, timeoutMs: request.timeout_ms };
+    write({ id, ok: (await operation(named(clients, client), request, options)) ?? {} });
+  } catch (error) {
+    const fields = error instanceof PawlError
+      ? { code: error.code, certainty: error.certainty, idempotency_key: error.idempotencyKey }
+      : { code: "DRIVER" };
+    write({ id, error: { ...fields, message: String(error) } });
+  } finally {
+    running.delete(id);
+  }
+}
+
+createInterface({ input: process.stdin })
+  .on("line", (line) => void serve(JSON.parse(line) as Request))
+  .on("close", () => process.exit());
