@@ -1,3 +1,5 @@
+import { isIP } from "node:net";
+import { checkServerIdentity } from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import { amend, checkArgument, fromStatus, PawlError } from "./errors.js";
 import type { Bytes } from "./input.js";
@@ -7,7 +9,10 @@ import type { Scope } from "./scope.js";
 const { IDLE, CONNECTING, READY, SHUTDOWN } = grpc.connectivityState;
 const unchanged = (bytes: Buffer) => bytes;
 
-function channelCredentials({ tls }: ClientOptions): grpc.ChannelCredentials {
+/** gRPC always sends a TLS server name, and Node.js objects to an IP address there. The address is still verified. */
+const NO_SERVER_NAME = "pawl.invalid";
+
+function channelCredentials(host: string, { tls }: ClientOptions): grpc.ChannelCredentials {
   if (!tls) return grpc.credentials.createInsecure();
   const pem = (content?: Bytes) => {
     if (content === undefined) return null;
@@ -16,7 +21,9 @@ function channelCredentials({ tls }: ClientOptions): grpc.ChannelCredentials {
     return buffer;
   };
   checkArgument(!tls.cert === !tls.key, "tls.cert and tls.key must be set together");
-  return grpc.credentials.createSsl(pem(tls.ca), pem(tls.key), pem(tls.cert));
+  return grpc.credentials.createSsl(pem(tls.ca), pem(tls.key), pem(tls.cert), {
+    checkServerIdentity: (name, certificate) => checkServerIdentity(name === NO_SERVER_NAME ? host : name, certificate),
+  });
 }
 
 function loginMetadata({ credentials }: ClientOptions): grpc.Metadata {
@@ -41,13 +48,15 @@ export class Endpoint {
   constructor(readonly address: string, options: ClientOptions) {
     const port = Number(/^(?:[\w.-]+|\[[\w:.%]+\]):(\d+)$/.exec(address)?.[1]);
     checkArgument(port > 0 && port < 65536, `endpoint "${address}" is not host:port`);
-    const credentials = channelCredentials(options);
+    const host = address.replace(/^\[|\]?:\d+$/g, "");
+    const credentials = channelCredentials(host, options);
     this.#metadata = loginMetadata(options);
     this.#open = () => new grpc.Client(`dns:${address}`, credentials, {
       "grpc.enable_channelz": 0,
       "grpc.max_receive_message_length": -1,
       "grpc.service_config_disable_resolution": 1,
       "grpc.use_local_subchannel_pool": 1,
+      ...(options.tls && isIP(host) !== 0 && { "grpc.ssl_target_name_override": NO_SERVER_NAME }),
       ...options.channelOptions,
       "grpc.enable_retries": 0,
     });

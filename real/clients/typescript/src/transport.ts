@@ -95,6 +95,7 @@ export class Transport {
     const first = this.#preferred;
     for (let failures = 0; !call.error; failures++) {
       const endpoint = this.#endpoints[(first + failures) % this.#endpoints.length] as Endpoint;
+      const isLastAttempt = call.remainingMs <= attemptTimeoutMs;
       try {
         using scope = new Scope(Math.ceil(Math.min(attemptTimeoutMs, call.remainingMs)), call.signal);
         return await attempt(endpoint, scope);
@@ -103,8 +104,10 @@ export class Transport {
         unknown ||= error.certainty !== "DID_NOT_HAPPEN";
         if (!RETRYABLE.includes(error.code)) throw failure(error);
         if (error.code === "TIMED_OUT") attemptTimeoutMs *= 1.5;
-        if (call.remainingMs > 1 && !call.signal.aborted) last = error;
-        this.failOver(endpoint, error);
+        // The end of a short deadline is no reason to drop a connection, or to hide an earlier error.
+        const fault = error.code === "TIMED_OUT" && isLastAttempt ? undefined : error;
+        last = fault ?? last;
+        this.failOver(endpoint, fault);
       }
       await backOff(failures);
     }
