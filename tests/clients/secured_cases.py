@@ -3,7 +3,7 @@
 import json
 
 from case import Case
-from drivers import nodes, wait_for
+from drivers import TIMEOUT_MS, nodes, wait_for
 
 PASSWORD = "corr\u00e9ct: horse"
 
@@ -31,7 +31,9 @@ class Secured(Case):
         self.key = "app/" + self.name
 
     def login(self, **options):
-        return self.connect(self.driver.endpoints(self.node.cluster), **{"ca": self.node.files["ca"], **options})
+        # A slow password check must not time out, because that makes a later refusal uncertain.
+        options = {"ca": self.node.files["ca"], "attempt_timeout_ms": TIMEOUT_MS, **options}
+        return self.connect(self.driver.endpoints(self.node.cluster), **options)
 
     def test_credentials_are_accepted(self):
         logins = [{"user": "app", "password": PASSWORD}, {"token": self.node.token},
