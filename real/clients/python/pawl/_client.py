@@ -1,0 +1,164 @@
+"""The two clients. Client runs the coroutines of AsyncClient's implementation on a background thread."""
+
+import copy
+import dataclasses
+import functools
+import inspect
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
+from typing import Any, Self, TypeVar
+
+from . import _transaction
+from ._allocator import Allocator, AsyncAllocator
+from ._blocking import Runner
+from ._caller import Caller
+from ._deadline import CancelToken
+from ._lock import AsyncLock, Claim, Lock
+from ._methods import AsyncCalls, Calls
+from ._operation import Data, Operation
+from ._transaction import AsyncTransaction, Transaction
+from ._transport import Tls, Transport, authorization
+from ._watch import AsyncWatch, Watch
+from .results import Entry, Guard
+
+T = TypeVar("T")
+
+
+class _Options:
+    def __init__(self, endpoints: str | Iterable[str], *, timeout: float = 10, attempt_timeout: float = 2,
+                 tls: Tls | None = None, user: str | None = None, password: str | None = None,
+                 token: str | None = None) -> None:
+        """Takes gRPC addresses (host:port), as a list or separated by commas, and connects at the first call.
+
+        `timeout` limits a call with all its retries. After `attempt_timeout` seconds, a call leaves a silent node.
+        """
+        self._caller = Caller(Transport(endpoints, tls, authorization(user, password, token)), timeout, attempt_timeout)
+
+    def with_options(self, *, timeout: float | None = None, idempotency_key: str | None = None,
+                     guard: Guard | None = None, cancel: CancelToken | None = None) -> Self:
+        """Returns a view of this client whose calls use these options. Closing either closes both.
+
+        An `idempotency_key` is good for one write. With a `guard`, writes raise FencedError once that lock has ended.
+        """
+        options = {"timeout": timeout, "idempotency_key": idempotency_key, "guard": guard, "cancel": cancel}
+        given: dict[str, Any] = {name: value for name, value in options.items() if value is not None}
+        view = copy.copy(self)
+        view._caller = dataclasses.replace(self._caller, **given)
+        return view
+
+
+class AsyncClient(_Options, AsyncCalls):
+    """The asyncio client. The tasks of one event loop can share it."""
+
+    async def execute(self, operation: Operation[T]) -> T:
+        return await self._caller.call(operation)
+
+    async def scan(self, prefix: Data = b"", *, start: Data = b"", end: Data = b"", space: str = "",
+                   revision: int = 0, page_size: int = 1000) -> AsyncIterator[Entry]:
+        """Yields the keys of one snapshot in byte order. The timeout applies to each page."""
+        while True:
+            page = await self.scan_page(prefix, start=start, end=end, space=space, revision=revision, limit=page_size)
+            for entry in page.entries:
+                yield entry
+            if not page.next:
+                return
+            start, revision = page.next, revision or page.revision
+
+    def watch(self, key: Data | None = None, *, prefix: Data = b"", start: Data = b"", end: Data = b"", space: str = "",
+              from_revision: int = 0, cursor: str = "", with_previous: bool = False) -> AsyncWatch:
+        """Follows a key, prefix or range, by default from now. Use the result in `async with`."""
+        return AsyncWatch(self._caller, key=key, prefix=prefix, start=start, end=end, space=space,
+                          from_revision=from_revision, cursor=cursor, with_previous=with_previous)
+
+    def lock(self, name: str, *, lease: float = 10, wait: float | None = None, owner: str = "",
+             slots: int = 1) -> AsyncLock:
+        """A lock for up to `slots` holders. `async with` waits for it: without limit, or for `wait` seconds."""
+        return AsyncLock(Claim(self._caller, name, lease, wait, owner, slots))
+
+    def allocator(self, name: str, *, block: int = 1000, create: bool = False) -> AsyncAllocator:
+        """An allocator that reserves `block` values of a sequence at a time."""
+        return AsyncAllocator(self._caller, name, block, create)
+
+    async def transaction(self, function: Callable[[AsyncTransaction], Awaitable[T]]) -> T:
+        """Runs `function`, commits, and returns its result. A conflict runs it again; an exception rolls back."""
+        runs = _transaction.runs(self._caller)
+        while True:
+            transaction = next(runs)
+            try:
+                await transaction._begin()
+                result = await function(transaction)
+                await transaction._commit()
+                return result
+            except BaseException as cause:
+                if not await transaction._abort(cause):
+                    raise
+
+    async def close(self) -> None:
+        """Cancels calls and watches, releases locks, and disconnects."""
+        await self._caller.close()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+
+class Client(_Options, Calls):
+    """The synchronous client. Threads can share it."""
+
+    @functools.cached_property
+    def _run(self) -> Runner:
+        return Runner(self._caller.pid)
+
+    def execute(self, operation: Operation[T]) -> T:
+        return self._run(self._caller.call(operation))
+
+    def scan(self, prefix: Data = b"", *, start: Data = b"", end: Data = b"", space: str = "", revision: int = 0,
+             page_size: int = 1000) -> Iterator[Entry]:
+        """Yields the keys of one snapshot in byte order. The timeout applies to each page."""
+        while True:
+            page = self.scan_page(prefix, start=start, end=end, space=space, revision=revision, limit=page_size)
+            yield from page.entries
+            if not page.next:
+                return
+            start, revision = page.next, revision or page.revision
+
+    def watch(self, key: Data | None = None, *, prefix: Data = b"", start: Data = b"", end: Data = b"", space: str = "",
+              from_revision: int = 0, cursor: str = "", with_previous: bool = False) -> Watch:
+        """Follows a key, prefix or range, by default from now. Use the result in `with`."""
+        return Watch(AsyncWatch(self._caller, key=key, prefix=prefix, start=start, end=end, space=space,
+                                from_revision=from_revision, cursor=cursor, with_previous=with_previous), self._run)
+
+    def lock(self, name: str, *, lease: float = 10, wait: float | None = None, owner: str = "", slots: int = 1) -> Lock:
+        """A lock for up to `slots` holders. `with` waits for it: without limit, or for `wait` seconds."""
+        return Lock(Claim(self._caller, name, lease, wait, owner, slots), self._run)
+
+    def allocator(self, name: str, *, block: int = 1000, create: bool = False) -> Allocator:
+        """An allocator that reserves `block` values of a sequence at a time."""
+        return Allocator(AsyncAllocator(self._caller, name, block, create), self._run)
+
+    def transaction(self, function: Callable[[Transaction], T]) -> T:
+        """Runs `function`, commits, and returns its result. A conflict runs it again; an exception rolls back."""
+        if inspect.iscoroutinefunction(function):
+            raise TypeError("an async function needs AsyncClient.transaction")
+        runs = _transaction.runs(self._caller)
+        while True:
+            transaction = next(runs)
+            try:
+                self._run(transaction._begin())
+                result = function(Transaction(transaction, self._run))
+                self._run(transaction._commit())
+                return result
+            except BaseException as cause:
+                if not self._run(transaction._abort(cause)):
+                    raise
+
+    def close(self) -> None:
+        """Cancels calls and watches, releases locks, and disconnects."""
+        self._run(self._caller.close())
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()

@@ -1,0 +1,232 @@
+"""Scoped locks that renew their lease."""
+
+import asyncio
+import contextlib
+import math
+import threading
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Self
+
+from ._blocking import Runner
+from ._caller import Caller
+from ._deadline import CancelToken, Deadline, now
+from ._operation import milliseconds, raw
+from .errors import AlreadyDoneError, FencedError, LockHeldError, NotAppliedError, OutcomeUnknownError, PawlError
+from .results import Guard
+
+_QUEUE_SECONDS_MAX = 86400
+_POLL_SECONDS = 1
+_RELEASE_SECONDS = 5
+# The loss is signalled after this part of the lease, which leaves the holder time to stop.
+_TRUSTED_PART = 0.8
+
+
+class Claim:
+    """One task takes the claim from the wait queue to its release, so no cancellation can leave it behind."""
+
+    def __init__(self, caller: Caller, name: str, lease: float, wait: float | None, owner: str, slots: int) -> None:
+        if wait is not None and not wait >= 0:
+            raise ValueError(f"wait must be None or at least 0, not {wait}")
+        self.name = name
+        self.token = 0
+        self.held_until = -math.inf
+        self._caller = caller
+        self._lease = lease
+        self._lease_ms = milliseconds("lease", lease)
+        self._wait = math.inf if wait is None else wait
+        self._acquire = raw("Locks/Acquire", name=name, owner=owner, lease_ms=self._lease_ms, holders_max=slots,
+                            wait_ms=math.ceil(min(self._wait, _QUEUE_SECONDS_MAX) * 1000))
+        self._unanswered: Caller | None = None
+        self._stop = CancelToken()
+        self._task: asyncio.Task[None] | None = None
+
+    async def acquire(self, signal_loss: Callable[[], None]) -> None:
+        if self._task:
+            raise RuntimeError("a lock object can be acquired only once; call lock() again")
+        outcome: asyncio.Future[Exception | None] = asyncio.Future()
+        self._task = self._caller.spawn(self._live(outcome, signal_loss))
+        try:
+            if error := await asyncio.shield(outcome):
+                raise error
+        except BaseException:
+            self._stop.cancel()
+            # If the cluster does not respond, the task goes on leaving the queue in the background.
+            await asyncio.wait([self._task], timeout=0.5)
+            raise
+
+    async def release(self) -> None:
+        if self._task:
+            self._stop.cancel()
+            await asyncio.shield(self._task)
+
+    async def _live(self, outcome: asyncio.Future[Exception | None], signal_loss: Callable[[], None]) -> None:
+        try:
+            renewed = await self._obtain()
+        except Exception as error:
+            outcome.set_result(error)
+        else:
+            outcome.set_result(None)
+            try:
+                with contextlib.suppress(PawlError):
+                    await self._keep(renewed)
+            finally:
+                if not self._stop.cancelled or now() >= self.held_until:
+                    signal_loss()
+                self.held_until = -math.inf
+        finally:
+            with contextlib.suppress(PawlError):
+                await self._leave()
+
+    def _deadline(self, seconds: float) -> Deadline:
+        return Deadline(seconds, self._stop, self._caller.cancel, self._caller.closed)
+
+    async def _obtain(self) -> float:
+        """Returns the time from which the lease counts."""
+        wait, caller = self._deadline(self._wait), self._caller
+        while True:
+            sent = now()
+            granted = await self._join(caller.keyed(), self._deadline(caller.timeout))
+            # The application's own key may replay a grant of any age.
+            if granted and caller.idempotency_key is None and now() - sent < self._lease / 3:
+                return sent
+            try:
+                return await self._confirm(granted, wait)
+            except FencedError:
+                if wait.over and not granted:
+                    raise self._wait_over() from None
+                if wait.over:
+                    raise
+            caller = replace(caller, idempotency_key=None)
+
+    async def _join(self, caller: Caller, deadline: Deadline) -> bool:
+        """Gets a token. Returns false if it is known to be queued."""
+        self.token, self._unanswered = 0, None
+        try:
+            reply = await caller.call(self._acquire, deadline)
+        except AlreadyDoneError as done:
+            self.token = done.revision
+            return self._wait == 0
+        except (OutcomeUnknownError, asyncio.CancelledError):
+            self._unanswered = caller
+            raise
+        self.token = reply.lock.token
+        return not reply.in_line
+
+    async def _confirm(self, granted: bool, wait: Deadline) -> float:
+        """Waits for the grant, then renews, because the lease began at an unknown time."""
+        poller = replace(self._caller, attempt_timeout=self._caller.attempt_timeout + _POLL_SECONDS)
+        while not granted:
+            try:
+                granted = not (await poller.call(raw("Locks/Await", name=self.name, token=self.token), wait)).in_line
+            except NotAppliedError as error:
+                if error.code == "TIMED_OUT":
+                    raise self._wait_over() from None
+                raise
+        deadline = self._deadline(self._caller.timeout)
+        while True:
+            sent = await self._renew(deadline)
+            if now() - sent < self._lease / 2:
+                return sent
+
+    def _wait_over(self) -> PawlError:
+        return LockHeldError("LOCK_HELD", f"{self.name} was not granted within {self._wait:g} s")
+
+    async def _renew(self, deadline: Deadline) -> float:
+        """A renewal is safe to repeat, and without a key it rarely needs a log write."""
+        sent = now()
+        caller = replace(self._caller, attempt_timeout=min(self._caller.attempt_timeout, self._lease / 5))
+        await caller.call(raw("Locks/Renew", name=self.name, token=self.token, lease_ms=self._lease_ms), deadline,
+                          keyed=False)
+        return sent
+
+    async def _keep(self, renewed: float) -> None:
+        while True:
+            self.held_until = renewed + self._lease * _TRUSTED_PART
+            deadline = Deadline(self.held_until - now(), self._stop, self._caller.closed)
+            await deadline.wait(renewed + self._lease / 4 - now())
+            renewed = await self._renew(deadline)
+            if deadline.over:
+                return
+
+    async def _leave(self) -> None:
+        # Closing the client does not stop this. If it fails, the claim expires.
+        deadline = Deadline(_RELEASE_SECONDS)
+        attempt_timeout = min(self._caller.attempt_timeout, _RELEASE_SECONDS / 3)
+        if self._unanswered:
+            await self._join(replace(self._unanswered, attempt_timeout=attempt_timeout), deadline)
+        if self.token:
+            caller = replace(self._caller, idempotency_key=None, guard=None, attempt_timeout=attempt_timeout)
+            await caller.call(raw("Locks/Release", name=self.name, token=self.token), deadline)
+
+
+class _LockState:
+    _claim: Claim
+
+    @property
+    def token(self) -> int:
+        """The fencing token, larger than that of every earlier grant."""
+        if not self._claim.token:
+            raise RuntimeError("the lock has not been acquired")
+        return self._claim.token
+
+    @property
+    def guard(self) -> Guard:
+        """For `with_options(guard=...)` and `set(session=...)`."""
+        return Guard(self._claim.name, self.token)
+
+    @property
+    def held(self) -> bool:
+        """Whether the lease is still good. This reads the clock, so it is right even directly after a pause."""
+        return now() < self._claim.held_until
+
+
+class AsyncLock(_LockState):
+    """A lock for `async with`. The event `lost` is set before the lease ends, if renewal fails."""
+
+    def __init__(self, claim: Claim) -> None:
+        self._claim = claim
+        self.lost = asyncio.Event()
+
+    async def acquire(self) -> Self:
+        """Waits for the lock, and starts renewing it."""
+        await self._claim.acquire(self.lost.set)
+        return self
+
+    async def release(self) -> None:
+        """Releases the lock. If the cluster does not respond in five seconds, the lease expires instead."""
+        await self._claim.release()
+
+    async def __aenter__(self) -> Self:
+        return await self.acquire()
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.release()
+
+
+class Lock(_LockState):
+    """A lock for `with`. The event `lost` is set before the lease ends, if renewal fails."""
+
+    def __init__(self, claim: Claim, run: Runner) -> None:
+        self._claim = claim
+        self._run = run
+        self.lost = threading.Event()
+
+    def acquire(self) -> Self:
+        """Waits for the lock, and starts renewing it."""
+        try:
+            self._run(self._claim.acquire(self.lost.set))
+        except KeyboardInterrupt:
+            self.release()
+            raise
+        return self
+
+    def release(self) -> None:
+        """Releases the lock. If the cluster does not respond in five seconds, the lease expires instead."""
+        self._run(self._claim.release())
+
+    def __enter__(self) -> Self:
+        return self.acquire()
+
+    def __exit__(self, *_: object) -> None:
+        self.release()

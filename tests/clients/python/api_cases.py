@@ -1,0 +1,124 @@
+"""What the guide and the conformance suite do not reach. package_test.py runs this with an endpoint."""
+
+import asyncio
+import os
+import pickle
+import sys
+import threading
+import unittest
+
+import pawl
+from pawl import conditions, ops
+
+ENDPOINT = sys.argv.pop(1)
+
+
+class ClientTest(unittest.TestCase):
+    def setUp(self):
+        self.client = self.enterContext(pawl.Client(ENDPOINT, timeout=60))
+
+    def test_clients_have_every_operation(self):
+        names = {name for name, value in vars(ops).items()
+                 if getattr(value, "__module__", "") == ops.__name__ and name[0] != "_"}
+        self.assertLess(names, set(dir(pawl.Client)))
+        self.assertLess(names, set(dir(pawl.AsyncClient)))
+
+    def test_sequences(self):
+        client = self.client
+        self.assertIsNone(client.create_sequence("s/down", increment=-2, min=-10).max)
+        self.assertEqual(list(client.reserve("s/down", 2)), [-2, -4])
+        client.alter_sequence("s/down", restart=-8)
+        ids = client.allocator("s/down")
+        self.assertEqual([ids.next(), ids.next()], [-8, -10])
+        self.assertRaises(pawl.ExhaustedError, ids.next)
+        self.assertEqual([found.current for found in client.list_sequences("s/")], [-10])
+        client.delete_sequence("s/down")
+        self.assertEqual(client.txn(then=[ops.get_sequence("s/down")]).results, [None])
+        self.assertRaises(pawl.NotFoundError, client.transaction, lambda tx: tx.get_sequence("s/down"))
+
+    def test_keys_and_history(self):
+        client = self.client
+        first = client.set(b"k\xff", b"\0", space="keys").revision
+        self.assertEqual(client.append(b"k\xff", "é", space="keys").size, 3)
+        self.assertEqual(client.get(b"k\xff", space="keys", revision=first).value, b"\0")
+        for ttl in (3600, None):
+            client.extend(b"k\xff", ttl, space="keys")
+            self.assertEqual(bool(client.get(b"k\xff", space="keys").ttl_ms), bool(ttl))
+        self.assertEqual(client.delete_range("k", space="keys"), 1)
+        client.compact("keys", client.get_space("keys").revision)
+        with self.assertRaises(pawl.CompactedError) as caught, client.watch(space="keys", from_revision=first) as watch:
+            next(watch)
+        self.assertGreater(pickle.loads(pickle.dumps(caught.exception)).revision, first)
+
+    def test_empty_else_branch(self):
+        false = [conditions.sequence("missing", "incarnation", ">", 0)]
+        self.assertTrue(self.client.txn(when=false, then=[ops.get("a")], otherwise=[]).took_else)
+        self.assertRaises(pawl.ConflictError, self.client.txn, when=false, then=[ops.get("a")])
+
+    def test_foreign_conflict_rolls_back_without_a_rerun(self):
+        runs = []
+
+        def function(transaction):
+            runs.append(transaction)
+            transaction.set("rolled-back", "1")
+            raise pawl.ConflictError("CONFLICT", "of another call")
+
+        self.assertRaises(pawl.ConflictError, self.client.transaction, function)
+        self.assertEqual((len(runs), self.client.exists("rolled-back")), (1, False))
+        self.assertRaises(RuntimeError, runs[0].set, "late", "1")
+
+    def test_watch_resumes_from_its_cursor_and_closes_from_another_thread(self):
+        with self.client.watch("w") as watch:
+            self.client.set("w", "1")
+            next(watch)
+        self.client.set("w", "2")
+        with self.client.watch("w", cursor=watch.cursor, with_previous=True) as watch:
+            self.assertEqual(next(watch).previous.value, b"1")
+            threading.Timer(0.05, watch.close).start()
+            self.assertEqual(list(watch), [])
+
+    def test_close_releases_locks(self):
+        with pawl.Client(ENDPOINT) as other:
+            lock = other.lock("closing", lease=600, owner="me").acquire()
+            self.assertEqual((lock.held, self.client.get_lock("closing").owner), (True, "me"))
+        self.assertEqual((lock.held, lock.lost.is_set()), (False, True))
+        self.assertRaises(pawl.NotFoundError, self.client.get_lock, "closing")
+        self.assertRaisesRegex(pawl.NotAppliedError, "closed", other.get, "a")
+
+    def test_cancelled_watch_read_loses_no_event(self):
+        async def run():
+            async with pawl.AsyncClient(ENDPOINT) as client, client.watch("polled") as watch:
+                with self.assertRaises(TimeoutError):
+                    await asyncio.wait_for(anext(watch), 0.05)
+                await client.set("polled", "1")
+                return await anext(watch)
+
+        self.assertEqual(asyncio.run(run()).entry.value, b"1")
+
+    def test_forked_child_repeats_no_id(self):
+        ids = self.client.allocator("forked", create=True)
+        ids.next()
+        if (child := os.fork()) == 0:
+            try:
+                ids.next()
+            except RuntimeError:
+                os._exit(0)
+            finally:
+                os._exit(1)
+        self.assertEqual((os.waitpid(child, 0)[1], ids.next()), (0, 2))
+
+    def test_bad_arguments(self):
+        client = self.client
+        for endpoints in ([], "", f"http://{ENDPOINT}"):
+            self.assertRaises(ValueError, pawl.Client, endpoints)
+        self.assertRaises(ValueError, pawl.Client, ENDPOINT, user="alone")
+        self.assertRaises(ValueError, client.set, "a", "1", ttl=0)
+        self.assertRaises(ValueError, client.reserve, "a", 2**63)
+        self.assertRaises(ValueError, client.txn, then=[ops.get_lock("a")])
+        self.assertRaises(TypeError, client.set, "a", None)
+        self.assertRaises(TypeError, client.delete_range, None, end="a")
+        self.assertRaises(TypeError, client.run_script, "return 1", keys="abc")
+        self.assertRaisesRegex(pawl.NotAppliedError, "INVALID_ARGUMENT", client.set, "a", bytes(9 << 20))
+
+
+unittest.main()

@@ -1,0 +1,183 @@
+"""Turns the conformance suite's requests into calls of Client or, with --asyncio, AsyncClient."""
+
+import asyncio
+import concurrent.futures
+import json
+import os
+import sys
+import time
+import traceback
+
+import pawl
+from pawl import conditions, ops
+
+ASYNC = "--asyncio" in sys.argv
+clients, allocators, locks, cancels, tasks = {}, {}, {}, {}, set()
+
+
+def send(request, **fields):
+    print(json.dumps({"id": request["id"], **fields}), flush=True)
+
+
+def spawn(work):
+    task = asyncio.create_task(work)
+    tasks.add(task)
+    task.add_done_callback(tasks.discard)
+    return task
+
+
+async def call(function, *args, **kwargs):
+    return await (function(*args, **kwargs) if ASYNC else asyncio.to_thread(function, *args, **kwargs))
+
+
+async def each(iterator):
+    while (item := await call(anext if ASYNC else next, iterator, None)) is not None:
+        yield item
+
+
+def text(value):
+    if isinstance(value, list):
+        return [text(item) for item in value]
+    return value.decode() if isinstance(value, bytes) else None if value is None else str(value)
+
+
+def connect(request):
+    options = {name: request.get(name) for name in ("user", "password", "token")}
+    if "attempt_timeout_ms" in request:
+        options["attempt_timeout"] = request["attempt_timeout_ms"] / 1000
+    if "ca" in request:
+        options["tls"] = pawl.Tls(request["ca"], request.get("cert"), request.get("cert_key"))
+    clients[request["client"]] = (pawl.AsyncClient if ASYNC else pawl.Client)(request["endpoints"], **options)
+
+
+async def transfer(client, request):
+    runs, keys, pause = [], (request["from"], request["to"]), request.get("pause_ms", 0) / 1000
+
+    def moved(entries):
+        return [str((int(entry.value) if entry else 0) + delta) for entry, delta in zip(entries, (-1, 1))]
+
+    def blocking(transaction):
+        runs.append(transaction)
+        values = moved([transaction.get(key) for key in keys])
+        time.sleep(pause)
+        for key, value in zip(keys, values):
+            transaction.set(key, value)
+        return values[1]
+
+    async def awaitable(transaction):
+        runs.append(transaction)
+        values = moved(await asyncio.gather(*map(transaction.get, keys)))
+        await asyncio.sleep(pause)
+        await asyncio.gather(*map(transaction.set, keys, values))
+        return values[1]
+
+    return {"value": await call(client.transaction, awaitable if ASYNC else blocking), "runs": str(len(runs))}
+
+
+async def allocate(client, request):
+    key = clients[request["client"]], request["name"]
+    if key not in allocators:
+        allocators[key] = client.allocator(request["name"], block=request["block"])
+    if ASYNC:
+        return [await allocators[key].next() for _ in range(request["count"])]
+    return await call(lambda: [allocators[key].next() for _ in range(request["count"])])
+
+
+async def report_loss(lock, request):
+    await call(lock.lost.wait)
+    send(request, event={"lost": True})
+
+
+async def watch(client, request):
+    changes = client.watch(prefix=request["prefix"], from_revision=int(request["after"]) + 1)
+    try:
+        async for event in each(changes):
+            send(request, event={"key": text(event.entry.key), "revision": text(event.entry.revision),
+                                 "value": None if event.deleted else text(event.entry.value)})
+    finally:
+        await call(changes.close)
+
+
+async def perform(request, cancel):
+    if request["op"] == "connect":
+        return connect(request)
+    guard, session = (locks[request[name]].guard if name in request else None for name in ("guard", "session"))
+    client = clients[request["client"]].with_options(
+        timeout=request["timeout_ms"] / 1000 if "timeout_ms" in request else None,
+        idempotency_key=request.get("idempotency_key"), guard=guard, cancel=cancel)
+    name, key = request.get("name"), request.get("key")
+    match request["op"]:
+        case "close":
+            await call(client.close)
+        case "cancel":
+            if request["target"] in cancels:
+                cancels[request["target"]].cancel()
+        case "create":
+            await call(client.create_sequence, name,
+                       **{field: int(request[field]) for field in ("initial", "increment", "max") if field in request})
+        case "next":
+            return {"value": text(await call(client.next, name))}
+        case "reserve":
+            values = await call(client.reserve, name, request["count"])
+            return {"first": text(values[0]), "last": text(values[-1])}
+        case "current":
+            return {"value": text((await call(client.get_sequence, name)).current)}
+        case "allocate":
+            return {"values": text(await allocate(client, request))}
+        case "get":
+            entry = await call(client.get, key)
+            return {"value": entry and text(entry.value), "revision": text(entry.revision if entry else 0)}
+        case "set":
+            return {"revision": text((await call(client.set, key, request["value"], session=session)).revision)}
+        case "delete":
+            await call(client.delete, key)
+        case "increment":
+            return {"value": text(await call(client.increment, key, int(request["delta"])))}
+        case "scan":
+            entries = client.scan(request["prefix"], page_size=request["page"])
+            return {"items": [text([entry.key, entry.value]) async for entry in each(entries)]}
+        case "swap":
+            result = await call(client.txn, when=[conditions.value(key, "==", request["expected"])],
+                                then=[ops.set(key, request["value"])], otherwise=[ops.get(key)])
+            return {"swapped": not result.took_else}
+        case "transfer":
+            return await transfer(client, request)
+        case "script":
+            return {"value": text(await call(client.run_script, request["source"], request["keys"], request["args"]))}
+        case "lock":
+            lock = client.lock(name, lease=request["lease_ms"] / 1000, wait=request["wait_ms"] / 1000)
+            locks[request["handle"]] = await call(lock.acquire)
+            spawn(report_loss(lock, request))
+            return {"token": text(lock.token)}
+        case "unlock":
+            await call(locks[request["handle"]].release)
+        case "watch":
+            await watch(client, request)
+        case unknown:
+            raise ValueError(f"unknown op {unknown}")
+
+
+async def respond(request):
+    token = pawl.CancelToken()
+    cancels[request["id"]] = asyncio.current_task() if ASYNC else token
+    try:
+        send(request, ok=await perform(request, token) or {})
+    except pawl.PawlError as error:
+        send(request, error={"code": error.code, "certainty": error.certainty.name, "message": str(error),
+                             "idempotency_key": error.idempotency_key})
+    except asyncio.CancelledError:
+        send(request, error={"code": "CANCELLED"})
+    except Exception:
+        send(request, error={"code": "DRIVER", "message": traceback.format_exc()})
+    finally:
+        del cancels[request["id"]]
+
+
+async def main():
+    asyncio.get_running_loop().set_default_executor(concurrent.futures.ThreadPoolExecutor(10_000))
+    while line := await asyncio.to_thread(sys.stdin.buffer.readline):
+        spawn(respond(json.loads(line)))
+    os._exit(0)
+
+
+asyncio.run(main())
