@@ -1,8 +1,9 @@
-"""What the guide and the conformance suite do not reach. package_test.py runs this with an endpoint."""
+"""What the guide and the conformance suite do not reach. package_test.py runs this with an endpoint and a free port."""
 
 import asyncio
 import os
 import pickle
+import socket
 import sys
 import threading
 import unittest
@@ -10,7 +11,7 @@ import unittest
 import pawl
 from pawl import conditions, ops
 
-ENDPOINT = sys.argv.pop(1)
+ENDPOINT, FREE_PORT = sys.argv.pop(1), int(sys.argv.pop(1))
 
 
 class ClientTest(unittest.TestCase):
@@ -106,6 +107,11 @@ class ClientTest(unittest.TestCase):
             finally:
                 os._exit(1)
         self.assertEqual((os.waitpid(child, 0)[1], ids.next()), (0, 2))
+
+    def test_timeout_while_connecting_did_not_happen(self):
+        with socket.create_server(("127.0.0.1", FREE_PORT)):
+            with pawl.Client(f"127.0.0.1:{FREE_PORT}", timeout=0.1) as client:
+                self.assertRaises(pawl.NotAppliedError, client.next, "a")
 
     def test_bad_arguments(self):
         client = self.client

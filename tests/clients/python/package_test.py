@@ -11,7 +11,7 @@ import unittest
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1] / "real" / "clients"))
 
-from fixture import ROOT, ClusterTest  # noqa: E402
+from fixture import ROOT, ClusterTest, nodes  # noqa: E402
 
 # Another interpreter tests other releases of grpcio and protobuf.
 PYTHON = os.environ.get("PAWL_CLIENT_PYTHON", sys.executable)
@@ -43,7 +43,8 @@ class PackageTest(ClusterTest):
             (project / "guide.py").write_text("\n".join(examples).replace("localhost:7420", endpoint))
             self.run_in(project, PYTHON, "guide.py")
         with self.subTest("API"):
-            self.run_in(project, PYTHON, shutil.copy(HERE / "api_cases.py", project), endpoint)
+            cases = shutil.copy(HERE / "api_cases.py", project)
+            self.run_in(project, PYTHON, cases, endpoint, str(nodes.free_ports(1)[0]))
 
 
 if __name__ == "__main__":

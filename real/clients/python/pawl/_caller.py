@@ -90,7 +90,7 @@ class Caller:
             # If every node was too slow, the request itself needs more time.
             timeout = self.attempt_timeout * (1 + slow_attempts // len(self.transport.endpoints))
             try:
-                return await connection.call(method, request, min(timeout, deadline.left), deadline)
+                return await connection.call(method, request, timeout, deadline, writes=key is not None)
             except PawlError as error:
                 last = error
             if key is not None and (last.certainty is Certainty.MAY_HAVE_HAPPENED or last.code == "KEY_EXPIRED"):

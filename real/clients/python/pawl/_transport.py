@@ -22,7 +22,7 @@ _CHANNEL_OPTIONS = [("grpc.use_local_subchannel_pool", 1), ("grpc.enable_retries
 _NOT_SENT = ("failed to connect to all addresses", "DNS resolution failed", "errors resolving")
 _BARE_CODES = {"DEADLINE_EXCEEDED": "TIMED_OUT", "UNIMPLEMENTED": "UNSUPPORTED", "RESOURCE_EXHAUSTED": "OVERLOADED",
                "UNAUTHENTICATED": "UNAUTHENTICATED", "PERMISSION_DENIED": "PERMISSION_DENIED",
-               "INVALID_ARGUMENT": "INVALID_ARGUMENT"}
+               "INVALID_ARGUMENT": "INVALID_ARGUMENT", "NOT_FOUND": "UNKNOWN"}
 
 
 @dataclass(frozen=True)
@@ -78,15 +78,36 @@ class Connection:
                          else grpc.insecure_channel(endpoint, _CHANNEL_OPTIONS))
         self._metadata = metadata
         self._users = 1
+        self._responded = False
 
     def release(self) -> None:
         self._users -= 1
         if not self._users:
             self._channel.close()
 
-    async def call(self, method: str, request: bytes, timeout: float, deadline: Deadline) -> Any:
-        call = self._channel.unary_unary(f"/pawl.v1.{method}").future(request, timeout, self._metadata)
+    async def call(self, method: str, request: bytes, timeout: float, deadline: Deadline, *, writes: bool) -> Any:
         self._users += 1
+        try:
+            if writes and not self._responded:
+                await self._probe(timeout, deadline)
+            reply = await self._send(f"/pawl.v1.{method}", request, self._metadata, timeout, deadline)
+            return _wire.method_classes(method)[1].FromString(reply)
+        finally:
+            self.release()
+
+    async def _probe(self, timeout: float, deadline: Deadline) -> None:
+        """Connects before a write is sent, so that a timeout while connecting leaves no unknown outcome."""
+        try:
+            await self._send("/grpc.health.v1.Health/Check", b"", [], timeout, deadline)
+        except PawlError as error:
+            if error.code in ("UNREACHABLE", "TIMED_OUT", "CANCELLED"):
+                raise PawlError(error.code, error.detail) from None
+
+    async def _send(self, path: str, request: bytes, metadata: list[tuple[str, str]], timeout: float,
+                    deadline: Deadline) -> Any:
+        if deadline.over:
+            raise deadline.error()
+        call = self._channel.unary_unary(path).future(request, min(timeout, deadline.left), metadata)
         try:
             done: asyncio.Future[None] = asyncio.Future()
             call.add_done_callback(lambda _: resolve(done))
@@ -96,10 +117,10 @@ class Connection:
                 raise PawlError(error.code, error.detail, Certainty.MAY_HAVE_HAPPENED)
             if call.code() != grpc.StatusCode.OK:
                 raise _failure(call)
-            return _wire.method_classes(method)[1].FromString(call.result())
+            self._responded = True
+            return call.result()
         finally:
             call.cancel()
-            self.release()
 
     def stream(self, method: str, request: bytes) -> "Stream":
         start = self._channel.unary_stream(f"/pawl.v1.{method}",
