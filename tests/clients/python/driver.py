@@ -1,6 +1,7 @@
 """Turns the conformance suite's requests into calls of Client or, with --asyncio, AsyncClient."""
 
 import asyncio
+import collections
 import concurrent.futures
 import json
 import os
@@ -74,13 +75,18 @@ async def transfer(client, request):
     return {"value": await call(client.transaction, awaitable if ASYNC else blocking), "runs": str(len(runs))}
 
 
-async def allocate(client, request):
+async def allocate(client, request, keep=None):
+    """Takes the IDs, and returns all of them or the last `keep`."""
     key = clients[request["client"]], request["name"]
     if key not in allocators:
         allocators[key] = client.allocator(request["name"], block=request["block"])
+    allocator, values = allocators[key], collections.deque(maxlen=keep)
     if ASYNC:
-        return [await allocators[key].next() for _ in range(request["count"])]
-    return await call(lambda: [allocators[key].next() for _ in range(request["count"])])
+        for _ in range(request["count"]):
+            values.append(await allocator.next())
+    else:
+        await call(values.extend, (allocator.next() for _ in range(request["count"])))
+    return list(values)
 
 
 async def report_loss(lock, request):
@@ -124,6 +130,8 @@ async def perform(request, cancel):
             return {"value": text((await call(client.get_sequence, name)).current)}
         case "allocate":
             return {"values": text(await allocate(client, request))}
+        case "drain":
+            return {"value": text(*await allocate(client, request, keep=1))}
         case "get":
             entry = await call(client.get, key)
             return {"value": entry and text(entry.value), "revision": text(entry.revision if entry else 0)}
