@@ -1,0 +1,86 @@
+using System.Runtime.CompilerServices;
+
+namespace Pawl.Client;
+
+/// <summary>Selects the changes that a watch reports.</summary>
+public sealed record WatchKeys
+{
+    /// <summary>A named space; null for the default space.</summary>
+    public string? Space { get; init; }
+
+    /// <summary>One key, instead of a prefix or range.</summary>
+    public PawlBytes? Key { get; init; }
+
+    /// <summary>Only keys that begin with this.</summary>
+    public PawlBytes? Prefix { get; init; }
+
+    /// <summary>Only keys from this one on.</summary>
+    public PawlBytes? Start { get; init; }
+
+    /// <summary>Only keys before this one.</summary>
+    public PawlBytes? End { get; init; }
+
+    /// <summary>Begins with the changes at this revision; 0 means when the enumeration has connected.</summary>
+    public ulong FromRevision { get; init; }
+
+    /// <summary>Resumes after the batch that had this cursor.</summary>
+    public string? Cursor { get; init; }
+
+    /// <summary>Includes each key's previous entry.</summary>
+    public bool WithPrevious { get; init; }
+}
+
+public sealed partial class PawlClient
+{
+    /// <summary>An idle watch reports progress about every 5 s.</summary>
+    private static readonly TimeSpan WatchSilence = TimeSpan.FromSeconds(6);
+
+    /// <summary>
+    /// Streams changes until canceled. The timeout applies to the start; after that, the watch resumes on any node
+    /// for as long as it takes. Throws Compacted if its position has left the history.
+    /// </summary>
+    public async IAsyncEnumerable<PawlEvent> Watch(WatchKeys keys,
+        PawlCallOptions options = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        await foreach (var batch in WatchBatches(keys, options, cancellationToken).ConfigureAwait(false))
+            foreach (var change in batch.Events) yield return change;
+    }
+
+    /// <summary>Like <see cref="Watch"/>, with cursors. The first batch is empty and confirms the start.</summary>
+    public async IAsyncEnumerable<PawlWatchBatch> WatchBatches(WatchKeys keys,
+        PawlCallOptions options = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        while (true)
+        {
+            using var reader = await Retry(new("GET", "watch"), keys, options, EventReader.Open, cancellationToken)
+                .ConfigureAwait(false);
+            do
+            {
+                var batch = reader.Current.As<PawlWatchBatch>();
+                keys = keys with { Cursor = batch.Cursor };
+                yield return batch;
+            } while (await TryAdvance(reader, cancellationToken).ConfigureAwait(false));
+            transport.FailOver(reader.Node);
+            options = options with { Timeout = Timeout.InfiniteTimeSpan };
+            await Task.Delay(Backoff(int.MaxValue), cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Returns false if the watch has to resume on another node.</summary>
+    private async Task<bool> TryAdvance(EventReader reader, CancellationToken cancel)
+    {
+        using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancel, Closed);
+        silence.CancelAfter(WatchSilence + Options.AttemptTimeout);
+        try
+        {
+            await reader.Advance(silence.Token).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception error) when (error is PawlException { IsTransient: true } || Transport.IsFailure(error))
+        {
+            cancel.ThrowIfCancellationRequested();
+            Closed.ThrowIfCancellationRequested();
+            return false;
+        }
+    }
+}

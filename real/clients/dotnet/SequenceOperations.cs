@@ -1,0 +1,60 @@
+namespace Pawl.Client;
+
+/// <summary>Creates a sequence. Creating it again with equal parameters changes nothing.</summary>
+public sealed record CreateSequence(string Name)
+    : PawlOperation<PawlSequenceResult>("create_sequence", new("PUT", "sequences/{name}"))
+{
+    /// <summary>The value before the first one. Default: 0.</summary>
+    public long? Initial { get; init; }
+
+    /// <summary>The step between values; negative to count down. Default: 1.</summary>
+    public long? Increment { get; init; }
+
+    /// <summary>The smallest value.</summary>
+    public long? Min { get; init; }
+
+    /// <summary>The largest value.</summary>
+    public long? Max { get; init; }
+
+    /// <summary>Wraps around after the last value.</summary>
+    public bool Cycle { get; init; }
+
+    /// <summary>Creates a timestamp sequence, which takes no other parameters.</summary>
+    public bool FollowsClock { get; init; }
+}
+
+/// <summary>Allocates consecutive values of a sequence.</summary>
+public sealed record ReserveSequence(string Name, long Count = 1)
+    : PawlOperation<PawlSequenceRange>("reserve", new("POST", "sequences/{name}:reserve"))
+{
+    /// <summary>Creates a missing sequence with default parameters.</summary>
+    public bool Create { get; init; }
+}
+
+/// <summary>Reads a sequence.</summary>
+public sealed record GetSequence(string Name)
+    : PawlOperation<PawlSequenceResult>("get_sequence", new("GET", "sequences/{name}"));
+
+/// <summary>Changes a sequence. Null properties keep their values.</summary>
+public sealed record AlterSequence(string Name)
+    : PawlOperation<PawlSequenceResult>("alter_sequence", new("PATCH", "sequences/{name}"))
+{
+    /// <summary>The next value to allocate.</summary>
+    public long? Restart { get; init; }
+
+    /// <summary>The step between values.</summary>
+    public long? Increment { get; init; }
+
+    /// <summary>The smallest value.</summary>
+    public long? Min { get; init; }
+
+    /// <summary>The largest value.</summary>
+    public long? Max { get; init; }
+
+    /// <summary>Wraps around after the last value.</summary>
+    public bool? Cycle { get; init; }
+}
+
+/// <summary>Deletes a sequence.</summary>
+public sealed record DeleteSequence(string Name)
+    : PawlOperation<PawlDeletedSequence>("delete_sequence", new("DELETE", "sequences/{name}"));
