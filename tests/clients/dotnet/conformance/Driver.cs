@@ -1,0 +1,176 @@
+// Turns JSON lines into library calls; tests/clients/README.md has the protocol.
+using System.Collections.Concurrent;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Pawl.Client;
+
+while (Console.ReadLine() is { } line) new Command(JsonNode.Parse(line)!).Start();
+
+internal sealed class Command(JsonNode request)
+{
+    private static readonly ConcurrentDictionary<string, PawlClient> Clients = new();
+    private static readonly ConcurrentDictionary<string, PawlLock> Locks = new();
+    private static readonly ConcurrentDictionary<(PawlClient, string), PawlAllocator> Allocators = new();
+    private static readonly ConcurrentDictionary<long, CancellationTokenSource> Running = new();
+
+    private long Id => Number("id");
+
+    private PawlClient Client => Clients[Text("client")];
+
+    private PawlCallOptions Options =>
+        new() { Timeout = Time("timeout_ms"), IdempotencyKey = Optional("idempotency_key"), Guard = Guard("guard") };
+
+    public void Start()
+    {
+        var cancel = Running[Id] = new();
+        _ = Task.Run(async () =>
+        {
+            try
+            {
+                Write(new { id = Id, ok = await Run(cancel.Token) });
+            }
+            catch (Exception error)
+            {
+                Write(new { id = Id, error = Describe(error) });
+            }
+            Running.TryRemove(Id, out _);
+        });
+    }
+
+    private async Task<object> Run(CancellationToken cancel)
+    {
+        switch (Text("op"))
+        {
+            case "connect":
+                Clients[Text("client")] = Connect();
+                break;
+            case "close":
+                Client.Dispose();
+                break;
+            case "cancel":
+                Running.GetValueOrDefault(Number("target"))?.Cancel();
+                break;
+            case "create":
+                await Client.CreateSequence(Text("name"), Number("initial"), Number("increment", 1),
+                    Optional("max") is null ? null : Number("max"), Options, cancel);
+                break;
+            case "next":
+                return new { value = $"{await Client.NextSequenceValue(Text("name"), null, Options, cancel)}" };
+            case "reserve":
+                var range = await Client.ReserveSequenceRange(Text("name"), Number("count"), null, Options, cancel);
+                return new { first = $"{range.Start}", last = $"{range.End}" };
+            case "current":
+                return new { value = $"{(await Client.GetSequence(Text("name"), Options, cancel)).Current}" };
+            case "allocate":
+                var ids = Allocators.GetOrAdd(
+                    (Client, Text("name")), Client.CreateAllocator(Text("name"), Number("block")));
+                var values = new string[Number("count")];
+                for (var i = 0; i < values.Length; i++) values[i] = $"{await ids.Next(cancel)}";
+                return new { values };
+            case "get":
+                var entry = await Client.Get(Text("key"), Options, cancel);
+                return new { value = entry?.Value.ToString(), revision = $"{entry?.Revision ?? 0}" };
+            case "set":
+                var set = new SetKey(Text("key"), Text("value")) { Session = Guard("session") };
+                return new { revision = $"{(await Client.Execute(set, Options, cancel)).Revision}" };
+            case "delete":
+                await Client.Delete(Text("key"), Options, cancel);
+                break;
+            case "increment":
+                return new { value = $"{await Client.Increment(Text("key"), Number("delta"), Options, cancel)}" };
+            case "scan":
+                var items = new List<string[]>();
+                var scan = new ScanKeys { Prefix = Text("prefix"), Limit = (int)Number("page") };
+                await foreach (var item in Client.Scan(scan, Options, cancel))
+                    items.Add([$"{item.Key}", $"{item.Value}"]);
+                return new { items };
+            case "swap":
+                var swap = await Client.Transact(
+                    [PawlCondition.Value(Text("key"), PawlRelation.Equal, Text("expected"))],
+                    [new SetKey(Text("key"), Text("value"))], [new GetKey(Text("key"))], Options, cancel);
+                return new { swapped = !swap.TookElse };
+            case "transfer":
+                return await Transfer(cancel);
+            case "script":
+                var result = await Client.RunScript(Text("source"), Bytes("keys"), Bytes("args"), Options, cancel);
+                return new { value = Plain(result) };
+            case "lock":
+                var held = Locks[Text("handle")] = await Client.AcquireLock(Text("name"), Time("lease_ms")!.Value,
+                    Time("wait_ms") ?? default, new() { Timeout = Options.Timeout }, cancel);
+                held.Lost.Register(() => Event(new { lost = true }));
+                return new { token = $"{held.FencingToken}" };
+            case "unlock":
+                await Locks[Text("handle")].DisposeAsync();
+                break;
+            case "watch":
+                var watch = new WatchKeys { Prefix = Text("prefix"), FromRevision = (ulong)Number("after") + 1 };
+                await foreach (var (deleted, (key, value, revision, _), _) in Client.Watch(watch, Options, cancel))
+                    Event(new { key = $"{key}", value = deleted ? null : $"{value}", revision = $"{revision}" });
+                break;
+            default:
+                throw new NotSupportedException(Text("op"));
+        }
+        return new { };
+    }
+
+    private PawlClient Connect() => new(Texts("endpoints"), new()
+    {
+        AttemptTimeout = Time("attempt_timeout_ms") ?? new PawlClientOptions().AttemptTimeout,
+        CaFile = Optional("ca"),
+        Certificate = Optional("cert") is { } file ? X509Certificate2.CreateFromPemFile(file, Text("cert_key")) : null,
+        Credential = Optional("user") is { } user ? new(user, Text("password")) : null,
+        Token = Optional("token"),
+    });
+
+    private Task<object> Transfer(CancellationToken cancel)
+    {
+        var runs = 0;
+        return Client.RunTransaction<object>(async transaction =>
+        {
+            runs++;
+            var from = long.Parse((await transaction.Get(Text("from")))?.Value.ToString() ?? "0");
+            var to = long.Parse((await transaction.Get(Text("to")))?.Value.ToString() ?? "0");
+            await Task.Delay(Time("pause_ms") ?? default, cancel);
+            await transaction.Set(Text("from"), $"{from - 1}");
+            await transaction.Set(Text("to"), $"{to + 1}");
+            return new { value = $"{to + 1}", runs = $"{runs}" };
+        }, Options, cancel);
+    }
+
+    private static object? Plain(PawlScriptValue value) => value.List is { } list
+        ? list.Values.Select(Plain)
+        : value.Number?.ToString() ?? value.Text?.ToString() ?? value.Status;
+
+    private static object Describe(Exception error)
+    {
+        object Typed(string code, PawlCertainty certainty, string? key) =>
+            new { code, certainty = Name(certainty), idempotency_key = key, message = error.Message };
+        return error switch
+        {
+            PawlException failed => Typed(Name(failed.Code), failed.Certainty, failed.IdempotencyKey),
+            PawlCanceledException canceled => Typed("CANCELLED", canceled.Certainty, canceled.IdempotencyKey),
+            _ => new { code = error is OperationCanceledException ? "CANCELLED" : "DRIVER", message = $"{error}" },
+        };
+    }
+
+    private static string Name(Enum value) => JsonNamingPolicy.SnakeCaseUpper.ConvertName($"{value}");
+
+    private static void Write(object line) => Console.WriteLine(JsonSerializer.Serialize(line));
+
+    private void Event(object content) => Write(new { id = Id, @event = content });
+
+    private string? Optional(string field) => request[field]?.ToString();
+
+    private string Text(string field) => Optional(field) ?? throw new KeyNotFoundException(field);
+
+    private IEnumerable<string> Texts(string field) => request[field]!.AsArray().Select(item => $"{item}");
+
+    private IEnumerable<PawlBytes> Bytes(string field) => Texts(field).Select(text => (PawlBytes)text);
+
+    private long Number(string field, long absent = 0) => Optional(field) is { } text ? long.Parse(text) : absent;
+
+    private TimeSpan? Time(string field) => Optional(field) is null ? null : TimeSpan.FromMilliseconds(Number(field));
+
+    private PawlGuard? Guard(string field) => Optional(field) is { } handle ? Locks[handle].Guard : null;
+}

@@ -1,0 +1,69 @@
+"""Installs the NuGet package in an empty project, and runs the guide's examples and ApiChecks.cs.
+
+Usage: package_test.py BIN
+"""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+
+BIN = pathlib.Path(sys.argv.pop(1)).resolve()
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parents[2]
+sys.path.insert(0, str(ROOT / "ci"))
+
+from cluster import nodes  # noqa: E402
+
+NO_FEEDS = "<configuration><packageSources><clear /></packageSources></configuration>"
+
+
+class Package(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pawl-dotnet-")))
+
+    def dotnet(self, *words):
+        # A shared package cache would supply an earlier build of the same version.
+        environment = os.environ | {"NUGET_PACKAGES": str(self.directory / "packages")}
+        done = subprocess.run([HERE / "sdk", *words], cwd=self.directory, env=environment, capture_output=True,
+                              text=True, timeout=300)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+    def start_node(self, directory, tls):
+        directory.mkdir(exist_ok=True)
+        cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", directory, 1)
+        self.addCleanup(cluster.kill)
+        cluster.nodes[0].serve_rest()
+        if tls:
+            cluster.use_tls()
+        cluster.start()
+        return cluster.nodes[0].rest
+
+    def test_guide_and_api(self):
+        plain = "http://" + self.start_node(self.directory / "plain", tls=False)
+        secure = "https://" + self.start_node(self.directory, tls=True)
+        guide = (ROOT / "docs/clients/dotnet.md").read_text()
+        program = "".join(re.findall(r"```csharp\n(.*?)```", guide, re.DOTALL))
+        program = re.sub(r'http(s?)://[^"]+', lambda url: secure if url[1] else plain, program)
+        expected = re.findall(r"Console\.WriteLine.*;  // (.*)", program)
+        self.assertTrue(expected)
+
+        feed, app = self.directory / "feed", self.directory / "app"
+        (self.directory / "nuget.config").write_text(NO_FEEDS)
+        self.dotnet("pack", ROOT / "real/clients/dotnet", "-o", feed, "--artifacts-path", self.directory / "build")
+        self.dotnet("new", "console", "-o", app, "--no-restore", "--no-update-check")
+        version = re.search(r"--version (\S+)", guide)[1]
+        self.dotnet("add", app, "package", "Pawl.Client", "--version", version, "--source", feed)
+        (app / "Program.cs").write_text(program + f'await ApiChecks.Run("{plain}");\n')
+        shutil.copy(HERE / "ApiChecks.cs", app)
+        self.dotnet("build", app, "-o", "out", "-warnaserror")
+        self.assertEqual(self.dotnet("out/app.dll").splitlines(), expected + ["API checks passed"])
+
+
+if __name__ == "__main__":
+    unittest.main()
