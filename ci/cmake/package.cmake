@@ -1,5 +1,5 @@
 # The libraries that `cmake --install` puts in place: the simulator and the checker for other people's systems, and the CMake package
-# `pawl` with the targets pawl::sim and pawl::check. Nothing of pawl's own protocol or hosts is in it.
+# `pawl` with the targets pawl::sim and pawl::check. real/clients/cpp adds pawl::client and pawl::clocks.
 include(CMakePackageConfigHelpers)
 
 # All that a program needs to simulate its system.
@@ -46,14 +46,23 @@ install(FILES sim/scenario.proto DESTINATION share/pawl/sim)
 
 file(WRITE ${CMAKE_BINARY_DIR}/pawl-config.cmake
 "include(CMakeFindDependencyMacro)
-find_dependency(Boost 1.74 COMPONENTS context)
-find_dependency(fmt)
+if(NOT pawl_FIND_COMPONENTS STREQUAL \"client\")
+  find_dependency(Boost 1.74 COMPONENTS context)
+  find_dependency(fmt)
+endif()
 find_package(Protobuf CONFIG QUIET)
 if(NOT Protobuf_FOUND)
   find_dependency(Protobuf)
 endif()
 find_dependency(Threads)
 include(\${CMAKE_CURRENT_LIST_DIR}/pawl-targets.cmake)
+include(\${CMAKE_CURRENT_LIST_DIR}/pawl-client.cmake OPTIONAL)
+if(TARGET pawl::client)
+  set(pawl_client_FOUND TRUE)
+elseif(pawl_FIND_REQUIRED_client)
+  set(pawl_FOUND FALSE)
+  set(pawl_NOT_FOUND_MESSAGE \"pawl::client needs gRPC (libgrpc++-dev) and a pawl built with the target pawl_cpp_client\")
+endif()
 ")
 write_basic_package_version_file(${CMAKE_BINARY_DIR}/pawl-config-version.cmake COMPATIBILITY SameMinorVersion)
 install(FILES ${CMAKE_BINARY_DIR}/pawl-config.cmake ${CMAKE_BINARY_DIR}/pawl-config-version.cmake

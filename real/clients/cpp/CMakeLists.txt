@@ -1,0 +1,20 @@
+# The C++ client library, installed as pawl::client.
+pawl_library(pawl_cpp_client block_allocator.cc client.cc operations.cc scoped_lock.cc script.cc transaction.cc watcher.cc
+             internal/acquisition.cc internal/endpoints.cc internal/rpc.cc internal/transport.cc
+             LIBS pawl_client pawl_wire gRPC::grpc++ absl::strings Threads::Threads)
+set_target_properties(pawl_cpp_client PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+
+# In link order. They are optional, so that a user of the simulator need not build them.
+set(client_archives pawl_cpp_client pawl_client pawl_wire pawl_wire_proto pawl_birth pawl_machine)
+install(TARGETS ${client_archives} ARCHIVE DESTINATION lib/pawl OPTIONAL)
+configure_file(pawl-client.cmake.in pawl-client.cmake @ONLY)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/pawl-client.cmake DESTINATION lib/cmake/pawl)
+
+install(FILES client.h clocks.h DESTINATION include/pawl)
+install(FILES block_allocator.h operations.h options.h result.h scoped_lock.h script.h watcher.h
+        DESTINATION include/pawl/real/clients/cpp)
+foreach(header operation.h locks/operations.h sequences/operations.h store/boxes.h store/operations.h)
+  cmake_path(GET header PARENT_PATH directory)
+  install(FILES ${CMAKE_SOURCE_DIR}/core/machine/${header} DESTINATION include/pawl/core/machine/${directory})
+endforeach()
+install(FILES ${CMAKE_BINARY_DIR}/core/machine/store/messages.h DESTINATION include/pawl/core/machine/store OPTIONAL)

@@ -1,0 +1,53 @@
+#pragma once
+// A lock that a background thread renews until it goes out of scope.
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <stop_token>
+#include <string>
+
+#include "real/clients/cpp/options.h"
+#include "real/clients/cpp/result.h"
+
+namespace pawl {
+
+struct LockOptions {
+  std::chrono::milliseconds lease{10'000};
+  /// How long to wait in the queue. With 0, a held lock fails at once.
+  std::chrono::milliseconds wait{0};
+  /// Shown to other clients.
+  std::string owner{};
+  /// More than one makes the lock a semaphore.
+  std::uint64_t holders_max = 1;
+};
+
+/// Made by Client::lock(). Thread-safe.
+class ScopedLock {
+ public:
+  ScopedLock(ScopedLock&&) noexcept;
+  ScopedLock& operator=(ScopedLock&&) noexcept;
+  /// Tries for up to two seconds to release the lock, which otherwise expires.
+  ~ScopedLock();
+
+  /// The fencing token, which is larger than that of every earlier holder.
+  std::uint64_t token() const;
+  /// For CallOptions::guard and SetKeyRequest::session.
+  machine::Guard guard() const;
+  /// Reads the clock, so it is also correct just after the process was paused.
+  bool is_held() const;
+  /// Stops when a renewal is refused or only a sixth of the lease is left, but not on release. Its callbacks
+  /// run on the renewal thread and must not destroy the lock.
+  std::stop_token lost() const;
+  /// Stops renewing and releases the lock. Fenced if it had already ended.
+  ClientResult<void> release(const CallOptions& options = {});
+
+ private:
+  friend class Client;
+  struct Holding;
+  explicit ScopedLock(std::unique_ptr<Holding> holding);
+
+  std::unique_ptr<Holding> holding_;
+};
+
+}  // namespace pawl
