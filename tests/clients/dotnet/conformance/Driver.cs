@@ -18,6 +18,9 @@ internal sealed class Command(JsonNode request)
 
     private PawlClient Client => Clients[Text("client")];
 
+    private PawlAllocator Allocator =>
+        Allocators.GetOrAdd((Client, Text("name")), Client.CreateAllocator(Text("name"), Number("block")));
+
     private PawlCallOptions Options =>
         new() { Timeout = Time("timeout_ms"), IdempotencyKey = Optional("idempotency_key"), Guard = Guard("guard") };
 
@@ -63,11 +66,14 @@ internal sealed class Command(JsonNode request)
             case "current":
                 return new { value = $"{(await Client.GetSequence(Text("name"), Options, cancel)).Current}" };
             case "allocate":
-                var ids = Allocators.GetOrAdd(
-                    (Client, Text("name")), Client.CreateAllocator(Text("name"), Number("block")));
+                var ids = Allocator;
                 var values = new string[Number("count")];
                 for (var i = 0; i < values.Length; i++) values[i] = $"{await ids.Next(cancel)}";
                 return new { values };
+            case "drain":
+                var (source, last) = (Allocator, 0L);
+                for (var left = Number("count"); left > 0; left--) last = await source.Next(cancel);
+                return new { value = $"{last}" };
             case "get":
                 var entry = await Client.Get(Text("key"), Options, cancel);
                 return new { value = entry?.Value.ToString(), revision = $"{entry?.Revision ?? 0}" };
