@@ -1,10 +1,10 @@
 # The C++ client: its conformance driver, its own tests, and the guide's examples on the installed package.
 find_package(GTest REQUIRED)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-pawl_program(pawl-client-driver driver.cc LIBS pawl_sanitizer pawl_cpp_client nlohmann_json::nlohmann_json)
+pawl_library(pawl_client_drain drain.cc LIBS pawl_cpp_client)
+pawl_program(pawl-client-driver driver.cc LIBS pawl_sanitizer pawl_client_drain nlohmann_json::nlohmann_json)
 pawl_program(cpp_client_test client_test.cc LIBS pawl_sanitizer pawl_cpp_client GTest::gtest_main)
 pawl_cold(pawl-client-driver cpp_client_test)
-pawl_program(pawl-allocator-rate allocator_rate.cc LIBS pawl_sanitizer pawl_cpp_client)
 
 function(cpp_client_script name label argument)
   add_test(NAME cpp_${name} COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${argument})

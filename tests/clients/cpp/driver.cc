@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "real/clients/cpp/client.h"
+#include "tests/clients/cpp/drain.h"
 
 namespace pawl {
 namespace {
@@ -117,6 +118,7 @@ class Handler {
   Json run(const std::string& op) {
     if (op == "next") return number_reply(client_.next(name_, options_).value());
     if (op == "current") return number_reply(client_.get_sequence(name_, options_).value().current);
+    if (op == "drain") return number_reply(drain_ids(*allocator(), in_.at("count")));
     if (op == "increment")
       return number_reply(client_.increment(key_, number_in(in_.at("delta")), options_).value());
     static const std::map<std::string, Json (Handler::*)()> methods{
@@ -147,11 +149,14 @@ class Handler {
     return {{"first", to_string(range.first)}, {"last", to_string(range.last)}};
   }
 
+  std::shared_ptr<BlockAllocator> allocator() {
+    return connected_.allocators.add(name_, client_, name_, in_.value("block", 0));
+  }
+
   Json allocate() {
-    const auto allocator = connected_.allocators.add(name_, client_, name_, in_.value("block", 0));
     Json values = Json::array();
     for (int left = in_.at("count"); left > 0; --left)
-      values.push_back(to_string(allocator->next(options_).value()));
+      values.push_back(to_string(allocator()->next(options_).value()));
     return {{"values", values}};
   }
 
