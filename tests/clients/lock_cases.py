@@ -1,5 +1,6 @@
 """The scoped lock: renewal, fencing, loss and the wait queue."""
 
+import itertools
 import queue
 
 from case import Case
@@ -18,6 +19,9 @@ class Locks(Case):
         lock = client.lock(self.name, **fields)
         lock.result()
         return lock
+
+    def break_lock(self, lock):
+        self.servers.cluster.ask("unlock", self.name, "--token", str(token_of(lock))).check_returncode()
 
     def wait_for_waiters(self, count):
         def matches():
@@ -46,10 +50,28 @@ class Locks(Case):
     def test_broken_lock_is_lost_and_fenced(self):
         key = self.counter("data")
         lock = self.held(self.client, lease_ms=2 * LEASE_MS)
-        self.servers.cluster.ask("unlock", self.name, "--token", str(token_of(lock))).check_returncode()
+        self.break_lock(lock)
         self.assert_fails(self.client.start("set", key=key, value="1", guard=lock.request["handle"]), "FENCED")
         wait_for(lambda: lock.events, "the loss was not signalled")
         self.assertEqual(self.client.number("get", key=key), 0)
+
+    def test_renewal_leaves_a_silent_node(self):
+        proxy, client = self.proxied(attempt_timeout_ms=TIMEOUT_MS)
+        lock = self.held(client, lease_ms=2 * LEASE_MS)
+        proxy.drop(Fault.SILENCE)
+        self.assert_fails(self.client.lock(self.name, wait_ms=2 * LEASE_MS), "LOCK_HELD")
+        self.assertEqual((lock.events, proxy.dropped), ([], 1))
+
+    def test_applied_write_is_not_fenced_on_retry(self):
+        key = self.counter("data")
+        proxy, client = self.proxied()
+        lock = self.held(client)
+        proxy.faults = itertools.repeat(Fault.CUT)
+        write = client.start("set", key=key, value="1", guard=lock.request["handle"])
+        wait_for(lambda: self.client.number("get", key=key) == 1, "the write was not applied")
+        self.break_lock(lock)
+        proxy.heal()
+        self.assertEqual(write.result()["revision"], self.client("get", key=key)["revision"])
 
     def test_lock_owns_keys(self):
         lock, key = self.client.lock(self.name + "/lock"), self.name + "/member"
