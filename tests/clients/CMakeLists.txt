@@ -1,8 +1,6 @@
 # The client libraries. Tests with the label `clients` need .NET, and run only in that step of ci/test.
 foreach(language cpp dotnet python typescript)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${language}/CMakeLists.txt)
-    add_subdirectory(${language})
-  endif()
+  add_subdirectory(${language})
 endforeach()
 
 function(conformance name labels)

@@ -76,8 +76,12 @@ class Campaign:
         wait_for(holds, otherwise)
 
     def wait_for_progress(self):
-        before = {it: it.steps for it in self.workers}
-        self.wait(lambda: all(it.steps > steps for it, steps in before.items()), "a workload made no progress")
+        """Of each language and each workload. One worker may wait much longer for a contended counter."""
+        steps = {it: it.steps for it in self.workers}
+        counts = {it: len(it.numbers) for it in self.workloads}
+        self.wait(lambda: all(len(it.numbers) > counts[it] for it in counts), "a workload made no progress")
+        self.wait(lambda: {it.language for it in steps if it.steps > steps[it]} == set(self.interrupted),
+                  "a language made no progress")
 
     def kill_leader(self, workload):
         """Pauses the leader first, for less than an election timeout, so that calls are waiting for it when it dies."""

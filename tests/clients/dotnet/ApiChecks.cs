@@ -98,7 +98,8 @@ internal sealed class ApiChecks(PawlClient client)
         var read = new GetKey("sum");
         var results = await client.Transact(
             [
-                PawlCondition.Exists("sum"), PawlCondition.Number("sum", PawlRelation.GreaterOrEqual, 5),
+                PawlCondition.Exists("sum"),
+                PawlCondition.Number("sum", PawlRelation.GreaterOrEqual, 5),
                 PawlCondition.SequenceValue("receipts", PawlRelation.Equal, 0),
             ],
             [read]);
