@@ -33,17 +33,17 @@ class Participant:
         self.proxy = cleanup.enter_context(contextlib.closing(Proxy(servers.network, endpoints)))
         self.proxy.faults = dropped_responses()
         self.client = Client(driver, self.proxy.endpoints)
-        self.steps, self.busy_with = 0, None
+        self.steps, self.workload = 0, None
 
     def work(self, workload, stopped):
+        self.workload = workload
         while not stopped.wait(PAUSE_S):
-            self.busy_with = workload
             try:
                 workload.step(self.client)
             except Exception as error:
                 error.add_note(f"in {self.language}, {workload.name}")
                 raise
-            self.steps, self.busy_with = self.steps + 1, None
+            self.steps += 1
 
 
 class Campaign:
@@ -89,7 +89,7 @@ class Campaign:
         leader.process.send_signal(signal.SIGSTOP)
         time.sleep(3 * PAUSE_S)
         for worker in self.workers:
-            self.interrupted[worker.language] += worker.busy_with is workload
+            self.interrupted[worker.language] += worker.workload is workload and not worker.client.last_call.done()
         leader.kill()
         print(f"killed node {leader.id}, the leader of {workload.name}", flush=True)
         self.wait_for_progress()
@@ -128,4 +128,4 @@ class Campaign:
             own = [it for it in self.participants if it.language == language]
             print(f"{language}: {sum(it.steps for it in own)} steps, {len(watch.events)} events, "
                   f"{sum(it.proxy.dropped for it in own)} responses dropped, "
-                  f"{self.interrupted[language]} kills during a step on the leader's counter")
+                  f"{self.interrupted[language]} kills during a call")

@@ -148,7 +148,8 @@ class Client:
 
     def start(self, op, **fields):
         request = {"op": op, "client": self.name, "timeout_ms": TIMEOUT_MS, **fields}
-        return self.driver.send({name: value for name, value in request.items() if value is not None})
+        self.last_call = call = self.driver.send({name: it for name, it in request.items() if it is not None})
+        return call
 
     def __call__(self, op, **fields):
         return self.start(op, **fields).result()

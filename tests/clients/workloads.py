@@ -84,6 +84,13 @@ class Swap(Workload):
 
 
 class Transfer(Workload):
+    # Two are enough for conflicts. Reruns are not served in order, so one of many could starve until its deadline.
+    contenders = threading.Semaphore(2)
+
+    def step(self, client):
+        with self.contenders:
+            super().step(client)
+
     def changes(self):
         return {**super().changes(), self.name + "-source": range(0, -len(self.numbers) - 1, -1)}
 
