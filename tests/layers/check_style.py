@@ -6,7 +6,9 @@ import sys
 
 LINES_MAX = 450
 FOLDERS = ("core", "sim", "real", "checker", "scenarios", "tests", "bench", "ci", ".ci", "docs")
-CODE = (".h", ".cc", ".py", ".sh", ".cmake", ".proto", ".js", ".clj", ".css", "")
+CODE = (".h", ".cc", ".py", ".sh", ".cmake", ".proto", ".js", ".ts", ".cs", ".clj", ".css", "")
+# Directories that Python and npm create in the source tree.
+GENERATED = {"__pycache__", "node_modules", "dist", "gen"}
 # Written in two pieces, so that this file does not find itself.
 MARKS = re.compile(r"\b(" + "|".join(("TO" + "DO", "FIX" + "ME", "XX" + "X", "HA" + "CK")) + r")\b")
 MACHINE_PATHS = re.compile(r"/(wo" + r"rk|ho" + r"me)/\w")
@@ -35,7 +37,7 @@ def texts(root):
     files = [path for folder in FOLDERS for path in (root / folder).rglob("*")]
     for path in sorted(files + list(root.glob("*"))):
         # In a worktree .git is a file that says where the repository is.
-        if not path.is_file() or "__pycache__" in path.parts or path.name == ".git":
+        if not path.is_file() or GENERATED & set(path.relative_to(root).parts) or path.name == ".git":
             continue
         try:
             yield path.relative_to(root), path.read_text(encoding="utf-8")
