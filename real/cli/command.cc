@@ -317,11 +317,10 @@ std::span<const Usage> usages() {
 
 std::expected<Command, std::string> parse_command(std::span<const std::string> words, StandardInput input) {
   const Usage* usage = usage_of(words.front());
-  if (usage == nullptr) {
-    const StoreSyntax* syntax = find_store_command(words.front());
-    if (syntax == nullptr) return unknown_command(words.front());
-    return parse_store_command(*syntax, words.subspan(1), input);
-  }
+  if (const StoreSyntax* syntax = find_store_command(words); usage == nullptr && syntax != nullptr)
+    return parse_store_command(*syntax, words.subspan(syntax->word_count()), input);
+  if (auto help = parse_subcommand_help(words)) return *std::move(help);
+  if (usage == nullptr) return unknown_command(words.front());
   if (usage->verb == Verb::Access) return parse_access_command(words);
   if (usage->verb == Verb::Run) return parse_run_command(words.subspan(1), input);
   if (usage->verb == Verb::Transact) return read_transact_words(words.subspan(1), input);

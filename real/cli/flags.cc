@@ -266,7 +266,9 @@ std::expected<Flags, Failure> read_flags(int argc, const char* const* argv) {
     app.parse(std::move(words));
   } catch (const CLI::CallForHelp&) {
     app.footer(footer());
-    const StoreSyntax* syntax = command.empty() ? nullptr : find_store_command(command.front());
+    const StoreSyntax* syntax = find_store_command(command);
+    if (syntax == nullptr && !command.empty() && !subcommand_help(command.front()).empty())
+      return std::unexpected(Failure{0, subcommand_help(command.front())});
     return std::unexpected(Failure{0, syntax == nullptr ? app.help() : store_help(*syntax)});
   } catch (const CLI::CallForVersion& version) {
     return std::unexpected(Failure{0, version.what()});

@@ -9,7 +9,7 @@ namespace pawl::real::cli {
 
 std::string help_text(std::string_view word) {
   if (const StoreSyntax* syntax = find_store_command(word)) return store_help(*syntax);
-  std::string text;
+  std::string text = subcommand_help(word);
   for (const Usage& usage : usages()) {
     if (word.empty() ? !usage.meaning.empty() : word == usage.word)
       text += fmt::format("{} {}\n    {}\n", usage.word, usage.arguments, usage.meaning);

@@ -172,6 +172,19 @@ std::expected<Command, std::string> take_store_step(const StoreSyntax& syntax,
   return StoreParser(syntax, input, true).take(words);
 }
 
+std::optional<std::expected<Command, std::string>> parse_subcommand_help(std::span<const std::string> words) {
+  if (words.front() == "help") words = words.subspan(1);
+  if (words.empty() || subcommand_help(words.front()).empty()) return std::nullopt;
+  const StoreSyntax* syntax = find_store_command(words);
+  if (syntax == nullptr && words.size() > 1)
+    return std::unexpected(
+        fmt::format("{0} has no subcommand {1:?}; 'help {0}' lists them", words[0], words[1]));
+  Command command;
+  command.verb = Verb::Help;
+  command.name = syntax != nullptr ? syntax->word : words.front();
+  return command;
+}
+
 machine::StoreOperation store_operation_of(v1::Step step) {
   const auto call = wire::read_call(std::move(step));
   PAWL_CHECK(call.has_value());

@@ -30,6 +30,10 @@ std::expected<Command, std::string> parse_store_command(const StoreSyntax& synta
 std::expected<Command, std::string> take_store_step(const StoreSyntax& syntax,
                                                     std::span<const std::string>& words, StandardInput input);
 
+/// `stream`, `help stream` and `help stream read`, or the error for an unknown subcommand. None if the words
+/// are not about a two-word command.
+std::optional<std::expected<Command, std::string>> parse_subcommand_help(std::span<const std::string> words);
+
 machine::StoreOperation store_operation_of(v1::Step step);
 
 }  // namespace pawl::real::cli

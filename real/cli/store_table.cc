@@ -65,9 +65,11 @@ StoreSyntax derive_syntax(const pb::MethodDescriptor& method, const std::string&
   const std::vector<std::string> words = absl::StrSplit(command, ' ');
   StoreSyntax syntax;
   syntax.word = words.front();
+  if (words.size() > 1 && absl::ascii_islower(static_cast<unsigned char>(words[1].front())))
+    syntax.word += " " + words[1];
   syntax.method = &method;
   syntax.rules = method.options().GetExtension(v1::operation);
-  for (const std::string& word : std::span(words).subspan(1)) {
+  for (const std::string& word : std::span(words).subspan(syntax.word_count())) {
     const bool is_optional = word.starts_with('[');
     const std::string name = is_optional ? word.substr(1, word.size() - 2) : word;
     syntax.positionals.push_back(request.FindFieldByName(absl::AsciiStrToLower(name)));
@@ -127,6 +129,20 @@ const StoreSyntax* find_store_command(std::string_view word) {
   const auto commands = store_commands();
   const auto found = std::ranges::find(commands, word, &StoreSyntax::word);
   return found == commands.end() ? nullptr : &*found;
+}
+
+const StoreSyntax* find_store_command(std::span<const std::string> words) {
+  if (words.empty() || words.front().contains(' ')) return nullptr;
+  const StoreSyntax* syntax = find_store_command(words.front());
+  return syntax != nullptr || words.size() < 2 ? syntax : find_store_command(words[0] + " " + words[1]);
+}
+
+std::string subcommand_help(std::string_view word) {
+  std::string text;
+  for (const StoreSyntax& it : store_commands())
+    if (it.word.starts_with(std::string(word) + " "))
+      text += fmt::format("{} {}\n    {}\n", it.word, it.arguments, it.summary);
+  return text;
 }
 
 std::string store_help(const StoreSyntax& syntax) {

@@ -23,6 +23,7 @@ struct StoreFlag {
 };
 
 struct StoreSyntax {
+  /// One word, or two as in "stream create".
   std::string word;
   const pb::MethodDescriptor* method = nullptr;
   /// The operation's field in v1::Step; null for `watch`.
@@ -35,12 +36,18 @@ struct StoreSyntax {
   /// For help, as in "KEY VALUE [OPTIONS]".
   std::string arguments;
   std::string summary;
+
+  std::size_t word_count() const { return word.contains(' ') ? 2 : 1; }
 };
 
 std::span<const StoreSyntax> store_commands();
 
 /// Null if there is no such command.
 const StoreSyntax* find_store_command(std::string_view word);
+/// The command with which the words begin.
+const StoreSyntax* find_store_command(std::span<const std::string> words);
+/// Lists the two-word commands that begin with this word; empty if there are none.
+std::string subcommand_help(std::string_view word);
 
 /// The usage line and every option.
 std::string store_help(const StoreSyntax& syntax);

@@ -156,9 +156,9 @@ std::expected<void, std::string> take_compares(Unread& words, std::vector<machin
 }
 
 std::expected<Command, std::string> take_step_command(Unread& words, StandardInput input) {
-  const StoreSyntax* syntax = words.empty() ? nullptr : find_store_command(words.front());
+  const StoreSyntax* syntax = find_store_command(words);
   if (syntax != nullptr && !syntax->rules.standalone()) {
-    words = words.subspan(1);
+    words = words.subspan(syntax->word_count());
     return take_store_step(*syntax, words, input);
   }
   if (words.size() < 2)
