@@ -1,6 +1,7 @@
 # The real host: pawld, its edges, and the command line.
 find_package(Boost 1.81 REQUIRED)
 find_package(RocksDB REQUIRED)
+find_package(SQLite3 3.32 REQUIRED)
 find_package(fmt REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(CLI11 REQUIRED)
@@ -31,7 +32,9 @@ pawl_library(pawl_real_files disk/durable_file.cc LIBS pawl_base fmt::fmt)
 pawl_library(pawl_real_disk disk/disk_writer.cc disk/row_snapshot.cc disk/folder.cc disk/folder_marks.cc
              disk/log_store.cc disk/room.cc disk/table_pace.cc disk/newest_sequences.cc disk/pending_rows.cc disk/older_rows.cc disk/row_reading.cc disk/row_store.cc disk/row_writer.cc disk/scrubber.cc
              disk/manifest_seal.cc disk/segment_files.cc disk/store.cc disk/store_options.cc disk/table_check.cc
-             LIBS pawl_real_files pawl_real_log pawl_journal pawl_wire pawl_node pawl_base RocksDB::rocksdb-shared fmt::fmt Threads::Threads)
+             disk/backend/backend.cc disk/backend/memory_backend.cc disk/backend/rocksdb_backend.cc
+             disk/backend/sqlite_backend.cc disk/backend/sqlite_connection.cc disk/backend/sqlite_pages.cc
+             LIBS pawl_real_files pawl_real_log pawl_journal pawl_wire pawl_node pawl_base RocksDB::rocksdb-shared SQLite::SQLite3 fmt::fmt Threads::Threads)
 pawl_library(pawl_real_host net/acceptor.cc net/crowds.cc net/descriptors.cc net/queues.cc host/event_text.cc
              host/host.cc net/listener.cc disk/members_file.cc peers/identity_text.cc peers/kept_cluster.cc peers/twins.cc base/memory.cc
              host/limit_usage.cc host/meter.cc host/orders.cc host/stand_in.cc host/status.cc host/thrift.cc peers/mail.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc

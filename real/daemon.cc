@@ -209,8 +209,11 @@ std::string healable(const std::string& damage, const Folder& folder, const Conf
 
 /// With all that must be there before its contents are read.
 std::expected<Folder, Failure> open_folder(const Config& config, const Log& log) {
-  auto folder = Folder::open(config.data, {.cluster = config.cluster, .node = config.id});
-  if (!folder) return folder;
+  if (config.storage == StorageKind::Memory)
+    log.warn("storage is in memory: a restart loses this node's data");
+  auto folder =
+      Folder::open(config.data, {.cluster = config.cluster, .node = config.id, .storage = config.storage});
+  if (!folder || folder->is_in_memory()) return folder;
   if (const auto trusted = refuse_if_outvoted(*folder); !trusted) return std::unexpected(trusted.error());
   const int without_room = folder->is_new() ? kExitCannotCreate : kExitDisk;
   if (const auto room = Room::prepare(folder->path(), without_room); !room)
@@ -298,7 +301,8 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   if (folder->has_older_rows())
     log.info("upgrading the checkpoint format: this may take a while path={}", config.data);
   if (auto current = store->make_current(*folder); !current) return std::unexpected(current.error());
-  log.write(LogLevel::Info, loaded_message(config.data, *boot, opened - began, read_monotonic() - opened));
+  if (!folder->is_in_memory())
+    log.write(LogLevel::Info, loaded_message(config.data, *boot, opened - began, read_monotonic() - opened));
 
   node::Options options = node_options(identity::Membership(known), config.numbers);
   options.raft.may_be_old = *may_be_old;
@@ -344,7 +348,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   log.info("server listens for peers address={}", text_of(local_address(*peer_acceptor)));
   Peers peers(loop, settings, *std::move(peer_acceptor), log, *kept, host, failed, tls);
   host.connect(peers);
-  auth::PolicyFeed policy_feed(host, api_ports.gateway().access(), folder->path(), log);
+  auth::PolicyFeed policy_feed(host, api_ports.gateway().access(), config.data, log);
   backup::Source backups(host, store->rows(), settings.state_bytes_per_second, log);
   api_ports.gateway().serve_backups(backups);
   std::optional<resp::Server> resp_server;
@@ -394,7 +398,8 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
     boost::asio::post(loop, [&healer, found] { healer.take(found); });
   };
   const Scrubber scrubber(folder->log_path(), store->rows(), texts_of(*folder, *kept, loop, log), log,
-                          std::chrono::seconds(config.numbers.scrub_seconds), tell_healer);
+                          std::chrono::seconds(folder->is_in_memory() ? 0 : config.numbers.scrub_seconds),
+                          tell_healer);
   serving = &host;
   host.run();
   serving = nullptr;

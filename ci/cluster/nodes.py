@@ -143,6 +143,11 @@ class Cluster:
         self.endpoints = ",".join(node.grpc for node in self.nodes)
         self.client_flags = []
 
+    def use_storage(self, back_end):
+        """Call before start(). None passes no flag, which earlier releases would not know."""
+        for node in self.nodes if back_end else []:
+            node.command += ["--storage", back_end]
+
     def use_tls(self):
         """Call before start(). ask(), Load and the probe then present the certificate of the user root."""
         certificates = tls.Certificates(self.pawl, self.folder / "certs", [node.resp[0] for node in self.nodes])

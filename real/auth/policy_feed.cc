@@ -53,7 +53,7 @@ PolicyFeed::PolicyFeed(Host& host, Access& access, const std::string& data_direc
       policy_(std::make_shared<const Policy>(Policy{.is_enabled = true})),
       unapplied_enable_(last_unapplied_enable(host.raft())) {
   access_.audit().open(log);
-  load_recovery_token(data_directory + "/recovery-token");
+  if (!data_directory.empty()) load_recovery_token(data_directory + "/recovery-token");
   reload();
   access_.publish(policy_, valid_until_);
   host.add(*this);

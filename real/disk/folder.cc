@@ -30,15 +30,21 @@ constexpr std::uint64_t kFormat = 7;
 constexpr std::uint64_t format_of_level(FeatureLevel level) { return kFormat + level - kBaseLevel; }
 constexpr std::uint64_t kNewestFormat = format_of_level(kSupportedLevel);
 constexpr std::uint64_t kOldestFormat = 2;
+/// Added to the stored format of a SQLite directory, so that releases without SQLite ask for a newer pawld.
+constexpr std::uint64_t kSqliteFormatOffset = 1000;
+constexpr std::string_view kSqliteLine = "storage sqlite\n";
 /// Far more than the members of the largest cluster take, or the marks of the longest log.
 constexpr std::size_t kTextBytesMax = 16U << 20U;
 
 enum class State : std::uint8_t { New, Ready };
 
 std::string identity_text(Identity identity, State state, std::uint64_t format = kFormat) {
+  const bool is_sqlite = identity.storage == StorageKind::Sqlite;
+  if (is_sqlite) format += kSqliteFormatOffset;
   std::string text =
       fmt::format("pawl data folder\nformat {}\ncluster {}\nnode {}\nstate {}\n", format,
                   identity.cluster.value, identity.node.value, state == State::New ? "new" : "ready");
+  if (is_sqlite) text += kSqliteLine;
   const Digest digest = Hasher{}.add(std::string_view(text)).finish();
   return text + fmt::format("check {:016x}\n", digest.low);
 }
@@ -62,7 +68,9 @@ struct Found {
 
 std::expected<Found, Failure> read_identity(const std::string& path, std::string_view text,
                                             Folder::Layout layout = Folder::Layout::Current) {
-  const auto format = field(text, "format");
+  auto format = field(text, "format");
+  const bool is_sqlite = text.contains(kSqliteLine) && format > kSqliteFormatOffset;
+  if (is_sqlite) *format -= kSqliteFormatOffset;
   if (!text.starts_with("pawl data folder\n") || !format) {
     return std::unexpected(
         Failure{kExitData, fmt::format("{} is corrupt or is not a pawl file; use a different --data, or "
@@ -90,7 +98,8 @@ std::expected<Found, Failure> read_identity(const std::string& path, std::string
   const auto cluster = field(text, "cluster");
   const auto node = field(text, "node");
   if (cluster && node) {
-    const Identity found{ClusterId{*cluster}, NodeId{*node}};
+    const Identity found{ClusterId{*cluster}, NodeId{*node},
+                         is_sqlite ? StorageKind::Sqlite : StorageKind::RocksDb};
     for (const State state : {State::Ready, State::New})
       if (text == identity_text(found, state, *format)) return Found{found, state, *format};
   }
@@ -101,6 +110,11 @@ std::expected<Found, Failure> read_identity(const std::string& path, std::string
 }
 
 Failure belongs_to_another(const std::string& path, Identity found, Identity wanted) {
+  if (found.storage != wanted.storage) {
+    return {kExitData, fmt::format("{0} belongs to a data directory with the {1} back end, not {2}; use "
+                                   "--storage {1}, or a different directory; nothing was changed",
+                                   path, storage_name(found.storage), storage_name(wanted.storage))};
+  }
   return {kExitData,
           fmt::format("{} belongs to node {} of cluster {}; this is node {} of cluster {}; use this node's "
                       "own data directory or an empty one; nothing was changed",
@@ -151,7 +165,23 @@ std::expected<std::optional<std::string>, Failure> read_file(const std::string& 
   return normalize_text_file(text);
 }
 
+std::expected<Folder, Failure> Folder::in_memory(const std::string& path, Identity identity) {
+  const std::string identity_path = path + "/identity";
+  const auto text = path.empty() ? std::nullopt : read_file(identity_path);
+  if (!text) return std::unexpected(text.error());
+  if (*text) {
+    const auto known = read_identity(identity_path, **text);
+    return std::unexpected(known ? belongs_to_another(identity_path, known->identity, identity)
+                                 : known.error());
+  }
+  Folder folder({}, identity, -1);
+  folder.is_new_ = true;
+  folder.format_ = kFormat;
+  return folder;
+}
+
 std::expected<Folder, Failure> Folder::open(const std::string& path, Identity identity) {
+  if (identity.storage == StorageKind::Memory) return in_memory(path, identity);
   const std::string identity_path = path + "/identity";
   std::error_code error;
   std::filesystem::create_directories(path, error);
@@ -248,12 +278,13 @@ std::expected<std::string, Failure> Folder::read(const std::string& name) const 
 }
 
 std::expected<void, Failure> Folder::write(const std::string& name, const std::string& text) const {
+  if (is_in_memory()) return {};
   return write_durably(path_, path_of(name), text);
 }
 
 std::expected<void, Failure> Folder::make_current() {
   if (format_ >= kFormat) return {};
-  auto written = write_durably(path_, path_ + "/identity", identity_text(identity_, State::Ready));
+  auto written = write("identity", identity_text(identity_, State::Ready));
   if (written) format_ = kFormat;
   return written;
 }
@@ -278,8 +309,7 @@ std::expected<void, Failure> Folder::raise_level(FeatureLevel to) {
 }
 
 std::expected<void, Failure> Folder::mark_ready() {
-  auto written = write_durably(path_, path_ + "/identity",
-                               identity_text(identity_, State::Ready, format_of_level(level())));
+  auto written = write("identity", identity_text(identity_, State::Ready, format_of_level(level())));
   if (written) is_new_ = false;
   return written;
 }

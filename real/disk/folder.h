@@ -6,7 +6,7 @@
 //   DIR/members    text: the members of its cluster (members_file.h)
 //   DIR/marks      text: where its files lie (folder_marks.h)
 //   DIR/log/       the log (core/journal)
-//   DIR/rows/      the rows, in RocksDB
+//   DIR/rows/      the rows, in RocksDB or SQLite
 //   DIR/reserve    room that is put by (room.h)
 //   DIR/outvoted   text: its rows were not those of the others (real/healing/outvoted.h)
 //   DIR/damaged/   what was here when the disk damaged it (real/healing/renewal.h)
@@ -23,12 +23,14 @@
 #include "core/base/feature_level.h"
 #include "core/base/ids.h"
 #include "real/base/failure.h"
+#include "real/base/storage_kind.h"
 
 namespace pawl::real {
 
 struct Identity {
   ClusterId cluster;
   NodeId node;
+  StorageKind storage = StorageKind::RocksDb;
   bool operator==(const Identity&) const = default;
 };
 
@@ -39,7 +41,8 @@ class Folder {
  public:
   /// Makes or opens the folder, locks it and checks that it is `identity`'s. Errors: kExitTryLater if another
   /// process has it, kExitData if it is another's or damaged, kExitCannotCreate if it cannot be made or
-  /// written.
+  /// written. With StorageKind::Memory the result is always new, has an empty path and discards writes;
+  /// `path` may be empty, and must not be a data directory.
   static std::expected<Folder, Failure> open(const std::string& path, Identity identity);
 
   /// Format 1 has other files than all later formats (real/offline/format1).
@@ -58,6 +61,8 @@ class Folder {
   std::string rows_path() const { return path_ + "/rows"; }
   bool is_new() const { return is_new_; }
   Identity identity() const { return identity_; }
+  StorageKind storage() const { return identity_.storage; }
+  bool is_in_memory() const { return storage() == StorageKind::Memory; }
 
   /// A file of the folder itself. `write` replaces it so that after a crash the old or the new text is there,
   /// whole.
@@ -85,6 +90,8 @@ class Folder {
  private:
   /// Since when rows lie as they do now.
   static constexpr std::uint64_t kFormatOfRows = 4;
+
+  static std::expected<Folder, Failure> in_memory(const std::string& path, Identity identity);
 
   Folder(std::string path, Identity identity, int lock)
       : path_(std::move(path)), identity_(identity), lock_(lock) {}

@@ -23,7 +23,7 @@ namespace {
 constexpr const char* kFile = "marks";
 constexpr const char* kLock = "LOCK";
 constexpr const char* kDirectory = ".";
-/// RocksDB writes it once, so a new modification time reveals a copy that does not preserve times.
+/// The back end writes it once, so a new modification time reveals a copy that does not preserve times.
 constexpr const char* kConstantFile = "rows/IDENTITY";
 /// A new segment is synced and renamed after it is written, which advances only its change time.
 constexpr std::int64_t kRenameDelayNs = 10'000'000'000;
@@ -127,6 +127,7 @@ Provenance provenance_by_times(const Folder& folder, const RecordedMarks& record
 }  // namespace
 
 Provenance provenance_of(const Folder& folder) {
+  if (folder.is_in_memory()) return Provenance::Original;
   const auto text = read_file(folder.path_of(kFile));
   if (!text) return Provenance::Copied;
   if (!*text) return Provenance::Original;
@@ -142,6 +143,7 @@ std::expected<void, Failure> doubt_place(const Folder& folder, Provenance proven
 }
 
 std::expected<void, Failure> mark_place(const Folder& folder, MarkedAs state) {
+  if (folder.is_in_memory()) return {};
   std::string text = fmt::format("state {}\n", state == MarkedAs::Stopped ? "stopped" : "running");
   for (const char* name : {kDirectory, kLock})
     if (const FileStamp file = stamp_of(folder, name); !file.mark.empty())

@@ -86,6 +86,10 @@ std::expected<LogStore, Failure> LogStore::create(const std::string& path) {
   return store;
 }
 
+LogStore LogStore::discarding() {
+  return {std::nullopt, journal::Journal(kSegmentBytes, {journal::SegmentId{1}, journal::SegmentId{2}}), {}};
+}
+
 std::expected<LogStore, Failure> LogStore::open(const std::string& path, Access access) {
   auto files = SegmentFiles::open(path, kSegmentBytes, access);
   if (!files) return std::unexpected(files.error());
@@ -140,11 +144,13 @@ void LogStore::expect_groups(std::uint64_t groups) {
 }
 
 std::expected<void, Failure> LogStore::seal() {
+  if (!files_) return {};
   journal_.seal();
   return write_batch();
 }
 
 std::expected<void, Failure> LogStore::write(std::span<const DiskWrite> writes) {
+  if (!files_) return {};
   for (const DiskWrite& write : writes) {
     if (auto added = add(write); !added) return added;
     if (kept_) kept_->take(write);
@@ -199,15 +205,15 @@ std::expected<void, Failure> LogStore::write_batch() {
     while (!done && done.error().lacks_room && wait_for_room_ && wait_for_room_()) done = perform(*write);
     if (!done) return done;
   }
-  for (const journal::SegmentId id : journal_.take_surplus(kFreeSegmentsMax)) files_.remove(id);
+  for (const journal::SegmentId id : journal_.take_surplus(kFreeSegmentsMax)) files_->remove(id);
   return {};
 }
 
 std::expected<void, Failure> LogStore::perform(const journal::Journal::Write& write) {
-  if (write.makes_segment && !files_.has(write.segment)) {
-    if (auto made = files_.make(write.segment); !made) return made;
+  if (write.makes_segment && !files_->has(write.segment)) {
+    if (auto made = files_->make(write.segment); !made) return made;
   }
-  return files_.write(write.segment, write.offset, write.bytes);
+  return files_->write(write.segment, write.offset, write.bytes);
 }
 
 }  // namespace pawl::real

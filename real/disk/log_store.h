@@ -27,6 +27,8 @@ class LogStore {
  public:
   /// A new log in the folder `path`, which exists and is empty. Error kExitDisk.
   static std::expected<LogStore, Failure> create(const std::string& path);
+  /// A log that stores nothing. Only a restart reads the journal, so a node in memory needs none.
+  static LogStore discarding();
   /// What lies in the folder, checked whole. Error kExitDisk: something acknowledged is damaged or missing;
   /// then nothing was changed.
   static std::expected<LogStore, Failure> open(const std::string& path, Access access = Access::Own);
@@ -52,7 +54,8 @@ class LogStore {
   std::uint64_t log_bytes() const { return journal_.log_bytes(); }
 
  private:
-  LogStore(SegmentFiles files, journal::Journal journal, std::map<GroupId, journal::StoredLog> found)
+  LogStore(std::optional<SegmentFiles> files, journal::Journal journal,
+           std::map<GroupId, journal::StoredLog> found)
       : files_(std::move(files)), journal_(std::move(journal)), found_(std::move(found)) {}
 
   std::expected<void, Failure> add(const DiskWrite& write);
@@ -61,7 +64,7 @@ class LogStore {
   std::expected<void, Failure> carry_forward();
   std::expected<void, Failure> perform(const journal::Journal::Write& write);
 
-  SegmentFiles files_;
+  std::optional<SegmentFiles> files_;
   journal::Journal journal_;
   std::map<GroupId, journal::StoredLog> found_;
   /// None: there is one group, which needs old segments only for what it will drop.

@@ -25,50 +25,50 @@ std::expected<std::string, wire::WireError> current_key(std::string_view old) {
 }  // namespace
 
 std::expected<void, Failure> RowStore::make_current() {
-  const rocksdb::SequenceNumber before = database_->GetLatestSequenceNumber();
+  const std::uint64_t before = batches_written_;
   if (auto given = give_groups_and_slots(); !given) return given;
   if (auto given = give_pages(); !given) return given;
-  return database_->GetLatestSequenceNumber() == before ? std::expected<void, Failure>() : flush();
+  return batches_written_ == before ? std::expected<void, Failure>() : flush();
 }
 
 /// Format 3 had neither.
 std::expected<void, Failure> RowStore::give_groups_and_slots() {
-  const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(careful()));
-  for (it->Seek(kMark); it->Valid();) {
-    rocksdb::WriteBatch batch;
-    for (int count = 0; count < kMigratedAtOnce && it->Valid(); ++count, it->Next()) {
-      const auto key = current_key(view(it->key()));
+  const auto it = backend_->snapshot();
+  for (it->seek(kMark); it->valid();) {
+    const auto batch = backend_->batch(0);
+    for (int count = 0; count < kMigratedAtOnce && it->valid(); ++count, it->next()) {
+      const auto key = current_key(it->key());
       if (!key) return std::unexpected(damaged(key.error().detail));
-      batch.Put(*key, it->value()).PermitUncheckedError();
-      batch.Delete(it->key()).PermitUncheckedError();
+      batch->put(*key, it->value());
+      batch->erase(it->key());
     }
-    if (auto written = write(batch); !written) return written;
+    if (auto written = write(*batch); !written) return written;
   }
-  if (!it->status().ok()) return std::unexpected(damaged(it->status()));
+  if (!it->status()) return std::unexpected(damaged(it->status().error()));
   return {};
 }
 
 /// In format 2 each remembered request was a row of its own.
 std::expected<void, Failure> RowStore::give_pages() {
   const std::string prefix = prefix_of(kFirstGroup, is_second_range(kFirstGroup));
-  const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(careful()));
-  const auto key = [&] { return view(it->key()).substr(prefix.size()); };
+  const auto it = backend_->snapshot();
+  const auto key = [&] { return it->key().substr(prefix.size()); };
   const auto is_loose = [&] {
-    return it->Valid() && it->key().starts_with(prefix) && wire::order_in_key(key());
+    return it->valid() && it->key().starts_with(prefix) && wire::order_in_key(key());
   };
-  for (it->Seek(prefix + wire::encode_row_key(machine::RequestRowKey{0})); is_loose();) {
+  for (it->seek(prefix + wire::encode_row_key(machine::RequestRowKey{0})); is_loose();) {
     PendingRows rows;
-    rocksdb::WriteBatch batch;
-    for (int count = 0; count < kMigratedAtOnce && is_loose(); ++count, it->Next()) {
-      const auto row = wire::decode_row(key(), view(it->value()));
+    const auto batch = backend_->batch(0);
+    for (int count = 0; count < kMigratedAtOnce && is_loose(); ++count, it->next()) {
+      const auto row = wire::decode_row(key(), it->value());
       if (!row) return std::unexpected(damaged(row.error().detail));
       rows.add(*row);
-      batch.Delete(it->key()).PermitUncheckedError();
+      batch->erase(it->key());
     }
-    if (auto added = put(rows, prefix, batch); !added) return added;
-    if (auto written = write(batch); !written) return written;
+    if (auto added = put(rows, prefix, *batch); !added) return added;
+    if (auto written = write(*batch); !written) return written;
   }
-  if (!it->status().ok()) return std::unexpected(damaged(it->status()));
+  if (!it->status()) return std::unexpected(damaged(it->status().error()));
   return {};
 }
 

@@ -17,13 +17,14 @@ namespace {
 constexpr std::uint64_t kReserveBytes = 64U << 20U;
 /// What a start writes: little more than a database's list of its files.
 constexpr std::uint64_t kStartBytes = 16U << 20U;
+constexpr std::uint64_t kUnlimitedBytes = std::uint64_t{1} << 62U;
 constexpr std::chrono::seconds kLooksEvery(1);
 
 std::string reserve_in(const std::string& folder) { return folder + "/reserve"; }
 
 std::uint64_t free_bytes(const std::string& folder) {
   struct statvfs disk{};
-  if (::statvfs(folder.c_str(), &disk) != 0) return std::uint64_t{1} << 62U;
+  if (::statvfs(folder.c_str(), &disk) != 0) return kUnlimitedBytes;
   return std::uint64_t{disk.f_bavail} * disk.f_frsize;
 }
 
@@ -85,6 +86,7 @@ void Room::found_none() {
 }
 
 void Room::run() {
+  if (folder_.empty()) return told_(kUnlimitedBytes);
   std::unique_lock lock(mutex_);
   while (!is_stopped_) {
     is_news_ = false;

@@ -25,7 +25,8 @@ class Room {
   /// folder that was used before, which needs less. Error: there is too little; nothing was changed.
   static std::expected<void, Failure> prepare(const std::string& folder, int exit_code);
 
-  /// `told` is called on this thread: so many bytes can still be written, those put by included.
+  /// `told` is called on this thread: so many bytes can still be written, those put by included. An empty
+  /// `folder` means that there is no disk to watch.
   Room(std::string folder, std::function<void(std::uint64_t)> told);
   ~Room();
   Room(const Room&) = delete;

@@ -6,7 +6,6 @@
 //    group (4, BE) 'r' or 's', the row's key    the rows (core/wire/row.h), in the range that the mark names
 
 #include <fmt/format.h>
-#include <rocksdb/db.h>
 
 #include <string>
 #include <string_view>
@@ -14,6 +13,7 @@
 
 #include "core/base/ids.h"
 #include "real/base/failure.h"
+#include "real/disk/backend/backend.h"
 
 namespace pawl::real::row_keys {
 
@@ -37,22 +37,14 @@ inline std::string prefix_of(GroupId group, bool is_second_range) {
   return in_group(group, {is_second_range ? &kSecondRange : &kFirstRange, 1});
 }
 
-inline std::string_view view(const rocksdb::Slice& slice) { return {slice.data(), slice.size()}; }
-
-inline rocksdb::ReadOptions careful() {
-  rocksdb::ReadOptions options;
-  options.verify_checksums = true;
-  return options;
-}
-
 inline Failure damaged(std::string_view what) {
   return {kExitDisk,
           fmt::format("the checkpoint (rows/) is corrupt: {}; nothing was changed. {}", what, kDamageAdvice)};
 }
 
-inline Failure damaged(const rocksdb::Status& status) {
-  Failure failure = damaged(status.ToString());
-  if (status.IsCorruption()) failure.damage = fmt::format("checkpoint ({})", status.ToString());
+inline Failure damaged(const BackendError& error) {
+  Failure failure = damaged(error.text);
+  if (error.kind == BackendError::Kind::Corrupt) failure.damage = fmt::format("checkpoint ({})", error.text);
   return failure;
 }
 

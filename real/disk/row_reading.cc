@@ -119,8 +119,7 @@ std::expected<std::vector<StoredRows>, Failure> RowStore::read_all(std::uint64_t
   for (GroupId group; group.value < groups; group = group.next())
     if (found[group.value].mark.is_second_range) in_second_range_.insert(group);
   // That changes files, even of a database which was opened to be read.
-  if (!only_looks_)
-    database_->EnableAutoCompaction({database_->DefaultColumnFamily()}).PermitUncheckedError();
+  if (!only_looks_) backend_->start_background_work();
   return found;
 }
 
@@ -133,12 +132,11 @@ std::expected<wire::AppliedMark, Failure> RowStore::read(machine::StoredState& s
 
 /// Before its rows: an earlier version has put it behind some of them.
 std::expected<wire::AppliedMark, Failure> RowStore::read_first_mark() const {
-  std::string bytes;
-  rocksdb::Status status = database_->Get(careful(), in_group(kFirstGroup, kMark), &bytes);
-  if (status.IsNotFound()) status = database_->Get(careful(), kMark, &bytes);
-  if (status.IsNotFound()) return wire::AppliedMark{};
-  if (!status.ok()) return std::unexpected(damaged(status));
-  const auto mark = wire::decode_applied(bytes);
+  auto bytes = backend_->get(in_group(kFirstGroup, kMark));
+  if (bytes && !*bytes) bytes = backend_->get(kMark);
+  if (!bytes) return std::unexpected(damaged(bytes.error()));
+  if (!*bytes) return wire::AppliedMark{};
+  const auto mark = wire::decode_applied(**bytes);
   if (!mark) return std::unexpected(damaged(mark.error().detail));
   return *mark;
 }
@@ -146,12 +144,12 @@ std::expected<wire::AppliedMark, Failure> RowStore::read_first_mark() const {
 /// A key with about as many rows before it as behind it.
 std::string RowStore::middle_of_rows(const wire::AppliedMark& mark) const {
   const std::string prefix = prefix_of(kFirstGroup, mark.is_second_range);
-  std::string bytes;
   const std::string head_key = wire::encode_row_key(machine::HeadRowKey{});
   const std::string middle_slot = prefix + wire::encode_slot(kSlots / 2);
   // It is written when it changes, which sequences alone never make it do.
-  if (!database_->Get(careful(), prefix + head_key, &bytes).ok()) return middle_slot;
-  const auto row = wire::decode_row(head_key, bytes);
+  const auto bytes = backend_->get(prefix + head_key);
+  if (!bytes || !*bytes) return middle_slot;
+  const auto row = wire::decode_row(head_key, **bytes);
   const auto* head = row ? std::get_if<machine::MachineHead>(&*row) : nullptr;
   constexpr std::uint64_t kMany = 100'000;
   if (head == nullptr || head->remembered.value_or(0) < kMany || head->next_order < *head->remembered)
@@ -164,18 +162,13 @@ std::string RowStore::middle_of_rows(const wire::AppliedMark& mark) const {
 std::expected<void, Failure> RowStore::read_rows(std::string_view begin, std::string_view end,
                                                  std::span<StoredRows> groups) const {
   ByTheirTimes numbers;
-  const rocksdb::Slice bound(end.data(), end.size());
-  rocksdb::ReadOptions options = careful();
-  if (!end.empty()) options.iterate_upper_bound = &bound;
-  // So little that it is still in the processor's cache when it is taken apart.
-  options.readahead_size = 128U << 10U;
-  const std::unique_ptr<rocksdb::Iterator> it(database_->NewIterator(options));
-  for (it->Seek(rocksdb::Slice(begin.data(), begin.size())); it->Valid(); it->Next()) {
-    const auto [group, key] = split_key(view(it->key()));
+  const auto it = backend_->snapshot(Backend::ReadAhead::Bulk);
+  for (it->seek(begin); it->valid() && (end.empty() || it->key() < end); it->next()) {
+    const auto [group, key] = split_key(it->key());
     if (group.value >= groups.size()) return std::unexpected(damaged("a key belongs to an unknown group"));
     auto& [state, mark] = groups[group.value];
     if (key == kMark) {
-      const auto read = wire::decode_applied(view(it->value()));
+      const auto read = wire::decode_applied(it->value());
       if (!read) return std::unexpected(damaged(read.error().detail));
       if (group != kFirstGroup) mark = *read;
       continue;
@@ -184,9 +177,9 @@ std::expected<void, Failure> RowStore::read_rows(std::string_view begin, std::st
     if (!is_row) return std::unexpected(damaged("a key has an unknown type"));
     // Left of a state that never became whole, or of the one before it.
     if ((key.front() == kSecondRange) != mark.is_second_range) continue;
-    if (auto added = add_stored(key.substr(1), view(it->value()), state, numbers); !added) return added;
+    if (auto added = add_stored(key.substr(1), it->value(), state, numbers); !added) return added;
   }
-  if (!it->status().ok()) return std::unexpected(damaged(it->status()));
+  if (!it->status()) return std::unexpected(damaged(it->status().error()));
   numbers.flush();
   return {};
 }

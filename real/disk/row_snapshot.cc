@@ -4,18 +4,14 @@
 
 namespace pawl::real {
 
-RowSnapshot::RowSnapshot(const RowStore& store) {
-  rocksdb::ReadOptions options = row_keys::careful();
-  options.fill_cache = false;
-  rows_.reset(store.database_->NewIterator(options));
-}
+RowSnapshot::RowSnapshot(const RowStore& store) : rows_(store.backend().snapshot()) {}
 
 std::expected<wire::AppliedMark, Failure> RowSnapshot::mark(GroupId group) {
   const std::string key = row_keys::in_group(group, row_keys::kMark);
-  rows_->Seek(key);
-  if (!rows_->status().ok()) return std::unexpected(row_keys::damaged(rows_->status()));
-  if (!rows_->Valid() || rows_->key() != key) return wire::AppliedMark{};
-  const auto decoded = wire::decode_applied(row_keys::view(rows_->value()));
+  rows_->seek(key);
+  if (!rows_->status()) return std::unexpected(row_keys::damaged(rows_->status().error()));
+  if (!rows_->valid() || rows_->key() != key) return wire::AppliedMark{};
+  const auto decoded = wire::decode_applied(rows_->value());
   if (!decoded) return std::unexpected(row_keys::damaged(decoded.error().detail));
   return *decoded;
 }
@@ -24,9 +20,9 @@ std::expected<void, Failure> RowSnapshot::for_each(GroupId group, const Visit& v
   const auto applied = mark(group);
   if (!applied) return std::unexpected(applied.error());
   const std::string prefix = row_keys::prefix_of(group, applied->is_second_range);
-  for (rows_->Seek(prefix); rows_->Valid() && rows_->key().starts_with(prefix); rows_->Next())
-    if (!visit(row_keys::view(rows_->key()).substr(prefix.size()), row_keys::view(rows_->value()))) break;
-  if (!rows_->status().ok()) return std::unexpected(row_keys::damaged(rows_->status()));
+  for (rows_->seek(prefix); rows_->valid() && rows_->key().starts_with(prefix); rows_->next())
+    if (!visit(rows_->key().substr(prefix.size()), rows_->value())) break;
+  if (!rows_->status()) return std::unexpected(row_keys::damaged(rows_->status().error()));
   return {};
 }
 

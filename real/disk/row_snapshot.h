@@ -23,7 +23,7 @@ class RowSnapshot {
   std::expected<void, Failure> for_each(GroupId group, const Visit& visit);
 
  private:
-  std::unique_ptr<rocksdb::Iterator> rows_;
+  std::unique_ptr<Backend::Snapshot> rows_;
 };
 
 }  // namespace pawl::real

@@ -1,11 +1,8 @@
 #pragma once
-// The rows of all groups in RocksDB, each group's with the mark where they stand. They are a checkpoint of
+// The rows of all groups in a Backend, each group's with the mark where they stand. They are a checkpoint of
 // the log: what changes is gathered, and becomes durable as a whole when it is flushed. After a crash the
 // rows are those of some earlier flush(). It belongs to one thread at a time: the one that boots, then the
 // row writer's.
-
-#include <rocksdb/db.h>
-#include <rocksdb/write_batch.h>
 
 #include <chrono>
 #include <cstdint>
@@ -26,11 +23,10 @@
 #include "core/wire/request_page.h"
 #include "core/wire/row.h"
 #include "real/base/failure.h"
+#include "real/disk/backend/backend.h"
 #include "real/disk/pending_rows.h"
 
 namespace pawl::real {
-
-enum class OpenMode : std::uint8_t { Create, MustExist, Look };
 
 /// Of one group.
 struct StoredRows {
@@ -43,7 +39,8 @@ class RowStore {
   /// Opens the database in the folder `path`. `background_failure` is called, from a thread of the database's
   /// own, when a flush or compaction failed: the node must stop. Errors: kExitCannotCreate, kExitDisk.
   static std::expected<RowStore, Failure> open(const std::string& path, OpenMode mode,
-                                               std::function<void(Failure)> background_failure);
+                                               std::function<void(Failure)> background_failure,
+                                               StorageKind storage = StorageKind::RocksDb);
 
   /// All rows by their groups, of which there are so many. Error kExitDisk: something is damaged.
   std::expected<std::vector<StoredRows>, Failure> read_all(std::uint64_t groups);
@@ -75,16 +72,9 @@ class RowStore {
   /// Rows for another member, as node::ReadRows says. Error kExitDisk: something is damaged.
   std::expected<node::RowsRead, Failure> read(const node::ReadRows& wanted);
 
-  /// A file of the database and the checksum of all its bytes, as RocksDB's own CRC32C gives it.
-  struct Table {
-    std::string path;
-    std::string checksum;
-  };
-  /// The files that count now. Any thread.
-  std::vector<Table> tables() const;
-  /// Reads the files that name those. Any thread.
-  rocksdb::Status read_manifest() const;
-  const std::string& path() const { return database_->GetName(); }
+  /// For reading, from any thread. real/disk/row_keys.h has the keys.
+  const Backend& backend() const { return *backend_; }
+  const std::string& path() const { return path_; }
 
   /// What was written is durable. Errors as with write().
   std::expected<void, Failure> flush();
@@ -92,17 +82,13 @@ class RowStore {
   bool does_gathering_pay() const { return does_gathering_pay_; }
 
  private:
-  friend class RowSnapshot;
+  RowStore(std::unique_ptr<Backend> backend, std::string path, bool only_looks)
+      : backend_(std::move(backend)), path_(std::move(path)), only_looks_(only_looks) {}
 
-  RowStore(std::unique_ptr<rocksdb::DB> database, bool only_looks)
-      : database_(std::move(database)), only_looks_(only_looks) {}
-
-  /// After a write or flush that found no room the database takes none until it is told to go on.
-  void go_on();
-  Failure failed(std::string_view verb, const rocksdb::Status& status);
+  Failure failed(std::string_view verb, const BackendError& error) const;
   /// What is being read for a member: an iterator sees the rows as they were when it was made.
   struct Reading {
-    std::unique_ptr<rocksdb::Iterator> rows;
+    std::unique_ptr<Backend::Snapshot> rows;
     wire::AppliedMark mark;
     std::uint64_t part = 0;
     std::chrono::steady_clock::time_point used_at;
@@ -122,16 +108,16 @@ class RowStore {
   std::expected<void, Failure> give_groups_and_slots();
   std::expected<void, Failure> give_pages();
   /// Adds to `batch` what the rows come to, which lie in the range with that prefix.
-  std::expected<void, Failure> put(PendingRows& rows, const std::string& prefix,
-                                   rocksdb::WriteBatch& batch) const;
+  std::expected<void, Failure> put(PendingRows& rows, const std::string& prefix, Backend::Batch& batch) const;
   std::expected<void, Failure> change_page(const std::string& prefix,
                                            std::span<const wire::PageChange> changes,
-                                           rocksdb::WriteBatch& batch) const;
-  std::expected<void, Failure> write(rocksdb::WriteBatch& batch);
+                                           Backend::Batch& batch) const;
+  std::expected<void, Failure> write(Backend::Batch& batch);
   void drop_idle_readings();
   std::expected<void, Failure> write_pending();
 
-  std::unique_ptr<rocksdb::DB> database_;
+  std::unique_ptr<Backend> backend_;
+  std::string path_;
   std::uint64_t group_count_ = 1;
   std::map<GroupId, Pending> pending_;
   /// Room for names that these have borrowed.
@@ -140,7 +126,7 @@ class RowStore {
   std::map<GroupId, std::size_t> names_before_;
   std::set<GroupId> in_second_range_;
   bool does_gathering_pay_ = false;
-  bool lacks_room_ = false;
+  std::uint64_t batches_written_ = 0;
   bool only_looks_ = false;
   std::map<std::pair<GroupId, NodeId>, Reading> readings_;
 };

@@ -12,6 +12,7 @@
 #include "core/journal/batch.h"
 #include "real/disk/folder.h"
 #include "real/disk/log_store.h"
+#include "real/disk/page_cache.h"
 #include "real/disk/segment_files.h"
 
 namespace pawl::real {
@@ -33,18 +34,6 @@ constexpr int kLooks = 5;
 constexpr std::chrono::microseconds kRestBetweenLooks(20'000);
 
 std::string unreadable_from(std::uint64_t offset) { return fmt::format("unreadable from byte {}", offset); }
-
-/// What is read next of the files whose names begin so comes from the disk.
-void forget_cached(const std::string& folder, std::string_view beginning) {
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(folder, error), end; !error && it != end; it.increment(error)) {
-    if (!it->path().filename().string().starts_with(beginning)) continue;
-    const int file = ::open(it->path().c_str(), O_RDONLY | O_CLOEXEC);
-    if (file < 0) continue;
-    ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
-    ::close(file);
-  }
-}
 
 }  // namespace
 
@@ -156,24 +145,23 @@ std::optional<Scrubber::Damage> Scrubber::damage_in(const std::string& path, std
 }
 
 void Scrubber::look_at_rows() {
-  for (const RowStore::Table& table : rows_.tables()) {
+  for (const Backend::Table& table : rows_.backend().tables()) {
     // One read that fails says little.
     const bool is_suspect = damage_in(table).has_value();
     note(table.path, is_suspect ? damage_in(table) : std::nullopt, kRowsAdvice);
   }
-  note(rows_.path(), damage_in_manifest(), kRowsAdvice);
+  note(rows_.path(), damage_in_database(), kRowsAdvice);
 }
 
-std::optional<Scrubber::Damage> Scrubber::damage_in_manifest() {
-  rocksdb::Status status;
-  // The database may be replacing it just now.
+std::optional<Scrubber::Damage> Scrubber::damage_in_database() {
+  BackendError error;
+  // The database may be replacing a file just now.
   for (int looks = 0; looks < kLooks && rest(kRestBetweenLooks); ++looks) {
-    forget_cached(rows_.path(), "MANIFEST");
-    forget_cached(rows_.path(), "CURRENT");
-    status = rows_.read_manifest();
-    if (status.ok()) return std::nullopt;
+    const auto verified = rows_.backend().verify([this] { return rest(kRestAfterPiece); });
+    if (verified) return std::nullopt;
+    error = verified.error();
   }
-  return Damage{.where = status.ToString(), .was_read = status.IsCorruption()};
+  return Damage{.where = error.text, .was_read = error.kind == BackendError::Kind::Corrupt};
 }
 
 void Scrubber::look_at_texts() {
@@ -192,7 +180,7 @@ void Scrubber::look_at_texts() {
   }
 }
 
-std::optional<Scrubber::Damage> Scrubber::damage_in(const RowStore::Table& table) {
+std::optional<Scrubber::Damage> Scrubber::damage_in(const Backend::Table& table) {
   const File file(table.path);
   if (!file.is_open()) return std::nullopt;
   const auto checksum = rocksdb::GetFileChecksumGenCrc32cFactory()->CreateFileChecksumGenerator({});

@@ -61,8 +61,8 @@ class Scrubber {
   void look_at_texts();
   /// None: the file is sound.
   std::optional<Damage> damage_in(const std::string& path, std::uint64_t segment);
-  std::optional<Damage> damage_in(const RowStore::Table& table);
-  std::optional<Damage> damage_in_manifest();
+  std::optional<Damage> damage_in(const Backend::Table& table);
+  std::optional<Damage> damage_in_database();
   /// Says that a file is damaged, with what to do, or that it no longer is.
   void note(const std::string& path, const std::optional<Damage>& damage, std::string_view advice);
   /// False if it is to stop.

@@ -16,6 +16,7 @@ namespace pawl::real {
 namespace {
 
 std::expected<LogStore, Failure> make_log(const Folder& folder) {
+  if (folder.is_in_memory()) return LogStore::discarding();
   std::error_code error;
   std::filesystem::create_directory(folder.log_path(), error);
   if (error) {
@@ -31,7 +32,7 @@ std::expected<LogStore, Failure> make_log(const Folder& folder) {
 std::expected<void, Failure> check_room_for_new_rows(const Folder& folder, const RowStore& rows) {
   std::error_code error;
   std::uint64_t bytes = 16U << 20U;
-  for (const RowStore::Table& table : rows.tables())
+  for (const Backend::Table& table : rows.backend().tables())
     if (const auto size = std::filesystem::file_size(table.path, error); !error) bytes += 3 * size;
   const std::uint64_t room = std::filesystem::space(folder.path(), error).available;
   if (error || room >= bytes) return {};
@@ -64,7 +65,7 @@ std::expected<Store, Failure> Store::open(Folder& folder, std::function<void(Fai
   auto log = is_new ? make_log(folder) : LogStore::open(folder.log_path());
   if (!log) return std::unexpected(log.error());
   auto rows = RowStore::open(folder.rows_path(), is_new ? OpenMode::Create : OpenMode::MustExist,
-                             std::move(background_failure));
+                             std::move(background_failure), folder.storage());
   if (!rows) return std::unexpected(rows.error());
   if (is_new) {
     if (auto ready = folder.mark_ready(); !ready) return std::unexpected(ready.error());
@@ -75,7 +76,8 @@ std::expected<Store, Failure> Store::open(Folder& folder, std::function<void(Fai
 std::expected<void, Failure> Store::make_empty(const Folder& folder) {
   if (auto cleared = folder.remove_log_and_rows(); !cleared) return cleared;
   if (const auto log = make_log(folder); !log) return std::unexpected(log.error());
-  const auto rows = RowStore::open(folder.rows_path(), OpenMode::Create, [](const Failure&) {});
+  const auto rows =
+      RowStore::open(folder.rows_path(), OpenMode::Create, [](const Failure&) {}, folder.storage());
   if (!rows) return std::unexpected(rows.error());
   return sync_folder(folder.path(), kExitCannotCreate);
 }
@@ -104,7 +106,7 @@ std::expected<void, Failure> Store::make_current(Folder& folder) {
 std::expected<std::vector<node::Boot>, Failure> Store::look(const Folder& folder, std::uint64_t groups) {
   auto log = LogStore::open(folder.log_path(), Access::Look);
   if (!log) return std::unexpected(log.error());
-  auto rows = RowStore::open(folder.rows_path(), OpenMode::Look, {});
+  auto rows = RowStore::open(folder.rows_path(), OpenMode::Look, {}, folder.storage());
   if (!rows) return std::unexpected(rows.error());
   std::vector<DiskWrite> unfinished;
   return Store(*std::move(log), *std::move(rows)).read(groups, unfinished);
@@ -114,7 +116,7 @@ std::expected<void, Failure> Store::fill(Folder& folder, std::vector<State> stat
   auto log = make_log(folder);
   if (!log) return std::unexpected(log.error());
   // What fails in the background fails the flush, too.
-  auto store = RowStore::open(folder.rows_path(), OpenMode::Create, [](const Failure&) {});
+  auto store = RowStore::open(folder.rows_path(), OpenMode::Create, [](const Failure&) {}, folder.storage());
   if (!store) return std::unexpected(store.error());
   std::vector<DiskWrite> beginnings;
   std::expected<void, Failure> done;

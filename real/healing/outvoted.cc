@@ -24,6 +24,9 @@ Failure with_advice(const Folder& folder, std::string_view what) {
 Failure mark_outvoted(const Folder& folder, LogIndex index) {
   const std::string what =
       fmt::format("at entry {} this node's state was not that of the other members", index.value);
+  if (folder.is_in_memory())
+    return {kExitDisk,
+            fmt::format("state diverged: {}; restart the node to rebuild it from its peers", what)};
   Failure failure = with_advice(folder, what);
   if (const auto written = folder.write(kOutvotedFile, what + "\n"); !written)
     failure.what +=

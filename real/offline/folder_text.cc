@@ -102,6 +102,7 @@ std::string folder_json(const FolderView& view) {
   json["cluster_name"] = cluster_name(known.record);
   json["folder"] = known.self.number;
   json["feature_level"] = known.level;
+  json["storage"] = storage_name(identity.storage);
   json["removed"] = known.is_removed;
   for (const auto& [node, address] : known.addresses)
     json["members"].push_back({{"id", node.value},
@@ -125,6 +126,7 @@ std::string folder_text(const FolderView& view) {
   for (const auto& [node, address] : known.addresses)
     text += fmt::format("member {} at {} {}\n", node.value, text_of(address),
                         member_role_text(groups.front().members, node));
+  text += fmt::format("storage: {}\n", storage_name(identity.storage));
   text += fmt::format("feature level: {}\n", known.level);
   for (std::size_t id = 0; id < groups.size(); ++id)
     text += (groups.size() > 1 ? fmt::format("group {}: ", id) : "") + group_text(groups[id]);

@@ -23,10 +23,12 @@ namespace pawl::real {
 namespace {
 
 constexpr std::string_view kHowTo =
-    "usage: pawld recover --into NEW-DIR [--stale] [--skip COUNT] [--epoch N] DIR..., where each DIR is a "
+    "usage: pawld recover --into NEW-DIR [--stale] [--skip COUNT] [--epoch N] [--storage S] DIR..., where "
+    "each DIR is a "
     "surviving data directory of the old cluster\n"
     "  --stale       the directories are backups, which may lack writes even if they cover a majority\n"
     "  --skip COUNT  skip COUNT values of each sequence instead of suspending it; implies --stale\n"
+    "  --storage S   back end of NEW-DIR: rocksdb or sqlite [that of the most up-to-date DIR]\n"
     "  --epoch N     start fencing tokens and revisions at N * 2^48 or above [the time in microseconds]";
 
 struct Source {
@@ -176,9 +178,10 @@ std::string advice(const Source& best, const Recovery& recovery, const Recovered
     text += fmt::format("Fencing tokens and revisions continue above {} (epoch {}).\n", *base,
                         *base >> kEpochShift);
   return fmt::format(
-      "{}Start the node with: pawld --id {} --data {} (and its previous addresses); then add nodes with "
+      "{}Start the node with: pawld --id {} --data {}{} (and its previous addresses); then add nodes with "
       "--join and `pawl member add`. Keep the old data directories, but never start a node on them again.",
-      text + store_advice(recovered), best.view.identity.node.value, recovery.into);
+      text + store_advice(recovered), best.view.identity.node.value, recovery.into,
+      storage_flag(recovery.storage.value_or(best.view.identity.storage)));
 }
 
 std::optional<std::uint64_t> parse_count(std::string_view text) {
@@ -188,6 +191,10 @@ std::optional<std::uint64_t> parse_count(std::string_view text) {
 }
 
 }  // namespace
+
+std::string storage_flag(StorageKind storage) {
+  return storage == StorageKind::RocksDb ? "" : fmt::format(" --storage {}", storage_name(storage));
+}
 
 std::expected<Recovery, Failure> read_recovery(std::span<const char* const> words) {
   return read_recovery(words, {.usage = kHowTo, .no_source = "no data directory given to recover from"});
@@ -205,6 +212,10 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
     if (word == "--into") {
       if (++i == words.size()) return wrong("--into requires a directory");
       recovery.into = words[i];
+    } else if (word == "--storage") {
+      recovery.storage = parse_storage(++i < words.size() ? words[i] : "");
+      if (!recovery.storage || recovery.storage == StorageKind::Memory)
+        return wrong("--storage must be rocksdb or sqlite");
     } else if (word == "--stale") {
       recovery.is_stale = true;
     } else if (word == "--skip" || word == "--epoch") {
@@ -284,7 +295,8 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
       states.size() > 1
           ? fmt::format("with each of the {} groups taken from its most up-to-date replica", states.size())
           : fmt::format("taken from {} at entry {} of term {}", best.path, last.index.value, last.term.value);
-  const Identity identity = best.view.identity;
+  Identity identity = best.view.identity;
+  identity.storage = recovery.storage.value_or(identity.storage);
   const auto done =
       write_recovered(recovered, recovery.into, identity, best.view.known.addresses.at(identity.node));
   if (!done) return std::unexpected(done.error());

@@ -30,6 +30,8 @@ struct Recovery {
   /// As in lost_writes.h.
   std::optional<std::uint64_t> skip;
   std::optional<std::uint64_t> epoch;
+  /// The back end of the new directory.
+  std::optional<StorageKind> storage;
 };
 
 /// Reads what stands behind `recover`. Error kExitUsage.
@@ -49,6 +51,9 @@ struct RecoverySyntax {
 };
 std::expected<Recovery, Failure> read_recovery(std::span<const char* const> words,
                                                const RecoverySyntax& syntax);
+
+/// The flag that pawld needs for this back end, with a leading space; empty for the default.
+std::string storage_flag(StorageKind storage);
 
 inline constexpr const char* kLastKnownFile = "recovered-sequences";
 

@@ -19,10 +19,12 @@ namespace {
 
 constexpr RecoverySyntax kRestoreSyntax{
     .usage =
-        "usage: pawld restore --into NEW-DIR [--skip COUNT] [--epoch N] FILE, or pawld restore --check FILE, "
+        "usage: pawld restore --into NEW-DIR [--skip COUNT] [--epoch N] [--storage S] FILE, or pawld restore "
+        "--check FILE, "
         "where FILE is from `pawl backup`\n"
         "  --check       load the backup and compare its state hashes, but write nothing\n"
         "  --skip COUNT  skip COUNT values of each sequence instead of suspending it\n"
+        "  --storage S   back end of NEW-DIR: rocksdb or sqlite [rocksdb]\n"
         "  --epoch N     start fencing tokens and revisions at N * 2^48 or above [the time in microseconds]",
     .no_source = "no backup file given"};
 
@@ -73,11 +75,13 @@ std::string restore_advice(const Recovery& recovery, ClusterId cluster, std::uin
       "Fencing tokens and revisions continue above {4} (epoch {5}). If an earlier restore or recovery used "
       "--epoch {6} or more, restore again with a higher one.\n"
       "The history of all keys is compacted: watchers must read their keys again.\n"
-      "Stop the old cluster for good. Start the node with: pawld --id 1{7} --data {1} --peer HOST:PORT; then "
+      "Stop the old cluster for good. Start the node with: pawld --id 1{7} --data {1}{8} --peer HOST:PORT; "
+      "then "
       "add nodes with --join and `pawl member add`.",
       sequences, recovery.into, kLastKnownFile, lease_ms, base, base >> kEpochShift,
       ((base - 1) >> kEpochShift) + 1,
-      cluster == Config().cluster ? "" : fmt::format(" --cluster {}", cluster.value));
+      cluster == Config().cluster ? "" : fmt::format(" --cluster {}", cluster.value),
+      storage_flag(recovery.storage.value_or(StorageKind::RocksDb)));
 }
 
 }  // namespace
@@ -112,7 +116,9 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
   if (auto safe = prevent_repeats(recovered, *recovery); !safe) return std::unexpected(safe.error());
 
   progress.enter("writing the new data directory");
-  const Identity identity{.cluster = ClusterId{header.cluster_id()}, .node = NodeId{1}};
+  const Identity identity{.cluster = ClusterId{header.cluster_id()},
+                          .node = NodeId{1},
+                          .storage = recovery->storage.value_or(StorageKind::RocksDb)};
   if (auto written =
           write_recovered(recovered, recovery->into, identity, *parse_address(kDefaultPeerAddress));
       !written)

@@ -20,6 +20,7 @@
 #include "real/base/defaults.h"
 #include "real/base/text_file.h"
 #include "real/options/config.pb.h"
+#include "real/options/storage_options.h"
 #include "real/options/tls_options.h"
 
 namespace pawl::real {
@@ -181,8 +182,7 @@ std::expected<LogFormat, std::string> parse_log_format(const ConfigFile& given) 
 /// The texts together mean a configuration, or they do not.
 std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbers& defaults) {
   Config config;
-  if (given.has_data()) config.data = given.data();
-  if (config.data.empty()) return std::unexpected("--data: the data directory path is empty");
+  if (auto read = read_storage_options(given, config); !read) return std::unexpected(read.error());
   if (given.has_id()) config.id = NodeId{given.id()};
   if (given.has_cluster()) config.cluster = ClusterId{given.cluster()};
   if (config.id.value == 0 || config.id.value > kIdMax || config.cluster.value == 0 ||
@@ -286,6 +286,7 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
     app.add_option_function<std::vector<std::string>>("--" + name, set, about)->allow_extra_args(false);
   };
   text("data", "data directory [./pawl-data]");
+  text("storage", "storage back end: rocksdb, sqlite, or memory, which writes no file [rocksdb]");
   app.add_option_function<std::uint64_t>(
       "--id", [&to](std::uint64_t it) { to.set_id(it); }, "node ID, unique within the cluster [1]");
   text("peer", "HOST:PORT to listen on for peers [this node's member address]");

@@ -13,6 +13,7 @@
 #include "core/base/ids.h"
 #include "real/base/failure.h"
 #include "real/base/log.h"
+#include "real/base/storage_kind.h"
 #include "real/options/numbers.h"
 #include "real/tls/options.h"
 
@@ -38,8 +39,9 @@ enum class Readmit : std::uint8_t {
 };
 
 struct Config {
-  /// The data folder.
+  /// The data folder. With StorageKind::Memory it is empty unless --data is given.
   std::string data = "./pawl-data";
+  StorageKind storage = StorageKind::RocksDb;
   NodeId id{1};
   ClusterId cluster{1};
   /// Where to listen for peers. If neither this nor the members were given, it is where the folder says that

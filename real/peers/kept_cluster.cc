@@ -50,6 +50,7 @@ std::expected<KeptCluster, Failure> KeptCluster::open(Folder& folder, const Conf
 }
 
 std::optional<Address> KeptCluster::known_address(const std::string& path) {
+  if (path.empty()) return std::nullopt;
   const auto text = read_file(path + "/" + kFile);
   if (!text || !*text) return std::nullopt;
   const auto known = read_members_file(**text);
@@ -58,7 +59,8 @@ std::optional<Address> KeptCluster::known_address(const std::string& path) {
 }
 
 Failure KeptCluster::failure_of(identity::Refusal refusal) const {
-  return {kExitData, refusal_text(refusal, folder_->path(), known_, line_)};
+  return {kExitData,
+          refusal_text(refusal, folder_->is_in_memory() ? "(memory)" : folder_->path(), known_, line_)};
 }
 
 std::expected<void, Failure> KeptCluster::keep(const KnownCluster& known) {

@@ -44,6 +44,13 @@ if(PAWL_REAL AND PAWL_BENCH)
   add_test(NAME kill_leader COMMAND ${CMAKE_SOURCE_DIR}/ci/kill-leader --rounds 5 --bin ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(kill_leader PROPERTIES LABELS real TIMEOUT 300 RUN_SERIAL TRUE)
 
+  add_test(NAME kill_leader_sqlite
+           COMMAND ${CMAKE_SOURCE_DIR}/ci/kill-leader --storage sqlite --rounds 5 --bin ${CMAKE_BINARY_DIR}/bin)
+  add_test(NAME power_cut_sqlite COMMAND ${CMAKE_SOURCE_DIR}/ci/power-cut --storage sqlite --cuts 6 --all 4
+                                         --value-bytes 16000 --bin ${CMAKE_BINARY_DIR}/bin)
+  set_tests_properties(kill_leader_sqlite power_cut_sqlite
+                       PROPERTIES LABELS "real;campaign" TIMEOUT 600 RUN_SERIAL TRUE SKIP_RETURN_CODE 77)
+
   # Some of their stories, always the same ones; all of them are campaigns by hand.
   add_test(NAME identity COMMAND ${CMAKE_SOURCE_DIR}/ci/identity --draw 40 --seed 1 --bin ${CMAKE_BINARY_DIR}/bin)
   add_test(NAME failing_calls COMMAND ${CMAKE_SOURCE_DIR}/ci/failing-calls --draw 40 --seed 1 --bin ${CMAKE_BINARY_DIR}/bin)

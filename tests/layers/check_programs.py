@@ -9,7 +9,7 @@ import re
 import subprocess
 import sys
 
-REAL_ONLY = ("rocksdb", "grpc", "grpc++", "ssl", "crypto", "readline")
+REAL_ONLY = ("rocksdb", "sqlite3", "grpc", "grpc++", "ssl", "crypto", "readline")
 FORBIDDEN = {"pawl-sim": REAL_ONLY, "pawl-check": REAL_ONLY + ("protobuf", "boost_context")}
 
 

@@ -42,7 +42,7 @@ JSON_LIB = (r"nlohmann_json(::nlohmann_json)?",)
 THREADS_LIB = (r"Threads::Threads", r"pthread")
 REAL_LIBS = (
     r"Boost::\w+", r"gRPC::grpc\+\+(_reflection)?", r"RocksDB::rocksdb(-shared)?", r"rocksdb", r"OpenSSL::\w+",
-    r"PkgConfig::\w+", r"jemalloc", r"spdlog::spdlog", r"absl::\w+", r"lua5\.1-\w+",
+    r"PkgConfig::\w+", r"jemalloc", r"SQLite::SQLite3", r"spdlog::spdlog", r"absl::\w+", r"lua5\.1-\w+",
 )
 
 CORE = ("core/base", "core/clock", "core/birth", "core/raft", "core/machine", "core/node", "core/client", "core/wire",

@@ -221,7 +221,10 @@ TEST(DiskFull, TheLogWaitsForRoomAndLosesNothing) {
   EXPECT_GT(log->log_bytes(), kEntries << 20U);
 }
 
-TEST(DiskFull, TheRowsWaitForRoomAndLoseNothing) {
+class DiskFullRows : public testing::TestWithParam<StorageKind> {};
+INSTANTIATE_TEST_SUITE_P(Backends, DiskFullRows, testing::Values(StorageKind::RocksDb, StorageKind::Sqlite));
+
+TEST_P(DiskFullRows, TheRowsWaitForRoomAndLoseNothing) {
   const TemporaryFolder folder;
   SmallDisk disk(folder / "disk");
   ASSERT_TRUE(disk.is_mounted()) << kMayNotMount;
@@ -233,7 +236,7 @@ TEST(DiskFull, TheRowsWaitForRoomAndLoseNothing) {
       .applied_time = {},
       .entry_bytes = 0};
   {
-    auto store = RowStore::open(path, OpenMode::Create, fails);
+    auto store = RowStore::open(path, OpenMode::Create, fails, GetParam());
     ASSERT_TRUE(store.has_value()) << store.error().what;
     disk.fill();
     store->add(rows);
@@ -246,7 +249,7 @@ TEST(DiskFull, TheRowsWaitForRoomAndLoseNothing) {
     // The database looks for room itself as well, and takes its time for it.
     ASSERT_TRUE(comes_true([&] { return store->flush().has_value(); }));
   }
-  auto store = RowStore::open(path, OpenMode::MustExist, fails);
+  auto store = RowStore::open(path, OpenMode::MustExist, fails, GetParam());
   ASSERT_TRUE(store.has_value()) << store.error().what;
   machine::StoredState state;
   EXPECT_EQ(store->read(state)->index, LogIndex{7});

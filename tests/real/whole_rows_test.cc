@@ -43,7 +43,7 @@ class WholeRows : public testing::Test {
       newest_ = cluster.node(leader).status().applied;
       checkpoints_[newest_] = cluster.node(leader).status().digest;
     }
-    ASSERT_EQ(rows.tables().size(), 2U);
+    ASSERT_EQ(rows.backend().tables().size(), 2U);
     files_ = files_in(path_);
   }
 
@@ -159,12 +159,13 @@ TEST_F(WholeRows, NoLaterFlushSealsDamageIn) {
   {
     auto rows = RowStore::open(path_, OpenMode::MustExist, no_failure).value();
     files_ = files_in(path_);
-    EXPECT_TRUE(rows.read_manifest().ok());
+    EXPECT_TRUE(rows.backend().verify([] { return true; }).has_value());
     // The length of the first record.
     std::fstream(path_ + "/" + name_beginning("MANIFEST")).seekp(5).put('\x40');
     rows.add({.changes = {}, .applied = newest_, .applied_time = {}, .entry_bytes = 0});
     ASSERT_TRUE(rows.flush().has_value());
-    EXPECT_TRUE(rows.read_manifest().IsCorruption());
+    const auto verified = rows.backend().verify([] { return true; });
+    EXPECT_TRUE(!verified && verified.error().kind == BackendError::Kind::Corrupt);
   }
   const auto again = RowStore::open(path_, OpenMode::MustExist, no_failure);
   ASSERT_FALSE(again.has_value());
