@@ -72,6 +72,7 @@ node::Options node_options(const identity::Membership& membership, const Numbers
   options.follow_for = seconds(numbers.follow_seconds);
   options.waiting_count_max = numbers.waiting_requests;
   options.waiting_bytes_max = numbers.waiting_mb * kMegabyte;
+  options.ephemeral_bytes_max = numbers.ephemeral_mb * kMegabyte;
   options.retention = {.time = seconds(numbers.remembered_seconds),
                        .timed_max = numbers.remembered_keys,
                        .free_form_max = numbers.remembered_free_keys,

@@ -61,6 +61,9 @@ class StateMachine {
   bool has_timers() const;
   std::optional<ClusterTime> next_expiry() const;
 
+  /// For a leader's second machine, which holds the ephemeral keys: revisions continue above this one.
+  void count_ephemeral_revisions_after(std::uint64_t revision);
+
   const store::KeyTable& keys() const { return *keys_; }
   const commit::Ledger& ledger() const { return *ledger_; }
   StoreUsage store_usage() const;

@@ -20,6 +20,7 @@ struct Resources {
   std::uint64_t log_entries = 0;
   std::uint64_t log_bytes = 0;
   std::uint64_t history_bytes = 0;
+  std::uint64_t ephemeral_bytes = 0;
   Resources& operator+=(const Resources& more);
 };
 

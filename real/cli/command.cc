@@ -64,10 +64,11 @@ constexpr std::array<Usage, 37> kUsages{{
     {Verb::List, "list-sequences", "[PREFIX]", "list all sequences, or those that start with PREFIX"},
     {Verb::Lock, "lock",
      "NAME [LEASE-MS] [--wait MS] [--slots N] [--shared] [--owner OWNER] [--guard LOCK:TOKEN] [--key KEY] "
-     "[-- COMMAND...]",
+     "[--ephemeral] [-- COMMAND...]",
      "acquire a lock (default lease 30000 ms); --wait queues for it; --slots allows N holders; --shared "
      "shares it with other --shared holders; --guard attaches it to a session lock, and without LEASE-MS it "
-     "lasts as long as that lock; with COMMAND, hold the lock while COMMAND runs, then release it"},
+     "lasts as long as that lock; with COMMAND, hold the lock while COMMAND runs, then release it; "
+     "--ephemeral changes nothing, because locks are always replicated"},
     {Verb::Lock, kElect, "NAME [LEASE-MS] [--owner OWNER] -- COMMAND...",
      "wait without a timeout to win the election NAME, then run COMMAND; watch-lock shows the winner"},
     {Verb::ExtendLock, "extend-lock", "NAME LEASE-MS [--token N] [--owner OWNER] [--key KEY]",
@@ -179,6 +180,7 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
       sorted.create = true;
       continue;
     }
+    if (word == "--ephemeral" && usage.word.contains("lock")) continue;
     const bool locks = usage.verb == Verb::Lock && usage.word != kElect;
     if ((word == "--shared" || word == "--slots") && locks && sorted.slots)
       return wrong("the holder limit is given twice: use either --slots N or --shared");

@@ -104,18 +104,20 @@ std::expected<void, std::string> take_key_test(Unread& words, v1::KeyCompare& co
   return {};
 }
 
-/// `key KEY TEST [--space SPACE]`, or the same with `prefix PREFIX`.
+/// `key KEY TEST [--space SPACE] [--ephemeral]`, or the same with `prefix PREFIX`.
 std::expected<machine::Condition, std::string> take_key_condition(Unread& words) {
   v1::KeyCompare compare;
   if (words[0] == "key" && words[1].empty()) return std::unexpected("the key of a condition is empty");
   *(words[0] == "key" ? compare.mutable_key() : compare.mutable_prefix()) = words[1];
   words = words.subspan(2);
   if (auto taken = take_key_test(words, compare); !taken) return std::unexpected(taken.error());
+  compare.set_ephemeral(take_word(words, "--ephemeral"));
   if (words.size() >= 2 && words[0] == "--space") {
     if (auto valid = require_utf8(words[1]); !valid) return std::unexpected(valid.error());
     compare.set_space(words[1]);
     words = words.subspan(2);
   }
+  if (take_word(words, "--ephemeral")) compare.set_ephemeral(true);
   store::KeyCompare converted;
   const bool is_known = wire::from_proto(compare, converted);
   PAWL_CHECK(is_known);

@@ -23,7 +23,8 @@ std::vector<Fill> limit_usage(const node::Node& node, const node::Options& optio
           {"remembered_keys", used.timed_keys, limits.timed_keys},
           {"free_form_keys", free_form_keys, options.retention.free_form_max},
           {"log_bytes", used.log_bytes, limits.log_bytes},
-          {"history_bytes", used.history_bytes, limits.history_bytes}};
+          {"history_bytes", used.history_bytes, limits.history_bytes},
+          {"ephemeral_bytes", used.ephemeral_bytes, limits.ephemeral_bytes}};
 }
 
 void RetentionWatch::check(const node::Node& node, Duration retention, Instant now, const Log& log) {

@@ -31,7 +31,8 @@ inline node::Options shared_out(node::Options options, std::uint64_t groups) {
       .log_entries = std::min<std::uint64_t>(share(options.raft.log_entries_max, 1024), 32768),
       .log_bytes = std::min(share(options.raft.log_bytes_max, kMebibyte), 4 * kMebibyte),
       // Watchers need time to read a change before it is compacted.
-      .history_bytes = share(options.retention.history_bytes, 64U << 10U)};
+      .history_bytes = share(options.retention.history_bytes, 64U << 10U),
+      .ephemeral_bytes = small_share(options.ephemeral_bytes_max, 4096)};
   options.raft.inflight_bytes_max = share(options.raft.inflight_bytes_max, kMebibyte / 4);
   options.forwarded_ids_max = share(options.forwarded_ids_max, 4096);
   options.rows_bytes = share(options.rows_bytes, 16U << 10U);

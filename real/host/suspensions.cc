@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "core/machine/commit/footprint.h"
+#include "core/machine/store/ephemeral.h"
 #include "core/machine/store/key_table.h"
 #include "real/backup/suspension.h"
 #include "real/host/host.h"
@@ -40,7 +41,8 @@ class SuspensionCheck {
   Refusal operator()(const machine::StoreOperation& operation) const {
     const std::string_view space = store::selection_of(*operation.step).space;
     if (space.empty() || space.starts_with("pawl.") || !store::writes(operation) ||
-        !is_suspended(backup::kNewSpaces) || machine_of(operation.name).keys().has_space(space))
+        store::is_ephemeral(operation) || !is_suspended(backup::kNewSpaces) ||
+        machine_of(operation.name).keys().has_space(space))
       return std::nullopt;
     return Error{ErrorCode::Exhausted,
                  "new spaces are suspended after a restore, because their revisions could repeat; run `pawl "

@@ -95,6 +95,8 @@ void restart_history(std::span<Store::State> states, std::uint64_t base) {
     for (const machine::Row& row : state.rows)
       if (const auto* head = record_in<commit::StoreHead>(row))
         revision = std::max(revision, head->clock + 1);
+      else if (const auto* reserved = record_in<commit::ReservedRevisions>(row))
+        revision = std::max(revision, reserved->last);
   for (Store::State& state : states) restart_history_at(state.rows, revision);
 }
 

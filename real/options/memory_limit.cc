@@ -80,7 +80,7 @@ Numbers default_numbers(std::optional<std::uint64_t> memory_limit) {
   if (!memory_limit || *memory_limit >= kFullDefaultsBytes) return numbers;
   for (const auto budget :
        {&Numbers::quota_mb, &Numbers::remembered_keys, &Numbers::remembered_free_keys, &Numbers::history_mb,
-        &Numbers::waiting_mb, &Numbers::clients_mb, &Numbers::grpc_memory_mb}) {
+        &Numbers::ephemeral_mb, &Numbers::waiting_mb, &Numbers::clients_mb, &Numbers::grpc_memory_mb}) {
     const auto scaled = static_cast<std::uint32_t>((numbers.*budget) * *memory_limit / kFullDefaultsBytes);
     numbers.*budget = std::max(scaled, std::ranges::find(kNumberOptions, budget, &NumberOption::value)->min);
   }

@@ -29,6 +29,7 @@ struct Numbers {
   std::uint32_t quota_mb = 1024;
   std::uint32_t history_seconds = 3600;
   std::uint32_t history_mb = 256;
+  std::uint32_t ephemeral_mb = 128;
   std::uint32_t disk_warning_mb = 1024;
   std::uint32_t disk_patience_ms = 5000;
   std::uint32_t scrub_seconds = 3600;
@@ -106,6 +107,8 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
      "how long changes of keys are kept for watches and historical reads"},
     {"history-mb", &Numbers::history_mb, 16, 1'048'576,
      "memory limit for the history of keys; above it the oldest changes are compacted early"},
+    {"ephemeral-mb", &Numbers::ephemeral_mb, 1, 1'048'576,
+     "memory limit for ephemeral keys; writes that exceed it are rejected"},
     {"disk-warning-mb", &Numbers::disk_warning_mb, 128, 1'048'576,
      "log a warning when free disk space falls below this"},
     {"disk-patience-ms", &Numbers::disk_patience_ms, 1000, 600'000,

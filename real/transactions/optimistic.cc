@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/machine/responses.h"
+#include "core/machine/store/ephemeral.h"
 #include "core/machine/store/fields.h"
 #include "core/machine/validate.h"
 
@@ -36,6 +37,9 @@ bool has_request(const Step& step, const auto& predicate) {
 }
 
 machine::Valid check_step(const Step& step) {
+  if (store::is_ephemeral(step))
+    return machine::invalid(
+        "an interactive transaction cannot use ephemeral keys: send all steps in one transaction request");
   if (request_as<store::Receipt>(step) != nullptr) return machine::invalid("a receipt cannot be a step here");
   auto valid = machine::validate(machine::Request{.key = {}, .operation = machine::Transaction{{}, {step}}});
   constexpr std::string_view kPosition = "step 1: ";

@@ -38,6 +38,7 @@ enum class Script : std::uint8_t {
   Optimistic,       ///< reads, then commits if nothing that it read has changed
   Sessions,         ///< holds the locks that the other store clients use as guards and sessions
   Watcher,          ///< watches keys, and resumes on other nodes
+  Ephemeral = 220,  ///< reads, writes and transactions on ephemeral keys
 };
 
 constexpr bool is_store_script(Script script) { return script >= Script::KeyWriter; }

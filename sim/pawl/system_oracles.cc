@@ -99,6 +99,7 @@ void PawlOracles::look_at(GroupId group, const StepSeen<Pawl>& step) {
                                 .pulses = step.node.pulses()},
                                disks_[group.value]);
   if (!store_) return;
+  if (seen.is_new) store_->ephemeral().stepped(group, step.node.node().group(group), step.shown.monotonic);
   Oracles& oracles = groups_[group.value];
   store_->committed(group, oracles.logs(), seen.status,
                     [&](const CommittedEntry& it) { oracles.executed(it); });

@@ -4,6 +4,7 @@
 
 #include "core/base/overloaded.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/store/operations.h"
 
 namespace pawl::commit {
 namespace {
@@ -71,6 +72,12 @@ std::optional<ClusterTime> Ledger::next_pin_expiry() const {
   for (const auto& [number, hold] : holds_)
     if (hold->expires_ns != 0 && (!next || hold->expires_ns < next->ns)) next = ClusterTime{hold->expires_ns};
   return next;
+}
+
+void Ledger::reserve_revisions_to(std::uint64_t last) {
+  if (reserved_revision_ != 0) rows_.remove(store::row_of({ReservedRevisions{reserved_revision_}}));
+  reserved_revision_ = last;
+  rows_.add(store::row_of({ReservedRevisions{last}}));
 }
 
 std::uint64_t Ledger::take_number() {
@@ -153,7 +160,11 @@ bool Ledger::owns(const machine::StoreRow& row) {
 bool Ledger::restore(const machine::StoreRow& row) {
   rows_.restore(row);
   return std::visit(
-      Overloaded{[&](const LedgerHead& it) {
+      Overloaded{[&](const ReservedRevisions& it) {
+                   return std::exchange(reserved_revision_, it.last) == 0 && it.last != 0 &&
+                          it.last <= store::kTimestampMax;
+                 },
+                 [&](const LedgerHead& it) {
                    return std::exchange(last_number_, it.last_number) == 0 && last_number_ != 0 &&
                           last_number_ <= kNumberMax;
                  },
@@ -172,6 +183,7 @@ bool Ledger::restore(const machine::StoreRow& row) {
 }
 
 void Ledger::append_rows(std::vector<machine::StoreRow>& rows) const {
+  if (reserved_revision_ != 0) rows.push_back(store::row_of({ReservedRevisions{reserved_revision_}}));
   if (last_number_ != 0) rows.push_back(store::row_of({LedgerHead{last_number_}}));
   for (const auto& [number, hold] : holds_) rows.push_back(hold.row);
   for (const auto& [ticket, queued] : queue_) rows.push_back(queued.row);

@@ -56,6 +56,9 @@ class Ledger {
   std::optional<ClusterTime> next_pin_expiry() const;
 
   std::uint64_t take_number();
+  /// The end of the latest block of revisions for ephemeral keys; 0 if there was none.
+  std::uint64_t reserved_revision() const { return reserved_revision_; }
+  void reserve_revisions_to(std::uint64_t last);
   void add(Hold hold);
   Claimant<Hold> release(std::uint64_t number);
   std::uint64_t enqueue(LogIndex index, const machine::Request& request);
@@ -78,6 +81,7 @@ class Ledger {
   bool index_queued(const machine::StoreRow& row);
 
   std::uint64_t last_number_ = 0;
+  std::uint64_t reserved_revision_ = 0;
   std::map<std::uint64_t, Claimant<Hold>> holds_;
   /// For each held partition key and key: whether it may be written.
   std::map<std::pair<std::string, std::string>, bool> held_;

@@ -40,6 +40,7 @@ Valid validate_message(const Prepare& prepare) {
 
 Valid validate_message(const Decide& decide) { return require(is_timestamp(decide.timestamp)); }
 Valid validate_message(const Finish& finish) { return require(is_timestamp(finish.timestamp)); }
+Valid validate_message(const ReserveRevisions& reserve) { return require(reserve.count <= UINT32_MAX); }
 Valid validate_message(const Pin& pin) {
   return require(pin.owner != 0 && pin.duration_ms != 0 && pin.duration_ms <= kPinMsMax &&
                  are_claims(pin.claims));

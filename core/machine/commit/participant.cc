@@ -244,6 +244,14 @@ Outcome Participant::execute(const Abandon& abandon) {
   return reply({Done{}});
 }
 
+/// Starting at the hybrid time keeps revisions rising when a restore has lost later reservations.
+Outcome Participant::execute(const ReserveRevisions& reserve) {
+  const std::uint64_t after =
+      std::max(ledger_.reserved_revision(), machine_.keys_->next_timestamp(context_.wall));
+  ledger_.reserve_revisions_to(std::min(after + reserve.count, store::kTimestampMax));
+  return reply({Done{}});
+}
+
 Outcome Participant::execute(const Pin& pin) {
   Hold hold = new_hold({.owner = pin.owner, .claims = pin.claims, .part = machine::Transaction{}});
   hold.expires_ns = (context_.now + milliseconds(pin.duration_ms)).ns;

@@ -31,6 +31,7 @@ class Participant {
   machine::Outcome execute(const Resolve& resolve);
   machine::Outcome execute(const Forget& forget);
   machine::Outcome execute(const Abandon& abandon);
+  machine::Outcome execute(const ReserveRevisions& reserve);
   machine::Outcome execute(const Pin& pin);
   machine::Outcome execute(const LoggedRead& read);
 

@@ -48,6 +48,11 @@ Outcome StateMachine::change(const StoreOperation& operation, Applying& applying
   return outcome;
 }
 
+void StateMachine::count_ephemeral_revisions_after(std::uint64_t revision) {
+  keys_->make_ephemeral();
+  keys_->advance_clock(revision);
+}
+
 bool StateMachine::holds(const StoreCondition& condition) const {
   return store::Reader{*keys_, sequences_, {}}.holds(*condition.compare);
 }

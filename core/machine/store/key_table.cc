@@ -32,6 +32,7 @@ const Space& KeyTable::space(std::string_view name) const {
 }
 
 std::uint64_t KeyTable::next_timestamp(WallTime wall) const {
+  if (is_ephemeral_) return clock_ + 1;
   return std::max(clock_ + 1, timestamp_of(wall));
 }
 
@@ -61,7 +62,7 @@ std::uint64_t KeyTable::add(const std::string& name, Version version) {
   const auto& history = target.history();
   if (!name.empty() && (history.empty() || history.back().current->timestamp != version.timestamp))
     ++target.head().revision;
-  const std::uint64_t written = name.empty() ? version.timestamp : target.head().revision;
+  const std::uint64_t written = name.empty() || is_ephemeral_ ? version.timestamp : target.head().revision;
   version.position.revision = written;
   advance_clock(version.timestamp);
   Change change = target.add(std::move(version));
@@ -121,6 +122,10 @@ void KeyTable::settle(const machine::ApplyContext& context, std::uint64_t fronti
     add_news(name);
   }
   trim(context, frontier);
+  if (is_ephemeral_) {
+    for (const std::string& name : modified_) drop_if_empty(name);
+    return modified_.clear();
+  }
   for (const std::string& name : modified_) {
     Tracked& tracked = spaces_.at(name);
     if (tracked.saved == tracked.space.head()) continue;
@@ -132,6 +137,13 @@ void KeyTable::settle(const machine::ApplyContext& context, std::uint64_t fronti
   if (saved_clock_ != kFirstRevision) rows_.remove(row_of({commit::StoreHead{saved_clock_}}));
   rows_.add(row_of({commit::StoreHead{clock_}}));
   saved_clock_ = clock_;
+}
+
+void KeyTable::drop_if_empty(const std::string& name) {
+  const Tracked& tracked = spaces_.at(name);
+  if (tracked.space.key_count() != 0 || !tracked.space.history().empty()) return;
+  usage_.bytes -= tracked.counted.bytes;
+  spaces_.erase(name);
 }
 
 void KeyTable::trim(const machine::ApplyContext& context, std::uint64_t frontier) {

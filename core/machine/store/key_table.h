@@ -32,13 +32,15 @@ class KeyTable {
     return if_live(space(name).newest(key));
   }
   std::uint64_t revision(std::string_view name) const {
-    return name.empty() ? clock_ : space(name).head().revision;
+    return name.empty() || is_ephemeral_ ? clock_ : space(name).head().revision;
   }
 
   /// Every later write gets a larger timestamp, except those of transactions that are already prepared.
   std::uint64_t clock() const { return clock_; }
   std::uint64_t next_timestamp(WallTime wall) const;
   void advance_clock(std::uint64_t timestamp);
+  /// From now on the clock is a plain counter and the revision of every space, and empty spaces are dropped.
+  void make_ephemeral() { is_ephemeral_ = true; }
 
   /// Writes with the same timestamp share a revision. Both return the revision.
   std::uint64_t put(const std::string& name, Version version);
@@ -91,6 +93,7 @@ class KeyTable {
   void recount(Tracked& tracked);
   void trim(const machine::ApplyContext& context, std::uint64_t frontier);
   void drop_oldest(Space& space);
+  void drop_if_empty(const std::string& name);
   bool restore_space(const commit::SpaceHead& head);
   bool restore_version(const std::string& name, const Version& version);
 
@@ -98,6 +101,7 @@ class KeyTable {
   Space empty_{{.revision = kFirstRevision}};
   std::uint64_t clock_ = kFirstRevision;
   std::uint64_t saved_clock_ = kFirstRevision;
+  bool is_ephemeral_ = false;
   Lifetimes lifetimes_;
   RowTracker rows_;
   machine::StoreUsage usage_;

@@ -74,7 +74,7 @@ Result<ScanKeysReply> execute(const Reader& reader, const ScanKeysRequest& scan)
   const auto revision = revision_to_read(reader.keys, scan.space, scan.revision, scan.as_of);
   if (!revision) return std::unexpected(revision.error());
   const std::size_t limit = scan.limit == 0 ? kDefaultPageKeys : scan.limit;
-  ScanKeysReply page{.revision = *revision};
+  ScanKeysReply page{.revision = scan.ephemeral ? 0 : *revision};
   std::size_t bytes = 0;
   reader.keys.space(scan.space).for_each(range_of(scan), [&](const VersionPtr& newest) {
     const Version* version = Space::at_revision(newest.get(), *revision);

@@ -33,6 +33,7 @@ StoreRowKey key_of(const StoreRow& row) {
       Overloaded{[](const commit::StoreHead&) { return std::string("a"); },
                  [](const commit::LedgerHead&) { return std::string("b"); },
                  [](const commit::Finish& it) { return with_number(with_number("d", it.group), it.number); },
+                 [](const commit::ReservedRevisions&) { return std::string("e"); },
                  [](const commit::Fence& it) { return with_number("f", it.group); },
                  [](const commit::Hold& it) { return with_number("h", it.number); },
                  [](const commit::QueuedRequest& it) { return with_number("q", it.ticket); },

@@ -4,6 +4,7 @@
 
 #include "core/machine/requests/request_key.h"
 #include "core/machine/store/decimal.h"
+#include "core/machine/store/ephemeral.h"
 #include "core/machine/store/operations.h"
 
 namespace pawl::machine {
@@ -78,6 +79,7 @@ Valid validate_space(std::string_view space) {
 
 Valid validate_operation(const StoreOperation& operation, const RequestLimits& limits) {
   if (std::string error = check_limits(*operation.step); !error.empty()) return invalid(std::move(error));
+  if (auto valid = store::validate_durability(operation); !valid) return valid;
   if (auto valid = validate_space(store::selection_of(*operation.step).space); !valid) return valid;
   if (const auto* set = store::request_as<store::SetKeyRequest>(operation); set != nullptr && set->session)
     if (auto valid = validate_session(operation, *set->session, limits); !valid) return valid;
@@ -107,6 +109,7 @@ Valid validate_alone(const StoreOperation& operation, bool is_logged) {
 }
 
 Valid validate_store_steps(const Transaction& transaction) {
+  if (auto valid = store::validate_durability(transaction); !valid) return valid;
   for (const Branch branch : kBranches) {
     bool has_number = false;
     for (const Step& step : steps_of(transaction, branch)) {

@@ -1,5 +1,7 @@
 #include "core/node/commit/coordinator.h"
 
+#include "core/machine/store/ephemeral.h"
+
 namespace pawl::node {
 namespace {
 
@@ -16,6 +18,8 @@ bool Coordinator::is_historical(const Ask& content) {
 void Coordinator::begin(FromClient input, const Options& options) {
   auto valid = std::visit([&](const auto& it) { return machine::validate(it, options.request_limits); },
                           input.content);
+  if (const auto* write = std::get_if<machine::Request>(&input.content); valid && write != nullptr)
+    valid = store::validate_ephemeral_scope(*write, options.groups);
   if (!valid) {
     output_.replies.emplace_back(input.client, std::unexpected(std::move(valid.error())), kNobody);
     return;

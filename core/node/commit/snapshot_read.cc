@@ -4,6 +4,7 @@
 
 #include "core/machine/commit/footprint.h"
 #include "core/machine/refuse.h"
+#include "core/machine/store/ephemeral.h"
 
 namespace pawl::node {
 
@@ -13,6 +14,8 @@ SnapshotRead::SnapshotRead(machine::StoreOperation operation, std::uint64_t grou
       target_(commit::group_of(machine::Query(operation_), groups)) {}
 
 void SnapshotRead::start(TaskOutput& out) {
+  // Ephemeral keys have no history, and so no snapshot.
+  if (store::is_ephemeral(operation_)) return ask_all_groups(Phase::Reading, operation_, out);
   if (target_)
     out.requests.emplace_back(*target_, machine::Query(operation_));
   else if (store::request_as<store::ReadEventsRequest>(operation_) != nullptr)
@@ -23,8 +26,12 @@ void SnapshotRead::start(TaskOutput& out) {
 }
 
 void SnapshotRead::ask_for_clocks(TaskOutput& out) {
-  phase_ = Phase::Clocks;
-  asked_ = store::operation({store::GetSpaceRequest{}});
+  ask_all_groups(Phase::Clocks, store::operation({store::GetSpaceRequest{}}), out);
+}
+
+void SnapshotRead::ask_all_groups(Phase phase, machine::StoreOperation query, TaskOutput& out) {
+  phase_ = phase;
+  asked_ = std::move(query);
   for (GroupId group; group.value < groups_; group = group.next())
     out.requests.emplace_back(group, machine::Query(asked_));
   outstanding_ = out.requests.size();

@@ -23,6 +23,7 @@ class SnapshotRead {
   enum class Phase : std::uint8_t { FirstTry, Clocks, Reading };
 
   void ask_for_clocks(TaskOutput& out);
+  void ask_all_groups(Phase phase, machine::StoreOperation query, TaskOutput& out);
   void read(TaskOutput& out);
 
   machine::StoreOperation operation_;

@@ -10,6 +10,7 @@
 #include "core/base/overloaded.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/responses.h"
+#include "core/machine/store/ephemeral.h"
 
 namespace pawl::node {
 namespace {
@@ -104,6 +105,10 @@ std::vector<ForwardedOut::Unanswered> ForwardedOut::take_all_before(Term term, I
     Unanswered& it = all.emplace_back(take(waiting_.front()));
     if (std::holds_alternative<machine::Query>(it.content)) {
       it.known = Known::MayGoAgain;
+    } else if (it.known != Known::NotDone && store::is_ephemeral(std::get<machine::Request>(it.content))) {
+      // No log has it, but it may have run and been read.
+      PAWL_SOMETIMES("ephemeral.forwarded-write-loses-its-leader");
+      it.known = Known::LeaderIsGone;
     } else if (id < first_traced_) {
       PAWL_SOMETIMES("node.forwarded-request-may-be-in-a-state");
       it.known = std::max(it.known, Known::LeaderIsGone);

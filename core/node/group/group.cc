@@ -163,6 +163,7 @@ void Group::advance(const Liveness* liveness, Choices& choices, StepContext& ctx
   if (!ctx.arrivals.empty()) quiescence_.on_requests(ctx);
   admission_.admit(admission_dependencies(), ctx);
   leases_.expire(disk(), ctx);
+  ephemeral_.advance(pending_.ephemeral(), disk(), ctx);
   queries_.broadcast_commit_if_requested(ctx);
 
   PAWL_SOMETIMES("node.leaving-waits-for-its-last-answers", lifecycle_.is_retiring && pending_.has_entries());
@@ -184,6 +185,7 @@ void Group::finish(StepContext& ctx) {
   if (!output.committed.empty() || queries_.count() > 0) queries_.answer_due(state_, leases_, ctx);
   if (!output.reads.empty()) pending_.on_reads_ready(output.reads, queries_, leases_, ctx);
   pending_.fail_if_leadership_lost(ctx);
+  ephemeral_.serve(pending_.ephemeral(), ctx);
   // Entries proposed in this step carry the current time.
   if (!output.write.append.empty()) time_.sync_with_log(ctx);
   forwarder_.fail_expired(ctx);
@@ -242,6 +244,7 @@ Instant Group::wake_at(Instant raft_timer, const StepContext& ctx) {
   return std::min({quiescence_.is_quiescent() ? kNever : raft_timer, transfer_.wake_at(pending_, now),
                    forwarder_.outgoing().next_deadline(), disk_.wake_at(ctx), queued_.next_deadline(),
                    admission_.wake_at(admission_dependencies(), ctx), expiry, queries_.wake_at(now),
+                   ephemeral_.wake_at(pending_.ephemeral(), disk(), ctx),
                    raft_.is_silent() ? recovery_.retry_at() : kNever});
 }
 
@@ -260,10 +263,11 @@ Resources Group::usage() const {
               std::max(pending_.bytes() + admission_.held_bytes(), forwarder_.outgoing().waiting_bytes()),
           .sequence_bytes = state_.machine().sequence_bytes(),
           .lock_bytes = state_.machine().locks().bytes(),
-          .timed_keys = state_.machine().answered().timed_places(),
+          .timed_keys = state_.machine().answered().timed_places() + ephemeral_.timed_keys(),
           .log_entries = raft_.last_index().value - raft_.log().base().index.value,
           .log_bytes = raft_.log().bytes(),
-          .history_bytes = state_.machine().store_usage().history_bytes};
+          .history_bytes = state_.machine().store_usage().history_bytes,
+          .ephemeral_bytes = ephemeral_.usage().bytes};
 }
 
 Status Group::status() const {
@@ -291,7 +295,8 @@ Status Group::status() const {
       .disk_hangs = disk().hangs(),
       .disk_is_full = disk().is_full(),
       .disk_is_behind = disk().is_behind(),
-      .store = state_.machine().store_usage()};
+      .store = state_.machine().store_usage(),
+      .ephemeral_keys = ephemeral_.usage().keys};
 }
 
 }  // namespace pawl::node

@@ -11,6 +11,7 @@
 #include "core/node/group/applied_state.h"
 #include "core/node/group/disk_health.h"
 #include "core/node/group/divergence_detector.h"
+#include "core/node/group/ephemeral_keys.h"
 #include "core/node/group/forwarder.h"
 #include "core/node/group/leader_tracker.h"
 #include "core/node/group/leadership_transfer.h"
@@ -59,6 +60,7 @@ class Group {
   const raft::Raft& raft() const { return raft_; }
   const machine::StateMachine& machine() const { return state_.machine(); }
   const DiskWatch& disk() const { return disk_.watch(); }
+  const EphemeralKeys& ephemeral_keys() const { return ephemeral_; }
   bool is_retiring() const { return lifecycle_.is_retiring; }
   bool has_waiting_reads() const { return pending_.has_reads(); }
   /// Status::waiting_requests and Status::rests.
@@ -94,6 +96,7 @@ class Group {
   QueuedWaiters queued_;
   Forwarder forwarder_;
   Leases leases_;
+  EphemeralKeys ephemeral_;
   LeadershipTransfer transfer_;
   SnapshotTransfer snapshots_;
   WriteBuilder writes_;

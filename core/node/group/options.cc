@@ -10,7 +10,8 @@ Resources limits_in(const Options& options) {
           .timed_keys = options.retention.timed_max,
           .log_entries = options.raft.log_entries_max,
           .log_bytes = options.raft.log_bytes_max,
-          .history_bytes = options.retention.history_bytes};
+          .history_bytes = options.retention.history_bytes,
+          .ephemeral_bytes = options.ephemeral_bytes_max};
 }
 
 void set_limits_in(Options& options, const Resources& limits) {
@@ -21,6 +22,7 @@ void set_limits_in(Options& options, const Resources& limits) {
   options.raft.log_entries_max = limits.log_entries;
   options.raft.log_bytes_max = limits.log_bytes;
   options.retention.history_bytes = limits.history_bytes;
+  options.ephemeral_bytes_max = limits.ephemeral_bytes;
 }
 
 }  // namespace pawl::node

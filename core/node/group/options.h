@@ -79,6 +79,12 @@ struct Options {
   /// While a lease runs, the leader logs the cluster time at least this often. A restarted node continues
   /// from the last logged time, so this bounds how much a restart extends a lease. Zero: never.
   Duration lease_checkpoint_interval{};
+  /// The memory of a leader's ephemeral keys; writes beyond it are refused as QuotaExceeded.
+  std::uint64_t ephemeral_bytes_max = 128U << 20U;
+  /// Revisions of ephemeral keys that one log entry reserves; at least 2.
+  std::uint64_t ephemeral_block = 1'000'000;
+  /// For the simulator's model, which cannot find ephemeral requests in the log.
+  bool traces_ephemeral_keys = false;
 };
 
 Resources limits_in(const Options& options);

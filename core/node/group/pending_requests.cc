@@ -40,12 +40,13 @@ void PendingRequests::on_reads_ready(const std::vector<raft::ReadReady>& ready, 
     PAWL_CHECK(ctx.state.index() >= read.index);
     for (WaitingReads& reads : waiting_.take_reads_to(read.ticket)) {
       for (WaitingQuery& query : reads.queries) queries.answer(std::move(query), leases, ctx);
+      ephemeral_.confirm(reads.ephemeral_calls);
     }
   }
 }
 
 void PendingRequests::fail_if_leadership_lost(StepContext& ctx) {
-  if (!waiting_.has_entries() && !waiting_.has_reads()) return;
+  if (!waiting_.has_entries() && !waiting_.has_reads() && ephemeral_.count() == 0) return;
   if (ctx.raft.is_leader() && ctx.raft.term() == term_) return;
   PAWL_SOMETIMES("node.loses-the-lead-while-requests-wait", waiting_.has_entries());
   PAWL_SOMETIMES("node.loses-the-lead-while-queries-wait", waiting_.has_reads());
@@ -59,6 +60,8 @@ void PendingRequests::fail_if_leadership_lost(StepContext& ctx) {
       ctx.refuse(query.waiter, ErrorCode::NotLeader, "the leader changed; try again");
     }
   }
+  while (ephemeral_.count() > 0)
+    ctx.refuse(ephemeral_.take().waiter, ErrorCode::NotLeader, "the leader changed; try again");
 }
 
 }  // namespace pawl::node

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/node/group/ephemeral_queue.h"
 #include "core/node/group/query_responder.h"
 #include "core/node/group/step_context.h"
 #include "core/node/group/waiting.h"
@@ -17,6 +18,7 @@ class PendingRequests {
   void set_term(Term term) { term_ = term; }
   void add(WaitingEntry entry) { waiting_.add(std::move(entry)); }
   void add(WaitingReads reads) { waiting_.add(std::move(reads)); }
+  EphemeralQueue& ephemeral() { return ephemeral_; }
 
   void on_applied(const raft::Entry& entry, std::vector<machine::Outcome>& outcomes, StepContext& ctx);
   void on_reads_ready(const std::vector<raft::ReadReady>& ready, QueryResponder& queries,
@@ -25,11 +27,12 @@ class PendingRequests {
 
   bool has_entries() const { return waiting_.has_entries(); }
   bool has_reads() const { return waiting_.has_reads(); }
-  std::uint64_t count() const { return waiting_.count(); }
-  std::uint64_t bytes() const { return waiting_.bytes(); }
+  std::uint64_t count() const { return waiting_.count() + ephemeral_.count(); }
+  std::uint64_t bytes() const { return waiting_.bytes() + ephemeral_.bytes(); }
 
  private:
   Waiting waiting_;
+  EphemeralQueue ephemeral_;
   Term term_;
 };
 

@@ -11,6 +11,7 @@
 #include "core/base/limits.h"
 #include "core/base/marks.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/store/ephemeral.h"
 #include "core/node/group/timekeeper.h"
 
 namespace pawl::node {
@@ -41,7 +42,9 @@ void Proposer::admit(StepContext& ctx) {
   draft_.requests.reserve(std::min(changes, ctx.options.entry_requests_max));
   draft_.waiters.reserve(draft_.requests.capacity());
   for (Arrival& arrival : ctx.arrivals) {
-    if (auto* query = std::get_if<machine::Query>(&arrival.content)) {
+    if (std::visit([](const auto& it) { return store::is_ephemeral(it); }, arrival.content)) {
+      add_ephemeral(arrival, ctx);
+    } else if (auto* query = std::get_if<machine::Query>(&arrival.content)) {
       if (auto valid = machine::validate(*query, ctx.options.request_limits); !valid) {
         PAWL_SOMETIMES("node.refuses-an-invalid-query");
         PAWL_SOMETIMES("node.refuses-a-query-for-its-own-limits", machine::validate(*query).has_value());
@@ -54,7 +57,7 @@ void Proposer::admit(StepContext& ctx) {
     }
   }
   propose(ctx);
-  if (!queries_.empty()) begin_read(ctx);
+  if (!queries_.empty() || ephemeral_calls_ > 0) begin_read(ctx);
 }
 
 void Proposer::add_query(WaitingQuery query, StepContext& ctx) {
@@ -62,6 +65,22 @@ void Proposer::add_query(WaitingQuery query, StepContext& ctx) {
   PAWL_SOMETIMES("node.refuses-a-query-too-many-wait");
   ++ctx.refused;
   ctx.refuse(query.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
+}
+
+void Proposer::add_ephemeral(Arrival& arrival, StepContext& ctx) {
+  const auto* request = std::get_if<machine::Request>(&arrival.content);
+  auto valid = std::visit([&](const auto& it) { return machine::validate(it, ctx.options.request_limits); },
+                          arrival.content);
+  if (valid && request != nullptr) valid = store::validate_ephemeral_scope(*request, ctx.options.groups);
+  if (!valid) return ctx.respond(arrival.waiter, std::unexpected(std::move(valid.error())));
+  const std::uint64_t bytes = request == nullptr ? 0 : machine::size_bytes(*request);
+  if (count_waiting() >= ctx.options.waiting_count_max ||
+      pending_.bytes() + backlog_.bytes + draft_.bytes + bytes > ctx.options.waiting_bytes_max) {
+    ++ctx.refused;
+    return ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
+  }
+  pending_.ephemeral().add({arrival.waiter, std::move(arrival.content), bytes});
+  ++ephemeral_calls_;
 }
 
 void Proposer::add_write(Arrival& arrival, StepContext& ctx) {
@@ -159,7 +178,7 @@ void Proposer::begin_read(StepContext& ctx) {
   const auto ticket = ctx.raft.begin_read(ctx.now.monotonic);
   PAWL_CHECK(ticket.has_value());
   PAWL_SOMETIMES("node.queries-share-a-barrier", queries_.size() > 1);
-  pending_.add(WaitingReads{*ticket, std::move(queries_)});
+  pending_.add(WaitingReads{*ticket, std::move(queries_), ephemeral_calls_});
 }
 
 std::uint64_t Proposer::count_waiting() const {

@@ -36,6 +36,7 @@ class Proposer {
 
   void add_query(WaitingQuery query, StepContext& ctx);
   void add_write(Arrival& arrival, StepContext& ctx);
+  void add_ephemeral(Arrival& arrival, StepContext& ctx);
   /// True if the write was refused.
   bool refuse_for_limits(const Arrival& arrival, std::uint64_t bytes, StepContext& ctx) const;
   void propose(StepContext& ctx);
@@ -48,6 +49,7 @@ class Proposer {
   Backlog backlog_;
   Draft draft_;
   std::vector<WaitingQuery> queries_;
+  std::uint64_t ephemeral_calls_ = 0;
 };
 
 }  // namespace pawl::node

@@ -47,6 +47,7 @@ struct Status {
   bool disk_is_full = false;
   bool disk_is_behind = false;
   machine::StoreUsage store{};
+  std::uint64_t ephemeral_keys = 0;
 };
 
 /// Transactions across groups that this process has coordinated.

@@ -37,6 +37,8 @@ struct WaitingQuery {
 struct WaitingReads {
   raft::ReadTicket ticket;
   std::vector<WaitingQuery> queries;
+  /// So many calls in the EphemeralQueue wait for the same barrier.
+  std::uint64_t ephemeral_calls = 0;
 };
 
 class Waiting {

@@ -84,6 +84,8 @@ constexpr std::array kFigures = std::to_array<Figure>({
      [](const NodeStatus& it, const Meter&) { return it.node.sequences; }},
     {"pawl_keys", "gauge", "Number of keys in the groups that this node holds.",
      [](const NodeStatus& it, const Meter&) { return it.node.store.keys; }},
+    {"pawl_ephemeral_keys", "gauge", "Number of ephemeral keys in the groups that this node leads.",
+     [](const NodeStatus& it, const Meter&) { return it.node.ephemeral_keys; }},
     {"pawl_keys_expiring", "gauge", "Number of keys and sequences with a time to live.",
      [](const NodeStatus& it, const Meter&) { return it.node.store.expiring_keys; }},
     {"pawl_key_bytes", "gauge",

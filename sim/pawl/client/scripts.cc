@@ -270,6 +270,7 @@ PawlSession::Body script_of(Script script) {
     case Script::KeyWriter: return key_writer_script;
     case Script::KeyReader: return key_reader_script;
     case Script::KeyTransactions: return key_transactions_script;
+    case Script::Ephemeral: return ephemeral_script;
     case Script::Optimistic: return optimistic_script;
     case Script::Sessions: return sessions_script;
     case Script::Watcher: return watcher_script;

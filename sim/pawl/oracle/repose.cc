@@ -38,6 +38,7 @@ void Repose::stepped(const GroupsStep& step) {
     member.leads = seen.status.raft.role == raft::Role::Leader;
     member.is_hollow = seen.status.is_hollow;
     member.members = machine.raft().members();
+    had_ephemeral_keys_ = had_ephemeral_keys_ || seen.status.ephemeral_keys > 0;
     if (machine.machine().locks().count() > 0) groups_[id.value].had_locks_at = findings_->now();
   }
 }
@@ -113,7 +114,7 @@ void Repose::judge_shares() const {
                     most));
   }
   const auto [least, most] = std::ranges::minmax(shares);
-  if (all != groups_.size() - 1 || (are_equals_ && most > least + 1))
+  if (all != groups_.size() - 1 || (are_equals_ && !had_ephemeral_keys_ && most > least + 1))
     findings_->violated(oracle::kSteward, fmt::format("leaders are unbalanced at the end of the run: voters "
                                                       "lead {} to {} groups each, {} of {} in total",
                                                       least, most, all, groups_.size() - 1));

@@ -103,6 +103,11 @@ void draw_node(const proto::Cluster& cluster, Stream& choices, node::Options& op
                    options.locks_under_one_max);
   knobs.draw_time("lease_checkpoint", cluster.has_lease_checkpoint_ms(), cluster.lease_checkpoint_ms(),
                   options.lease_checkpoint_interval);
+  knobs.draw_limit("ephemeral_bytes", cluster.has_ephemeral_bytes_max(), cluster.ephemeral_bytes_max(),
+                   options.ephemeral_bytes_max);
+  knobs.draw_limit("ephemeral_block", cluster.has_ephemeral_block(), cluster.ephemeral_block(),
+                   options.ephemeral_block);
+  options.ephemeral_block = std::clamp<std::uint64_t>(options.ephemeral_block, 2, UINT32_MAX);
   knobs.draw_limit("history_time", cluster.has_history_ms(), cluster.history_ms(),
                    options.retention.history_time);
   knobs.draw_limit("history_bytes", cluster.has_history_bytes_max(), cluster.history_bytes_max(),
@@ -169,7 +174,8 @@ void draw_groups(const proto::Cluster& cluster, Stream& choices, node::Options& 
                            .timed_keys = part(all.timed_keys),
                            .log_entries = part(all.log_entries),
                            .log_bytes = part(all.log_bytes),
-                           .history_bytes = part(all.history_bytes)};
+                           .history_bytes = part(all.history_bytes),
+                           .ephemeral_bytes = part(all.ephemeral_bytes)};
 }
 
 // One draw a statement: compilers differ in the order in which they evaluate what stands in one.
@@ -268,6 +274,7 @@ Beginning draw_beginning(const Plan& plan, Stream& choices) {
 
 void enable_store(const proto::Expect& expect, Plan& plan) {
   plan.options.raft.members.level = kStoreLevel;
+  plan.options.traces_ephemeral_keys = true;
   // The store scripts send only requests that are valid under the default limits.
   plan.options.request_limits = {};
   plan.expect.floors.push_back({"cross-group commits", expect.cross_group_commits_min()});

@@ -26,6 +26,7 @@ bool is_unavailable(const machine::Outcome& response) {
 }  // namespace
 
 void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask) {
+  if (ephemeral_.asked(client, ask)) return;
   Call call{node, ask, findings_->now(), {order_.state().serial()}};
   if (const auto* request = std::get_if<machine::Request>(&ask)) {
     call.earlier_results = writes_.received(*request);
@@ -84,10 +85,11 @@ void StoreOracle::committed(GroupId group, const LogBook& logs, const node::Stat
 }
 
 void StoreOracle::answered(const node::ClientReply& reply) {
+  ++responses_checked_;
+  if (ephemeral_.answered(reply)) return;
   const auto found = calls_.extract(reply.client);
   if (!found) return findings_->violated(oracle::kSerializable, "a response matches no pending request");
   const Call& call = found.mapped();
-  ++responses_checked_;
   check_latency(call);
   if (const auto* page = reply.outcome ? store::reply_as<store::ReadEventsReply>(*reply.outcome) : nullptr)
     events_checked_ += page->events.size();

@@ -7,6 +7,7 @@
 #include "sim/pawl/oracle/log_book.h"
 #include "sim/pawl/oracle/step_seen.h"
 #include "sim/pawl/plan.h"
+#include "sim/pawl/store/ephemeral_oracle.h"
 #include "sim/pawl/store/read_checks.h"
 #include "sim/pawl/store/serial_order.h"
 
@@ -17,6 +18,7 @@ class StoreOracle {
   StoreOracle(const Plan& plan, Findings& findings)
       : plan_(&plan),
         findings_(&findings),
+        ephemeral_(plan.options, findings),
         writes_(findings),
         order_(plan.options.groups, writes_, findings) {}
   StoreOracle(const StoreOracle&) = delete;
@@ -30,6 +32,7 @@ class StoreOracle {
                  const SerialOrder::LockObserver& observe);
   void answered(const node::ClientReply& reply);
 
+  EphemeralOracle& ephemeral() { return ephemeral_; }
   const SerialOrder& order() const { return order_; }
   std::uint64_t responses_checked() const { return responses_checked_; }
   std::uint64_t events_checked() const { return events_checked_; }
@@ -49,6 +52,7 @@ class StoreOracle {
 
   const Plan* plan_;
   Findings* findings_;
+  EphemeralOracle ephemeral_;
   WriteChecks writes_;
   SerialOrder order_;
   std::map<ClientRef, Call> calls_;

@@ -10,6 +10,7 @@ class PawlSession;
 void key_writer_script(PawlSession& me);
 void key_reader_script(PawlSession& me);
 void key_transactions_script(PawlSession& me);
+void ephemeral_script(PawlSession& me);
 void optimistic_script(PawlSession& me);
 void sessions_script(PawlSession& me);
 void watcher_script(PawlSession& me);

@@ -1,0 +1,152 @@
+#include "sim/pawl/store/ephemeral_model.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/marks.h"
+
+namespace pawl::sim {
+
+std::string EphemeralModel::execute(const node::Ask& ask, const machine::Outcome& actual, Instant now) {
+  now_ = now;
+  has_written_ = false;
+  std::erase_if(keys_, [&](const auto& it) { return it.second.expires <= now; });
+  const auto failed_with = [&](ErrorCode code) { return !actual && actual.error().code == code; };
+  const auto* request = std::get_if<machine::Request>(&ask);
+  if (request != nullptr && remembers(*request)) {
+    PAWL_SOMETIMES("oracle.ephemeral-write-is-repeated");
+    const machine::Outcome& first = responses_.at(*request->key);
+    const bool is_same =
+        first ? first == actual || failed_with(ErrorCode::AlreadyDone) : failed_with(first.error().code);
+    return is_same ? "" : "an earlier attempt in this term had another result";
+  }
+  // The oracle judges the first two. The third depends on the wall clocks.
+  if (request != nullptr && (failed_with(ErrorCode::QuotaExceeded) || failed_with(ErrorCode::Fenced) ||
+                             failed_with(ErrorCode::KeyFromFuture)))
+    return {};
+  if (request != nullptr && request->key) responses_.emplace(*request->key, actual);
+
+  const auto* single = request != nullptr ? std::get_if<machine::StoreOperation>(&request->operation)
+                                          : &std::get<machine::StoreOperation>(std::get<machine::Query>(ask));
+  if (single != nullptr ? actual && run_step(*single, std::get<machine::StoreResult>(*actual))
+                        : run(std::get<machine::Transaction>(request->operation), actual))
+    return {};
+  std::string fault = fmt::format("the model disagrees; at revision {} it has:", last_revision_);
+  for (const auto& [name, entry] : keys_)
+    fault += fmt::format(" {}:{}={}@{}", name.first, name.second, entry.value, entry.revision);
+  return fault;
+}
+
+std::uint64_t EphemeralModel::bytes() const {
+  constexpr std::uint64_t kDocumentedOverhead = 208;
+  std::uint64_t sum = 0;
+  for (const auto& [name, entry] : keys_)
+    sum += kDocumentedOverhead + name.second.size() + entry.value.size();
+  return sum;
+}
+
+bool EphemeralModel::run(const machine::Transaction& transaction, const machine::Outcome& actual) {
+  const bool holds = std::ranges::all_of(transaction.conditions, [&](const machine::Condition& condition) {
+    const store::KeyCompare& it = *std::get<machine::StoreCondition>(condition).compare;
+    return std::cmp_equal(find({it.space, it.key}).revision, it.number);
+  });
+  if (!holds && !transaction.else_steps) return !actual && actual.error().code == ErrorCode::Conflict;
+  if (!actual) return false;
+  const auto& done = std::get<machine::Transacted>(*actual);
+  const auto& steps = holds ? transaction.steps : *transaction.else_steps;
+  if (holds != (done.branch == machine::Branch::Then) || steps.size() != done.answers.size()) return false;
+  for (std::size_t at = 0; at < steps.size(); ++at)
+    if (!run_step(std::get<machine::StoreOperation>(steps[at]),
+                  std::get<machine::StoreResult>(done.answers[at])))
+      return false;
+  return true;
+}
+
+bool EphemeralModel::run_step(const machine::StoreOperation& operation, const machine::StoreResult& actual) {
+  const auto dispatch = [&, this]<class Request>(const Request& request) {
+    const auto* reply = store::reply_as<typename Request::Reply>(actual);
+    if constexpr (requires(EphemeralModel& model) { model.run(request, *reply); })
+      return reply != nullptr && this->run(request, *reply);
+    return false;
+  };
+  return std::visit(dispatch, operation.step->value);
+}
+
+bool EphemeralModel::run(const store::GetKeyRequest& get, const store::GetKeyReply& actual) const {
+  const Entry entry = find({get.space, get.key});
+  const store::KeyValue given = actual.entry.value_or(store::KeyValue{});
+  return given.revision == entry.revision && given.value.view() == entry.value &&
+         (given.ttl_ms == 0) == (entry.expires == kNever) && actual.revision >= last_revision_;
+}
+
+bool EphemeralModel::run(const store::ScanKeysRequest& scan, const store::ScanKeysReply& actual) const {
+  auto given = actual.entries.begin();
+  for (const auto& [name, entry] : keys_) {
+    if (name.first != scan.space || !name.second.starts_with(scan.prefix)) continue;
+    if (given == actual.entries.end() || given->key != name.second || given->value.view() != entry.value ||
+        given->revision != entry.revision)
+      return false;
+    ++given;
+  }
+  return given == actual.entries.end();
+}
+
+bool EphemeralModel::run(const store::SetKeyRequest& set, const store::WriteReply& actual) {
+  const std::uint64_t revision = find({set.space, set.key}).revision;
+  if ((set.if_absent && revision != 0) || set.if_revision.value_or(revision) != revision)
+    return !actual.applied;
+  return put({set.space, set.key},
+             {.value = std::string(set.value.view()), .expires = expiry_after(set.ttl_ms)}, actual);
+}
+
+bool EphemeralModel::run(const store::DeleteKeyRequest& remove, const store::WriteReply& actual) {
+  if (keys_.erase({remove.space, remove.key}) == 0) return !actual.applied;
+  return actual.applied && takes_revision(actual.revision);
+}
+
+bool EphemeralModel::run(const store::ExtendKeyRequest& extend, const store::WriteReply& actual) {
+  Entry entry = find({extend.space, extend.key});
+  entry.expires = expiry_after(extend.ttl_ms);
+  return entry.revision == 0 ? !actual.applied : put({extend.space, extend.key}, entry, actual);
+}
+
+bool EphemeralModel::run(const store::IncrementKeyRequest& increment, const store::WriteReply& actual) {
+  Entry entry = find({increment.space, increment.key});
+  entry.value = std::to_string(std::stoll("0" + entry.value) + std::stoll(increment.delta));
+  return actual.number == entry.value && put({increment.space, increment.key}, entry, actual);
+}
+
+bool EphemeralModel::run(const store::DeleteRangeRequest& range, const store::DeleteRangeReply& actual) {
+  const std::size_t count = std::erase_if(keys_, [&](const auto& it) {
+    return it.first.first == range.space && it.first.second.starts_with(range.prefix);
+  });
+  return actual.deleted == count && (count == 0 || takes_revision(actual.revision));
+}
+
+bool EphemeralModel::put(const Name& name, Entry entry, const store::WriteReply& actual) {
+  if (!actual.applied || actual.existed != keys_.contains(name) || !takes_revision(actual.revision))
+    return false;
+  entry.revision = actual.revision;
+  keys_[name] = std::move(entry);
+  return true;
+}
+
+bool EphemeralModel::takes_revision(std::uint64_t revision) {
+  if (std::exchange(has_written_, true)) return revision == last_revision_;
+  if (revision <= last_revision_) return false;
+  if (first_revision_ == 0) first_revision_ = revision;
+  last_revision_ = revision;
+  return true;
+}
+
+EphemeralModel::Entry EphemeralModel::find(const Name& name) const {
+  const auto found = keys_.find(name);
+  return found == keys_.end() ? Entry{} : found->second;
+}
+
+Instant EphemeralModel::expiry_after(std::uint64_t ttl_ms) const {
+  return ttl_ms == 0 ? kNever : now_ + milliseconds(static_cast<std::int64_t>(ttl_ms));
+}
+
+}  // namespace pawl::sim

@@ -1,0 +1,130 @@
+#include "sim/pawl/store/ephemeral_oracle.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/base/marks.h"
+#include "core/machine/store/ephemeral.h"
+#include "sim/pawl/model/roots.h"
+#include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/render.h"
+
+namespace pawl::sim {
+
+bool EphemeralOracle::asked(ClientRef client, const node::Ask& ask) {
+  if (!std::visit([](const auto& it) { return store::is_ephemeral(it); }, ask)) return false;
+  Attempts& attempts = attempts_[to_text(ask)];
+  ++attempts.count;
+  Call call{ask, &attempts, attempts.executions.size()};
+  for (const auto& terms : terms_)
+    call.newest_terms.push_back(terms.empty() ? Term{} : terms.rbegin()->first);
+  calls_.insert_or_assign(client, std::move(call));
+  return true;
+}
+
+void EphemeralOracle::stepped(GroupId id, const node::Group& group, Instant now) {
+  for (const auto& [ask, outcome] : group.ephemeral_keys().trace()) {
+    const Term term = group.raft().term();
+    EphemeralModel& model = terms_[id.value][term];
+    const auto* request = std::get_if<machine::Request>(&ask);
+    const bool is_new_write = request != nullptr && !model.remembers(*request);
+    std::string fault = model.execute(ask, outcome, now);
+    if (fault.empty() && is_new_write) fault = check_admission(*request, outcome, model, group);
+    if (!fault.empty())
+      return findings_->violated(oracle::kSerializable,
+                                 fmt::format("the leader of term {} executed {} with the result {}; {}",
+                                             term.value, to_text(ask), to_text(outcome), fault),
+                                 "ephemeral result");
+    Attempts& attempts = attempts_[to_text(ask)];
+    attempts.executions.push_back({id, term, outcome});
+    check_count(ask, attempts);
+    check_revisions(id);
+  }
+}
+
+std::string EphemeralOracle::check_admission(const machine::Request& request, const machine::Outcome& outcome,
+                                             const EphemeralModel& model, const node::Group& group) const {
+  // The overhead of one request's keys, which the limit does not foresee.
+  constexpr std::uint64_t kRequestBytes = 700;
+  constexpr std::uint64_t kSpacesBytes = 2048;
+  if (model.bytes() > options_->ephemeral_bytes_max + kRequestBytes)
+    return "the keys exceed their memory limit";
+  if (outcome) {
+    const auto& guard = request.guard;
+    return guard && !group.machine().locks().is_holder({guard->lock, guard->token}) ? "its guard has ended"
+                                                                                    : "";
+  }
+  if (outcome.error().code == ErrorCode::Fenced && !request.guard) return "it has no guard";
+  const bool may_be_full = 2 * model.bytes() + kSpacesBytes + kRequestBytes > group.limits().ephemeral_bytes;
+  return outcome.error().code == ErrorCode::QuotaExceeded && !may_be_full ? "the limit allows this request"
+                                                                          : "";
+}
+
+void EphemeralOracle::check_revisions(GroupId id) const {
+  std::uint64_t highest = 0;
+  for (const auto& [term, model] : terms_[id.value]) {
+    if (model.first_revision() == 0) continue;
+    PAWL_SOMETIMES("oracle.ephemeral-revisions-span-terms", highest != 0);
+    if (model.first_revision() <= highest)
+      findings_->violated(oracle::kSerializable,
+                          fmt::format("term {} used the ephemeral revision {}, and an earlier term used {}",
+                                      term.value, model.first_revision(), highest),
+                          "ephemeral revision");
+    highest = model.last_revision();
+  }
+}
+
+void EphemeralOracle::check_count(const node::Ask& ask, const Attempts& attempts) const {
+  if (std::holds_alternative<machine::Query>(ask) || attempts.executions.size() <= attempts.count) return;
+  findings_->violated(oracle::kRefused,
+                      fmt::format("{} ran {} times, but only {} attempts were sent and not refused",
+                                  to_text(ask), attempts.executions.size(), attempts.count),
+                      "ephemeral write");
+}
+
+bool EphemeralOracle::answered(const node::ClientReply& reply) {
+  const auto found = calls_.extract(reply.client);
+  if (!found) return false;
+  const Call& call = found.mapped();
+  if (!reply.outcome) {
+    using enum ErrorCode;
+    const ErrorCode code = reply.outcome.error().code;
+    if (code == LeadershipLost || code == TimedOut) return true;
+    if (code == NotLeader || code == Overloaded || code == ShuttingDown) {
+      --call.attempts->count;
+      check_count(call.ask, *call.attempts);
+      return true;
+    }
+  }
+  if (!explains(call, reply.outcome))
+    findings_->violated(
+        oracle::kSerializable,
+        fmt::format("the response to {} was {}, which no current leader gave after its arrival",
+                    to_text(call.ask), to_text(reply.outcome)),
+        "ephemeral response");
+  return true;
+}
+
+bool EphemeralOracle::explains(const Call& call, const machine::Outcome& response) const {
+  const auto has_execution = [&](const auto& matches) {
+    return std::ranges::any_of(
+        std::span(call.attempts->executions).subspan(call.earlier_executions),
+        [&](const Execution& it) { return it.term >= call.newest_terms[it.group.value] && matches(it); });
+  };
+  const auto* query = std::get_if<machine::Query>(&call.ask);
+  if (!response || query == nullptr || !std::get<machine::StoreOperation>(*query).name.empty())
+    return has_execution([&](const Execution& it) { return it.outcome == response; });
+  PAWL_SOMETIMES("oracle.ephemeral-scan-spans-groups", terms_.size() > 1);
+  for (GroupId group; group.value < terms_.size(); group = group.next()) {
+    auto part = store::reply_as<store::ScanKeysReply>(*response)->entries;
+    std::erase_if(part, [&](const auto& it) { return model::group_of_name(it.key, terms_.size()) != group; });
+    const auto has_part = [&](const Execution& it) {
+      return it.group == group && store::reply_as<store::ScanKeysReply>(*it.outcome)->entries == part;
+    };
+    if (!has_execution(has_part)) return false;
+  }
+  return true;
+}
+
+}  // namespace pawl::sim

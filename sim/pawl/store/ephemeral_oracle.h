@@ -1,0 +1,60 @@
+#pragma once
+// Checks ephemeral keys. Each term of each group must behave like a map that starts empty; a response must
+// come from an execution after the request arrived, in no term that had been superseded by then; an attempt
+// runs at most once; and revisions rise from term to term.
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "sim/oracle/findings.h"
+#include "sim/pawl/oracle/step_seen.h"
+#include "sim/pawl/store/ephemeral_model.h"
+
+namespace pawl::sim {
+
+class EphemeralOracle {
+ public:
+  EphemeralOracle(const node::Options& options, Findings& findings)
+      : options_(&options), findings_(&findings), terms_(options.groups) {}
+
+  /// Both return false if the request is not ephemeral.
+  bool asked(ClientRef client, const node::Ask& ask);
+  bool answered(const node::ClientReply& reply);
+  void stepped(GroupId id, const node::Group& group, Instant now);
+
+ private:
+  struct Execution {
+    GroupId group;
+    Term term;
+    machine::Outcome outcome;
+  };
+  /// Of all requests with the same content.
+  struct Attempts {
+    /// Without those that were definitely refused.
+    std::size_t count = 0;
+    std::vector<Execution> executions;
+  };
+  struct Call {
+    node::Ask ask;
+    Attempts* attempts;
+    // At the arrival.
+    std::size_t earlier_executions;
+    std::vector<Term> newest_terms{};
+  };
+
+  std::string check_admission(const machine::Request& request, const machine::Outcome& outcome,
+                              const EphemeralModel& model, const node::Group& group) const;
+  void check_revisions(GroupId id) const;
+  void check_count(const node::Ask& ask, const Attempts& attempts) const;
+  bool explains(const Call& call, const machine::Outcome& response) const;
+
+  const node::Options* options_;
+  Findings* findings_;
+  /// By group.
+  std::vector<std::map<Term, EphemeralModel>> terms_;
+  std::map<std::string, Attempts> attempts_;
+  std::map<ClientRef, Call> calls_;
+};
+
+}  // namespace pawl::sim
