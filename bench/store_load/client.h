@@ -39,7 +39,9 @@ class StoreClient {
 };
 
 std::unique_ptr<StoreClient> make_etcd_client(const std::vector<std::string>& endpoints);
-std::unique_ptr<StoreClient> make_pawl_client(const std::vector<std::string>& endpoints, bool uses_exchange);
+/// `ephemeral` applies to put() and get().
+std::unique_ptr<StoreClient> make_pawl_client(const std::vector<std::string>& endpoints, bool uses_exchange,
+                                              bool ephemeral);
 
 [[noreturn]] void abort_load(const std::string& reason);
 

@@ -19,6 +19,7 @@ int main(int argc, char** argv) try {
   using namespace pawl::bench;
   Workload workload;
   std::string system;
+  bool ephemeral = false;
   std::vector<std::string> endpoints;
   CLI::App app("The gRPC load program of bench/store, whose --help describes the workloads.");
   app.add_option("system", system)->required()->check(CLI::IsMember({"etcd", "pawl-unary", "pawl-exchange"}));
@@ -26,6 +27,7 @@ int main(int argc, char** argv) try {
       ->required()
       ->check(CLI::IsMember({"fill", "put", "get", "watch", "open-accounts", "transfer", "move", "audit"}));
   app.add_option("--endpoints", endpoints, "comma-separated HOST:PORT")->required()->delimiter(',');
+  app.add_flag("--ephemeral", ephemeral, "put and get ephemeral keys; only for pawl");
   app.add_option("--prefix", workload.prefix, "start of every key");
   app.add_option("--keys", workload.keys, "number of keys or accounts")->check(CLI::PositiveNumber);
   app.add_option("--clients", workload.clients, "operations in flight, or watchers")
@@ -39,8 +41,8 @@ int main(int argc, char** argv) try {
   pawl::real::api::use_plain_mutexes();
   if (system != "etcd")
     if (const auto secured = pawl::real::api::configure_client_tls({}); !secured) abort_load(secured.error());
-  const auto client =
-      system == "etcd" ? make_etcd_client(endpoints) : make_pawl_client(endpoints, system == "pawl-exchange");
+  const auto client = system == "etcd" ? make_etcd_client(endpoints)
+                                       : make_pawl_client(endpoints, system == "pawl-exchange", ephemeral);
   const Measurement result = run_workload(*client, workload);
   const auto ms = [](pawl::Duration duration) { return static_cast<double>(duration.ns) / 1e6; };
   const auto count = static_cast<double>(result.latency.count());

@@ -10,7 +10,8 @@ namespace {
 /// Sends no idempotency keys, because etcd has none.
 class PawlClient final : public StoreClient {
  public:
-  PawlClient(const std::vector<std::string>& endpoints, bool uses_exchange) : channels_(endpoints) {
+  PawlClient(const std::vector<std::string>& endpoints, bool uses_exchange, bool ephemeral)
+      : channels_(endpoints), ephemeral_(ephemeral) {
     if (uses_exchange)
       session_ = std::make_unique<real::api::Session>(real::api::Session::Settings{endpoints, kTimeout});
   }
@@ -18,6 +19,7 @@ class PawlClient final : public StoreClient {
   void put(const std::string& key, const std::string& value, std::function<void()> done) override {
     v1::Step step;
     step.mutable_set()->set_key(key);
+    step.mutable_set()->set_ephemeral(ephemeral_);
     step.mutable_set()->set_value(value);
     const auto finish = [done](const auto&) { done(); };
     if (session_) return exchange(wire::read_call(std::move(step)).value(), finish);
@@ -27,6 +29,7 @@ class PawlClient final : public StoreClient {
   void get(const std::string& key, std::function<void(const std::string&)> done) override {
     v1::Step step;
     step.mutable_get()->set_key(key);
+    step.mutable_get()->set_ephemeral(ephemeral_);
     const auto finish = [done](const v1::GetKeyReply& reply) { done(reply.entry().value()); };
     if (!session_) return channels_.call<v1::GetKeyReply>("/pawl.v1.Store/Get", step.get(), finish);
     exchange(wire::read_call(std::move(step)).value(), [finish](const machine::Answer& answer) {
@@ -120,14 +123,16 @@ class PawlClient final : public StoreClient {
   }
 
   Channels channels_;
+  bool ephemeral_;
   /// Null for unary calls.
   std::unique_ptr<real::api::Session> session_;
 };
 
 }  // namespace
 
-std::unique_ptr<StoreClient> make_pawl_client(const std::vector<std::string>& endpoints, bool uses_exchange) {
-  return std::make_unique<PawlClient>(endpoints, uses_exchange);
+std::unique_ptr<StoreClient> make_pawl_client(const std::vector<std::string>& endpoints, bool uses_exchange,
+                                              bool ephemeral) {
+  return std::make_unique<PawlClient>(endpoints, uses_exchange, ephemeral);
 }
 
 }  // namespace pawl::bench
