@@ -8,6 +8,9 @@ public sealed record GetKey(PawlBytes Key) : PawlOperation<PawlReadResult>("get"
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
 
+    /// <summary>Uses the separate ephemeral keys, which are lost when the leader changes.</summary>
+    public bool Ephemeral { get; init; }
+
     /// <summary>Reads at this earlier revision.</summary>
     public ulong Revision { get; init; }
 
@@ -24,6 +27,9 @@ public sealed record SetKey(PawlBytes Key, PawlBytes Value)
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
+
+    /// <summary>Uses the separate ephemeral keys, which are lost when the leader changes.</summary>
+    public bool Ephemeral { get; init; }
 
     /// <summary>Only if the key does not exist.</summary>
     public bool IfAbsent { get; init; }
@@ -65,6 +71,9 @@ public sealed record DeleteKey(PawlBytes Key) : PawlOperation<PawlWriteResult>("
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
 
+    /// <summary>Uses the separate ephemeral keys, which are lost when the leader changes.</summary>
+    public bool Ephemeral { get; init; }
+
     /// <summary>Only if the key has this revision.</summary>
     public ulong? IfRevision { get; init; }
 
@@ -82,6 +91,9 @@ public sealed record ExtendKey(PawlBytes Key)
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
 
+    /// <summary>Uses the separate ephemeral keys, which are lost when the leader changes.</summary>
+    public bool Ephemeral { get; init; }
+
     /// <summary>Deletes the key this long from now.</summary>
     [JsonPropertyName("ttl_ms")]
     public TimeSpan Ttl { get; init; }
@@ -96,6 +108,9 @@ public sealed record IncrementKey(PawlBytes Key, long? Delta = 1)
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
+
+    /// <summary>Uses the separate ephemeral keys, which are lost when the leader changes.</summary>
+    public bool Ephemeral { get; init; }
 }
 
 /// <summary>Appends to a value. A missing key counts as empty.</summary>
@@ -104,6 +119,9 @@ public sealed record AppendKey(PawlBytes Key, PawlBytes Value)
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
+
+    /// <summary>Uses the separate ephemeral keys, which are lost when the leader changes.</summary>
+    public bool Ephemeral { get; init; }
 
     /// <summary>Writes at this byte offset instead of at the end.</summary>
     public int? Offset { get; init; }
@@ -114,6 +132,9 @@ public sealed record ScanKeys() : PawlOperation<PawlScanPage>("scan", new("GET",
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
+
+    /// <summary>Uses the separate ephemeral keys, which are lost when the leader changes.</summary>
+    public bool Ephemeral { get; init; }
 
     /// <summary>Only keys that begin with this.</summary>
     public PawlBytes? Prefix { get; init; }
@@ -145,6 +166,9 @@ public sealed record DeleteRange() : PawlOperation<PawlDeleteRangeResult>("delet
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
+
+    /// <summary>Uses the separate ephemeral keys, which are lost when the leader changes.</summary>
+    public bool Ephemeral { get; init; }
 
     /// <summary>Only keys that begin with this.</summary>
     public PawlBytes? Prefix { get; init; }

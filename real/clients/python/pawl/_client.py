@@ -53,10 +53,11 @@ class AsyncClient(_Options, AsyncCalls):
         return await self._caller.call(operation)
 
     async def scan(self, prefix: Data = b"", *, start: Data = b"", end: Data = b"", space: str = "",
-                   revision: int = 0, page_size: int = 1000) -> AsyncIterator[Entry]:
+                   revision: int = 0, page_size: int = 1000, ephemeral: bool = False) -> AsyncIterator[Entry]:
         """Yields the keys of one snapshot in byte order. The timeout applies to each page."""
         while True:
-            page = await self.scan_page(prefix, start=start, end=end, space=space, revision=revision, limit=page_size)
+            page = await self.scan_page(prefix, start=start, end=end, space=space, revision=revision, limit=page_size,
+                                        ephemeral=ephemeral)
             for entry in page.entries:
                 yield entry
             if not page.next:
@@ -114,10 +115,11 @@ class Client(_Options, Calls):
         return self._run(self._caller.call(operation))
 
     def scan(self, prefix: Data = b"", *, start: Data = b"", end: Data = b"", space: str = "", revision: int = 0,
-             page_size: int = 1000) -> Iterator[Entry]:
+             page_size: int = 1000, ephemeral: bool = False) -> Iterator[Entry]:
         """Yields the keys of one snapshot in byte order. The timeout applies to each page."""
         while True:
-            page = self.scan_page(prefix, start=start, end=end, space=space, revision=revision, limit=page_size)
+            page = self.scan_page(prefix, start=start, end=end, space=space, revision=revision, limit=page_size,
+                                  ephemeral=ephemeral)
             yield from page.entries
             if not page.next:
                 return

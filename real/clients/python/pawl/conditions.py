@@ -31,15 +31,15 @@ def _on_key(key: Data, relation: str, **fields: Any) -> Condition:
     return Condition({"key": _wire.build(kind, key=key, relation=_relation(relation), **fields)})
 
 
-def value(key: Data, relation: Relation, operand: Data, *, space: str = "") -> Condition:
+def value(key: Data, relation: Relation, operand: Data, *, space: str = "", ephemeral: bool = False) -> Condition:
     """Compares the bytes of a key's value. False for a missing key."""
-    return _on_key(key, relation, value=operand, space=space)
+    return _on_key(key, relation, value=operand, space=space, ephemeral=ephemeral)
 
 
 def key(key: Data, field: Literal["number", "revision", "create_revision", "version"], relation: Relation,
-        operand: int, *, space: str = "") -> Condition:
+        operand: int, *, space: str = "", ephemeral: bool = False) -> Condition:
     """Compares a key's value as a number, or its metadata. A missing key has version and revisions 0."""
-    return _on_key(key, relation, target=field.upper(), number=operand, space=space)
+    return _on_key(key, relation, target=field.upper(), number=operand, space=space, ephemeral=ephemeral)
 
 
 def sequence(name: str, field: Literal["value", "revision", "incarnation"], relation: Relation,

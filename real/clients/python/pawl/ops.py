@@ -1,6 +1,7 @@
 """The operations. Each is also a method of the clients; call it here to make a step for `txn`.
 
 Durations are seconds. Keys and values are bytes, or text that is encoded as UTF-8.
+`ephemeral` selects a separate set of keys in the leader's memory, which is lost when the leader changes.
 """
 
 from collections.abc import Iterable
@@ -60,21 +61,22 @@ def get_lock(name: str) -> Operation[Holder]:
     return Operation("Locks/Get", into(Holder, "lock"), name=name)
 
 
-def get(key: Data, *, space: str = "", revision: int = 0, as_of: int = 0) -> Operation[Entry | None]:
+def get(key: Data, *, space: str = "", revision: int = 0, as_of: int = 0,
+        ephemeral: bool = False) -> Operation[Entry | None]:
     """Reads a key, now or at an earlier revision or timestamp. Returns None if it is missing."""
     return Operation("Store/Get", lambda reply: _wire.convert(Entry, reply.entry) if reply.HasField("entry") else None,
-                     key=key, space=space, revision=revision, as_of=as_of)
+                     key=key, space=space, revision=revision, as_of=as_of, ephemeral=ephemeral)
 
 
-def exists(key: Data, *, space: str = "") -> Operation[bool]:
+def exists(key: Data, *, space: str = "", ephemeral: bool = False) -> Operation[bool]:
     """Tests whether a key exists."""
-    return Operation("Store/Exists", lambda reply: bool(reply.exists), key=key, space=space)
+    return Operation("Store/Exists", lambda reply: bool(reply.exists), key=key, space=space, ephemeral=ephemeral)
 
 
 def set(key: Data, value: Data, *, space: str = "", if_absent: bool = False, if_present: bool = False,
         if_revision: int | None = None, if_value: Data | None = None, ttl: float | None = None, keep_ttl: bool = False,
         session: Guard | None = None, return_previous: bool = False, append_number: bool = False,
-        digits: int = 0) -> Operation[WriteResult]:
+        digits: int = 0, ephemeral: bool = False) -> Operation[WriteResult]:
     """Stores a value, which ends after `ttl` or with the lock `session`.
 
     In a transaction, `append_number` appends the number allocated last to the key, padded to `digits`.
@@ -82,48 +84,52 @@ def set(key: Data, value: Data, *, space: str = "", if_absent: bool = False, if_
     return Operation("Store/Set", into(WriteResult), key=key, value=value, space=space, if_absent=if_absent,
                      if_present=if_present, if_revision=if_revision, if_value=if_value,
                      ttl_ms=milliseconds("ttl", ttl), keep_ttl=keep_ttl, session=session,
-                     return_previous=return_previous, append_number=append_number, digits=digits)
+                     return_previous=return_previous, append_number=append_number, digits=digits, ephemeral=ephemeral)
 
 
 def delete(key: Data, *, space: str = "", if_revision: int | None = None, if_value: Data | None = None,
-           return_previous: bool = False) -> Operation[WriteResult]:
+           return_previous: bool = False, ephemeral: bool = False) -> Operation[WriteResult]:
     """Deletes a key."""
     return Operation("Store/Delete", into(WriteResult), key=key, space=space, if_revision=if_revision,
-                     if_value=if_value, return_previous=return_previous)
+                     if_value=if_value, return_previous=return_previous, ephemeral=ephemeral)
 
 
-def extend(key: Data, ttl: float | None, *, space: str = "") -> Operation[WriteResult]:
+def extend(key: Data, ttl: float | None, *, space: str = "", ephemeral: bool = False) -> Operation[WriteResult]:
     """Sets a key's time to live. None removes it."""
     return Operation("Store/Extend", into(WriteResult), key=key, space=space, ttl_ms=milliseconds("ttl", ttl),
-                     persist=ttl is None)
+                     persist=ttl is None, ephemeral=ephemeral)
 
 
-def increment(key: Data, delta: int = 1, *, space: str = "") -> Operation[int]:
+def increment(key: Data, delta: int = 1, *, space: str = "", ephemeral: bool = False) -> Operation[int]:
     """Adds to the integer in a key and returns the sum. A missing key counts as 0."""
-    return Operation("Store/Increment", lambda reply: int(reply.number), key=key, delta=str(delta), space=space)
+    return Operation("Store/Increment", lambda reply: int(reply.number), key=key, delta=str(delta), space=space,
+                     ephemeral=ephemeral)
 
 
-def append(key: Data, value: Data, *, space: str = "", offset: int | None = None) -> Operation[WriteResult]:
+def append(key: Data, value: Data, *, space: str = "", offset: int | None = None,
+           ephemeral: bool = False) -> Operation[WriteResult]:
     """Appends to a value, or overwrites it from `offset` on."""
-    return Operation("Store/Append", into(WriteResult), key=key, value=value, space=space, offset=offset)
+    return Operation("Store/Append", into(WriteResult), key=key, value=value, space=space, offset=offset,
+                     ephemeral=ephemeral)
 
 
 def scan_page(prefix: Data = b"", *, start: Data = b"", end: Data = b"", space: str = "", limit: int = 1000,
-              revision: int = 0, as_of: int = 0, omit_values: bool = False) -> Operation[Page]:
+              revision: int = 0, as_of: int = 0, omit_values: bool = False, ephemeral: bool = False) -> Operation[Page]:
     """Lists up to `limit` keys in byte order, from `start` to before `end`."""
     return Operation("Store/Scan", into(Page), prefix=prefix, start=start, end=end, space=space, limit=limit,
-                     revision=revision, as_of=as_of, omit_values=omit_values)
+                     revision=revision, as_of=as_of, omit_values=omit_values, ephemeral=ephemeral)
 
 
-def delete_range(prefix: Data = b"", *, start: Data = b"", end: Data = b"", space: str = "") -> Operation[int]:
+def delete_range(prefix: Data = b"", *, start: Data = b"", end: Data = b"", space: str = "",
+                 ephemeral: bool = False) -> Operation[int]:
     """Deletes a prefix or range atomically, and returns the number of keys."""
     return Operation("Store/DeleteRange", lambda reply: int(reply.deleted), prefix=prefix, start=start, end=end,
-                     space=space)
+                     space=space, ephemeral=ephemeral)
 
 
-def get_space(space: str = "") -> Operation[Space]:
+def get_space(space: str = "", *, ephemeral: bool = False) -> Operation[Space]:
     """Returns the revision, history and size of a space."""
-    return Operation("Store/GetSpace", into(Space), space=space)
+    return Operation("Store/GetSpace", into(Space), space=space, ephemeral=ephemeral)
 
 
 def compact(space: str, revision: int = 0, *, manual: bool | None = None) -> Operation[Space]:
