@@ -13,6 +13,12 @@ add_test(NAME store_operations_test
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/store_operations_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(store_operations_test PROPERTIES LABELS real TIMEOUT 600)
 
+set(ephemeral_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/ephemeral_test.py ${CMAKE_BINARY_DIR}/bin)
+add_test(NAME ephemeral_test COMMAND ${ephemeral_test} OneNode Failover)
+add_test(NAME ephemeral_balancing_test COMMAND ${ephemeral_test} Balancing)
+set_tests_properties(ephemeral_test PROPERTIES LABELS real TIMEOUT 300)
+set_tests_properties(ephemeral_balancing_test PROPERTIES LABELS campaign TIMEOUT 300)
+
 add_test(NAME access_faults_test
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/access_faults_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(access_faults_test PROPERTIES LABELS campaign TIMEOUT 600)

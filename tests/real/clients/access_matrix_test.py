@@ -37,14 +37,14 @@ def ranges(right):
 # The rights that a request needs, with | between alternatives, and its fields.
 METHODS = {
     "Store.Get": [("read", KEY), ("all", KEY | {"space": "third"}), ("never", KEY | {"space": POLICY_SPACE})],
-    "Store.Exists": [("read", KEY)],
+    "Store.Exists": [("read", KEY), ("read", KEY | {"ephemeral": True})],
     "Store.Set": [("write", KEY), ("write read", KEY | PREVIOUS), ("write read", KEY | {"if_value": b"1"}),
                   ("write lock", KEY | {"session": GUARD}), ("write lock", KEY | {"options": {"guard": GUARD}}),
                   ("never", KEY | {"space": POLICY_SPACE})],
     "Store.Delete": [("write", KEY), ("write read", KEY | PREVIOUS), ("write read", KEY | {"if_value": b"1"})],
     "Store.Extend": [("write", KEY | {"persist": True}), ("write read", KEY | PREVIOUS | {"persist": True})],
     "Store.Increment": [("write read", KEY | {"delta": "1"})],
-    "Store.Append": [("write", KEY)],
+    "Store.Append": [("write", KEY), ("write", KEY | {"ephemeral": True})],
     "Store.Scan": ranges("read"),
     "Store.ReadEvents": ranges("read"),
     "Store.Watch": [("read", KEY), *ranges("read")],
