@@ -297,6 +297,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   // Rows are read by two threads, put together, and then take another form in the node.
   std::jthread giving_back = keep_giving_back_free_memory();
   progress.enter("loading the checkpoint");
+  store->rows().leave_values_on_disk();
   auto boot = store->boot(known.groups);
   if (!boot) return heal_or_refuse(boot.error(), *folder, config, log);
   if (folder->has_older_rows())
@@ -306,6 +307,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
     log.write(LogLevel::Info, loaded_message(config.data, *boot, opened - began, read_monotonic() - opened));
 
   node::Options options = node_options(identity::Membership(known), config.numbers);
+  if (!folder->is_in_memory()) options.cache_bytes = config.numbers.cache_mb * kMegabyte;
   options.raft.may_be_old = *may_be_old;
   if (auto checked = check_restored_voter(*folder, provenance, options.raft, boot->front().raft); !checked)
     return std::unexpected(checked.error());

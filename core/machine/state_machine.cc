@@ -12,6 +12,7 @@
 #include "core/machine/commit/participant.h"
 #include "core/machine/refuse.h"
 #include "core/machine/responses.h"
+#include "core/machine/store/cold_value.h"
 #include "core/machine/store/reader.h"
 
 namespace pawl::machine {
@@ -126,7 +127,9 @@ Outcome StateMachine::apply_one(const ApplyContext& context, const Request& requ
 /// What is remembered of the answer that the request has just had.
 Outcome StateMachine::kept_of(const ApplyContext& context, const Request& request,
                               const Outcome& answer) const {
-  const bool is_short = RequestTable::bytes_of(answer) <= context.retention.answer_bytes_max;
+  // A record cannot keep a value that some replica has evicted. A receipt's bytes come with the request.
+  const bool is_short = RequestTable::bytes_of(answer) <= context.retention.answer_bytes_max &&
+                        (store::receipt_of(request.operation) != nullptr || !store::has_large_value(answer));
   if (is_short || context.edition != Edition::Current) return answer;
   if (const auto revision = key_revision_in(answer)) return shortened(answer, *revision);
   return shortened(answer, counter_of(root_of(counted_name(request.operation))));

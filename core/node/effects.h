@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/bytes.h"
 #include "core/base/ids.h"
 #include "core/base/time.h"
 #include "core/machine/row_changes.h"
@@ -22,6 +23,7 @@
 #include "core/node/group/rest.h"
 #include "core/node/liveness.h"
 #include "core/node/state_part.h"
+#include "core/node/value_cache.h"
 #include "core/raft/event.h"
 #include "core/raft/message.h"
 
@@ -101,6 +103,12 @@ struct RowsRead {
   GroupId group{};
 };
 
+/// What ReadValues asked for, in the same order.
+struct ValuesRead {
+  std::vector<Bytes> values;
+  GroupId group{};
+};
+
 /// A node is there with a data folder that the cluster does not know (core/base/member_id.h): its former one
 /// was lost. Hosts say so with every step for as long as it is there.
 struct GuestHeard {
@@ -130,8 +138,9 @@ struct TimerFired {};
 /// the failed write is never Persisted, and what the node holds in memory is still true.
 struct Retire {};
 
-using Input = std::variant<FromPeer, FromClient, Persisted, RowsPersisted, PeerGone, DiskRoom, RowsRead,
-                           GuestHeard, ChangeMembers, HandOver, EndChange, PeerBack, TimerFired, Retire>;
+using Input =
+    std::variant<FromPeer, FromClient, Persisted, RowsPersisted, PeerGone, DiskRoom, RowsRead, GuestHeard,
+                 ChangeMembers, HandOver, EndChange, PeerBack, TimerFired, Retire, ValuesRead>;
 
 // -- effects --
 
@@ -184,6 +193,13 @@ struct ReadRows {
   GroupId group{};
 };
 
+/// Cold values to load. Their rows are durable and stay until ValuesRead is fed, so a host that cannot find
+/// one has a corrupt disk and must stop.
+struct ReadValues {
+  std::vector<Bytes> values;
+  GroupId group{};
+};
+
 /// What a request is answered whose names may lie in several groups (machine::common_root).
 Error several_roots();
 
@@ -221,6 +237,10 @@ struct Effects {
   std::vector<std::shared_ptr<const machine::StateMachine>> discard;
   /// Feed TimerFired (or anything) at the latest then.
   Instant wake_at = kNever;
+  /// As ReadValues::values.
+  std::vector<Bytes> load;
+  /// Values in memory that the node may evict after this step.
+  std::vector<CachedValue> cached;
 };
 
 }  // namespace pawl::node

@@ -37,6 +37,7 @@ void move_to(std::vector<Item>& to, std::vector<Item>& from) {
 
 Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& choices)
     : options_(options),
+      cache_(options.cache_bytes, options.groups),
       liveness_(options.raft.election_timeout),
       placement_(options.raft.members, options.groups, options.replicas),
       disk_(options.disk),
@@ -60,6 +61,7 @@ Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& ch
       options.raft.election_timeout + kElectionWork * static_cast<std::int64_t>(options.groups);
   follow_placement();
   for (GroupId id; id.value < options.groups; id = id.next()) {
+    update_quota(id);
     const Instant election_at = raft_of(id).status().election_at;
     const bool gives_way =
         id != kFirstGroup && placement_.leader_of(id) != options.raft.self && election_at != kNever;
@@ -90,6 +92,7 @@ NodeEffects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices, W
     effects.wake_at = std::max(effects.wake_at, now.monotonic);
   }
   if (!effects.write.parts.empty()) finish_write(work);
+  if (cache_.trim()) effects.wake_at = std::min(effects.wake_at, now.monotonic + microseconds(100));
   return effects;
 }
 
@@ -198,9 +201,20 @@ void Node::step_group(GroupId id, std::vector<Input>&& inputs, Work& work) {
   recount(place.campaigns, role == raft::Role::PreCandidate || role == raft::Role::Candidate,
           campaign_count_);
   if (pools_) record_usage(id, did.persist ? did.persist->log.append : std::span<const raft::Entry>());
+  update_quota(id);
   level_ = std::max(level_, place.group.raft().members().level);
   coordinator_->observe(id, place.leads, place.group.machine().ledger());
   gather(id, std::move(did), work);
+}
+
+/// The quota limits memory, so values count against it only up to the size of the cache.
+void Node::update_quota(GroupId id) {
+  if (!options_.evicts()) return;
+  cache_.set_evictable(id, group(id).machine().store_usage().evictable_bytes);
+  Resources limits = limits_in(options_);
+  limits.sequence_bytes += cache_.overflow();
+  if (pools_) return pools_->set_sequence_capacity(limits.sequence_bytes);
+  places_[id.value].group.set_limits(limits);
 }
 
 void Node::record_usage(GroupId id, std::span<const raft::Entry> appended) {
@@ -223,6 +237,8 @@ void Node::gather(GroupId id, Effects&& did, Work& work) {
     }
   }
   for (ReadRows& wanted : did.read) effects.read.emplace_back(wanted).group = id;
+  if (!did.load.empty()) effects.load.push_back({std::move(did.load), id});
+  for (CachedValue& value : did.cached) cache_.add(std::move(value));
   if (!did.events.empty()) effects.events.push_back({id, std::move(did.events)});
   move_to(effects.discard, did.discard);
   const auto is_internal = [](const ClientReply& it) { return Coordinator::owns(it.client); };

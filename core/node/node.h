@@ -59,6 +59,7 @@ struct NodeEffects {
   std::vector<GroupEvents> events;
   std::vector<std::shared_ptr<const machine::StateMachine>> discard;
   Instant wake_at = kNever;
+  std::vector<ReadValues> load{};
 };
 
 /// Who judges groups one by one is shown each of their steps. It decides nothing.
@@ -93,6 +94,7 @@ class Node {
   /// The highest feature level in any group's log, committed or not.
   FeatureLevel highest_level() const;
   const CommitCounts& commit_counts() const;
+  const ValueCache& cache() const { return cache_; }
 
  private:
   /// A group, and what the node keeps for it.
@@ -138,6 +140,7 @@ class Node {
   void find_due(Instant now);
   void step_due(Work& work);
   void step_group(GroupId id, std::vector<Input>&& inputs, Work& work);
+  void update_quota(GroupId id);
   void record_usage(GroupId id, std::span<const raft::Entry> appended);
   void gather(GroupId id, Effects&& did, Work& work);
   static void post(Work& work);
@@ -175,6 +178,7 @@ class Node {
   const raft::Raft& raft_of(GroupId id) const { return group(id).raft(); }
 
   Options options_;
+  ValueCache cache_;
   std::vector<Place> places_;
   /// None: each group has the limits to itself.
   std::optional<Pools> pools_;

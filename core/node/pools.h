@@ -37,6 +37,8 @@ class Pools {
   };
   void record(GroupId group, const Step& step);
 
+  void set_sequence_capacity(std::uint64_t bytes) { capacity_.sequence_bytes = bytes; }
+
   /// What the group may use now.
   Resources limits_of(GroupId group) const;
   /// Whether the group needs a step in order to shorten its log.

@@ -31,6 +31,7 @@ void Node::route(Input& input, Work& work) {
                           leave_for_later(it.group);
                         },
                         [&](RowsRead& it) { give(it.group, std::move(input)); },
+                        [&](ValuesRead& it) { give(it.group, std::move(input)); },
                         [&](auto&) { give(kFirstGroup, std::move(input)); }},
              input);
 }

@@ -17,8 +17,10 @@ constexpr Duration kProbeInterval = seconds(1);
 constexpr Duration kProbeTimeout = milliseconds(200);
 constexpr Duration kRetryInterval = milliseconds(50);
 
-bool has_caught_up(const raft::Raft& raft) {
+bool has_caught_up(const Host& host) {
+  const raft::Raft& raft = host.raft();
   const raft::Status status = raft.status();
+  if (host.group(kFirstGroup).applied() < status.commit) return false;
   if (status.leader == kNobody || raft.is_hollow() || raft.term_at(status.commit) != status.term)
     return false;
   const auto* follower = std::get_if<raft::Follower>(raft.view().role);
@@ -74,7 +76,7 @@ void PolicyFeed::load_recovery_token(const std::string& path) {
 
 bool PolicyFeed::reload() {
   // Until then the initial policy stays, which admits nobody.
-  if (host_.raft().status().commit < unapplied_enable_ && !has_caught_up(host_.raft())) return false;
+  if (host_.group(kFirstGroup).applied() < unapplied_enable_ && !has_caught_up(host_)) return false;
   unapplied_enable_ = {};
   const store::Space& space = host_.group(kFirstGroup).machine().keys().space(kPolicySpace);
   if (space.head().revision == policy_->revision) return false;
@@ -96,9 +98,9 @@ bool PolicyFeed::trusts_disabled_policy() const {
   if (is_current_ || is_confirmed()) return true;
   // A follower may have caught up only with old messages that were queued for it, so it needs the probe.
   const raft::Raft& raft = host_.raft();
-  if (raft.members().level >= kStoreLevel) return raft.is_leader() && has_caught_up(raft);
+  if (raft.members().level >= kStoreLevel) return raft.is_leader() && has_caught_up(host_);
   // A cluster has no store, and so no policy, before the data directories of all members allow it.
-  return has_caught_up(raft) || (is_member() && host_.directory_level() < kStoreLevel);
+  return has_caught_up(host_) || (is_member() && host_.directory_level() < kStoreLevel);
 }
 
 void PolicyFeed::before_step() {
@@ -109,7 +111,7 @@ void PolicyFeed::before_step() {
 void PolicyFeed::after_step(Instant now) {
   const bool has_changed = reload();
   if (policy_->is_enabled) {
-    if (valid_until_ == kNever) valid_until_ = has_caught_up(host_.raft()) ? now + kPolicyLease : now;
+    if (valid_until_ == kNever) valid_until_ = has_caught_up(host_) ? now + kPolicyLease : now;
     if (is_confirmed()) valid_until_ = std::max(valid_until_, confirmation_->at + kPolicyLease);
   } else if (valid_until_ != kNever) {
     valid_until_ = trusts_disabled_policy() ? kNever : Instant{};

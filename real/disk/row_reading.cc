@@ -9,6 +9,7 @@
 #include "core/base/both.h"
 #include "core/base/foresee.h"
 #include "core/base/groups.h"
+#include "core/machine/store/cold_value.h"
 #include "real/disk/row_keys.h"
 #include "real/disk/row_store.h"
 
@@ -58,7 +59,7 @@ class ByTheirTimes {
 
 /// `key` is that of a row or of a page of them, without group and range.
 std::expected<void, Failure> add_stored(std::string_view key, std::string_view value,
-                                        machine::StoredState& state, ByTheirTimes& numbers) {
+                                        machine::StoredState& state, ByTheirTimes& numbers, bool evicts) {
   machine::SequenceParameters parameters;
   if (const auto sequence = wire::view_row(key, value, parameters)) {
     state.sequences.add(*sequence);
@@ -68,6 +69,8 @@ std::expected<void, Failure> add_stored(std::string_view key, std::string_view v
   if (!first) {
     auto row = wire::decode_row(key, value);
     if (!row) return std::unexpected(damaged(row.error().detail));
+    if (const auto* large = store::if_evictable(*row); large != nullptr && evicts)
+      *row = store::evicted(*large);
     state.add(*std::move(row));
     return {};
   }
@@ -177,7 +180,8 @@ std::expected<void, Failure> RowStore::read_rows(std::string_view begin, std::st
     if (!is_row) return std::unexpected(damaged("a key has an unknown type"));
     // Left of a state that never became whole, or of the one before it.
     if ((key.front() == kSecondRange) != mark.is_second_range) continue;
-    if (auto added = add_stored(key.substr(1), it->value(), state, numbers); !added) return added;
+    if (auto added = add_stored(key.substr(1), it->value(), state, numbers, leaves_values_); !added)
+      return added;
   }
   if (!it->status()) return std::unexpected(damaged(it->status().error()));
   numbers.flush();

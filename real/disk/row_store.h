@@ -47,6 +47,8 @@ class RowStore {
   /// The same where there is one: its rows into `state`, and where they stand.
   std::expected<wire::AppliedMark, Failure> read(machine::StoredState& state);
 
+  /// From now on read_all() returns large values cold.
+  void leave_values_on_disk() { leaves_values_ = true; }
   /// Rows of so many groups will be written; read_all() says so, too.
   void expect_groups(std::uint64_t groups) { group_count_ = groups; }
 
@@ -128,6 +130,7 @@ class RowStore {
   bool does_gathering_pay_ = false;
   std::uint64_t batches_written_ = 0;
   bool only_looks_ = false;
+  bool leaves_values_ = false;
   std::map<std::pair<GroupId, NodeId>, Reading> readings_;
 };
 

@@ -94,7 +94,7 @@ rocksdb::Options store_options(std::function<void(Failure)> background_failure) 
   options.stats_dump_period_sec = 0;
   options.stats_persist_period_sec = 0;
 
-  // Memory is the authority: the database is read once, at boot.
+  // After startup the database is read only for values that the node caches itself.
   rocksdb::BlockBasedTableOptions table;
   table.no_block_cache = true;
   // Pinned, so that a build with a newer RocksDB writes tables that a build with an older one can read.

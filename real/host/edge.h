@@ -122,6 +122,7 @@ struct NodeStatus {
   /// The lowest committed level of any group.
   FeatureLevel level = kBaseLevel;
   bool is_ready = false;
+  std::uint64_t cache_bytes = 0;
 };
 
 inline std::uint64_t count_groups(const NodeStatus& status, bool GroupStatus::* property) {

@@ -65,6 +65,9 @@ Host::Host(boost::asio::io_context& loop, HostSettings settings, const node::Opt
       disk_(
           store.log(), rows_, room_, [this](PersistSeq seq) { inbox_.add(seq); },
           [this](Failure failure) { fail(std::move(failure)); }),
+      values_(
+          store.rows().backend(), [this](node::ValuesRead read) { inbox_.add(std::move(read)); },
+          [this](Failure failure) { fail(std::move(failure)); }),
       pacing_(options_.groups),
       state_rate_(settings_.state_bytes_per_second) {
   meter_.expect_groups(group_count());
@@ -193,6 +196,7 @@ void Host::empty_inbox() {
       state_rate_.charge(last_bytes - options_.state_part_bytes, woke_at_);
     inputs_.emplace_back(std::move(read));
   }
+  std::ranges::move(content.values_read, std::back_inserter(inputs_));
   if (content.is_flushed) std::ranges::move(held_parts_.flushed(), std::back_inserter(inputs_));
   if (next_submission_ == submissions_.size()) {
     submissions_ = std::move(content.submissions);
@@ -272,6 +276,7 @@ void Host::perform(node::NodeEffects effects, Instant now) {
   if (!effects.write.parts.empty()) persist(std::move(effects.write));
   for (const node::ReadRows& wanted : effects.read)
     if (is_log_running_away(wanted.group) || !state_rate_.hold(wanted, now)) read(wanted);
+  for (node::ReadValues& wanted : effects.load) values_.read(std::move(wanted));
   if (!effects.discard.empty())
     rows_.perform([states = std::move(effects.discard)](RowStore&) mutable -> std::expected<void, Failure> {
       states.clear();

@@ -23,6 +23,7 @@
 #include "real/disk/disk_writer.h"
 #include "real/disk/room.h"
 #include "real/disk/store.h"
+#include "real/disk/value_reader.h"
 #include "real/host/edge.h"
 #include "real/host/held_parts.h"
 #include "real/host/inbox.h"
@@ -236,6 +237,7 @@ class Host final : public Edge {
   Room room_;
   RowWriter rows_;
   DiskWriter disk_;
+  ValueReader values_;
   Mail* mail_ = nullptr;
   std::vector<TurnHook*> hooks_;
   Waiters waiters_;

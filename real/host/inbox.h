@@ -39,6 +39,7 @@ struct InboxContent {
   /// Nothing is written any more, and this is why.
   std::optional<Failure> failure;
   std::vector<node::RowsRead> rows_read;
+  std::vector<node::ValuesRead> values_read;
   /// A flush that was asked for is over.
   bool is_flushed = false;
 };
@@ -82,6 +83,10 @@ class Inbox {
   /// Without effect once the inbox is closed.
   void add(node::RowsRead read) {
     put([&] { content_.rows_read.push_back(std::move(read)); });
+  }
+  /// Without effect once the inbox is closed.
+  void add(node::ValuesRead read) {
+    put([&] { content_.values_read.push_back(std::move(read)); });
   }
   /// Without effect once the inbox is closed.
   void add_flush() {

@@ -14,6 +14,7 @@ std::vector<Fill> limit_usage(const node::Node& node, const node::Options& optio
     used += node.group(id).usage();
     free_form_keys = std::max(free_form_keys, node.group(id).machine().answered().free_form_count());
   }
+  used.sequence_bytes -= node.cache().overflow();
   const node::Resources limits = node::limits_in(options);
   return {{"waiting_requests", used.waiting_requests, limits.waiting_requests},
           {"waiting_bytes", used.waiting_bytes, limits.waiting_bytes},

@@ -17,6 +17,7 @@ void Meter::stepped(Duration time, const node::NodeEffects& effects) {
                                [](const auto& it) { return std::holds_alternative<node::Applied>(it); });
   };
   steps_.add(time);
+  for (const node::ReadValues& read : effects.load) loaded_values_ += read.values.size();
   if (std::ranges::any_of(effects.write.parts, appended)) appends_.add(time);
   if (std::ranges::any_of(effects.events, applied)) applies_.add(time);
 }

@@ -86,6 +86,7 @@ class Meter {
   std::uint64_t refused(ErrorCode code) const { return answers_[1 + static_cast<std::size_t>(code)]; }
   std::uint64_t leaders() const { return leaders_; }
   std::uint64_t applied() const { return applied_; }
+  std::uint64_t loaded_values() const { return loaded_values_; }
   std::uint64_t asked(std::size_t kind) const { return asked_[kind]; }
   const Histogram& waits() const { return waits_; }
   const Histogram& steps() const { return steps_; }
@@ -113,6 +114,7 @@ class Meter {
   node::CommitCounts commits_;
   bool is_caught_up_ = true;
   std::uint64_t applied_ = 0;
+  std::uint64_t loaded_values_ = 0;
   std::deque<std::pair<PersistSeq, Instant>> under_way_;
   std::array<std::uint64_t, kKinds.size()> asked_{};
   Histogram waits_;

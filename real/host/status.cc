@@ -94,6 +94,7 @@ NodeStatus Host::status() const {
   add_groups(status);
   status.fills = limit_usage(node_, options_);
   status.node.timed_keys_max = options_.retention.timed_max;
+  status.cache_bytes = node_.cache().bytes();
   status.replicas = replicas();
   for (const TurnHook* hook : hooks_) hook->add_fills(status.fills);
   for (const auto& [id, address] : settings_.members) {

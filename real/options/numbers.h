@@ -27,6 +27,7 @@ struct Numbers {
   std::uint32_t remembered_seconds = 86'400;
   std::uint32_t remembered_answer_bytes = 256;
   std::uint32_t quota_mb = 1024;
+  std::uint32_t cache_mb = 256;
   std::uint32_t history_seconds = 3600;
   std::uint32_t history_mb = 256;
   std::uint32_t ephemeral_mb = 128;
@@ -103,6 +104,9 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
      "memory quota for sequences and keys; the quota for locks is a quarter of it; requests that exceed it "
      "are "
      "rejected"},
+    {"cache-mb", &Numbers::cache_mb, 0, 1'048'576,
+     "memory for values larger than 256 bytes, as part of the quota; those that do not fit are read from "
+     "storage"},
     {"history-seconds", &Numbers::history_seconds, 1, 31'536'000,
      "how long changes of keys are kept for watches and historical reads"},
     {"history-mb", &Numbers::history_mb, 16, 1'048'576,

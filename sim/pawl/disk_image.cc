@@ -1,10 +1,12 @@
 #include "sim/pawl/disk_image.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
+#include "core/machine/store/cold_value.h"
 #include "core/wire/members.h"
 #include "core/wire/row.h"
 
@@ -155,6 +157,9 @@ void DiskImage::Rows::apply(const machine::RowChange& change) {
     apply(*root, change.row, roots);
   } else if (const auto* stored = std::get_if<machine::StoreRowKey>(&change.key)) {
     apply(*stored, change.row, store);
+    // The node will evict the value from its own version.
+    if (const auto* large = change.row ? pawl::store::if_evictable(*change.row) : nullptr)
+      store.at(*stored).version = std::make_shared<const pawl::store::Version>(*large->version);
   } else if (const auto* request = std::get_if<machine::RequestRowKey>(&change.key)) {
     forget_numbers(request->order);
     apply(request->order, change.row, requests);
@@ -206,6 +211,22 @@ node::RowsRead DiskImage::find(const node::ReadRows& wanted) {
                       .is_final = view.next + count == view.rows.size()};
   for (; read.rows.size() < count; ++view.next) read.rows.push_back(std::move(view.rows[view.next]));
   if (read.is_final) views_.erase(wanted.reader);
+  return read;
+}
+
+node::ValuesRead DiskImage::load(const node::ReadValues& wanted) const {
+  std::set<machine::RowKey> deleted;
+  for (const WrittenRows& written : written_rows_)
+    for (const machine::RowChange& change : written.rows.changes.apart())
+      if (!change.row) deleted.insert(change.key);
+  node::ValuesRead read{.values = {}, .group = wanted.group};
+  for (const Bytes& cold : wanted.values) {
+    const auto row = rows_.store.find(store::cold_part(cold).row);
+    const bool is_value_on_disk =
+        row != rows_.store.end() && !deleted.contains(row->first) && store::holds_value(row->second, cold);
+    PAWL_CHECK(is_value_on_disk);
+    read.values.push_back(row->second.version->value);
+  }
   return read;
 }
 

@@ -42,6 +42,9 @@ class DiskImage {
   /// Rows for a member that is behind the log. Part 0 takes a copy of all; the later ones are read from that.
   node::RowsRead find(const node::ReadRows& wanted);
 
+  /// From the durable rows. A deletion counts as soon as it is written, because pawld may flush at any time.
+  node::ValuesRead load(const node::ReadValues& wanted) const;
+
   const raft::HardState& hard() const { return hard_; }
   LogIndex applied() const { return rows_.applied; }
   raft::LogPosition base() const { return base_; }

@@ -167,4 +167,9 @@ node::RowsRead Folder::find(const node::ReadRows& wanted) {
   return read;
 }
 
+node::Input Folder::find(const DiskLookup& wanted) {
+  if (const auto* values = std::get_if<node::ReadValues>(&wanted)) return of(values->group).load(*values);
+  return find(std::get<node::ReadRows>(wanted));
+}
+
 }  // namespace pawl::sim

@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "core/node/node.h"
@@ -13,6 +14,8 @@
 #include "sim/pawl/log_files.h"
 
 namespace pawl::sim {
+
+using DiskLookup = std::variant<node::ReadRows, node::ReadValues>;
 
 class Folder {
  public:
@@ -44,6 +47,8 @@ class Folder {
   bool lose_what_was_cached() const { return files_ && files_->lose_what_was_cached(); }
   std::vector<node::Boot> boot() const;
   node::RowsRead find(const node::ReadRows& wanted);
+  /// Returns RowsRead or ValuesRead.
+  node::Input find(const DiskLookup& wanted);
 
  private:
   void keep_some_parts(const node::NodeWrite& under_way, Stream& choices);

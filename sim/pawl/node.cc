@@ -26,7 +26,8 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
   for (Input<Pawl>& input : inputs) {
     if (auto* received = std::get_if<Received<Pawl>>(&input); lies_ppm_ != 0 && received != nullptr)
       hear_lies(*received, choices);
-    if (auto* read = std::get_if<LookedUp<Pawl>>(&input)) lose_view(read->found, choices);
+    if (auto* read = std::get_if<LookedUp<Pawl>>(&input))
+      if (auto* rows = std::get_if<node::RowsRead>(&read->found)) lose_view(*rows, choices);
     if (const auto* written = std::get_if<Written>(&input)) rows_.tell(PersistSeq{written->number}, taken);
     take(now.monotonic, std::move(input), taken);
   }
@@ -154,6 +155,7 @@ Effects<Pawl> PawlNode::effects_of(node::NodeEffects&& did) const {
          {.from = first().options().self, .to = it.to, .life = life_, .parts = std::move(it.messages)}});
   effects.answer.reserve(did.reply.size());
   for (const node::ReadRows& it : did.read) effects.lookup.push_back({it.part, it});
+  for (node::ReadValues& it : did.load) effects.lookup.push_back({0, std::move(it)});
   for (node::ClientReply& it : did.reply) {
     // Clients know nodes, whatever their folders.
     it.leader = pawl::node_of(it.leader);

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <functional>
 
 #include "core/base/limits.h"
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/machine/store/cold_value.h"
 #include "core/node/command.h"
 #include "core/wire/entry_cache.h"
 #include "core/wire/frame.h"
@@ -226,10 +228,19 @@ PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
     kept.answer_bytes_max *= 2;
     if (boot.plan.uses_store()) kept.history_bytes *= 2;
   }
+  std::vector<node::Boot> boots = boot.image.boot();
+  if (options.evicts()) {
+    // Replicas cache nothing, a little or everything, and change that when they restart.
+    const std::array<std::uint64_t, 4> sizes{0, options.cache_bytes, 0, node::kUnlimitedCache};
+    options.cache_bytes = sizes[(boot.host.value + boot.life) % sizes.size()];
+  }
+  if (options.evicts())
+    for (node::Boot& group : boots)
+      for (machine::StoreRow& row : group.state.store) row = store::evicted(row);
   std::optional<ByteForms> bytes;
   if (boot.plan.goes_through_bytes)
     bytes.emplace(options.raft.self, boot.plan.cached_bytes_max, boot.plan.frame_bytes_max);
-  return PawlNode(node::Node(options, boot.image.boot(), boot.now, choices), boot.life, std::move(bytes),
+  return PawlNode(node::Node(options, std::move(boots), boot.now, choices), boot.life, std::move(bytes),
                   boot.plan);
 }
 

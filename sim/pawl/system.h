@@ -88,8 +88,8 @@ struct Pawl {
   using Message = PawlMessage;
   using Write = node::NodeWrite;
   using Image = Folder;
-  using Lookup = node::ReadRows;
-  using Found = node::RowsRead;
+  using Lookup = DiskLookup;
+  using Found = node::Input;
   using Request = PawlRequest;
   using Reply = node::ClientReply;
   using Plan = sim::Plan;

@@ -97,6 +97,8 @@ struct StoreUsage {
   /// Prepared transactions and pins, and the requests that wait for them.
   std::uint64_t holds = 0;
   std::uint64_t queued = 0;
+  /// The part of `bytes` that need not be in memory.
+  std::uint64_t evictable_bytes = 0;
 };
 
 }  // namespace pawl::machine

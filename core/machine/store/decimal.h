@@ -7,10 +7,16 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/bytes.h"
+
 namespace pawl::store {
 
 /// Accepts only the shortest form, as Redis does: no plus sign, spaces or leading zeros.
 std::optional<std::int64_t> parse_integer(std::string_view text);
+/// A cold value is too long to be an integer.
+inline std::optional<std::int64_t> parse_integer(const Bytes& value) {
+  return value.is_cold() ? std::nullopt : parse_integer(value.view());
+}
 
 /// Adds numbers such as -1.5 or 2e3, truncated to 17 decimal places. None if an operand is no number, or if
 /// an operand or the sum reaches 1e20.

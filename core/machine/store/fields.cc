@@ -7,6 +7,19 @@
 #include "core/machine/store/messages.h"
 
 namespace pawl::machine {
+namespace {
+
+/// Calls `visit` with the pointer to each generated message.
+void for_each_message(auto& outcome, const auto& visit) {
+  if (!outcome) return;
+  if (auto* it = std::get_if<StoreResult>(&*outcome)) visit(it->result);
+  if (auto* it = std::get_if<CommitResult>(&*outcome)) visit(it->reply);
+  if (auto* done = std::get_if<Transacted>(&*outcome))
+    for (auto& answer : done->answers)
+      if (auto* it = std::get_if<StoreResult>(&answer)) visit(it->result);
+}
+
+}  // namespace
 
 bool StoreOperation::operator==(const StoreOperation& other) const { return *step == *other.step; }
 bool StoreCondition::operator==(const StoreCondition& other) const { return *compare == *other.compare; }
@@ -40,6 +53,18 @@ std::size_t encoded_size(const Query& query) {
 
 /// bytes_of() counts 16 bytes for the numbers of a result, which can take eight times as many.
 std::size_t encoded_size(const Outcome& outcome) { return 16 + 8 * RequestTable::bytes_of(outcome); }
+
+void visit_payloads(const Outcome& outcome, const PayloadVisitor& visit) {
+  for_each_message(outcome, [&](const auto& message) { visit_payloads(*message, visit); });
+}
+
+void replace_payloads(Outcome& outcome, const PayloadReplacer& visit) {
+  for_each_message(outcome, [&]<class Message>(std::shared_ptr<const Message>& message) {
+    auto copy = std::make_shared<Message>(*message);
+    replace_payloads(*copy, visit);
+    message = std::move(copy);
+  });
+}
 
 }  // namespace pawl::machine
 

@@ -26,6 +26,9 @@ std::size_t encoded_size(const Transaction& transaction);
 std::size_t encoded_size(const Request& request);
 std::size_t encoded_size(const Query& query);
 std::size_t encoded_size(const Outcome& outcome);
+void visit_payloads(const Outcome& outcome, const PayloadVisitor& visit);
+/// Other copies of the outcome stay as they are.
+void replace_payloads(Outcome& outcome, const PayloadReplacer& visit);
 
 }  // namespace pawl::machine
 
@@ -97,6 +100,22 @@ void stamp(std::optional<T>& value, std::uint64_t from, std::uint64_t to) {
 template <class T>
 void stamp(std::vector<T>& values, std::uint64_t from, std::uint64_t to) {
   for (T& value : values) replace_timestamp(value, from, to);
+}
+
+/// Visits the payloads in a field; replaces them unless the field is const.
+template <class T>
+void payloads(T& field, const auto& visit) {
+  if constexpr (std::is_same_v<const T, const Bytes>) {
+    visit(field);
+  } else if constexpr (requires { field.begin(); }) {
+    for (auto& value : field) payloads(value, visit);
+  } else if constexpr (requires(std::remove_const_t<T> optional) { optional.reset(); }) {
+    if (field) payloads(*field, visit);
+  } else if constexpr (std::is_const_v<T>) {
+    visit_payloads(field, visit);
+  } else {
+    replace_payloads(field, visit);
+  }
 }
 
 std::string too_large(std::string_view field, std::uint64_t actual, std::uint64_t max, std::string_view unit);

@@ -4,6 +4,7 @@
 
 #include "core/base/marks.h"
 #include "core/machine/sequences/sequence.h"
+#include "core/machine/store/cold_value.h"
 #include "core/machine/store/validate.h"
 
 namespace pawl::store {
@@ -108,6 +109,8 @@ void KeyTable::recount(Tracked& tracked) {
   usage_.keys += now.keys - tracked.counted.keys;
   usage_.bytes += now.bytes - tracked.counted.bytes;
   usage_.history_bytes += now.history_bytes - tracked.counted.history_bytes;
+  now.evictable_bytes = it.evictable();
+  usage_.evictable_bytes += now.evictable_bytes - tracked.counted.evictable_bytes;
   tracked.counted = now;
   const auto rank = rank_of(it);
   if (rank == tracked.rank) return;
@@ -203,6 +206,8 @@ bool KeyTable::restore_version(const std::string& name, const Version& version) 
     return false;
   const auto change = tracked->second.space.restore(version);
   if (!change) return false;
+  // A cold value must refer to the space's own copy of the version.
+  if (version.value.is_cold()) evict(change->current, cold_part(version.value).row);
   lifetimes_.update(name, change->current.get(), change->previous.get());
   recount(tracked->second);
   return true;

@@ -18,6 +18,7 @@ constexpr std::size_t kChangesPerPage = 16384;
 
 /// Without a time to live, which would make a historical read unrepeatable.
 KeyValue past_entry(const Version& version, bool with_value = true) {
+  if (with_value) version.was_read = true;
   return {.key = version.key,
           .value = with_value ? version.value : Bytes(),
           .revision = version.position.revision,
@@ -157,7 +158,7 @@ bool satisfies(const Version& version, const KeyCompare& compare) {
     case Target::Revision: return by_number(version.position.revision);
     case Target::CreateRevision: return by_number(version.create_revision);
     case Target::Version: return by_number(version.count);
-    case Target::Number: return parse_integer(version.value.view()).transform(by_number).value_or(false);
+    case Target::Number: return parse_integer(version.value).transform(by_number).value_or(false);
     case Target::Session:
       return by_bytes(version.session() != nullptr ? version.session()->lock : std::string_view());
     default: return version.count != 0 && by_bytes(version.value.view());

@@ -7,6 +7,7 @@
 
 #include "core/base/overloaded.h"
 #include "core/machine/kinds.h"
+#include "core/machine/store/cold_value.h"
 #include "core/machine/store/fields.h"
 #include "core/machine/store/version.h"
 
@@ -48,7 +49,14 @@ Digest digest_of(const StoreRow& row) {
     return hasher.finish();
   }
   const store::Version& it = *row.version;
-  hasher.add(row.space).add(it.key).add(it.value.view()).add(it.position.revision);
+  hasher.add(row.space).add(it.key);
+  if (it.value.size() <= store::kSmallValueBytesMax) {
+    hasher.add(it.value.view());
+  } else {
+    const Digest value = store::value_digest(it.value);
+    hasher.add(std::uint64_t{it.value.size()}).add(value.high).add(value.low);
+  }
+  hasher.add(it.position.revision);
   hasher.add(std::uint64_t{it.position.ordinal})
       .add(it.timestamp)
       .add(it.create_revision)

@@ -4,6 +4,8 @@
 #include <iterator>
 #include <memory>
 
+#include "core/machine/store/cold_value.h"
+
 namespace pawl::store {
 namespace {
 
@@ -43,10 +45,12 @@ void Space::account(const Version* added, const Version* removed) {
   if (if_live(added) != nullptr) {
     ++key_count_;
     key_bytes_ += memory_of(*added);
+    live_evictable_ += evictable_bytes(head_.name, *added);
   }
   if (if_live(removed) != nullptr) {
     --key_count_;
     key_bytes_ -= memory_of(*removed);
+    live_evictable_ -= evictable_bytes(head_.name, *removed);
   }
 }
 
@@ -59,6 +63,7 @@ Change Space::index(Version version, bool is_stored) {
     version.create_revision = before == nullptr ? version.position.revision : before->create_revision;
   }
   account(&version, version.previous);
+  all_evictable_ += evictable_bytes(head_.name, version);
   Change change{std::make_shared<const Version>(std::move(version)), nullptr};
   if (change.current->previous != nullptr)
     change.previous = index_.replace(place, change.current);
@@ -91,6 +96,7 @@ void Space::undo(const Change& change) {
   history_bytes_ -= memory_of(change);
   history_.erase(history_from(change.current->position));
   account(change.previous.get(), change.current.get());
+  all_evictable_ -= evictable_bytes(head_.name, *change.current);
   const KeyIndex::Place place = index_.locate(change.current->key);
   if (change.previous)
     index_.replace(place, change.previous);
@@ -102,6 +108,7 @@ Change Space::drop_oldest() {
   Change change = std::move(history_.front());
   history_.pop_front();
   history_bytes_ -= memory_of(change);
+  if (change.previous) all_evictable_ -= evictable_bytes(head_.name, *change.previous);
   const Version& dropped = *change.current;
   if (dropped.count == 0) {
     const KeyIndex::Place place = index_.locate(dropped.key);

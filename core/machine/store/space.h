@@ -32,6 +32,8 @@ class Space {
   std::uint64_t key_count() const { return key_count_; }
   std::uint64_t key_bytes() const { return key_bytes_; }
   std::uint64_t history_bytes() const { return history_bytes_; }
+  /// The part of the keys, and of a manually compacted history, that need not be in memory.
+  std::uint64_t evictable() const { return head_.manual ? all_evictable_ : live_evictable_; }
 
   /// It may be a deletion. Null if there is none.
   const Version* newest(std::string_view key) const;
@@ -64,6 +66,8 @@ class Space {
   std::uint64_t key_count_ = 0;
   std::uint64_t key_bytes_ = 0;
   std::uint64_t history_bytes_ = 0;
+  std::uint64_t live_evictable_ = 0;
+  std::uint64_t all_evictable_ = 0;
 };
 
 }  // namespace pawl::store

@@ -1,5 +1,6 @@
 #pragma once
-// One write to a key. Versions are immutable, and shared by the index, the history and the row writer.
+// One write to a key. Versions are shared by the index, the history and the row writer. Only the cache
+// changes one, after the row writer is done with it.
 
 #include <compare>
 #include <cstdint>
@@ -33,7 +34,8 @@ struct Lifetime {
 
 struct Version {
   std::string key;
-  Bytes value{};
+  /// May be cold (cold_value.h).
+  mutable Bytes value{};
   Position position{};
   std::uint64_t timestamp = 0;
   std::uint64_t create_revision = 0;
@@ -42,6 +44,8 @@ struct Version {
   std::shared_ptr<const Lifetime> lifetime{};
   /// Valid only while this version's change is in the history, which owns the previous version.
   const Version* previous = nullptr;
+  /// Since the cache last looked.
+  mutable bool was_read = false;
 
   ClusterTime expires() const { return lifetime ? lifetime->expires : ClusterTime{}; }
   const machine::Guard* session() const {

@@ -163,10 +163,10 @@ Result<WriteReply> execute(Writer& writer, const ExtendKeyRequest& extend) {
   return update.put(update.current()->value, lifetime.share());
 }
 
-Result<std::string> sum_of(std::string_view value, const IncrementKeyRequest& increment) {
+Result<std::string> sum_of(const Bytes& value, const IncrementKeyRequest& increment) {
   if (increment.fractional) {
-    if (auto sum = add_decimals(value, increment.delta)) return *std::move(sum);
-    if (!add_decimals(value, "0")) return failure(ErrorCode::WrongType, "value is not a valid float");
+    if (auto sum = add_decimals(value.view(), increment.delta)) return *std::move(sum);
+    if (!add_decimals(value.view(), "0")) return failure(ErrorCode::WrongType, "value is not a valid float");
   } else {
     auto sum = parse_integer(value);
     if (!sum) return failure(ErrorCode::WrongType, "value is not an integer or out of range");
@@ -178,7 +178,7 @@ Result<std::string> sum_of(std::string_view value, const IncrementKeyRequest& in
 Result<WriteReply> execute(Writer& writer, const IncrementKeyRequest& increment) {
   KeyUpdate update(writer, increment.space, increment.key);
   if (update.sequence()) return is_a_sequence();
-  const auto sum = sum_of(update.current() == nullptr ? "0" : update.current()->value.view(), increment);
+  const auto sum = sum_of(update.current() == nullptr ? Bytes("0") : update.current()->value, increment);
   if (!sum) return std::unexpected(sum.error());
   update.reply().number = *sum;
   return update.put(Bytes(*sum), update.lifetime());

@@ -11,6 +11,7 @@
 #include "core/base/marks.h"
 #include "core/machine/commit/footprint.h"
 #include "core/node/group/proposer.h"
+#include "core/node/group/value_loader.h"
 
 namespace pawl::node {
 
@@ -50,8 +51,9 @@ void Admission::admit(const Dependencies& deps, StepContext& ctx) {
       ctx.refuse(arrival.waiter, ErrorCode::ShuttingDown, "this node is shutting down; try another node");
     }
   } else if (status.role == raft::Role::Leader) {
-    const Proposer::Backlog backlog{.count = deps.queries.count() + held_.size() + ctx.queued.count(),
-                                    .bytes = held_bytes_};
+    const Proposer::Backlog backlog{
+        .count = deps.queries.count() + held_.size() + ctx.queued.count() + ctx.loader.count(),
+        .bytes = held_bytes_};
     Proposer(deps.pending, deps.leases, deps.disk, backlog).admit(ctx);
   } else {
     for (Arrival& arrival : ctx.arrivals) deps.forwarder.forward(arrival, status, ctx);

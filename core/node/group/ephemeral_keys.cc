@@ -26,7 +26,7 @@ bool can_log_reservation(const DiskWatch& disk, const StepContext& ctx) {
          ctx.state.machine().ledger().reserved_revision() < store::kTimestampMax;
 }
 
-/// The leader applies a release before anybody can learn of it, so its own state decides.
+/// After the barrier, the leader's state has every release that was committed before the request arrived.
 bool is_guard_held(const machine::Guard& guard, const StepContext& ctx) {
   const machine::LockTable& locks = ctx.state.machine().locks();
   const machine::LockRowKey key{.name = guard.lock, .token = guard.token};

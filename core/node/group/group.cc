@@ -43,6 +43,7 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
                   .lifecycle = lifecycle_,
                   .effects = effects,
                   .queued = queued_,
+                  .loader = loader_,
                   .level = std::max(shared.level, raft_.members().level)};
   writes_.advance_to(shared.seq);
   if (shared.liveness != nullptr) quiescence_.credit_heartbeats(*shared.liveness, ctx);
@@ -64,8 +65,13 @@ void Group::dispatch(Input& input, const Liveness* liveness, Choices& choices, S
                         [&](Persisted it) {
                           raft_.persisted(ctx.now.monotonic, it.seq, choices);
                           disk_.on_persisted(it.seq, ctx);
+                          loader_.on_persisted(it.seq);
                         },
-                        [&](RowsPersisted it) { raft_.applied_durably(it.applied); },
+                        [&](RowsPersisted it) {
+                          raft_.applied_durably(it.applied);
+                          loader_.on_rows_persisted(it.applied, ctx);
+                        },
+                        [&](ValuesRead& it) { loader_.on_values_read(it, ctx); },
                         [&](PeerGone it) {
                           raft_.peer_gone(ctx.now.monotonic, it.peer, choices);
                           ctx.disconnected.push_back(it.peer);
@@ -122,6 +128,8 @@ void Group::dispatch_raft(const raft::Message& message, NodeId from, Choices& ch
   const auto* stand_by = std::get_if<raft::StandBy>(&message);
   // A write holds at most one snapshot. The leader will resend this one.
   if (part != nullptr && ctx.has_installed_snapshot && part->last.index > state_.index()) return;
+  // These delete the rows that are being loaded. The leader will resend them too.
+  if (!loader_.is_idle() && (stand_by != nullptr || (part != nullptr && part->is_final))) return;
   std::string_view error = request == nullptr ? std::string_view{} : timestamp_error(*request, ctx);
   if (stand_by != nullptr && options_.raft.promotes_learners)
     error = "request to drop this node's replica of group 0";
@@ -180,7 +188,9 @@ void Group::finish(StepContext& ctx) {
   for (raft::Event& event : output.events) ctx.effects.events.emplace_back(std::move(event));
   snapshots_.on_raft_output(output, ctx);
 
+  loader_.resume(output.committed, ctx);
   if (!output.committed.empty()) apply(output.committed, ctx);
+  loader_.filter_reads(output.reads, ctx);
   // Runs before this step's reads, which already see the changes.
   if (!output.committed.empty() || queries_.count() > 0) queries_.answer_due(state_, leases_, ctx);
   if (!output.reads.empty()) pending_.on_reads_ready(output.reads, queries_, leases_, ctx);
@@ -196,6 +206,7 @@ void Group::finish(StepContext& ctx) {
 
   time_.report_clock(leader_.last_known().first, ctx);
   writes_.persist(std::move(output.write), state_, disk_, quiescence_.is_quiescent(), ctx);
+  loader_.finish(ctx);
   if (!quiescence_.is_quiescent()) raft_.reuse(output);
   if (ctx.refused > 0) ctx.effects.events.push_back(Refused{ctx.refused});
   ctx.effects.wake_at = std::min(ctx.effects.wake_at, wake_at(output.wake_at, ctx));
@@ -221,6 +232,7 @@ void Group::send(raft::Output& output, StepContext& ctx) const {
 void Group::apply(const std::vector<raft::Entry>& committed, StepContext& ctx) {
   std::vector<machine::Outcome> outcomes;
   for (const raft::Entry& entry : committed) {
+    if (loader_.defer({&entry, committed.data() + committed.size()}, ctx)) return;
     // Requests forwarded to the previous leader wait for the first commit of this term.
     if (state_.term() != entry.term && raft_.is_leader()) queries_.request_commit_broadcast();
     state_.apply(entry, ctx.now, outcomes, ctx.effects);

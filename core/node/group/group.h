@@ -25,6 +25,7 @@
 #include "core/node/group/status.h"
 #include "core/node/group/step_context.h"
 #include "core/node/group/timekeeper.h"
+#include "core/node/group/value_loader.h"
 #include "core/node/group/write_builder.h"
 #include "core/raft/raft.h"
 
@@ -59,6 +60,8 @@ class Group {
   Status status() const;
   const raft::Raft& raft() const { return raft_; }
   const machine::StateMachine& machine() const { return state_.machine(); }
+  /// Below the commit index while an entry waits for cold values.
+  LogIndex applied() const { return state_.index(); }
   const DiskWatch& disk() const { return disk_.watch(); }
   const EphemeralKeys& ephemeral_keys() const { return ephemeral_; }
   bool is_retiring() const { return lifecycle_.is_retiring; }
@@ -66,7 +69,7 @@ class Group {
   /// Status::waiting_requests and Status::rests.
   std::uint64_t count_waiting() const {
     return pending_.count() + queries_.count() + queued_.count() + admission_.held_count() +
-           forwarder_.outgoing().waiting_count();
+           forwarder_.outgoing().waiting_count() + loader_.count();
   }
   bool rests() const { return quiescence_.is_quiescent(); }
   Resources usage() const;
@@ -94,6 +97,7 @@ class Group {
   PendingRequests pending_;
   QueryResponder queries_;
   QueuedWaiters queued_;
+  ValueLoader loader_;
   Forwarder forwarder_;
   Leases leases_;
   EphemeralKeys ephemeral_;

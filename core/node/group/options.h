@@ -9,6 +9,7 @@
 #include "core/machine/state_machine.h"
 #include "core/node/group/disk_watch.h"
 #include "core/node/pools.h"
+#include "core/node/value_cache.h"
 #include "core/raft/raft.h"
 
 namespace pawl::node {
@@ -85,6 +86,10 @@ struct Options {
   std::uint64_t ephemeral_block = 1'000'000;
   /// For the simulator's model, which cannot find ephemeral requests in the log.
   bool traces_ephemeral_keys = false;
+  /// Memory for the large values of all groups. Nodes may differ in it.
+  std::uint64_t cache_bytes = kUnlimitedCache;
+
+  bool evicts() const { return cache_bytes != kUnlimitedCache; }
 };
 
 Resources limits_in(const Options& options);

@@ -104,6 +104,7 @@ void Proposer::add_write(Arrival& arrival, StepContext& ctx) {
   }
   const std::uint64_t bytes = machine::size_bytes(request);
   if (!commit::releases_holds(request) && refuse_for_limits(arrival, bytes, ctx)) return;
+  if (!reserve_values(arrival, ctx)) return;
   const bool is_full = draft_.waiters.size() >= ctx.options.entry_requests_max ||
                        draft_.bytes + bytes > ctx.options.entry_bytes_max;
   PAWL_SOMETIMES("node.entry-is-full-of-requests", draft_.waiters.size() >= ctx.options.entry_requests_max);
@@ -114,6 +115,24 @@ void Proposer::add_write(Arrival& arrival, StepContext& ctx) {
   draft_.requests.push_back(std::move(request));
   draft_.waiters.push_back(arrival.waiter);
   draft_.bytes += bytes;
+}
+
+/// Bounds the values that a replica must have in memory at once, whatever this node has cached.
+bool Proposer::reserve_values(const Arrival& arrival, StepContext& ctx) {
+  const auto& request = std::get<machine::Request>(arrival.content);
+  store::NeededValues needed;
+  needed.add(ctx.state.machine(), request);
+  if (needed.bytes() == 0) return true;
+  if (needed.bytes() > store::NeededValues::kRequestBytesMax &&
+      !(request.key && ctx.state.machine().answered().remembers(request))) {
+    ctx.refuse(arrival.waiter, ErrorCode::Exhausted,
+               "nothing was changed: the request compares or rewrites more than 64 MiB of values in one "
+               "group; split it");
+    return false;
+  }
+  if (draft_.needed.bytes() >= store::NeededValues::kEntryBytes) propose(ctx);
+  draft_.needed.merge(needed);
+  return true;
 }
 
 bool Proposer::refuse_for_limits(const Arrival& arrival, std::uint64_t bytes, StepContext& ctx) const {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/machine/store/needed_values.h"
 #include "core/node/group/disk_watch.h"
 #include "core/node/group/leases.h"
 #include "core/node/group/pending_requests.h"
@@ -32,6 +33,7 @@ class Proposer {
     std::vector<machine::Request> requests;
     std::vector<Waiter> waiters;
     std::uint64_t bytes = 0;
+    store::NeededValues needed;
   };
 
   void add_query(WaitingQuery query, StepContext& ctx);
@@ -39,6 +41,7 @@ class Proposer {
   void add_ephemeral(Arrival& arrival, StepContext& ctx);
   /// True if the write was refused.
   bool refuse_for_limits(const Arrival& arrival, std::uint64_t bytes, StepContext& ctx) const;
+  bool reserve_values(const Arrival& arrival, StepContext& ctx);
   void propose(StepContext& ctx);
   void begin_read(StepContext& ctx);
   std::uint64_t count_waiting() const;

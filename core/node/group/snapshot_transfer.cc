@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/marks.h"
+#include "core/machine/store/cold_value.h"
 
 namespace pawl::node {
 
@@ -70,7 +71,12 @@ std::string_view SnapshotTransfer::add_chunk(const raft::SnapshotRequest& part, 
   const StatePart& content = *part.content;
   if (content.time < ctx.state.time()) return "snapshot is older than the current state";
   if (content.time > kLastClusterTime) return "snapshot timestamp is out of range";
-  for (const machine::Row& row : content.rows) {
+  for (const machine::Row& received : content.rows) {
+    // Large values go only to the disk.
+    std::optional<machine::Row> cold;
+    if (const auto* large = store::if_evictable(received); large != nullptr && ctx.options.evicts())
+      cold = store::evicted(*large);
+    const machine::Row& row = cold ? *cold : received;
     if (!incoming_->machine.restore(row)) return "snapshot contains an invalid record";
     incoming_->sum = incoming_->sum.plus(machine::digest_of(row));
   }

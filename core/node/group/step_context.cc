@@ -5,6 +5,8 @@
 
 #include "core/base/marks.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/store/cold_value.h"
+#include "core/node/group/value_loader.h"
 
 namespace pawl::node {
 
@@ -16,6 +18,7 @@ void StepContext::respond(const Waiter& waiter, machine::Outcome&& outcome) {
   }
   if (const auto* ticket = outcome ? commit::reply_as<commit::Queued>(*outcome) : nullptr)
     return queued.add(ticket->ticket, waiter, now.monotonic + options.forward_timeout);
+  if (options.evicts() && store::has_cold_value(outcome)) return loader.park(waiter, std::move(outcome));
   if (waiter.peer != kNobody) {
     PAWL_SOMETIMES("node.answers-a-node-that-forwarded");
     PAWL_SOMETIMES("node.refuses-a-node-that-forwarded", !outcome);

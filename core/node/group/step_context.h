@@ -17,6 +17,7 @@
 namespace pawl::node {
 
 class Timekeeper;
+class ValueLoader;
 
 struct Lifecycle {
   /// The node is shutting down: it refuses new requests and gives up leadership.
@@ -46,6 +47,7 @@ struct StepContext {
   const Lifecycle& lifecycle;
   Effects& effects;
   QueuedWaiters& queued;
+  ValueLoader& loader;
   FeatureLevel level;
 
   std::vector<Arrival> arrivals{};
@@ -67,7 +69,8 @@ struct StepContext {
 
   std::vector<PeerMessage>& mail_to(NodeId peer) { return node::mail_to(peer, effects.send); }
   bool has_applied(LogIndex index) const { return state.index() >= index && !raft.is_hollow(); }
-  /// Responds to a local client, or to the peer that forwarded the request. A ticket makes it wait on.
+  /// Responds to a local client, or to the peer that forwarded the request. A ticket or a cold value
+  /// makes it wait on.
   void respond(const Waiter& waiter, machine::Outcome&& outcome);
   void refuse(const Waiter& waiter, ErrorCode code, std::string detail);
 };

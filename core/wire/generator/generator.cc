@@ -83,7 +83,7 @@ std::string accessor(const Field& field) {
 
 /// The parts of one message's generated code.
 struct Code {
-  std::string members, hash, size, check, stamp, write, read;
+  std::string members, hash, size, check, stamp, payloads, write, read;
 };
 
 class Generator {
@@ -166,6 +166,7 @@ class Generator {
       code.size += when + "return 6 + encoded_size(*it);\n";
       code.check += when + "return check_limits(*it);\n";
       code.stamp += when + "return replace_timestamp(*it, from, to);\n";
+      code.payloads += when + "return fields::payloads(*it, visit);\n";
       code.write += when + fill("return to_proto(*it, *p.mutable_$0());\n", {accessor(field)});
       code.read += fill("  if (p.has_$0()) return from_proto(*p.mutable_$0(), m.value.emplace<$1>());\n",
                         {accessor(field), type});
@@ -204,6 +205,8 @@ class Generator {
     const bool is_own_message = field.message_type() != nullptr && is_own(*field.message_type());
     if (is_own_message || option(field, "rules", "timestamp") != 0)
       code.stamp += fill("  fields::stamp(m.$0, from, to);\n", {name});
+    if (is_own_message || type == "Bytes" || type == "machine::Outcome")
+      code.payloads += fill("  fields::payloads(m.$0, visit);\n", {name});
     add_conversions(field, type, code);
   }
 
@@ -248,6 +251,8 @@ class Generator {
            "  std::size_t size = 0;\n" + code.size + "  return size;\n");
     define(false, "std::string check_limits($2 const $0& m)", code.check + "  return {};\n");
     define(false, "void replace_timestamp($2 $0& m, $2 std::uint64_t from, $2 std::uint64_t to)", code.stamp);
+    define(false, "void visit_payloads($2 const $0& m, $2 const PayloadVisitor& visit)", code.payloads);
+    define(false, "void replace_payloads($2 $0& m, $2 const PayloadReplacer& visit)", code.payloads);
     define(true, "void to_proto($2 const $0& m, $2 $1& p)", code.write);
     define(true, "bool from_proto($2 $1& p, $2 $0& m)", "  bool ok = true;\n" + code.read + "  return ok;\n");
   }

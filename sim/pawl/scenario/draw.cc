@@ -108,6 +108,7 @@ void draw_node(const proto::Cluster& cluster, Stream& choices, node::Options& op
   knobs.draw_limit("ephemeral_block", cluster.has_ephemeral_block(), cluster.ephemeral_block(),
                    options.ephemeral_block);
   options.ephemeral_block = std::clamp<std::uint64_t>(options.ephemeral_block, 2, UINT32_MAX);
+  knobs.draw_limit("cache_bytes", cluster.has_cache_bytes(), cluster.cache_bytes(), options.cache_bytes);
   knobs.draw_limit("history_time", cluster.has_history_ms(), cluster.history_ms(),
                    options.retention.history_time);
   knobs.draw_limit("history_bytes", cluster.has_history_bytes_max(), cluster.history_bytes_max(),

@@ -48,6 +48,8 @@ std::string StoreGenerator::sequence() { return chance("store.shared_name", 30) 
 
 Bytes StoreGenerator::value() {
   const std::uint64_t unique = ++values_ * 100 + me_.number();
+  if (me_.run().options.evicts() && chance("store.large", 75))
+    return Bytes(fmt::format("{:v>{}}", unique, 250 + below("store.large_size", 100)));
   switch (below("store.value", 12)) {
     case 1: return {};
     case 2: return Bytes(std::to_string(INT64_MAX - 1));

@@ -23,6 +23,12 @@ add_test(NAME access_faults_test
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/access_faults_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(access_faults_test PROPERTIES LABELS campaign TIMEOUT 600)
 
+set(cache_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/cache_test.py ${CMAKE_BINARY_DIR}/bin)
+add_test(NAME cache_test COMMAND ${cache_test} Quick)
+add_test(NAME cache_faults_test COMMAND ${cache_test} Campaign)
+set_tests_properties(cache_test PROPERTIES LABELS real TIMEOUT 300)
+set_tests_properties(cache_faults_test PROPERTIES LABELS campaign TIMEOUT 600)
+
 foreach(name tls_test tls_operations_test)
   add_test(NAME ${name} COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${CMAKE_BINARY_DIR}/bin)
 endforeach()
