@@ -69,6 +69,7 @@ bool is_receipt_alone(const Answer& answer) {
 std::optional<std::uint64_t> written_revision(const auto& answer) {
   if (const auto* write = store::reply_as<store::WriteReply>(answer)) return write->revision;
   if (const auto* deletion = store::reply_as<store::DeleteRangeReply>(answer)) return deletion->revision;
+  if (const auto* append = store::reply_as<store::AppendStreamReply>(answer)) return append->timestamp;
   if (const auto* receipt = store::reply_as<store::ReceiptReply>(answer)) return receipt->timestamp;
   return std::nullopt;
 }

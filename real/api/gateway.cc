@@ -10,6 +10,7 @@
 #include "real/api/cluster.h"
 #include "real/api/guarded_streams.h"
 #include "real/api/scripts.h"
+#include "real/api/streams.h"
 #include "real/api/watches.h"
 
 namespace pawl::real::api {
@@ -80,13 +81,16 @@ void Gateway::submit(const CallContext& context, wire::ApiAsk ask, std::function
   if (edge() == nullptr) return done({std::unexpected(still_starting()), kNobody, {}});
   const bool may_wait =
       ask.when_not_leader == node::WhenNotLeader::Forward || access_.holding() == auth::Holding::All;
-  auto proceed = [this, ask = std::move(ask), done = std::move(done),
+  const auto for_stream =
+      needs_stream_handling(ask.content) ? std::make_shared<CallContext>(context) : nullptr;
+  auto proceed = [this, for_stream, ask = std::move(ask), done = std::move(done),
                   deadline = context.deadline](const auth::Identity& identity) mutable {
     if (auto denial = access_.authorize(identity, ask.content))
       return done({.outcome = std::unexpected(*std::move(denial)),
                    .leader = kNobody,
                    .leader_addresses = {},
                    .is_denial = true});
+    if (for_stream) return submit_stream_request(*this, *for_stream, std::move(ask), std::move(done));
     submit_unchecked(std::move(ask), std::move(done), deadline);
   };
   if (access_.is_open() && !(context.login && context.login->is_busy())) return proceed(nullptr);

@@ -139,6 +139,17 @@ class Decision {
   /// user stored; see scope_idempotency_key().
   void check(const store::Receipt& it) { need_any_right_in_space(it); }
 
+  /// Streams are named like the keys of the default space.
+  void check(const store::CreateStreamRequest& it) { need_name(Right::Write, it.stream); }
+  void check(const store::DeleteStreamRequest& it) { need_name(Right::Write, it.stream); }
+  void check(const store::AppendStreamRequest& it) { need_name(Right::Write, it.stream); }
+  void check(const store::TrimStreamRequest& it) { need_name(Right::Write, it.stream); }
+  void check(const store::DescribeStreamRequest& it) { need_name(Right::Read, it.stream); }
+  void check(const store::ReadStreamRequest& it) { need_name(Right::Read, it.stream); }
+  void check(const store::ListStreamsRequest& it) { need(Right::Read, {.space = "", .prefix = it.prefix}); }
+  /// A grant on STREAM@CONSUMER lets a consumer commit without letting it append.
+  void check(const store::CommitOffsetRequest& it) { need_name(Right::Write, it.stream + "@" + it.consumer); }
+
   void need_any_right_in_space(const auto& request) {
     const auto fits = [&](const Grant& it) {
       return request.space.empty() || is_in_space(it, request.space);

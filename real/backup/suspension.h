@@ -12,6 +12,9 @@ inline constexpr const char* kSuspensionSpace = "pawl.restore.68356";
 inline constexpr const char* kNewSequences = "new-sequences";
 inline constexpr const char* kNewSpaces = "new-spaces";
 inline constexpr const char* kLockGrants = "locks";
-inline constexpr std::array kSuspensions{kNewSequences, kNewSpaces, kLockGrants};
+inline constexpr const char* kSequentialKeys = "sequential-keys";
+inline constexpr const char* kStreamAppends = "streams";
+inline constexpr std::array kSuspensions{kNewSequences, kNewSpaces, kLockGrants, kSequentialKeys,
+                                         kStreamAppends};
 
 }  // namespace pawl::real::backup

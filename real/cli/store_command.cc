@@ -34,6 +34,8 @@ class StoreParser {
         plain_.push_back(word);
       } else if (word == "--") {
         accepts_options = false;
+      } else if (word == "--follow" && store_->step.has_read_stream()) {
+        store_->follow = true;
       } else if (auto taken = take_option(word, words); !taken) {
         return std::unexpected(taken.error());
       }
@@ -122,6 +124,8 @@ class StoreParser {
       if (is_given(std::string(argument.field->name()))) continue;
       if (used == plain_.size() && i >= syntax_.required) break;
       auto assigned = used < plain_.size() ? assign(argument, plain_[used++]) : assign_omitted(argument);
+      while (assigned && argument.field->is_repeated() && used < plain_.size())
+        assigned = assign(argument, plain_[used++]);
       if (!assigned) return assigned;
     }
     if (used < plain_.size()) return misuse(fmt::format("unexpected argument '{}'", plain_[used]));

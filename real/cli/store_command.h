@@ -18,6 +18,8 @@ struct StoreCommand {
   v1::WatchRequest watch;
   /// The watch ends after this many events; 0 means never.
   std::uint64_t times = 0;
+  /// `stream read` keeps waiting for records.
+  bool follow = false;
 };
 
 /// `words` are those after the command's name.

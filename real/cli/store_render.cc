@@ -118,6 +118,8 @@ std::string entry_text(const v1::KeyValue& entry) {
 
 std::string write_text(v1::WriteReply reply) {
   if (!reply.applied() && !reply.existed()) return "not found\n";
+  if (!reply.applied() && !reply.key().empty())
+    return fmt::format("not applied: {} exists\n", escape_bytes(reply.key()));
   if (!reply.applied())
     return "not applied: a condition does not hold\n" +
            (reply.has_previous() ? "previous " + entry_text(reply.previous()) : "");
@@ -137,6 +139,20 @@ std::string page_text(const v1::ScanKeysReply& page) {
   return text;
 }
 
+std::string partition_text(const v1::PartitionState& state) {
+  return fmt::format("partition {} first {} end {} bytes {}{}\n", state.partition(), state.first_offset(),
+                     state.end_offset(), state.bytes(),
+                     state.committed() == 0 ? "" : fmt::format(" committed {}", state.committed()));
+}
+
+/// For a list or a description.
+std::string streams_text(const v1::StepResult& result) {
+  std::string text = result.has_describe_stream() ? render_fields(result.describe_stream().settings()) : "";
+  for (const v1::PartitionState& state : result.describe_stream().partitions()) text += partition_text(state);
+  for (const v1::StreamSettings& settings : result.list_streams().streams()) text += render_fields(settings);
+  return text;
+}
+
 }  // namespace
 
 v1::StepResult step_result_of(const machine::Answer& answer) {
@@ -148,6 +164,7 @@ v1::StepResult step_result_of(const machine::Answer& answer) {
 bool is_negative(const v1::StepResult& result) {
   return (result.has_get() && !result.get().has_entry()) ||
          (result.has_exists() && !result.exists().exists()) ||
+         (result.has_delete_stream() && !result.delete_stream().deleted()) ||
          (result.has_write() && !result.write().applied());
 }
 
@@ -162,12 +179,26 @@ std::string render_store_result(Format format, const v1::StepResult& result) {
     case v1::StepResult::kExists: return fmt::format("{}\n", result.exists().exists());
     case v1::StepResult::kWrite: return write_text(result.write());
     case v1::StepResult::kScan: return page_text(result.scan());
+    case v1::StepResult::kCreateStream: return result.create_stream().created() ? "created\n" : "exists\n";
+    case v1::StepResult::kDeleteStream: return result.delete_stream().deleted() ? "deleted\n" : "not found\n";
+    case v1::StepResult::kListStreams:
+    case v1::StepResult::kDescribeStream: return streams_text(result);
+    case v1::StepResult::kPartition: return partition_text(result.partition());
+    case v1::StepResult::kAppendStream:
+      return fmt::format("partition {} offset {} count {}\n", result.append_stream().partition(),
+                         result.append_stream().offset(), result.append_stream().count());
     default: return render_fields(reply);
   }
 }
 
 std::string render_entry(Format format, const v1::KeyValue& entry) {
   return format == Format::Json ? message_json(entry).dump() + "\n" : entry_text(entry);
+}
+
+std::string render_record(Format format, const v1::StreamRecord& record) {
+  if (format == Format::Json) return message_json(record).dump() + "\n";
+  return fmt::format("{} {}{}{}\t{}\n", record.partition(), record.offset(), record.key().empty() ? "" : " ",
+                     escape_bytes(record.key()), escape_bytes(record.value()));
 }
 
 std::string render_event(Format format, const v1::Event& event, const std::string& cursor) {

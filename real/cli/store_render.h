@@ -18,6 +18,7 @@ bool is_negative(const v1::StepResult& result);
 /// Complete lines. In text, keys and values are escaped so that each entry takes one line.
 std::string render_store_result(Format format, const v1::StepResult& result);
 std::string render_entry(Format format, const v1::KeyValue& entry);
+std::string render_record(Format format, const v1::StreamRecord& record);
 /// `cursor` resumes the watch after this event; it may be empty.
 std::string render_event(Format format, const v1::Event& event, const std::string& cursor);
 /// The fields that are set, as `name value` pairs on one line.

@@ -10,6 +10,7 @@
 #include "real/cli/output.h"
 #include "real/cli/store_command.h"
 #include "real/cli/store_render.h"
+#include "real/cli/stream_runner.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -53,6 +54,10 @@ std::expected<int, Error> run_store_command(api::Session& session, const Execute
                                             const Command& command) {
   const v1::Step& step = command.store->step;
   if (step.has_scan()) return run_scan(execute, flags, step);
+  if (step.has_read_stream()) return run_stream_read(execute, flags, *command.store);
+  if (step.has_list_streams()) return run_stream_list(execute, flags, *command.store);
+  if (step.has_append_stream() && step.append_stream().values().empty() && flags.command)
+    return run_append_lines(session, execute, flags, command);
   const machine::StoreOperation operation = store_operation_of(step);
   const bool writes = store::writes(operation);
   client::Content content = machine::Query{operation};
@@ -67,6 +72,8 @@ std::expected<int, Error> run_store_command(api::Session& session, const Execute
     const v1::KeyValue& entry = result.get().entry();
     return write_out(step.get().omit_value() ? render_fields(entry) : value_output(flags, entry.value()), 0);
   }
+  if (flags.format == Format::Text && step.set().sequential() && result.write().applied())
+    return write_out(escape_for_terminal(result.write().key()) + "\n", 0, true);
   const std::string text = render_store_result(flags.format, result);
   const int code = is_negative(result) ? 1 : 0;
   if (code == 0 || flags.format == Format::Json || result.has_exists()) return write_out(text, code, writes);

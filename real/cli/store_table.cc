@@ -41,6 +41,11 @@ std::string comment_of(const pb::MethodDescriptor& method) {
 std::string comment_of(const pb::FieldDescriptor& field) {
   if (field.full_name() == "pawl.v1.ScanKeysRequest.limit")
     return "Stop after this many keys. By default all keys are listed; a transaction step lists 100.";
+  if (field.full_name() == "pawl.v1.ReadStreamRequest.limit") return "Stop after this many records.";
+  if (field.full_name() == "pawl.v1.ReadStreamRequest.partition")
+    return "Only this partition. By default all are read.";
+  if (field.full_name() == "pawl.v1.AppendStreamRequest.values")
+    return "One or more records. By default, the lines of standard input.";
   return comment_at(*field.file(),
                     {pb::FileDescriptorProto::kMessageTypeFieldNumber, field.containing_type()->index(),
                      pb::DescriptorProto::kFieldFieldNumber, field.index()});
@@ -49,12 +54,14 @@ std::string comment_of(const pb::FieldDescriptor& field) {
 void add_flags(const pb::FieldDescriptor* field, StoreSyntax& syntax) {
   // All writes share --idempotency-key and --guard.
   if (field->name() == "idempotency_key" || field->name() == "options") return;
+  if (field->options().GetExtension(v1::rules).internal()) return;
   const std::string name = "--" + dashed_name(field->name());
   if (name.ends_with("-ms"))
     syntax.flags.push_back({name.substr(0, name.size() - 3), field,
                             name.ends_with("-at-ms") ? Notation::UnixMilliseconds : Notation::Duration});
-  // --key is the idempotency key, as in the sequence and lock commands.
-  if (name != "--key") syntax.flags.push_back({name, field, Notation::Plain});
+  // Beside a KEY argument, --key is the idempotency key, as in the sequence and lock commands.
+  if (name != "--key" || std::ranges::count(syntax.positionals, field) == 0)
+    syntax.flags.push_back({name, field, Notation::Plain});
   if (field->type() != pb::FieldDescriptor::TYPE_BYTES) return;
   syntax.flags.push_back({name + "-file", field, Notation::File});
   syntax.flags.push_back({name + "-base64", field, Notation::Base64});
@@ -163,6 +170,7 @@ std::string store_help(const StoreSyntax& syntax) {
     if (!forms.empty()) describe(fmt::format("{}", fmt::join(forms, ", ")), comment_of(*field));
   }
   if (syntax.step == nullptr) describe("--times N", "Exit after this many events.");
+  if (&request == v1::ReadStreamRequest::descriptor()) describe("--follow", "Keep waiting for new records.");
   if (syntax.rules.writes()) {
     describe("--guard LOCK:TOKEN", "Only while this lock is held under this token.");
     describe("--idempotency-key TEXT",

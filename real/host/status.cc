@@ -17,7 +17,7 @@ void add_counts(const node::Status& group, node::Status& all) {
   all.sequences += group.sequences;
   using Usage = machine::StoreUsage;
   for (const auto field : {&Usage::keys, &Usage::bytes, &Usage::history_bytes, &Usage::expiring_keys,
-                           &Usage::holds, &Usage::queued})
+                           &Usage::holds, &Usage::queued, &Usage::stream_bytes})
     all.store.*field += group.store.*field;
   all.timed_keys += group.timed_keys;
   all.free_form_keys += group.free_form_keys;

@@ -39,6 +39,8 @@ class SuspensionCheck {
   }
 
   Refusal operator()(const machine::StoreOperation& operation) const {
+    if (Refusal refusal = check_numbering(operation); refusal || store::is_stream_step(*operation.step))
+      return refusal;
     const std::string_view space = store::selection_of(*operation.step).space;
     if (space.empty() || space.starts_with("pawl.") || !store::writes(operation) ||
         store::is_ephemeral(operation) || !is_suspended(backup::kNewSpaces) ||
@@ -65,6 +67,30 @@ class SuspensionCheck {
     const auto* create = std::get_if<machine::SequenceCreate>(&steps.front());
     const auto* alter = steps.size() > 1 ? std::get_if<machine::SequenceAlter>(&steps[1]) : nullptr;
     return create != nullptr && alter != nullptr && alter->name == create->name && alter->restart;
+  }
+
+  /// `min_number` is how an operator moves a prefix beyond the lost numbers.
+  Refusal check_numbering(const machine::StoreOperation& operation) const {
+    const auto* set = store::request_as<store::SetKeyRequest>(operation);
+    if (set != nullptr && set->sequential && set->min_number == 0 &&
+        (is_suspended(backup::kSequentialKeys) || is_suspended(backup::kNewSequences)))
+      return Error{
+          ErrorCode::Exhausted,
+          "sequential keys are suspended after a restore, because their numbers could repeat; advance each "
+          "prefix with --min-number, then run `pawl resume new-sequences sequential-keys`"};
+    if (store::request_as<store::AppendStreamRequest>(operation) != nullptr &&
+        is_suspended(backup::kStreamAppends))
+      return Error{ErrorCode::Exhausted,
+                   "appends are suspended after a restore, because they will reuse the offsets of lost "
+                   "records; restart "
+                   "the consumers, then run `pawl resume streams`"};
+    if (store::request_as<store::CreateStreamRequest>(operation) != nullptr &&
+        is_suspended(backup::kNewSequences))
+      return Error{
+          ErrorCode::Exhausted,
+          "new streams are suspended after a restore, because their offsets could repeat; run `pawl resume "
+          "new-sequences`"};
+    return std::nullopt;
   }
 
   Refusal check_sequence(const std::string& name) const {

@@ -158,6 +158,10 @@ std::string store_advice(const Recovered& recovered) {
                                  recovered.keys, recovered.holds);
   if (recovered.counter_base)
     text += "The history of all keys is compacted: watchers must read their keys again.\n";
+  if (!recovered.stale.empty())
+    text +=
+        "Sequential keys and streams WILL REUSE the numbers and offsets of missing writes: advance each "
+        "prefix with --min-number, and restart the consumers.\n";
   if (!recovered.stale.empty() && recovered.states.size() > 1)
     text += "A transaction across groups may have survived only in part.\n";
   return text;

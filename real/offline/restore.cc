@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/machine/store/operations.h"
+#include "core/machine/store/key_table.h"
 #include "real/backup/replay.h"
 #include "real/backup/suspension.h"
 #include "real/base/defaults.h"
@@ -43,7 +43,15 @@ std::uint64_t longest_lease_ms(std::span<const Store::State> states) {
   return static_cast<std::uint64_t>(longest.ns / milliseconds(1).ns);
 }
 
-void add_suspensions(Store::State& first_group, std::uint64_t lease_ms) {
+bool has_keys_in(std::span<const Store::State> states, std::string_view space) {
+  for (const Store::State& state : states)
+    for (const machine::Row& row : state.rows)
+      if (const auto* it = std::get_if<machine::StoreRow>(&row); it != nullptr && it->space == space)
+        return true;
+  return false;
+}
+
+void add_suspensions(std::span<Store::State> states, std::uint64_t lease_ms) {
   std::vector<machine::Request> requests;
   const auto suspend = [&](const char* what, std::uint64_t ttl_ms) {
     requests.push_back(
@@ -53,7 +61,9 @@ void add_suspensions(Store::State& first_group, std::uint64_t lease_ms) {
   suspend(backup::kNewSequences, 0);
   suspend(backup::kNewSpaces, 0);
   if (lease_ms > 0) suspend(backup::kLockGrants, lease_ms);
-  apply_offline(first_group, requests);
+  if (has_keys_in(states, store::kKeyCounters)) suspend(backup::kSequentialKeys, 0);
+  if (has_keys_in(states, store::kStreamSpace)) suspend(backup::kStreamAppends, 0);
+  apply_offline(states.front(), requests);
 }
 
 std::string restore_advice(const Recovery& recovery, ClusterId cluster, std::uint64_t base,
@@ -70,6 +80,10 @@ std::string restore_advice(const Recovery& recovery, ClusterId cluster, std::uin
       "Sequences {0}. Their last known values are in {1}/{2}.\n"
       "New sequences and spaces are SUSPENDED, because their names may have been used since the backup. Give "
       "such sequences their next values, then run: pawl resume new-sequences new-spaces\n"
+      "Any sequential keys and streams are SUSPENDED, because they would reissue the numbers and offsets of "
+      "lost writes. "
+      "Advance each prefix with --min-number, restart the consumers, then run: pawl resume sequential-keys "
+      "streams\n"
       "Lock holders are fenced, and no lock is granted for {3} ms, the longest lease in the backup. If "
       "clients use longer leases, keep them away until those have ended.\n"
       "Fencing tokens and revisions continue above {4} (epoch {5}). If an earlier restore or recovery used "
@@ -112,7 +126,7 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
   for (std::size_t group = 0; group < recovered.states.size(); ++group) recovered.stale.push_back(group);
   const std::uint64_t lease_ms = longest_lease_ms(recovered.states);
   settle_holds(recovered.states);
-  add_suspensions(recovered.states.front(), lease_ms);
+  add_suspensions(recovered.states, lease_ms);
   if (auto safe = prevent_repeats(recovered, *recovery); !safe) return std::unexpected(safe.error());
 
   progress.enter("writing the new data directory");

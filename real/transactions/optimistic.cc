@@ -41,6 +41,10 @@ machine::Valid check_step(const Step& step) {
     return machine::invalid(
         "an interactive transaction cannot use ephemeral keys: send all steps in one transaction request");
   if (request_as<store::Receipt>(step) != nullptr) return machine::invalid("a receipt cannot be a step here");
+  const auto* set = request_as<store::SetKeyRequest>(step);
+  if ((set != nullptr && set->sequential) || name_of(step).space == store::kStreamSpace)
+    return machine::invalid(
+        "streams and sequential keys need a conditional transaction, not an interactive one");
   auto valid = machine::validate(machine::Request{.key = {}, .operation = machine::Transaction{{}, {step}}});
   constexpr std::string_view kPosition = "step 1: ";
   if (!valid && valid.error().detail.starts_with(kPosition)) valid.error().detail.erase(0, kPosition.size());

@@ -15,6 +15,7 @@ pawl_library(pawl_under_test
   store/cluster_state.cc store/execution.cc store/key_history.cc store/key_writes.cc
   store/oracle.cc store/read_checks.cc store/replay.cc store/serial_order.cc store/stored_state.cc store/write_checks.cc
   store/generator.cc store/watcher.cc store/workloads.cc
+  store/stored_streams.cc store/stream_model.cc store/stream_workloads.cc
   scenario/draw.cc scenario/scenario.cc scenario/validate.cc
   LIBS pawl_sim pawl_sim_scenario pawl_node_marked pawl_client_marked pawl_wire_marked pawl_journal_marked pawl_scenario_proto)
 
@@ -32,7 +33,7 @@ set_source_files_properties(
   oracle/answers.cc oracle/bounds.cc oracle/claims_kept.cc oracle/log_book.cc oracle/oracles.cc
   oracle/promises.cc oracle/quotas.cc
   PROPERTIES UNITY_GROUP step)
-pawl_together(pawl_under_test "^client/" "^oracle/" "^scenario/" "^store/(generator|watcher|workloads)" "^store/"
+pawl_together(pawl_under_test "^client/" "^oracle/" "^scenario/" "^store/(generator|stream_workloads|watcher|workloads)" "^store/"
               "^(wire/|log_files|render|tell|model/(answered|model|roots))")
 set_target_properties(pawl_under_test PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 include(whole_program)

@@ -39,6 +39,8 @@ enum class Script : std::uint8_t {
   Sessions,         ///< holds the locks that the other store clients use as guards and sessions
   Watcher,          ///< watches keys, and resumes on other nodes
   Ephemeral = 220,  ///< reads, writes and transactions on ephemeral keys
+  Streams = 230,    ///< appends, reads and consumer transactions
+  SequentialKeys,   ///< sequential keys, alone and in transactions
 };
 
 constexpr bool is_store_script(Script script) { return script >= Script::KeyWriter; }

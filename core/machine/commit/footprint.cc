@@ -17,7 +17,8 @@ Claim whole_root(std::string_view name, bool writes) {
 }
 
 bool needs_whole_root(const auto& request) {
-  if constexpr (requires { request.session; }) return request.session || request.append_number;
+  if constexpr (requires { request.session; })
+    return request.session || request.append_number || request.sequential;
   if constexpr (requires { request.include_sequence; }) return request.include_sequence;
   return false;
 }
@@ -98,7 +99,7 @@ Claims claims_of(const Prepare& prepare) {
 }
 
 Claim claim_for_expiry(std::string_view space, std::string_view key) {
-  if (space == store::kSequenceExpiries) return whole_root(key, true);
+  if (space == store::kSequenceExpiries || space == store::kStreamSpace) return whole_root(key, true);
   if (!space.empty()) return {.root = std::string(space), .writes = true};
   return {.root = std::string(machine::root_of(key)), .key = std::string(key), .writes = true};
 }

@@ -150,6 +150,8 @@ Outcome StateMachine::look(const LockGet& get) const {
 }
 
 std::optional<LockNews> StateMachine::awaited(const Query& query, const Outcome& outcome) {
+  if (store::is_end_of_stream(outcome) && may_wait(query))
+    return news_of_space(std::get<StoreOperation>(query).name);
   if (const auto* poll = store::request_as<store::ReadEventsRequest>(query)) {
     const auto* page = outcome ? store::reply_as<store::ReadEventsReply>(*outcome) : nullptr;
     const bool waits = may_wait(query) && page != nullptr && page->events.empty() && !page->more;

@@ -109,6 +109,7 @@ std::uint64_t StateMachine::sequence_bytes() const {
 StoreUsage StateMachine::store_usage() const {
   StoreUsage usage = keys_->usage();
   usage.expiring_keys = keys_->lifetimes().expiring_count();
+  usage.stream_bytes = keys_->space(store::kStreamSpace).key_bytes();
   usage.holds = ledger_->holds().size();
   usage.queued = ledger_->queue().size();
   return usage;

@@ -99,6 +99,8 @@ struct StoreUsage {
   std::uint64_t queued = 0;
   /// The part of `bytes` that need not be in memory.
   std::uint64_t evictable_bytes = 0;
+  /// The share of streams in `bytes`.
+  std::uint64_t stream_bytes = 0;
 };
 
 }  // namespace pawl::machine

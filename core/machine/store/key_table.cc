@@ -21,7 +21,7 @@ std::uint64_t timestamp_of(WallTime wall) {
 std::optional<std::uint64_t> rank_of(const Space& space) {
   if (space.history().empty()) return std::nullopt;
   const Version& oldest = *space.history().front().current;
-  if (oldest.position.revision < space.head().first_event) return 0;
+  if (oldest.position.revision < space.head().first_event || !keeps_history(space.head().name)) return 0;
   return space.head().manual ? std::nullopt : std::optional(oldest.timestamp);
 }
 
@@ -61,7 +61,8 @@ std::uint64_t KeyTable::add(const std::string& name, Version version) {
   Space& target = modify(name);
   const std::uint64_t before = target.head().revision;
   const auto& history = target.history();
-  if (!name.empty() && (history.empty() || history.back().current->timestamp != version.timestamp))
+  if (!name.empty() &&
+      (history.empty() || !keeps_history(name) || history.back().current->timestamp != version.timestamp))
     ++target.head().revision;
   const std::uint64_t written = name.empty() || is_ephemeral_ ? version.timestamp : target.head().revision;
   version.position.revision = written;
@@ -103,7 +104,7 @@ void KeyTable::end(bool keep) {
 void KeyTable::recount(Tracked& tracked) {
   const Space& it = tracked.space;
   const commit::SpaceHead& head = it.head();
-  machine::StoreUsage now{.keys = head.name == kSequenceExpiries ? 0 : it.key_count(),
+  machine::StoreUsage now{.keys = head.name.starts_with('#') ? 0 : it.key_count(),
                           .bytes = it.key_bytes() + (head.name.empty() ? 0 : kSpaceBytes)};
   (head.manual ? now.bytes : now.history_bytes) += it.history_bytes();
   usage_.keys += now.keys - tracked.counted.keys;
@@ -185,7 +186,8 @@ bool KeyTable::restore(const machine::StoreRow& row) {
 }
 
 bool KeyTable::restore_space(const commit::SpaceHead& head) {
-  if (head.name != kSequenceExpiries && !machine::validate_space(head.name)) return false;
+  if (head.name != kSequenceExpiries && keeps_history(head.name) && !machine::validate_space(head.name))
+    return false;
   const std::uint64_t newest = head.name.empty() ? clock_ : head.revision;
   if (newest == 0 || newest > kTimestampMax || head.first_read > newest ||
       head.dropped_revision > head.first_read)

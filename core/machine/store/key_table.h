@@ -21,6 +21,11 @@ namespace pawl::store {
 /// Holds the scheduled deletions of sequences: a key for each, with the sequence's incarnation as its value.
 /// Clients cannot name this space.
 inline constexpr const char* kSequenceExpiries = "#expiry";
+/// Holds the last number of each prefix of sequential keys. Clients cannot name this space either.
+inline constexpr const char* kKeyCounters = "#counters";
+
+/// Nobody watches the other spaces or reads their past.
+inline bool keeps_history(std::string_view space) { return space != kKeyCounters && space != kStreamSpace; }
 
 class KeyTable {
  public:

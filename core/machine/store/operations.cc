@@ -75,10 +75,13 @@ std::string routing_name(const Selection& selection) {
 }
 
 machine::StoreOperation operation(Step step) {
+  if (is_stream_step(step)) return stream_operation(std::move(step));
   std::string name = routing_name(selection_of(step));
   const auto* set = std::get_if<SetKeyRequest>(&step.value);
   // Without a slash or a tag, the number is part of the partition key.
-  if (set != nullptr && set->append_number && machine::is_root(name)) name.clear();
+  if (set != nullptr && (set->append_number || (set->sequential && !set->number_only)) &&
+      machine::is_root(name))
+    name.clear();
   return {std::move(name), std::make_shared<const Step>(std::move(step))};
 }
 
@@ -122,6 +125,7 @@ std::string numbered_key(const SetKeyRequest& set, std::int64_t number) {
 }
 
 void merge(const machine::StoreOperation& operation, StepResult& total, const StepResult& part) {
+  if (is_stream_step(*operation.step)) return merge_stream_results(total, part);
   if (const auto* scan = request_as<ScanKeysRequest>(operation))
     merge_pages(*scan, std::get<ScanKeysReply>(total.value), std::get<ScanKeysReply>(part.value));
   else if (auto* deletions = std::get_if<DeleteRangeReply>(&total.value))
@@ -139,6 +143,7 @@ bool is_page(const StoreOperation& operation) {
 }
 
 bool is_long_poll(const StoreOperation& operation) {
+  if (const auto* read = store::request_as<store::ReadStreamRequest>(operation)) return read->wait_ms != 0;
   const auto* poll = store::request_as<store::ReadEventsRequest>(operation);
   return poll != nullptr && poll->wait && poll->revision != 0;
 }

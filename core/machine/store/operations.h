@@ -8,6 +8,7 @@
 
 #include "core/machine/operation.h"
 #include "core/machine/store/messages.h"
+#include "core/machine/streams/requests.h"
 
 namespace pawl::store {
 
@@ -54,6 +55,10 @@ Selection selection_of(const Request& request) {
     selection.end = request.end;
   }
   return selection;
+}
+template <StreamRequest Request>
+Selection selection_of(const Request& /*request*/) {
+  return {kStreamSpace};
 }
 Selection selection_of(const Step& step);
 

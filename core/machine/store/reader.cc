@@ -8,6 +8,7 @@
 #include "core/base/marks.h"
 #include "core/machine/refuse.h"
 #include "core/machine/store/decimal.h"
+#include "core/machine/streams/streams.h"
 
 namespace pawl::store {
 namespace {

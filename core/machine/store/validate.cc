@@ -6,6 +6,7 @@
 #include "core/machine/store/decimal.h"
 #include "core/machine/store/ephemeral.h"
 #include "core/machine/store/operations.h"
+#include "core/machine/store/sequential.h"
 
 namespace pawl::machine {
 namespace {
@@ -23,7 +24,9 @@ Valid validate_fields(const store::SetKeyRequest& set) {
   if (set.keep_ttl && (set.ttl_ms != 0 || set.expire_at_ms != 0 || set.session))
     return invalid("keep_ttl cannot be combined with a time to live or a session");
   if (set.keep_value && !set.value.empty()) return invalid("keep_value cannot be combined with a value");
-  if (!set.append_number) return set.digits == 0 ? Valid{} : invalid("digits requires append_number");
+  if (set.sequential || set.min_number != 0 || set.number_only) return store::validate_sequential(set);
+  if (!set.append_number)
+    return set.digits == 0 ? Valid{} : invalid("digits requires append_number or sequential");
   return validate_length("the key before its number", set.key, store::kKeySizeMax - 20);
 }
 
@@ -80,6 +83,7 @@ Valid validate_space(std::string_view space) {
 Valid validate_operation(const StoreOperation& operation, const RequestLimits& limits) {
   if (std::string error = check_limits(*operation.step); !error.empty()) return invalid(std::move(error));
   if (auto valid = store::validate_durability(operation); !valid) return valid;
+  if (store::is_stream_step(*operation.step)) return store::validate_stream_step(*operation.step);
   if (auto valid = validate_space(store::selection_of(*operation.step).space); !valid) return valid;
   if (const auto* set = store::request_as<store::SetKeyRequest>(operation); set != nullptr && set->session)
     if (auto valid = validate_session(operation, *set->session, limits); !valid) return valid;

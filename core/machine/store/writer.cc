@@ -6,6 +6,8 @@
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
 #include "core/machine/store/decimal.h"
+#include "core/machine/store/sequential.h"
+#include "core/machine/streams/streams.h"
 
 namespace pawl::store {
 namespace {
@@ -117,12 +119,15 @@ Result<Lifetime> lifetime_of(const Writer& writer, const SetKeyRequest& set) {
 Result<WriteReply> execute(Writer& writer, const SetKeyRequest& set) {
   const auto lifetime = lifetime_of(writer, set);
   if (!lifetime) return std::unexpected(lifetime.error());
-  const std::string numbered = set.append_number ? numbered_key(set, writer.last_number) : std::string();
-  KeyUpdate update(writer, set.space, set.append_number ? numbered : set.key);
+  std::string numbered = set.append_number ? numbered_key(set, writer.last_number) : std::string();
+  if (set.sequential) numbered = take_sequential_key(writer, set);
+  if (set.number_only) return WriteReply{.key = numbered};
+  KeyUpdate update(writer, set.space, numbered.empty() ? set.key : numbered);
   update.reply().key = numbered;
-  if (update.sequence() && !set.if_absent) return is_a_sequence();
+  const bool must_be_new = set.if_absent || set.sequential;
+  if (update.sequence() && !must_be_new) return is_a_sequence();
   if (set.return_previous) update.include_previous();
-  const bool has_wrong_presence = update.reply().existed ? set.if_absent : set.if_present;
+  const bool has_wrong_presence = update.reply().existed ? must_be_new : set.if_present;
   if (has_wrong_presence || !update.matches(set.if_revision, set.if_value)) return update.reply();
   if (set.keep_value && update.current() == nullptr) return failure(ErrorCode::NotFound, "no such key");
   if (lifetime->expires.ns < 0) return update.erase();
@@ -271,6 +276,11 @@ std::uint64_t added_bytes(const KeyTable& keys, const machine::StoreOperation& o
   const auto estimate = Overloaded{
       [](const DeleteKeyRequest&) -> Count { return 0; },
       [](const DeleteRangeRequest&) -> Count { return 0; }, [](const Receipt&) -> Count { return 0; },
+      [](const DeleteStreamRequest&) -> Count { return 0; },
+      [](const TrimStreamRequest&) -> Count { return 0; },
+      [&](const CommitOffsetRequest& it) -> Count {
+        return replaces_offset(keys, it) ? 0 : encoded_size(it);
+      },
       // Only manually compacted history counts against the quota.
       [&](const ExtendKeyRequest& it) -> Count {
         return keys.space(it.space).head().manual ? it.key.size() : 0;

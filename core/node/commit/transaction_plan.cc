@@ -7,6 +7,7 @@
 #include "core/machine/commit/footprint.h"
 #include "core/machine/refuse.h"
 #include "core/machine/responses.h"
+#include "core/machine/store/sequential.h"
 #include "core/machine/store/writer.h"
 
 namespace pawl::node {
@@ -18,7 +19,7 @@ const std::string& name_in(const auto& step_or_condition) {
 
 const store::SetKeyRequest* numbered_set(const machine::Step& step) {
   const auto* set = store::request_as<store::SetKeyRequest>(step);
-  return set != nullptr && set->append_number ? set : nullptr;
+  return set != nullptr && (set->append_number || (set->sequential && name_in(step).empty())) ? set : nullptr;
 }
 
 /// A step on all groups has a result from each.
@@ -26,6 +27,11 @@ void add_result(const machine::Step& step, const machine::StepAnswer& part, mach
   const auto* earlier = std::get_if<machine::StoreResult>(&total);
   if (earlier == nullptr) {
     total = part;
+    return;
+  }
+  // Of the two halves of a sequential key, only the numbering half reports a key.
+  if (const auto* write = store::reply_as<store::WriteReply>(part)) {
+    if (write->key.empty()) total = part;
     return;
   }
   store::StepResult merged = *earlier->result;
@@ -62,6 +68,8 @@ TransactionPlan::TransactionPlan(machine::Request request, std::uint64_t groups)
 }
 
 void TransactionPlan::add_step(machine::Branch branch, std::size_t position, const machine::Step& step) {
+  if (const auto* set = numbered_set(step); set != nullptr && set->sequential)
+    add_step(branch, position, store::operation({store::numbering_half(*set)}));
   for_each_part(name_in(step), [&](Part& part) {
     if (numbered_set(step) != nullptr) {
       has_unresolved_ = true;
@@ -89,7 +97,11 @@ std::set<GroupId> TransactionPlan::resolve_numbers(const Votes& votes) {
     const store::SetKeyRequest* unresolved = numbered_set(steps_of(transaction_, done.branch)[at]);
     if (unresolved == nullptr) continue;
     store::SetKeyRequest set = *unresolved;
-    set.key = numbered_keys_[at] = store::numbered_key(set, number);
+    if (set.sequential)
+      set = store::writing_half(set, store::reply_as<store::WriteReply>(done.answers[at])->key);
+    else
+      set.key = store::numbered_key(set, number);
+    numbered_keys_[at] = set.key;
     set.append_number = false;
     set.digits = 0;
     const machine::Step step = store::operation({std::move(set)});

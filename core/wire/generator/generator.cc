@@ -213,7 +213,12 @@ class Generator {
   static void add_conversions(const Field& field, const std::string& type, Code& code) {
     std::string write = "p.set_$0($1);";
     std::string read = "m.$0 = p.$0();";
-    if (field.is_repeated()) {
+    if (field.is_repeated() && type == "std::string") {
+      write = "for (const auto& it : m.$0) p.add_$0(it);";
+      read =
+          "m.$0.assign(std::move_iterator(p.mutable_$0()->begin()), "
+          "std::move_iterator(p.mutable_$0()->end()));";
+    } else if (field.is_repeated()) {
       write = "for (const auto& it : m.$0) to_proto(it, *p.add_$0());";
       read = "for (auto& it : *p.mutable_$0()) ok = ok && from_proto(it, m.$0.emplace_back());";
     } else if (field.message_type() != nullptr) {

@@ -19,6 +19,7 @@ void add_parameters(const google::protobuf::Descriptor& type, const QueryParamet
     const bool is_recursive = std::ranges::count(parent.fields, field) > 0;
     if (field->is_repeated() || is_recursive || field == route.path_field || field == route.body_field)
       continue;
+    if (field->options().GetExtension(v1::rules).internal()) continue;
     QueryParameter parameter = parent;
     parameter.fields.push_back(field);
     if (field->message_type() == nullptr) {

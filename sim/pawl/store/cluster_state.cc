@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/machine/store/operations.h"
+#include "core/machine/streams/batch.h"
 #include "sim/pawl/model/model.h"
 
 namespace pawl::sim::model {
@@ -84,6 +85,7 @@ bool matches_result(const machine::StoreResult& expected, const machine::StoreRe
       wanted.bytes = given->bytes;
       wanted.history_bytes = given->history_bytes;
     }
+    if constexpr (std::is_same_v<Reply, store::ReadStreamReply>) return wanted == store::unpacked(*given);
     return wanted == *given;
   };
   return std::visit(is_equal, expected.result->value);
@@ -135,6 +137,8 @@ machine::Outcome StateView::read(const machine::Query& query) const {
     const machine::Lock* lock = state.objects[serial].holder({await->name, await->token});
     return lock == nullptr ? failure(ErrorCode::Fenced) : machine::Locked{*lock};
   }
+  if (const store::Step& step = *std::get<machine::StoreOperation>(query).step; store::is_stream_step(step))
+    return state.objects[serial].streams.read(step);
   return std::visit([&](const auto& it) { return read_keys(*this, it); },
                     std::get<machine::StoreOperation>(query).step->value);
 }

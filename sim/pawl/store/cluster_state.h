@@ -6,6 +6,7 @@
 
 #include "sim/pawl/model/sequences.h"
 #include "sim/pawl/store/key_history.h"
+#include "sim/pawl/store/stream_model.h"
 
 namespace pawl::sim::model {
 
@@ -26,6 +27,9 @@ struct Objects {
   std::map<std::string, store::CompactRequest> compactions{};
   /// The highest commit timestamp so far.
   std::uint64_t timestamp = 0;
+  Streams streams{};
+  /// The last number of each prefix of sequential keys.
+  std::map<KeyName, std::uint64_t> key_counters{};
 
   std::optional<machine::Sequence> sequence(const KeyName& name) const;
   /// Token 0 matches any holder.

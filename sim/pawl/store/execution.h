@@ -69,6 +69,7 @@ class Execution {
   bool holds(const store::KeyCompare& compare);
   Outcome add_to_key(const machine::SequenceReserve& reserve);
   Outcome write(const store::SetKeyRequest& set);
+  Outcome write_sequential(store::SetKeyRequest set);
   Outcome write(const store::DeleteKeyRequest& request);
   Outcome write(const store::ExtendKeyRequest& extend);
   Outcome write(const store::IncrementKeyRequest& increment);

@@ -73,7 +73,9 @@ bool Execution::holds(const store::KeyCompare& compare) {
 
 Outcome Execution::apply(const machine::StoreOperation& operation) {
   const auto dispatch = [&]<class Request>(const Request& request) {
-    if constexpr (Request::kWrites) {
+    if constexpr (store::StreamRequest<Request>) {
+      return objects_.streams.apply(*operation.step, moment({"", operation.name}).now, choices_.timestamp);
+    } else if constexpr (Request::kWrites) {
       return write(request);
     } else {
       const KeySet& keys = touched_.emplace_back(keys_of(request));
@@ -148,7 +150,21 @@ void Execution::erase(const KeyName& name) {
   std::ignore = put(it, std::nullopt);
 }
 
+Outcome Execution::write_sequential(store::SetKeyRequest set) {
+  std::uint64_t& counter = objects_.key_counters[{set.space, set.key}];
+  counter = std::max(counter + 1, set.min_number);
+  set.key += fmt::format("{:0{}}", counter, set.digits == 0 ? 10 : set.digits);
+  set.sequential = false;
+  set.if_absent = true;
+  Outcome outcome = write(set);
+  if (!outcome) return outcome;
+  store::WriteReply reply = *store::reply_as<store::WriteReply>(*outcome);
+  reply.key = set.key;
+  return store::result({reply});
+}
+
 Outcome Execution::write(const store::SetKeyRequest& set) {
+  if (set.sequential) return write_sequential(set);
   const machine::Lock* session = set.session ? holder(*set.session) : nullptr;
   if (set.session && session == nullptr) return failure(ErrorCode::Fenced);
   const std::string number = set.append_number ? fmt::format("{:0{}}", last_number_, set.digits) : "";

@@ -48,12 +48,14 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
       stored_[{row.space, row.version->key}].push_back(row.version);
     if (step.request) execute(*step.request);
     expire_locks();
+    expire_batches();
     expire_keys(step);
     for (const Executed& done : step.dequeued) {
       execute(done);
       expire_keys(step);
     }
     for (const machine::StoreRow& row : step.versions) {
+      if (!store::keeps_history(row.space)) continue;
       state_.horizons.try_emplace({row.space, group});
       if (row.space != store::kSequenceExpiries) check_version({row.space, row.version->key}, row.version);
     }
@@ -92,6 +94,7 @@ std::uint64_t SerialOrder::timestamp_of(const std::string& name, const auto& ans
   if (const auto* it = store::reply_as<store::WriteReply>(answer)) return it->timestamp;
   if (const auto* it = store::reply_as<store::DeleteRangeReply>(answer)) return it->timestamp;
   if (const auto* it = store::reply_as<store::ReceiptReply>(answer)) return it->timestamp;
+  if (const auto* it = store::reply_as<store::AppendStreamReply>(answer)) return it->timestamp;
   // INCR on a key does not report its timestamp.
   const auto* reserved = std::get_if<machine::Reserved>(&answer);
   const store::Version* version =

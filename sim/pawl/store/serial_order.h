@@ -63,6 +63,9 @@ class SerialOrder {
   void check_version(const model::KeyName& name, const store::VersionPtr& version);
   void check_group_without_holds() const;
   void check_compaction(const std::string& space);
+  // stored_streams.cc
+  void expire_batches();
+  void check_streams_without_holds() const;
   void mismatch(std::string_view what, const model::KeyName& name) const;
 
   Findings* findings_;

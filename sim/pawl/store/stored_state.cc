@@ -106,6 +106,7 @@ void SerialOrder::check_version(const model::KeyName& name, const store::Version
 
 /// Only a hold lets a group lag behind the model.
 void SerialOrder::check_group_without_holds() const {
+  check_streams_without_holds();
   for (const auto& [name, log] : state_.keys.logs()) {
     if (log.group != group_ || log.writes.empty()) continue;
     if (!log.writes.back().ordinal) mismatch("a committed write was not stored", name);

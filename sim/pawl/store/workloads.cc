@@ -97,6 +97,10 @@ void run_with_receipt(PawlSession& me, StoreGenerator& draw, std::uint64_t id) {
 
 }  // namespace
 
+void submit_store_write(PawlSession& me, StoreGenerator& draw, machine::Operation operation) {
+  submit(me, draw, std::move(operation));
+}
+
 void key_writer_script(PawlSession& me) {
   StoreGenerator draw(me);
   const auto alone = Overloaded{[](const machine::SequenceGet&) -> machine::Operation { std::unreachable(); },

@@ -3,15 +3,23 @@
 
 #include <string>
 
+#include "core/machine/operation.h"
+
 namespace pawl::sim {
 
 class PawlSession;
+class StoreGenerator;
+
+/// For the scripts in other files.
+void submit_store_write(PawlSession& me, StoreGenerator& draw, machine::Operation operation);
 
 void key_writer_script(PawlSession& me);
 void key_reader_script(PawlSession& me);
 void key_transactions_script(PawlSession& me);
 void ephemeral_script(PawlSession& me);
 void optimistic_script(PawlSession& me);
+void streams_script(PawlSession& me);
+void sequential_keys_script(PawlSession& me);
 void sessions_script(PawlSession& me);
 void watcher_script(PawlSession& me);
 
