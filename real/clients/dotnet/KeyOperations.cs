@@ -59,6 +59,12 @@ public sealed record SetKey(PawlBytes Key, PawlBytes Value)
     /// <summary>In a transaction: appends to the key the number that the closest earlier step took.</summary>
     public bool AppendNumber { get; init; }
 
+    /// <summary>Creates a new key by appending the prefix's next number.</summary>
+    public bool Sequential { get; init; }
+
+    /// <summary>With Sequential: skips ahead to this number if the counter is lower.</summary>
+    public ulong MinNumber { get; init; }
+
     /// <summary>Pads the appended number with zeros to this width.</summary>
     public int Digits { get; init; }
 

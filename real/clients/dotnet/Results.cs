@@ -45,7 +45,7 @@ public sealed record PawlWriteResult(bool Applied, bool Existed, ulong Revision,
     /// <summary>With ReturnPrevious: the entry that the write found.</summary>
     public PawlEntry? Previous { get; init; }
 
-    /// <summary>With AppendNumber: the complete key.</summary>
+    /// <summary>With AppendNumber or Sequential: the complete key.</summary>
     public PawlBytes Key { get; init; }
 
     /// <summary>After an append: the new length.</summary>

@@ -1,6 +1,6 @@
 """Client for pawl: gap-free sequences, locks, keys, watches and transactions. Start with Client or AsyncClient."""
 
-from . import conditions, ops
+from . import conditions, ops, streams
 from ._allocator import Allocator, AsyncAllocator
 from ._caller import new_idempotency_key
 from ._client import AsyncClient, Client
@@ -12,12 +12,14 @@ from ._transport import Tls
 from ._watch import AsyncWatch, Watch
 from .errors import (AlreadyDoneError, Certainty, CompactedError, ConflictError, ExhaustedError, FencedError,
                      LockHeldError, NotAppliedError, NotFoundError, OutcomeUnknownError, PawlError)
-from .results import Entry, Event, Guard, Holder, Page, ScriptValue, SequenceInfo, Space, TxnResult, WriteResult
+from .results import (Appended, Entry, Event, Guard, Holder, Page, PartitionState, ScriptValue, SequenceInfo, Space,
+                      StreamInfo, StreamList, StreamPage, StreamRecord, StreamSettings, TxnResult, WriteResult)
 
 __all__ = [
-    "Allocator", "AlreadyDoneError", "AsyncAllocator", "AsyncClient", "AsyncLock", "AsyncTransaction", "AsyncWatch",
-    "CancelToken", "Certainty", "Client", "CompactedError", "ConflictError", "Entry", "Event", "ExhaustedError",
-    "FencedError", "Guard", "Holder", "Lock", "LockHeldError", "NotAppliedError", "NotFoundError", "Operation",
-    "OutcomeUnknownError", "Page", "PawlError", "ScriptValue", "SequenceInfo", "Space", "Tls", "Transaction",
-    "TxnResult", "Watch", "WriteResult", "conditions", "new_idempotency_key", "ops",
+    "Allocator", "AlreadyDoneError", "Appended", "AsyncAllocator", "AsyncClient", "AsyncLock", "AsyncTransaction",
+    "AsyncWatch", "CancelToken", "Certainty", "Client", "CompactedError", "ConflictError", "Entry", "Event",
+    "ExhaustedError", "FencedError", "Guard", "Holder", "Lock", "LockHeldError", "NotAppliedError", "NotFoundError",
+    "Operation", "OutcomeUnknownError", "Page", "PartitionState", "PawlError", "ScriptValue", "SequenceInfo", "Space",
+    "StreamInfo", "StreamList", "StreamPage", "StreamRecord", "StreamSettings", "Tls", "Transaction", "TxnResult",
+    "Watch", "WriteResult", "conditions", "new_idempotency_key", "ops", "streams",
 ]

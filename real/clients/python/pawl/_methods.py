@@ -5,7 +5,7 @@ import inspect
 from collections.abc import Callable, Coroutine
 from typing import Any, Concatenate, ParamSpec, TypeVar, get_args
 
-from . import ops
+from . import ops, streams
 from ._operation import Operation
 
 P = ParamSpec("P")
@@ -62,7 +62,7 @@ class Steps(abc.ABC):
 
 
 class Calls(Steps):
-    """Adds the operations that cannot be part of a transaction."""
+    """Adds the operations that cannot be part of an interactive transaction."""
 
     list_sequences = _blocking(ops.list_sequences)
     get_lock = _blocking(ops.get_lock)
@@ -70,6 +70,14 @@ class Calls(Steps):
     compact = _blocking(ops.compact)
     txn = _blocking(ops.txn)
     run_script = _blocking(ops.run_script)
+    create_stream = _blocking(streams.create_stream)
+    delete_stream = _blocking(streams.delete_stream)
+    list_streams = _blocking(streams.list_streams)
+    describe_stream = _blocking(streams.describe_stream)
+    append_stream = _blocking(streams.append_stream)
+    read_stream = _blocking(streams.read_stream)
+    commit_offset = _blocking(streams.commit_offset)
+    trim_stream = _blocking(streams.trim_stream)
 
 
 class AsyncSteps(abc.ABC):
@@ -97,7 +105,7 @@ class AsyncSteps(abc.ABC):
 
 
 class AsyncCalls(AsyncSteps):
-    """Adds the operations that cannot be part of a transaction."""
+    """Adds the operations that cannot be part of an interactive transaction."""
 
     list_sequences = _awaitable(ops.list_sequences)
     get_lock = _awaitable(ops.get_lock)
@@ -105,3 +113,11 @@ class AsyncCalls(AsyncSteps):
     compact = _awaitable(ops.compact)
     txn = _awaitable(ops.txn)
     run_script = _awaitable(ops.run_script)
+    create_stream = _awaitable(streams.create_stream)
+    delete_stream = _awaitable(streams.delete_stream)
+    list_streams = _awaitable(streams.list_streams)
+    describe_stream = _awaitable(streams.describe_stream)
+    append_stream = _awaitable(streams.append_stream)
+    read_stream = _awaitable(streams.read_stream)
+    commit_offset = _awaitable(streams.commit_offset)
+    trim_stream = _awaitable(streams.trim_stream)

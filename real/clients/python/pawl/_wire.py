@@ -11,10 +11,11 @@ from typing import Any, TypeVar
 
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
-from .results import Entry, Guard
+from .results import Entry, Guard, PartitionState, StreamRecord, StreamSettings
 
 T = TypeVar("T")
-_NESTED: dict[str, type] = {"KeyValue": Entry, "Guard": Guard}
+_NESTED: dict[str, type] = {"KeyValue": Entry, "Guard": Guard, "PartitionState": PartitionState,
+                            "StreamRecord": StreamRecord, "StreamSettings": StreamSettings}
 _BYTES, _STRING = descriptor_pb2.FieldDescriptorProto.TYPE_BYTES, descriptor_pb2.FieldDescriptorProto.TYPE_STRING
 _POOL = descriptor_pool.DescriptorPool()
 _DESCRIPTORS = importlib.resources.files("pawl").joinpath("api.binpb").read_bytes()

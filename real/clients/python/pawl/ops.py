@@ -76,15 +76,18 @@ def exists(key: Data, *, space: str = "", ephemeral: bool = False) -> Operation[
 def set(key: Data, value: Data, *, space: str = "", if_absent: bool = False, if_present: bool = False,
         if_revision: int | None = None, if_value: Data | None = None, ttl: float | None = None, keep_ttl: bool = False,
         session: Guard | None = None, return_previous: bool = False, append_number: bool = False,
-        digits: int = 0, ephemeral: bool = False) -> Operation[WriteResult]:
+        digits: int = 0, ephemeral: bool = False, sequential: bool = False,
+        min_number: int = 0) -> Operation[WriteResult]:
     """Stores a value, which ends after `ttl` or with the lock `session`.
 
     In a transaction, `append_number` appends the number allocated last to the key, padded to `digits`.
+    `sequential` appends the prefix's own next number, which is at least `min_number`.
     """
     return Operation("Store/Set", into(WriteResult), key=key, value=value, space=space, if_absent=if_absent,
                      if_present=if_present, if_revision=if_revision, if_value=if_value,
                      ttl_ms=milliseconds("ttl", ttl), keep_ttl=keep_ttl, session=session,
-                     return_previous=return_previous, append_number=append_number, digits=digits, ephemeral=ephemeral)
+                     return_previous=return_previous, append_number=append_number, digits=digits,
+                     ephemeral=ephemeral, sequential=sequential, min_number=min_number)
 
 
 def delete(key: Data, *, space: str = "", if_revision: int | None = None, if_value: Data | None = None,

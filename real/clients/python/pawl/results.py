@@ -109,3 +109,70 @@ class TxnResult:
 
     took_else: bool
     results: list[Any]
+
+
+@dataclass(frozen=True)
+class StreamSettings:
+    """A stream's name and settings. A retention of 0 is no limit."""
+
+    stream: str
+    partitions: int
+    retention_bytes: int
+    retention_ms: int
+
+
+@dataclass(frozen=True)
+class PartitionState:
+    """The offsets of a partition. `committed` is that of the request's consumer."""
+
+    partition: int
+    first_offset: int
+    end_offset: int
+    bytes: int
+    committed: int
+
+
+@dataclass(frozen=True)
+class StreamInfo:
+    """A stream and its partitions."""
+
+    settings: StreamSettings
+    partitions: list[PartitionState]
+
+
+@dataclass(frozen=True)
+class StreamList:
+    """One page of streams. `next` is the start of the next page, and empty on the last."""
+
+    streams: list[StreamSettings]
+    next: str
+
+
+@dataclass(frozen=True)
+class Appended:
+    """Where a batch was stored. `offset` is that of its first record."""
+
+    partition: int
+    offset: int
+    count: int
+    timestamp: int
+
+
+@dataclass(frozen=True)
+class StreamRecord:
+    """One record of a stream."""
+
+    partition: int
+    offset: int
+    key: bytes
+    value: bytes
+    timestamp: int
+
+
+@dataclass(frozen=True)
+class StreamPage:
+    """Consecutive records of a partition, and where to continue."""
+
+    records: list[StreamRecord]
+    next_offset: int
+    state: PartitionState

@@ -5,6 +5,7 @@ import { Locks } from "./locks.js";
 import type { ClientOptions, Options, WriteOptions } from "./options.js";
 import { scriptResult, type ScriptResult } from "./script.js";
 import { Sequences } from "./sequences.js";
+import { Streams } from "./streams.js";
 import { Transaction, type Step } from "./transaction.js";
 import { Transport, type Method } from "./transport.js";
 import * as wire from "./wire.js";
@@ -23,6 +24,7 @@ export class PawlClient implements AsyncDisposable {
   readonly sequences: Sequences;
   readonly locks: Locks;
   readonly keys: Keys;
+  readonly streams: Streams;
   readonly #transport: Transport;
 
   constructor(options: ClientOptions) {
@@ -30,6 +32,7 @@ export class PawlClient implements AsyncDisposable {
     this.sequences = new Sequences(this.#transport);
     this.locks = new Locks(this.#transport);
     this.keys = new Keys(this.#transport);
+    this.streams = new Streams(this.#transport);
   }
 
   /** Evaluates conditions and runs one branch, atomically. */

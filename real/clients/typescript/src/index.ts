@@ -10,6 +10,7 @@ export type { LockOptions, Locks } from "./locks.js";
 export type { CallOptions, ClientOptions, Fields, Guard, Options, WriteOptions } from "./options.js";
 export type { ScriptResult } from "./script.js";
 export type { Sequences } from "./sequences.js";
+export type { ReadOptions, Streams } from "./streams.js";
 export type { Step, Transaction } from "./transaction.js";
 export type { Watch } from "./watch.js";
 export { Compare_Relation as Relation, KeyCompare_Target as Target } from "./wire.js";
