@@ -17,6 +17,8 @@ struct Account {
 };
 using AccountPair = std::array<Account, 2>;
 
+[[noreturn]] void abort_load(const std::string& reason);
+
 class StoreClient {
  public:
   virtual ~StoreClient() = default;
@@ -32,6 +34,15 @@ class StoreClient {
   virtual void move_one(const AccountPair& pair, std::function<void(bool)> done) = 0;
   /// Opens a stream, and reports the number of events in each response. The first response confirms it.
   virtual void watch(const std::string& key, std::function<void(int)> on_reply) = 0;
+  virtual void put_sequential(const std::string& /*prefix*/, const std::string& /*value*/,
+                              std::function<void()> /*done*/) {
+    abort_load("this system has no sequential keys");
+  }
+  /// Appends one batch to partition 0.
+  virtual void append(const std::string& /*stream*/, const std::vector<std::string>& /*values*/,
+                      std::function<void()> /*done*/) {
+    abort_load("this system has no streams");
+  }
   /// Waits up to a second for responses.
   virtual void turn() = 0;
   /// Unary calls that were refused and repeated.
@@ -42,7 +53,5 @@ std::unique_ptr<StoreClient> make_etcd_client(const std::vector<std::string>& en
 /// `ephemeral` applies to put() and get().
 std::unique_ptr<StoreClient> make_pawl_client(const std::vector<std::string>& endpoints, bool uses_exchange,
                                               bool ephemeral);
-
-[[noreturn]] void abort_load(const std::string& reason);
 
 }  // namespace pawl::bench

@@ -25,7 +25,8 @@ int main(int argc, char** argv) try {
   app.add_option("system", system)->required()->check(CLI::IsMember({"etcd", "pawl-unary", "pawl-exchange"}));
   app.add_option("workload", workload.name)
       ->required()
-      ->check(CLI::IsMember({"fill", "put", "get", "watch", "open-accounts", "transfer", "move", "audit"}));
+      ->check(CLI::IsMember({"fill", "put", "get", "watch", "open-accounts", "transfer", "move", "audit",
+                             "sequential", "append"}));
   app.add_option("--endpoints", endpoints, "comma-separated HOST:PORT")->required()->delimiter(',');
   app.add_flag("--ephemeral", ephemeral, "put and get ephemeral keys; only for pawl");
   app.add_option("--prefix", workload.prefix, "start of every key");
@@ -33,6 +34,7 @@ int main(int argc, char** argv) try {
   app.add_option("--clients", workload.clients, "operations in flight, or watchers")
       ->check(CLI::PositiveNumber);
   app.add_option("--value-bytes", workload.value_bytes, "size of a value")->check(CLI::PositiveNumber);
+  app.add_option("--batch", workload.batch, "records in an append")->check(CLI::PositiveNumber);
   app.add_option("--across-groups", workload.across_groups, "each transfer spans two of this many groups")
       ->check(CLI::PositiveNumber);
   app.add_option("--seconds", workload.seconds, "length of the measurement")->check(CLI::Range(0.01, 1e6));

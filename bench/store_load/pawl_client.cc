@@ -86,6 +86,29 @@ class PawlClient final : public StoreClient {
     channels_.watch<v1::WatchReply>("/pawl.v1.Store/Watch", request, on_reply);
   }
 
+  void put_sequential(const std::string& prefix, const std::string& value,
+                      std::function<void()> done) override {
+    v1::Step step;
+    step.mutable_set()->set_key(prefix);
+    step.mutable_set()->set_value(value);
+    step.mutable_set()->set_sequential(true);
+    const auto finish = [done](const auto&) { done(); };
+    if (session_) return exchange(wire::read_call(std::move(step)).value(), finish);
+    channels_.call<v1::WriteReply>("/pawl.v1.Store/Set", step.set(), finish);
+  }
+
+  void append(const std::string& stream, const std::vector<std::string>& values,
+              std::function<void()> done) override {
+    v1::Step step;
+    v1::AppendStreamRequest& request = *step.mutable_append_stream();
+    request.set_stream(stream);
+    request.set_partition(0);
+    request.mutable_values()->Add(values.begin(), values.end());
+    const auto finish = [done](const auto&) { done(); };
+    if (session_) return exchange(wire::read_call(std::move(step)).value(), finish);
+    channels_.call<v1::AppendStreamReply>("/pawl.v1.Store/AppendStream", request, finish);
+  }
+
   void turn() override {
     if (session_) return session_->turn(real::read_monotonic() + seconds(1));
     channels_.turn();

@@ -38,6 +38,11 @@ class Driver {
       for_each_key([&](const std::string& key, const Done& done) { client_.put(key, value_, done); });
     } else if (name == "audit") {
       audit();
+    } else if (name == "sequential") {
+      measure([&](const Done& done) { client_.put_sequential(workload_.prefix, value_, done); });
+    } else if (name == "append") {
+      const std::vector<std::string> values(workload_.batch, value_);
+      measure([&](const Done& done) { client_.append(workload_.prefix, values, done); });
     } else if (name == "watch") {
       measure_watch();
     } else if (name == "put") {

@@ -17,6 +17,8 @@ struct Workload {
   /// For `watch`, the number of watchers.
   std::size_t clients = 64;
   std::size_t value_bytes = 256;
+  /// Records in each `append`, whose stream is `prefix`.
+  std::size_t batch = 100;
   /// Above 1, the accounts of each transfer lie in two of this many groups.
   std::uint64_t across_groups = 1;
   double seconds = 2;
