@@ -14,8 +14,9 @@ SnapshotRead::SnapshotRead(machine::StoreOperation operation, std::uint64_t grou
       target_(commit::group_of(machine::Query(operation_), groups)) {}
 
 void SnapshotRead::start(TaskOutput& out) {
-  // Ephemeral keys have no history, and so no snapshot.
-  if (store::is_ephemeral(operation_) || store::is_stream_step(*operation_.step)) return ask_all_groups(Phase::Reading, operation_, out);
+  // Ephemeral keys and streams have no history, and so no snapshot.
+  if (store::is_ephemeral(operation_) || store::is_stream_step(*operation_.step))
+    return ask_all_groups(Phase::Reading, operation_, out);
   if (target_)
     out.requests.emplace_back(*target_, machine::Query(operation_));
   else if (store::request_as<store::ReadEventsRequest>(operation_) != nullptr)

@@ -286,6 +286,16 @@ def wait_until(holds, what):
     raise Failed(f"within a minute: {what}")
 
 
+def work_queue(place):
+    for number in range(1, 7):
+        place.run("pawl", "set", "tasks/task_", str(number), "--sequential")
+    expect("a worker fails on its task", 1, place.run("pawl", "lock", "tasks/broken", "--", "work-queue", "false")[0])
+    workers = [place.start("pawl", "lock", f"tasks/{name}", "--", "work-queue", "echo") for name in "ab"]
+    done = [line for worker in workers for line in worker.communicate(timeout=120)[0].split()]
+    expect("each task is done once", list("123456"), sorted(done))
+    expect("nothing is left", "", place.run("pawl", "scan", "tasks/")[1])
+
+
 def a_silent_leader_costs_no_lock(place, cluster):
     """It holds its connections and says nothing: who renews must not wait for it as long as the lease lasts."""
     holder = place.start("pawl", "lock", "short", "3000", "--", "sleep", "5")
@@ -299,7 +309,7 @@ def a_silent_leader_costs_no_lock(place, cluster):
 
 RECIPES = (invoices, ids_in_blocks, one_report_a_day, a_stand_in, three_at_a_time, late_writes_are_refused,
            late_numbers_are_refused, moved_reservations, stored_invoices, rate_limiter, feature_flags,
-           service_registry, one_heartbeat)
+           service_registry, work_queue, one_heartbeat)
 
 
 def follow(recipe, place):

@@ -25,6 +25,7 @@ CLAIM = {"name": "app/l", "token": 1}
 ACQUIRE, RENEW = ("lock", {"name": "app/l", "lease_ms": 1000}), ("lock", CLAIM | {"lease_ms": 1000})
 HOLDER, HOLDERS = ("read|lock", {"name": "app/l"}), [("read|lock", {"prefix": "app/"}), ("all", {})]
 GUARD = {"lock": "app/l", "token": 1}
+STREAM = {"stream": "app/t"}
 PREVIOUS = {"return_previous": True}
 
 
@@ -51,6 +52,11 @@ METHODS = {
     "Store.DeleteRange": [("write read", PREFIX | PREVIOUS), *ranges("write")],
     "Store.GetSpace": [("some", {}), ("all", {"space": "third"}), ("never", {"space": POLICY_SPACE})],
     "Store.Compact": [("admin", {"space": "third"}), ("never", {"space": POLICY_SPACE})],
+    **{f"Store.{verb}Stream": [("write", STREAM)] for verb in ("Create", "Delete", "Trim")},
+    **{f"Store.{verb}Stream": [("read", STREAM)] for verb in ("Describe", "Read")},
+    "Store.AppendStream": [("write", STREAM | {"values": [b"v"]})],
+    "Store.CommitOffset": [("write", STREAM | {"consumer": "c"})],
+    "Store.ListStreams": [("read", {"prefix": "app/"}), ("all", {})],
     "Store.Txn": [
         ("write read", {"conditions": [{"key": KEY}], "steps": [{"set": KEY}]}),
         ("write read", {"conditions": [{"sequence": NAME}], "steps": [{"set": KEY}]}),
@@ -225,6 +231,7 @@ class Matrix(AccessTest):
             if message.DESCRIPTOR.name == "ExchangeRequest":
                 return None
             route, query, body = routes[name.replace(".", "")], dict(query_of(fields)), None
+            route = route.replace("{stream}", query.pop("stream", ""))
             route = route.format(key=query.pop("key").decode() if "{key}" in route else "", name=query.pop("name", ""))
             if any(isinstance(value, list) for value in query.values()):
                 query, body = {}, json_format.MessageToDict(message)
