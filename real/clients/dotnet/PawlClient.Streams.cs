@@ -5,7 +5,7 @@ namespace Pawl.Client;
 public sealed partial class PawlClient
 {
     /// <summary>Yields the records of a partition, and waits for new ones. The timeout applies to each page.</summary>
-    public async IAsyncEnumerable<PawlStreamRecord> Follow(ReadStream read,
+    public async IAsyncEnumerable<PawlStreamRecord> Follow(StreamRead read,
         PawlCallOptions options = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         // The shortest wait is one long poll, which fits into an attempt.

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Pawl.Client;
 
 /// <summary>Creates a stream, unless an equal one exists.</summary>
-public sealed record CreateStream(string Stream)
+public sealed record StreamCreate(string Stream)
     : PawlOperation<PawlStreamCreated>("create_stream", new("PUT", "streams/{stream}"))
 {
     /// <summary>At most 256; 0 means 1.</summary>
@@ -18,15 +18,15 @@ public sealed record CreateStream(string Stream)
 }
 
 /// <summary>Deletes a stream with its records and consumer offsets.</summary>
-public sealed record DeleteStream(string Stream)
+public sealed record StreamDelete(string Stream)
     : PawlOperation<PawlStreamDeleted>("delete_stream", new("DELETE", "streams/{stream}"));
 
 /// <summary>Lists one page of streams. It cannot be a step of a transaction.</summary>
-public sealed record ListStreams(string? Prefix = null, string? Start = null)
+public sealed record StreamList(string? Prefix = null, string? Start = null)
     : PawlOperation<PawlStreamList>("list_streams", new("GET", "streams"));
 
 /// <summary>Reads the settings and offsets of a stream.</summary>
-public sealed record DescribeStream(string Stream)
+public sealed record StreamDescribe(string Stream)
     : PawlOperation<PawlStreamInfo>("describe_stream", new("GET", "streams/{stream}"))
 {
     /// <summary>Also returns this consumer's offsets.</summary>
@@ -34,7 +34,7 @@ public sealed record DescribeStream(string Stream)
 }
 
 /// <summary>Appends a batch of records to one partition.</summary>
-public sealed record AppendStream(string Stream, IReadOnlyList<PawlBytes> Values)
+public sealed record StreamAppend(string Stream, IReadOnlyList<PawlBytes> Values)
     : PawlOperation<PawlAppended>("append_stream", new("POST", "streams/{stream}:append"))
 {
     /// <summary>The key of the records. Equal keys go to the same partition.</summary>
@@ -48,7 +48,7 @@ public sealed record AppendStream(string Stream, IReadOnlyList<PawlBytes> Values
 }
 
 /// <summary>Reads one page of a partition. It cannot be a step of a transaction.</summary>
-public sealed record ReadStream(string Stream)
+public sealed record StreamRead(string Stream)
     : PawlOperation<PawlStreamPage>("read_stream", new("GET", "streams/{stream}:read"))
 {
     /// <summary>The partition.</summary>
@@ -69,7 +69,7 @@ public sealed record ReadStream(string Stream)
 }
 
 /// <summary>Stores the next offset that a consumer will read.</summary>
-public sealed record CommitOffset(string Stream, string Consumer, ulong Offset)
+public sealed record StreamCommit(string Stream, string Consumer, ulong Offset)
     : PawlOperation<PawlPartitionState>("commit_offset", new("POST", "streams/{stream}:commit"))
 {
     /// <summary>The partition.</summary>
@@ -80,7 +80,7 @@ public sealed record CommitOffset(string Stream, string Consumer, ulong Offset)
 }
 
 /// <summary>Deletes the batches that lie entirely before an offset.</summary>
-public sealed record TrimStream(string Stream, ulong Offset)
+public sealed record StreamTrim(string Stream, ulong Offset)
     : PawlOperation<PawlPartitionState>("trim_stream", new("POST", "streams/{stream}:trim"))
 {
     /// <summary>The partition.</summary>
