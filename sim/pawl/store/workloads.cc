@@ -21,8 +21,10 @@ void submit(PawlSession& me, StoreGenerator& draw, machine::Operation operation)
   if (request.key && draw.chance("store.races_itself", 10)) me.ask_and_go_on(request);
   (void)me.ask(request, kCallTimeout);
   if (!request.key || !draw.chance("store.repeats", 15)) return;
+  // An idempotency key belongs to a partition key, and a sequential key such as job_ has none yet.
   if (const auto* set = store::request_as<store::SetKeyRequest>(request.operation);
-      set != nullptr && draw.chance("store.reuses_key", 30))
+      set != nullptr && !machine::sequence_name(request.operation).empty() &&
+      draw.chance("store.reuses_key", 30))
     request.operation = store::operation({store::DeleteKeyRequest{set->space, set->key}});
   (void)me.ask(request, kCallTimeout);
 }
