@@ -55,7 +55,7 @@ TEST(RowWriter, RowsThatChangeAgainAndAgainAreFlushedAThirdAsOften) {
     for (int twice = 0; twice < 2; ++twice) ASSERT_EQ(niceness_of_writer(), niceness());
   }
   EXPECT_EQ(flushed, (std::vector<std::uint64_t>{8, 32, 56}));
-  EXPECT_EQ(store.tables().size(), 3U);
+  EXPECT_EQ(store.backend().tables().size(), 3U);
 }
 
 }  // namespace
