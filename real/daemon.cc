@@ -69,6 +69,7 @@ node::Options node_options(const identity::Membership& membership, const Numbers
   options.forward_timeout = milliseconds(numbers.forward_ms);
   options.large_cluster_replicas = node::kLargeClusterReplicas;
   options.follow_requests = numbers.follow_requests;
+  options.range_bytes = numbers.range_mb * kMegabyte;
   options.follow_for = seconds(numbers.follow_seconds);
   options.waiting_count_max = numbers.waiting_requests;
   options.waiting_bytes_max = numbers.waiting_mb * kMegabyte;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/client/watch_requests.h"
 
 namespace pawl::client {
 namespace {
@@ -28,24 +29,6 @@ std::uint64_t event_bytes(const store::Event& event, bool with_previous) {
   return bytes_of(*event.entry) + (with_previous && event.previous ? bytes_of(*event.previous) : 0);
 }
 
-store::ReadEventsRequest read_from(const std::string& space, GroupId group, EventPosition position) {
-  store::ReadEventsRequest request;
-  request.space = space;
-  request.group = static_cast<std::uint32_t>(group.value);
-  request.revision = position.revision;
-  request.ordinal = position.ordinal;
-  return request;
-}
-
-store::ReadEventsRequest read_selected(const WatchSpec& spec, GroupId group, EventPosition position) {
-  store::ReadEventsRequest request = read_from(spec.space, group, position);
-  request.prefix = spec.prefix;
-  request.start = spec.key.empty() ? spec.start : spec.key;
-  request.end = spec.key.empty() ? spec.end : spec.key + '\0';
-  request.with_previous = spec.with_previous;
-  return request;
-}
-
 bool is_transient(ErrorCode code) {
   return code == ErrorCode::NotLeader || code == ErrorCode::Overloaded ||
          certainty(code) == Certainty::MayHaveHappened;
@@ -61,16 +44,20 @@ Error group_unavailable(GroupId group) {
 struct WatchHub::Page {
   std::span<const store::Event> events;
   EventPosition end;
+  std::optional<std::uint32_t> moved_from{};
 
   /// Leaves an incomplete last revision to the next page, unless the page holds nothing else.
   static std::expected<Page, Error> read(const Poll& poll, const machine::Outcome& outcome) {
     if (!outcome) return std::unexpected(outcome.error());
+    if (const auto* scan = store::reply_as<store::ScanKeysReply>(*outcome))
+      return Page{{}, {scan->revision + 1, 0}};
     const auto* reply = store::reply_as<store::ReadEventsReply>(*outcome);
     const auto has_entry = [](const store::Event& event) { return event.entry.has_value(); };
     if (reply == nullptr || reply->revision == 0 || !std::ranges::all_of(reply->events, has_entry))
       return std::unexpected(group_unavailable({poll.request.group}));
     const EventPosition start{poll.request.revision, poll.request.ordinal};
-    Page page{reply->events, std::max(start, EventPosition{reply->revision, reply->ordinal})};
+    Page page{reply->events, std::max(start, EventPosition{reply->revision, reply->ordinal}),
+              reply->moved_from};
     if (reply->more && page.end.revision > start.revision) {
       page.end.ordinal = 0;
       page.events = {page.events.begin(), std::ranges::lower_bound(page.events, page.end, {}, position_of)};
@@ -115,6 +102,10 @@ void WatchHub::add(WatchId id, WatchSpec spec, Instant now) {
   if (!made) return output_.ends.push_back({id, made.error()});
   Watcher& watcher = watchers_.emplace(id, *std::move(made)).first->second;
   lane_count_ += watcher.lanes.size();
+  // Keys move between the lanes of a ranged space, so all lanes must start at one revision.
+  const bool needs_start =
+      store::is_ranged(watcher.spec.space) && watcher.lanes.front().position.revision == 0;
+  if (needs_start) start_poll({Poll::Kind::Start, id, read_selected(watcher.spec, {}, {}), now});
   for (Lane& lane : watcher.lanes) {
     const auto [feed, is_new] = feeds_.try_emplace({watcher.spec.space, lane.group});
     lane.feed = &feed->second;
@@ -122,10 +113,8 @@ void WatchHub::add(WatchId id, WatchSpec spec, Instant now) {
     lane.feed->index.add(id, watcher.spec);
     if (is_new) poll_feed(feed->first, feed->second, now);
     watcher.behind.push_back(lane.group);
-    // The feed may lag, so "now" and "not compacted" need a linearizable read. Its range holds no key.
-    store::ReadEventsRequest request = read_from(watcher.spec.space, lane.group, lane.position);
-    request.end = std::string(1, '\0');
-    start_poll({Poll::Kind::Confirm, id, std::move(request), now});
+    if (!needs_start)
+      start_poll({Poll::Kind::Confirm, id, read_to_confirm(watcher.spec, lane.group, lane.position), now});
   }
 }
 
@@ -174,7 +163,9 @@ void WatchHub::start_poll(Poll poll) {
   last_poll_ = last_poll_.next();
   if (poll.kind == Poll::Kind::CatchUp) ++catch_up_polls_;
   if (poll.kind == Poll::Kind::Feed) feeds_.at({poll.request.space, {poll.request.group}}).poll = last_poll_;
-  output_.polls.push_back({last_poll_, store::operation({poll.request})});
+  const bool is_scan = poll.kind == Poll::Kind::Start;
+  output_.polls.push_back({last_poll_, is_scan ? store::operation({scan_for_revision(poll.request)})
+                                               : store::operation({poll.request})});
   polls_.emplace(last_poll_, std::move(poll));
 }
 
@@ -216,15 +207,16 @@ void WatchHub::polled(PollId id, const machine::Outcome& outcome, Instant now) {
 void WatchHub::feed_polled(const Poll& poll, const std::expected<Page, Error>& page, Instant now) {
   const FeedKey key{poll.request.space, {poll.request.group}};
   Feed& feed = feeds_.at(key);
+  changed_.merge(std::exchange(blocked_, {}));
   if (page && feed.position.revision == 0) {
     feed.position = feed.tail_start = page->end;
     changed_.insert(feed.watchers.begin(), feed.watchers.end());
-  } else if (page) {
+  } else if (page && !page->moved_from) {
     fan_out(key.second, feed, *page);
-  } else if (page.error().code == ErrorCode::Compacted) {
-    // Some watchers may be ahead of the feed. Each finds out for itself whether it has lost events.
+  } else if (page || page.error().code == ErrorCode::Compacted) {
+    // Each watcher finds out for itself whether it must wait for another lane, or has lost events.
     for (const WatchId id : feed.watchers) detach(watchers_.at(id), watchers_.at(id).lane(key.second));
-    feed.position = {};
+    feed.position = feed.tail_start = page ? page->end : EventPosition{};
     feed.tail.clear();
     feed.tail_bytes = 0;
   } else {
@@ -267,17 +259,25 @@ void WatchHub::fan_out(GroupId group, Feed& feed, const Page& page) {
 void WatchHub::watcher_polled(Watcher& watcher, const Poll& poll, const Page& page) {
   Lane& lane = watcher.lane({poll.request.group});
   changed_.insert(watcher.id);
+  if (poll.kind == Poll::Kind::Start) {
+    for (Lane& it : watcher.lanes) it.position = page.end;
+    watcher.unconfirmed = 0;
+    return seal(watcher);
+  }
   if (poll.kind == Poll::Kind::Confirm) {
     if (lane.position.revision == 0) lane.position = page.end;
     if (--watcher.unconfirmed == 0) seal(watcher);
     return;
   }
+  watcher.is_catching_up = false;
+  lane.follows = page.moved_from;
+  if (watcher.is_blocked(lane)) return watcher.behind.push_back(lane.group);
+  lane.follows.reset();
   Matches events;
   for (const store::Event& event : page.events) events.push_back(&event);
   if (!watcher.buffer.empty() && !has_room(watcher, events)) seal(watcher);
   buffer(watcher, events);
   lane.position = page.end;
-  watcher.is_catching_up = false;
   if (!try_attach(watcher, lane)) watcher.behind.push_back(lane.group);
 }
 
@@ -332,6 +332,7 @@ bool WatchHub::try_attach(Watcher& watcher, Lane& lane) {
   if (!has_room(watcher, events)) return false;
   buffer(watcher, events);
   lane.is_attached = true;
+  lane.follows.reset();
   return true;
 }
 
@@ -340,11 +341,15 @@ void WatchHub::catch_up(Watcher& watcher) {
   for (std::size_t left = watcher.behind.size(); left > 0 && !watcher.is_catching_up; --left) {
     Lane& lane = watcher.lane(watcher.behind.front());
     watcher.behind.pop_front();
-    if (lane.feed->position.revision == 0) {
+    if (lane.feed->position.revision == 0 || watcher.is_blocked(lane)) {
+      if (lane.follows) blocked_.insert(watcher.id);
       watcher.behind.push_back(lane.group);
     } else if (!try_attach(watcher, lane)) {
       watcher.is_catching_up = true;
       catch_up_queue_.emplace_back(watcher.id, lane.group);
+    } else if (blocked_.erase(watcher.id) != 0) {
+      // An earlier lane may have been waiting for this one.
+      left = watcher.behind.size() + 1;
     }
   }
 }

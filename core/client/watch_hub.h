@@ -3,7 +3,7 @@
 //
 // One long poll per space and group (a feed) serves all watchers that keep up. A watcher that starts in the
 // past or reads slowly is detached from the feed, keeps only its position, and catches up with its own polls.
-// Events are complete and ordered within each group.
+// Events are complete and ordered within each group, and for each key of a range that moves.
 //
 // After any input, and at wake_at(), call take() and perform its output.
 
@@ -122,6 +122,8 @@ class WatchHub {
     /// Earlier events are delivered or buffered. While attached, so are those before the feed's position.
     EventPosition position;
     bool is_attached = false;
+    /// Keys arrived from this group at `position`, so its lane must get there first.
+    std::optional<std::uint32_t> follows{};
 
     EventPosition reached() const;
   };
@@ -148,10 +150,14 @@ class WatchHub {
     std::optional<Error> error;
 
     Lane& lane(GroupId group) { return lanes[group.value - lanes.front().group.value]; }
+    bool is_blocked(const Lane& it) const {
+      return it.follows && *it.follows < lanes.size() &&
+             lanes[*it.follows].reached().revision < it.position.revision;
+    }
   };
 
   struct Poll {
-    enum class Kind : std::uint8_t { Feed, Confirm, CatchUp };
+    enum class Kind : std::uint8_t { Feed, Start, Confirm, CatchUp };
     Kind kind = Kind::Feed;
     WatchId watcher;
     store::ReadEventsRequest request;
@@ -192,6 +198,8 @@ class WatchHub {
   std::vector<std::pair<PollId, Poll>> retries_;
   /// Watchers that take() must look at.
   std::set<WatchId> changed_;
+  /// Watchers with a lane that waits for another one.
+  std::set<WatchId> blocked_;
   std::deque<std::pair<WatchId, GroupId>> catch_up_queue_;
   std::uint64_t catch_up_polls_ = 0;
   std::uint64_t lane_count_ = 0;

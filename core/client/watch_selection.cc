@@ -25,7 +25,8 @@ bool selects(const WatchSpec& spec, std::string_view key) {
 
 std::vector<GroupId> watched_groups(const WatchSpec& spec, std::uint64_t groups) {
   const std::string name = store::routing_name(store::selection_of(spec));
-  if (!name.empty()) return {group_of_slot(machine::slot_of_root(machine::root_of(name)), groups)};
+  if (!name.empty() && !store::is_ranged(spec.space))
+    return {group_of_slot(machine::slot_of_root(machine::root_of(name)), groups)};
   std::vector<GroupId> all;
   for (GroupId group; group.value < groups; group = group.next()) all.push_back(group);
   return all;

@@ -4,6 +4,7 @@ add_dependencies(pawl_generated pawl_generate)
 
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/store/messages.cc ${CMAKE_CURRENT_BINARY_DIR}/commit/messages.cc)
 pawl_core_library(pawl_machine counting.cc fingerprint.cc quota.cc restore.cc root_table.cc roots.cc row.cc row_changes.cc slot.cc state_machine.cc stored_state.cc transaction.cc validate.cc
+             ranges/directory.cc ranges/range_table.cc ranges/routing.cc ranges/transfer.cc
              locks/digest.cc locks/lock_table.cc locks/locking.cc locks/validate.cc
              requests/answered_requests.cc requests/asked.cc requests/digest.cc requests/request_key.cc requests/request_table.cc
              sequences/digest.cc sequences/sequence.cc sequences/sequence_table.cc sequences/sequencing.cc

@@ -4,6 +4,7 @@
 
 #include "core/base/overloaded.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/ranges/transfer.h"
 #include "core/machine/store/operations.h"
 
 namespace pawl::machine {
@@ -45,18 +46,26 @@ bool fits_vote(const Transaction& part, const commit::Vote* vote) {
          (!part.else_steps || fits_trial(part, Branch::Else, vote->else_branch));
 }
 
+bool has_all_lifetimes(const commit::Vote& vote) {
+  const store::ScanKeysReply* page = ranges::page_in(vote);
+  return page == nullptr || page->entries.size() == vote.lifetimes.size();
+}
+
 bool fits_message(const commit::CommitRequest& message, const Answer& answer) {
   using commit::reply_as;
   return std::visit(
-      Overloaded{
-          [&](const commit::Prepare& it) { return fits_vote(*it.part, reply_as<commit::Vote>(answer)); },
-          [&](const commit::Decide&) { return reply_as<commit::Decided>(answer) != nullptr; },
-          [&](const commit::Resolve& it) {
-            const auto* finish = reply_as<commit::Finish>(answer);
-            return finish != nullptr && finish->group == it.group && finish->number == it.number;
-          },
-          [&](const commit::LoggedRead& it) { return fits(*it.query, answer); },
-          [&](const auto&) { return reply_as<commit::Done>(answer) != nullptr; }},
+      Overloaded{[&](const commit::Prepare& it) {
+                   const auto* vote = reply_as<commit::Vote>(answer);
+                   return fits_vote(*it.part, vote) &&
+                          (!it.transfer || vote->busy || has_all_lifetimes(*vote));
+                 },
+                 [&](const commit::Decide&) { return reply_as<commit::Decided>(answer) != nullptr; },
+                 [&](const commit::Resolve& it) {
+                   const auto* finish = reply_as<commit::Finish>(answer);
+                   return finish != nullptr && finish->group == it.group && finish->number == it.number;
+                 },
+                 [&](const commit::LoggedRead& it) { return fits(*it.query, answer); },
+                 [&](const auto&) { return reply_as<commit::Done>(answer) != nullptr; }},
       message.value);
 }
 

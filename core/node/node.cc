@@ -203,7 +203,7 @@ void Node::step_group(GroupId id, std::vector<Input>&& inputs, Work& work) {
   if (pools_) record_usage(id, did.persist ? did.persist->log.append : std::span<const raft::Entry>());
   update_quota(id);
   level_ = std::max(level_, place.group.raft().members().level);
-  coordinator_->observe(id, place.leads, place.group.machine().ledger());
+  coordinator_->observe(id, place.leads, place.group.machine());
   gather(id, std::move(did), work);
 }
 
@@ -246,7 +246,7 @@ void Node::gather(GroupId id, Effects&& did, Work& work) {
     return move_to(effects.reply, did.reply);
   for (ClientReply& reply : did.reply) {
     if (is_internal(reply)) {
-      coordinator_->on_reply(std::move(reply), work.now.monotonic);
+      coordinator_->on_reply(std::move(reply), options_, work.now.monotonic);
       pass_on_coordinator_output(work);
     } else if (listings_.contains(reply.client)) {
       take_part_of_listing(std::move(reply), work);

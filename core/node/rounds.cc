@@ -46,8 +46,8 @@ void Node::make_rounds(Work& work) {
   send_pulses(work);
   follow_placement();
   if (is_retiring_) return;
-  const auto ledger_of = [&](GroupId id) -> const commit::Ledger& { return group(id).machine().ledger(); };
-  coordinator_->tick(ledger_of, liveness_, options_, now);
+  const auto state_of = [&](GroupId id) -> const machine::StateMachine& { return group(id).machine(); };
+  coordinator_->tick(state_of, liveness_, options_, now);
   pass_on_coordinator_output(work);
   const Steward steward(raft_of(kFirstGroup), placement_, liveness_,
                         now - options_.raft.election_timeout * kSteady);

@@ -54,6 +54,7 @@ std::string encode(const machine::StoreRow& row) {
   to.set_age(from.position.revision - from.create_revision);
   to.set_timestamp(from.timestamp ^ from.position.revision);
   to.set_version(from.count);
+  to.set_moved_revision(from.moved_revision);
   to.set_expires_ns(from.expires().ns);
   if (from.session() != nullptr) to_proto(*from.session(), *to.mutable_session());
   return to.SerializeAsString();
@@ -101,7 +102,8 @@ std::expected<machine::StoreRow, WireError> decode_version_row(const std::string
                          .timestamp = from.timestamp() ^ from.revision(),
                          .create_revision = from.revision() - from.age(),
                          .count = from.version(),
-                         .lifetime = lifetime.share()};
+                         .lifetime = lifetime.share(),
+                         .moved_revision = from.moved_revision()};
   return machine::StoreRow{.space = from.space(),
                            .version = std::make_shared<const store::Version>(std::move(version))};
 }

@@ -7,6 +7,7 @@
 
 #include "core/client/request_key.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/ranges/routing.h"
 #include "core/wire/store_api.h"
 #include "core/wire/transactions.pb.h"
 #include "real/api/transaction_token.h"
@@ -192,8 +193,10 @@ class TransactionCall : public std::enable_shared_from_this<TransactionCall> {
 
   void finish_commit(const Answered& answered) {
     const auto timestamp = transaction_.work.commit_timestamp(answered.outcome);
-    // A commit releases the pins in its own groups.
-    if (timestamp && !transaction_.pins.groups.empty())
+    // A commit releases the pins in its own groups. For ranged keys, only the coordinator knows which these
+    // are.
+    if (timestamp && !transaction_.pins.groups.empty() &&
+        ranges::spaces_of({{}, transaction_.work.state().work}).empty())
       for (const machine::Request& pin : pin_requests()) transaction_.pins.groups.erase(pinned_group(pin));
     release_pins();
     if (!timestamp) return fail(timestamp.error(), hint_of(answered));

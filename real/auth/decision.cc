@@ -132,6 +132,10 @@ class Decision {
   void check(const store::IncrementKeyRequest& it) { need_write(it, true); }
   void check(const store::AppendKeyRequest& it) { need_write(it, false); }
   void check(const store::DeleteRangeRequest& it) { need_write(it, it.return_previous); }
+  void check(const store::ListRangesRequest& it) { need(Right::Read, {.space = it.space}); }
+  void check(const store::SplitRangeRequest& it) { need(Right::Admin, {.space = it.space}); }
+  void check(const store::MergeRangesRequest& it) { need(Right::Admin, {.space = it.space}); }
+  void check(const store::MoveRangeRequest& it) { need(Right::Admin, {.space = it.space}); }
   void check(const store::CompactRequest& it) { need(Right::Admin, {.space = it.space}); }
   /// Every interactive transaction takes its snapshot from the default space.
   void check(const store::GetSpaceRequest& it) { need_any_right_in_space(it); }

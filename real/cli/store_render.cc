@@ -153,6 +153,19 @@ std::string streams_text(const v1::StepResult& result) {
   return text;
 }
 
+std::string ranges_text(const v1::ListRangesReply& list) {
+  std::string text;
+  for (const v1::RangeInfo& range : list.ranges()) {
+    const auto bound = [](const std::string& key, const char* open) {
+      return key.empty() ? open : '"' + escape_bytes(key) + '"';
+    };
+    text += fmt::format("{} to {}: group {}, {} keys, {} bytes{}\n", bound(range.start(), "start"),
+                        bound(range.end(), "end"), range.group(), range.keys(), range.bytes(),
+                        range.has_moving_to() ? fmt::format(", moving to group {}", range.moving_to()) : "");
+  }
+  return list.middle().empty() ? text : fmt::format("{}middle {}\n", text, escape_bytes(list.middle()));
+}
+
 }  // namespace
 
 v1::StepResult step_result_of(const machine::Answer& answer) {
@@ -177,6 +190,7 @@ std::string render_store_result(Format format, const v1::StepResult& result) {
     case v1::StepResult::kGet:
       return result.get().has_entry() ? entry_text(result.get().entry()) : "not found\n";
     case v1::StepResult::kExists: return fmt::format("{}\n", result.exists().exists());
+    case v1::StepResult::kListRanges: return ranges_text(result.list_ranges());
     case v1::StepResult::kWrite: return write_text(result.write());
     case v1::StepResult::kScan: return page_text(result.scan());
     case v1::StepResult::kCreateStream: return result.create_stream().created() ? "created\n" : "exists\n";

@@ -42,7 +42,8 @@ class SuspensionCheck {
     if (Refusal refusal = check_numbering(operation); refusal || store::is_stream_step(*operation.step))
       return refusal;
     const std::string_view space = store::selection_of(*operation.step).space;
-    if (space.empty() || space.starts_with("pawl.") || !store::writes(operation) ||
+    // Timestamps continue above those of the old cluster, so they cannot repeat.
+    if (store::spans_groups(space) || space.starts_with("pawl.") || !store::writes(operation) ||
         store::is_ephemeral(operation) || !is_suspended(backup::kNewSpaces) ||
         machine_of(operation.name).keys().has_space(space))
       return std::nullopt;

@@ -16,6 +16,7 @@
 #include "real/disk/store.h"
 #include "real/offline/folder_view.h"
 #include "real/offline/lost_writes.h"
+#include "real/offline/recovered_ranges.h"
 #include "real/offline/recovered_store.h"
 #include "real/peers/kept_cluster.h"
 
@@ -246,6 +247,7 @@ std::expected<void, Failure> prevent_repeats(Recovered& recovered, const Recover
   const auto base = choose_counter_base(recovered.states, now, recovery.epoch);
   if (!base) return std::unexpected(base.error());
   recovered.counter_base = *base;
+  reconcile_ranges(recovered.states);
   if (recovered.level >= kStoreLevel) restart_history(recovered.states, *base);
   for (const std::size_t id : recovered.stale) {
     Store::State& state = recovered.states[id];

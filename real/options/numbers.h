@@ -32,6 +32,7 @@ struct Numbers {
   std::uint32_t history_mb = 256;
   std::uint32_t ephemeral_mb = 128;
   std::uint32_t disk_warning_mb = 1024;
+  std::uint32_t range_mb = 64;
   std::uint32_t disk_patience_ms = 5000;
   std::uint32_t scrub_seconds = 3600;
   std::uint32_t resp_connections = 10'000;
@@ -107,6 +108,8 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"cache-mb", &Numbers::cache_mb, 0, 1'048'576,
      "memory for values larger than 256 bytes, as part of the quota; those that do not fit are read from "
      "storage"},
+    {"range-mb", &Numbers::range_mb, 1, 1024,
+     "size of the keys and values above which a range of a ranged space is split"},
     {"history-seconds", &Numbers::history_seconds, 1, 31'536'000,
      "how long changes of keys are kept for watches and historical reads"},
     {"history-mb", &Numbers::history_mb, 16, 1'048'576,

@@ -49,7 +49,7 @@ machine::Valid check_step(const Step& step) {
   constexpr std::string_view kPosition = "step 1: ";
   if (!valid && valid.error().detail.starts_with(kPosition)) valid.error().detail.erase(0, kPosition.size());
   const auto names_revision = [](const auto& it) {
-    if constexpr (requires { it.as_of; }) return it.revision != 0;
+    if constexpr (requires { it.as_of + it.revision; }) return it.revision != 0;
     return false;
   };
   return has_request(step, names_revision) ? machine::invalid("a step cannot read at another revision")
@@ -256,8 +256,8 @@ std::optional<Optimistic::Progress> Optimistic::load_range(const store::ScanKeys
   if (scan_->is_complete()) return std::nullopt;
   store::ScanKeysRequest page = scan_->next_request();
   page.as_of = state_.snapshot;
-  // A range is validated by timestamp, and only the default space's revisions are timestamps.
-  if (page.as_of == 0 && !page.space.empty()) {
+  // A range is validated by timestamp, and a named space's revisions are not timestamps.
+  if (page.as_of == 0 && !store::spans_groups(page.space)) {
     page.as_of = scan_timestamps_[page.space];
     if (page.as_of == 0)
       return machine::Query(store::operation({store::GetSpaceRequest{.space = page.space}}));

@@ -17,6 +17,7 @@ pawl_library(pawl_under_test
   store/generator.cc store/watcher.cc store/workloads.cc
   store/stored_streams.cc store/stream_model.cc store/stream_workloads.cc
   scenario/draw.cc scenario/scenario.cc scenario/validate.cc
+  store/range_moves.cc store/workloads_ranges.cc
   LIBS pawl_sim pawl_sim_scenario pawl_node_marked pawl_client_marked pawl_wire_marked pawl_journal_marked pawl_scenario_proto)
 
 add_subdirectory(explore)

@@ -41,6 +41,7 @@ enum class Script : std::uint8_t {
   Ephemeral = 220,  ///< reads, writes and transactions on ephemeral keys
   Streams = 230,    ///< appends, reads and consumer transactions
   SequentialKeys,   ///< sequential keys, alone and in transactions
+  Ranges = 240,     ///< splits, merges and moves ranges
 };
 
 constexpr bool is_store_script(Script script) { return script >= Script::KeyWriter; }
@@ -121,6 +122,8 @@ struct Plan : RunPlan {
   std::vector<ClientPlan> clients;
   Beginning beginning;
   ServiceLevels service;
+  /// Most requests of the store scripts go to a ranged space.
+  bool uses_ranges = false;
 };
 
 }  // namespace pawl::sim

@@ -4,6 +4,7 @@
 
 #include "core/base/overloaded.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/ranges/routing.h"
 #include "core/machine/roots.h"
 #include "core/machine/slot.h"
 #include "core/machine/store/key_table.h"
@@ -27,7 +28,7 @@ Claim claim_of(const machine::StoreOperation& operation) {
   const store::Selection selection = store::selection_of(*operation.step);
   Claim claim = whole_root(operation.name, store::writes(operation));
   // Every write to a named space takes the next number of its counter.
-  const bool is_wide = claim.writes && (!selection.space.empty() ||
+  const bool is_wide = claim.writes && (!store::spans_groups(selection.space) ||
                                         std::visit([](const auto& it) { return needs_whole_root(it); },
                                                    operation.step->value));
   if (!is_wide) claim.key = selection.key;
@@ -88,18 +89,23 @@ Claims claims_of(const machine::Query& query) {
   if (operation == nullptr || store::request_as<store::ReadEventsRequest>(query) != nullptr) return {};
   // The home group's clock covers a committed transaction, and this request asks every group.
   if (operation->name.empty() && store::request_as<store::GetSpaceRequest>(query) != nullptr) return {};
+  // Only a move changes the directory in a transaction. It holds the whole space, so any key meets it.
+  if (const auto* list = store::request_as<store::ListRangesRequest>(query))
+    return {{.root = list->space, .key = "#"}};
   return {claim_of(*operation)};
 }
 
 Claims claims_of(const Prepare& prepare) {
   Claims claims = prepare.claims;
   if (prepare.part) add_claims(*prepare.part, claims);
+  if (prepare.transfer) claims.push_back({.root = prepare.transfer->space, .writes = true});
   if (prepare.guard) claims.push_back(whole_root(prepare.guard->lock, false));
   return claims;
 }
 
 Claim claim_for_expiry(std::string_view space, std::string_view key) {
   if (space == store::kSequenceExpiries || space == store::kStreamSpace) return whole_root(key, true);
+  if (store::is_ranged(space)) return {.root = std::string(space), .key = std::string(key), .writes = true};
   if (!space.empty()) return {.root = std::string(space), .writes = true};
   return {.root = std::string(machine::root_of(key)), .key = std::string(key), .writes = true};
 }
@@ -112,6 +118,7 @@ std::optional<GroupId> group_of(const machine::Request& request, std::uint64_t g
   if (groups == 1) return kFirstGroup;
   if (const auto* internal = std::get_if<machine::CommitOperation>(&request.operation))
     return internal->group;
+  if (!ranges::spaces_of(request).empty()) return std::nullopt;
   if (const auto root = machine::common_root(request)) return group_of_root(*root, groups);
   const GroupId first = group_of_name(machine::first_name(request), groups);
   const auto is_there = [&](const Claim& it) {
@@ -122,9 +129,11 @@ std::optional<GroupId> group_of(const machine::Request& request, std::uint64_t g
 
 std::optional<GroupId> group_of(const machine::Query& query, std::uint64_t groups) {
   if (groups == 1) return kFirstGroup;
-  if (const auto root = machine::common_root(query)) return group_of_root(*root, groups);
-  const auto* poll = store::request_as<store::ReadEventsRequest>(query);
-  return poll != nullptr && poll->group < groups ? std::optional(GroupId{poll->group}) : std::nullopt;
+  const auto* operation = std::get_if<machine::StoreOperation>(&query);
+  const auto root = machine::common_root(query);
+  if (root && (operation == nullptr || !store::is_ranged(*operation))) return group_of_root(*root, groups);
+  const auto named = operation == nullptr ? std::nullopt : ranges::named_group(*operation);
+  return named && named->value < groups ? named : std::nullopt;
 }
 
 FeatureLevel required_level(const machine::Request& request) {

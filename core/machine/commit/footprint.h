@@ -21,7 +21,7 @@ Claims claims_of(const Prepare& prepare);
 Claim claim_for_expiry(std::string_view space, std::string_view key);
 
 GroupId group_of_name(std::string_view name, std::uint64_t groups);
-/// None if it needs several groups.
+/// None if it needs several groups, or the directory of a ranged space.
 std::optional<GroupId> group_of(const machine::Request& request, std::uint64_t groups);
 std::optional<GroupId> group_of(const machine::Query& query, std::uint64_t groups);
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/machine/commit/footprint.h"
+#include "core/machine/ranges/transfer.h"
 #include "core/machine/sequences/validate.h"
 #include "core/machine/slot.h"
 #include "core/machine/store/operations.h"
@@ -26,8 +27,8 @@ bool are_claims(const Claims& claims) {
 }
 
 Valid validate_message(const Prepare& prepare) {
-  if (!prepare.part || !are_claims(prepare.claims) ||
-      (prepare.guard && !machine::validate_name(prepare.guard->lock, {})))
+  if (!prepare.part || (prepare.transfer && !ranges::is_valid(*prepare.transfer)) ||
+      !are_claims(prepare.claims) || (prepare.guard && !machine::validate_name(prepare.guard->lock, {})))
     return require(false);
   for (const machine::Condition& condition : prepare.part->conditions)
     if (auto valid = validate_condition(condition, {}); !valid) return valid;
@@ -73,9 +74,11 @@ std::vector<machine::Request> pins_for(const machine::Request& attempt, std::uin
   std::map<GroupId, Pin> pins;
   for (Claim& claim : claims_of(attempt)) {
     claim.writes = false;
-    const GroupId first = group_of_slot(machine::slot_of_root(claim.root), groups);
-    for (GroupId group = first; group == first || (claim.root.empty() && group.value < groups);
-         group = group.next())
+    // Any group may own a key of a ranged space.
+    const bool is_anywhere = claim.root.empty() || store::is_ranged(claim.root);
+    const GroupId first =
+        is_anywhere ? kFirstGroup : group_of_slot(machine::slot_of_root(claim.root), groups);
+    for (GroupId group = first; group == first || (is_anywhere && group.value < groups); group = group.next())
       pins.try_emplace(group, settings).first->second.claims.push_back(claim);
   }
   std::vector<machine::Request> requests;

@@ -6,9 +6,12 @@
 
 #include "core/base/marks.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/ranges/routing.h"
+#include "core/machine/ranges/transfer.h"
 #include "core/machine/refuse.h"
 #include "core/machine/sequences/sequence.h"
 #include "core/machine/store/key_table.h"
+#include "core/machine/store/reader.h"
 
 namespace pawl::commit {
 namespace {
@@ -102,6 +105,7 @@ Claimant<Hold> Participant::release(std::uint64_t number) {
   has_released_ = true;
   // Watches may have been waiting at this hold's timestamp.
   machine_.keys_->add_news("");
+  for (const std::string& space : machine_.keys_->ranged_spaces()) machine_.keys_->add_news(space);
   return ledger_.release(number);
 }
 
@@ -135,6 +139,7 @@ Hold Participant::new_hold(const Prepare& prepare) {
 
 Outcome Participant::execute(const Prepare& prepare) {
   if (prepare.replaces != 0 && !ledger_.holds().contains(prepare.replaces)) return aborted();
+  if (!ranges::owns_all(*machine_.keys_, *prepare.part)) return std::unexpected(ranges::moved());
   Hold hold =
       prepare.replaces == 0 ? new_hold(prepare) : std::get<Hold>(release(prepare.replaces).row.record->value);
   if (prepare.replaces != 0) {
@@ -165,6 +170,9 @@ Vote Participant::vote_on(const Hold& hold) {
   vote.then_branch = run_part(hold, machine::Branch::Then, store::kPendingTimestamp);
   if (prepare.part->else_steps)
     vote.else_branch = run_part(hold, machine::Branch::Else, store::kPendingTimestamp);
+  if (prepare.transfer)
+    vote.lifetimes = ranges::lifetimes_of({*machine_.keys_, machine_.sequences_, context_.now},
+                                          prepare.transfer->space, vote);
   return vote;
 }
 
@@ -197,6 +205,8 @@ Outcome Participant::execute(const Decide& decide) {
   if (Outcome own = execute(Finish{decide.home, decide.number, timestamp, decide.took_else}); !own)
     return own;
   if (instead) return reply({Decided{std::move(instead)}});
+  // Snapshots rely on the clock of the deciding group, even if that group has no part.
+  machine_.keys_->advance_clock(timestamp);
   if (timestamp != 0)
     for (const HoldId& other : decide.others)
       ledger_.record({other.group, other.number, timestamp, decide.took_else});
@@ -213,6 +223,8 @@ Outcome Participant::execute(const Finish& finish) {
     // The hold stays, so that nobody sees the transaction without this part.
     if (finish.timestamp < hold.timestamp || !run_part(hold, branch, finish.timestamp).outcome->has_value())
       return machine::refuse(ErrorCode::InvalidArgument, "the commit decision contradicts this group's vote");
+    if (const auto& transfer = hold.prepare->transfer)
+      ranges::apply_transfer(*machine_.keys_, *transfer, finish.timestamp, context_.now);
     machine_.keys_->advance_clock(finish.timestamp);
   }
   release(finish.number);

@@ -26,7 +26,7 @@ bool has_part(const machine::Transaction& transaction, bool ephemeral) {
 }
 
 machine::Valid validate_ephemeral_fields(const auto& request) {
-  if constexpr (requires { request.as_of; })
+  if constexpr (requires { request.as_of + request.revision; })
     if (request.as_of != 0 || request.revision != 0)
       return machine::invalid("ephemeral keys have no history: omit revision and as_of");
   if constexpr (requires { request.session; })

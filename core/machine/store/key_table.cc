@@ -18,6 +18,11 @@ std::uint64_t timestamp_of(WallTime wall) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(machine::microsecond_of(wall), 0));
 }
 
+std::string_view without_range_suffix(std::string_view name) {
+  if (is_ranged(name) && name.ends_with(kRangeTableSuffix)) name.remove_suffix(kRangeTableSuffix.size());
+  return name;
+}
+
 std::optional<std::uint64_t> rank_of(const Space& space) {
   if (space.history().empty()) return std::nullopt;
   const Version& oldest = *space.history().front().current;
@@ -30,6 +35,19 @@ std::optional<std::uint64_t> rank_of(const Space& space) {
 const Space& KeyTable::space(std::string_view name) const {
   const auto found = spaces_.find(name);
   return found == spaces_.end() ? empty_ : found->second.space;
+}
+
+std::vector<std::string> KeyTable::ranged_spaces() const {
+  std::vector<std::string> names;
+  for (auto it = spaces_.lower_bound(kRangedPrefix); it != spaces_.end() && is_ranged(it->first); ++it)
+    if (const auto name = without_range_suffix(it->first); names.empty() || names.back() != name)
+      names.emplace_back(name);
+  return names;
+}
+
+bool KeyTable::has_ranged_spaces() const {
+  const auto first = spaces_.lower_bound(kRangedPrefix);
+  return first != spaces_.end() && is_ranged(first->first);
 }
 
 std::uint64_t KeyTable::next_timestamp(WallTime wall) const {
@@ -61,10 +79,11 @@ std::uint64_t KeyTable::add(const std::string& name, Version version) {
   Space& target = modify(name);
   const std::uint64_t before = target.head().revision;
   const auto& history = target.history();
-  if (!name.empty() &&
+  if (!spans_groups(name) &&
       (history.empty() || !keeps_history(name) || history.back().current->timestamp != version.timestamp))
     ++target.head().revision;
-  const std::uint64_t written = name.empty() || is_ephemeral_ ? version.timestamp : target.head().revision;
+  const std::uint64_t written =
+      spans_groups(name) || is_ephemeral_ ? version.timestamp : target.head().revision;
   version.position.revision = written;
   advance_clock(version.timestamp);
   Change change = target.add(std::move(version));
@@ -104,7 +123,7 @@ void KeyTable::end(bool keep) {
 void KeyTable::recount(Tracked& tracked) {
   const Space& it = tracked.space;
   const commit::SpaceHead& head = it.head();
-  machine::StoreUsage now{.keys = head.name.starts_with('#') ? 0 : it.key_count(),
+  machine::StoreUsage now{.keys = head.name.contains('#') ? 0 : it.key_count(),
                           .bytes = it.key_bytes() + (head.name.empty() ? 0 : kSpaceBytes)};
   (head.manual ? now.bytes : now.history_bytes) += it.history_bytes();
   usage_.keys += now.keys - tracked.counted.keys;
@@ -155,7 +174,7 @@ void KeyTable::trim(const machine::ApplyContext& context, std::uint64_t frontier
   const std::uint64_t age_max = timestamp_of({context.retention.history_time.ns});
   for (std::uint64_t drops = kExtraDrops + 2 * std::exchange(write_count_, 0); drops > 0; --drops) {
     auto oldest = oldest_.begin();
-    if (oldest != oldest_.end() && oldest->second.empty() && oldest->first >= frontier) ++oldest;
+    while (oldest != oldest_.end() && spans_groups(oldest->second) && oldest->first >= frontier) ++oldest;
     if (oldest == oldest_.end()) return;
     const bool is_too_old = oldest->first == 0 || oldest->first + age_max < now;
     if (!is_too_old && usage_.history_bytes <= context.retention.history_bytes) return;
@@ -186,9 +205,10 @@ bool KeyTable::restore(const machine::StoreRow& row) {
 }
 
 bool KeyTable::restore_space(const commit::SpaceHead& head) {
-  if (head.name != kSequenceExpiries && keeps_history(head.name) && !machine::validate_space(head.name))
+  if (head.name != kSequenceExpiries && keeps_history(head.name) &&
+      !machine::validate_space(without_range_suffix(head.name)))
     return false;
-  const std::uint64_t newest = head.name.empty() ? clock_ : head.revision;
+  const std::uint64_t newest = spans_groups(head.name) ? clock_ : head.revision;
   if (newest == 0 || newest > kTimestampMax || head.first_read > newest ||
       head.dropped_revision > head.first_read)
     return false;
@@ -200,7 +220,9 @@ bool KeyTable::restore_space(const commit::SpaceHead& head) {
 bool KeyTable::restore_version(const std::string& name, const Version& version) {
   const auto tracked = spaces_.find(name);
   const bool has_valid_sizes =
-      !version.key.empty() && version.key.size() <= kKeySizeMax && version.value.size() <= kValueBytesMax;
+      !version.key.empty() &&
+      version.key.size() <= kKeySizeMax + (name.ends_with(kRangeTableSuffix) ? 1 : 0) &&
+      version.value.size() <= kValueBytesMax;
   const bool has_valid_numbers = version.position.revision <= revision(name) && version.timestamp <= clock_ &&
                                  version.count <= kNumberMax && version.expires().ns >= 0;
   if (tracked == spaces_.end() || !has_valid_sizes || !has_valid_numbers ||

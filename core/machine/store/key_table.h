@@ -27,17 +27,23 @@ inline constexpr const char* kKeyCounters = "#counters";
 /// Nobody watches the other spaces or reads their past.
 inline bool keeps_history(std::string_view space) { return space != kKeyCounters && space != kStreamSpace; }
 
+/// After the name of a ranged space, names the hidden space of its ranges::RangeTable.
+inline constexpr std::string_view kRangeTableSuffix = "#ranges";
+
 class KeyTable {
  public:
   /// An unknown space is empty.
   const Space& space(std::string_view name) const;
   bool has_space(std::string_view name) const { return spaces_.contains(name); }
+  /// Those with keys or range records in this group.
+  std::vector<std::string> ranged_spaces() const;
+  bool has_ranged_spaces() const;
   /// Null if the key does not exist.
   const Version* find(std::string_view name, std::string_view key) const {
     return if_live(space(name).newest(key));
   }
   std::uint64_t revision(std::string_view name) const {
-    return name.empty() || is_ephemeral_ ? clock_ : space(name).head().revision;
+    return spans_groups(name) || is_ephemeral_ ? clock_ : space(name).head().revision;
   }
 
   /// Every later write gets a larger timestamp, except those of transactions that are already prepared.
@@ -50,14 +56,16 @@ class KeyTable {
   /// Writes with the same timestamp share a revision. Both return the revision.
   std::uint64_t put(const std::string& name, Version version);
   std::uint64_t erase(const std::string& name, std::string key, std::uint64_t timestamp);
+  /// As put(), or as erase() if the count is 0.
+  std::uint64_t add(const std::string& name, Version version);
   void compact(const CompactRequest& request);
 
   /// Changes between begin() and end() are undone unless `keep` is set.
   void begin() { clock_before_ = clock_; }
   void end(bool keep);
 
-  /// After each entry: trims the history, but not from revision `frontier` on in the default space, and
-  /// brings the digest and the usage up to date.
+  /// After each entry: trims the history, but not from revision `frontier` on where revisions are timestamps,
+  /// and brings the digest and the usage up to date.
   void settle(const machine::ApplyContext& context, std::uint64_t frontier);
   /// Whether a requested compaction needs further entries.
   bool is_compacting() const { return !oldest_.empty() && oldest_.begin()->first == 0; }
@@ -94,7 +102,6 @@ class KeyTable {
   };
 
   Space& modify(const std::string& name);
-  std::uint64_t add(const std::string& name, Version version);
   void recount(Tracked& tracked);
   void trim(const machine::ApplyContext& context, std::uint64_t frontier);
   void drop_oldest(Space& space);

@@ -67,6 +67,10 @@ Selection selection_of(const Step& step) {
   return std::visit([](const auto& request) { return selection_of(request); }, step.value);
 }
 
+bool is_ranged(const machine::StoreOperation& operation) {
+  return operation.name.starts_with('{') && is_ranged(selection_of(*operation.step).space);
+}
+
 std::string routing_name(const Selection& selection) {
   if (!selection.space.empty()) return std::string("{").append(selection.space).append("}");
   if (!selection.key.empty()) return std::string(selection.key);
@@ -111,8 +115,9 @@ const Receipt* receipt_of(const machine::Operation& operation) {
 
 std::uint64_t read_timestamp(const machine::StoreOperation& operation) {
   const auto timestamp = [](const auto& request) -> std::uint64_t {
-    if constexpr (requires { request.as_of; })
-      return request.as_of == 0 && request.space.empty() ? request.revision : request.as_of;
+    if constexpr (requires { request.as_of + request.revision; })
+      if (request.as_of == 0 && spans_groups(request.space)) return request.revision;
+    if constexpr (requires { request.as_of; }) return request.as_of;
     return 0;
   };
   return std::visit(timestamp, operation.step->value);

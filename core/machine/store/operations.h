@@ -23,6 +23,13 @@ inline constexpr std::uint64_t kTimestampMax = std::uint64_t{1} << 62U;
 /// Stands for the commit timestamp in the results of a prepared transaction.
 inline constexpr std::uint64_t kPendingTimestamp = kNumberMax;
 
+inline constexpr std::string_view kRangedPrefix = "ranged:";
+/// Whether the space is spread over groups by key range.
+inline bool is_ranged(std::string_view space) { return space.starts_with(kRangedPrefix); }
+bool is_ranged(const machine::StoreOperation& operation);
+/// Whether the space's revisions are timestamps, because no group sees all its writes.
+inline bool spans_groups(std::string_view space) { return space.empty() || is_ranged(space); }
+
 /// The keys from `start` up to but excluding `end`. An empty `end` is no bound.
 struct KeyRange {
   std::string start;

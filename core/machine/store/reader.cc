@@ -6,6 +6,9 @@
 #include <utility>
 
 #include "core/base/marks.h"
+#include "core/machine/ranges/directory.h"
+#include "core/machine/ranges/range_table.h"
+#include "core/machine/ranges/routing.h"
 #include "core/machine/refuse.h"
 #include "core/machine/store/decimal.h"
 #include "core/machine/streams/streams.h"
@@ -22,10 +25,10 @@ KeyValue past_entry(const Version& version, bool with_value = true) {
   if (with_value) version.was_read = true;
   return {.key = version.key,
           .value = with_value ? version.value : Bytes(),
-          .revision = version.position.revision,
+          .revision = version.revision(),
           .create_revision = version.create_revision,
           .version = version.count,
-          .timestamp = version.timestamp,
+          .timestamp = version.written_at(),
           .session = version.lifetime ? version.lifetime->session : std::nullopt,
           .size = version.value.size()};
 }
@@ -41,7 +44,7 @@ Result<std::uint64_t> revision_to_read(const KeyTable& keys, std::string_view na
   if (revision == 0 && as_of == 0) return keys.revision(name);
   const Space& space = keys.space(name);
   if (as_of > keys.clock()) return std::unexpected(future_revision(keys.clock()));
-  if (as_of != 0 && name.empty()) {
+  if (as_of != 0 && spans_groups(name)) {
     revision = as_of;
   } else if (as_of != 0) {
     if (as_of < space.head().dropped_timestamp) return std::unexpected(compacted(space.head().first_read));
@@ -108,10 +111,10 @@ Event event_of(const Change& change, bool with_previous) {
   return event;
 }
 
-Result<ReadEventsReply> execute(const Reader& reader, const ReadEventsRequest& poll) {
+Result<ReadEventsReply> read_events(const Reader& reader, const ReadEventsRequest& poll) {
   const Space& space = reader.keys.space(poll.space);
   Position end{reader.keys.revision(poll.space) + 1, 0};
-  if (poll.space.empty()) end.revision = std::min(end.revision, reader.frontier);
+  if (spans_groups(poll.space)) end.revision = std::min(end.revision, reader.frontier);
   if (poll.revision == 0) return ReadEventsReply{.revision = end.revision};
   if (poll.revision < space.head().first_event) return std::unexpected(compacted(space.head().first_event));
   const Position from{poll.revision, poll.ordinal};
@@ -122,7 +125,7 @@ Result<ReadEventsReply> execute(const Reader& reader, const ReadEventsRequest& p
   std::size_t seen = 0;
   for (auto it = space.history_from(from); it != space.history().end() && it->current->position < end; ++it) {
     std::optional<Event> event;
-    if (range.contains(it->current->key))
+    if (range.contains(it->current->key) && it->current->moved_revision == 0)
       bytes += encoded_size(event.emplace(event_of(*it, poll.with_previous)));
     page.more = ++seen > kChangesPerPage || page.events.size() == kEventsPerPage ||
                 (bytes > kPageBytesMax && !page.events.empty());
@@ -135,6 +138,41 @@ Result<ReadEventsReply> execute(const Reader& reader, const ReadEventsRequest& p
   page.revision = next.revision;
   page.ordinal = next.ordinal;
   return page;
+}
+
+/// In a ranged space, a page ends where keys arrive from another group, and the next page names that group.
+Result<ReadEventsReply> execute(const Reader& reader, const ReadEventsRequest& poll) {
+  if (!is_ranged(poll.space) || poll.revision == 0) return read_events(reader, poll);
+  const ranges::RangeTable table(reader.keys, poll.space);
+  const std::uint64_t end = std::min(reader.keys.clock() + 1, reader.frontier);
+  if (poll.revision >= end) return ReadEventsReply{.revision = poll.revision, .ordinal = poll.ordinal};
+  // Compaction in a group that does not own the keys must not end their watch.
+  if (table.is_foreign_since(range_of(poll), poll.revision)) return ReadEventsReply{.revision = end};
+  if (poll.revision < table.head().first_event) return std::unexpected(compacted(table.head().first_event));
+  Reader bounded = reader;
+  if (const auto later = table.next_arrival(poll.revision + 1))
+    bounded.frontier = std::min(end, later->moved_at);
+  Result<ReadEventsReply> page = read_events(bounded, poll);
+  if (!page) return page;
+  if (const auto first = table.next_arrival(poll.revision); first && first->moved_at == poll.revision)
+    page->moved_from = first->moved_from;
+  // Any move ends a long poll, because watchers of the destination wait for the source to report progress.
+  page->more = page->more || table.last_move({}) >= poll.revision;
+  return page;
+}
+
+/// A group reads keys of a ranged space only if it owned them at the time of the read.
+Result<void> check_owner(const KeyTable& keys, const Step& step) {
+  const std::string_view space = selection_of(step).space;
+  if (!is_ranged(space)) return {};
+  const ranges::RangeTable table(keys, space);
+  const std::uint64_t as_of = read_timestamp(operation(step));
+  const std::uint64_t timestamp = as_of == 0 ? keys.clock() : as_of;
+  if (timestamp > keys.clock()) return std::unexpected(future_revision(keys.clock()));
+  if (table.is_foreign_since(range_of(step), timestamp + 1)) return std::unexpected(ranges::moved());
+  if (timestamp < table.head().first_read) return std::unexpected(compacted(table.head().first_read));
+  if (!table.owns(range_of(step), timestamp)) return std::unexpected(ranges::moved());
+  return {};
 }
 
 bool satisfies(std::strong_ordering order, Relation relation) {
@@ -156,7 +194,7 @@ bool satisfies(const Version& version, const KeyCompare& compare) {
     return satisfies(bytes <=> compare.value.view(), compare.relation);
   };
   switch (compare.target) {
-    case Target::Revision: return by_number(version.position.revision);
+    case Target::Revision: return by_number(version.revision());
     case Target::CreateRevision: return by_number(version.create_revision);
     case Target::Version: return by_number(version.count);
     case Target::Number: return parse_integer(version.value).transform(by_number).value_or(false);
@@ -168,7 +206,7 @@ bool satisfies(const Version& version, const KeyCompare& compare) {
 
 bool is_unchanged(const Space& space, const KeyCompare& compare) {
   const auto is_old = [&](std::uint64_t timestamp) { return std::cmp_less_equal(timestamp, compare.number); };
-  if (const Version* version = space.newest(compare.key)) return is_old(version->timestamp);
+  if (const Version* version = space.newest(compare.key)) return is_old(version->written_at());
   // A key may have been created and deleted in the part of the history that is gone.
   bool unchanged = is_old(space.head().dropped_timestamp);
   space.for_each(range_of(compare),
@@ -197,6 +235,8 @@ machine::Outcome Reader::read(const Step& step) const {
     if constexpr (Request::kWrites) {
       return machine::refuse(ErrorCode::InvalidArgument, "a write was sent as a read");
     } else {
+      if constexpr (!Request::kStandalone)
+        if (const auto owned = check_owner(keys, step); !owned) return std::unexpected(owned.error());
       Result<typename Request::Reply> reply = execute(*this, request);
       if (!reply) return std::unexpected(std::move(reply.error()));
       return result({*std::move(reply)});
@@ -207,6 +247,11 @@ machine::Outcome Reader::read(const Step& step) const {
 
 bool Reader::holds(const KeyCompare& compare) const {
   const Space& space = keys.space(compare.space);
+  // Deletions stay in the history of the former owner.
+  if (compare.target == Target::UnchangedSince && is_ranged(compare.space) &&
+      keys.find(compare.space, compare.key) == nullptr &&
+      std::cmp_greater(ranges::RangeTable(keys, compare.space).last_move(range_of(compare)), compare.number))
+    return false;
   if (compare.target == Target::UnchangedSince) return is_unchanged(space, compare);
   bool held = satisfies(Version{}, compare);
   space.for_each(range_of(compare), [&](const VersionPtr& it) {

@@ -62,6 +62,7 @@ Digest digest_of(const StoreRow& row) {
       .add(it.create_revision)
       .add(it.count)
       .add(it.expires().ns);
+  if (it.moved_revision != 0) hasher.add(it.moved_revision);
   if (it.session() != nullptr) add_to_hash(hasher, *it.session());
   return hasher.finish();
 }

@@ -44,11 +44,13 @@ const Version* Space::at_revision(const Version* newest, std::uint64_t revision)
 void Space::account(const Version* added, const Version* removed) {
   if (if_live(added) != nullptr) {
     ++key_count_;
+    payload_bytes_ += added->key.size() + added->value.size();
     key_bytes_ += memory_of(*added);
     live_evictable_ += evictable_bytes(head_.name, *added);
   }
   if (if_live(removed) != nullptr) {
     --key_count_;
+    payload_bytes_ -= removed->key.size() + removed->value.size();
     key_bytes_ -= memory_of(*removed);
     live_evictable_ -= evictable_bytes(head_.name, *removed);
   }
@@ -57,7 +59,7 @@ void Space::account(const Version* added, const Version* removed) {
 Change Space::index(Version version, bool is_stored) {
   const KeyIndex::Place place = index_.locate(version.key);
   version.previous = index_.find(place, version.key);
-  if (!is_stored && version.count != 0) {
+  if (!is_stored && version.count != 0 && version.moved_revision == 0) {
     const Version* before = if_live(version.previous);
     version.count = before == nullptr ? 1 : before->count + 1;
     version.create_revision = before == nullptr ? version.position.revision : before->create_revision;

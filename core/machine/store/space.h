@@ -29,6 +29,8 @@ class Space {
   /// Ordered by position.
   const std::deque<Change>& history() const { return history_; }
   std::deque<Change>::const_iterator history_from(Position position) const;
+  /// Total length of the current keys and values.
+  std::uint64_t payload_bytes() const { return payload_bytes_; }
   std::uint64_t key_count() const { return key_count_; }
   std::uint64_t key_bytes() const { return key_bytes_; }
   std::uint64_t history_bytes() const { return history_bytes_; }
@@ -63,6 +65,7 @@ class Space {
   commit::SpaceHead head_;
   KeyIndex index_;
   std::deque<Change> history_;
+  std::uint64_t payload_bytes_ = 0;
   std::uint64_t key_count_ = 0;
   std::uint64_t key_bytes_ = 0;
   std::uint64_t history_bytes_ = 0;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/machine/ranges/routing.h"
 #include "core/machine/requests/request_key.h"
 #include "core/machine/store/decimal.h"
 #include "core/machine/store/ephemeral.h"
@@ -12,7 +13,7 @@ namespace pawl::machine {
 namespace {
 
 Valid validate_fields(const auto& request) {
-  if constexpr (requires { request.as_of; })
+  if constexpr (requires { request.as_of + request.revision; })
     if (request.as_of != 0 && request.revision != 0) return invalid("give revision or as_of, not both");
   return {};
 }
@@ -85,6 +86,7 @@ Valid validate_operation(const StoreOperation& operation, const RequestLimits& l
   if (auto valid = store::validate_durability(operation); !valid) return valid;
   if (store::is_stream_step(*operation.step)) return store::validate_stream_step(*operation.step);
   if (auto valid = validate_space(store::selection_of(*operation.step).space); !valid) return valid;
+  if (auto valid = ranges::validate(*operation.step); !valid) return valid;
   if (const auto* set = store::request_as<store::SetKeyRequest>(operation); set != nullptr && set->session)
     if (auto valid = validate_session(operation, *set->session, limits); !valid) return valid;
   return std::visit([](const auto& request) { return validate_fields(request); }, operation.step->value);
@@ -100,6 +102,11 @@ Valid validate_condition(const Condition& condition, const RequestLimits& limits
     return invalid("a condition names a key or a range, not both");
   if (on_keys->name.empty() && compare.target != store::Target::UnchangedSince)
     return invalid("a comparison needs a key, a prefix with a {tag}, or a named space");
+  if (store::is_ranged(compare.space) && compare.key.empty() &&
+      compare.target != store::Target::UnchangedSince)
+    return invalid("a comparison in a ranged space needs a key");
+  if (store::is_ranged(compare.space) && compare.ephemeral)
+    return invalid("a key in a ranged space cannot be ephemeral");
   return validate_space(compare.space);
 }
 

@@ -46,7 +46,13 @@ struct Version {
   const Version* previous = nullptr;
   /// Since the cache last looked.
   mutable bool was_read = false;
+  /// Not 0 if a range move added or deleted the key, which clients do not see as a change: the key's
+  /// revision before the move.
+  std::uint64_t moved_revision = 0;
 
+  // As clients see them.
+  std::uint64_t revision() const { return moved_revision != 0 ? moved_revision : position.revision; }
+  std::uint64_t written_at() const { return moved_revision != 0 ? moved_revision : timestamp; }
   ClusterTime expires() const { return lifetime ? lifetime->expires : ClusterTime{}; }
   const machine::Guard* session() const {
     return lifetime && lifetime->session ? &*lifetime->session : nullptr;

@@ -5,6 +5,7 @@
 
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/machine/ranges/directory.h"
 #include "core/machine/store/decimal.h"
 #include "core/machine/store/sequential.h"
 #include "core/machine/streams/streams.h"
@@ -45,7 +46,7 @@ class KeyUpdate {
   }
 
   bool matches(const std::optional<std::uint64_t>& revision, const std::optional<Bytes>& value) const {
-    if (revision && *revision != (current_ == nullptr ? 0 : current_->position.revision)) return false;
+    if (revision && *revision != (current_ == nullptr ? 0 : current_->revision())) return false;
     return !value || (current_ != nullptr && current_->value == *value);
   }
 

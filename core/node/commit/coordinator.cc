@@ -1,5 +1,7 @@
 #include "core/node/commit/coordinator.h"
 
+#include "core/base/overloaded.h"
+#include "core/machine/ranges/routing.h"
 #include "core/machine/store/ephemeral.h"
 
 namespace pawl::node {
@@ -20,21 +22,45 @@ void Coordinator::begin(FromClient input, const Options& options) {
                           input.content);
   if (const auto* write = std::get_if<machine::Request>(&input.content); valid && write != nullptr)
     valid = store::validate_ephemeral_scope(*write, options.groups);
+  const auto* query = std::get_if<machine::Query>(&input.content);
+  if (valid && query != nullptr)
+    valid = ranges::validate_groups(std::get<machine::StoreOperation>(*query), options.groups);
   if (!valid) {
     output_.replies.emplace_back(input.client, std::unexpected(std::move(valid.error())), kNobody);
     return;
   }
+  const Caller caller{input.client, input.deadline, next_id()};
+  if (query != nullptr) return start(caller, work_for(*query, options.groups), options);
+  start(caller,
+        TransactionDriver(std::get<machine::Request>(std::move(input.content)), options, caller.owner,
+                          directories_),
+        options);
+}
+
+Coordinator::Work Coordinator::work_for(const machine::Query& query, std::uint64_t groups) const {
+  const auto& operation = std::get<machine::StoreOperation>(query);
+  if (!ranges::is_routed(query)) return SnapshotRead(operation, groups, commit::group_of(query, groups));
+  if (const auto* list = store::request_as<store::ListRangesRequest>(query))
+    return RangeListing(*list, groups);
+  return RangeRead(operation, groups, directories_);
+}
+
+void Coordinator::start(Caller caller, Work work, const Options& options) {
   const std::uint64_t id = ++last_id_;
-  const auto start = [&](auto work) {
-    TaskOutput out;
-    work.start(out);
-    tasks_.emplace(id, Task{input.client, input.deadline, std::move(work)});
-    perform(id, std::move(out));
-  };
-  if (auto* request = std::get_if<machine::Request>(&input.content))
-    return start(TransactionDriver(std::move(*request), options, id));
-  start(SnapshotRead(std::get<machine::StoreOperation>(std::get<machine::Query>(input.content)),
-                     options.groups));
+  TaskOutput out;
+  std::visit([&](auto& it) { it.start(out); }, work);
+  tasks_.emplace(id, Task{std::move(caller), std::move(work)});
+  perform(id, std::move(out), options);
+}
+
+void Coordinator::start_job(GroupId group, const RangeBalancer::Job& job, const Options& options) {
+  const auto work_of = Overloaded{
+      [&](const commit::RangeTransfer& it) -> Work { return TransactionDriver(it, options, next_id()); },
+      [](const RangeListing& it) -> Work { return it; },
+      [&](const machine::Request& it) -> Work {
+        return SingleRequest{home_of_space(job.space, options.groups), it};
+      }};
+  start({BalancerJob{group, job.space}}, std::visit(work_of, job.work), options);
 }
 
 ClientRef Coordinator::send(GroupId group, Ask content) {
@@ -43,28 +69,50 @@ ClientRef Coordinator::send(GroupId group, Ask content) {
   return client;
 }
 
-void Coordinator::perform(std::uint64_t task, TaskOutput out) {
+void Coordinator::perform(std::uint64_t task, TaskOutput out, const Options& options) {
+  for (auto& [space, directory] : out.directories) directories_.put(space, std::move(directory));
   for (Delivery& delivery : out.deliveries) deliver(std::move(delivery));
   for (auto& [group, content] : out.requests) requests_[send(group, std::move(content))] = {task, group};
-  if (!out.response) return;
-  const auto ended = tasks_.extract(task);
-  if (std::holds_alternative<TransactionDriver>(ended.mapped().work))
-    ++(out.response->has_value() ? counts_.committed : counts_.failed);
-  output_.replies.emplace_back(ended.mapped().client, *std::move(out.response), kNobody);
+  if (out.response) conclude(std::move(tasks_.extract(task).mapped()), *std::move(out.response), options);
 }
 
-void Coordinator::on_reply(ClientReply reply, Instant now) {
+void Coordinator::conclude(Task task, machine::Outcome response, const Options& options) {
+  Caller& caller = task.caller;
+  if (const auto* job = std::get_if<BalancerJob>(&caller.who)) {
+    if (std::holds_alternative<TransactionDriver>(task.work))
+      ++(response ? counts_.transfers : counts_.failed_transfers);
+    if (const auto found = balancers_.find(job->first); found != balancers_.end())
+      found->second.on_finished(job->second, response);
+    return;
+  }
+  if (auto retry = std::exchange(caller.retry, std::nullopt); retry && response)
+    return start(caller, TransactionDriver(*std::move(retry), options, caller.owner, directories_), options);
+  if (const auto* driver = std::get_if<TransactionDriver>(&task.work)) {
+    const auto spaces = ranges::spaces_of(driver->request());
+    if (ranges::is_moved(response) && !spaces.empty() && ++caller.lookups <= kRangeLookupsMax) {
+      caller.retry = driver->request();
+      caller.owner += kOwnerStride;
+      return start(caller, DirectoryLookup(spaces, options.groups), options);
+    }
+    ++(response ? counts_.committed : counts_.failed);
+  }
+  if (ranges::is_moved(response)) response.error().revision = 0;
+  output_.replies.emplace_back(std::get<ClientRef>(caller.who), std::move(response), kNobody);
+}
+
+void Coordinator::on_reply(ClientReply reply, const Options& options, Instant now) {
   if (auto delivery = deliveries_.extract(reply.client))
     return on_delivered(std::move(delivery.mapped()), reply.outcome);
   const auto request = requests_.extract(reply.client);
   if (!request) return;
   const auto [id, group] = request.mapped();
   Task& task = tasks_.at(id);
-  if (auto* driver = std::get_if<TransactionDriver>(&task.work); driver != nullptr && now >= task.deadline)
+  if (auto* driver = std::get_if<TransactionDriver>(&task.work);
+      driver != nullptr && now >= task.caller.deadline)
     driver->on_deadline();
   TaskOutput out;
   std::visit([&](auto& work) { work.on_outcome(group, std::move(reply.outcome), out); }, task.work);
-  perform(id, std::move(out));
+  perform(id, std::move(out), options);
 }
 
 void Coordinator::deliver(Delivery delivery) {
@@ -85,19 +133,27 @@ void Coordinator::on_delivered(Delivery delivery, const machine::Outcome& outcom
     finished_[delivery.home].holds.push_back({finish->group, finish->number});
 }
 
-void Coordinator::observe(GroupId group, bool leads, const commit::Ledger& ledger) {
+void Coordinator::observe(GroupId group, bool leads, const machine::StateMachine& state) {
+  if (leads && state.keys().has_ranged_spaces())
+    balancers_.try_emplace(group, group);
+  else
+    balancers_.erase(group);
+  const commit::Ledger& ledger = state.ledger();
   if (leads && (ledger.has_holds() || !ledger.decisions().empty()))
     recoveries_.try_emplace(group);
   else
     recoveries_.erase(group);
 }
 
-void Coordinator::tick(const std::function<const commit::Ledger&(GroupId)>& ledger_of,
+void Coordinator::tick(const std::function<const machine::StateMachine&(GroupId)>& state_of,
                        const Liveness& liveness, const Options& options, Instant now) {
   for (Delivery& delivery : std::exchange(retries_, {})) deliver(std::move(delivery));
   for (auto& [home, forget] : std::exchange(finished_, {})) deliver({home, {std::move(forget)}});
+  for (auto& [group, balancer] : balancers_)
+    for (const RangeBalancer::Job& job : balancer.inspect(state_of(group).keys(), options))
+      start_job(group, job, options);
   for (auto& [group, recovery] : recoveries_) {
-    for (Delivery& delivery : recovery.inspect({group, ledger_of(group), liveness, options, now})) {
+    for (Delivery& delivery : recovery.inspect({group, state_of(group).ledger(), liveness, options, now})) {
       ++counts_.recoveries;
       if (delivery.group.value < options.groups) deliver(std::move(delivery));
     }

@@ -13,6 +13,8 @@
 #include "core/node/commit/transaction_driver.h"
 #include "core/node/effects.h"
 #include "core/node/group/status.h"
+#include "core/node/ranges/range_balancer.h"
+#include "core/node/ranges/range_read.h"
 
 namespace pawl::node {
 
@@ -31,12 +33,12 @@ class Coordinator {
 
   /// A transaction or an operation that could be a step of one, or a read of the store.
   void begin(FromClient input, const Options& options);
-  void on_reply(ClientReply reply, Instant now);
+  void on_reply(ClientReply reply, const Options& options, Instant now);
 
   /// After each step of a group.
-  void observe(GroupId group, bool leads, const commit::Ledger& ledger);
-  /// Once in a heartbeat interval. `ledger_of` gives a group's ledger.
-  void tick(const std::function<const commit::Ledger&(GroupId)>& ledger_of, const Liveness& liveness,
+  void observe(GroupId group, bool leads, const machine::StateMachine& state);
+  /// Once in a heartbeat interval. `state_of` gives a group's state.
+  void tick(const std::function<const machine::StateMachine&(GroupId)>& state_of, const Liveness& liveness,
             const Options& options, Instant now);
 
   Output take_output() { return std::exchange(output_, {}); }
@@ -46,14 +48,31 @@ class Coordinator {
  private:
   static constexpr std::uint64_t kOwnBits = 0x8000'0000'00ff'ffffU;
 
+  /// Who gets a task's response: a client, or the balancer of a group for a space.
+  using BalancerJob = std::pair<GroupId, std::string>;
+  struct Caller {
+    std::variant<ClientRef, BalancerJob> who;
+    Instant deadline = kNever;
+    std::uint64_t owner = 0;
+    /// The write to try again after a DirectoryLookup.
+    std::optional<machine::Request> retry{};
+    int lookups = 0;
+  };
+  using Work =
+      std::variant<TransactionDriver, SnapshotRead, RangeRead, RangeListing, DirectoryLookup, SingleRequest>;
   struct Task {
-    ClientRef client;
-    Instant deadline;
-    std::variant<TransactionDriver, SnapshotRead> work;
+    Caller caller;
+    Work work;
   };
 
+  Work work_for(const machine::Query& query, std::uint64_t groups) const;
+  /// The task gets the ID next_id().
+  void start(Caller caller, Work work, const Options& options);
+  std::uint64_t next_id() const { return last_id_ + 1; }
+  void start_job(GroupId group, const RangeBalancer::Job& job, const Options& options);
   ClientRef send(GroupId group, Ask content);
-  void perform(std::uint64_t task, TaskOutput out);
+  void perform(std::uint64_t task, TaskOutput out, const Options& options);
+  void conclude(Task task, machine::Outcome response, const Options& options);
   void deliver(Delivery delivery);
   void on_delivered(Delivery delivery, const machine::Outcome& outcome);
 
@@ -67,6 +86,9 @@ class Coordinator {
   std::map<GroupId, commit::Forget> finished_;
   /// For the groups that this node leads and that have holds or decisions.
   std::map<GroupId, CommitRecovery> recoveries_;
+  /// For the groups that this node leads and that have ranged spaces.
+  std::map<GroupId, RangeBalancer> balancers_;
+  RangeCache directories_;
   Output output_;
   CommitCounts counts_;
 };

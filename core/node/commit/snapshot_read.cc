@@ -2,16 +2,13 @@
 
 #include <utility>
 
-#include "core/machine/commit/footprint.h"
-#include "core/machine/refuse.h"
 #include "core/machine/store/ephemeral.h"
 
 namespace pawl::node {
 
-SnapshotRead::SnapshotRead(machine::StoreOperation operation, std::uint64_t groups)
-    : operation_(std::move(operation)),
-      groups_(groups),
-      target_(commit::group_of(machine::Query(operation_), groups)) {}
+SnapshotRead::SnapshotRead(machine::StoreOperation operation, std::uint64_t groups,
+                           std::optional<GroupId> target)
+    : operation_(std::move(operation)), groups_(groups), target_(target) {}
 
 void SnapshotRead::start(TaskOutput& out) {
   // Ephemeral keys and streams have no history, and so no snapshot.
@@ -19,15 +16,13 @@ void SnapshotRead::start(TaskOutput& out) {
     return ask_all_groups(Phase::Reading, operation_, out);
   if (target_)
     out.requests.emplace_back(*target_, machine::Query(operation_));
-  else if (store::request_as<store::ReadEventsRequest>(operation_) != nullptr)
-    out.response =
-        machine::refuse(ErrorCode::InvalidArgument, "group must be below " + std::to_string(groups_));
   else
     ask_for_clocks(out);
 }
 
 void SnapshotRead::ask_for_clocks(TaskOutput& out) {
-  ask_all_groups(Phase::Clocks, store::operation({store::GetSpaceRequest{}}), out);
+  const bool has_clock = store::request_as<store::GetSpaceRequest>(operation_) != nullptr;
+  ask_all_groups(Phase::Clocks, has_clock ? operation_ : store::operation({store::GetSpaceRequest{}}), out);
 }
 
 void SnapshotRead::ask_all_groups(Phase phase, machine::StoreOperation query, TaskOutput& out) {

@@ -14,7 +14,7 @@ namespace pawl::node {
 
 class SnapshotRead {
  public:
-  SnapshotRead(machine::StoreOperation operation, std::uint64_t groups);
+  SnapshotRead(machine::StoreOperation operation, std::uint64_t groups, std::optional<GroupId> target);
 
   void start(TaskOutput& out);
   void on_outcome(GroupId group, machine::Outcome outcome, TaskOutput& out);

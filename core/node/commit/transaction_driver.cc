@@ -10,6 +10,7 @@
 #include "core/machine/requests/request_table.h"
 #include "core/machine/responses.h"
 #include "core/machine/roots.h"
+#include "core/machine/slot.h"
 #include "core/machine/store/operations.h"
 
 namespace pawl::node {
@@ -27,14 +28,38 @@ Error not_committed(const Error& cause) {
           "nothing was changed: a group of the transaction did not respond in time; try again"};
 }
 
+/// The partition key of the idempotency record: that of the first name. A retry must find the record after a
+/// range has moved, so records for a ranged space are hashed over the groups by the first step's key.
+std::string record_root(const machine::Request& request) {
+  std::string root(machine::root_of(machine::first_name(request)));
+  if (!store::is_ranged(root)) return root;
+  const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
+  const auto* first = transaction != nullptr && !transaction->steps.empty()
+                          ? std::get_if<machine::StoreOperation>(&transaction->steps.front())
+                          : std::get_if<machine::StoreOperation>(&request.operation);
+  if (first == nullptr || !store::is_ranged(*first)) return root;
+  return root + ':' + std::to_string(Hasher{}.add(store::selection_of(*first->step).key).finish().low);
+}
+
 }  // namespace
 
-TransactionDriver::TransactionDriver(machine::Request request, const Options& options, std::uint64_t owner)
+TransactionDriver::TransactionDriver(machine::Request request, const Options& options, std::uint64_t owner,
+                                     const RangeCache& cache)
     : request_(std::move(request)),
-      plan_(request_, options.groups),
+      plan_(request_, options.groups, cache),
       identity_{options.raft.self.value, options.life, owner},
-      home_(commit::group_of_name(machine::first_name(request_), options.groups)),
-      record_bytes_max_(options.retention.answer_bytes_max) {}
+      home_(group_of_slot(machine::slot_of_root(record_root(request_)), options.groups)),
+      record_bytes_max_(options.retention.answer_bytes_max) {
+  if (!request_.key && !plan_.parts().contains(home_)) home_ = plan_.parts().begin()->first;
+}
+
+TransactionDriver::TransactionDriver(const commit::RangeTransfer& transfer, const Options& options,
+                                     std::uint64_t owner)
+    : request_{{}, machine::Transaction{}},
+      plan_(transfer, options.groups, options.range_page_keys),
+      identity_{options.raft.self.value, options.life, owner},
+      home_(home_of_space(transfer.space, options.groups)),
+      record_bytes_max_(0) {}
 
 void TransactionDriver::prepare(GroupId group, bool wait, TaskOutput& out) {
   commit::Prepare message = plan_.parts().at(group).prepare;
@@ -90,7 +115,7 @@ void TransactionDriver::on_votes(TaskOutput& out) {
   if (is_full && request_.key) return decide(std::unexpected(*failure_), false, out);
   if (failure_) return abandon(std::unexpected(*failure_), out);
   if (busy_ || votes_.size() < plan_.parts().size()) return prepare_missing(out);
-  for (const GroupId group : plan_.resolve_numbers(votes_)) prepare(group, false, out);
+  for (const GroupId group : plan_.resolve(votes_)) prepare(group, false, out);
   if (outstanding_ > 0) return;
   const bool has_guard_ended =
       std::ranges::any_of(votes_, [](const auto& it) { return it.second.guard_ended; });
@@ -116,7 +141,7 @@ void TransactionDriver::decide(machine::Outcome outcome, bool may_record, TaskOu
   }
   if (request_.key) {
     message.request_key = request_.key;
-    message.root = machine::root_of(machine::first_name(request_));
+    message.root = record_root(request_);
     message.fingerprint = machine::asked_by(request_, machine::Edition::Current).fingerprint;
     if (may_record) message.record = machine::outcome_to_record(request_, outcome);
     if (message.record && machine::RequestTable::bytes_of(*message.record) > record_bytes_max_)

@@ -14,8 +14,11 @@ namespace pawl::node {
 class TransactionDriver {
  public:
   /// `owner` is unique within this process.
-  TransactionDriver(machine::Request request, const Options& options, std::uint64_t owner);
+  TransactionDriver(machine::Request request, const Options& options, std::uint64_t owner,
+                    const RangeCache& cache);
+  TransactionDriver(const commit::RangeTransfer& transfer, const Options& options, std::uint64_t owner);
 
+  const machine::Request& request() const { return request_; }
   void start(TaskOutput& out) { prepare_missing(out); }
   void on_outcome(GroupId group, machine::Outcome outcome, TaskOutput& out);
   /// The transaction aborts unless its decision is already on its way.
@@ -33,7 +36,7 @@ class TransactionDriver {
   machine::Request request_;
   TransactionPlan plan_;
   commit::Abandon identity_;
-  /// The group of the first name. It decides, and keeps the idempotency record.
+  /// It decides, and keeps the idempotency record.
   GroupId home_;
   std::uint64_t record_bytes_max_;
   TransactionPlan::Votes votes_;

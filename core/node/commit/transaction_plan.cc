@@ -5,6 +5,7 @@
 
 #include "core/base/overloaded.h"
 #include "core/machine/commit/footprint.h"
+#include "core/machine/ranges/transfer.h"
 #include "core/machine/refuse.h"
 #include "core/machine/responses.h"
 #include "core/machine/store/sequential.h"
@@ -20,6 +21,16 @@ const std::string& name_in(const auto& step_or_condition) {
 const store::SetKeyRequest* numbered_set(const machine::Step& step) {
   const auto* set = store::request_as<store::SetKeyRequest>(step);
   return set != nullptr && (set->append_number || (set->sequential && name_in(step).empty())) ? set : nullptr;
+}
+
+void insert_step(TransactionPlan::Part& part, machine::Branch branch, std::size_t position,
+                 const machine::Step& step) {
+  machine::Transaction& own = *part.prepare.part;
+  if (branch == machine::Branch::Else && !own.else_steps) own.else_steps.emplace();
+  std::vector<machine::Step>& steps = branch == machine::Branch::Then ? own.steps : *own.else_steps;
+  std::vector<std::size_t>& positions = part.steps[static_cast<std::size_t>(branch)];
+  const auto place = positions.insert(std::ranges::lower_bound(positions, position), position);
+  steps.insert(steps.begin() + (place - positions.begin()), step);
 }
 
 /// A step on all groups has a result from each.
@@ -46,7 +57,8 @@ void TransactionPlan::for_each_part(std::string_view name, const auto& visit) {
   for (GroupId group; group.value < groups_; group = group.next()) visit(parts_[group]);
 }
 
-TransactionPlan::TransactionPlan(machine::Request request, std::uint64_t groups) : groups_(groups) {
+TransactionPlan::TransactionPlan(machine::Request request, std::uint64_t groups, const RangeCache& cache)
+    : groups_(groups) {
   if (auto* transaction = std::get_if<machine::Transaction>(&request.operation)) {
     transaction_ = std::move(*transaction);
   } else {
@@ -55,19 +67,46 @@ TransactionPlan::TransactionPlan(machine::Request request, std::uint64_t groups)
   }
   if (request.guard)
     for_each_part(request.guard->lock, [&](Part& part) { part.prepare.guard = request.guard; });
-  for (std::size_t at = 0; at < transaction_.conditions.size(); ++at) {
-    for_each_part(name_in(transaction_.conditions[at]), [&](Part& part) {
-      part.prepare.part->conditions.push_back(transaction_.conditions[at]);
-      part.conditions.push_back(at);
-    });
-  }
+  for (std::size_t at = 0; at < transaction_.conditions.size(); ++at) add_condition(at, cache);
   for (const machine::Branch branch : machine::kBranches) {
     std::size_t position = 0;
-    for (const machine::Step& step : steps_of(transaction_, branch)) add_step(branch, position++, step);
+    for (const machine::Step& step : steps_of(transaction_, branch))
+      add_step(branch, position++, step, cache);
   }
 }
 
-void TransactionPlan::add_step(machine::Branch branch, std::size_t position, const machine::Step& step) {
+TransactionPlan::TransactionPlan(const commit::RangeTransfer& transfer, std::uint64_t groups,
+                                 std::uint32_t keys_max)
+    : groups_(groups), has_unresolved_(true) {
+  for (const GroupId group :
+       {GroupId{transfer.source}, GroupId{transfer.destination}, home_of_space(transfer.space, groups)})
+    parts_[group].prepare.transfer.emplace(transfer).receiver = static_cast<std::uint32_t>(group.value);
+  transaction_.steps.emplace_back(store::operation({store::ScanKeysRequest{
+      .space = transfer.space, .start = transfer.start, .end = transfer.end, .limit = keys_max}}));
+  insert_step(parts_[{transfer.source}], machine::Branch::Then, 0, transaction_.steps.front());
+}
+
+void TransactionPlan::add_condition(std::size_t position, const RangeCache& cache) {
+  const auto add = [&](Part& part, const machine::Condition& piece) {
+    part.prepare.part->conditions.push_back(piece);
+    part.conditions.push_back(position);
+  };
+  const machine::Condition& condition = transaction_.conditions[position];
+  const auto* on_keys = std::get_if<machine::StoreCondition>(&condition);
+  if (on_keys == nullptr || !store::is_ranged(on_keys->compare->space))
+    return for_each_part(name_in(condition), [&](Part& part) { add(part, condition); });
+  for (const auto& [group, piece] : pieces_of(*on_keys, cache.find(on_keys->compare->space, groups_)))
+    add(parts_[group], piece);
+}
+
+void TransactionPlan::add_step(machine::Branch branch, std::size_t position, const machine::Step& step,
+                               const RangeCache& cache) {
+  if (const auto* it = std::get_if<machine::StoreOperation>(&step); it != nullptr && store::is_ranged(*it)) {
+    for (const auto& [group, piece] :
+         pieces_of(*it, cache.find(store::selection_of(*it->step).space, groups_)))
+      insert_step(parts_[group], branch, position, piece);
+    return;
+  }
   if (const auto* set = numbered_set(step); set != nullptr && set->sequential)
     add_step(branch, position, store::operation({store::numbering_half(*set)}));
   for_each_part(name_in(step), [&](Part& part) {
@@ -76,17 +115,37 @@ void TransactionPlan::add_step(machine::Branch branch, std::size_t position, con
       part.prepare.claims.push_back({.root = std::string(machine::root_of(name_in(step))), .writes = true});
       return;
     }
-    machine::Transaction& own = *part.prepare.part;
-    if (branch == machine::Branch::Else && !own.else_steps) own.else_steps.emplace();
-    std::vector<machine::Step>& steps = branch == machine::Branch::Then ? own.steps : *own.else_steps;
-    std::vector<std::size_t>& positions = part.steps[static_cast<std::size_t>(branch)];
-    const auto place = positions.insert(std::ranges::lower_bound(positions, position), position);
-    steps.insert(steps.begin() + (place - positions.begin()), step);
+    insert_step(part, branch, position, step);
   });
 }
 
-std::set<GroupId> TransactionPlan::resolve_numbers(const Votes& votes) {
+std::set<GroupId> TransactionPlan::resolve(const Votes& votes) {
   if (!std::exchange(has_unresolved_, false)) return {};
+  const auto& transfer = parts_.begin()->second.prepare.transfer;
+  return transfer ? resolve_transfer(votes.at({transfer->source})) : resolve_numbers(votes);
+}
+
+std::set<GroupId> TransactionPlan::resolve_transfer(const commit::Vote& source) {
+  const store::ScanKeysReply* page = ranges::page_in(source);
+  if (page == nullptr) return {};
+  std::set<GroupId> changed;
+  transaction_.steps.clear();
+  for (auto& [group, part] : parts_) {
+    changed.insert(group);
+    part.prepare.part->steps.clear();
+    part.steps = {};
+    commit::RangeTransfer& transfer = *part.prepare.transfer;
+    if (!page->next.empty()) transfer.end = page->next;
+    for (std::size_t at = 0; transfer.receiver == transfer.destination && at < page->entries.size(); ++at) {
+      const store::KeyValue& it = page->entries[at];
+      transfer.keys.push_back({it.key, std::string(it.value.view()), it.revision, it.create_revision,
+                               it.version, source.lifetimes[at].ttl_ms});
+    }
+  }
+  return changed;
+}
+
+std::set<GroupId> TransactionPlan::resolve_numbers(const Votes& votes) {
   const machine::Outcome first = combine(votes);
   if (!first) return {};
   const auto& done = std::get<machine::Transacted>(*first);

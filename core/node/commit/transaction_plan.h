@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/machine/commit/messages.h"
+#include "core/node/ranges/range_cache.h"
 
 namespace pawl::node {
 
@@ -24,19 +25,25 @@ class TransactionPlan {
   using Votes = std::map<GroupId, commit::Vote>;
 
   /// The request is valid, and is a transaction or could be a step of one.
-  TransactionPlan(machine::Request request, std::uint64_t groups);
+  TransactionPlan(machine::Request request, std::uint64_t groups, const RangeCache& cache);
+  /// Moves the first page of a range, which has at most `keys_max` keys.
+  TransactionPlan(const commit::RangeTransfer& transfer, std::uint64_t groups, std::uint32_t keys_max);
 
   const std::map<GroupId, Part>& parts() const { return parts_; }
 
-  /// A key with `append_number` is unknown until its sequence's group has voted. This adds such steps to
-  /// their parts, and returns the groups that must vote again.
-  std::set<GroupId> resolve_numbers(const Votes& votes);
+  /// A key with `append_number` is unknown until its sequence's group has voted, and the keys of a transfer
+  /// until its source has. This adds them to their parts, and returns the groups that must vote again.
+  std::set<GroupId> resolve(const Votes& votes);
   /// Every part has a vote. An error means that no branch is applied.
   machine::Outcome outcome(const Votes& votes, std::uint64_t timestamp) const;
 
  private:
   void for_each_part(std::string_view name, const auto& visit);
-  void add_step(machine::Branch branch, std::size_t position, const machine::Step& step);
+  void add_condition(std::size_t position, const RangeCache& cache);
+  void add_step(machine::Branch branch, std::size_t position, const machine::Step& step,
+                const RangeCache& cache = {});
+  std::set<GroupId> resolve_numbers(const Votes& votes);
+  std::set<GroupId> resolve_transfer(const commit::Vote& source);
   machine::Outcome combine(const Votes& votes) const;
   machine::Outcome combine_branch(const Votes& votes, machine::Branch branch) const;
 

@@ -10,6 +10,7 @@
 
 #include "core/base/marks.h"
 #include "core/machine/commit/footprint.h"
+#include "core/machine/ranges/routing.h"
 #include "core/node/group/proposer.h"
 #include "core/node/group/value_loader.h"
 
@@ -30,6 +31,12 @@ void Admission::receive(FromClient& input, StepContext& ctx) {
     return ctx.refuse(
         waiter, ErrorCode::Unsupported,
         "this operation needs feature level 2: upgrade every node, then run `pawl upgrade finalize`");
+  const auto* request = std::get_if<machine::Request>(&input.content);
+  if (const auto* operation =
+          request != nullptr ? std::get_if<machine::StoreOperation>(&request->operation)
+                             : std::get_if<machine::StoreOperation>(&std::get<machine::Query>(input.content)))
+    if (const auto valid = ranges::validate_groups(*operation, ctx.options.groups); !valid)
+      return ctx.respond(waiter, std::unexpected(valid.error()));
   ctx.arrivals.emplace_back(waiter, std::move(input.content), input.when_not_leader, Term{}, kNever,
                             input.deadline);
 }

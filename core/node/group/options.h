@@ -68,6 +68,10 @@ struct Options {
   std::uint64_t groups_per_step = 128;
   /// Elections that a node begins unasked and that are under way at once; the others wait for their turn.
   std::uint64_t elections_max = 128;
+  /// A range whose keys and values are longer than this is split.
+  std::uint64_t range_bytes = 64U << 20U;
+  /// The most keys that one transaction of a move transfers.
+  std::uint32_t range_page_keys = 2000;
   /// Groups that one listing asks at a time.
   std::uint64_t listing_width = 16;
   /// A group other than the first is handed to a node that alone brings it so many requests in three election

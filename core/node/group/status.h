@@ -57,6 +57,9 @@ struct CommitCounts {
   std::uint64_t failed = 0;
   /// Attempts to settle holds and decisions that their coordinator had left.
   std::uint64_t recoveries = 0;
+  /// Pages of ranges that were moved, and attempts that failed.
+  std::uint64_t transfers = 0;
+  std::uint64_t failed_transfers = 0;
 };
 
 }  // namespace pawl::node

@@ -276,6 +276,7 @@ PawlSession::Body script_of(Script script) {
     case Script::SequentialKeys: return sequential_keys_script;
     case Script::Sessions: return sessions_script;
     case Script::Watcher: return watcher_script;
+    case Script::Ranges: return ranges_script;
   }
   return next_script;
 }

@@ -273,6 +273,22 @@ Beginning draw_beginning(const Plan& plan, Stream& choices) {
   return beginning;
 }
 
+void enable_ranges(const proto::Cluster& cluster, Stream& choices, Plan& plan) {
+  // finish_ranges() writes values of this size, and the oracle assumes small ones.
+  constexpr std::uint64_t kRangeBytesMax = 400;
+  const auto draw = [&](const char* label, bool is_given, const auto& range, std::uint64_t most) {
+    if (!is_given) return most;
+    const std::uint64_t above =
+        choices.choose(label, static_cast<std::uint64_t>(range.max() - range.min()) + 1);
+    return std::clamp<std::uint64_t>(static_cast<std::uint64_t>(range.min()) + above, 1, most);
+  };
+  node::Options& options = plan.options;
+  plan.uses_ranges = true;
+  options.range_bytes = draw("range_bytes", cluster.has_range_bytes(), cluster.range_bytes(), kRangeBytesMax);
+  options.range_page_keys = static_cast<std::uint32_t>(draw(
+      "range_page_keys", cluster.has_range_page_keys(), cluster.range_page_keys(), options.range_page_keys));
+}
+
 void enable_store(const proto::Expect& expect, Plan& plan) {
   plan.options.raft.members.level = kStoreLevel;
   plan.options.traces_ephemeral_keys = true;
@@ -346,6 +362,8 @@ Plan Scenario::draw(Stream& choices) const {
   plan.expect = expect_of(scenario.expect());
   plan.service = service_of(scenario.expect());
   if (is_store_script(plan.clients.front().script)) enable_store(scenario.expect(), plan);
+  if (plan.options.groups > 1 && std::ranges::count(plan.clients, Script::Ranges, &ClientPlan::script) > 0)
+    enable_ranges(scenario.cluster(), choices, plan);
   return plan;
 }
 

@@ -18,7 +18,7 @@ std::expected<PointRead, ErrorCode> point_of(const StateView& view, const auto& 
   ReadPoint point{view.serial};
   if (read.as_of != 0) point.timestamp = read.as_of;
   if (read.revision != 0) point.revision = read.revision;
-  if (read.space.empty()) return PointRead{point, std::max(read.as_of, read.revision)};
+  if (has_timestamp_revisions(read.space)) return PointRead{point, std::max(read.as_of, read.revision)};
   const std::uint64_t revision = view.state.keys.revision(read.space, point);
   if (read.revision > revision) return std::unexpected(ErrorCode::FutureRevision);
   if (revision < view.state.objects[view.serial].compaction(read.space).revision)
@@ -120,7 +120,9 @@ Horizon ClusterState::horizon(const KeySet& selected) const {
   const std::optional<GroupId> group = selected.group ? selected.group : keys.only_group(selected);
   Horizon highest;
   for (const auto& [place, it] : horizons) {
-    if (place.first != selected.space || (group && group != place.second)) continue;
+    // The history of ownership is needed too.
+    const bool is_needed = place.first == selected.space || place.first == selected.space + "#ranges";
+    if (!is_needed || (group && group != place.second)) continue;
     for (const auto field : {&Horizon::first_read, &Horizon::first_event, &Horizon::dropped_timestamp})
       highest.*field = std::max(highest.*field, it.*field);
   }
@@ -171,7 +173,7 @@ Expiry StateView::expiry(const KeyName& name) const {
 }
 
 std::uint64_t StateView::revision(const std::string& space) const {
-  return space.empty() ? kAnyRevision : state.keys.revision(space, {serial});
+  return has_timestamp_revisions(space) ? kAnyRevision : state.keys.revision(space, {serial});
 }
 
 bool matches(const machine::Outcome& expected, const machine::Outcome& actual) {

@@ -77,6 +77,12 @@ class Execution {
   Outcome write(const store::DeleteRangeRequest& request);
   Outcome write(const store::CompactRequest& request);
   Outcome write(const store::Receipt& receipt) const;
+  /// SerialOrder does not pass on changes of the range directory.
+  template <class Request>
+    requires std::is_same_v<typename Request::Reply, store::RangeChangeReply>
+  static Outcome write(const Request& /*request*/) {
+    return failure(ErrorCode::InvalidArgument);
+  }
   Target target(const KeyName& name, bool returns_previous = false);
   /// None if that time has passed.
   std::optional<Expiry> expiry(const KeyName& name, std::uint64_t ttl_ms, std::uint64_t expire_at_ms);

@@ -21,7 +21,13 @@ std::string StoreGenerator::root() {
 
 std::string StoreGenerator::space() { return chance("store.space", 30) ? "b" : "a"; }
 
+std::string StoreGenerator::ranged_key() {
+  const std::string letter{static_cast<char>('a' + below("ranges.key", 6))};
+  return chance("store.binary", 20) ? letter + '\0' : letter;
+}
+
 model::KeySet StoreGenerator::key() {
+  if (me_.run().uses_ranges && chance("ranges.used", 85)) return {model::kRangedSpace, ranged_key()};
   const std::string suffix = chance("store.binary", 30) ? std::string("k\xff\0", 3) : "k";
   switch (below("store.key", 7)) {
     case 1: return {"", root()};
@@ -33,6 +39,14 @@ model::KeySet StoreGenerator::key() {
 }
 
 model::KeySet StoreGenerator::range() {
+  if (me_.run().uses_ranges && chance("ranges.used", 90)) {
+    switch (below("ranges.range", 5)) {
+      case 1: return {.space = model::kRangedSpace, .prefix = ranged_key()};
+      case 2: return {.space = model::kRangedSpace, .start = ranged_key(), .end = "g"};
+      case 3: return {.space = model::kRangedSpace, .end = ranged_key()};
+      default: return {.space = model::kRangedSpace, .start = "a"};
+    }
+  }
   switch (below("store.range", 8)) {
     case 1: return {.start = std::string(1, '\0')};
     case 2: return {.prefix = "{"};
@@ -60,14 +74,15 @@ Bytes StoreGenerator::value() {
 }
 
 std::uint64_t StoreGenerator::revision(const std::string& space) {
-  if (space.empty() && chance("store.wall_time", 30)) {
+  const bool is_timestamp = model::has_timestamp_revisions(space);
+  if (is_timestamp && chance("store.wall_time", 30)) {
     const Duration offset = me_.choices().millis("store.wall_offset", {-100, 100}, Quiet::Nearest0);
     return static_cast<std::uint64_t>(kWallBegin.ns + me_.now().ns + offset.ns) / 1000;
   }
   const std::uint64_t reach = chance("store.long_ago", 50) ? 40 : 2;
   const std::uint64_t serial = state_.serial() - std::min(state_.serial(), below("store.age", reach));
   const std::uint64_t exact =
-      space.empty() ? state_.objects[serial].timestamp : state_.keys.revision(space, {serial});
+      is_timestamp ? state_.objects[serial].timestamp : state_.keys.revision(space, {serial});
   return std::max<std::uint64_t>(exact + below("store.beside", 3), 2) - 1;
 }
 
@@ -117,6 +132,7 @@ store::SetKeyRequest StoreGenerator::set() {
   request.keep_ttl = chance("store.keep_ttl", 10);
   if (request.keep_ttl) return request;
   if (chance("store.expires", 25)) add_expiry(request);
+  if (request.space == model::kRangedSpace) return request;
   const std::string lock =
       std::string(request.space.empty() ? model::root_of(request.key) : request.space) + "/lock";
   const machine::Lock* holder = state_.objects.back().holder({lock});

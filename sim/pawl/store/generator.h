@@ -19,6 +19,7 @@ class StoreGenerator {
   /// A partition key, which is also the name of a space.
   std::string root();
   std::string space();
+  std::string ranged_key();
   model::KeySet key();
   model::KeySet range();
   Bytes value();

@@ -1,6 +1,7 @@
 #include "sim/pawl/store/key_history.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include "sim/pawl/model/roots.h"
 
@@ -13,12 +14,22 @@ bool KeySet::contains(const KeyName& name, GroupId its_group) const {
 }
 
 GroupId KeyHistory::group_of(const KeyName& name) const {
+  for (const auto& [keys, destination] : std::views::reverse(moves_))
+    if (keys.contains(name, {})) return destination;
   return group_of_name(name.first.empty() ? name.second : name.first, groups_);
 }
 
 std::optional<GroupId> KeyHistory::only_group(const KeySet& keys) const {
+  if (groups_ > 1 && keys.space == kRangedSpace) return std::nullopt;
   if (groups_ == 1 || !keys.space.empty() || !keys.key.empty()) return group_of({keys.space, keys.key});
   return model::group_of(machine::Query(machine::SequenceList{keys.prefix}), groups_);
+}
+
+void KeyHistory::move(const KeySet& keys, GroupId destination, std::uint64_t timestamp) {
+  moves_.emplace_back(keys, destination);
+  last_move_ = std::max(last_move_, timestamp);
+  for (auto& [name, log] : logs_)
+    if (keys.contains(name, {})) log.group = destination;
 }
 
 std::vector<KeyWrite>& KeyHistory::writes_to(const KeyName& name) {

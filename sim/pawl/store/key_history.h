@@ -16,6 +16,12 @@ namespace pawl::sim::model {
 /// A space and a key.
 using KeyName = std::pair<std::string, std::string>;
 
+/// The one space of the simulation whose keys move between groups.
+inline constexpr const char* kRangedSpace = "ranged:r";
+inline bool has_timestamp_revisions(const std::string& space) {
+  return space.empty() || space == kRangedSpace;
+}
+
 struct KeySet {
   std::string space{};
   std::string key{};
@@ -56,6 +62,8 @@ struct KeyWrite {
   std::uint64_t serial = 0;
   /// Known once its group has stored it.
   std::optional<std::uint32_t> ordinal{};
+  /// The key's owner at that time, which keeps the event.
+  GroupId group{};
 
   bool is_deletion() const { return entry.version == 0; }
 };
@@ -80,6 +88,10 @@ class KeyHistory {
   /// The one group that can hold the keys, if there is one.
   std::optional<GroupId> only_group(const KeySet& keys) const;
 
+  /// Gives a range of kRangedSpace to another group.
+  void move(const KeySet& keys, GroupId destination, std::uint64_t timestamp);
+  std::uint64_t last_move() const { return last_move_; }
+
   const std::map<KeyName, Log>& logs() const { return logs_; }
   std::vector<KeyWrite>& writes_to(const KeyName& name);
   /// The last write to each key, in key order. live() leaves out deletions.
@@ -96,6 +108,8 @@ class KeyHistory {
  private:
   std::uint64_t groups_;
   std::map<KeyName, Log> logs_;
+  std::vector<std::pair<KeySet, GroupId>> moves_;
+  std::uint64_t last_move_ = 0;
   std::map<KeySet, std::uint64_t> seals_;
 };
 

@@ -63,8 +63,9 @@ bool Execution::holds(const store::KeyCompare& compare) {
   const auto live = state_.keys.live(keys);
   if (compare.target == store::Target::UnchangedSince) {
     const auto since = static_cast<std::uint64_t>(compare.number);
+    const bool has_moved = keys.space == kRangedSpace && state_.keys.last_move() > since;
     const bool may_be_unknown =
-        (keys.key.empty() || live.empty()) && state_.horizon(keys).dropped_timestamp > since;
+        (keys.key.empty() || live.empty()) && (has_moved || state_.horizon(keys).dropped_timestamp > since);
     return state_.keys.last_timestamp(keys) <= since && !(may_be_unknown && choices_.has_failed_condition);
   }
   if (live.empty()) return passes({}, compare);
@@ -127,11 +128,12 @@ Outcome Execution::put(Target& target, const std::optional<Bytes>& value) {
   if (target.is_sequence() || (!value && !target.before)) return store::result({reply});
 
   // A failed request reports no timestamp, but its later steps must not take this key for missing.
-  reply.revision = space.empty() ? std::max<std::uint64_t>(reply.timestamp, 1)
-                                 : state_.keys.revision(space, {state_.serial() - 1}) + 1;
-  if (!space.empty()) touched_.push_back({space});
+  reply.revision = has_timestamp_revisions(space) ? std::max<std::uint64_t>(reply.timestamp, 1)
+                                                  : state_.keys.revision(space, {state_.serial() - 1}) + 1;
+  if (!has_timestamp_revisions(space)) touched_.push_back({space});
   KeyWrite added{.entry = {.key = key, .revision = reply.revision, .timestamp = reply.timestamp},
-                 .serial = state_.serial()};
+                 .serial = state_.serial(),
+                 .group = state_.keys.group_of(target.name)};
   if (value) {
     added.entry.value = *value;
     added.entry.size = value->size();

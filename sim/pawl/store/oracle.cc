@@ -40,7 +40,8 @@ void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask) {
 ReadStart StoreOracle::start_of(const machine::Query& query) const {
   ReadStart start{order_.state().serial()};
   const auto group = commit::group_of(query, plan_->options.groups);
-  if (!group) return start;
+  // A key that moves has no single cluster time. Transactions and arrivals check its time to live.
+  if (!group) return {start.serial, ClusterTime{-seconds(3600).ns}};
   const GroupReplay& replay = order_.replay(*group);
   start.time = replay.context().now;
   if (const auto* poll = store::request_as<store::ReadEventsRequest>(query)) {
@@ -57,8 +58,8 @@ void StoreOracle::stepped(NodeId node, std::span<const GroupStep> groups) {
   for (const GroupStep& group : groups) {
     for (const node::FromClient& input : group.asked) {
       const auto* request = std::get_if<machine::Request>(&input.content);
-      if (const auto* prepare = request == nullptr ? nullptr : commit::request_as<commit::Prepare>(*request))
-        attempts.emplace(prepare->boot_id, prepare->owner);
+      const auto* prepare = request == nullptr ? nullptr : commit::request_as<commit::Prepare>(*request);
+      if (prepare != nullptr && !prepare->transfer) attempts.insert(SerialOrder::attempt_of(*prepare));
     }
   }
   for (const SerialOrder::AttemptId& attempt : attempts) {

@@ -43,7 +43,8 @@ struct ReadCheck {
   std::string check(const Read& read) const {
     const machine::Query query = store::operation({read});
     const model::KeySet keys = model::keys_of(read);
-    const std::uint64_t timestamp = read.space.empty() ? std::max(read.as_of, read.revision) : read.as_of;
+    const bool has_timestamps = model::has_timestamp_revisions(read.space);
+    const std::uint64_t timestamp = has_timestamps ? std::max(read.as_of, read.revision) : read.as_of;
     if (failed_with(ErrorCode::Compacted)) {
       const model::Horizon horizon = state.horizon(keys);
       if (timestamp != 0 ? timestamp < horizon.dropped_timestamp
@@ -53,7 +54,7 @@ struct ReadCheck {
     if (failed_with(ErrorCode::FutureRevision) && timestamp > state.objects[start.serial].timestamp)
       return {};
     const auto* reply = response ? store::reply_as<typename Read::Reply>(*response) : nullptr;
-    if (reply == nullptr || (timestamp == 0 && !read.space.empty())) return linearizable(query, start.serial);
+    if (reply == nullptr || (timestamp == 0 && !has_timestamps)) return linearizable(query, start.serial);
 
     const std::uint64_t snapshot = timestamp != 0 ? timestamp : reply->revision;
     state.keys.seal(keys, snapshot);
@@ -64,7 +65,7 @@ struct ReadCheck {
     for (const model::KeyWrite* write : state.keys.newest(keys, {.timestamp = snapshot}))
       first = std::max(first, write->serial);
     PAWL_SOMETIMES("oracle.read-sees-an-older-version", state.keys.last_timestamp(keys) > snapshot);
-    if (timestamp != 0 || state.keys.only_group(keys)) return linearizable(query, first);
+    if (timestamp != 0 || !keys.key.empty() || state.keys.only_group(keys)) return linearizable(query, first);
     Read at_snapshot = read;
     at_snapshot.as_of = snapshot;
     return linearizable(store::operation({at_snapshot}), first);
@@ -87,7 +88,7 @@ struct ReadCheck {
     if (!page->more && page->revision < start.event_revision) return "the page is stale";
     const store::Position to{page->revision, page->ordinal};
     if (page->revision > poll.revision) {
-      if (poll.space.empty())
+      if (model::has_timestamp_revisions(poll.space))
         state.keys.seal(keys, page->revision - 1);
       else if (page->revision > state.keys.revision(poll.space) + 1)
         return "the page ends in the future";
@@ -107,6 +108,8 @@ std::string check_read(model::ClusterState& state, const machine::Query& query, 
   if (const auto* get = store::request_as<store::GetKeyRequest>(query)) return read.check(*get);
   if (const auto* scan = store::request_as<store::ScanKeysRequest>(query)) return read.check(*scan);
   if (const auto* poll = store::request_as<store::ReadEventsRequest>(query)) return read.check(*poll);
+  // finish_ranges() checks a listing once nothing moves.
+  if (response && store::request_as<store::ListRangesRequest>(query) != nullptr) return {};
   const auto* get_space = store::request_as<store::GetSpaceRequest>(query);
   const auto* space = response ? store::reply_as<store::SpaceReply>(*response) : nullptr;
   if (get_space != nullptr && space != nullptr && !state.keys.only_group({get_space->space}))
@@ -119,11 +122,11 @@ std::string check_events(const model::ClusterState& state, const EventRange& ran
   if (range.to < range.from) return "the position went back";
   std::map<store::Position, store::Event> by_position;
   for (const auto& [name, log] : state.keys.logs()) {
-    if (!range.keys.contains(name, log.group)) continue;
+    if (!range.keys.contains(name, *range.keys.group)) continue;
     for (std::size_t at = 0; at < log.writes.size(); ++at) {
       const model::KeyWrite& write = log.writes[at];
       const store::Position position{write.entry.revision, write.ordinal.value_or(UINT32_MAX)};
-      if (position < range.from || position >= range.to) continue;
+      if (write.group != range.keys.group || position < range.from || position >= range.to) continue;
       store::Event event{.deleted = write.is_deletion(), .entry = write.entry, .ordinal = position.ordinal};
       if (range.with_previous && at > 0 && !log.writes[at - 1].is_deletion())
         event.previous = log.writes[at - 1].entry;

@@ -45,8 +45,10 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
   observe_locks_ = observe;
   replays_[group.value].apply(command, [&](const GroupReplay::Step& step) {
     for (const machine::StoreRow& row : step.versions)
-      stored_[{row.space, row.version->key}].push_back(row.version);
+      stored_[{row.version->moved_revision == 0 ? row.space : "#moved", row.version->key}].push_back(
+          row.version);
     if (step.request) execute(*step.request);
+    check_arrivals(step);
     expire_locks();
     expire_batches();
     expire_keys(step);
@@ -57,7 +59,8 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
     for (const machine::StoreRow& row : step.versions) {
       if (!store::keeps_history(row.space)) continue;
       state_.horizons.try_emplace({row.space, group});
-      if (row.space != store::kSequenceExpiries) check_version({row.space, row.version->key}, row.version);
+      if (!row.space.contains('#') && row.version->moved_revision == 0)
+        check_version({row.space, row.version->key}, row.version);
     }
   });
   if (command == nullptr) return;
@@ -71,7 +74,7 @@ model::Moment SerialOrder::moment() const {
 }
 
 void SerialOrder::execute(const Executed& done) {
-  if (!findings_->is_clean()) return;
+  if (!findings_->is_clean() || accept_range_command(done)) return;
   if (!std::holds_alternative<machine::CommitOperation>(done.request.operation))
     return execute_in_group(done);
   if (!done.outcome) {
@@ -146,7 +149,8 @@ void SerialOrder::decide(const commit::Decide& decision) {
   if (decision.number != 0) holds.push_back({group_.value, decision.number});
   if (holds.empty()) return;
   const commit::Prepare& any = prepared_.at({holds.front().group, holds.front().number}).prepare;
-  const machine::Request& request = coordinated_.at({any.boot_id, any.owner});
+  if (any.transfer) return move_range(*any.transfer, holds, decision.timestamp);
+  const machine::Request& request = coordinated_.at(attempt_of(any));
   if (writes_->is_remembered(request))
     return findings_->violated(oracle::kSerializable, to_text(node::Ask(request)) + " was decided twice",
                                "decided twice");

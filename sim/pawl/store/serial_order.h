@@ -23,6 +23,8 @@ class SerialOrder {
   SerialOrder(std::uint64_t groups, WriteChecks& writes, Findings& findings)
       : findings_(&findings), writes_(&writes), state_{model::KeyHistory(groups)}, replays_(groups) {}
 
+  /// Stays the same when the coordinator retries at another owner of a range.
+  static AttemptId attempt_of(const commit::Prepare& prepare);
   bool knows(AttemptId attempt) const { return coordinated_.contains(attempt); }
   void coordinates(AttemptId attempt, machine::Request request) {
     coordinated_.emplace(attempt, std::move(request));
@@ -53,6 +55,14 @@ class SerialOrder {
   void commit(model::Execution& execution, const machine::Request* request);
   model::Moment moment() const;
 
+  // range_moves.cc
+  /// Accepts the result of a split, merge or move command, which changes no key. False for other requests.
+  bool accept_range_command(const Executed& done);
+  void move_range(const commit::RangeTransfer& transfer, std::span<const commit::HoldId> holds,
+                  std::uint64_t timestamp);
+  void check_arrivals(const GroupReplay::Step& step);
+  void check_ranges_without_holds() const;
+
   // stored_state.cc
   /// The next version that the group has stored beyond those of the model; null if there is none.
   const store::Version* next_stored(const model::KeyName& name) const;
@@ -76,6 +86,8 @@ class SerialOrder {
   /// By group and hold number.
   std::map<std::pair<std::uint64_t, std::uint64_t>, Prepared> prepared_;
   std::map<model::KeyName, std::vector<store::VersionPtr>> stored_;
+  /// Keys that their new owner has yet to store, with the time that they have left.
+  std::map<model::KeyName, std::optional<Duration>> in_transit_;
   std::uint64_t commits_across_groups_ = 0;
   // During apply().
   GroupId group_;

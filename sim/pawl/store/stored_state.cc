@@ -112,6 +112,7 @@ void SerialOrder::check_group_without_holds() const {
     if (!log.writes.back().ordinal) mismatch("a committed write was not stored", name);
     if (is_due(log.writes.back())) mismatch("a key outlived its time to live or its session", name);
   }
+  check_ranges_without_holds();
   const model::Objects& objects = state_.objects.back();
   const machine::StateMachine& stored = replay(group_).machine();
   const auto is_here = [&](const std::string& name) { return state_.keys.group_of({"", name}) == group_; };

@@ -31,6 +31,25 @@ class WatchClient {
     }
   }
 
+  void replay_ranged_space() {
+    connect();
+    const std::uint64_t first = std::max<std::uint64_t>(state_.horizon({model::kRangedSpace}).first_event, 1);
+    Watch watch{request_for<client::WatchSpec>({model::kRangedSpace}), {}, {}};
+    watch.spec.from_revision = first;
+    for (GroupId group; group.value < groups_; group = group.next()) watch.groups.push_back(group);
+    watch.positions.assign(groups_, {first});
+    add(std::move(watch));
+    for (const SimTime deadline = me_.now() + seconds(60);
+         !watches_.empty() && !has_caught_up(watches_.begin()->second);) {
+      if (me_.now() > deadline) return me_.blame("a watch on the ranged space does not catch up");
+      const client::WatchId before = last_id_;
+      exchange();
+      // The node may have left the cluster.
+      if (last_id_ != before) connect();
+      me_.sleep(milliseconds(5));
+    }
+  }
+
  private:
   struct Watch {
     /// With the latest cursor.
@@ -39,6 +58,8 @@ class WatchClient {
     /// Where the next batch must begin in each group; revision 0 before a watch from now is confirmed.
     std::vector<store::Position> positions;
     bool is_slow = false;
+    /// Of each key's latest event.
+    std::map<std::string, std::uint64_t> revisions{};
   };
 
   Instant now() const { return {me_.now().ns + 1}; }
@@ -103,6 +124,18 @@ class WatchClient {
     return keys;
   }
 
+  GroupId origin_of(const Watch& watch, const store::Event& event) const {
+    const auto found =
+        state_.keys.newest({watch.spec.space, event.entry->key}, {.revision = event.entry->revision});
+    return found.empty() ? watch.groups.front() : found.front()->group;
+  }
+
+  bool has_caught_up(const Watch& watch) const {
+    return std::ranges::all_of(state_.keys.newest({watch.spec.space}), [&](const model::KeyWrite* it) {
+      return watch.positions[it->group.value].revision > it->entry.revision;
+    });
+  }
+
   void check(Watch& watch, const client::WatchBatch& batch) {
     const auto ends =
         client::decode_cursor(client::cursor_scope(watch.spec, groups_), watch.groups.size(), batch.cursor);
@@ -110,8 +143,11 @@ class WatchClient {
     PAWL_SOMETIMES("client.watch-delivers-events", !batch.events.empty());
     watch.spec.cursor = batch.cursor;
     std::map<GroupId, std::vector<store::Event>> events;
-    for (const store::Event& event : batch.events)
-      events[state_.keys.group_of({watch.spec.space, event.entry->key})].push_back(event);
+    for (const store::Event& event : batch.events) {
+      events[origin_of(watch, event)].push_back(event);
+      if (std::exchange(watch.revisions[event.entry->key], event.entry->revision) > event.entry->revision)
+        me_.blame("a watch delivered the events of a key out of order");
+    }
     for (std::size_t lane = 0; lane < watch.groups.size(); ++lane) {
       const store::Position to{(*ends)[lane].revision, (*ends)[lane].ordinal};
       const store::Position from = std::exchange(watch.positions[lane], to);
@@ -144,6 +180,8 @@ class WatchClient {
 };
 
 }  // namespace
+
+void replay_ranged_space(PawlSession& me) { WatchClient(me).replay_ranged_space(); }
 
 void watcher_script(PawlSession& me) { WatchClient(me).run(); }
 

@@ -179,6 +179,7 @@ void sessions_script(PawlSession& me) {
 }
 
 void read_whole_store(PawlSession& me) {
+  if (me.run().uses_ranges) finish_ranges(me);
   const SerialOrder& order = me.store_oracle().order();
   for (const SimTime deadline = me.now() + seconds(60); !order.unfinished_work().empty();
        me.sleep(milliseconds(100)))

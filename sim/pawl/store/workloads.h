@@ -22,6 +22,12 @@ void streams_script(PawlSession& me);
 void sequential_keys_script(PawlSession& me);
 void sessions_script(PawlSession& me);
 void watcher_script(PawlSession& me);
+void ranges_script(PawlSession& me);
+
+/// After the faults: every move and every split by size must finish.
+void finish_ranges(PawlSession& me);
+/// Watches all retained history, which must arrive in time.
+void replay_ranged_space(PawlSession& me);
 
 /// Ends a run: waits without a request until all transactions and expiries are finished, then reads every
 /// key.
