@@ -57,6 +57,9 @@ METHODS = {
     "Store.AppendStream": [("write", STREAM | {"values": [b"v"]})],
     "Store.CommitOffset": [("write", STREAM | {"consumer": "c"})],
     "Store.ListStreams": [("read", {"prefix": "app/"}), ("all", {})],
+    "Store.ListRanges": [("all", {"space": "ranged:r"})],
+    **dict.fromkeys(["Store.SplitRange", "Store.MergeRanges"], [("admin", KEY | {"space": "ranged:r"})]),
+    "Store.MoveRange": [("admin", {"space": "ranged:r", "cancel": True})],
     "Store.Txn": [
         ("write read", {"conditions": [{"key": KEY}], "steps": [{"set": KEY}]}),
         ("write read", {"conditions": [{"sequence": NAME}], "steps": [{"set": KEY}]}),
