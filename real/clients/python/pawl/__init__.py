@@ -12,14 +12,14 @@ from ._transport import Tls
 from ._watch import AsyncWatch, Watch
 from .errors import (AlreadyDoneError, Certainty, CompactedError, ConflictError, ExhaustedError, FencedError,
                      LockHeldError, NotAppliedError, NotFoundError, OutcomeUnknownError, PawlError)
-from .results import (Appended, Entry, Event, Guard, Holder, Page, PartitionState, ScriptValue, SequenceInfo, Space,
-                      StreamInfo, StreamList, StreamPage, StreamRecord, StreamSettings, TxnResult, WriteResult)
+from .results import (Appended, Entry, Event, Guard, Holder, Page, PartitionState, Range, ScriptValue, SequenceInfo,
+                      Space, StreamInfo, StreamList, StreamPage, StreamRecord, StreamSettings, TxnResult, WriteResult)
 
 __all__ = [
     "Allocator", "AlreadyDoneError", "Appended", "AsyncAllocator", "AsyncClient", "AsyncLock", "AsyncTransaction",
     "AsyncWatch", "CancelToken", "Certainty", "Client", "CompactedError", "ConflictError", "Entry", "Event",
     "ExhaustedError", "FencedError", "Guard", "Holder", "Lock", "LockHeldError", "NotAppliedError", "NotFoundError",
-    "Operation", "OutcomeUnknownError", "Page", "PartitionState", "PawlError", "ScriptValue", "SequenceInfo", "Space",
-    "StreamInfo", "StreamList", "StreamPage", "StreamRecord", "StreamSettings", "Tls", "Transaction", "TxnResult",
-    "Watch", "WriteResult", "conditions", "new_idempotency_key", "ops", "streams",
+    "Operation", "OutcomeUnknownError", "Page", "PartitionState", "PawlError", "Range", "ScriptValue", "SequenceInfo",
+    "Space", "StreamInfo", "StreamList", "StreamPage", "StreamRecord", "StreamSettings", "Tls", "Transaction",
+    "TxnResult", "Watch", "WriteResult", "conditions", "new_idempotency_key", "ops", "streams",
 ]

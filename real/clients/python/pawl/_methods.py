@@ -66,6 +66,10 @@ class Calls(Steps):
 
     list_sequences = _blocking(ops.list_sequences)
     get_lock = _blocking(ops.get_lock)
+    list_ranges = _blocking(ops.list_ranges)
+    split_range = _blocking(ops.split_range)
+    merge_ranges = _blocking(ops.merge_ranges)
+    move_range = _blocking(ops.move_range)
     get_space = _blocking(ops.get_space)
     compact = _blocking(ops.compact)
     txn = _blocking(ops.txn)
@@ -109,6 +113,10 @@ class AsyncCalls(AsyncSteps):
 
     list_sequences = _awaitable(ops.list_sequences)
     get_lock = _awaitable(ops.get_lock)
+    list_ranges = _awaitable(ops.list_ranges)
+    split_range = _awaitable(ops.split_range)
+    merge_ranges = _awaitable(ops.merge_ranges)
+    move_range = _awaitable(ops.move_range)
     get_space = _awaitable(ops.get_space)
     compact = _awaitable(ops.compact)
     txn = _awaitable(ops.txn)

@@ -10,7 +10,7 @@ from typing import Any
 from . import _wire
 from ._operation import Data, Operation, into, milliseconds
 from .conditions import Condition
-from .results import Entry, Guard, Holder, Page, ScriptValue, SequenceInfo, Space, TxnResult, WriteResult
+from .results import Entry, Guard, Holder, Page, Range, ScriptValue, SequenceInfo, Space, TxnResult, WriteResult
 
 
 def create_sequence(name: str, *, initial: int | None = None, increment: int | None = None, min: int | None = None,
@@ -138,6 +138,27 @@ def get_space(space: str = "", *, ephemeral: bool = False) -> Operation[Space]:
 def compact(space: str, revision: int = 0, *, manual: bool | None = None) -> Operation[Space]:
     """Discards a named space's history before `revision`. `manual` keeps history until it is compacted."""
     return Operation("Store/Compact", into(Space), space=space, revision=revision, manual=manual)
+
+
+def list_ranges(space: str) -> Operation[list[Range]]:
+    """Lists the ranges of a space whose name begins with "ranged:"."""
+    return Operation("Store/ListRanges", lambda reply: [_wire.convert(Range, it) for it in reply.ranges], space=space)
+
+
+def split_range(space: str, key: Data, *, group: int | None = None) -> Operation[int]:
+    """Starts a new range at the key, and optionally moves it. Returns the number of ranges."""
+    return Operation("Store/SplitRange", lambda reply: int(reply.ranges), space=space, key=key, group=group)
+
+
+def merge_ranges(space: str, key: Data) -> Operation[int]:
+    """Removes the boundary at the key. Returns the number of ranges."""
+    return Operation("Store/MergeRanges", lambda reply: int(reply.ranges), space=space, key=key)
+
+
+def move_range(space: str, key: Data, *, group: int | None = None, cancel: bool = False) -> Operation[int]:
+    """Starts or cancels a move of the range that contains the key. Returns the number of moving ranges."""
+    return Operation("Store/MoveRange", lambda reply: int(reply.moving), space=space, key=key, group=group,
+                     cancel=cancel)
 
 
 def txn(*, when: Iterable[Condition] = (), then: Iterable[Operation[object]] = (),

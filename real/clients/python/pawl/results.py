@@ -82,6 +82,18 @@ class Page:
 
 
 @dataclass(frozen=True)
+class Range:
+    """A range of a ranged space. The last one has an empty `end`. `group` is None in a cluster of one group."""
+
+    start: bytes
+    end: bytes
+    group: int | None
+    moving_to: int | None
+    keys: int
+    bytes: int
+
+
+@dataclass(frozen=True)
 class Space:
     """The revision, history and size of a space."""
 

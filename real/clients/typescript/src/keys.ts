@@ -76,6 +76,38 @@ export class Keys {
     return Watch.start(this.transport, options);
   }
 
+  /** Lists the ranges of a space whose name begins with "ranged:". */
+  async listRanges(space: string, options?: Options<wire.ListRangesRequest, "space">): Promise<wire.RangeInfo[]> {
+    return (await this.transport.call(method.listRanges, { ...options, space })).ranges;
+  }
+
+  /** Starts a new range at the key, and optionally moves it. */
+  splitRange(
+    space: string,
+    key: Bytes,
+    options?: Options<wire.SplitRangeRequest, "space" | "key">,
+  ): Promise<wire.RangeChangeReply> {
+    return this.transport.call(method.splitRange, { ...options, space, key });
+  }
+
+  /** Removes the boundary at the key. */
+  mergeRanges(
+    space: string,
+    key: Bytes,
+    options?: Options<wire.MergeRangesRequest, "space" | "key">,
+  ): Promise<wire.RangeChangeReply> {
+    return this.transport.call(method.mergeRanges, { ...options, space, key });
+  }
+
+  /** Starts or cancels a move of the range that contains the key. */
+  moveRange(
+    space: string,
+    key: Bytes,
+    options: Options<wire.MoveRangeRequest, "space" | "key">,
+  ): Promise<wire.RangeChangeReply> {
+    return this.transport.call(method.moveRange, { ...options, space, key });
+  }
+
   /** Reads the revision, history and size of a space. */
   getSpace(options: Options<wire.GetSpaceRequest> = {}): Promise<wire.SpaceReply> {
     return this.transport.call(method.getSpace, options);
