@@ -42,7 +42,8 @@ machine::StoreRow evicted(machine::StoreRow row) {
 }
 
 bool holds_value(const machine::StoreRow& row, const Bytes& cold) {
-  return row.version && value_digest(row.version->value) == value_digest(cold);
+  return row.version && !row.version->value.is_cold() &&
+         value_digest(row.version->value) == value_digest(cold);
 }
 
 bool has_cold_value(const machine::Outcome& outcome) {
