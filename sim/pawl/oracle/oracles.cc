@@ -18,7 +18,7 @@ Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginn
       promises_(nodes, findings),
       answers_(nodes, group, options, beginning, findings),
       bounds_(options, findings),
-      quotas_(nodes, options.quota, findings),
+      quotas_(nodes, options.quota, findings, options.evicts()),
       claims_(nodes, findings),
       attention_(nodes, options.raft.election_timeout, findings),
       leases_(assumptions.drift_ppm_max, findings),

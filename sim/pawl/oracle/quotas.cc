@@ -50,6 +50,11 @@ bool may_add_claim(const machine::Operation& operation) {
   return std::holds_alternative<machine::LockAcquire>(operation);
 }
 
+std::uint64_t Quotas::resident_bytes(const NodeStep& step) const {
+  const machine::StateMachine& state = step.machine.machine();
+  return state.sequence_bytes() - (evicts_ ? state.store_usage().evictable_bytes : 0);
+}
+
 void Quotas::stepped(const NodeStep& step) {
   const bool shows_what_it_saw =
       std::exchange(applied_[step.node.value], step.status.applied) == step.status.applied;
@@ -57,9 +62,8 @@ void Quotas::stepped(const NodeStep& step) {
   for (const raft::Entry& entry : step.persist->log.append) {
     if (entry.command == nullptr || entry.term != step.status.raft.term) continue;
     for (const machine::Request& request : entry.command->requests) {
-      if (shows_what_it_saw && is_new_set(request) &&
-          step.machine.machine().sequence_bytes() >= quota_.sequence_bytes)
-        object(step, "a value", step.machine.machine().sequence_bytes(), quota_.sequence_bytes);
+      if (shows_what_it_saw && is_new_set(request) && resident_bytes(step) >= quota_.sequence_bytes)
+        object(step, "a value", resident_bytes(step), quota_.sequence_bytes);
       const bool renews = std::holds_alternative<machine::LockRenew>(request.operation);
       if (!renews && !may_add_claim(request.operation) && !may_add_sequence(request.operation)) continue;
       const bool is_new = !request.key || keys_.insert(*request.key).second;
@@ -75,12 +79,12 @@ void Quotas::look_at(const NodeStep& step, const machine::Request& request) {
     return object(step, "a new lock holder or waiter", machine.locks().bytes(), quota_.lock_bytes);
   if (machine.locks().bytes() >= quota_.lock_bytes && lengthens_owner(request.operation, machine.locks()))
     return object(step, "a longer lock owner name", machine.locks().bytes(), quota_.lock_bytes);
-  if (machine.sequence_bytes() < quota_.sequence_bytes) return;
+  if (resident_bytes(step) < quota_.sequence_bytes) return;
   const auto is_missing = [&](std::string_view name) {
     return !machine.query(machine::SequenceGet{std::string(name)});
   };
   if (std::ranges::any_of(makes(request.operation), is_missing))
-    object(step, "a new sequence", machine.sequence_bytes(), quota_.sequence_bytes);
+    object(step, "a new sequence", resident_bytes(step), quota_.sequence_bytes);
 }
 
 void Quotas::object(const NodeStep& step, std::string_view what, std::uint64_t is, std::uint64_t most) const {

@@ -22,18 +22,20 @@ bool may_add_claim(const machine::Operation& operation);
 
 class Quotas {
  public:
-  /// `quota` is that of every node.
-  Quotas(std::uint32_t nodes, const machine::Quota& quota, Findings& findings)
-      : quota_(quota), findings_(&findings), applied_(nodes + 1) {}
+  /// `quota` is that of every node. If nodes evict values, it does not limit those that can stay on disk.
+  Quotas(std::uint32_t nodes, const machine::Quota& quota, Findings& findings, bool evicts = false)
+      : quota_(quota), evicts_(evicts), findings_(&findings), applied_(nodes + 1) {}
 
   void booted(NodeId node, LogIndex applied) { applied_[node.value] = applied; }
   void stepped(const NodeStep& step);
 
  private:
+  std::uint64_t resident_bytes(const NodeStep& step) const;
   void look_at(const NodeStep& step, const machine::Request& request);
   void object(const NodeStep& step, std::string_view what, std::uint64_t is, std::uint64_t most) const;
 
   machine::Quota quota_;
+  bool evicts_;
   Findings* findings_;
   /// Of each node after its newest step.
   std::vector<LogIndex> applied_;
