@@ -134,6 +134,7 @@ void warn_of_open_ports(const Config& config, const Address& peer, bool has_acce
   if (has_access_control) return;
   warn("--grpc", config.grpc, "change sequences, locks and members; allow only your own clients");
   warn("--resp", config.resp, "change sequences and locks; allow only your own clients");
+  warn("--etcd", config.etcd, "change etcd keys and leases; allow only your own clients");
   warn("--rest", config.rest, "change keys, sequences, locks and members; allow only your own clients");
 }
 

@@ -1,10 +1,11 @@
 #pragma once
-// The gRPC and REST ports, either of which may be off, and the gateway that they share.
+// The gRPC, REST and etcd ports, any of which may be off, and the gateway that they share.
 
 #include <expected>
 #include <memory>
 
 #include "real/backup/source.h"
+#include "real/edges/etcd/port/server.h"
 #include "real/edges/rest/server.h"
 #include "real/edges/settings.h"
 
@@ -23,6 +24,11 @@ class ApiPorts {
       if (!server) return std::unexpected(server.error());
       rest_ = *std::move(server);
     }
+    if (config.etcd) {
+      auto server = etcd::Server::listen(settings.etcd, *gateway_, log);
+      if (!server) return std::unexpected(server.error());
+      etcd_ = *std::move(server);
+    }
     return {};
   }
 
@@ -31,6 +37,7 @@ class ApiPorts {
 
   void attach(Host& host, const Log& log) {
     if (rest_) log.info("server listens for REST clients address={}", text_of(rest_->address()));
+    if (etcd_) log.info("server listens for etcd clients address={}", text_of(etcd_->address()));
     if (!grpc_) return;
     log.info("server listens for gRPC clients address={}", text_of(grpc_->address()));
     host.add(*grpc_);
@@ -40,18 +47,21 @@ class ApiPorts {
     gateway_->change(settings.gateway);
     if (grpc_) grpc_->change(settings.grpc);
     if (rest_) rest_->change(settings.rest);
+    if (etcd_) etcd_->change(settings.etcd);
   }
 
   void serve(Host& host) {
     gateway_->open(host);
     if (grpc_) grpc_->serve(host, &host.meter());
     if (rest_) rest_->start(host.meter());
+    if (etcd_) etcd_->start();
   }
 
   void retire() {
     if (backup::Source* backups = gateway_->backups()) backups->retire();
     gateway_->retire();
     if (grpc_) grpc_->retire();
+    if (etcd_) etcd_->retire();
   }
 
   /// Call when the host has stopped, and before it is destroyed.
@@ -61,6 +71,7 @@ class ApiPorts {
     gateway_->script_runner().stop();
     if (grpc_) grpc_->stop();
     if (rest_) rest_->stop();
+    if (etcd_) etcd_->stop();
     gateway_->stop();
   }
 
@@ -68,6 +79,7 @@ class ApiPorts {
   std::shared_ptr<api::Gateway> gateway_ = std::make_shared<api::Gateway>();
   std::unique_ptr<api::Server> grpc_;
   std::unique_ptr<rest::Server> rest_;
+  std::unique_ptr<etcd::Server> etcd_;
 };
 
 }  // namespace pawl::real

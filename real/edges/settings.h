@@ -3,6 +3,7 @@
 
 #include <cstdint>
 
+#include "real/edges/etcd/settings.h"
 #include "real/edges/grpc/server.h"
 #include "real/edges/http/server.h"
 #include "real/edges/resp/server.h"
@@ -18,6 +19,7 @@ struct EdgeSettings {
   http::Server::Settings http;
   rest::Settings rest;
   api::Gateway::Settings gateway;
+  etcd::Settings etcd;
 };
 
 /// No more connections than the limit of open files allows, which it raises as far as it can.
@@ -28,9 +30,20 @@ inline EdgeSettings edge_settings(const Config& config,
   const ConnectionLimits limits = share_descriptors({.resp = numbers.resp_connections,
                                                      .grpc = numbers.grpc_connections,
                                                      .http = numbers.http_connections,
-                                                     .rest = config.rest ? numbers.rest_connections : 0},
+                                                     .rest = config.rest ? numbers.rest_connections : 0,
+                                                     .etcd = config.etcd ? numbers.etcd_connections : 0},
                                                     tls != nullptr);
   const Duration keepalive = seconds(numbers.keepalive_seconds);
+  const auto http_port = [&](const std::optional<Address>& address, std::size_t connections_max) {
+    return rest::Settings{.address = address.value_or(Address{}),
+                          .connections_max = connections_max,
+                          .held_bytes_max = bytes(numbers.clients_mb),
+                          .request_timeout = seconds(numbers.http_seconds),
+                          .unread_timeout = seconds(numbers.unread_seconds),
+                          .idle_timeout = seconds(numbers.idle_seconds),
+                          .keepalive = keepalive,
+                          .tls = tls};
+  };
   return {.grpc = {.address = config.grpc.value_or(Address{}),
                    .connections_max = limits.grpc,
                    .held_bytes_max = bytes(numbers.clients_mb),
@@ -56,16 +69,13 @@ inline EdgeSettings edge_settings(const Config& config,
                    .patience = seconds(numbers.http_seconds),
                    .keepalive = keepalive,
                    .tls = tls},
-          .rest = {.address = config.rest.value_or(Address{}),
-                   .connections_max = limits.rest,
-                   .held_bytes_max = bytes(numbers.clients_mb),
-                   .request_timeout = seconds(numbers.http_seconds),
-                   .unread_timeout = seconds(numbers.unread_seconds),
-                   .idle_timeout = seconds(numbers.idle_seconds),
-                   .keepalive = keepalive,
-                   .tls = tls},
+          .rest = http_port(config.rest, limits.rest),
           .gateway = {.watch_bytes_max = bytes(numbers.clients_mb),
-                      .unread_timeout = seconds(numbers.unread_seconds)}};
+                      .unread_timeout = seconds(numbers.unread_seconds)},
+          .etcd = {.http = http_port(config.etcd, limits.etcd),
+                   .advertised = config.advertised_etcd,
+                   .calls_max = numbers.grpc_calls,
+                   .streams_max = numbers.grpc_streams}};
 }
 
 }  // namespace pawl::real

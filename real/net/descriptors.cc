@@ -22,12 +22,14 @@ ConnectionLimits connection_limits(std::size_t descriptors, ConnectionLimits wan
   const std::size_t left = descriptors > kReserved ? descriptors - kReserved : 0;
   const std::size_t http = std::min(wanted.http, kHttpReserved + left / 8);
   const std::size_t rest = std::min(wanted.rest, left / 4);
-  const std::size_t shared = left - rest - (std::max(http, kHttpReserved) - kHttpReserved);
+  const std::size_t etcd = std::min(wanted.etcd, left / 4);
+  const std::size_t shared = left - rest - etcd - (std::max(http, kHttpReserved) - kHttpReserved);
   // Each of gRPC's takes two, or four with TLS.
   return {.resp = std::clamp(shared / 4 * 3, kEachMin, wanted.resp),
           .grpc = std::clamp(shared / (uses_tls ? 16 : 8), kEachMin, wanted.grpc),
           .http = http,
-          .rest = std::max(rest, kEachMin)};
+          .rest = std::max(rest, kEachMin),
+          .etcd = std::max(etcd, kEachMin)};
 }
 
 }  // namespace

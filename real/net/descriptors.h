@@ -11,6 +11,7 @@ struct ConnectionLimits {
   std::size_t grpc = 0;
   std::size_t http = 0;
   std::size_t rest = 0;
+  std::size_t etcd = 0;
 };
 
 /// Raises the soft limit of open files to the hard one, and shares out what the node itself does not need, no

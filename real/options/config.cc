@@ -235,10 +235,19 @@ std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbe
   if (!rest) return std::unexpected(rest.error());
   config.rest = *std::move(rest);
 
+  auto etcd = parse_edge("etcd", given.has_etcd() ? given.etcd() : "off");
+  if (!etcd) return std::unexpected(etcd.error());
+  config.etcd = *std::move(etcd);
+
   if (given.has_advertise_grpc()) {
     auto advertised = parse_named("advertise-grpc", given.advertise_grpc());
     if (!advertised) return std::unexpected(advertised.error());
     config.advertised_grpc = *std::move(advertised);
+  }
+  if (given.has_advertise_etcd()) {
+    auto advertised = parse_named("advertise-etcd", given.advertise_etcd());
+    if (!advertised) return std::unexpected(advertised.error());
+    config.advertised_etcd = *std::move(advertised);
   }
   if (given.has_advertise_resp()) {
     auto advertised = parse_named("advertise-resp", given.advertise_resp());
@@ -300,12 +309,16 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
          "yes or no: whether INCR creates a missing sequence, as Redis does [yes]")
       ->check([](const std::string& word) { return std::string(word.empty() ? "use yes or no" : ""); });
   text("rest", "HOST:PORT for REST clients, or off [off]");
+  text("etcd", "HOST:PORT for etcd v3 clients (gRPC and JSON), or off [off]");
   text("http", "HOST:PORT for /livez, /readyz and /metrics (Prometheus), or off [off]");
   text("advertise-grpc",
        "gRPC HOST:PORT to advertise to clients [the --grpc address, with this member's host in place of a "
        "wildcard]");
   text("advertise-resp",
        "Redis HOST:PORT to advertise to clients [the --resp address, with this member's host in place of a "
+       "wildcard]");
+  text("advertise-etcd",
+       "etcd HOST:PORT to advertise to clients [the --etcd address, with this member's host in place of a "
        "wildcard]");
   texts("members", "1=HOST:PORT,2=HOST:PORT,...: initial members for bootstrapping a new cluster");
   texts("join",

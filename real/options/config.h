@@ -53,10 +53,12 @@ struct Config {
   std::optional<Address> resp;
   std::optional<Address> http;
   std::optional<Address> rest;
+  std::optional<Address> etcd;
   RespMode resp_mode = RespMode::Proxy;
   /// Where clients elsewhere find them, if it was said.
   std::optional<Address> advertised_grpc;
   std::optional<Address> advertised_resp;
+  std::optional<Address> advertised_etcd;
   /// Every member with the address under which the others reach it; this node among them. Empty if none were
   /// given.
   std::map<NodeId, Address> members;

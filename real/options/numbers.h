@@ -50,6 +50,7 @@ struct Numbers {
   std::uint32_t grpc_message_mb = 4;
   std::uint32_t grpc_memory_mb = 512;
   std::uint32_t rest_connections = 2000;
+  std::uint32_t etcd_connections = 4000;
   std::uint32_t http_connections = 64;
   std::uint32_t http_seconds = 10;
   bool operator==(const Numbers&) const = default;
@@ -159,6 +160,10 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"grpc-message-mb", &Numbers::grpc_message_mb, 4, 16, "maximum size of a gRPC request message"},
     {"grpc-memory-mb", &Numbers::grpc_memory_mb, 64, 65536,
      "memory limit for gRPC's buffers across all connections; above it gRPC closes connections"},
+    {"etcd-connections", &Numbers::etcd_connections, 16, 16000,
+     "maximum number of etcd connections, subject to the open file limit; at the limit the longest idle one "
+     "is closed",
+     Holds::AtOnce},
     {"rest-connections", &Numbers::rest_connections, 16, 16000,
      "maximum number of REST connections, subject to the open file limit; at the limit the longest idle one "
      "is closed",

@@ -33,7 +33,9 @@ FMT = ("fmt/",)
 COMMAND_LINE = ("CLI/",)
 JSON = ("nlohmann/",)
 TESTING = ("gtest/", "gmock/", "rapidcheck.h", "rapidcheck/")
-REAL_HEADERS = ("absl/", "boost/", "rocksdb/", "grpc/", "grpcpp/", "openssl/", "editline/", "spdlog/", "lua", "argon2")
+REAL_HEADERS = (
+    "absl/", "boost/", "rocksdb/", "grpc/", "grpcpp/", "openssl/", "editline/", "spdlog/", "lua", "argon2", "nghttp2/",
+)
 
 PROTOBUF_LIB = (r"protobuf::libprotobuf(-lite)?",)
 FMT_LIB = (r"fmt::fmt(-header-only)?",)

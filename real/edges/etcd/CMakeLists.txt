@@ -1,0 +1,27 @@
+# The etcd v3 API. This directory translates its calls into store operations; port/ carries them over the network.
+find_package(absl CONFIG REQUIRED)
+find_package(OpenSSL REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
+
+# Generated code is not held to our warnings.
+add_library(pawl_real_etcd_proto STATIC)
+foreach(name cluster election lock rpc)
+  set(generated ${CMAKE_CURRENT_BINARY_DIR}/proto/${name}.pb)
+  add_custom_command(
+    OUTPUT ${generated}.cc ${generated}.h
+    COMMAND protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --cpp_out=${CMAKE_BINARY_DIR}
+            ${CMAKE_CURRENT_SOURCE_DIR}/proto/${name}.proto
+    DEPENDS proto/${name}.proto)
+  target_sources(pawl_real_etcd_proto PRIVATE ${generated}.cc)
+endforeach()
+pawl_each_alone(pawl_real_etcd_proto)
+target_include_directories(pawl_real_etcd_proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
+target_link_libraries(pawl_real_etcd_proto PUBLIC protobuf::libprotobuf)
+
+pawl_library(pawl_real_etcd cluster.cc compare.cc concurrency.cc context.cc keys.cc kv.cc leases.cc logins.cc methods.cc
+             range.cc replay.cc service.cc status.cc txn.cc validation.cc watch_feed.cc watch_stream.cc
+             LIBS pawl_real_api pawl_real_etcd_proto absl::strings OpenSSL::Crypto fmt::fmt)
+pawl_library(pawl_real_etcd_port port/connection.cc port/exchange.cc port/grpc_call.cc port/http1.cc port/http2.cc
+             port/json_call.cc port/server.cc
+             LIBS pawl_real_etcd pawl_real_rest PkgConfig::nghttp2)

@@ -1,0 +1,38 @@
+#pragma once
+// The methods that the port serves.
+
+#include <string_view>
+
+#include "real/edges/etcd/status.h"
+#include "real/edges/etcd/task.h"
+
+namespace pawl::real::etcd {
+
+class Context;
+
+struct Method {
+  enum class Kind : std::uint8_t {
+    /// Unary, and needs no credentials.
+    Public,
+    Unary,
+    /// Unary, and may wait without limit.
+    Blocking,
+    Stream,
+    /// A stream that reports wrong credentials in its responses.
+    Watch,
+  };
+
+  std::string_view grpc_path;
+  /// Without the version prefix.
+  std::string_view json_path;
+  Task<Status> (*handler)(Context&);
+  Kind kind = Kind::Unary;
+
+  bool is_stream() const { return kind == Kind::Stream || kind == Kind::Watch; }
+};
+
+// Null if there is none.
+const Method* find_grpc_method(std::string_view path);
+const Method* find_json_method(std::string_view path);
+
+}  // namespace pawl::real::etcd

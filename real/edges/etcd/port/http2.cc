@@ -1,0 +1,280 @@
+#include "real/edges/etcd/port/http2.h"
+
+#include <nghttp2/nghttp2.h>
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <unordered_map>
+
+#include "core/base/check.h"
+#include "real/base/clock.h"
+#include "real/edges/etcd/port/grpc_call.h"
+#include "real/edges/etcd/port/json_call.h"
+
+namespace pawl::real::etcd {
+namespace {
+
+constexpr std::int32_t kStreamWindowBytes = 1 << 20;
+constexpr std::int32_t kConnectionWindowBytes = 8 << 20;
+constexpr std::size_t kHeaderBytesMax = 16U << 10U;
+/// Input pauses while the client leaves this many frames unread.
+constexpr std::size_t kQueuedFramesMax = 4096;
+
+std::string_view as_text(const std::uint8_t* bytes, std::size_t size) {
+  return {reinterpret_cast<const char*>(bytes), size};
+}
+
+/// nghttp2 copies the bytes when the frame is submitted, and does not change them.
+nghttp2_nv header_field(std::string_view name, std::string_view value) {
+  const auto bytes = [](std::string_view text) {
+    return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
+  };
+  return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+}
+
+void add_header(rest::HttpRequest& request, std::string_view name, std::string_view value) {
+  if (name == ":method") {
+    request.method = value;
+  } else if (name == ":path") {
+    request.path = rest::take_until(value, '?');
+  } else if (name != ":scheme" && name != "te" && name != "user-agent") {
+    request.headers.emplace(name == ":authority" ? "host" : name, value);
+  }
+}
+
+/// Browsers send Origin, and must pass the checks of the JSON gateway.
+bool is_grpc(const rest::HttpRequest& request) {
+  return request.method == "POST" &&
+         request.header("content-type").value_or("").starts_with(kGrpcContentType) &&
+         !request.header("origin");
+}
+
+class Http2Session final : public Session {
+ public:
+  explicit Http2Session(SessionContext context) : context_(std::move(context)) {
+    nghttp2_session_callbacks* callbacks = nullptr;
+    nghttp2_option* options = nullptr;
+    const bool is_allocated =
+        nghttp2_session_callbacks_new(&callbacks) == 0 && nghttp2_option_new(&options) == 0;
+    PAWL_CHECK(is_allocated);
+    nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, on_begin_headers);
+    nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
+    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
+    nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame_received);
+    nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, on_frame_sent);
+    nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_closed);
+    nghttp2_option_set_no_closed_streams(options, 1);
+    nghttp2_session_server_new2(&session_, callbacks, this, options);
+    PAWL_CHECK(session_ != nullptr);
+    nghttp2_option_del(options);
+    nghttp2_session_callbacks_del(callbacks);
+    const auto settings = std::to_array<nghttp2_settings_entry>({
+        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, context_.port.settings.streams_max},
+        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kStreamWindowBytes},
+    });
+    check(nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), settings.size()));
+    check(nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, kConnectionWindowBytes));
+  }
+  Http2Session(const Http2Session&) = delete;
+  Http2Session& operator=(const Http2Session&) = delete;
+
+  ~Http2Session() override {
+    for (const auto& [id, stream] : streams_) stream.exchange->close();
+    nghttp2_session_del(session_);
+  }
+
+  void receive(std::string_view bytes) override {
+    if (has_failed_) return;
+    check(nghttp2_session_mem_recv(session_, reinterpret_cast<const std::uint8_t*>(bytes.data()),
+                                   bytes.size()));
+    // By now the body has usually arrived too.
+    for (const std::int32_t id : std::exchange(arrived_, {})) {
+      const Stream* stream = find(id);
+      if (stream == nullptr) continue;
+      stream->exchange->incomplete_since = kNever;
+      (is_grpc(stream->exchange->request) ? serve_grpc : serve_json)(context_.port, stream->exchange);
+    }
+  }
+
+  std::string produce() override {
+    for (const std::int32_t id : std::exchange(woken_, {}))
+      if (Stream* stream = find(id); stream != nullptr && !has_failed_) respond(id, *stream);
+    std::string bytes;
+    while (!has_failed_ && bytes.size() < kWriteBytes) {
+      const std::uint8_t* data = nullptr;
+      const ssize_t size = nghttp2_session_mem_send(session_, &data);
+      check(size);
+      if (size <= 0) break;
+      bytes += as_text(data, static_cast<std::size_t>(size));
+    }
+    return bytes;
+  }
+
+  bool wants_input() const override {
+    return !has_failed_ &&
+           nghttp2_session_get_outbound_queue_size(session_) + woken_.size() < kQueuedFramesMax;
+  }
+  bool has_calls() const override { return !streams_.empty(); }
+  bool is_done() const override {
+    return has_failed_ ||
+           (nghttp2_session_want_read(session_) == 0 && nghttp2_session_want_write(session_) == 0);
+  }
+
+  void enforce_timeouts(Instant now) override {
+    for (const auto& [id, stream] : streams_) {
+      if (has_failed_ || !stream.exchange->is_stalled(now)) continue;
+      stream.exchange->close();
+      // etcd's client resumes its watches after this code.
+      check(nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_INTERNAL_ERROR));
+      context_.wake();
+    }
+  }
+
+  void retire() override {
+    if (has_failed_) return;
+    check(nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE,
+                                nghttp2_session_get_last_proc_stream_id(session_), NGHTTP2_NO_ERROR, nullptr,
+                                0));
+  }
+
+ private:
+  struct Stream {
+    explicit Stream(Budget& budget) : headers(budget) {}
+
+    std::shared_ptr<Exchange> exchange;
+    Reservation headers;
+    bool is_woken = false;
+    bool has_responded = false;
+  };
+
+  static Http2Session& self(void* pointer) { return *static_cast<Http2Session*>(pointer); }
+
+  static bool is_request(const nghttp2_frame& frame) {
+    return frame.hd.type == NGHTTP2_HEADERS && frame.headers.cat == NGHTTP2_HCAT_REQUEST;
+  }
+
+  static bool ends_stream(const nghttp2_frame& frame) {
+    return (frame.hd.type == NGHTTP2_HEADERS || frame.hd.type == NGHTTP2_DATA) &&
+           (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+  }
+
+  static int on_begin_headers(nghttp2_session*, const nghttp2_frame* frame, void* owner) {
+    if (is_request(*frame)) self(owner).open(frame->hd.stream_id);
+    return 0;
+  }
+
+  static int on_header(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
+                       std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
+                       std::uint8_t /*flags*/, void* owner) {
+    constexpr std::size_t kFieldOverhead = 96;
+    Stream* stream = self(owner).find(frame->hd.stream_id);
+    if (stream == nullptr || !is_request(*frame)) return 0;
+    stream->headers.add(kFieldOverhead + name_size + value_size);
+    if (stream->headers.bytes() > kHeaderBytesMax || !stream->headers.fits())
+      return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+    add_header(stream->exchange->request, as_text(name, name_size), as_text(value, value_size));
+    return 0;
+  }
+
+  static int on_data(nghttp2_session*, std::uint8_t /*flags*/, std::int32_t id, const std::uint8_t* data,
+                     std::size_t size, void* owner) {
+    if (const Stream* stream = self(owner).find(id))
+      stream->exchange->receive(std::string(as_text(data, size)));
+    return 0;
+  }
+
+  static int on_frame_received(nghttp2_session*, const nghttp2_frame* frame, void* owner) {
+    const Stream* stream = self(owner).find(frame->hd.stream_id);
+    if (stream == nullptr) return 0;
+    if (is_request(*frame)) self(owner).arrived_.push_back(frame->hd.stream_id);
+    if (ends_stream(*frame)) stream->exchange->end_input();
+    return 0;
+  }
+
+  /// After the response, the client need not send the rest of its request (RFC 9113, section 8.1).
+  static int on_frame_sent(nghttp2_session* session, const nghttp2_frame* frame, void* /*owner*/) {
+    if (!ends_stream(*frame) || nghttp2_session_get_stream_remote_close(session, frame->hd.stream_id) != 0)
+      return 0;
+    return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_NO_ERROR);
+  }
+
+  static int on_stream_closed(nghttp2_session*, std::int32_t id, std::uint32_t /*error*/, void* owner) {
+    if (const auto entry = self(owner).streams_.extract(id)) entry.mapped().exchange->close();
+    return 0;
+  }
+
+  static ssize_t read_body(nghttp2_session* session, std::int32_t id, std::uint8_t* buffer,
+                           std::size_t capacity, std::uint32_t* flags, nghttp2_data_source* source,
+                           void* /*owner*/) {
+    Exchange& exchange = *static_cast<Exchange*>(source->ptr);
+    const std::size_t size = std::min(capacity, exchange.output().size());
+    if (size == 0 && !exchange.is_finished()) return NGHTTP2_ERR_DEFERRED;
+    std::memcpy(buffer, exchange.output().data(), size);
+    exchange.consume_output(size);
+    if (exchange.is_finished() && exchange.output().empty()) {
+      *flags |= NGHTTP2_DATA_FLAG_EOF;
+      if (!exchange.trailers.empty()) {
+        *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
+        std::vector<nghttp2_nv> fields;
+        for (const auto& [name, value] : exchange.trailers) fields.push_back(header_field(name, value));
+        if (nghttp2_submit_trailer(session, id, fields.data(), fields.size()) != 0)
+          return NGHTTP2_ERR_CALLBACK_FAILURE;
+      }
+    }
+    return static_cast<ssize_t>(size);
+  }
+
+  void check(ssize_t result) { has_failed_ = has_failed_ || result < 0; }
+
+  Stream* find(std::int32_t id) {
+    const auto found = streams_.find(id);
+    return found == streams_.end() ? nullptr : &found->second;
+  }
+
+  void open(std::int32_t id) {
+    Stream& stream = streams_.try_emplace(id, context_.port.budget).first->second;
+    stream.exchange = std::make_shared<Exchange>(context_.port, [this, id] {
+      if (!std::exchange(streams_.at(id).is_woken, true)) woken_.push_back(id);
+      context_.wake();
+    });
+    stream.exchange->certificate_name = context_.certificate_name;
+    stream.exchange->incomplete_since = read_monotonic();
+  }
+
+  void respond(std::int32_t id, Stream& stream) {
+    stream.is_woken = false;
+    if (std::exchange(stream.has_responded, true)) {
+      // Fails harmlessly if the body was not deferred.
+      nghttp2_session_resume_data(session_, id);
+      return;
+    }
+    Exchange& exchange = *stream.exchange;
+    const std::string status = std::to_string(exchange.status);
+    std::vector fields{header_field(":status", status), header_field("content-type", exchange.content_type)};
+    if (exchange.content_type != kGrpcContentType)
+      fields.push_back(header_field("x-content-type-options", "nosniff"));
+    const bool has_body =
+        !(exchange.is_finished() && exchange.output().empty()) && exchange.request.method != "HEAD";
+    if (!has_body)
+      for (const auto& [name, value] : exchange.trailers) fields.push_back(header_field(name, value));
+    const nghttp2_data_provider body{.source = {.ptr = &exchange}, .read_callback = read_body};
+    check(nghttp2_submit_response(session_, id, fields.data(), fields.size(), has_body ? &body : nullptr));
+  }
+
+  SessionContext context_;
+  nghttp2_session* session_ = nullptr;
+  std::unordered_map<std::int32_t, Stream> streams_;
+  /// Streams with a new request, and streams with new output.
+  std::vector<std::int32_t> arrived_;
+  std::vector<std::int32_t> woken_;
+  bool has_failed_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Session> http2_session(SessionContext context) {
+  return std::make_unique<Http2Session>(std::move(context));
+}
+
+}  // namespace pawl::real::etcd

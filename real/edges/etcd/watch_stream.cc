@@ -1,0 +1,288 @@
+#include "real/edges/etcd/watch_stream.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "real/base/clock.h"
+#include "real/edges/etcd/logins.h"
+#include "real/edges/etcd/task_group.h"
+
+namespace pawl::real::etcd {
+namespace {
+
+constexpr std::int64_t kNoWatchId = -1;
+constexpr std::size_t kFragmentBytes = 1536U << 10U;
+constexpr std::size_t kWatchRequestsPerRead = 256;
+/// Just below the interval of the hub's empty batches.
+constexpr Duration kNotifyInterval = milliseconds(4500);
+constexpr KnownStatus kWatchOverflow{Code::Unavailable, "pawl: this node's watch buffers are full"};
+
+bool is_denial(const Status& status) {
+  return status == kPermissionDenied || status == kInvalidToken || status == kNoUser;
+}
+
+/// As Go prints a gRPC error. Clients compare this text.
+std::string cancel_reason(const Status& denial) {
+  const char* code = denial == kPermissionDenied ? "PermissionDenied" : "InvalidArgument";
+  return fmt::format("rpc error: code = {} desc = {}", denial == kInvalidToken ? "Unauthenticated" : code,
+                     denial.message);
+}
+
+pb::WatchResponse watch_response(std::int64_t id, std::uint64_t revision) {
+  pb::WatchResponse response;
+  response.set_watch_id(id);
+  set_revision(response, revision);
+  return response;
+}
+
+class WatchStream {
+ public:
+  explicit WatchStream(Context& context)
+      : context_(context), call_(*context.call), subscriber_(context.backend.feed, call_.changed()) {}
+
+  Task<Status> run() {
+    TaskGroup parts(context_.backend.loop);
+    parts.start(finish_on_error(read_requests()));
+    parts.start(finish_on_error(send_events()));
+    parts.start(poll_progress());
+    co_return co_await parts.join();
+  }
+
+ private:
+  struct Watch {
+    explicit Watch(Budget& budget) : memory(budget) {}
+
+    std::size_t base_bytes() const { return 1024 + 3 * (range.start.size() + range.end.size()); }
+
+    std::int64_t id = 0;
+    store::KeyRange range;
+    bool wants_puts = true;
+    bool wants_deletions = true;
+    bool wants_progress = false;
+    bool wants_fragments = false;
+    /// All events up to this revision are sent.
+    std::uint64_t complete = 0;
+    /// The start revision, if it was in the future. No progress is reported before it.
+    std::uint64_t future_start = 0;
+    /// Events that wait for the rest of their revision.
+    std::vector<store::Event> partial;
+    Reservation memory;
+    Instant sent_at;
+  };
+
+  Task<Status> finish_on_error(Task<Status> part) {
+    Status status = co_await std::move(part);
+    // Clients give up a watch after these two errors, and resume it after other UNAVAILABLE ones.
+    if (status == kNoLeader && !call_.metadata().requires_leader) status = kLeaderChanged;
+    if (status == kTooManyRequests) status = kWatchOverflow;
+    if (!status.ok()) call_.finish(status);
+    co_return status;
+  }
+
+  /// The watches go on after the last request.
+  Task<Status> read_requests() {
+    pb::WatchRequest next;
+    while (co_await call_.read(next)) {
+      std::vector<pb::WatchRequest> requests;
+      do {
+        requests.emplace_back().Swap(&next);
+      } while (requests.size() < kWatchRequestsPerRead && call_.try_read(next) == Call::Input::Ready);
+      store::SpaceReply space;
+      if (Status status = co_await context_.read_space(space); !status.ok()) co_return status;
+      const Status identity = co_await identify(context_);
+      if (!identity.ok() && !is_denial(identity)) co_return identity;
+      for (const pb::WatchRequest& request : requests) {
+        if (request.has_create_request()) create(request.create_request(), space, identity);
+        if (request.has_cancel_request())
+          cancel(watch_response(request.cancel_request().watch_id(), space.revision));
+        if (request.has_progress_request()) request_progress(space.revision);
+      }
+    }
+    co_return kOk;
+  }
+
+  /// Empty if the watch can be created.
+  std::string refusal(const pb::WatchCreateRequest& request, const store::KeyRange& range,
+                      const Status& identity) const {
+    if (!identity.ok()) return cancel_reason(identity);
+    if (!context_.permits(auth::Right::Read, range)) return cancel_reason(kPermissionDenied);
+    if (request.start_revision() < 0) return std::string(kCompacted.message);
+    if (!request.range_end().empty() && range.start == range.end) return "mvcc: watcher range is empty";
+    if (request.watch_id() != 0 && feed_ids_.contains(request.watch_id()))
+      return "mvcc: duplicate watch ID provided on the WatchStream";
+    return {};
+  }
+
+  void create(const pb::WatchCreateRequest& request, const store::SpaceReply& space, const Status& identity) {
+    const store::KeyRange range =
+        key_range(std::max(request.key(), std::string(1, '\0')), request.range_end());
+    pb::WatchResponse response = watch_response(kNoWatchId, space.revision);
+    response.set_created(true);
+    response.set_cancel_reason(refusal(request, range, identity));
+    response.set_canceled(!response.cancel_reason().empty());
+    if (response.canceled()) return context_.send(response);
+    if (const Budget& budget = context_.backend.budget; budget.used >= budget.limit && !watches_.empty())
+      return call_.finish(kWatchOverflow);
+
+    const std::uint64_t start = request.start_revision() == 0
+                                    ? space.revision + 1
+                                    : static_cast<std::uint64_t>(request.start_revision());
+    const client::WatchId feed_id = subscriber_.add(range, start, request.prev_kv());
+    Watch& watch = watches_.try_emplace(feed_id, context_.backend.budget).first->second;
+    watch.id = request.watch_id() != 0 ? request.watch_id() : take_free_id();
+    watch.range = range;
+    watch.wants_puts = std::ranges::count(request.filters(), pb::WatchCreateRequest::NOPUT) == 0;
+    watch.wants_deletions = std::ranges::count(request.filters(), pb::WatchCreateRequest::NODELETE) == 0;
+    watch.wants_progress = request.progress_notify();
+    watch.wants_fragments = request.fragment();
+    watch.complete = start - 1;
+    watch.future_start = start > space.revision + 1 ? start : 0;
+    watch.memory.set(watch.base_bytes());
+    feed_ids_.emplace(watch.id, feed_id);
+    response.set_watch_id(watch.id);
+    send(watch, response);
+  }
+
+  std::int64_t take_free_id() {
+    while (feed_ids_.contains(next_id_)) ++next_id_;
+    return next_id_++;
+  }
+
+  void cancel(pb::WatchResponse response) {
+    const auto entry = feed_ids_.extract(response.watch_id());
+    if (entry.empty()) return;
+    subscriber_.remove(entry.mapped());
+    watches_.erase(entry.mapped());
+    response.set_canceled(true);
+    context_.send(response);
+  }
+
+  Task<Status> send_events() {
+    while (call_.is_open()) {
+      Status identity;
+      if (!watches_.empty()) identity = co_await identify(context_);
+      if (!identity.ok() && !is_denial(identity)) co_return identity;
+      if (subscriber_.has_overflowed()) co_return kWatchOverflow;
+      while (!call_.is_congested()) {
+        std::optional<Delivery> delivery = subscriber_.take();
+        if (!delivery) break;
+        if (Status status = handle(*delivery, identity); !status.ok()) co_return status;
+      }
+      report_progress();
+      if (call_.is_open()) co_await call_.changed().wait();
+    }
+    co_return kOk;
+  }
+
+  Status handle(Delivery& delivery, const Status& identity) {
+    Watch& watch = watches_.at(delivery.batch.watcher);
+    const bool is_permitted = identity.ok() && context_.permits(auth::Right::Read, watch.range);
+    if (is_permitted && !delivery.error) return forward(watch, delivery.batch);
+    pb::WatchResponse response = watch_response(watch.id, 0);
+    if (!is_permitted) {
+      response.set_cancel_reason(cancel_reason(identity.ok() ? Status(kPermissionDenied) : identity));
+    } else if (delivery.error->code == ErrorCode::Compacted) {
+      response.set_compact_revision(as_signed(delivery.error->revision));
+    } else {
+      return status_of(*delivery.error);
+    }
+    cancel(std::move(response));
+    return kOk;
+  }
+
+  Status forward(Watch& watch, client::WatchBatch& batch) {
+    for (store::Event& event : batch.events)
+      if (event.deleted ? watch.wants_deletions : watch.wants_puts) watch.partial.push_back(std::move(event));
+    watch.complete = batch.complete_revision;
+    const auto rest = std::ranges::partition_point(
+        watch.partial, [&](const store::Event& event) { return event.entry->revision <= watch.complete; });
+    const bool is_progress_due = watch.wants_progress && watch.complete >= watch.future_start &&
+                                 read_monotonic() - watch.sent_at >= kNotifyInterval;
+    if (rest != watch.partial.begin() || is_progress_due) send_batch(watch, {watch.partial.begin(), rest});
+    watch.partial = std::vector(std::move_iterator(rest), std::move_iterator(watch.partial.end()));
+    watch.memory.set(watch.base_bytes());
+    for (const store::Event& event : watch.partial) watch.memory.add(sizeof event + encoded_size(event));
+    return watch.partial.empty() || watch.memory.fits() ? kOk : kWatchOverflow;
+  }
+
+  void send_batch(Watch& watch, std::span<const store::Event> events) {
+    pb::WatchResponse response = watch_response(watch.id, watch.complete);
+    std::size_t bytes = 0;
+    for (const store::Event& event : events) {
+      const std::size_t size = watch.wants_fragments ? encoded_size(event) : 0;
+      if (bytes > 0 && bytes + size > kFragmentBytes) {
+        response.set_fragment(true);
+        send(watch, response);
+        response = watch_response(watch.id, watch.complete);
+        bytes = 0;
+      }
+      bytes += size;
+      pb::Event& added = *response.add_events();
+      added.set_type(event.deleted ? pb::Event::DELETE : pb::Event::PUT);
+      *added.mutable_kv() = key_value(*event.entry);
+      if (event.previous) *added.mutable_prev_kv() = key_value(*event.previous);
+    }
+    send(watch, response);
+  }
+
+  void send(Watch& watch, pb::WatchResponse& response) {
+    watch.sent_at = read_monotonic();
+    newest_sent_ = std::max(newest_sent_, revision_of(response));
+    context_.send(response);
+  }
+
+  void request_progress(std::uint64_t revision) {
+    if (progress_requests_.size() == kWatchRequestsPerRead) progress_requests_.pop_back();
+    progress_requests_.push_back(revision);
+    report_progress();
+    call_.changed().notify();
+  }
+
+  /// Clients resume every watch after the reported revision, so no watch may be behind it or ahead of it.
+  void report_progress() {
+    for (; !progress_requests_.empty(); progress_requests_.pop_front()) {
+      const std::uint64_t revision = std::max(progress_requests_.front(), newest_sent_);
+      if (std::ranges::any_of(watches_, [&](const auto& it) { return it.second.complete < revision; }))
+        return;
+      pb::WatchResponse response = watch_response(kNoWatchId, revision);
+      context_.send(response);
+    }
+  }
+
+  /// The hub does not announce revisions without matching events, so it is asked until it has caught up.
+  Task<Status> poll_progress() {
+    Duration delay;
+    while (call_.is_open()) {
+      report_progress();
+      if (progress_requests_.empty()) {
+        delay = {};
+        co_await call_.changed().wait();
+      } else {
+        subscriber_.request_progress();
+        delay = std::min(delay + milliseconds(1), milliseconds(20));
+        co_await Sleep(context_.backend.loop, delay);
+      }
+    }
+    co_return kOk;
+  }
+
+  Context& context_;
+  Call& call_;
+  Subscriber subscriber_;
+  std::map<client::WatchId, Watch> watches_;
+  std::map<std::int64_t, client::WatchId> feed_ids_;
+  std::int64_t next_id_ = 0;
+  std::uint64_t newest_sent_ = 0;
+  /// The revision at which each unanswered request arrived.
+  std::deque<std::uint64_t> progress_requests_;
+};
+
+}  // namespace
+
+Task<Status> serve_watches(Context& context) {
+  WatchStream stream(context);
+  co_return co_await stream.run();
+}
+
+}  // namespace pawl::real::etcd
