@@ -18,6 +18,10 @@ tls:
   # A secret with ca.crt, tls.crt and tls.key. Empty disables TLS.
   secretName: ""
 
+etcd:
+  # Serves the etcd v3 API on port 2379.
+  enabled: false
+
 storage:
   size: 10Gi
   # Empty selects the default storage class.

@@ -24,3 +24,6 @@ spec:
     - {name: grpc, port: 7420}
     - {name: resp, port: 7422}
     - {name: rest, port: 7424}
+    {{- if (.Values.etcd).enabled }}
+    - {name: etcd, port: 2379}
+    {{- end }}

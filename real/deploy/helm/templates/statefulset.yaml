@@ -67,6 +67,9 @@ spec:
             - --resp=0.0.0.0:7422
             - --http=0.0.0.0:7423
             - --rest=0.0.0.0:7424
+            {{- if (.Values.etcd).enabled }}
+            - --etcd=0.0.0.0:2379
+            {{- end }}
             {{- if .Values.tls.secretName }}
             - --tls-ca=/etc/pawl/tls/ca.crt
             - --tls-cert=/etc/pawl/tls/tls.crt
@@ -90,6 +93,9 @@ spec:
             - {name: resp, containerPort: 7422}
             - {name: http, containerPort: 7423}
             - {name: rest, containerPort: 7424}
+            {{- if (.Values.etcd).enabled }}
+            - {name: etcd, containerPort: 2379}
+            {{- end }}
           # /livez needs no quorum, and responds while the node loads its data.
           livenessProbe:
             httpGet: {path: /livez, port: 7423, scheme: {{ $scheme }}}
