@@ -39,7 +39,7 @@ foreach(test disk_damage_test single_node_test redis_commands_test connections_t
   add_dependencies(${test} pawld)
 endforeach()
 
-foreach(part grpc cli clients data_directory)
+foreach(part grpc cli clients data_directory etcd)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${part}/CMakeLists.txt)
     add_subdirectory(${part})
   endif()

@@ -1,0 +1,13 @@
+# The etcd API. tests/real/clients finds the interpreter that has gRPC.
+function(etcd_test name labels program)
+  add_test(NAME etcd_${name}
+           COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${program} ${CMAKE_BINARY_DIR}/bin ${ARGN})
+  set_tests_properties(etcd_${name} PROPERTIES LABELS "${labels}" TIMEOUT 600)
+endfunction()
+
+etcd_test(differential_test real differential_test.py)
+etcd_test(services_test real services_test.py Quick)
+etcd_test(security_test real security_test.py)
+etcd_test(differential_campaign "real;campaign" differential_test.py --seed 2 --seeds 10 --steps 1500 --nodes 3)
+etcd_test(faults_test "real;campaign" services_test.py Faults)
+etcd_test(migration_test "real;campaign" migration_test.py)
