@@ -15,3 +15,7 @@ store_campaign(partitions "real;campaign" --rounds 16 --faults partition kill pa
 add_test(NAME stream_campaign
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/streams.py --bin ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(stream_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 900)
+
+add_test(NAME kube_campaign
+         COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/kube.py --bin ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(kube_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 900 SKIP_RETURN_CODE 77)
