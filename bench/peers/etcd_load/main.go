@@ -1,0 +1,162 @@
+// Load for bench/etcd, through etcd's Go client. Prints one JSON object, and exits with 1 on a wrong result.
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"log"
+	"math/rand"
+	"os"
+	"sort"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"go.etcd.io/etcd/clientv3"
+)
+
+const (
+	keysPerClient = 16
+	warmUp        = 300 * time.Millisecond
+)
+
+var value = strings.Repeat("v", 256)
+
+func check(err error) {
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
+func milliseconds(duration time.Duration) float64 { return duration.Seconds() * 1000 }
+
+// A key belongs to one client, which therefore knows its revision.
+type key struct {
+	name     string
+	revision int64
+}
+
+type operation func(context.Context, clientv3.KV, *key)
+
+func put(ctx context.Context, kv clientv3.KV, k *key) {
+	response, err := kv.Put(ctx, k.name, value)
+	check(err)
+	k.revision = response.Header.Revision
+}
+
+func get(ctx context.Context, kv clientv3.KV, k *key) {
+	response, err := kv.Get(ctx, k.name)
+	check(err)
+	if len(response.Kvs) != 1 || response.Kvs[0].ModRevision != k.revision {
+		log.Fatalf("%s: expected revision %d, read %v", k.name, k.revision, response.Kvs)
+	}
+}
+
+func compareAndSwap(ctx context.Context, kv clientv3.KV, k *key) {
+	response, err := kv.Txn(ctx).If(clientv3.Compare(clientv3.ModRevision(k.name), "=", k.revision)).
+		Then(clientv3.OpPut(k.name, value)).Else(clientv3.OpGet(k.name)).Commit()
+	check(err)
+	if !response.Succeeded {
+		log.Fatalf("%s is no longer at revision %d", k.name, k.revision)
+	}
+	k.revision = response.Header.Revision
+}
+
+func inParallel(count int, work func(int)) {
+	var group sync.WaitGroup
+	group.Add(count)
+	for i := 0; i < count; i++ {
+		go func(i int) {
+			defer group.Done()
+			work(i)
+		}(i)
+	}
+	group.Wait()
+}
+
+func throughput(kv clientv3.KV, run operation, clients int, length time.Duration) map[string]float64 {
+	ctx := context.Background()
+	keys := make([][keysPerClient]key, clients)
+	inParallel(clients, func(client int) {
+		for i := range keys[client] {
+			keys[client][i].name = fmt.Sprintf("/bench/%d/%d", client, i)
+			put(ctx, kv, &keys[client][i])
+		}
+	})
+	latencies := make([][]float64, clients)
+	start := time.Now().Add(warmUp)
+	inParallel(clients, func(client int) {
+		for sent := time.Now(); sent.Sub(start) < length; sent = time.Now() {
+			run(ctx, kv, &keys[client][rand.Intn(keysPerClient)])
+			if now := time.Now(); now.After(start) {
+				latencies[client] = append(latencies[client], milliseconds(now.Sub(sent)))
+			}
+		}
+	})
+	elapsed := time.Since(start)
+	var all []float64
+	for _, some := range latencies {
+		all = append(all, some...)
+	}
+	sort.Float64s(all)
+	return map[string]float64{
+		"per_second": float64(len(all)) / elapsed.Seconds(), "p50_ms": all[len(all)/2], "p99_ms": all[len(all)*99/100]}
+}
+
+// The loop is open, so a put that is lost with the leader does not add a client timeout to the pause.
+func pause(kv clientv3.KV, leader int) map[string]float64 {
+	const putsOnEachSide = 100
+	acknowledged := make(chan time.Time, 1<<16)
+	go func() {
+		for range time.Tick(2 * time.Millisecond) {
+			go func() {
+				sent := time.Now()
+				if _, err := kv.Put(context.Background(), "/bench/pause", value); err == nil {
+					acknowledged <- sent
+				}
+			}()
+		}
+	}()
+	for i := 0; i < putsOnEachSide; i++ {
+		<-acknowledged
+	}
+	last := time.Now()
+	check(syscall.Kill(leader, syscall.SIGKILL))
+	killed := time.Now()
+	var longest time.Duration
+	for count := 0; count < putsOnEachSide; last = time.Now() {
+		if (<-acknowledged).After(killed) {
+			count++
+		}
+		if gap := time.Since(last); gap > longest {
+			longest = gap
+		}
+	}
+	return map[string]float64{"pause_ms": milliseconds(longest)}
+}
+
+func main() {
+	endpoints := flag.String("endpoints", "", "comma-separated HOST:PORT")
+	workload := flag.String("workload", "", "put, range, cas or pause")
+	clients := flag.Int("clients", 64, "requests in flight")
+	length := flag.Duration("length", 2*time.Second, "length of the measurement")
+	leader := flag.Int("kill", 0, "process ID of the leader, which the pause workload kills")
+	flag.Parse()
+	run, closedLoop := map[string]operation{"put": put, "range": get, "cas": compareAndSwap}[*workload]
+	if *endpoints == "" || *clients < 1 || *length <= 0 || !(closedLoop || *workload == "pause" && *leader > 1) {
+		flag.Usage()
+		os.Exit(2)
+	}
+	time.AfterFunc(*length+30*time.Second, func() { log.Fatal("the cluster does not respond") })
+	client, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(*endpoints, ",")})
+	check(err)
+	output := json.NewEncoder(os.Stdout)
+	if closedLoop {
+		check(output.Encode(throughput(client, run, *clients, *length)))
+	} else {
+		check(output.Encode(pause(client, *leader)))
+	}
+}
