@@ -23,6 +23,8 @@ struct Backend {
   Address advertised;
   bool uses_tls = false;
   WatchFeed feed{loop, gateway};
+  /// For the watches themselves, and their incomplete revisions.
+  Budget watch_budget{};
   RandomChoices choices{};
   /// The fields of a response header other than the revision.
   pb::ResponseHeader header{};

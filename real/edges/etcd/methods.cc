@@ -21,7 +21,14 @@ Task<Status> serve_unary(Context& context, Task<Status> (*handler)(Context&, con
   if (!has_request) co_return kNoRequest;
   Response response;
   const Status status = co_await handler(context, request, response);
-  if (status.ok()) context.send(response);
+  if (!status.ok()) co_return status;
+  // Large reads were refused long before this, but the size of a write's response is known only afterwards.
+  if (const Budget& budget = context.backend.budget;
+      budget.used - context.memory.bytes() >= 2 * budget.limit) {
+    context.memory.set(response.ByteSizeLong());
+    if (!context.memory.fits()) co_return kTimedOut;
+  }
+  context.send(response);
   co_return status;
 }
 

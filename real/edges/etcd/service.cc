@@ -30,7 +30,7 @@ class StoreService final : public Service {
 
   void change(const Settings& settings) override {
     calls_max_ = settings.calls_max;
-    backend_.budget.limit = settings.http.held_bytes_max;
+    backend_.budget.limit = backend_.watch_budget.limit = settings.http.held_bytes_max;
     backend_.feed.set_options(
         {.total_bytes = settings.http.held_bytes_max, .unread_timeout = settings.http.unread_timeout});
   }

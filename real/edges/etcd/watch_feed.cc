@@ -73,12 +73,15 @@ void Subscriber::deliver(Delivery delivery) {
 }
 
 std::optional<Delivery> Subscriber::take() {
+  if (taken_) {
+    feed_.hub_.acknowledge(*std::exchange(taken_, std::nullopt));
+    feed_.schedule_flush();
+  }
   while (!deliveries_.empty()) {
     Delivery delivery = std::move(deliveries_.front());
     deliveries_.pop_front();
     if (!ids_.contains(delivery.batch.watcher)) continue;
-    feed_.hub_.acknowledge(delivery.batch.watcher);
-    feed_.schedule_flush();
+    taken_ = delivery.batch.watcher;
     return delivery;
   }
   return std::nullopt;

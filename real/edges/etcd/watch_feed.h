@@ -55,6 +55,7 @@ class Subscriber {
   void remove(client::WatchId id);
   /// Every watch gets a batch, even an empty one.
   void request_progress();
+  /// A batch counts against the hub's memory until the next take(), so call it once the batch is sent.
   std::optional<Delivery> take();
   /// The hub dropped a watch because its batch was not taken.
   bool has_overflowed() const { return has_overflowed_; }
@@ -68,6 +69,7 @@ class Subscriber {
   Signal& delivered_;
   std::set<client::WatchId> ids_;
   std::deque<Delivery> deliveries_;
+  std::optional<client::WatchId> taken_;
   bool has_overflowed_ = false;
 };
 

@@ -36,6 +36,17 @@ pb::WatchResponse watch_response(std::int64_t id, std::uint64_t revision) {
   return response;
 }
 
+/// If a transaction changes a key twice, etcd reports the value before the transaction both times.
+void hide_intermediate_values(std::vector<store::Event>& events) {
+  const auto revision = [](const store::Event& event) { return event.entry->revision; };
+  if (std::ranges::adjacent_find(events, {}, revision) == events.end()) return;
+  std::map<std::pair<std::uint64_t, std::string_view>, const store::Event*> first_changes;
+  for (store::Event& event : events) {
+    const auto [first, is_first] = first_changes.try_emplace({revision(event), event.entry->key}, &event);
+    if (!is_first && event.previous) event.previous = first->second->previous;
+  }
+}
+
 class WatchStream {
  public:
   explicit WatchStream(Context& context)
@@ -53,6 +64,7 @@ class WatchStream {
   struct Watch {
     explicit Watch(Budget& budget) : memory(budget) {}
 
+    /// An estimate that includes the state in the hub.
     std::size_t base_bytes() const { return 1024 + 3 * (range.start.size() + range.end.size()); }
 
     std::int64_t id = 0;
@@ -122,14 +134,15 @@ class WatchStream {
     response.set_cancel_reason(refusal(request, range, identity));
     response.set_canceled(!response.cancel_reason().empty());
     if (response.canceled()) return context_.send(response);
-    if (const Budget& budget = context_.backend.budget; budget.used >= budget.limit && !watches_.empty())
+    if (const Budget& budget = context_.backend.watch_budget;
+        budget.used >= budget.limit && !watches_.empty())
       return call_.finish(kWatchOverflow);
 
     const std::uint64_t start = request.start_revision() == 0
                                     ? space.revision + 1
                                     : static_cast<std::uint64_t>(request.start_revision());
     const client::WatchId feed_id = subscriber_.add(range, start, request.prev_kv());
-    Watch& watch = watches_.try_emplace(feed_id, context_.backend.budget).first->second;
+    Watch& watch = watches_.try_emplace(feed_id, context_.backend.watch_budget).first->second;
     watch.id = request.watch_id() != 0 ? request.watch_id() : take_free_id();
     watch.range = range;
     watch.wants_puts = std::ranges::count(request.filters(), pb::WatchCreateRequest::NOPUT) == 0;
@@ -192,15 +205,20 @@ class WatchStream {
   }
 
   Status forward(Watch& watch, client::WatchBatch& batch) {
-    for (store::Event& event : batch.events)
-      if (event.deleted ? watch.wants_deletions : watch.wants_puts) watch.partial.push_back(std::move(event));
+    std::vector<store::Event> events = std::move(watch.partial);
+    std::ranges::move(batch.events, std::back_inserter(events));
     watch.complete = batch.complete_revision;
     const auto rest = std::ranges::partition_point(
-        watch.partial, [&](const store::Event& event) { return event.entry->revision <= watch.complete; });
+        events, [&](const store::Event& event) { return event.entry->revision <= watch.complete; });
+    watch.partial = std::vector(std::move_iterator(rest), std::move_iterator(events.end()));
+    events.erase(rest, events.end());
+    hide_intermediate_values(events);
+    std::erase_if(events, [&](const store::Event& it) {
+      return !(it.deleted ? watch.wants_deletions : watch.wants_puts);
+    });
     const bool is_progress_due = watch.wants_progress && watch.complete >= watch.future_start &&
                                  read_monotonic() - watch.sent_at >= kNotifyInterval;
-    if (rest != watch.partial.begin() || is_progress_due) send_batch(watch, {watch.partial.begin(), rest});
-    watch.partial = std::vector(std::move_iterator(rest), std::move_iterator(watch.partial.end()));
+    if (!events.empty() || is_progress_due) send_batch(watch, events);
     watch.memory.set(watch.base_bytes());
     for (const store::Event& event : watch.partial) watch.memory.add(sizeof event + encoded_size(event));
     return watch.partial.empty() || watch.memory.fits() ? kOk : kWatchOverflow;

@@ -10,6 +10,12 @@
 namespace pawl::real::etcd {
 namespace {
 
+constexpr KnownStatus kNoRoute{Code::NotFound, "Not Found"};
+
+bool is_administrative(std::string_view route) {
+  return route.starts_with("auth/") || route.starts_with("cluster/") || route.starts_with("maintenance/");
+}
+
 std::pair<unsigned, std::string_view> http_status_of(Code code) {
   switch (code) {
     case Code::InvalidArgument:
@@ -153,7 +159,7 @@ void serve_json(PortState& port, const std::shared_ptr<Exchange>& exchange) {
   const std::string_view path = request.path;
   const bool is_page = path == "/version" || path == "/health";
   if (!is_page && !path.starts_with("/v3/") && !path.starts_with("/v3beta/"))
-    return refuse_json(*exchange, 404, {Code::NotFound, "Not Found"});
+    return refuse_json(*exchange, 404, kNoRoute);
   if (is_page ? request.method != "GET" && request.method != "HEAD" : request.method != "POST")
     return refuse_json(*exchange, 405, {Code::Unimplemented, "Method Not Allowed"});
   if (path == "/health") return serve_health(port, exchange);
@@ -161,8 +167,10 @@ void serve_json(PortState& port, const std::shared_ptr<Exchange>& exchange) {
     return respond_json(
         *exchange, 200,
         fmt::format(R"({{"etcdserver":"{}","etcdcluster":"{}"}})", kServerVersion, kClusterVersion));
-  const Method* method = find_json_method(path.substr(path.find('/', 1) + 1));
-  if (method == nullptr) return refuse_json(*exchange, 501, kUnimplemented);
+  const std::string_view route = path.substr(path.find('/', 1) + 1);
+  const Method* method = find_json_method(route);
+  if (method == nullptr && is_administrative(route)) return refuse_json(*exchange, 501, kUnimplemented);
+  if (method == nullptr) return refuse_json(*exchange, 404, kNoRoute);
   port.service->serve(*method, std::make_unique<JsonCall>(port, exchange, method->is_stream()));
 }
 
