@@ -1,0 +1,141 @@
+"""What has no counterpart in etcd: internal retries, long leases, memory limits and shutdown."""
+
+import contextlib
+import json
+import pathlib
+import signal
+import socket
+import tempfile
+import time
+import unittest
+
+from etcd_client import EVERYTHING, Gateway, Grpc, Refused, campaign, etcd, prefix
+from etcd_fixture import BIN, EtcdTest
+
+MEGABYTE = bytes(1_000_000)
+
+
+class WithFlags(EtcdTest):
+    def start(self, flags="", count=1):
+        """Connects to a follower, if there is one."""
+        directory = self.enterContext(tempfile.TemporaryDirectory(prefix="pawl-etcd-"))
+        self.servers = etcd.Pawl(pathlib.Path(directory), count, BIN)
+        self.addCleanup(self.servers.cluster.kill)
+        for member, node in enumerate(self.servers.cluster.nodes):
+            node.command += flags.split()
+            self.servers.start(member)
+        self.servers.wait_until_serving()
+        self.address = self.servers.addresses[self.servers.leader() - 1]
+        self.grpc, self.gateway = (self.enterContext(client(self.address)) for client in (Grpc, Gateway))
+
+
+class OneNode(WithFlags):
+    def pawl(self, *words):
+        done = self.servers.cluster.ask(*words)
+        self.assertEqual(done.returncode, 0, done)
+        return json.loads(done.stdout)
+
+    def connect(self):
+        host, port = self.address.split(":")
+        return self.enterContext(socket.create_connection((host, int(port)), timeout=30))
+
+    def test_long_lease_is_extended_to_its_timer(self):
+        self.start()
+        # A lease of two days whose lock has a minute left, and the timer of a lease that is gone.
+        lock = f"etcd/{1:016x}"
+        token = self.pawl("lock", lock, "60000", "--owner", "172800 ")["token"]
+        for timer in token, 999:
+            self.pawl("set", f"timers/{timer}", lock, "--space", "etcd.meta", "--ttl", "2h")
+        self.servers.kill(0)
+        self.servers.start(0)
+        self.servers.wait_until_serving()
+        campaign.wait_for(lambda: 7_000_000 < int(self.pawl("get-lock", lock)["lease_ms"]) <= 7_200_000,
+                          "the lock was not extended", 10)
+        campaign.wait_for(lambda: self.servers.cluster.ask("get", "timers/999", "--space", "etcd.meta").returncode,
+                          "the unused timer was not deleted", 10)
+        self.assertAlmostEqual(self.gateway.LeaseTimeToLive(ID=1).TTL, 7200, delta=100)
+        self.gateway.LeaseKeepAlive(ID=1)
+        self.assertAlmostEqual(self.gateway.LeaseTimeToLive(ID=1).TTL, 172800, delta=100)
+
+    def test_compaction_frees_a_full_quota(self):
+        self.start("--quota-mb 3")
+        revisions = [self.grpc.Put(key=b"k", value=MEGABYTE).header.revision for _ in range(3)]
+        self.refused("RESOURCE_EXHAUSTED", "etcdserver: mvcc: database space exceeded",
+                     self.grpc.Put, key=b"k", value=MEGABYTE)
+        self.assertEqual(self.grpc.Range(key=b"k", revision=revisions[0]).count, 1)
+        self.grpc.Compact(revision=self.grpc.DeleteRange(key=b"k").header.revision)
+        self.grpc.Put(key=b"k", value=MEGABYTE)
+
+    def test_slow_watcher_misses_nothing(self):
+        self.start()
+        watches = [self.watch(client, key=b"k") for client in (self.grpc, self.gateway)]
+        revisions = [self.grpc.Put(key=b"k", value=MEGABYTE).header.revision for _ in range(20)]
+        for watch in watches:
+            seen = []
+            while len(seen) < len(revisions):
+                seen += [event.kv.mod_revision for event in watch.read().events]
+            self.assertEqual(seen, revisions)
+
+    def test_client_that_does_not_read_is_dropped(self):
+        def can_read():
+            with contextlib.suppress(Refused):
+                return self.grpc.Range(key=b"0").count
+
+        self.start("--clients-mb 4")
+        for i in range(16):
+            self.grpc.Put(key=b"%d" % i, value=MEGABYTE)
+        stalled = self.gateway.open("Range", **EVERYTHING).connection.getresponse()
+        self.assertEqual(stalled.status, 200)
+        self.refused("RESOURCE_EXHAUSTED", "etcdserver: too many requests", self.grpc.Range, key=b"0")
+        self.grpc.Put(key=b"small")
+        campaign.wait_for(can_read, "the buffers stayed full", 20)
+
+    def test_pipelined_and_incomplete_requests(self):
+        self.start("--http-seconds 1")
+        connection = self.connect()
+        put = b'POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 14\r\n\r\n{"key":"YQ=="}'
+        connection.sendall(put * 2 + put.replace(b"Host", b"Origin: null\r\nHost") + put[:-1])
+        with connection.makefile("rb") as responses:
+            statuses = [int(text[:3]) for text in responses.read().split(b"HTTP/1.1 ")[1:]]
+        self.assertEqual(statuses, [200, 200, 403, 408])
+        self.assertEqual(self.grpc.Range(key=b"a").kvs[0].version, 2)
+
+    def test_shutdown_ends_streams_and_waiters(self):
+        self.start()
+        self.grpc.Lock(name=b"lock")
+        calls = [call for client in (self.grpc, self.gateway)
+                 for call in (self.watch(client, key=b"k"), client.open("Lock", name=b"lock"))]
+        campaign.wait_for(lambda: self.grpc.Range(**prefix(b"lock/")).count == 3, "the waiters did not queue")
+        self.connect()
+        self.servers.processes[0].terminate()
+        for call in calls:
+            self.refused("UNAVAILABLE", "etcdserver: server stopped", call.read)
+        self.assertEqual(self.servers.processes[0].wait(30), 0)
+
+
+class Retries(WithFlags):
+    def test_retried_writes_apply_once_and_keep_their_responses(self):
+        self.start("--groups 1 --election-ms 3000 --forward-ms 1000", 3)
+        # Too large for the store to remember with the idempotency key.
+        old = bytes(5000)
+        before = max(self.grpc.Put(key=key, value=old).header.revision for key in (b"a", b"b", b"c"))
+        leader = self.servers.processes[self.servers.leader()]
+        leader.send_signal(signal.SIGSTOP)
+        calls = [self.grpc.open("Put", key=b"a", prev_kv=True), self.grpc.open("DeleteRange", key=b"b", prev_kv=True),
+                 self.grpc.open("Txn", compare=[{"key": b"c"}],
+                                failure=[{"request_put": {"key": b"c", "value": b"new", "prev_kv": True}},
+                                         {"request_range": {"key": b"c"}}])]
+        # The first attempts time out, and are applied when the leader continues.
+        time.sleep(1.5)
+        leader.send_signal(signal.SIGCONT)
+        put, deletion, txn = responses = [call.read() for call in calls]
+        self.assertCountEqual([response.header.revision - before for response in responses], [1, 2, 3])
+        previous = put.prev_kv, *deletion.prev_kvs, txn.responses[0].response_put.prev_kv
+        self.assertEqual([(kv.version, kv.value) for kv in previous], [(1, old)] * 3)
+        stored = self.grpc.Range(key=b"c")
+        self.assertEqual((txn.succeeded, txn.responses[1].response_range.kvs), (False, stored.kvs))
+        self.assertEqual(stored.header.revision, before + 3)
+
+
+if __name__ == "__main__":
+    unittest.main()
