@@ -115,8 +115,8 @@ class Grpc(Client):
 
 
 class GatewayCall:
-    def __init__(self, connection, method):
-        self.connection, self.method, self.response = connection, method, None
+    def __init__(self, connection, method, idle):
+        self.connection, self.method, self.idle, self.response = connection, method, idle, None
 
     def read_json(self):
         self.response = self.response or self.connection.getresponse()
@@ -130,9 +130,13 @@ class GatewayCall:
         return json_format.ParseDict(self.read_json(), self.method.response(), ignore_unknown_fields=True)
 
     def close(self):
-        if self.response:
-            self.response.close()
-        self.connection.close()
+        connection, self.connection = self.connection, None
+        if connection and self.response and self.response.isclosed():
+            self.idle.put(connection)
+        elif connection:
+            if self.response:
+                self.response.close()
+            connection.close()
 
 
 class Gateway(Client):
@@ -141,21 +145,28 @@ class Gateway(Client):
         self.address = address
         self.headers = {"Authorization": token} if token else {}
         self.tls = certificates and certificates.context(identity)
+        self.idle = queue.SimpleQueue()
 
-    def send(self, verb, path, body=None):
+    def connect(self):
+        with contextlib.suppress(queue.Empty):
+            return self.idle.get_nowait()
         connection = (http.client.HTTPSConnection(self.address, timeout=TIMEOUT_S, context=self.tls) if self.tls
                       else http.client.HTTPConnection(self.address, timeout=TIMEOUT_S))
         self.callback(connection.close)
+        return connection
+
+    def send(self, verb, path, body=None):
+        connection = self.connect()
         connection.request(verb, path, body, self.headers)
         return connection
 
     def open(self, name, /, **fields):
         method = METHODS[name]
         body = json.dumps(to_json(method.request(**fields))).encode()
-        call = GatewayCall(self.send("POST", method.route, body), method)
+        call = GatewayCall(self.send("POST", method.route, body), method, self.idle)
         self.callback(call.close)
         return call
 
     def raw(self, verb, path, body=None):
-        with self.send(verb, path, body).getresponse() as response:
+        with contextlib.closing(self.send(verb, path, body)) as connection, connection.getresponse() as response:
             return response.status, response.read()

@@ -21,9 +21,9 @@ class OnThreeNodes(EtcdTest):
     @classmethod
     def setUpClass(cls):
         cls.servers = cls.enterClassContext(etcd.running(BIN, 3))
+        cls.leader = cls.servers.leader()
 
     def setUp(self):
-        self.leader = self.servers.leader()
         self.grpc = self.enterContext(Grpc(self.servers.addresses[self.leader - 1]))
         self.gateway = self.enterContext(Gateway(self.servers.addresses[self.leader - 2]))
         self.clients = [self.grpc, self.gateway]
@@ -296,6 +296,10 @@ class Quick(OnThreeNodes):
 
 
 class Faults(OnThreeNodes):
+    def setUp(self):
+        self.leader = self.servers.leader()
+        super().setUp()
+
     def restart(self, *members):
         for member in members:
             self.servers.start(member)
