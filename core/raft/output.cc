@@ -86,7 +86,8 @@ LogIndex Raft::shared_by_all(LogIndex needless_here) const {
 LogIndex Raft::held_by_newcomers() const {
   LogIndex least = everywhere_;
   for (const Progress& follower : followers())
-    if (follower.mode() != Progress::Mode::Probe) least = std::min(least, follower.match());
+    if (follower.mode() != Progress::Mode::Probe || follower.spared_until)
+      least = std::min(least, follower.match());
   return least;
 }
 

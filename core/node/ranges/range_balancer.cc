@@ -61,10 +61,17 @@ std::optional<RangeBalancer::Job> RangeBalancer::next_split(const store::KeyTabl
     if (split.group == group_.value) split.group.reset();
     return Job{space, machine::Request{{}, store::operation({std::move(split)})}};
   }
-  // Measuring visits every key, so it waits for substantial growth.
+  // Measuring visits every key, so it waits for substantial growth. Deletions in one range can hide the
+  // growth of another, so it is also repeated at an interval in proportion to its cost.
+  constexpr std::uint64_t kTicksMin = 100;
+  constexpr std::uint64_t kKeysPerTick = 100;
   const std::uint64_t bytes = keys.space(space).payload_bytes();
-  if (bytes <= std::max(options.range_bytes, progress.measured_bytes + options.range_bytes / 8))
-    return std::nullopt;
+  if (bytes <= options.range_bytes) return std::nullopt;
+  if (keys.clock() != progress.measured_clock) ++progress.stale_ticks;
+  const bool is_stale = progress.stale_ticks > kTicksMin + keys.space(space).key_count() / kKeysPerTick;
+  if (!is_stale && bytes <= progress.measured_bytes + options.range_bytes / 8) return std::nullopt;
+  progress.measured_clock = keys.clock();
+  progress.stale_ticks = 0;
   progress.measured_bytes = bytes;
   return Job{space,
              RangeListing({space}, options.groups, RangeListing::SizeLimit{group_, options.range_bytes})};

@@ -33,6 +33,9 @@ class RangeBalancer {
     bool is_busy = false;
     /// The size of the group's keys when they were last measured.
     std::uint64_t measured_bytes = 0;
+    /// The group's clock then, and the ticks since it has advanced.
+    std::uint64_t measured_clock = 0;
+    std::uint64_t stale_ticks = 0;
     /// A listing that found a range to split.
     std::optional<store::ListRangesReply> oversized;
     /// Selects among the pending moves, so that an unavailable group does not block the others.

@@ -75,12 +75,19 @@ void RangeRead::on_piece(const machine::Answer& answer, TaskOutput& out) {
     merged_ = part;
   else
     store::merge(operation_, merged_, part);
-  const bool needs_more =
-      pieces_read_ < pieces_.size() && (store::request_as<store::ScanKeysRequest>(operation_)->count ||
-                                        std::get<store::ScanKeysReply>(merged_.value).next.empty());
-  PAWL_SOMETIMES("ranges.scan-visits-several-owners", needs_more);
-  if (needs_more) return ask(Phase::Reading, pieces_[pieces_read_].second, pieces_[pieces_read_].first, out);
-  out.response = store::result(std::move(merged_));
+  if (pieces_read_ == pieces_.size()) {
+    out.response = store::result(std::move(merged_));
+    return;
+  }
+  PAWL_SOMETIMES("ranges.scan-visits-several-owners");
+  const auto& [owner, piece] = pieces_[pieces_read_];
+  store::ScanKeysRequest scan = *store::request_as<store::ScanKeysRequest>(piece);
+  // Owners beyond a full page must still advance their clocks, or a watch from this revision misses writes.
+  if (!std::get<store::ScanKeysReply>(merged_.value).next.empty()) {
+    scan.limit = 1;
+    scan.omit_values = true;
+  }
+  ask(Phase::Reading, store::operation({std::move(scan)}), owner, out);
 }
 
 }  // namespace pawl::node

@@ -1,6 +1,6 @@
 #pragma once
 // A read of keys in a ranged space. With one owner it is one request. A scan over several owners takes a
-// snapshot timestamp, and visits them in key order until its page is full.
+// snapshot timestamp, and visits them in key order.
 
 #include <optional>
 
