@@ -21,6 +21,10 @@ constexpr std::uint64_t kEntryBytesMax = 8U << 20U;
 constexpr std::uint64_t kLogBytesMax = 16U << 20U;
 /// Of entries. Many groups each bring a few rows at a time, and to wake for them costs more than they do.
 constexpr std::uint64_t kWorthWakingBytes = 128U << 10U;
+/// Values stay in memory until their rows are durable, so a longer backlog slows the journal. The pause is
+/// bounded, because the journal must continue while the checkpoint waits for disk space.
+constexpr std::uint64_t kBacklogBytesMax = 32U << 20U;
+constexpr std::chrono::milliseconds kBacklogPause{100};
 
 /// On a thread of its own, for this one must be able to hurry again.
 std::expected<void, Failure> flush_in_the_pauses(RowStore& store) {
@@ -63,7 +67,10 @@ void RowWriter::write(node::RowsWrite rows, std::uint64_t log_bytes, GroupId gro
                  [](const auto&) {}});
   rows.entry_bytes = std::max(rows.entry_bytes, values);
   {
-    const std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
+    // The rows of one journal write have the same `log_bytes`, and pause only once.
+    if (!waiting_.empty() && waiting_.back().log_bytes != log_bytes)
+      changed_.wait_for(lock, kBacklogPause, [&] { return waiting_bytes_ < kBacklogBytesMax; });
     waiting_bytes_ += rows.entry_bytes;
     waiting_.push_back({std::move(rows), log_bytes, nullptr, group});
     is_called_ = is_called_ || !has_deadline_ || waiting_bytes_ >= kWorthWakingBytes;
@@ -121,7 +128,7 @@ std::optional<std::vector<RowWriter::Queued>> RowWriter::take() {
   }
   if (is_stopped_) return std::nullopt;
   is_called_ = false;
-  waiting_bytes_ = 0;
+  if (std::exchange(waiting_bytes_, 0) >= kBacklogBytesMax) changed_.notify_all();
   return std::exchange(waiting_, {});
 }
 
