@@ -2,7 +2,8 @@
 add_executable(pawl-generator generator.cc)
 target_link_libraries(pawl-generator PRIVATE pawl_warnings protobuf::libprotobuf)
 # It runs during the build, so it is neither optimised nor instrumented.
-target_compile_options(pawl-generator PRIVATE -O0 -fno-sanitize=all)
+target_compile_options(pawl-generator PRIVATE -O0 -fno-sanitize=all
+                       $<$<BOOL:${PAWL_FUZZ}>:-fno-sanitize-coverage=inline-8bit-counters,pc-table>)
 target_link_options(pawl-generator PRIVATE -fno-sanitize=all)
 set_target_properties(pawl-generator PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 

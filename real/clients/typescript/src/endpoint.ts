@@ -73,7 +73,7 @@ export class Endpoint {
     return client.makeServerStreamRequest(path, unchanged, unchanged, request, this.#metadata.clone());
   }
 
-  /** Makes the next attempt connect anew, without gRPC's reconnect delay. Calls in flight continue. */
+  /** Makes the next attempt open a connection, without gRPC's reconnect delay. Calls in flight continue. */
   disconnect(): void {
     this.#client?.close();
     this.#client = undefined;
