@@ -23,8 +23,7 @@ if(PAWL_REAL)
     set_target_properties(call_times PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
   endif()
   pawl_library(pawl_load load/load.cc load/locks.cc load/options.cc load/recorder.cc load/report.cc
-               LIBS pawl_real_grpc_client pawl_checker_history fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json)
-  pawl_knows_version(load/options.cc)
+               LIBS pawl_version pawl_real_grpc_client pawl_checker_history fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json)
   pawl_program(pawl-load load/pawl_load.cc LIBS pawl_load)
   # As pawld. With thousands of calls under way the C library's allocator took a quarter of the generator's time.
   if(JEMALLOC AND NOT PAWL_SANITIZE)

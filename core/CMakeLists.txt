@@ -6,6 +6,8 @@ if(PAWL_COVERAGE)
 endif()
 
 pawl_library(pawl_base base/address.cc base/check.cc base/digest.cc base/error.cc)
+pawl_library(pawl_version base/version.cc)
+pawl_knows_version(base/version.cc)
 
 # Who enrols and counts marks. What links it holds them.
 pawl_library(pawl_marks base/marks.cc LIBS pawl_base)

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "core/base/limits.h"
+#include "core/base/version.h"
 #include "real/base/defaults.h"
 #include "real/edges/grpc/client_tls.h"
 
@@ -67,7 +68,7 @@ std::expected<LoadOptions, LoadStop> read_load_options(int argc, const char* con
   std::string mix = "next=1";
   std::string keys = "on";
   CLI::App app("Generates load on a pawl cluster and measures throughput and latency.", "pawl-load");
-  app.set_version_flag("--version", "pawl-load " PAWL_VERSION);
+  app.set_version_flag("--version", std::string("pawl-load ") + program_version());
   std::string endpoints = real::kDefaultGrpcAddress;
   app.add_option("--endpoints", endpoints, "comma-separated gRPC addresses (HOST:PORT)")
       ->capture_default_str();

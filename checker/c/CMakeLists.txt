@@ -1,6 +1,5 @@
 # The checker for other languages: a shared library with the functions of pawl_check.h and no other symbol.
 pawl_library(pawl_checker_c pawl_check.cc LIBS pawl_checker_cli)
-pawl_knows_version(pawl_check.cc)
 if(PAWL_SANITIZE STREQUAL "" AND NOT PAWL_FUZZ)
   add_library(pawl_check_shared SHARED $<TARGET_OBJECTS:pawl_checker_c>)
   target_link_libraries(pawl_check_shared PRIVATE pawl_checker_cli)

@@ -20,6 +20,7 @@
 #include "checker/check.h"
 #include "checker/cli/option_words.h"
 #include "checker/cli/report.h"
+#include "checker/cli/version.h"
 #include "checker/history/event_reader.h"
 #include "checker/model/catalog.h"
 #include "checker/notes.h"
@@ -206,7 +207,7 @@ std::expected<std::string, Refusal> report_as(const pawl_check& check, std::stri
 
 }  // namespace
 
-const char* pawl_check_version() { return PAWL_VERSION; }
+const char* pawl_check_version() { return pawl::checker::program_version(); }
 
 pawl_check* pawl_check_new() {
   auto* check = new (std::nothrow) pawl_check;

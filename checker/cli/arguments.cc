@@ -15,6 +15,7 @@
 
 #include "checker/cli/cgroup.h"
 #include "checker/cli/option_words.h"
+#include "checker/cli/version.h"
 #include "checker/history/event_reader.h"
 #include "checker/model/catalog.h"
 #include "checker/workloads/workload.h"
@@ -143,7 +144,7 @@ std::expected<Arguments, int> read_arguments(int argc, char** argv) {
   CLI::App app(
       "Checks a history for linearizability, transaction isolation or a Jepsen workload's invariants.",
       "pawl-check");
-  app.set_version_flag("--version", "pawl-check " PAWL_VERSION);
+  app.set_version_flag("--version", std::string("pawl-check ") + program_version());
   app.footer(explanation());
   app.add_option("file", arguments.file, "history file, or - for standard input")
       ->required()

@@ -64,6 +64,6 @@ elseif(pawl_FIND_REQUIRED_client)
   set(pawl_NOT_FOUND_MESSAGE \"pawl::client needs gRPC (libgrpc++-dev) and a pawl built with the target pawl_cpp_client\")
 endif()
 ")
-write_basic_package_version_file(${CMAKE_BINARY_DIR}/pawl-config-version.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(${CMAKE_BINARY_DIR}/pawl-config-version.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${CMAKE_BINARY_DIR}/pawl-config.cmake ${CMAKE_BINARY_DIR}/pawl-config-version.cmake
         DESTINATION lib/cmake/pawl)

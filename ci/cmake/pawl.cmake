@@ -5,9 +5,6 @@ add_library(pawl_warnings INTERFACE)
 target_compile_features(pawl_warnings INTERFACE cxx_std_23)
 target_compile_options(pawl_warnings INTERFACE
   "$<BUILD_INTERFACE:-Wall;-Wextra;-Wpedantic;-Wshadow;-Wconversion>")
-if(PAWL_WERROR)
-  target_compile_options(pawl_warnings INTERFACE $<BUILD_INTERFACE:-Werror>)
-endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 sees uninitialised members in moved variants that have none, and deallocations of what was never allocated, where it
   # inlines much; clang++ and the sanitizers watch for real ones.
@@ -23,26 +20,25 @@ function(pawl_library name)
   target_link_libraries(${name} PUBLIC pawl_warnings ${ARG_LIBS})
 endfunction()
 
-# pawl_core_library(NAME SOURCES... [LIBS libs...]): a library of the core that holds marks (core/base/marks.h). It is built
-# twice: NAME without them, for all that users run, and NAME_marked with them, for the simulator and what links it. No target
-# links both forms (tests/layers/check_links.py). Where PAWL_MARKS is off, NAME_marked is another word for NAME.
+# pawl_core_library(NAME SOURCES... [LIBS libs...]): a library of the core that has coverage points (core/base/marks.h).
 function(pawl_core_library name)
   pawl_library(${name} ${ARGN})
-  if(NOT PAWL_MARKS)
-    add_library(${name}_marked ALIAS ${name})
+  target_link_libraries(${name} PRIVATE pawl_marks)
+endfunction()
+
+# pawl_protobuf_unity(TARGET): lets protoc's files share a unit, by renaming the two static arrays that each defines.
+# Other versions of protoc define other names, so their files are compiled separately.
+function(pawl_protobuf_unity target)
+  if(NOT Protobuf_VERSION MATCHES "^3\\.21\\.")
+    pawl_each_alone(${target})
     return()
   endif()
-  cmake_parse_arguments(ARG "" "" "LIBS" ${ARGN})
-  set(libraries pawl_marks)
-  foreach(library IN LISTS ARG_LIBS)
-    if(TARGET ${library}_marked)
-      list(APPEND libraries ${library}_marked)
-    else()
-      list(APPEND libraries ${library})
-    endif()
-  endforeach()
-  pawl_library(${name}_marked ${ARG_UNPARSED_ARGUMENTS} LIBS ${libraries})
-  set_target_properties(${name}_marked PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 40)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_UNIQUE_ID PAWL_FILE_ID UNITY_BUILD_CODE_BEFORE_INCLUDE [[
+#include <google/protobuf/generated_message_reflection.h>
+#define PAWL_PASTE(a, b) a##b
+#define PAWL_JOIN(a, b) PAWL_PASTE(a, b)
+#define schemas PAWL_JOIN(schemas_, PAWL_FILE_ID)
+#define file_default_instances PAWL_JOIN(file_default_instances_, PAWL_FILE_ID)]])
 endfunction()
 
 # pawl_each_alone(TARGETS...): files that share names of their own do not become one file where the build is a unity build,
@@ -80,6 +76,19 @@ endfunction()
 function(pawl_cold)
   foreach(target IN LISTS ARGN)
     target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-O0 -g0> $<$<CONFIG:Sanitize>:-O0>)
+  endforeach()
+endfunction()
+
+# pawl_cold_library(TARGETS...): cold static libraries that are linked with hot code. They cannot export explicit template
+# instantiations. The g++ presets favour run time over build time and optimise these libraries too.
+function(pawl_cold_library)
+  if(NOT (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_BUILD_TYPE STREQUAL "RelWithDebInfo"))
+    return()
+  endif()
+  pawl_cold(${ARGN})
+  foreach(target IN LISTS ARGN)
+    add_custom_command(TARGET ${target} POST_BUILD VERBATIM COMMAND ${CMAKE_SOURCE_DIR}/ci/cmake/rename-inline-copies
+                       ${CMAKE_NM} ${CMAKE_OBJCOPY} $<TARGET_FILE:${target}>)
   endforeach()
 endfunction()
 

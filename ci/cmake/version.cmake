@@ -2,7 +2,7 @@
 
 find_package(Git QUIET)
 set(PAWL_VERSION ${PROJECT_VERSION})
-if(Git_FOUND)
+if(Git_FOUND AND EXISTS ${CMAKE_SOURCE_DIR}/.git)
   execute_process(COMMAND ${GIT_EXECUTABLE} rev-parse --short=10 HEAD
                   WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} OUTPUT_VARIABLE commit OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
   if(commit)
@@ -10,8 +10,8 @@ if(Git_FOUND)
   endif()
 endif()
 
-# pawl_knows_version(FILES...): these files of the folder may say PAWL_VERSION, a text. Only the file that reads a program's
-# flags does, so that a new commit compiles nothing else again.
+# pawl_knows_version(FILES...): defines the string PAWL_VERSION for these files. Every commit recompiles them, so other
+# code calls program_version().
 function(pawl_knows_version)
   set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_DEFINITIONS "PAWL_VERSION=\"${PAWL_VERSION}\"")
 endfunction()

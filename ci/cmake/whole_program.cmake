@@ -4,7 +4,7 @@ if(NOT (PAWL_LTO AND PAWL_MARKS AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU"))
   return()
 endif()
 
-set(stepping pawl_raft_marked pawl_machine_marked pawl_node_marked pawl_client_marked pawl_sim pawl_under_test)
+set(stepping pawl_raft pawl_machine pawl_node pawl_client pawl_sim pawl_under_test)
 set(flags -flto=auto -fno-plt --param=max-inline-insns-auto=40 --param=inline-unit-growth=80)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   # Effects are some hundred bytes of zeros at each step, for which `rep stos` takes longer to begin than a loop to end.

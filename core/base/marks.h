@@ -2,11 +2,11 @@
 // PAWL_SOMETIMES("place.what-happened") marks a moment that the simulator must come to in some of its runs: a
 // campaign in which a mark was never hit has proved nothing about what stands there (ci/marks).
 //
-// Only builds with PAWL_MARKS know marks, and only the simulator is one (ci/cmake/pawl.cmake). Elsewhere the
-// macro is nothing, its condition is not evaluated, and no archive holds a trace of it (tests/layers). A mark
-// decides nothing: a run has the same trace with marks and without (ci/determinism).
+// The simulator and pawld link the same core. A condition is evaluated only while its thread counts, which
+// pawld never does. Without PAWL_MARKS the macro is empty. A mark decides nothing: a run has the same trace
+// with marks and without (ci/determinism).
 //
-// Headers of the core hold no marks, because what includes them may be compiled once for both builds.
+// Headers of the core hold no marks, because files compiled without PAWL_MARKS include them too.
 
 #include <cstddef>
 #include <cstdint>
@@ -74,9 +74,10 @@ struct Site {
 // PAWL_SOMETIMES(name) is hit when it is come to, PAWL_SOMETIMES(name, condition) when the condition also
 // holds.
 #ifdef PAWL_MARKS
-#define PAWL_SOMETIMES(name, ...)                                                            \
-  do {                                                                                       \
-    if (true __VA_OPT__(&&(__VA_ARGS__))) ::pawl::marks::hit(::pawl::marks::Site<name>::id); \
+#define PAWL_SOMETIMES(name, ...)                                                    \
+  do {                                                                               \
+    if (::pawl::marks::t_counts != nullptr __VA_OPT__(&&(__VA_ARGS__))) [[unlikely]] \
+      ::pawl::marks::hit(::pawl::marks::Site<name>::id);                             \
   } while (false)
 #else
 #define PAWL_SOMETIMES(name, ...) static_cast<void>(sizeof(true __VA_OPT__(&&(__VA_ARGS__))))

@@ -18,7 +18,6 @@ add_library(pawl_wire_proto STATIC ${generated})
 target_include_directories(pawl_wire_proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
 target_link_libraries(pawl_wire_proto PUBLIC protobuf::libprotobuf)
 
-# It holds no marks, so that what is compiled once serves both forms of the core.
 add_library(pawl_wire_objects OBJECT api_calls.cc api_answers.cc birth.cc columns.cc crc32c.cc entry.cc entry_cache.cc
             forwarded.cc frame.cc locks/api.cc locks/operations.cc members.cc
             messages.cc operations.cc outcomes.cc request_page.cc row.cc sequences/api.cc sequences/operations.cc
@@ -26,9 +25,9 @@ add_library(pawl_wire_objects OBJECT api_calls.cc api_answers.cc birth.cc column
             embedded.cc store_api.cc store_codec.cc ${CMAKE_CURRENT_BINARY_DIR}/store_messages.cc
             ${CMAKE_CURRENT_BINARY_DIR}/commit_messages.cc ${CMAKE_CURRENT_BINARY_DIR}/api_descriptors.cc)
 target_link_libraries(pawl_wire_objects PRIVATE pawl_warnings pawl_wire_proto pawl_generated)
-pawl_core_library(pawl_wire $<TARGET_OBJECTS:pawl_wire_objects> LIBS pawl_wire_proto pawl_birth pawl_machine pawl_base)
+pawl_library(pawl_wire $<TARGET_OBJECTS:pawl_wire_objects> LIBS pawl_wire_proto pawl_birth pawl_machine pawl_base)
 pawl_parses(pawl_wire_objects pawl_wire_proto)
-pawl_each_alone(pawl_wire_proto)
+pawl_protobuf_unity(pawl_wire_proto)
 pawl_together(pawl_wire_objects "(embedded|store_[a-z]*|commit_messages|api_descriptors).cc$"
               "^(birth|columns|entry|forwarded|frame|members|messages)"
               "(operations|outcomes|request_page|row|state_part).cc" "api")

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/base/address.h"
+#include "core/base/version.h"
 #include "real/base/defaults.h"
 #include "real/cli/store_table.h"
 #include "real/edges/grpc/client_tls.h"
@@ -251,7 +252,7 @@ std::expected<Flags, Failure> read_flags(int argc, const char* const* argv) {
       "shell if "
       "no command is given.",
       "pawl");
-  app.set_version_flag("--version", "pawl " PAWL_VERSION);
+  app.set_version_flag("--version", std::string("pawl ") + program_version());
   declare(app, raw);
   // The options of a command in the shell's form are its own.
   app.prefix_command();

@@ -17,6 +17,7 @@
 
 #include "core/base/groups.h"
 #include "core/base/limits.h"
+#include "core/base/version.h"
 #include "real/base/defaults.h"
 #include "real/base/text_file.h"
 #include "real/options/config.pb.h"
@@ -410,7 +411,7 @@ std::expected<Config, Failure> read_config(int argc, const char* const* argv, co
       "pawld: a node of the pawl coordination service. Without flags it runs a single-node cluster."};
   ConfigFile flags;
   std::string file;
-  app.set_version_flag("--version", "pawld " PAWL_VERSION);
+  app.set_version_flag("--version", std::string("pawld ") + program_version());
   app.add_option("--config", file,
                  "configuration file in protobuf text format, with fields named after these flags");
   app.footer(

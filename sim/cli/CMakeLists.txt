@@ -8,3 +8,4 @@ pawl_library(pawl_sim_cli
   LIBS pawl_sim)
 # Headers only: nobody who links this needs it.
 target_link_libraries(pawl_sim_cli PRIVATE $<BUILD_INTERFACE:CLI11::CLI11> $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+pawl_cold_library(pawl_sim_cli)

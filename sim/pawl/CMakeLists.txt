@@ -18,16 +18,15 @@ pawl_library(pawl_under_test
   store/stored_streams.cc store/stream_model.cc store/stream_workloads.cc
   scenario/draw.cc scenario/scenario.cc scenario/validate.cc
   store/range_moves.cc store/workloads_ranges.cc
-  LIBS pawl_sim pawl_sim_scenario pawl_node_marked pawl_client_marked pawl_wire_marked pawl_journal_marked pawl_scenario_proto)
+  LIBS pawl_sim pawl_sim_scenario pawl_node pawl_client pawl_wire pawl_journal pawl_scenario_proto)
 
 add_subdirectory(explore)
 add_subdirectory(site)
-pawl_knows_version(main.cc)
-pawl_program(pawl-sim main.cc cli/blame_raft.cc cli/explore.cc LIBS pawl_site pawl_under_test pawl_explore pawl_sim_cli)
+pawl_program(pawl-sim main.cc cli/blame_raft.cc cli/explore.cc LIBS pawl_site pawl_under_test pawl_explore pawl_sim_cli pawl_version)
 if(NOT PAWL_SANITIZE)
   target_sources(pawl-sim PRIVATE memory.cc)
 endif()
-pawl_each_alone(pawl-sim)
+pawl_together(pawl-sim "^(main|cli/)")
 # What every step of a node passes through is one file to the compiler, which then can join it.
 set_source_files_properties(
   disk_image.cc folder.cc group_steps.cc impatient_operator.cc node.cc phases.cc system.cc system_oracles.cc

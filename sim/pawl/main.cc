@@ -1,5 +1,6 @@
 // pawl-sim: runs scenarios of pawl. Each verb is a file of sim/cli/, or of sim/pawl/cli/ if it knows pawl.
 
+#include "core/base/version.h"
 #include "sim/cli/program.h"
 #include "sim/pawl/cli/blame_raft.h"
 #include "sim/pawl/cli/explore.h"
@@ -16,7 +17,7 @@ int main(int argc, char** argv) {
                                                               : read_scenario(path);
   };
   const Subject subject{
-      .version = "pawl-sim " PAWL_VERSION,
+      .version = std::string("pawl-sim ") + pawl::program_version(),
       .about = "pawl-sim runs a simulated pawl cluster under faults and checks its guarantees.",
       .read = read,
       .rules = rules_of_pawl(),

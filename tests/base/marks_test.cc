@@ -65,6 +65,12 @@ TEST(Marks, AreCountedForTheInnermostWhoCounts) {
   EXPECT_EQ(count_of(outer, "test.come-to"), 1);
 }
 
+TEST(Marks, EvaluateNoConditionUnlessCounted) {
+  int evaluated = 0;
+  PAWL_SOMETIMES("test.condition-holds", ++evaluated > 0);
+  EXPECT_EQ(evaluated, 0);
+}
+
 TEST(Marks, OfAnotherThreadAreItsOwn) {
   marks::Counts counts = no_counts();
   const marks::Counting counting(counts);

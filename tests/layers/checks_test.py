@@ -95,13 +95,6 @@ class LinksTest(unittest.TestCase):
         self.assertEqual(len(self.check("pawl_base", "benchmark::benchmark")), 1)
 
 
-    def test_one_form_of_the_core(self):
-        links = check_links.read_links("a|core/base|\na_marked|core/base|\nsim|sim|a_marked\nplain|sim|a\nboth|sim|sim plain\n")
-        self.assertEqual(check_links.check(links), [])
-        (said,) = check_links.both_forms(links)
-        self.assertIn("both links a and a_marked", said)
-
-
 class PurityTest(unittest.TestCase):
     def test_names_every_kind(self):
         said = "\n".join(check_purity.impurities(IMPURE_ARCHIVE))

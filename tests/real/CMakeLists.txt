@@ -15,6 +15,7 @@ pawl_test(protocols_test protocols_test.cc LIBS pawl_sanitizer pawl_real_resp_te
 target_compile_definitions(protocols_test PRIVATE PAWL_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
 pawl_library(pawld_process pawld_process.cc raw_client.cc)
+pawl_cold(pawld_process)
 target_compile_definitions(pawld_process PRIVATE PAWL_BIN_DIR="${CMAKE_BINARY_DIR}/bin")
 pawl_test(real_log_test log_test.cc LIBS pawl_real_log pawld_process nlohmann_json::nlohmann_json LABELS threads)
 add_dependencies(real_log_test pawld)

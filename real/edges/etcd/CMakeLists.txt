@@ -15,7 +15,7 @@ foreach(name cluster election lock rpc)
     DEPENDS proto/${name}.proto)
   target_sources(pawl_real_etcd_proto PRIVATE ${generated}.cc)
 endforeach()
-pawl_each_alone(pawl_real_etcd_proto)
+pawl_protobuf_unity(pawl_real_etcd_proto)
 target_include_directories(pawl_real_etcd_proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
 target_link_libraries(pawl_real_etcd_proto PUBLIC protobuf::libprotobuf)
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "core/base/version.h"
 #include "real/base/memory.h"
 #include "real/edges/resp/commands.h"
 #include "real/edges/resp/topology.h"
@@ -13,14 +14,17 @@
 namespace pawl::real::resp {
 namespace {
 
-constexpr std::string_view kPawlVersion = "0.1.0";
+std::string_view version_without_commit() {
+  const std::string_view version = program_version();
+  return version.substr(0, version.find('+'));
+}
 
 std::string server_text(const ServerFacts& facts) {
   return fmt::format(
       "redis_version:{}\r\nredis_mode:{}\r\npawl_version:{}\r\nprotocol:redis\r\n"
       "os:Linux\r\narch_bits:64\r\nprocess_id:{}\r\n"
       "uptime_in_seconds:{}\r\nuptime_in_days:{}\r\n",
-      kRedisVersion, facts.mode, kPawlVersion, getpid(), facts.uptime.ns / seconds(1).ns,
+      kRedisVersion, facts.mode, version_without_commit(), getpid(), facts.uptime.ns / seconds(1).ns,
       facts.uptime.ns / seconds(86'400).ns);
 }
 

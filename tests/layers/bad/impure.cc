@@ -22,7 +22,7 @@ long use_everything(std::unordered_map<std::string, int>& counts, std::mutex& lo
   std::ifstream file("/dev/null");
   ++counts["one"];
   std::random_device device;
-  pawl::marks::enroll("bad.mark");
+  pawl::marks::names();
   std::printf("%d", socket(0, 0, 0));
   return std::chrono::system_clock::now().time_since_epoch().count() + static_cast<long>(device());
 }
