@@ -1,5 +1,5 @@
 # The client libraries. Tests with the label `clients` need .NET, and run only in that step of ci/test.
-foreach(language cpp dotnet python typescript)
+foreach(language cpp dotnet go python typescript)
   add_subdirectory(${language})
 endforeach()
 

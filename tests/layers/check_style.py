@@ -6,7 +6,7 @@ import sys
 
 LINES_MAX = 450
 FOLDERS = ("core", "sim", "real", "checker", "scenarios", "tests", "bench", "ci", ".ci", "docs")
-CODE = (".h", ".cc", ".py", ".sh", ".cmake", ".proto", ".js", ".ts", ".cs", ".clj", ".css", "")
+CODE = (".h", ".cc", ".py", ".sh", ".cmake", ".proto", ".js", ".ts", ".cs", ".go", ".clj", ".css", "")
 # Directories that Python and npm create in the source tree.
 GENERATED = {"__pycache__", "node_modules", "dist", "gen"}
 # Written in two pieces, so that this file does not find itself.

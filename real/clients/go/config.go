@@ -1,0 +1,106 @@
+package pawl
+
+import (
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// Config holds the settings of a [Client]. Only Endpoints is required.
+type Config struct {
+	// Endpoints are the nodes' --rest addresses: HOST:PORT, http://HOST:PORT or https://HOST:PORT.
+	Endpoints []string
+	// OrderedEndpoints starts at the first endpoint instead of a random one.
+	OrderedEndpoints bool
+	// Timeout limits a call whose context has no deadline, including its retries. The default is 10 s.
+	Timeout time.Duration
+	// AttemptTimeout is the time until a call leaves a silent node. The default is 2 s. A call doubles it, up to three
+	// times, whenever all nodes were too slow.
+	AttemptTimeout time.Duration
+
+	// TLS turns TLS on. So does each of the files below, which replace the corresponding parts of this.
+	TLS *tls.Config
+	// CAFile, CertFile and KeyFile are PEM files: the trusted CAs, and a client certificate with its key.
+	CAFile, CertFile, KeyFile string
+	// User logs in with Password or with the content of PasswordFile.
+	User, Password, PasswordFile string
+	// Token, or the content of TokenFile, logs in without a user name.
+	Token, TokenFile string
+
+	// Proxy is the URL of an HTTP proxy. Environment variables such as http_proxy are ignored.
+	Proxy string
+	// Logger receives changes of the connection state, lost locks and clock corrections. By default nothing is logged.
+	Logger Logger
+	// OnStateChange is called whenever Connected changes, in order and on a goroutine of the client.
+	OnStateChange func(State)
+}
+
+func (c *Config) applyDefaults() {
+	if c.Timeout == 0 {
+		c.Timeout = 10 * time.Second
+	}
+	if c.AttemptTimeout == 0 {
+		c.AttemptTimeout = 2 * time.Second
+	}
+	if c.Logger == nil {
+		c.Logger = PrintfLogger(func(string, ...any) {})
+	}
+}
+
+func (c *Config) validate() error {
+	secrets := 0
+	for _, secret := range []string{c.Password, c.PasswordFile, c.Token, c.TokenFile} {
+		if secret != "" {
+			secrets++
+		}
+	}
+	switch {
+	case len(c.Endpoints) == 0:
+		return errors.New("at least one endpoint is required")
+	case c.Timeout < 0 || c.AttemptTimeout < 0:
+		return errors.New("timeouts must not be negative")
+	case secrets > 1:
+		return errors.New("set only one of Password, PasswordFile, Token and TokenFile")
+	case (c.User == "") != (c.Password == "" && c.PasswordFile == ""):
+		return errors.New("set User together with Password or PasswordFile")
+	case (c.CertFile == "") != (c.KeyFile == ""):
+		return errors.New("set CertFile together with KeyFile")
+	}
+	return nil
+}
+
+// baseURLs does not quote an invalid endpoint, which may contain a password.
+func (c *Config) baseURLs() ([]string, error) {
+	scheme := "http"
+	if c.TLS != nil || c.CAFile != "" || c.CertFile != "" {
+		scheme = "https"
+	}
+	urls := make([]string, len(c.Endpoints))
+	for i, endpoint := range c.Endpoints {
+		if endpoint = strings.TrimSpace(endpoint); !strings.Contains(endpoint, "://") {
+			endpoint = scheme + "://" + endpoint
+		}
+		parsed, ok := parseURL(endpoint)
+		if !ok || parsed.User != nil {
+			return nil, fmt.Errorf("Endpoints[%d] must be HOST:PORT, http://HOST:PORT or https://HOST:PORT", i)
+		}
+		if scheme == "https" && parsed.Scheme != scheme {
+			return nil, fmt.Errorf("TLS is configured, but the endpoint %s does not use https", endpoint)
+		}
+		urls[i] = strings.TrimRight(parsed.String(), "/")
+	}
+	return urls, nil
+}
+
+func parseURL(text string) (*url.URL, bool) {
+	parsed, err := url.Parse(text)
+	if err != nil || parsed.Hostname() == "" || strings.ContainsAny(text, "?#,") {
+		return nil, false
+	}
+	_, err = strconv.ParseUint("0"+parsed.Port(), 10, 16)
+	return parsed, err == nil && (parsed.Scheme == "http" || parsed.Scheme == "https")
+}

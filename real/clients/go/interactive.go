@@ -1,0 +1,164 @@
+package pawl
+
+import (
+	"context"
+	"errors"
+	"reflect"
+	"sync"
+	"time"
+
+	"pawl/internal/wire"
+)
+
+const (
+	beginRoute        = "POST transactions:begin"
+	bufferBytesMax    = 1 << 20
+	stepOverheadBytes = 64
+	pinLifetime       = time.Second
+)
+
+// Tx is one run of an interactive transaction. Reads see one snapshot and the transaction's own writes. Concurrent
+// calls take turns.
+//
+// A Set with only Space, Key, Value, TTL and Session is sent with the next request. Its result has only Applied, and
+// if it is invalid, all later requests and the commit fail.
+type Tx struct {
+	Operations
+	client *Client
+
+	mu          sync.Mutex
+	token       string // From the latest response.
+	buffer      []Step
+	bufferBytes int
+	err         error // A conflict, or the end of the run.
+}
+
+// RunTx calls body and commits its writes. After a conflict it calls body again, so body must have no other effects.
+// If body fails without a conflict, nothing is written and RunTx returns that error. The deadline covers all runs.
+func (c *Client) RunTx(ctx context.Context, body func(context.Context, *Tx) error, options ...WriteOption) error {
+	ctx, cancel := c.withTimeout(ctx, 0)
+	defer cancel()
+	commit := c.newWrite(options...)
+	var retry string
+	var pauses backoff
+	for {
+		var begun struct{ Transaction string }
+		err := c.invoke(ctx, call{route: beginRoute, message: wire.Message{"retry": retry}, reply: &begun})
+		if errors.Is(err, ErrConflict) {
+			sleep(ctx, pauses.next())
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		tx := &Tx{client: c, token: begun.Transaction}
+		tx.Operations = Operations{tx}
+		if retry, err = tx.run(ctx, body, commit, retry != ""); retry == "" {
+			return err
+		}
+	}
+}
+
+// run returns the last token after a conflict, even if body hid that. With it, the node pins what this run used.
+func (t *Tx) run(
+	ctx context.Context, body func(context.Context, *Tx) error, commit *write, hasPins bool,
+) (retry string, err error) {
+	defer func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if errors.Is(t.err, ErrConflict) {
+			retry = t.token
+		} else if hasPins && err != nil {
+			go t.client.releasePins(t.token)
+		}
+		t.err = errTxEnded()
+	}()
+	if err := body(ctx, t); err != nil {
+		return "", err
+	}
+	return "", t.commit(ctx, commit)
+}
+
+func errTxEnded() *Error { return newError(ErrClosed, "the transaction has ended") }
+
+// releasePins can ignore a failure, because pins expire.
+func (c *Client) releasePins(token string) {
+	ctx, cancel := context.WithTimeout(c.open, pinLifetime)
+	defer cancel()
+	_ = c.retry(ctx, call{route: "POST transactions:rollback", message: wire.Message{"transaction": token}})
+}
+
+func (t *Tx) commit(ctx context.Context, w *write) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if _, err := flush[struct{}](ctx, t); err != nil {
+		return err
+	}
+	message := wire.Message{"transaction": t.token}
+	err := t.client.invoke(ctx, call{route: "POST transactions:commit", message: message, write: w})
+	if t.err = err; err == nil {
+		t.err = errTxEnded()
+	}
+	return err
+}
+
+// ExecuteBatch runs steps on keys and sequences in one request, and returns one result for each.
+func (t *Tx) ExecuteBatch(ctx context.Context, steps ...Step) ([]StepResult, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return flush[StepResult](ctx, t, steps...)
+}
+
+func (t *Tx) execute(ctx context.Context, step Step, options []WriteOption, reply any) error {
+	if len(options) > 0 {
+		return newError(ErrInvalidArgument, "a step takes no guard or idempotency key; pass them to RunTx")
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if set, ok := step.(SetOp); ok && t.err == nil && t.tryBuffer(set) {
+		*reply.(*WriteResult) = WriteResult{Applied: true}
+		return nil
+	}
+	results, err := flush[wire.Message](ctx, t, step)
+	if err != nil {
+		return err
+	}
+	return decodeOnlyResult(results, reply)
+}
+
+// tryBuffer delays a blind write, because each request carries all earlier writes in its token.
+func (t *Tx) tryBuffer(set SetOp) bool {
+	blind := SetOp{Space: set.Space, Key: set.Key, Value: set.Value, TTL: set.TTL, Session: set.Session}
+	total := t.bufferBytes + len(set.Key) + len(set.Value) + stepOverheadBytes
+	if total > bufferBytesMax || set.Key == "" || len(set.Key) > keyBytesMax || !reflect.DeepEqual(set, blind) {
+		return false
+	}
+	set.Value = append([]byte(nil), set.Value...)
+	t.buffer, t.bufferBytes = append(t.buffer, set), total
+	return true
+}
+
+// flush sends the buffer and the steps, and returns the results of the steps. A failure keeps the buffer.
+func flush[Result any](ctx context.Context, t *Tx, steps ...Step) ([]Result, error) {
+	all := append(t.buffer, steps...)
+	if t.err != nil || len(all) == 0 {
+		return nil, t.err
+	}
+	var reply struct {
+		Transaction string
+		Results     []Result
+	}
+	message := wire.Message{"transaction": t.token, "steps": encodeSteps(all)}
+	err := t.client.invoke(ctx, call{route: "POST transactions:execute", message: message, reply: &reply})
+	if errors.Is(err, ErrConflict) {
+		t.err = err
+	}
+	if err != nil {
+		return nil, err
+	}
+	if len(reply.Results) != len(all) {
+		return nil, errMalformedResult()
+	}
+	t.token, t.buffer, t.bufferBytes = reply.Transaction, nil, 0
+	return reply.Results[len(all)-len(steps):], nil
+}

@@ -1,0 +1,63 @@
+package wire
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"strings"
+)
+
+// Request is an encoded HTTP request.
+type Request struct {
+	Method string
+	Path   string // Percent-encoded.
+	Query  url.Values
+	Body   []byte
+}
+
+// NewRequest binds a message to a route of the form "METHOD PATH [FIELD]". The path is relative to /v1/ and can name
+// one field in braces. FIELD is sent as the raw body; without it, the body of all methods but GET is JSON.
+func NewRequest(route string, message any) (Request, error) {
+	fields, err := Encode(message)
+	if err != nil {
+		return Request{}, err
+	}
+	method, path, _ := strings.Cut(route, " ")
+	path, bodyField, isRaw := strings.Cut(path, " ")
+	if prefix, rest, ok := strings.Cut(path, "{"); ok {
+		name, suffix, _ := strings.Cut(rest, "}")
+		// PathEscape would keep a colon, which can select another route.
+		path = prefix + strings.ReplaceAll(url.QueryEscape(text(fields[name])), "+", "%20") + suffix
+		delete(fields, name)
+	}
+	request := Request{Method: method, Path: "/v1/" + path, Query: url.Values{}}
+	if method != "GET" && !isRaw {
+		request.Body, err = json.Marshal(fields)
+		return request, err
+	}
+	request.Body, _ = fields[bodyField].([]byte)
+	delete(fields, bodyField)
+	addParameters(request.Query, "", fields)
+	return request, nil
+}
+
+func addParameters(query url.Values, prefix string, fields Message) {
+	for name, value := range fields {
+		if nested, ok := value.(Message); ok {
+			addParameters(query, prefix+name+".", nested)
+		} else {
+			query.Set(prefix+name, text(value))
+		}
+	}
+}
+
+func text(value any) string {
+	switch value := value.(type) {
+	case nil:
+		return ""
+	case []byte:
+		return string(value)
+	default:
+		return fmt.Sprint(value)
+	}
+}

@@ -1,0 +1,3 @@
+add_test(NAME go_package_test
+         COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/package_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(go_package_test PROPERTIES LABELS real TIMEOUT 600)
