@@ -4,12 +4,14 @@ import os
 import pathlib
 import re
 import signal
+import subprocess
 import time
 import unittest
 from urllib.parse import quote
 
 from api_fixture import b64
 from browser import open_tab
+from fixture import BIN
 from status_page_fixture import StatusPageTest
 
 MARKUP = "<img src=x onerror=alert(1)>&amp;"
@@ -47,9 +49,12 @@ class BrowserTest(StatusPageTest):
         return self.tab.rows("rows")
 
     def check_layout(self, name):
-        for width, height, scheme in ((375, 1500, "dark"), (1200, 1100, "light")):
+        for width, height, scheme in ((360, 2100, "dark"), (1200, 1100, "light")):
             self.tab.emulate(width, height, scheme)
             self.assertLessEqual(self.tab.evaluate("document.documentElement.scrollWidth"), width)
+            self.assertEqual([], self.tab.evaluate("[...document.querySelectorAll('.scroll')]"
+                                                   ".filter(box => box.scrollWidth > box.clientWidth)"
+                                                   ".map(box => box.firstChild.id)"), f"too wide for {width}")
             if directory := os.environ.get("PAWL_SCREENSHOTS"):
                 pathlib.Path(directory, f"{name}-{width}.png").write_bytes(self.tab.screenshot())
 
@@ -81,14 +86,51 @@ class BrowsingTest(BrowserTest):
         self.assertEqual(self.rows()[0][:2], [MARKUP, str(2**63 - 3)])
         self.activate("[href='#locks']")
         self.expect("data-title", "Lock")
-        self.assertEqual(self.rows()[0][:5], ["job", MARKUP, "holding", token, "300 s"])
+        self.assertEqual(self.rows()[0][:5], ["job", MARKUP, "holding", token, "5 min"])
+
+    def test_each_holder_has_its_remaining_time(self):
+        shared = f"POST /v1/locks/{quote('time/a b?é:wait')}:acquire"
+        for minutes in (150, 330):
+            self.rest(shared, lease_ms=minutes * 60_000, holders_max=2)
+        self.rest(shared, lease_ms=60_000, wait_ms=600_000)
+        token = self.rest("POST /v1/locks/time/b:acquire", lease_ms=90 * 60_000)["lock"]["token"]
+        self.rest("POST /v1/locks/time/c:acquire", **{"guard.lock": "time/b", "guard.token": token})
+        self.open("locks")
+        self.activate("#prefix", "time/")
+        self.assertEqual([re.sub(r" \d+ min$", "", row[-1]) for row in self.rows()],
+                         ["2 h", "5 h", "–", "1 h", "session"])
+        self.check_layout("locks")
+
+    def test_streams_and_spaces(self):
+        self.rest("PUT /v1/streams/shop/orders", partitions=2, retention_ms=86_400_000)
+        for partition in (0, 0, 1):
+            self.rest("POST /v1/streams/shop/orders:append", {"values": [b64(b"paid")] * 2}, partition=partition)
+        self.rest("POST /v1/streams/shop/orders:trim", offset=2)
+        self.open("streams")
+        self.activate("#prefix", "shop/")
+        self.assertEqual(self.rows(), [["shop/orders", "2", "4", "40 B", "1 d"]])
+        self.check_layout("streams")
+        self.rest("PUT /v1/keys/a", "value", space="ranged:shop")
+        self.rest("POST /v1/ranges:split", space="ranged:shop", key="m")
+        self.open("keys")
+        self.expect("space-summary", "Default space")
+        self.activate("#space", "ranged:shop")
+        self.expect("space-summary", "Space ranged:shop · keys 1 .* ranges 2")
+
+    def test_limits_have_the_names_of_flags(self):
+        self.open("cluster")
+        shown = {row[0].split()[0] for row in self.tab.rows("limits")}
+        self.assertIn("--quota-mb", shown)
+        flags = re.findall(r"--[\w-]+", subprocess.check_output([BIN / "pawld", "--help"], text=True))
+        self.assertEqual(shown - set(flags), set())
 
     def test_paging(self):
         for i in range(53):
             self.rest(f"PUT /v1/keys/keys%FF{i:02}", "value")
             self.rest(f"PUT /v1/sequences/sequences%C3%A9{i:02}")
             self.rest(f"POST /v1/locks/locks%26{i:02}:acquire", lease_ms=300_000)
-        for view, separator in (("keys", r"\xff"), ("sequences", "é"), ("locks", "&")):
+            self.rest(f"PUT /v1/streams/streams.{i:02}")
+        for view, separator in (("keys", r"\xff"), ("sequences", "é"), ("locks", "&"), ("streams", ".")):
             names = [f"{view}{separator}{i:02}" for i in range(53)]
             self.open(view)
             self.expect("data-title", view[:3].title())
@@ -102,6 +144,7 @@ class BrowsingTest(BrowserTest):
 
     def test_the_monitoring_port_points_to_rest(self):
         self.open("cluster", self.monitoring)
+        self.expect("identity", r"up since \d")
         for key in ("Tab", "Tab", "Enter"):
             self.tab.press(key)
         self.expect("no-data", "--rest")
@@ -162,6 +205,8 @@ class FailureTest(BrowserTest):
             self.expect(plot, legend, lambda: self.rest("POST /v1/sequences/orders:next?create"))
 
         first.kill()
+        self.expect("events", "Node 1 disconnected")
+        self.expect("events", "Node [23] now leads")
         self.expect("health", "Degraded Node 1 is disconnected")
         self.assertEqual(self.tab.rows("nodes")[0][:4], ["1", "disconnected", "voter", "0"])
         self.check_layout("degraded")
@@ -174,6 +219,7 @@ class FailureTest(BrowserTest):
         self.expect("freshness", "Stale")
         self.check_layout("unreachable")
         self.cluster.start()
+        self.expect("events", "Node 3 restarted")
         self.expect("verdict", "Healthy")
 
         own.process.send_signal(signal.SIGSTOP)

@@ -14,7 +14,7 @@ export const authorizationOf = (user, secret) =>
   user ? `Basic ${btoa(utf8(`${user}:${secret}`))}` : `Bearer ${utf8(secret.trim())}`;
 
 /** The values of `query` are byte strings; empty ones are omitted. */
-export async function get(path, { query = {}, authorization = "", timeoutMs = 15000 }) {
+export async function get(path, { query = {}, authorization = "", timeoutMs = 15000, asText = false }) {
   const parameters = Object.entries(query)
     .filter(([, value]) => value)
     .map(([name, value]) => `${name}=${percentEncoded(value)}`);
@@ -31,6 +31,7 @@ export async function get(path, { query = {}, authorization = "", timeoutMs = 15
   } finally {
     clearTimeout(timer);
   }
+  if (asText && response.ok) return text;
   if (!response.headers.get("content-type")?.startsWith("application/json"))
     throw new RequestError(response.status, `HTTP ${response.status}: ${text.slice(0, 200)}`);
   const body = JSON.parse(text);

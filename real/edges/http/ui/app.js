@@ -4,6 +4,7 @@ import { get } from "./api.js";
 import { isListing, openListing, setUpBrowsing } from "./browse.js";
 import { healthOf, renderCluster } from "./cluster.js";
 import { byId, setText } from "./dom.js";
+import { recordEvents, renderEvents } from "./events.js";
 import { recordTraffic, renderPlots } from "./plots.js";
 
 const POLL_MS = 1000;
@@ -13,6 +14,7 @@ const STALE_MS = 5000;
 let status = null;
 let receivedAt = 0;
 let failure = null;
+let start = { bootId: "", text: "" };
 
 function currentHealth(isStale) {
   if (failure) {
@@ -34,10 +36,12 @@ function render() {
   if (!status) return;
   const received = new Date(receivedAt).toLocaleString();
   setText("freshness", isStale ? `Stale data from ${received}` : `Live, as node ${status.node} sees it`);
-  setText("identity", `cluster ${status.cluster.slice(0, 8) || "not formed"} · version ${status.version}`);
+  const started = start.bootId === status.boot_id ? ` · up since ${start.text}` : "";
+  setText("identity", `cluster ${status.cluster.slice(0, 8) || "not formed"} · version ${status.version}${started}`);
   if (byId("cluster-view").hidden) return;
   renderCluster(status);
   renderPlots();
+  renderEvents();
 }
 
 function showView() {
@@ -51,12 +55,22 @@ function showView() {
   render();
 }
 
+/** Only the monitoring port serves metrics. */
+async function readStartTime() {
+  if (status.serves_data || start.bootId === status.boot_id) return;
+  const metrics = await get("/metrics", { timeoutMs: TIMEOUT_MS, asText: true }).catch(() => "");
+  const seconds = metrics.match(/^process_start_time_seconds (.+)$/m)?.[1];
+  if (seconds) start = { bootId: status.boot_id, text: new Date(seconds * 1000).toLocaleString() };
+}
+
 async function poll() {
   const isFirst = status === null;
   try {
     status = await get("/ui/status.json", { timeoutMs: TIMEOUT_MS });
     receivedAt = Date.now();
     failure = null;
+    recordEvents(status);
+    await readStartTime();
   } catch (error) {
     failure = error;
   }

@@ -1,16 +1,55 @@
-// Pages through sequences, locks and keys with the public REST routes, which check the user's rights.
+// Pages through sequences, locks, keys and streams with the public REST routes, which check the user's rights.
 
 import { authorizationOf, get } from "./api.js";
 import { byId, column, element, numberColumn, onSubmit, renderTable, setText } from "./dom.js";
-import { duration, escaped, size, unescaped, utf8 } from "./format.js";
+import { count, escaped, percentEncoded, size, timeSpan, unescaped, utf8 } from "./format.js";
 
-const PAGE_SIZE = "50";
+const PAGE_SIZE = 50;
 const PREVIEW_BYTES = 96;
 const EXPANDED_BYTES = 65536;
 
 const bytesCell = (bytes) => element("code", {}, escaped(bytes));
 const textCell = (text) => bytesCell(utf8(text));
-const leaseTime = (ms) => (ms === "0" ? "session" : duration(Number(ms) * 1e6));
+const leaseTime = (ms) => (ms === "0" ? "session" : timeSpan(ms));
+const total = (items, amount) => items.reduce((sum, item) => sum + BigInt(amount(item)), 0n);
+const recordCount = (partition) => BigInt(partition.end_offset) - BigInt(partition.first_offset);
+
+/** Null if the read fails, as it does when a listed item has since ended. */
+const getDetail = (path, query) => get(path, { query, authorization }).catch(() => null);
+
+/** A listing has no remaining times. */
+async function addTimeLeft(claim) {
+  if (claim.in_line) return;
+  const { name, token } = claim.lock;
+  const path = `/v1/locks/${percentEncoded(utf8(name))}`;
+  const first = await getDetail(path);
+  // Further holders of a shared lock are found only by token, which needs the lock right.
+  const holder = first?.lock?.token === token ? first : await getDetail(`${path}:await`, { token });
+  claim.left = holder?.lock.left_ms;
+}
+
+async function addPartitions(stream) {
+  stream.states = (await getDetail(`/v1/streams/${percentEncoded(stream.stream)}`))?.partitions;
+}
+
+function retention({ retention_ms, retention_bytes }) {
+  const limits = [retention_ms !== "0" && timeSpan(retention_ms), retention_bytes !== "0" && size(retention_bytes)];
+  return limits.filter(Boolean).join(", ") || "unlimited";
+}
+
+async function describeSpace(space) {
+  const state = await getDetail("/v1/space", { space });
+  if (!state) return "";
+  const directory = space.startsWith("ranged:") && (await getDetail("/v1/ranges", { space, omit_sizes: "true" }));
+  return [
+    space ? `Space ${space}` : "Default space",
+    `keys ${count(state.keys)}`,
+    `size ${size(state.bytes)}`,
+    `history ${size(state.history_bytes)}${state.manual ? ", compacted manually" : ""}`,
+    `revision ${state.revision}`,
+    directory && `ranges ${directory.ranges.length}`,
+  ].filter(Boolean).join(" · ");
+}
 
 function valueCell(bytes) {
   if (bytes.length <= PREVIEW_BYTES) return bytesCell(bytes);
@@ -21,7 +60,8 @@ function valueCell(bytes) {
   return details;
 }
 
-// By route. Integers arrive as strings and are shown unchanged. `next` gives the query of the following page.
+// By route. Integers arrive as strings and are shown unchanged. `next` gives the query of the following page, and
+// `complete` adds to an item what the listing omits.
 const LISTINGS = {
   sequences: {
     title: "Sequences",
@@ -39,6 +79,7 @@ const LISTINGS = {
   locks: {
     title: "Lock holders and waiters",
     field: "claims",
+    complete: addTimeLeft,
     next: (page, last) => page.more && { after: utf8(last.lock.name), after_token: last.lock.token },
     columns: [
       column("Lock", ({ lock }) => textCell(lock.name)),
@@ -46,7 +87,7 @@ const LISTINGS = {
       column("State", (claim) => (claim.in_line ? "waiting" : "holding")),
       numberColumn("Token", ({ lock }) => lock.token),
       numberColumn("Lease", ({ lock }) => leaseTime(lock.lease_ms)),
-      numberColumn("Remaining", (claim) => (claim.in_line ? "–" : leaseTime(claim.lock.left_ms))),
+      numberColumn("Remaining", (claim) => (claim.left ? leaseTime(claim.left) : "–")),
     ],
   },
   keys: {
@@ -60,6 +101,20 @@ const LISTINGS = {
       numberColumn("Size", (entry) => (entry.is_sequence ? "sequence" : size(entry.size))),
       numberColumn("Version", (entry) => entry.version),
       numberColumn("Revision", (entry) => entry.revision),
+    ],
+  },
+  streams: {
+    title: "Streams",
+    field: "streams",
+    hasFixedPages: true,
+    complete: addPartitions,
+    next: (page) => page.streams.length > PAGE_SIZE && { start: page.streams[PAGE_SIZE].stream },
+    columns: [
+      column("Stream", ({ stream }) => textCell(stream)),
+      numberColumn("Partitions", (stream) => stream.partitions),
+      numberColumn("Records", ({ states }) => (states ? count(total(states, recordCount)) : "–")),
+      numberColumn("Size", ({ states }) => (states ? size(total(states, (state) => state.bytes)) : "–")),
+      numberColumn("Retention", retention),
     ],
   },
 };
@@ -86,8 +141,7 @@ function showStatus(tone, text) {
   byId("next").ariaDisabled = String(!nextCursor);
 }
 
-function showPage(listing, page) {
-  const items = page[listing.field];
+function showPage(listing, page, items) {
   nextCursor = listing.next(page, items.at(-1));
   if (items.length > 0) renderTable("rows", listing.columns, items);
   const found = items.length > 0 ? `${items.length} shown` : "no matches";
@@ -115,13 +169,20 @@ async function load(newCursors) {
   cursors = newCursors;
   nextCursor = null;
   byId("rows").replaceChildren();
+  setText("space-summary", "");
   byId("login").hidden = true;
   showStatus("muted", "Loading…");
   const space = listing.hasSpaces ? utf8(filter.space.trim()) : "";
-  const query = { limit: PAGE_SIZE, prefix: unescaped(filter.prefix), space, ...cursors.at(-1) };
+  const limit = listing.hasFixedPages ? "" : String(PAGE_SIZE);
+  const query = { limit, prefix: unescaped(filter.prefix), space, ...cursors.at(-1) };
   try {
     const page = await get(`/v1/${route}`, { query, authorization });
-    if (thisLoad === latestLoad) showPage(listing, page);
+    const items = page[listing.field].slice(0, PAGE_SIZE);
+    if (listing.complete) await Promise.all(items.map(listing.complete));
+    const summary = listing.hasSpaces ? await describeSpace(space) : "";
+    if (thisLoad !== latestLoad) return;
+    setText("space-summary", summary);
+    showPage(listing, page, items);
   } catch (error) {
     if (thisLoad === latestLoad) showError(error);
   }

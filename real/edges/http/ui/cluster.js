@@ -3,12 +3,21 @@
 import { byId, colored, column, element, numberColumn, renderTable } from "./dom.js";
 import { count, size } from "./format.js";
 
-const NO_LEADER = "0";
+export const NO_LEADER = "0";
 const LIMIT_WARNING = 0.8;
 // These limits evict old entries when they are full, and refuse nothing.
 const EVICTING_LIMITS = ["history_bytes", "log_bytes", "log_entries", "remembered_keys"];
 const TONES = ["bad", "warn", "good"];
+// Other limits are named like their flags, with "bytes" for "mb".
+const LIMIT_FLAGS = {
+  sequence_bytes: "--quota-mb",
+  lock_bytes: "--quota-mb (locks)",
+  free_form_keys: "--remembered-free-keys",
+  resp_bytes: "--clients-mb (Redis)",
+  grpc_bytes: "--clients-mb (gRPC)",
+};
 
+const flagOf = ({ name }) => LIMIT_FLAGS[name] ?? `--${name.replace(/_bytes$/, "_mb").replaceAll("_", "-")}`;
 const usage = (limit) => (limit.max === "0" ? 0 : Number(limit.used) / Number(limit.max));
 const isNearlyFull = (limit) => usage(limit) > LIMIT_WARNING && !EVICTING_LIMITS.includes(limit.name);
 const disconnectedNodes = (status) => status.members.filter((node) => !node.connected).map((node) => node.id);
@@ -41,7 +50,7 @@ export function healthOf(status) {
     status.disk_full && "This node's disk is full.",
     status.disk_stalled && "This node's disk is stalled.",
     status.changing_members && "A membership change is in progress.",
-    ...status.limits.filter(isNearlyFull).map((limit) => `The limit ${limit.name} is ${percent(limit)} used.`),
+    ...status.limits.filter(isNearlyFull).map((limit) => `The limit ${flagOf(limit)} is ${percent(limit)} used.`),
   ].filter(Boolean).join(" ");
   if (unavailable) return { tone: "bad", verdict: "Unavailable", reasons };
   if (reasons) return { tone: "warn", verdict: "Degraded", reasons };
@@ -93,14 +102,14 @@ function renderGroups(status) {
 
 function renderLimits(status) {
   const amount = (field) => (limit) => (limit.name.endsWith("_bytes") ? size : count)(limit[field]);
-  const bar = (limit) =>
-    element("meter", { value: usage(limit), high: isNearlyFull(limit) ? LIMIT_WARNING : 1, "aria-label": limit.name });
+  const high = (limit) => (isNearlyFull(limit) ? LIMIT_WARNING : 1);
+  const bar = (limit) => element("meter", { value: usage(limit), high: high(limit), "aria-label": flagOf(limit) });
   renderTable("limits", [
-    column("Limit", (limit) => limit.name),
+    column("Flag", flagOf),
     numberColumn("Used", amount("used")),
     numberColumn("Maximum", amount("max")),
     numberColumn("Usage", (limit) => colored(isNearlyFull(limit) ? "warn" : "", percent(limit), bar(limit))),
-  ], [...status.limits].sort((a, b) => a.name.localeCompare(b.name)));
+  ], [...status.limits].sort((a, b) => flagOf(a).localeCompare(flagOf(b))));
 }
 
 export function renderCluster(status) {

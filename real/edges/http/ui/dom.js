@@ -26,7 +26,8 @@ export const numberColumn = (title, cell) => ({ title, cell, style: "number" });
 /** Replaces only the rows that changed. */
 export function renderTable(id, columns, items) {
   const head = columns.map(({ title, style }) => element("th", { scope: "col", class: style }, title));
-  const body = items.map((item) => columns.map(({ cell, style }) => element("td", { class: style }, cell(item))));
+  const body = items.map((item) =>
+    columns.map(({ title, cell, style }) => element("td", { class: style, "data-title": title }, cell(item))));
   const table = byId(id);
   const oldRows = [...table.children];
   for (const cells of [head, ...body]) {

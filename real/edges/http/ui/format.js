@@ -13,6 +13,18 @@ export const size = (bytes) => scaled(Number(bytes), 1024, ["B", "KiB", "MiB", "
 
 export const duration = (nanoseconds) => scaled(nanoseconds / 1000, 1000, ["µs", "ms", "s"]);
 
+/** The two largest units, such as "9 min 58 s". */
+export function timeSpan(milliseconds) {
+  let rest = Number(milliseconds);
+  if (rest < 60e3) return duration(rest * 1e6);
+  const parts = [];
+  for (const [unit, length] of Object.entries({ d: 86400e3, h: 3600e3, min: 60e3, s: 1e3 })) {
+    if (rest >= length) parts.push(`${Math.floor(rest / length)} ${unit}`);
+    rest %= length;
+  }
+  return parts.slice(0, 2).join(" ");
+}
+
 export const utf8 = (text) => Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join("");
 
 const hex = (bytes, prefix) =>

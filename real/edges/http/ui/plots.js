@@ -3,8 +3,9 @@
 import { byId, colored, element, svgElement } from "./dom.js";
 import { duration, rounded } from "./format.js";
 
-const WINDOWS_S = [60, 120, 300];
-const GAP_NS = 5e9;
+const WINDOWS_S = [60, 120, 300, 900, 1800, 3600];
+// A background tab may poll only once a minute.
+const GAP_NS = 90e9;
 const AREA = { left: 52, top: 14, bottom: 118, height: 138 };
 
 let samples = [];
