@@ -1,27 +1,35 @@
 """Renders the Helm chart, and runs its pods' command lines and probes as processes."""
 
+import subprocess
+
 import yaml
 
 import machines
-from support import DEB, DEPLOY, eventually, output, require, shell_blocks
+from support import DEB, DEPLOY, attempt, eventually, output, require, shell_blocks
 
 CHART = (DEPLOY / "helm", "--namespace=default", "--set=image.repository=pawl")
+DOMAIN = "pawl-peers.default.svc.cluster.local"
 
 
 def render(*settings):
     flags = [f"--set={setting}" for setting in settings]
     output("helm", "lint", "--strict", *CHART, *flags)
-    return {(item["kind"], item["metadata"]["name"]): item["spec"]
+    return {(item["kind"], item["metadata"]["name"]): item.get("spec") or item["data"]
             for item in yaml.safe_load_all(output("helm", "template", "pawl", *CHART, *flags))}
 
 
 class Pod:
-    def __init__(self, test, stateful_set, ordinal):
-        name = f"pawl-{ordinal}"
+    def __init__(self, test, objects, ordinal):
+        name, stateful_set = f"pawl-{ordinal}", objects["StatefulSet", "pawl"]
         self.machine = test.container(f"{name}.{stateful_set['serviceName']}.default.svc.cluster.local")
         [self.spec] = stateful_set["template"]["spec"]["containers"]
         self.environment = [f"{item['name']}={item.get('value', name).replace('$(POD_NAME)', name)}"
                             for item in self.spec["env"]]
+        [volume] = [volume for volume in stateful_set["template"]["spec"]["volumes"] if "configMap" in volume]
+        [path] = [mount["mountPath"] for mount in self.spec["volumeMounts"] if mount["name"] == volume["name"]]
+        self.machine.run("mkdir", "-p", path)
+        for file, text in objects["ConfigMap", volume["configMap"]["name"]].items():
+            (self.machine.root / path[1:] / file).write_text(text)
 
     def start(self):
         self.machine.start_as_image_user("env", *self.environment, *self.spec["command"], *self.spec["args"])
@@ -29,25 +37,55 @@ class Pod:
     def pawl(self, words):
         return self.machine.run("env", *self.environment, "pawl", *words.split())
 
-    def wait_for(self, probe, status=200):
+    def command_of(self, handler):
+        return [*self.machine.enter, *machines.AS_IMAGE_USER, "env", *self.environment, *handler["exec"]["command"]]
+
+    def pre_stop(self):
+        """Starts the hook, which prints a line whenever it decides to wait."""
+        test = self.machine.test
+        hook = test.enterContext(subprocess.Popen(self.command_of(self.spec["lifecycle"]["preStop"]),
+                                                  stdout=subprocess.PIPE, text=True))
+        test.addCleanup(hook.kill)
+        return hook
+
+    def wait_until_ready(self, expected=True):
+        probe = self.command_of(self.spec["readinessProbe"])
+        eventually(lambda: self.machine.test.assertEqual(expected, attempt(*probe).returncode == 0))
+
+    def expect_waiting_script(self):
+        self.machine.wait_for("pgrep -u 7420 -x sleep")
+        self.machine.shell("! pgrep -x pawld")
+
+    def wait_until_live(self):
         """Like the kubelet, sends no credentials and does not verify the certificate."""
-        url = "{scheme}://{host}:{port}{path}".format(host=self.machine.name, **self.spec[probe]["httpGet"])
-        self.machine.wait_for(f"curl -sSk -m 5 -o /dev/stderr -w '%{{http_code}}' {url} | grep {status}")
+        url = "{scheme}://{host}:{port}{path}".format(host=self.machine.name, **self.spec["livenessProbe"]["httpGet"])
+        self.machine.wait_for(f"curl -sSk -m 5 -o /dev/stderr -w '%{{http_code}}' {url} | grep 200")
 
 
 class Helm(machines.MachineTest):
     def pods(self, *settings):
-        stateful_set = render(*settings)["StatefulSet", "pawl"]
-        return [Pod(self, stateful_set, ordinal) for ordinal in range(stateful_set["replicas"])]
+        objects = render(*settings)
+        self.hosts[DOMAIN] = 1
+        return [Pod(self, objects, ordinal) for ordinal in range(objects["StatefulSet", "pawl"]["replicas"])]
+
+    def grown_cluster(self, initial, added):
+        pods = self.pods(f"initialMembers={initial}", f"addedMembers={added}")
+        for pod in pods:
+            pod.start()
+        for node, pod in enumerate(pods[initial:], initial + 1):
+            pod.wait_until_live()
+            eventually(lambda: pods[0].pawl(f"member add {node}"))
+        eventually(lambda: pods[0].pawl("health"))
+        return pods
 
     def bootstrap(self, pods):
         pods[0].start()
-        pods[0].wait_for("livenessProbe")
-        pods[0].wait_for("readinessProbe", 503)
+        pods[0].wait_until_live()
+        pods[0].wait_until_ready(False)
         for pod in pods[1:]:
             pod.start()
         for value, pod in enumerate(pods, 1):
-            pod.wait_for("readinessProbe")
+            pod.wait_until_ready()
             self.assertIn(f"next orders {value}", pod.pawl("next-sequence orders --create"))
 
     def test_objects_fit_together(self):
@@ -70,17 +108,69 @@ class Helm(machines.MachineTest):
 
     def test_reschedule_and_grow(self):
         *pods, added = self.pods("addedMembers=1", "extraArgs={--groups=2}")
+        self.publish_hosts(without=added.machine.name)
+        added.start()
+        added.expect_waiting_script()
+        self.publish_hosts()
         self.bootstrap(pods)
         pods[0].machine.stop()
         pods[0].machine.take_new_address()
         pods[0].start()
-        pods[0].wait_for("readinessProbe")
-        added.start()
-        added.wait_for("livenessProbe")
+        pods[0].wait_until_ready()
+        added.wait_until_ready(False)
         eventually(lambda: pods[0].pawl("member add 4"))
-        added.wait_for("readinessProbe")
+        added.wait_until_ready()
         self.assertIn("next orders 4", added.pawl("next-sequence orders"))
         self.assertIn("2 of 2 groups", eventually(lambda: added.pawl("health")))
+
+    def test_a_wiped_first_pod_rejoins(self):
+        first, *others = pods = self.grown_cluster(1, 2)
+        self.assertIn("next orders 1", first.pawl("next-sequence orders --create"))
+        eventually(lambda: first.pawl("health"))
+        for pod in pods:
+            pod.machine.stop()
+        first.machine.shell("rm -r /var/lib/pawl/*")
+        first.start()
+        first.expect_waiting_script()
+        # One pod can report that a cluster exists, but has no quorum to readmit the first.
+        others[0].start()
+        first.wait_until_live()
+        others[1].start()
+        for value in (2, 3):
+            first.machine.stop()
+            first.start()
+            first.wait_until_ready()
+            self.assertIn(f"next orders {value}", first.pawl("next-sequence orders --create"))
+
+    def test_pods_stay_ready_while_some_groups_serve(self):
+        first, *others = self.grown_cluster(3, 2)
+        for pod in others[2:]:
+            pod.machine.stop()
+        first.machine.wait_for("curl -s localhost:7423/readyz | grep 'no leader'")
+        first.wait_until_ready()
+        for pod in others[:2]:
+            pod.machine.stop()
+        first.wait_until_ready(False)
+        self.assertEqual("", first.pre_stop().stdout.readline())
+        for pod in others:
+            pod.start()
+        eventually(lambda: first.pawl("group replicas 5"))
+        eventually(lambda: self.assertIn("tolerated: 2", first.pawl("health")))
+
+    def test_a_pod_outlasts_the_failure_of_another(self):
+        first, _, last = self.grown_cluster(3, 0)
+        # Uninstalling deletes the service, and its name with it.
+        for release in (first.start, lambda: self.publish_hosts(without=DOMAIN)):
+            first.machine.stop()
+            hook = last.pre_stop()
+            for _ in range(2):
+                self.assertIn("waiting", hook.stdout.readline())
+            release()
+            self.assertEqual(0, hook.wait(90))
+
+    def test_a_single_pod_stops_at_once(self):
+        [pod] = self.grown_cluster(1, 0)
+        self.assertEqual("", pod.pre_stop().stdout.readline())
 
     def test_tls_and_authentication(self):
         pods = self.pods("tls.secretName=pawl-tls")
@@ -94,9 +184,12 @@ class Helm(machines.MachineTest):
         [enable] = [block for block in shell_blocks("docs/deploy.md", "Three nodes") if "auth enable" in block]
         first.shell(enable.replace("a:7420,b:7420,c:7420", "localhost:7420"))
         first.stop()
+        hook = pods[2].pre_stop()
+        self.assertIn("waiting", hook.stdout.readline())
         pods[0].start()
-        pods[0].wait_for("livenessProbe")
-        pods[0].wait_for("readinessProbe")
+        self.assertEqual(0, hook.wait(90))
+        pods[0].wait_until_live()
+        pods[0].wait_until_ready()
         with self.assertRaisesRegex(AssertionError, "unauthenticated"):
             pods[0].pawl("next-sequence orders")
 

@@ -63,8 +63,7 @@ class Machine:
         hosts = self.test.hosts
         hosts[self.name] = max(hosts.values(), default=0) + 1
         self.shell(f"ip -4 address flush dev eth0; ip address add 192.0.2.{hosts[self.name]}/24 dev eth0")
-        lines = [f"192.0.2.{number} {name}\n" for name, number in hosts.items()]
-        (self.test.work / "hosts").write_text("127.0.0.1 localhost\n" + "".join(lines))
+        self.test.publish_hosts()
 
     def power_off(self):
         os.kill(int(self.pid), signal.SIGKILL)
@@ -95,6 +94,10 @@ class MachineTest(unittest.TestCase):
         self.work = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pawl-deploy-")))
         self.hosts = {}
         (self.work / "hosts").touch()
+
+    def publish_hosts(self, without=None):
+        lines = [f"192.0.2.{number} {name}\n" for name, number in self.hosts.items() if name != without]
+        (self.work / "hosts").write_text("127.0.0.1 localhost\n" + "".join(lines))
 
     def server(self, name):
         """A machine that runs systemd, with the .deb in root's home directory."""

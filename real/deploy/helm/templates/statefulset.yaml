@@ -1,11 +1,5 @@
 {{- $domain := include "pawl.domain" . }}
-{{- $members := list }}
-{{- $peers := list }}
-{{- range until (int .Values.initialMembers) }}
-  {{- $peer := printf "%s-%d.%s:7421" $.Release.Name . $domain }}
-  {{- $peers = append $peers $peer }}
-  {{- $members = append $members (printf "%d=%s" (add1 .) $peer) }}
-{{- end }}
+{{- $stopWait := hasKey .Values "stopWaitSeconds" | ternary .Values.stopWaitSeconds 3600 | int }}
 {{- $repository := required "set image.repository to the image that you built" .Values.image.repository }}
 {{- $scheme := empty .Values.tls.secretName | ternary "HTTP" "HTTPS" -}}
 apiVersion: apps/v1
@@ -16,7 +10,8 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-peers
   replicas: {{ add .Values.initialMembers .Values.addedMembers }}
-  # Bootstrap needs all initial members, so no pod may wait for another to be ready. Updates still go one by one.
+  # Bootstrap needs all initial members, so no pod may wait for another to be ready.
+  # An update then overlooks a failed pod with a lower ordinal, which the preStop hook makes up for.
   podManagementPolicy: Parallel
   minReadySeconds: 5
   selector:
@@ -28,6 +23,7 @@ spec:
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
+      terminationGracePeriodSeconds: {{ add $stopWait 30 }}
       imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
       tolerations: {{ toJson .Values.tolerations }}
@@ -51,16 +47,7 @@ spec:
         - name: pawld
           image: {{ printf "%s:%s" $repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          command:
-            - sh
-            - -ec
-            - |
-              id=$((${POD_NAME##*-} + 1))
-              if [ "$id" -le {{ .Values.initialMembers }} ]; then
-                exec pawld --id="$id" --peer=0.0.0.0:7421 --members={{ join "," $members }} "$@"
-              fi
-              exec pawld --id="$id" --peer="$POD_NAME.{{ $domain }}:7421" --join={{ join "," $peers }} "$@"
-            - pawld
+          command: [sh, /etc/pawl/chart/pod.sh, start]
           args:
             - --data=/var/lib/pawl/data
             - --grpc=0.0.0.0:7420
@@ -82,6 +69,8 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
+            - {name: POD_DOMAIN, value: {{ quote $domain }}}
+            - {name: INITIAL_MEMBERS, value: {{ quote .Values.initialMembers }}}
             # For `kubectl exec POD -- pawl ...`.
             - {name: PAWL_ENDPOINTS, value: "$(POD_NAME).{{ $domain }}:7420"}
             {{- if .Values.tls.secretName }}
@@ -96,16 +85,27 @@ spec:
             {{- if (.Values.etcd).enabled }}
             - {name: etcd, containerPort: 2379}
             {{- end }}
+          lifecycle:
+            preStop:
+              exec: {command: [sh, /etc/pawl/chart/pod.sh, wait-to-stop, {{ quote $stopWait }}]}
+          # The start script may wait for DNS or for other pods.
+          startupProbe:
+            httpGet: {path: /livez, port: 7423, scheme: {{ $scheme }}}
+            periodSeconds: 2
+            timeoutSeconds: 2
+            failureThreshold: 300
+            terminationGracePeriodSeconds: 30
           # /livez needs no quorum, and responds while the node loads its data.
           livenessProbe:
             httpGet: {path: /livez, port: 7423, scheme: {{ $scheme }}}
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 30
           readinessProbe:
-            httpGet: {path: /readyz, port: 7423, scheme: {{ $scheme }}}
+            exec: {command: [sh, /etc/pawl/chart/pod.sh, ready]}
             periodSeconds: 2
-            timeoutSeconds: 2
+            timeoutSeconds: 5
           resources: {{ toJson .Values.resources }}
           securityContext:
             allowPrivilegeEscalation: false
@@ -113,12 +113,17 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /var/lib/pawl}
-      {{- with .Values.tls.secretName }}
+            - {name: chart, mountPath: /etc/pawl/chart, readOnly: true}
+            {{- if .Values.tls.secretName }}
             - {name: tls, mountPath: /etc/pawl/tls, readOnly: true}
+            {{- end }}
       volumes:
+        - name: chart
+          configMap: {name: {{ .Release.Name }}-chart}
+        {{- with .Values.tls.secretName }}
         - name: tls
           secret: {secretName: {{ quote . }}, defaultMode: 0440}
-      {{- end }}
+        {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data

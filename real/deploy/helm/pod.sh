@@ -1,0 +1,101 @@
+# shellcheck shell=sh
+# The container's command, readiness probe and preStop hook.
+# Usage: sh pod.sh start FLAG... | ready | wait-to-stop SECONDS
+set -eu
+
+id=$((${POD_NAME##*-} + 1))
+members_file=/var/lib/pawl/data/members
+
+host_of() { echo "${POD_NAME%-*}-$(($1 - 1)).$POD_DOMAIN"; }
+
+# Like the kubelet's probes, this does not verify the certificate.
+metrics() { curl -fsSk --noproxy '*' -m 4 "http${PAWL_TLS_CA:+s}://127.0.0.1:7423/metrics"; }
+
+pause() {
+  echo "waiting $*"
+  sleep 1
+}
+
+# Initial members without data would form a second cluster if only added pods remembered the first.
+# So this waits until one pod reports a cluster, or all added pods report none.
+cluster_exists() {
+  while true; do
+    silent=
+    for node in $others; do
+      case $(pawl --endpoints "$(host_of "$node"):7420" --timeout 2 --format json status 2>/dev/null) in
+        *'"cluster_name":"'[0-9a-f]*) return 0 ;;
+        *'"cluster_name":""'*) ;;
+        *) [ "$node" -le "$INITIAL_MEMBERS" ] || silent="$silent $node" ;;
+      esac
+    done
+    [ -n "$silent" ] || return 1
+    pause "to learn whether a cluster exists; no response from nodes$silent"
+  done
+}
+
+must_join() {
+  if [ "$id" -gt "$INITIAL_MEMBERS" ]; then
+    true
+  elif [ -e $members_file ]; then
+    # After an unfinished join, --members would bootstrap.
+    grep -q '^join:' $members_file
+  else
+    [ "$pod_count" -gt "$INITIAL_MEMBERS" ] && cluster_exists
+  fi
+}
+
+start() {
+  # Process 1 ignores signals for which it has no handler.
+  trap 'exit 0' TERM
+  pod_count=$(cat "${0%/*}/pod-count")
+  others=$(seq "$pod_count" | sed "/^$id\$/d")
+  if ! must_join; then
+    members=$(for node in $(seq "$INITIAL_MEMBERS"); do echo "$node=$(host_of "$node"):7421"; done | paste -sd,)
+    exec pawld --id="$id" --peer=0.0.0.0:7421 --members="$members" "$@"
+  fi
+  own=$(host_of "$id")
+  until getent hosts "$own" >/dev/null; do pause "for $own to resolve"; done
+  peers=$(for node in $others; do echo "$(host_of "$node"):7421"; done | paste -sd,)
+  exec pawld --id="$id" --peer="$own:7421" ${peers:+"--join=$peers"} "$@"
+}
+
+# /readyz fails on every node when one group has no leader, although the other groups still serve.
+ready() {
+  metrics | awk '{ value[$1] = $2 } END {
+    leaderless = value["pawl_groups_leaderless"]
+    serves_rest = leaderless > 0 && leaderless < value["pawl_groups"] && value["pawl_groups_catching_up"] == 0
+    exit !(value["pawl_ready"] || serves_rest)
+  }'
+}
+
+# A cluster of one or two can never spare a node, and a node that knows no leader is in no quorum.
+may_be_needed() {
+  metrics | awk '{ value[$1] = $2 } /^pawl_member_connected/ { members++ } END {
+    exit !(members >= 3 && value["pawl_groups_leaderless"] < value["pawl_groups"])
+  }'
+}
+
+wait_to_stop() {
+  deadline=$(($(date +%s) + $1))
+  # An election or a failed lookup must not end the wait, so it takes three such checks in a row.
+  misses=0
+  while [ "$misses" -lt 3 ] && [ "$(date +%s)" -lt "$deadline" ] && ! pawl --timeout 3 health "$id" >/dev/null 2>&1; do
+    # The domain disappears when the release is uninstalled.
+    if may_be_needed && getent hosts "$POD_DOMAIN" >/dev/null; then
+      misses=0
+      pause "until node $id is safe to stop"
+    else
+      misses=$((misses + 1))
+      sleep 1
+    fi
+  done
+}
+
+action=$1
+shift
+case $action in
+  start) start "$@" ;;
+  ready) ready ;;
+  wait-to-stop) wait_to_stop "$1" ;;
+  *) echo "pod.sh: unknown action $action" >&2 && exit 64 ;;
+esac
