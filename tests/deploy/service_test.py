@@ -14,6 +14,13 @@ def unit(machine, name):
     return machine.run("systemctl", "show", "pawld", "--value", "--property", name)
 
 
+def override(machine, *settings):
+    directory = machine.root / "etc/systemd/system/pawld.service.d"
+    directory.mkdir()
+    (directory / "test.conf").write_text("\n".join(["[Service]", *settings, ""]))
+    machine.shell("systemctl daemon-reload")
+
+
 class Service(machines.MachineTest):
     def node(self, name):
         machine = self.server(name)
@@ -79,6 +86,28 @@ class Service(machines.MachineTest):
         node.shell(f"{install}; systemctl start pawld")
         self.assertEqual("disabled", unit(node, "UnitFileState"))
         self.assertIn("next orders 3", node.shell(allocate))
+
+    def test_reload_before_the_signal_handler_exists(self):
+        node = self.node("a")
+        node.shell("dpkg -i pawl_*.deb; echo 'alone: true' >>/etc/pawl/pawld.conf")
+        override(node, "ExecStart=", "ExecStart=/bin/sh -c 'until [ -e /run/proceed ]; do sleep 0.1; done; "
+                                     "exec pawld --config /etc/pawl/pawld.conf'")
+        node.shell("systemctl start pawld; systemctl reload --no-block pawld")
+        node.wait_for("pgrep -f '[S]igCgt'")
+        node.shell("touch /run/proceed")
+        eventually(lambda: self.assertEqual("active", unit(node, "ActiveState")))
+        self.assertIn("next orders 1", node.shell("pawl next-sequence orders --create"))
+        self.assertEqual(("success", "0"), (unit(node, "ReloadResult"), unit(node, "NRestarts")))
+
+    def test_restarts_until_the_address_exists(self):
+        node = self.node("a")
+        node.shell("""dpkg -i pawl_*.deb; echo 'alone: true resp: "192.0.2.99:7422"' >>/etc/pawl/pawld.conf""")
+        override(node, "RestartSec=10ms")
+        node.shell("systemctl start pawld")
+        for count in range(5, 40, 5):
+            eventually(lambda: self.assertGreater(int(unit(node, "NRestarts")), count))
+        node.shell("ip address add 192.0.2.99/24 dev eth0")
+        self.assertIn("next orders 1", node.shell("pawl next-sequence orders --create"))
 
 
 if __name__ == "__main__":
