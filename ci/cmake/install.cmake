@@ -26,10 +26,13 @@ file(GLOB examples CONFIGURE_DEPENDS tests/package/*/CMakeLists.txt)
 list(TRANSFORM examples REPLACE "/CMakeLists.txt$" "")
 install(DIRECTORY ${examples} DESTINATION share/pawl/examples)
 install(DIRECTORY ${deploy} DESTINATION share/pawl
-        REGEX "/real/deploy/(debian|Containerfile|completion.bash|man_page.py|[^/]*test.ya?ml)$" EXCLUDE)
+        REGEX "/real/deploy/(debian|Containerfile|completion.bash|[^/]*[.]py|[^/]*test.ya?ml)$" EXCLUDE)
 install(DIRECTORY docs DESTINATION share/doc/pawl)
-install(FILES README.md DESTINATION share/doc/pawl)
+install(FILES README.md CONTRIBUTING.md SECURITY.md DESTINATION share/doc/pawl)
 install(FILES LICENSE DESTINATION share/doc/pawl RENAME copyright)
+# Last, because it looks for the installed files.
+install(CODE "execute_process(COMMAND_ERROR_IS_FATAL ANY COMMAND \"${Python3_EXECUTABLE}\" \"${deploy}/manual_links.py\"
+              \"${CMAKE_SOURCE_DIR}\" \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}\")")
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_DIRECTORY ${CMAKE_BINARY_DIR})

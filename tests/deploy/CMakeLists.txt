@@ -12,3 +12,6 @@ foreach(name lint_test service_test compose_test helm_test)
   set_tests_properties(deploy_${name} PROPERTIES LABELS package TIMEOUT 600 FIXTURES_REQUIRED deb SKIP_RETURN_CODE 77
                                                  ENVIRONMENT PAWL_DEB_DIRECTORY=${CMAKE_CURRENT_BINARY_DIR})
 endforeach()
+add_test(NAME deploy_manual_test COMMAND /usr/bin/python3 -B ${CMAKE_SOURCE_DIR}/tests/docs/installed_test.py)
+set_tests_properties(deploy_manual_test PROPERTIES LABELS package TIMEOUT 600 FIXTURES_REQUIRED deb
+                                                   ENVIRONMENT PAWL_DEB_DIRECTORY=${CMAKE_CURRENT_BINARY_DIR})
