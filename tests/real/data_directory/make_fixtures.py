@@ -1,6 +1,6 @@
 """Writes fixtures/formatN-*.tar.xz with a release's binaries. Usage: make_fixtures.py BIN_DIR N
 
-Format 1 comes from release 5772139, and format 7 from release 9f98dd1.
+docs/upgrade.md lists the releases of formats 1 and 7. Later formats: make_store_fixtures.py.
 """
 
 import pathlib

@@ -1,0 +1,217 @@
+"""Writes the store's fixtures of format N with a release's programs. Usage: make_store_fixtures.py BIN_DIR N
+
+Each archive holds [request, reply] pairs that the release itself answered after a restart on the same files.
+"""
+
+import base64
+import binascii
+import concurrent.futures
+import contextlib
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterator
+from typing import Any
+
+import archive
+import support
+from store_fixture import add_ports, call, start
+from support import nodes
+
+# Arguments of call().
+Request = list[Any]
+# These fields of a reply depend on when the request runs, not on the stored data.
+TIME_FIELDS = ("revision", "timestamp", "header", "cursor", "TTL", "transaction")
+GROUPS = 16
+
+
+def b64(text: str) -> str:
+    return base64.b64encode(text.encode()).decode()
+
+
+def set_step(key: str, value: str) -> dict:
+    return {"set": {"key": b64(key), "value": b64(value)}}
+
+
+def ok(node: nodes.Node, *request: Any) -> Any:
+    status, reply = call(node, *request)
+    assert status == 200, (request, reply)
+    return reply
+
+
+def pawl(cluster: nodes.Cluster, line: str) -> str:
+    done = cluster.ask(*line.split())
+    assert done.returncode == 0, (line, done.stdout, done.stderr)
+    return done.stdout
+
+
+def write_data(cluster: nodes.Cluster, name: str) -> list[Request]:
+    """Stores one of everything under `name`, and returns the requests that read it."""
+    node = cluster.nodes[0]
+    for line in (
+        *(f"set @{n}/key value-{n}" for n in range(20)), "delete @3/key", "set @/large " + "v" * 5000,
+        "set @/timed t --ttl 900h", "increment @/count 41", "append @/text tail", "extend @/text --ttl 500h",
+        "lock @/owner 86400000", "set @/owned mine --session @/owner", "set @/queue/n one --sequential",
+        "set @/ephemeral e --ephemeral", "set a 1 --space @", "set a 2 --space @", "set b 3 --space @",
+        "delete b --space @", "set a low --space ranged:@", "set z high --space ranged:@",
+        "range split ranged:@ m --group 5", "stream create @ --partitions 3", "stream append @ a b c --partition 1",
+        "stream commit @ reader 2 --partition 1", "role add @", "role grant @ read @/",
+    ):
+        pawl(cluster, line.replace("@", name))
+    support.wait_for(lambda: "moving_to" not in str(ok(node, f"GET /v1/ranges?space=ranged:{name}")), "the move")
+    ok(node, f"PUT /v1/users/{name}", {"password": f"password-of-{name}"})
+    pawl(cluster, f"user grant {name} {name}")
+    lease = ok(node, "POST /v3/lease/grant", {"TTL": 86400})["ID"]
+    ok(node, "POST /v3/kv/put", {"key": b64(f"/{name}/leased"), "value": b64("running"), "lease": lease})
+    ok(node, "POST /v3/kv/put", {"key": b64(f"/{name}/plain"), "value": b64("kept")})
+    paths = ("keys?prefix=@", "keys?space=@", "keys?space=ranged:@", "ranges?space=ranged:@&omit_sizes",
+             "streams/@?consumer=reader", "streams/@:read?partition=1", "users", "roles")
+    return [*([f"GET /v1/{path}".replace("@", name)] for path in paths),
+            ["POST /v3/kv/range", {"key": b64(f"/{name}/"), "range_end": b64(f"/{name}0")}],
+            ["POST /v3/lease/timetolive", {"ID": lease, "keys": True}]]
+
+
+def begin_client_work(node: nodes.Node, name: str) -> list[Request]:
+    """Returns the requests of clients that continue after the restart: retries, watches and an open transaction."""
+    increments = [{"increment": {"key": b64(f"{name}-{side}"), "delta": "5"}} for side in ("left", "right")]
+    script = {"source": "return redis.call('INCR', KEYS[1])", "keys": [b64(f"{name}/script")]}
+    retries = [(f"POST /v1/keys/{name}/count:increment", {"delta": "1"}), ("POST /v1/scripts:run", script),
+               ("POST /v1/transactions", {"steps": increments}),
+               (f"POST /v1/streams/{name}:append", {"partition": 1, "values": [b64("d")]})]
+    requests = [[*request, {"Idempotency-Key": f"{name}-{n}"}] for n, request in enumerate(retries)]
+    for request in requests:
+        ok(node, *request)
+
+    # A cursor has one position in a named space, and one for each group in the default space.
+    for space in name, "":
+        key = f"/v1/keys/{name}-watched?space={space}"
+        watch = f"GET /v1/watch?space={space}&prefix={name}-watched"
+        revision = ok(node, f"PUT {key}", "seen")["revision"]
+        cursor = ok(node, f"{watch}&from_revision={revision}")["cursor"]
+        ok(node, f"PUT {key}", "missed")
+        requests += [[f"{watch}&cursor={cursor}"], [f"GET {key}&revision={revision}"]]
+
+    token = ok(node, "POST /v1/transactions:begin", {})["transaction"]
+    steps = [{"get": {"key": b64(f"{name}1/key")}}, set_step(f"open-{name}", "buffered")]
+    token = ok(node, "POST /v1/transactions:execute", {"transaction": token, "steps": steps})["transaction"]
+    return requests + [["POST /v1/transactions:execute", {"transaction": token, "steps": steps[:1]}],
+                       ["POST /v1/transactions:commit", {"transaction": token}, {"Idempotency-Key": f"open-{name}"}],
+                       [f"GET /v1/keys/open-{name}:exists"]]
+
+
+def add_logins(cluster: nodes.Cluster) -> list[Request]:
+    """Returns requests that turn access control on, and then use a stored password and a stored token."""
+    ok(cluster.nodes[0], "PUT /v1/users/root", {"password": "password-of-root"})
+    pawl(cluster, "user grant root admin")
+    token = ok(cluster.nodes[0], "POST /v1/users/logged:add-token", {"label": "fixture"})["token"]
+    return [["POST /v1/auth:enable", {}, {"Authorization": "Basic " + b64("root:password-of-root")}],
+            ["GET /v1/keys/logged/count", None, {"Authorization": f"Bearer {token}"}],
+            ["GET /v1/keys/stored/count", None, {"Authorization": "Basic " + b64("stored:password-of-stored")}]]
+
+
+def inspect(node: nodes.Node) -> bytes:
+    return subprocess.check_output([support.BIN / "pawld", "inspect", node.data])
+
+
+def stop_with_checkpoint(node: nodes.Node) -> None:
+    """A group hands over its rows after 128 KiB of entries. These writes are logged, but change nothing."""
+    keys = {binascii.crc_hqx(b"pad%d" % n, 0) % nodes.SLOTS * GROUPS // nodes.SLOTS: f"pad{n}" for n in range(1000)}
+    for key in keys.values():
+        support.ask(node, f"SET {key} {'x' * 140_000} XX")
+    time.sleep(1)
+    support.stop(node)
+    assert not re.search(rb"checkpoint: at entry [01]\n", inspect(node)), inspect(node)
+
+
+def files_with_hold(cluster: nodes.Cluster) -> dict[str, bytes]:
+    files, report = archive.read_files(cluster.folder), inspect(cluster.nodes[0])
+    assert b" 1 holds of open transactions" in report, report
+    return files | {"inspect.txt": report, "written-at": b"%d" % time.time()}
+
+
+def kill_before_decision(node: nodes.Node) -> None:
+    """Kills the node between its journal writes of Prepare and Decide."""
+    time.sleep(3)  # Earlier transactions log their last entries.
+    segment = min(node.data.rglob("*.segment"))
+    with subprocess.Popen(["strace", "-f", "-o", "/dev/null", "-p", str(node.process.pid), "-P", segment,
+                           "-e", "inject=pwrite64:signal=KILL:when=2"], stderr=subprocess.PIPE) as tracer:
+        tracer.stderr.readline()
+        time.sleep(1)
+        reply = support.ask_once(node, "MSET logged1/key undecided-1 logged2/key undecided-2")
+        node.kill()
+    assert reply == "-UNREACHABLE" and b"undecided-" in segment.read_bytes(), reply
+
+
+def record(node: nodes.Node, requests: list[Request]) -> list:
+    start(node)
+    replies = [[request, {name: value for name, value in ok(node, *request).items() if name not in TIME_FIELDS}]
+               for request in requests]
+    node.kill()
+    assert b64("undecided-1") not in json.dumps(replies), "the transaction was decided"
+    return replies
+
+
+@contextlib.contextmanager
+def one_node(storage: str | None = None) -> Iterator[tuple[nodes.Cluster, nodes.Node]]:
+    with tempfile.TemporaryDirectory() as directory:
+        cluster = nodes.Cluster(support.BIN / "pawld", support.BIN / "pawl", pathlib.Path(directory), 1, GROUPS)
+        cluster.use_storage(storage)
+        try:
+            yield cluster, add_ports(cluster)
+        finally:
+            cluster.kill()
+
+
+def make_directory(prefix: str, storage: str) -> None:
+    """The data named "stored" is in the checkpoint, and that named "logged" only in the journal."""
+    with one_node(storage) as (cluster, node):
+        start(node)
+        reads, continued = write_data(cluster, "stored"), begin_client_work(node, "stored")
+        stop_with_checkpoint(node)
+        start(node)
+        reads += write_data(cluster, "logged")
+        continued += begin_client_work(node, "logged")
+        continued += [[f"PUT /v1/keys/{name}/queue/n?sequential", "two"] for name in ("stored", "logged")]
+        logins = add_logins(cluster)
+        backup = cluster.folder / "pawl.backup"
+        pawl(cluster, f"backup {backup}")
+        kill_before_decision(node)
+        files = files_with_hold(cluster)
+        archive.pack(f"{prefix}-{storage}", files, record(node, reads + continued + logins))
+        if storage == "rocksdb":
+            with one_node() as (_, restored):
+                subprocess.run([support.BIN / "pawld", "restore", "--into", restored.data, backup], check=True)
+                archive.pack(f"{prefix}-backup", {backup.name: backup.read_bytes()}, record(restored, reads + logins))
+
+
+def make_stuck_hold(prefix: str, ending: str) -> None:
+    """A bug of format 8's release commits this transaction in the group of `a`, and holds that of `b` forever."""
+    with one_node() as (cluster, node):
+        start(node)
+        support.ask(node, "MSET a old b old")
+        cluster.ask(*f"--timeout 5 transact set a new and set b text and set b 5 --if-revision {2**63 - 1} "
+                     "and increment b 1".split())
+        time.sleep(5)
+        stop_with_checkpoint(node) if ending == "stopped" else node.kill()
+        files = files_with_hold(cluster)
+        node.start()
+        assert support.ask(node, "GET a") == "new" and support.ask_once(node, "GET b") in support.TRANSIENT
+        archive.pack(f"{prefix}-stuck-hold-{ending}", files, [])
+
+
+def main() -> None:
+    prefix = f"format{int(sys.argv[2])}"
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        jobs = [pool.submit(make_directory, prefix, storage) for storage in ("rocksdb", "sqlite")]
+        if prefix == "format8":
+            jobs += [pool.submit(make_stuck_hold, prefix, ending) for ending in ("killed", "stopped")]
+    for job in jobs:
+        job.result()
+
+
+if __name__ == "__main__":
+    main()

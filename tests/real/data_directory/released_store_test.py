@@ -1,0 +1,64 @@
+"""Data directories and backups of the store give the replies that their own release gave (make_store_fixtures.py)."""
+
+import re
+
+import archive
+import support
+from store_fixture import WRONG_CLOCK, add_ports, at_time_of_writing, call, released_fields, start
+
+
+class ReleasedStore(support.Test):
+    maxDiff = None
+
+    def check(self, kind: str, finalize: bool = False) -> None:
+        fixtures = sorted(archive.FIXTURES.glob(f"format*-{kind}.tar.xz"))
+        self.assertTrue(fixtures)
+        for fixture in fixtures:
+            cluster = self.cluster(1)
+            node = add_ports(cluster)
+            replies = archive.unpack(fixture.name.removesuffix(".tar.xz"), cluster.folder)
+            environment = None
+            if kind == "backup":
+                self.pawld("restore", "--into", node.data, cluster.folder / "pawl.backup")
+            elif WRONG_CLOCK.exists():
+                cluster.use_storage(kind)
+                environment = at_time_of_writing(cluster.folder)
+            else:
+                self.skipTest("needs wrong_clock.so")
+            start(node, env=environment)
+            if finalize:
+                done = cluster.ask("--timeout", "50", "upgrade", "finalize")
+                self.assertEqual(done.returncode, 0, done)
+                support.stop(node)
+                start(node, env=environment)
+            for request, released in replies:
+                with self.subTest(fixture=fixture.name, request=request[0]):
+                    status, reply = call(node, *request)
+                    self.assertEqual(status, 200, reply)
+                    self.assertEqual(released_fields(reply, released), released)
+
+    def test_replay_gives_the_released_state_hashes(self) -> None:
+        """Otherwise replicas of two versions would diverge."""
+        for fixture in *archive.FIXTURES.glob("*-rocksdb.tar.xz"), *archive.FIXTURES.glob("*-sqlite.tar.xz"):
+            directory = self.directory()
+            archive.unpack(fixture.name.removesuffix(".tar.xz"), directory)
+            reports = self.pawld("inspect", directory / "node-1"), (directory / "inspect.txt").read_text()
+            hashes, released = (re.findall(r"digest ([0-9a-f]{32})", report) for report in reports)
+            self.assertTrue(released)
+            self.assertEqual(hashes, released, fixture.name)
+
+    def test_rocksdb(self) -> None:
+        self.check("rocksdb")
+
+    def test_sqlite(self) -> None:
+        self.check("sqlite")
+
+    def test_backup(self) -> None:
+        self.check("backup")
+
+    def test_after_finalization(self) -> None:
+        self.check("rocksdb", finalize=True)
+
+
+if __name__ == "__main__":
+    support.main()
