@@ -25,7 +25,7 @@ add_subdirectory(workloads)
 
 pawl_library(pawl_checker
   check.cc evidence.cc judge_transactions.cc judge_workload.cc kept_parts.cc listings.cc notes.cc model/catalog.cc model/key_value.cc model/transactions.cc search/configuration.cc search/explain.cc search/judge.cc search/optional_cuts.cc search/problem.cc search/search.cc search/timeline.cc
-  search/verify.cc search/visited.cc
+  search/verify.cc search/visited.cc reply_match.cc stale_read.cc success_counts.cc
   LIBS pawl_checker_decide pawl_checker_transactions pawl_checker_workloads pawl_checker_history Threads::Threads)
 
 add_subdirectory(own)

@@ -17,8 +17,10 @@
 #include "checker/listings.h"
 #include "checker/model/catalog.h"
 #include "checker/parallel.h"
+#include "checker/reply_match.h"
 #include "checker/search/explain.h"
 #include "checker/search/judge.h"
+#include "checker/stale_read.h"
 
 namespace pawl::checker {
 namespace {
@@ -193,6 +195,7 @@ std::expected<Result, Damage> check(History& history, const CheckOptions& asked)
   if (is_told || options.model.empty())
     name_transactions(history, is_told ? Transactions::Yes : Transactions::Guess);
   if (auto lifted = lift_keys(history, options.tuples); !lifted) return std::unexpected(lifted.error());
+  expand_short_reads(history);
   if (options.model.empty()) {
     const auto guessed = guess_model(history);
     if (!guessed) {
@@ -210,6 +213,8 @@ std::expected<Result, Damage> check(History& history, const CheckOptions& asked)
             "--level {} requires a transaction model and cannot be combined with --search (the model is {})",
             level_name(*options.level), options.model)});
   }
+  if (auto mismatch = find_mismatched_reply(history, options.model))
+    return std::unexpected(*std::move(mismatch));
   if (workload) return judge_workload(history, *workload, options);
   std::optional<Listings> listings;
   const auto is_listing = [](const Operation& operation) { return operation.f == f::List; };
@@ -225,10 +230,12 @@ std::expected<Result, Damage> check(History& history, const CheckOptions& asked)
         if (listings && Listings::are_listings(history, members)) return listings->judge(members);
         if (has_levels && options.use_decisions && members.size() == history.operations.size())
           return judge_levels(history, members, *make, of_part, budget, levels.emplace());
-        if (options.use_decisions && options.partition) {
-          if (auto part = decided_part(history, members, *make, of_part, budget)) return *std::move(part);
-        }
-        return judge(history, members, *make, of_part, budget);
+        std::optional<PartResult> part;
+        if (options.use_decisions && options.partition)
+          part = decided_part(history, members, *make, of_part, budget);
+        if (!part) part = judge(history, members, *make, of_part, budget);
+        name_stale_read(history, members, options, *part);
+        return *std::move(part);
       });
   if (result) result->levels = std::move(levels);
   return result;

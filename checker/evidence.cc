@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "checker/success_counts.h"
+
 namespace pawl::checker {
 namespace {
 
@@ -80,12 +82,15 @@ std::expected<void, Damage> require_values(const History& history) {
 void weigh_evidence(const History& history, const CheckOptions& options, Result& result) {
   if (result.verdict != Verdict::Linearizable) return;
   std::string why = missing_evidence(history, options);
+  const bool is_workload = !result.tallies.empty();
+  const bool is_required = options.requires_evidence || (!why.empty() && is_workload);
+  if (why.empty()) why = SuccessCounts(history).never_succeeded(history.names);
   if (why.empty()) return;
   // Knossos passes a history in which nothing succeeded, but Elle does not.
   const bool follows_elle = options.level || options.model == "list-append" || options.model == "rw-register";
   const bool is_empty_for_elle =
       follows_elle && std::ranges::count(history.operations, Outcome::Ok, &Operation::outcome) == 0;
-  if (!options.requires_evidence && !is_empty_for_elle) {
+  if (!is_required && !is_empty_for_elle) {
     result.vacuous = std::move(why);
     return;
   }
@@ -97,6 +102,13 @@ void weigh_evidence(const History& history, const CheckOptions& options, Result&
   make_unknown(result);
   std::ranges::for_each(result.parts, make_unknown);
   result.undecided_count = result.object_count;
+}
+
+bool is_final_violation(const Result& result) {
+  if (result.verdict != Verdict::NotLinearizable) return false;
+  return result.tallies.empty() || std::ranges::any_of(result.tallies, [](const Tally& tally) {
+           return tally.count > 0 && tally.weight == Weight::Wrong && !tally.is_provisional;
+         });
 }
 
 std::string vacuous_warning(std::string_view why) {

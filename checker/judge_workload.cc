@@ -12,10 +12,15 @@
 namespace pawl::checker {
 namespace {
 
+// Prefers a finding that later operations cannot clear, because the history may be incomplete.
 const Tally* first_wrong(const std::vector<Tally>& tallies) {
-  const auto wrong = std::ranges::find_if(
-      tallies, [](const Tally& tally) { return tally.weight == Weight::Wrong && tally.count > 0; });
-  return wrong == tallies.end() ? nullptr : &*wrong;
+  const Tally* provisional = nullptr;
+  for (const Tally& tally : tallies) {
+    if (tally.weight != Weight::Wrong || tally.count == 0) continue;
+    if (!tally.is_provisional) return &tally;
+    if (!provisional) provisional = &tally;
+  }
+  return provisional;
 }
 
 PartResult part_of(const WorkloadAnswer& answer) {
@@ -86,9 +91,7 @@ std::expected<Result, Damage> judge_workload(const History& history, const Workl
   result.operation_count = history.operations.size();
   result.tallies = std::move(tallies);
   result.remarks = std::move(remarks);
-  CheckOptions strict = options;
-  strict.requires_evidence = true;
-  weigh_evidence(history, strict, result);
+  weigh_evidence(history, options, result);
   return result;
 }
 

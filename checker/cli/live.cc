@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "checker/decide/sequencer/sequencer_follower.h"
+#include "checker/success_counts.h"
 
 namespace pawl::checker {
 namespace {
@@ -40,6 +41,7 @@ std::expected<LiveResult, Damage> judge_live(EventReader& reader, std::int64_t i
   Names names;
   RawEvent event;
   LiveResult result;
+  SuccessCounts counts;
   Status status = Status::Following;
   bool is_first = true;
   bool lifts = false;
@@ -56,6 +58,7 @@ std::expected<LiveResult, Damage> judge_live(EventReader& reader, std::int64_t i
     }
     if (event.is_client) {
       if (event.type == EventType::Ok) result.has_success = true;
+      counts.add(event.f, event.type);
       if (std::exchange(is_first, false)) lifts = is_tuple(event);
       if (lifts && !lift(event)) {
         result.reason = "not all values are tuples of a key and a value";
@@ -68,6 +71,7 @@ std::expected<LiveResult, Damage> judge_live(EventReader& reader, std::int64_t i
   }
   if (status == Status::Following) status = follower.finish();
   result.event_count = follower.event_count();
+  result.never_succeeded = counts.never_succeeded(names);
   result.account = reader.account();
   if (status == Status::NeedsWhole) {
     result.reason = follower.why_whole();

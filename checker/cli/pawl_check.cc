@@ -25,6 +25,7 @@
 #include "checker/cli/long_transactions.h"
 #include "checker/cli/progress.h"
 #include "checker/cli/report.h"
+#include "checker/evidence.h"
 #include "checker/history/event_reader.h"
 #include "checker/history/large_pages.h"
 #include "checker/model/catalog.h"
@@ -207,8 +208,9 @@ Brief brief_of(const LiveResult& live, const CheckOptions& options) {
               .key = live.key,
               .reason = live.reason,
               .note = fmt::format("{}", fmt::join(notes_of(live.account), "\n"))};
-  if (!is_good || live.has_success) return brief;
-  (options.requires_evidence ? brief.reason : brief.vacuous) = "no operation succeeded";
+  if (!is_good || (live.has_success && live.never_succeeded.empty())) return brief;
+  (options.requires_evidence ? brief.reason : brief.vacuous) =
+      live.has_success ? live.never_succeeded : "no operation succeeded";
   if (options.requires_evidence) {
     brief.verdict = Verdict::Unknown;
     brief.budget = "evidence";
@@ -261,14 +263,6 @@ std::optional<int> judge_log(EventReader& reader, const Arguments& arguments, Li
   if (!*result) return std::nullopt;
   leave(publish({.history = History{}, .result = **result, .notes = notes_of(reader.account())}, arguments,
                 limits));
-}
-
-// Whether the history is invalid whatever is appended to it.
-bool is_final_violation(const Result& result) {
-  if (result.verdict != Verdict::NotLinearizable) return false;
-  return result.tallies.empty() || std::ranges::any_of(result.tallies, [](const Tally& tally) {
-           return tally.count > 0 && tally.weight == Weight::Wrong && !tally.is_provisional;
-         });
 }
 
 // A model without a live procedure is asked again whenever the file rests, and not more often than

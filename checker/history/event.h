@@ -40,6 +40,8 @@ struct Witness {
   std::optional<std::int64_t> token;        ///< `:token`, a fencing token
   std::optional<std::int64_t> revision;     ///< `:revision`, of the key or sequence written or read
   std::optional<std::int64_t> incarnation;  ///< `:incarnation`, grows with every create of one name
+  bool is_final = false;                    ///< `:final?`, a read made after the system had time to converge
+  bool has_changed_token = false;           ///< the completion has another `:token` than the invocation
   bool operator==(const Witness&) const = default;
 };
 

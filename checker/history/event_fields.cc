@@ -30,6 +30,7 @@ constexpr NamedField kNamedFields[] = {
     {"revision", Field::Revision},
     {"incarnation", Field::Incarnation},
     {"rebalance-log", Field::Rebalances},
+    {"final?", Field::Final},
 };
 
 Field field_of(std::string_view name) {
@@ -113,6 +114,7 @@ Scan EventReader::field(Field field, RawEvent& event, Names& names) {
     case Field::Group: return run(event.group_run, event);
     case Field::Error: return shown_run(event.error_run, event);
     case Field::Rebalances: return shown_run(event.rebalances_run, event);
+    case Field::Final: return shown_run(event.final_run, event);
     case Field::Time:
       event.has_time = lexer_.take_integer(event.time_ns);
       return event.has_time ? Scan::Ok : shown_number(event.time_ns, event.has_time, event);

@@ -132,7 +132,12 @@ std::expected<void, Damage> HistoryBuilder::complete(const RawEvent& event) {
       operation.outcome = Outcome::Ok;
       operation.ret = position;
       operation.result = value_of(event.value());
-      if (operation.key.is_nil()) operation.key = value_of(event.key());
+      if (Value key = value_of(event.key()); operation.key.is_nil()) {
+        operation.key = std::move(key);
+      } else if (!key.is_nil() && key != operation.key) {
+        return damage(event, fmt::format("a {} of key {} completes with key {}", names().text(event.f),
+                                         to_edn(operation.key), to_edn(key)));
+      }
       break;
     case EventType::Fail:
       operation.outcome = Outcome::Fail;

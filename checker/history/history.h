@@ -134,6 +134,9 @@ enum class Transactions : std::uint8_t { Guess, Yes };
 /// Guess, does so if every operation is.
 void name_transactions(History& history, Transactions transactions);
 
+/// Rewrites [:r k] as [:r k nil] in the invocations of transactions.
+void expand_short_reads(History& history);
+
 /// Makes a history out of events. Enforced: a process has at most one operation open; a completion
 /// repeats the :f of its invocation; after :info a process never appears again; at most 2^32 - 2
 /// events. Operations still open at the end have outcome Unknown. Transactions may be completions alone.

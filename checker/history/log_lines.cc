@@ -11,6 +11,8 @@ namespace pawl::checker {
 namespace {
 
 constexpr std::string_view kTypes[] = {":invoke", ":ok", ":fail", ":info"};
+// The console puts the logger's name after the dash: `jepsen worker 1 - jepsen.util 1 :invoke :write 3`.
+constexpr std::string_view kConsoleLoggers[] = {"- jepsen.util ", "- jepsen.print "};
 
 bool is_space(char c) { return c == ' ' || c == '\t'; }
 
@@ -40,6 +42,10 @@ std::size_t operation_at(std::string_view line) {
     const bool is_mark =
         at + 2 < line.size() && is_space(line[at + 1]) && (!is_dash || (at > 0 && line[at - 1] == ' '));
     if (is_mark && is_operation(line.substr(at + 2), is_dash)) return at + 2;
+    for (const std::string_view logger : kConsoleLoggers) {
+      if (line.substr(at).starts_with(logger) && is_operation(line.substr(at + logger.size()), true))
+        return at + logger.size();
+    }
   }
   return line.size();
 }

@@ -134,7 +134,7 @@ void RawEvent::clear() {
   has_time = false;
   index = -1;
   has_token = has_revision = has_incarnation = false;
-  value_run = key_run = idem_run = group_run = error_run = rebalances_run = {};
+  value_run = key_run = idem_run = group_run = error_run = rebalances_run = final_run = {};
   atoms.clear();
 }
 
@@ -155,6 +155,10 @@ std::string process_text(const RawEvent& event) {
 void note_witness(const RawEvent& raw, Rare<Witness>& witness) {
   if (Value idem = value_of(raw.idem()); !idem.is_nil()) witness.make().idem = std::move(idem);
   if (raw.group_run.count > 0) witness.make().group = value_of(raw.group());
+  if (raw.final_run.count > 0 && raw.atoms[raw.final_run.begin].kind == AtomKind::True)
+    witness.make().is_final = true;
+  if (raw.has_token && witness->token.value_or(raw.token) != raw.token)
+    witness.make().has_changed_token = true;
   if (raw.has_token) witness.make().token = raw.token;
   if (raw.has_revision) witness.make().revision = raw.revision;
   if (raw.has_incarnation) witness.make().incarnation = raw.incarnation;

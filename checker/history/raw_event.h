@@ -64,6 +64,7 @@ struct RawEvent {
   Place place;
   std::vector<Atom> atoms;
   AtomRun rebalances_run = {};  ///< Kafka's :rebalance-log
+  AtomRun final_run = {};       ///< Maelstrom's :final?
 
   std::span<const Atom> run(AtomRun run) const { return std::span(atoms).subspan(run.begin, run.count); }
   std::span<const Atom> value() const { return run(value_run); }

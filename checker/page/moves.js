@@ -149,7 +149,7 @@ const MEANINGS = {
   valid: 'The history satisfies the invariants of the workload.',
   'not valid': 'The history violates an invariant of the workload.',
 };
-$('meaning').textContent = data.vacuous ? 'This history shows nothing about the system under test.' : MEANINGS[data.verdict] ?? '';
+$('meaning').textContent = data.vacuous ? 'This history shows too little about the system under test.' : MEANINGS[data.verdict] ?? '';
 document.title = `${data.title.split('/').pop()}: ${data.verdict}`;
 $('core').hidden = !core.size; $('axis').hidden = !data.end_ns;
 if (refuted && data.parts.length > 1) view.key = refuted.key;

@@ -31,6 +31,13 @@ bool inside(std::span<const Atom> form, std::span<const Atom>& items) {
   return true;
 }
 
+bool repeats_request(const Step& reply, const Step& request) {
+  if (reply.key != request.key) return false;
+  if (request.kind == StepKind::ReadAny)
+    return reply.kind != StepKind::Write && reply.kind != StepKind::Append;
+  return reply.kind == request.kind && reply.value == request.value;
+}
+
 }  // namespace
 
 TransactionLogBuilder::TransactionLogBuilder(const Value& init, bool nil_says_nothing)
@@ -77,7 +84,7 @@ bool TransactionLogBuilder::complete(const RawEvent& event) {
   txn.step_begin = static_cast<std::uint32_t>(log_.steps.size());
   if (!parse(event.value(), true, log_.steps)) return false;
   txn.step_count = static_cast<std::uint32_t>(log_.steps.size()) - txn.step_begin;
-  return true;
+  return std::ranges::equal(std::span(log_.steps).subspan(txn.step_begin), open.steps, repeats_request);
 }
 
 void TransactionLogBuilder::keep_asked(Open& open) {
@@ -108,13 +115,14 @@ bool TransactionLogBuilder::parse(std::span<const Atom> value, bool is_answer, s
 
 bool TransactionLogBuilder::parse_step(std::span<const Atom> form, bool is_answer, std::vector<Step>& steps) {
   std::span<const Atom> rest;
-  if (!inside(form, rest) || rest.size() < 3) return false;
+  if (!inside(form, rest) || rest.size() < 2) return false;
   const Atom& word = rest.front();
   if ((word.kind != AtomKind::Keyword && word.kind != AtomKind::Text) || word.has_escape) return false;
   const auto kind = step_kind(word.text);
   if (!kind) return false;
   const std::span<const Atom> key = first_form(rest.subspan(1));
-  if (rest.size() <= key.size() + 1) return false;
+  const bool needs_value = is_answer || *kind != StepKind::Read;
+  if (needs_value && rest.size() <= key.size() + 1) return false;
   const std::span<const Atom> value = first_form(rest.subspan(1 + key.size()));
   if (1 + key.size() + value.size() != rest.size()) return false;
   Step step{.key = log_.keys.number(number(key)), .kind = *kind};

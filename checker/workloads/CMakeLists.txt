@@ -2,6 +2,7 @@
 pawl_library(pawl_checker_workloads
   bank.cc
   counter_bounds.cc
+  eventual_counter.cc
   kafka.cc
   log_clients.cc
   log_cycle.cc

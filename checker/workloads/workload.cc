@@ -8,8 +8,9 @@
 namespace pawl::checker {
 
 const std::vector<Workload>& workloads() {
-  static const std::vector<Workload> all = {set_full(),    bank(),  long_fork(),  counter_bounds(),
-                                            total_queue(), kafka(), gapless_log()};
+  static const std::vector<Workload> all = {set_full(),       bank(),        long_fork(),
+                                            counter_bounds(), total_queue(), kafka(),
+                                            gapless_log(),    g_counter(),   pn_counter()};
   return all;
 }
 

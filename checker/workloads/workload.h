@@ -88,5 +88,7 @@ Workload counter_bounds();
 Workload total_queue();
 Workload kafka();
 Workload gapless_log();
+Workload g_counter();
+Workload pn_counter();
 
 }  // namespace pawl::checker

@@ -61,6 +61,14 @@ std::string text_of(std::span<const Atom> key) {
   return to_edn(value_of(key));
 }
 
+/// Whether a completion names a key other than `expected`, which is a result of text_of.
+bool names_other_key(std::span<const Atom> key, std::string_view expected) {
+  if (key.empty() || key.front().kind == AtomKind::Nil) return false;
+  const bool is_same_text = key.front().kind == AtomKind::Text && expected.starts_with('"') &&
+                            expected.substr(1, expected.size() - 2) == key.front().text;
+  return !is_same_text && text_of(key) != expected;
+}
+
 }  // namespace
 
 SequencerFollower::SequencerFollower(std::int64_t initial) { parameters_.initial = initial; }
@@ -143,6 +151,10 @@ std::expected<SequencerFollower::Status, Damage> SequencerFollower::complete(con
   }
   if (sequences_[process.sequence].key.empty() && !text_of(event.key()).empty()) {
     return need_whole("a key appears only in a completion");
+  }
+  if (event.type == EventType::Ok && names_other_key(event.key(), sequences_[process.sequence].key)) {
+    return broken_rule(event, fmt::format("an operation of key {} completes with key {}",
+                                          sequences_[process.sequence].key, text_of(event.key())));
   }
   SequencerStream& stream = sequences_[process.sequence].stream;
   const Process done = process;

@@ -1,5 +1,6 @@
 """Runs pawl-check on ordinary and vacuous histories and reads its reports. Usage: results_test.py PAWL_CHECK"""
 
+import itertools
 import json
 import pathlib
 import random
@@ -18,6 +19,18 @@ def op(f, argument, result, process=0, kind="ok"):
 
 WRITE = op("write", 1, 1)
 GOOD = WRITE + op("read", "nil", 1)
+
+
+def event_maps(f, request, reply):
+    return f"{{:process 0 :type :invoke :f :{f} {request}}}\n{{:process 0 :type :ok :f :{f} {reply}}}\n"
+
+
+def counter_history(adds, final):
+    """`adds` are (outcome, amount). A stale read precedes the final one."""
+    calls = [(kind, {"f": "add", "value": amount}) for kind, amount in adds]
+    calls += [("ok", {"f": "read", "value": 0, "final?": False}), ("ok", {"f": "read", "value": final, "final?": True})]
+    return json.dumps([{"process": process, "type": kind, **fields}
+                       for process, (outcome, fields) in enumerate(calls) for kind in ("invoke", outcome)])
 
 
 def snapshot_history(clients=20, rounds=15):
@@ -45,6 +58,11 @@ class Results(unittest.TestCase):
         output = (ran.stdout + ran.stderr).decode(errors="replace")
         self.assertEqual(ran.returncode, code, output)
         return output
+
+    def check_streamed(self, code, text, *flags):
+        """Pads the history to the size from which it is checked while it is read."""
+        padding = f'{{:process :nemesis :type :info :f :pad :pad "{"x" * 2**16}"}}\n' * 2**10
+        return self.check(code, text + padding, *flags)
 
     def junit_result(self):
         suite = ElementTree.parse(self.junit).find("testsuite")
@@ -93,6 +111,94 @@ class Results(unittest.TestCase):
             self.assertIn("{:valid? :unknown", self.check(2, text, "--edn", "--require-evidence", *flags))
         self.check(2, op("txn", "[[:w 1 1]]", "nil", kind="info"), "--model", "rw-register")
         self.assertNotIn("vacuous", self.check(0, GOOD, "--require-evidence"))
+
+    def test_a_kind_of_operation_that_never_succeeds_is_marked(self):
+        for kind in ("fail", "info"):
+            text = GOOD + op("cas", "[1 2]", "[1 2]", 1, kind)
+            self.assertIn("vacuous pass: no cas succeeded", self.check(0, text))
+            self.check(2, text, "--require-evidence")
+            self.check(0, text + op("cas", "[1 3]", "[1 3]"), "--require-evidence")
+        text = op("add", 1, 1, kind="fail") + op("read", "nil", 0)
+        self.assertIn("no add succeeded", self.check(0, text, "--model", "counter-bounds"))
+        text = event_maps("next", "", ":value 1") + event_maps("read", "", "").replace(":ok", ":fail")
+        self.assertIn("no read succeeded", self.check_streamed(2, text, "--require-evidence"))
+
+    def test_a_reply_must_repeat_the_steps_of_its_request(self):
+        request = "[[:r :a nil] [:w :a 2]]"
+        self.check(0, op("txn", request, "[[:read :a nil] [:write :a 2]]"))
+        for reply in ("", "[:r :a nil]", "[:r :b nil] [:w :a 2]", "[:r :a nil] [:w :a 3]", "[:w :a 2] [:r :a 2]",
+                      "[:r :a nil] [:append :a 2]", "[:r :a nil] [:w :a 2] [:w :b 1]"):
+            for flags in ((), ("--search",), ("--level", "read-committed"), ("--model", "long-fork")):
+                self.assertIn("does not match", self.check(65, op("txn", request, f"[{reply}]"), *flags))
+        for reply in ("", "[:send 1 [0 7]]", "[:send 0 [0 8]]", "[:poll {}]"):
+            for model in ("kafka", "gapless-log"):
+                text = op("send", "[[:send 0 7]]", f"[{reply}]")
+                self.assertIn("does not match", self.check(65, text, "--model", model))
+        for code, value in ((0, 1), (65, 2)):
+            reply = f":value [[:w :a {value}] [:r :a {value}]]"
+            self.check_streamed(code, event_maps("txn", ":value [[:w :a 1] [:r :a]]", reply))
+
+    def test_a_reply_must_repeat_the_key_and_the_token(self):
+        for check in (self.check, self.check_streamed):
+            self.assertIn("completes with key", check(65, event_maps("next", ':key "a"', ':key "b" :value 1')))
+        for field, (code, token) in itertools.product((":value", ":token"), ((0, 2), (65, 1))):
+            granted = event_maps("acquire", "", f"{field} 2")
+            self.check(code, granted + event_maps("release", f"{field} {token}", f"{field} 2"))
+
+    def test_other_models_take_an_update_from_its_request(self):
+        for model, update, read, result in (
+            ("register", "write", "read", 2), ("kv", "put", "get", 2), ("counter", "add", "read", 2),
+            ("counter-bounds", "add", "read", 2), ("set", "add", "read", [2]), ("set-full", "add", "read", [2]),
+            ("fifo-queue", "enqueue", "dequeue", 2), ("unordered-queue", "enqueue", "dequeue", 2),
+            ("total-queue", "enqueue", "dequeue", 2), ("stack", "push", "pop", 2),
+        ):
+            for code, requested in ((0, 2), (1, 1)):
+                self.check(code, op(update, requested, 2) + op(read, "nil", result), "--model", model)
+        self.check(1, WRITE + op("cas", "[5 2]", "[1 2]"))
+        self.check(1, op("reserve", "[3 nil]", "[2 [1 2]]"))
+
+    def test_a_read_needs_a_value_only_in_the_reply(self):
+        for f in ("txn", "read"):
+            for code, reply in ((0, "[[:r :k [1]]]"), (1, "[[:r :k []]]"), (65, "[[:r :k]]")):
+                self.check(code, op("txn", "[[:append :k 1]]", "nil") + op(f, "[[:r :k]]", reply))
+
+    def test_console_log(self):
+        start = "INFO [2026-01-05 10:00:00,000] jepsen worker 0 - jepsen."
+        for logger in ("util", "print"):
+            for code, text in ((0, GOOD), (1, GOOD + op("read", "nil", 2)), (65, GOOD + op("read", 1, 1, kind="okay"))):
+                lines = [":nemesis\t:info\t:start\tnil", "Waiting for 3 nodes", *text.splitlines()]
+                self.check(code, "".join(f"{start}{logger} {line}\n" for line in lines))
+
+    def test_a_final_read_is_a_possible_sum(self):
+        for model, unknown in (("g-counter", ()), ("g-counter", (1, 4, 4)), ("pn-counter", (-5, 0, 2, 3))):
+            adds = [("ok", 3), ("fail", 1), *(("info", amount) for amount in unknown)]
+            sums = {3 + sum(subset) for subset in itertools.product(*((0, amount) for amount in unknown))}
+            for final in range(-3, 14):
+                self.check(0 if final in sums else 1, counter_history(adds, final), "--model", model)
+        for code, final in ((0, 0), (1, 1), (0, 2)):
+            read = event_maps("read", ":final? true", f":value {final}").replace("process 0", "process 1")
+            overlapping = event_maps("add", ":value 2", "").replace("\n", "\n" + read, 1)
+            self.check(code, overlapping, "--model", "g-counter")
+
+    def test_limits_of_eventual_counters(self):
+        model = ("--model", "g-counter")
+        self.assertIn(":final?", self.check(2, op("add", 1, 1) + op("read", "nil", 1), *model))
+        self.assertIn("pn-counter", self.check(65, counter_history([("ok", -1)], -1), *model))
+        self.assertIn("pn-counter", self.check(1, counter_history([("ok", 1)], 1)))
+        self.check(0, counter_history([("ok", 1)], 6), "--init", "5", *model)
+        self.check(1, counter_history([("ok", 2**62)] * 4, 0), *model)
+        for code, final in ((2, 2), (1, -1)):
+            self.check(code, counter_history([("info", 3**n) for n in range(35)], final), *model)
+
+    def test_a_stale_read_is_named(self):
+        stale = op("read", "nil", 1, 3)
+        for flags in ((), ("--search",)):
+            for update in (op("write", 2, 2), op("cas", "[1 2]", "[1 2]")):
+                self.assertIn("stale read: process 3 read 1 after the write of 2 had completed",
+                              self.check(1, WRITE + update + stale, *flags))
+            self.assertIn("stale read: process 3 read 1 after process 0 had read the newer value 2",
+                          self.check(1, WRITE + op("write", 2, 2, 1, "info") + op("read", "nil", 2) + stale, *flags))
+            self.assertNotIn("stale", self.check(1, op("write", 2, 2) + stale + WRITE, *flags))
 
     def test_junit_has_every_outcome(self):
         self.history = self.folder / '<a&"\x01\udcff.txt'

@@ -148,7 +148,7 @@ TEST(Search, ExplainsWithTheOperationsThatMatter) {
   ASSERT_EQ(result->verdict, Verdict::NotLinearizable);
   EXPECT_TRUE(result->parts[0].is_core_minimal);
   EXPECT_LE(result->parts[0].core.size(), 4u);
-  EXPECT_NE(result->reason.find("read -> 48"), std::string::npos) << result->reason;
+  EXPECT_NE(result->reason.find("stale read: process 7 read 48"), std::string::npos) << result->reason;
 }
 
 TEST(Verify, RefusesWhatIsNoProof) {
