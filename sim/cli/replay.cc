@@ -45,6 +45,10 @@ ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings set
                const RunResult& result) {
   fmt::print("{}", figures_text(result));
   if (is_good(result)) {
+    if (const std::string missing = never_succeeded(result.floors); !missing.empty()) {
+      fmt::print("UNKNOWN   seed {}: {}\n", result.seed, missing);
+      return kUnknown;
+    }
     fmt::print("all is well\n");
     return kWell;
   }

@@ -28,8 +28,9 @@ std::string total_text(const std::vector<CampaignReport>& reports) {
     unknown += report.sum.unknown;
     below_floors += report.sum.floors.below().empty() ? 0 : 1;
   }
-  return fmt::format("{} scenarios: {} runs, {} violations, {} unknown, {} campaigns below their floors\n",
-                     reports.size(), runs, violations, unknown, below_floors);
+  return fmt::format(
+      "{} scenarios: {} runs, {} violations, {} unknown, {} campaigns with too little activity\n",
+      reports.size(), runs, violations, unknown, below_floors);
 }
 
 }  // namespace pawl::sim

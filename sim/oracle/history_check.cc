@@ -7,7 +7,10 @@
 #include <utility>
 
 #include "checker/check.h"
+#include "checker/evidence.h"
 #include "checker/history/event_reader.h"
+#include "checker/reply_match.h"
+#include "checker/success_counts.h"
 #include "sim/oracle/builtin.h"
 
 namespace pawl::sim {
@@ -113,10 +116,25 @@ std::string check_history(const HistoryCheck& input, Findings& findings) {
     return kNoSuccess;
   const checker::CheckOptions options = checker_options(input.model, input.init);
   auto result = checker::check(*history, options);
-  if (!result) return "the checker cannot check the history: " + result.error().what;
+  if (!result) {
+    const auto mismatch = checker::find_mismatched_reply(*history, options.model);
+    if (!mismatch) return "the checker cannot check the history: " + result.error().what;
+    findings.end_run();
+    findings.violated(rule.name, mismatch->what, std::string(kRejectedHistory));
+    return {};
+  }
+  const checker::SuccessCounts counts(*history);
+  if (input.success_counts != nullptr) {
+    input.success_counts->clear();
+    for (const auto& kind : counts.kinds(history->names))
+      input.success_counts->push_back(success_count(history->names.text(kind.f), kind.successes));
+    // Faults may defeat every call of one kind in a single run, so the campaign decides.
+    if (result->vacuous == counts.never_succeeded(history->names)) result->vacuous.clear();
+  }
   if (!result->vacuous.empty()) return "the history proves nothing: " + result->vacuous;
   if (result->verdict == checker::Verdict::Linearizable) return {};
   if (result->verdict == checker::Verdict::Unknown) return "the checker has no verdict: " + result->reason;
+  if (!input.is_complete && !checker::is_final_violation(*result)) return "the history is incomplete";
 
   checker::History prefix = *history;
   narrow_to_first_violation(prefix, *result, options);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/oracle/findings.h"
+#include "sim/run/floors.h"
 #include "sim/run/story.h"
 
 namespace pawl::checker {
@@ -28,6 +29,10 @@ struct HistoryCheck {
   std::function<std::vector<Story::Call>()> calls;
   /// The time of each event of the run.
   std::span<const SimTime> event_times;
+  /// False if the run was cut short. Findings that later calls could clear are then no violations.
+  bool is_complete = true;
+  /// If not null, is set to a success_count() for each kind of call in the history.
+  std::vector<Floor>* success_counts = nullptr;
 };
 
 /// Reports a rejected history as a violation at the end of its counterexample. Returns why there is no

@@ -4,7 +4,26 @@
 
 #include <algorithm>
 
+#include "sim/run/strings.h"
+
 namespace pawl::sim {
+namespace {
+
+// The name identifies these counts, also in the result files of shards.
+constexpr std::string_view kSuccessCountPrefix = "successful calls: ";
+
+}  // namespace
+
+Floor success_count(std::string_view kind, std::uint64_t successes) {
+  return {intern(fmt::format("{}{}", kSuccessCountPrefix, single_line(kind))), successes, 0};
+}
+
+std::string never_succeeded(const std::vector<Floor>& floors) {
+  for (const Floor& floor : floors)
+    if (floor.is == 0 && floor.what.starts_with(kSuccessCountPrefix))
+      return fmt::format("no {} call ever succeeded", floor.what.substr(kSuccessCountPrefix.size()));
+  return {};
+}
 
 std::string below(const std::vector<Floor>& floors) {
   const auto missed = std::ranges::find_if_not(floors, &Floor::is_reached);
@@ -38,9 +57,9 @@ std::string FloorSum::below() const {
     if (line.is < line.promised)
       return fmt::format("{} in all runs: {}, expected at least {}", what, line.is, line.promised);
   if (runs_ >= kRunsToJudge && thin_runs_ * 100 > runs_ * kThinPercentMax)
-    return fmt::format("{} of {} runs are below their floors, at most {} % may be", thin_runs_, runs_,
+    return fmt::format("{} of {} runs had too little activity; the limit is {} %", thin_runs_, runs_,
                        kThinPercentMax);
-  return {};
+  return never_succeeded(totals());
 }
 
 }  // namespace pawl::sim

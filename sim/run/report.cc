@@ -39,7 +39,7 @@ std::string verdict_text(const Invocation& invocation, const RunResult& result) 
   if (!result.violation && !result.unknown.empty())
     return fmt::format("UNKNOWN   seed {}: {}\n{}", result.seed, result.unknown, command);
   if (!result.violation)
-    return fmt::format("THIN      seed {}: below the floor: {}\n{}", result.seed, below(result.floors),
+    return fmt::format("LOW       seed {}: too little activity: {}\n{}", result.seed, below(result.floors),
                        command);
   const Violation& violation = *result.violation;
   return fmt::format("VIOLATION seed {}: {} at step {} ({}.{:03} s): {}\n{}", result.seed, violation.oracle,
@@ -56,8 +56,9 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
                                 : fmt::format("seeds {} to {}", sum.first_seed, sum.last_seed);
   const std::string floors = sum.floors.below();
   return fmt::format(
-             "{}: {} runs, {} violations, {} unknown, {} thin, {}, {} s simulated in {:.1f} s ({:.1f} s of "
-             "processor), {} requests acknowledged, {} events, {} events per second, {} times real time\n",
+             "{}: {} runs, {} violations, {} unknown, {} low-activity, {}, {} s simulated in {:.1f} s "
+             "({:.1f} s of processor), {} requests acknowledged, {} events, {} events per second, "
+             "{} times real time\n",
              scenario_path, with_commas(sum.runs), with_commas(sum.violations), with_commas(sum.unknown),
              with_commas(sum.floors.thin_runs()), seeds,
              with_commas(static_cast<std::uint64_t>(sum.simulated_ms / 1000)), wall, processor,
@@ -117,8 +118,8 @@ void ProgressBar::clear() {
 }
 
 std::string progress_words(const CampaignSum& sum) {
-  return fmt::format("{} runs  violations {}  unknown {}  thin {}", sum.runs, sum.violations, sum.unknown,
-                     sum.floors.thin_runs());
+  return fmt::format("{} runs  violations {}  unknown {}  low-activity {}", sum.runs, sum.violations,
+                     sum.unknown, sum.floors.thin_runs());
 }
 
 }  // namespace pawl::sim

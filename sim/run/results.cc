@@ -105,8 +105,8 @@ std::string junit_of(const BadRun& run, const CampaignReport& report) {
   if (!run.unknown.empty())
     return head + fmt::format("<error type=\"unknown\" message=\"{}\">{}</error></testcase>\n",
                               escaped(run.unknown), command);
-  return head +
-         fmt::format("<system-out>{}; {}</system-out></testcase>\n", escaped("thin: " + run.thin), command);
+  return head + fmt::format("<system-out>{}; {}</system-out></testcase>\n",
+                            escaped("too little activity: " + run.thin), command);
 }
 
 std::string junit_of(const CampaignReport& report) {

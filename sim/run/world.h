@@ -103,6 +103,7 @@ class World {
   std::string unknown_;
   /// Kept only for the checker.
   std::vector<SimTime> event_times_;
+  std::vector<Floor> success_counts_;
 };
 
 template <System S>
@@ -150,9 +151,10 @@ std::string World<S>::run_checker() {
   if constexpr (kUsesChecker) {
     if (!findings_.is_clean()) return {};
     announce(RunProgress::Stage::Check, Event{.at = queue_.now()});
-    return check_history({history_.to_edn(), std::string(S::checker_model()), checker_init(),
-                          [this] { return S::calls_of(history_); }, event_times_},
-                         findings_);
+    return check_history(
+        {history_.to_edn(), std::string(S::checker_model()), checker_init(),
+         [this] { return S::calls_of(history_); }, event_times_, stage_ == Stage::Over, &success_counts_},
+        findings_);
   }
   return {};
 }
@@ -429,6 +431,7 @@ std::vector<Floor> World<S>::floors(const RunResult& result) const {
     floors.push_back({floor.figure, result.figure(floor.figure), floor.at_least});
   for (std::size_t i = 0; i < plan_.faults.size(); ++i)
     floors.push_back({name_of(plan_.faults[i].kind), nemesis_.occurrences(i), plan_.expect.faults_min});
+  floors.insert(floors.end(), success_counts_.begin(), success_counts_.end());
   return floors;
 }
 

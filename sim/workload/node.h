@@ -78,7 +78,8 @@ class WorkloadNode {
   template <class S, class UserNode>
   friend class NodeDriver;
 
-  struct PendingWrite {
+  // Although private, this name hides a user's type of the same name in every node class.
+  struct WorkloadNodeWrite {
     std::uint64_t number = 0;
     DiskType state;
     std::function<void()> on_durable;
@@ -90,7 +91,7 @@ class WorkloadNode {
   Now now_;
   DiskType disk_{};
   std::uint64_t write_count_ = 0;
-  std::deque<PendingWrite> writes_;
+  std::deque<WorkloadNodeWrite> writes_;
   std::multimap<Instant, std::function<void()>> timers_;
   std::vector<std::pair<HostId, MessageType>> outbox_;
   std::vector<std::pair<RequestId, Response>> responses_;

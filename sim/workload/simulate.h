@@ -114,3 +114,18 @@ int simulate(int argc, char** argv, std::string version = "unversioned") {
 }
 
 }  // namespace pawl::sim
+
+/// The names that a node needs. A using-directive for pawl::sim would also import Disk, Network, Event and
+/// hundreds more, and make a user's own types of those names ambiguous.
+namespace pawl::workload_api {
+using sim::HostId;
+using sim::Nothing;
+using sim::Op;
+using sim::Operation;
+using sim::PlainKnob;
+using sim::RequestId;
+using sim::simulate;
+using sim::Standing;
+using sim::Workload;
+using sim::WorkloadNode;
+}  // namespace pawl::workload_api

@@ -12,19 +12,27 @@
 
 #include "sim/workload/simulate.h"
 
-namespace {
+using namespace pawl::workload_api;
 
-using namespace pawl::sim;
+// The simulator has types of these names too. Using them must not be ambiguous.
+struct Network {};
+struct Event {};
+struct Write {};
+struct Response {};
+static_assert(std::is_empty_v<Network> && std::is_empty_v<Event> && std::is_empty_v<Write> &&
+              std::is_empty_v<Response>);
 
-struct Data {
+struct Disk {
   std::map<std::string, std::optional<std::int64_t>> values;
   std::vector<std::int64_t> elements;
   std::int64_t owner = 0;
   int starts = 0;
 };
 
+namespace {
+
 template <Workload kWorkload>
-class Store : public WorkloadNode<Nothing, Data> {
+class Store : public WorkloadNode<Nothing, Disk> {
  public:
   static constexpr auto kKnobs = std::to_array<PlainKnob>({{"forgets"},
                                                            {"throws"},
@@ -40,6 +48,7 @@ class Store : public WorkloadNode<Nothing, Data> {
                                                            {"fails_later"},
                                                            {"refuses"},
                                                            {"refuses_reads"},
+                                                           {"refuses_cas"},
                                                            {"false_failures"}});
 
   void on_start() override {
@@ -58,6 +67,7 @@ class Store : public WorkloadNode<Nothing, Data> {
     static int requests = 0;
     if (has("counts_globally") && request.value == 5) label_ = std::to_string(++requests);
     if (has("refuses") || (has("refuses_reads") && operation.op == Op::Read)) return fail(request);
+    if (has("refuses_cas") && operation.op == Op::Cas) return fail(request);
     const bool is_ok = apply(operation) && !(has("false_failures") && request.value % 3 == 0);
     store(data_, [this, request, is_ok, key = operation.key, state = data_]() mutable {
       if (!is_ok) return fail(request);
@@ -96,7 +106,7 @@ class Store : public WorkloadNode<Nothing, Data> {
     if (has("fails_once")) PAWL_CHECK(++failures != 1);
   }
 
-  Data data_;
+  Disk data_;
   std::string label_;
 };
 
@@ -114,5 +124,5 @@ int main(int argc, char** argv) {
   if (workload == "counter") return simulate_store<Workload::Counter>(argc, argv);
   if (workload == "set") return simulate_store<Workload::Set>(argc, argv);
   if (workload == "lock") return simulate_store<Workload::Lock>(argc, argv);
-  return kUsage;
+  return pawl::sim::kUsage;
 }

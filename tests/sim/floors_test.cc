@@ -36,7 +36,7 @@ TEST(Floors, ManyThinRunsAreTooManyThoughTheSumIsReached) {
   for (int i = 0; i < 17; ++i) sum.add(reads(9, 3));
   EXPECT_EQ(sum.below(), "") << "too few runs to speak of a share";
   sum.add(reads(9, 3));
-  EXPECT_EQ(sum.below(), "2 of 20 runs are below their floors, at most 5 % may be");
+  EXPECT_EQ(sum.below(), "2 of 20 runs had too little activity; the limit is 5 %");
 }
 
 TEST(Floors, AFaultIsPromisedByTheRunsThatHaveIt) {
@@ -45,6 +45,14 @@ TEST(Floors, AFaultIsPromisedByTheRunsThatHaveIt) {
   sum.add({{"reads", 3, 3}, {"crash", 0, 1}});
   EXPECT_EQ(sum.thin_runs(), 1U);
   EXPECT_EQ(sum.below(), "crash in all runs: 0, expected at least 1");
+}
+
+TEST(Floors, EachKindOfCallMustSucceedInSomeRun) {
+  FloorSum sum;
+  for (int i = 0; i < 30; ++i) sum.add({success_count("read", 5), success_count("cas", 0), {"crash", 0, 0}});
+  EXPECT_EQ(sum.below(), "no cas call ever succeeded");
+  sum.add({success_count("cas", 1)});
+  EXPECT_EQ(sum.below(), "");
 }
 
 }  // namespace

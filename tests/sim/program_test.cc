@@ -83,7 +83,7 @@ TEST(Program, ARunBelowTheFloorExitsTwoAndSaysHowToReplay) {
   const std::string path = thin_scenario("leaders_min: 50");
   const Said said = pawl_sim("run " + path);
   EXPECT_EQ(said.code, 2) << said.text;
-  EXPECT_TRUE(contains(said.text, "THIN      seed 1: below the floor: leaders")) << said.text;
+  EXPECT_TRUE(contains(said.text, "LOW       seed 1: too little activity: leaders")) << said.text;
   EXPECT_TRUE(contains(said.text, "replay: ")) << said.text;
   const Said again = pawl_sim("replay --quiet " + path);
   EXPECT_EQ(again.code, 2) << again.text;
@@ -93,7 +93,7 @@ TEST(Program, ARunBelowTheFloorExitsTwoAndSaysHowToReplay) {
 TEST(Program, ACampaignWithTooManyThinRunsExitsTwo) {
   const Said said = pawl_sim("run --runs 20 " + thin_scenario("acknowledged_min: 58"));
   EXPECT_EQ(said.code, 2) << said.text;
-  EXPECT_TRUE(contains(said.text, "runs are below their floors")) << said.text;
+  EXPECT_TRUE(contains(said.text, "runs had too little activity")) << said.text;
 }
 
 /// A healthy cluster that is asked to serve again faster than any can: every run violates `serves-again`.
@@ -281,7 +281,8 @@ TEST(Program, ABudgetOfTimeEndsACampaign) {
   EXPECT_EQ(said.code, 0) << said.text;
   EXPECT_TRUE(contains(said.text, "seed")) << said.text;
   const Said fewer = pawl_sim("run " + kQuiet + " --seconds 60 --runs 2 --seed 7");
-  EXPECT_TRUE(contains(fewer.text, "2 runs, 0 violations, 0 unknown, 0 thin, seeds 7 to 8")) << fewer.text;
+  EXPECT_TRUE(contains(fewer.text, "2 runs, 0 violations, 0 unknown, 0 low-activity, seeds 7 to 8"))
+      << fewer.text;
 }
 
 TEST(Program, EveryScenarioGetsARunHoweverLittleTimeThereIs) {

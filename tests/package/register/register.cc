@@ -7,7 +7,7 @@
 
 #include "sim/workload/simulate.h"
 
-using namespace pawl::sim;
+using namespace pawl::workload_api;
 
 struct Version {
   std::uint64_t number = 0;
