@@ -68,9 +68,10 @@ std::vector<Unit> units_of(const Recording& recording) {
 /// What only moves events by microseconds. It is most of a run, few failures need it, and while it is there
 /// no other choice can be left out without changing all that follows.
 bool is_jitter(const Unit& unit) {
-  constexpr std::array<std::string_view, 11> kLabels{
-      "net.delay", "wire.delay",   "wire.reply_delay", "host.gather", "host.turn_us", "host.late",
-      "disk.sync", "disk.partial", "disk.batch",       "clock.zero",  "client-key"};
+  constexpr std::array<std::string_view, 14> kLabels{
+      "net.delay",  "wire.delay", "wire.reply_delay", "host.gather", "host.turn_us",
+      "host.late",  "disk.sync",  "disk.partial",     "disk.batch",  "clock.zero",
+      "client-key", "thread",     "thread.preempt",   "entropy"};
   return std::ranges::count(kLabels, unit.label) > 0;
 }
 
@@ -248,6 +249,24 @@ class HushedSearch {
 };
 
 }  // namespace
+
+void remove_noise(Trials& trials, Smallest& smallest) {
+  const auto attempt = [&](ChoiceList fewer) {
+    if (fewer.size() == smallest.size()) return;
+    const std::vector<Trial> trial{trial_of(std::move(fewer))};
+    if (trials.first_failing(trial, smallest.failure, events_allowed(smallest)))
+      keep_if_smaller(trials, trial.front(), smallest);
+  };
+  ChoiceList faults = smallest.choices;
+  std::erase_if(faults.streams, [](const auto& stream) {
+    return stream.first.contains('.') && !stream.first.starts_with("fault.");
+  });
+  attempt(std::move(faults));
+  ChoiceList without_jitter = smallest.choices;
+  for (auto& [stream, choices] : without_jitter.streams)
+    std::erase_if(choices, [](const auto& choice) { return is_jitter({{}, choice.first.label}); });
+  attempt(std::move(without_jitter));
+}
 
 void search_hushed(Trials& trials, std::uint64_t& next_seed, Smallest& smallest) {
   HushedSearch(trials, next_seed, smallest).search();

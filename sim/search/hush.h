@@ -10,4 +10,8 @@ namespace pawl::sim {
 /// Leaves in `smallest` the smallest run that was found so. Fresh seeds are counted from `next_seed`.
 void search_hushed(Trials& trials, std::uint64_t& next_seed, Smallest& smallest);
 
+/// Tries the run with only its settings and faults, and without jitter. These two trials often remove most
+/// choices, which matters where runs are expensive.
+void remove_noise(Trials& trials, Smallest& smallest);
+
 }  // namespace pawl::sim

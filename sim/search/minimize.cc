@@ -1,5 +1,6 @@
 #include "sim/search/minimize.h"
 
+#include <numeric>
 #include <utility>
 
 #include "sim/oracle/builtin.h"
@@ -42,27 +43,31 @@ void descend(const MinimizeSettings& settings, Trials& trials, std::uint64_t& ne
   }
 }
 
-/// The checker sees a history only when the run is over. Finds, by bisection, the first event after which it
-/// rejects the history, and ends the run there.
+/// The checker sees a history only when the run is over. Finds the first event after which it rejects the
+/// history, and ends the run there.
 void cut_after_counterexample(Trials& trials, Smallest& smallest) {
+  if (smallest.failure.about != kRejectedHistory) return;
   std::uint64_t accepted = 0;
-  while (accepted + 1 < smallest.result.events) {
-    const std::uint64_t event = accepted + (smallest.result.events - accepted) / 2;
-    ChoiceList choices = smallest.choices;
-    choices.streams[kEarlyCheckStream][{kEarlyCheckLabel, 0}] = {event, 0};
-    Recording recording;
-    RunSettings prefix;
-    prefix.record = &recording;
-    prefix.events_max = event;
-    RunResult result = trials.run(trial_of(std::move(choices)), prefix);
-    if (!fails(result, smallest.failure)) {
+  const auto try_cut = [&](std::uint64_t event) {
+    if (event <= accepted || event >= smallest.result.events) return;
+    if (auto cut = record_prefix(trials, trial_of(smallest.choices), smallest, event))
+      smallest = *std::move(cut);
+    else
       accepted = event;
-      continue;
-    }
-    smallest.choices = sparse_list(recording);
-    smallest.recording = std::move(recording);
-    smallest.result = std::move(result);
-  }
+  };
+  // These two usually make the bisection unnecessary.
+  try_cut(smallest.result.violation->step);
+  try_cut(smallest.result.events - 1);
+  while (accepted + 1 < smallest.result.events) try_cut(std::midpoint(accepted, smallest.result.events));
+}
+
+/// Adds the choice that makes a replay end where the run was cut.
+void save_cut(Trials& trials, Smallest& smallest) {
+  if (!smallest.is_cut || smallest.failure.about != kRejectedHistory) return;
+  ChoiceList choices = smallest.choices;
+  choices.streams[kEarlyCheckStream][{kEarlyCheckLabel, 0}] = {smallest.result.events, 0};
+  if (auto run = record_prefix(trials, trial_of(std::move(choices)), smallest, kEventsMax))
+    smallest = *std::move(run);
 }
 
 }  // namespace
@@ -81,12 +86,16 @@ std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings)
   for (const auto& [stream, choices] : smallest.recording) minimized.choices_at_first += choices.size();
   minimized.size_at_first = smallest.size();
   minimized.events_at_first = smallest.result.events;
+  smallest.events_max = smallest.result.events;
+  if (settings.show) settings.show("shortening the run", smallest, trials.run_count());
+  cut_after_counterexample(trials, smallest);
   // Perhaps nothing at all needs to happen.
   const std::vector<Trial> quiet{trial_of({})};
   if (trials.first_failing(quiet, smallest.failure, events_allowed(smallest)))
     keep_if_smaller(trials, quiet.front(), smallest);
   // A descent may come by luck to where failures are rare, and never leave.
   const Smallest first = smallest;
+  remove_noise(trials, smallest);
   std::uint64_t next_seed = settings.start.seed;
   descend(settings, trials, next_seed, smallest);
   for (int i = 1; i < kDescentsMax && smallest.size() > kAtAGlance && !trials.is_over(); ++i) {
@@ -97,7 +106,8 @@ std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings)
   if (settings.show) settings.show("shrinking values", smallest, trials.run_count());
   bring_near(trials, smallest);
   minimized.was_cut_short = trials.is_over();
-  if (smallest.failure.about == kRejectedHistory) cut_after_counterexample(trials, smallest);
+  cut_after_counterexample(trials, smallest);
+  save_cut(trials, smallest);
   minimized.runs = trials.run_count();
   minimized.smallest = std::move(smallest);
   return minimized;

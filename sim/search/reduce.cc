@@ -118,13 +118,9 @@ void bring_near(Trials& trials, Smallest& smallest) {
       const auto stream = nearer.streams.find(name.first);
       if (stream == nearer.streams.end() || !stream->second.contains(name.second)) break;
       stream->second[name.second].value = value;
-      Recording recording;
-      RunResult result = trials.record(trial_of(std::move(nearer)), recording);
-      ChoiceList choices = sparse_list(recording);
-      if (!fails(result, smallest.failure) || choices.size() > smallest.size()) break;
-      smallest.choices = std::move(choices);
-      smallest.recording = std::move(recording);
-      smallest.result = std::move(result);
+      auto run = record_candidate(trials, trial_of(std::move(nearer)), smallest);
+      if (!run || run->size() > smallest.size()) break;
+      smallest = *std::move(run);
     }
   }
 }

@@ -2,6 +2,7 @@
 // The smallest failing run known so far: as the choices that differ from the quiet ones, and nothing else.
 
 #include <cstdint>
+#include <optional>
 
 #include "sim/search/trials.h"
 
@@ -17,6 +18,10 @@ struct Smallest {
   /// What the run was drawn from before choices were left out of it: the next search goes on from there.
   std::uint64_t seed = 0;
   std::vector<ChoiceList::Hush> hushed;
+  /// The length of the run that the minimiser was given. No longer run is kept.
+  std::uint64_t events_max = kEventsMax;
+  /// The run was stopped once the checker rejected its history; its choices alone would let it continue.
+  bool is_cut = false;
 
   std::uint64_t size() const { return choices.size(); }
 };
@@ -24,6 +29,15 @@ struct Smallest {
 /// How long other runs may be while they are tried for smaller ones: quieter runs may need more events until
 /// they fail, but not many times as many.
 std::uint64_t events_allowed(const Smallest& smallest);
+
+/// Makes the run of the trial, for at most `events_max` events. Returns a copy of `smallest` with that run,
+/// or nothing if it does not fail in the same way.
+std::optional<Smallest> record_prefix(Trials& trials, const Trial& trial, const Smallest& smallest,
+                                      std::uint64_t events_max);
+
+/// Like record_prefix, for a run that is short enough to replace `smallest`. A run whose history the checker
+/// rejects is cut at the counterexample.
+std::optional<Smallest> record_candidate(Trials& trials, const Trial& trial, const Smallest& smallest);
 
 /// Makes the run of the trial, and keeps it if it fails like `smallest` and is smaller: by its choices, then
 /// by its events. Returns whether it is kept.

@@ -73,6 +73,19 @@ class Workloads(SimulatorTest):
         self.scenario("refuses_reads")
         self.assertIn("proves nothing", self.sim(2, "run s.textproto --oracles-off answers"))
 
+    def test_a_store_that_refuses_every_cas_does_not_pass(self):
+        self.scenario("refuses_cas", SCENARIO.replace("mixed", "cas"))
+        for command in ("run s.textproto --runs 5 --json r.json", "merge r.json", "replay s.textproto --quiet"):
+            self.assertIn("no cas call ever succeeded", self.sim(2, command))
+
+    def test_minimising_never_lengthens_a_run(self):
+        for bug in ("forgets", "throws"):
+            self.scenario(bug)
+            for seed in range(1, 6):
+                output = self.sim(1, f"minimize s.textproto --seed {seed} --no-evidence")
+                before, after = re.search(r"(\d+) events -> \d+ choices, (\d+) events", output).groups()
+                self.assertLessEqual(int(after), int(before))
+
     def test_a_long_run_keeps_the_steps_of_an_early_counterexample(self):
         self.scenario("forgets", SCENARIO.replace("faults_ms: 900", "faults_ms: 150000").replace("[0, 20]", "0"))
         self.sim(1, "run s.textproto")

@@ -215,7 +215,12 @@ TEST(Program, AFailingRunIsMadeSmallAndItsScenarioMakesIt) {
   const Said said = pawl_sim("minimize " + hasty_scenario() + " --seed 4 --seconds 20 --save " + saved +
                              " --out " + failures.string());
   EXPECT_EQ(said.code, 1) << said.text;
-  EXPECT_TRUE(contains(said.text, "-> 0 choices")) << said.text;
+  const auto number_after = [&](const std::string& words) {
+    return std::stoi(said.text.substr(said.text.rfind(words) + words.size()));
+  };
+  // The run without choices fails too, but may be longer than the original.
+  EXPECT_LE(number_after("events -> "), 5) << said.text;
+  EXPECT_LE(number_after(" choices, "), number_after("non-default, ")) << said.text;
   const fs::path folder = failures / "hasty-4-minimal";
   EXPECT_TRUE(fs::exists(folder / "timeline.html")) << said.text;
   EXPECT_EQ(text_of(folder / "hasty-4-minimal.textproto"), text_of(saved));

@@ -5,6 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "sim/oracle/builtin.h"
+#include "sim/oracle/history_check.h"
 #include "tests/sim/search/toy.h"
 
 namespace pawl::sim {
@@ -131,6 +133,75 @@ TEST(Minimize, WithoutTimeTheRunStaysAsItIs) {
   ASSERT_TRUE(minimized.has_value());
   EXPECT_TRUE(minimized->was_cut_short);
   EXPECT_EQ(minimized->smallest.size(), minimized->size_at_first);
+}
+
+TEST(Minimize, NeverReturnsALongerRun) {
+  const RunnerSource source = toy(1000, [] {
+    return [](const ToyEvent& event) -> std::string {
+      return event.link.chance("loss", 100'000) || event.number == 900 ? "lost" : "";
+    };
+  });
+  const auto minimized = minimize(settings_of(source, 1));
+  ASSERT_TRUE(minimized.has_value());
+  ASSERT_LT(minimized->events_at_first, 900U);
+  EXPECT_LE(minimized->smallest.result.events, minimized->events_at_first);
+  EXPECT_EQ(minimized->smallest.size(), 1U);
+}
+
+constexpr std::uint64_t kLongRunEvents = 20'000;
+
+/// The third loss spoils the history, which is checked only when the run ends.
+RunResult run_checked_at_the_end(const RunSettings& settings) {
+  ChoiceBook book(settings.seed);
+  book.record_to(settings.record);
+  book.follow(settings.choices);
+  std::uint64_t early_check = 0;
+  if (settings.choices != nullptr && settings.choices->streams.contains(kEarlyCheckStream))
+    early_check = book.stream(kEarlyCheckStream).choose(kEarlyCheckLabel, kEventsMax + 1, 0);
+  RunResult result;
+  for (int losses = 0; result.events < std::min(kLongRunEvents, settings.events_max);) {
+    ++result.events;
+    if (book.stream("link.a").chance("loss", 100'000) && ++losses == 3) {
+      result.violation = Violation{"linearizable", "stale read", result.events, {}, {}};
+      result.violation->about = kRejectedHistory;
+    }
+    if (result.violation && result.events == early_check) break;
+  }
+  return result;
+}
+
+TEST(Minimize, CutsTheRunBeforeItSearches) {
+  int long_runs = 0;
+  const Runner runner = [&](const RunSettings& settings) {
+    RunResult result = run_checked_at_the_end(settings);
+    if (result.events > kLongRunEvents / 10) ++long_runs;
+    return result;
+  };
+  const auto minimized = minimize(settings_of([&] { return Runner(runner); }, 1));
+  ASSERT_TRUE(minimized.has_value());
+  EXPECT_EQ(long_runs, 1);
+  RunSettings again;
+  again.choices = &minimized->smallest.choices;
+  const RunResult replayed = runner(again);
+  ASSERT_TRUE(replayed.violation.has_value());
+  EXPECT_EQ(replayed.events, replayed.violation->step);
+}
+
+bool is_rejected(const std::string& model, const std::string& edn, bool is_complete) {
+  Findings findings;
+  check_history({edn, model, {}, [] { return std::vector<Story::Call>(); }, {}, is_complete}, findings);
+  return !findings.is_clean();
+}
+
+TEST(CutHistory, AStaleElementIsNotLost) {
+  const std::string start = "[0 :invoke :add 1] [0 :ok :add 1] [0 :invoke :read nil]";
+  EXPECT_TRUE(is_rejected("set-full", start + "[0 :ok :read []]", true));
+  EXPECT_FALSE(is_rejected("set-full", start + "[0 :ok :read []]", false));
+  EXPECT_TRUE(is_rejected("set-full", start + "[0 :ok :read [2]]", false));
+}
+
+TEST(CutHistory, AReplyWithOtherStepsIsAViolation) {
+  EXPECT_TRUE(is_rejected("rw-register", "[0 :invoke :txn [[:w 1 1]]] [0 :ok :txn []]", false));
 }
 
 TEST(Failures, AreTheSameIfTheirWordsAreTheSame) {
