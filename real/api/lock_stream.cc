@@ -48,6 +48,19 @@ bool LockStream::goes_on_after(const Answered& refusal) {
   return is_passing;
 }
 
+auth::Denial LockStream::check_rights(const node::Ask& content) const {
+  if (gateway_.access().is_open()) return std::nullopt;
+  const auth::Identity identity = gateway_.access().recall(*context_.login);
+  return identity ? auth::decide(identity->get(), content) : identity.error();
+}
+
+void LockStream::release_and_fail(machine::LockRelease release, Error error) {
+  gateway_.access().audit().denial(error);
+  gateway_.submit_unchecked(
+      {machine::Request{.key = {}, .operation = std::move(release)}, node::WhenNotLeader::Forward},
+      [sink = sink_, error = std::move(error)](const Answered&) { sink->finish(wire::ApiError{error, {}}); });
+}
+
 Cancel Campaign::start(Gateway& gateway, const CallContext& context, const Message& request,
                        std::shared_ptr<ReplySink> sink) {
   wire::ApiAsk asked = wire::read_call(v1::AcquireRequest(static_cast<const v1::AcquireRequest&>(request)));
@@ -86,6 +99,11 @@ void Campaign::go_on() {
 
 void Campaign::answered(const Answered& told) {
   if (stage_ == Stage::Leaves) return end();
+  if (token_ != 0) {
+    if (auto denial = check_rights(request_))
+      return release_and_fail({.name = wanted_.name, .token = token_, .only_in_line = !has_waited_},
+                              *std::move(denial));
+  }
   const std::optional<Instant> renewed_at = std::exchange(renewed_at_, std::nullopt);
   if (!told.outcome && told.outcome.error().code == ErrorCode::AlreadyDone) {
     token_ = told.outcome.error().revision;
@@ -101,6 +119,7 @@ void Campaign::answered(const Answered& told) {
   const bool is_first = token_ == 0;
   if (const auto* in_line = std::get_if<machine::InLine>(&*told.outcome)) {
     token_ = in_line->token;
+    has_waited_ = !is_first || !request_.key;
     if (renewed_at) place_until_ = *renewed_at + kPlace;
     return is_first ? tell(*told.outcome) : go_on();
   }

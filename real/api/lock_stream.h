@@ -37,6 +37,10 @@ class LockStream : public std::enable_shared_from_this<LockStream> {
   bool is_cancelled() const { return is_cancelled_; }
   /// Whether the same may be asked again in a moment; if not, the stream has ended with that error.
   bool goes_on_after(const Answered& refusal);
+  /// Checks the caller's current rights, which may have changed since a request was admitted.
+  auth::Denial check_rights(const node::Ask& content) const;
+  /// Regardless of the caller's rights. The stream then ends with `error`.
+  void release_and_fail(machine::LockRelease release, Error error);
   void end() { sink_->finish(std::nullopt); }
   void fail(const Answered& refusal) { sink_->finish(error_of(refusal)); }
 
@@ -71,6 +75,9 @@ class Campaign final : public LockStream {
   /// When the renewal of the place was asked for that is under way.
   std::optional<Instant> renewed_at_;
   Stage stage_ = Stage::InLine;
+  /// It was queued after this stream began, so no earlier call can have told the client that it holds the
+  /// lock.
+  bool has_waited_ = false;
 };
 
 /// Tells who holds a lock, and again whenever that changes.

@@ -8,6 +8,7 @@
 
 #include "core/machine/requests/request_key.h"
 #include "core/machine/store/operations.h"
+#include "real/auth/system_state.h"
 
 namespace pawl::real::auth {
 namespace {
@@ -51,10 +52,17 @@ class Decision {
   Denial take() { return std::move(denial_); }
 
   void need(Right right, const Selection& names) {
+    need(right, names, right == Right::Read ? Use::Read : Use::Change);
+  }
+
+  void need(Right right, const Selection& names, Use use) {
     if (denial_) return;
-    if (names.space == kPolicySpace) {
+    const bool is_lock = right == Right::Lock && names.space.empty();
+    const SystemState* system = is_lock ? system_lock(names.key) : system_space(names.space);
+    if (system != nullptr && use > (require_admin(user_) ? system->others : system->administrators)) {
       denial_ = {ErrorCode::PermissionDenied,
-                 fmt::format("the space {} is reserved for users and roles", kPolicySpace)};
+                 fmt::format("the {} {} is reserved for {}", is_lock ? "lock" : "space",
+                             is_lock ? names.key : names.space, system->purpose)};
     } else if (!has(right, names)) {
       denial_ = {ErrorCode::PermissionDenied, fmt::format("user {} has no {} right on {}", user_->name,
                                                           right_name(right), describe(names))};
@@ -77,17 +85,19 @@ class Decision {
   }
   void need_name(Right right, std::string_view name) { need(right, {.space = "", .key = name}); }
   void need_read(const auto& request) { need(Right::Read, store::selection_of(request)); }
-  void need_write(const auto& request, bool reveals_value) {
-    need(Right::Write, store::selection_of(request));
+  void need_write(const auto& request, bool reveals_value, Use use = Use::Change) {
+    need(Right::Write, store::selection_of(request), use);
     if (reveals_value) need_read(request);
   }
+  /// For a request that depends on a lock without changing it.
+  void need_to_name_lock(std::string_view name) { need(Right::Lock, {.space = "", .key = name}, Use::Read); }
   void need_read_or_lock(const Selection& names) {
     if (!has(Right::Lock, names)) need(Right::Read, names);
   }
 
   void check(const machine::Request& request) {
     check(request.operation);
-    if (request.guard) need_name(Right::Lock, request.guard->lock);
+    if (request.guard) need_to_name_lock(request.guard->lock);
   }
   void check(const machine::Transaction& transaction) {
     for (const machine::Condition& condition : transaction.conditions) check(condition);
@@ -125,13 +135,15 @@ class Decision {
   /// Rights are on prefixes, so they also cover the key with a number appended.
   void check(const store::SetKeyRequest& it) {
     need_write(it, it.return_previous || it.if_value);
-    if (it.session) need_name(Right::Lock, it.session->lock);
+    if (it.session) need_to_name_lock(it.session->lock);
   }
-  void check(const store::DeleteKeyRequest& it) { need_write(it, it.return_previous || it.if_value); }
+  void check(const store::DeleteKeyRequest& it) {
+    need_write(it, it.return_previous || it.if_value, Use::Delete);
+  }
   void check(const store::ExtendKeyRequest& it) { need_write(it, it.return_previous); }
   void check(const store::IncrementKeyRequest& it) { need_write(it, true); }
   void check(const store::AppendKeyRequest& it) { need_write(it, false); }
-  void check(const store::DeleteRangeRequest& it) { need_write(it, it.return_previous); }
+  void check(const store::DeleteRangeRequest& it) { need_write(it, it.return_previous, Use::Delete); }
   void check(const store::ListRangesRequest& it) { need(Right::Read, {.space = it.space}); }
   void check(const store::SplitRangeRequest& it) { need(Right::Admin, {.space = it.space}); }
   void check(const store::MergeRangesRequest& it) { need(Right::Admin, {.space = it.space}); }
@@ -158,7 +170,7 @@ class Decision {
     const auto fits = [&](const Grant& it) {
       return request.space.empty() || is_in_space(it, request.space);
     };
-    if (request.space == kPolicySpace || !has_grant(fits)) need_read(request);
+    if (system_space(request.space) != nullptr || !has_grant(fits)) need_read(request);
   }
 
   const User* user_;

@@ -102,6 +102,8 @@ Task<Status> await_turn(Context& context, const LeaderKey& claim, pb::ResponseHe
   request.set_keys_only(true);
   const EventVisitor until_deleted = [](const store::Event& event) { return !event.deleted; };
   while (true) {
+    // The right may have been revoked during the wait.
+    if (!context.permits(auth::Right::Write, key_range(claim.key(), ""))) co_return kPermissionDenied;
     pb::RangeResponse queue;
     if (Status status = co_await get_range(context, request, queue); !status.ok()) co_return status;
     if (queue.kvs().empty() || queue.kvs(0).key() != claim.key()) co_return kSessionExpired;

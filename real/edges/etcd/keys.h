@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "core/machine/store/operations.h"
+#include "real/auth/system_state.h"
 #include "real/edges/etcd/proto/rpc.pb.h"
 
 namespace pawl::real::etcd {
@@ -13,8 +14,8 @@ namespace pb = etcdserverpb;
 
 inline constexpr const char* kSpace = "etcd";
 /// The adapter's own records, which must not use up revisions of kSpace.
-inline constexpr const char* kMetaSpace = "etcd.meta";
-inline constexpr const char* kLeasePrefix = "etcd/";
+inline constexpr const char* kMetaSpace = auth::kEtcdMetaSpace;
+inline constexpr const char* kLeasePrefix = auth::kEtcdLeasePrefix;
 
 /// The name of the lease's lock; empty for 0.
 std::string lease_lock(std::int64_t id);

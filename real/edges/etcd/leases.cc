@@ -79,8 +79,8 @@ Task<Status> keep_alive(Context& context, pb::LeaseKeepAliveResponse& response) 
   co_return status;
 }
 
-/// Fails unless the caller has `right` on all of them.
-Task<Status> find_attached_keys(Context& context, const Lease& lease, auth::Right right,
+/// Fails unless the caller may read all of them.
+Task<Status> find_attached_keys(Context& context, const Lease& lease,
                                 google::protobuf::RepeatedPtrField<std::string>& keys) {
   const machine::Guard session{lease_lock(lease.id), lease.token};
   const store::ScanKeysRequest scan{.space = kSpace, .omit_values = true};
@@ -89,7 +89,7 @@ Task<Status> find_attached_keys(Context& context, const Lease& lease, auth::Righ
     if (entry.session != session) return true;
     *keys.Add() = entry.key;
     context.memory.add(sizeof entry.key + entry.key.size());
-    return is_permitted = context.permits(right, key_range(entry.key, ""));
+    return is_permitted = context.permits(auth::Right::Read, key_range(entry.key, ""));
   };
   Status status;
   do {
@@ -101,13 +101,10 @@ Task<Status> find_attached_keys(Context& context, const Lease& lease, auth::Righ
   co_return status;
 }
 
-Task<Status> authorize_revocation(Context& context, const Lease& lease) {
-  if (!auth::decide(context.user.get(), auth::Right::Write, {.space = kSpace})) co_return kOk;
-  // The lease's own user could attach a key between the check below and the revocation.
-  if (lease.user != context.user->name && !context.permits(auth::Right::Write, {}))
-    co_return kPermissionDenied;
-  google::protobuf::RepeatedPtrField<std::string> keys;
-  co_return co_await find_attached_keys(context, lease, auth::Right::Write, keys);
+/// Attached keys do not count for the lease's own user: otherwise anyone could prevent the revocation by
+/// attaching a key.
+bool may_revoke(const Context& context, const Lease& lease) {
+  return !context.user || lease.user == context.user->name || context.permits(auth::Right::Write, {});
 }
 
 }  // namespace
@@ -172,7 +169,7 @@ Task<Status> revoke_lease(Context& context, const pb::LeaseRevokeRequest& reques
   if (!may_use_leases(context)) co_return kPermissionDenied;
   Lease lease;
   Status status = co_await find_lease(context, request.id(), lease);
-  if (status.ok()) status = co_await authorize_revocation(context, lease);
+  if (status.ok() && !may_revoke(context, lease)) status = kPermissionDenied;
   const machine::LockRelease release{lease_lock(lease.id), lease.token};
   if (status.ok()) status = status_of(co_await context.write(release));
   if (!status.ok()) co_return status;
@@ -189,7 +186,7 @@ Task<Status> describe_lease(Context& context, const pb::LeaseTimeToLiveRequest& 
   Status status = co_await find_lease(context, request.id(), lease);
   if (status.ok() && has_timer(lease)) status = co_await read_timer(context, lease, lease.left);
   if (status.ok() && request.keys())
-    status = co_await find_attached_keys(context, lease, auth::Right::Read, *response.mutable_keys());
+    status = co_await find_attached_keys(context, lease, *response.mutable_keys());
   if (!status.ok() && status != kLeaseNotFound) co_return status;
   const std::int64_t left =
       lease.left.ns / seconds(1).ns + std::max<std::int64_t>(lease.ttl_seconds - kTimerSecondsMax, 0);

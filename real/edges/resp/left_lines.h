@@ -16,9 +16,10 @@ class LeftLines final : public Asker {
  public:
   explicit LeftLines(NodeSide& node) : node_(node) {}
 
-  void leave(std::string lock, std::uint64_t token) {
+  /// Without `only_in_line`, the lock is also released if it has been granted meanwhile.
+  void leave(std::string lock, std::uint64_t token, bool only_in_line = true) {
     Place& place = places_[++newest_];
-    place.release = {.name = std::move(lock), .token = token, .only_in_line = true};
+    place.release = {.name = std::move(lock), .token = token, .only_in_line = only_in_line};
     ask(newest_, place);
   }
   /// Those that were not taken. To be called now and then, unless is_done().

@@ -17,11 +17,13 @@ LockWait::LockWait(const machine::Request& request)
       has_key_(request.key.has_value()) {}
 
 bool LockWait::answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) {
+  if (token_ != 0 && is_revoked(single, asks, out)) return true;
   if (!outcome) return refused(outcome.error(), single, asks, out);
   failures_ = 0;
   const bool is_first = token_ == 0;
   if (const auto* in_line = std::get_if<machine::InLine>(&*outcome)) {
     token_ = in_line->token;
+    has_waited_ = !is_first || !has_key_;
   } else {
     token_ = std::get<machine::Locked>(*outcome).lock.token;
     if (std::exchange(is_turn_, true) || (is_first && !has_key_) || lease_ == Duration{}) {
@@ -31,6 +33,16 @@ bool LockWait::answer(const machine::Outcome& outcome, const Single& single, Ask
   }
   ask_on(single, asks);
   return false;
+}
+
+bool LockWait::is_revoked(const Single& single, Asks& asks, std::string& out) const {
+  node::Ask question = machine::Query{machine::LockAwait{name_, token_}};
+  const auth::Denial denial = single.responder->access().authorize(question);
+  if (!denial || denial->code == ErrorCode::NotLeader) return false;
+  single.responder->lock_places().update(name_, machine::Released{token_});
+  asks.left_lines().leave(name_, token_, !has_waited_);
+  add_error(out, *denial);
+  return true;
 }
 
 bool LockWait::refused(const Error& error, const Single& single, Asks& asks, std::string& out) {

@@ -20,6 +20,8 @@ class LockWait final : public Continuation {
   bool finds_the_leader() const override { return token_ != 0; }
 
  private:
+  /// Gives up the place if the caller has lost its right since it began to wait.
+  bool is_revoked(const Single& single, Asks& asks, std::string& out) const;
   bool refused(const Error& error, const Single& single, Asks& asks, std::string& out);
   void ask_on(const Single& single, Asks& asks) const;
 
@@ -30,6 +32,9 @@ class LockWait final : public Continuation {
   /// 0: it has no place yet.
   std::uint64_t token_ = 0;
   bool is_turn_ = false;
+  /// It was queued after this command began, so no earlier one can have told the client that it holds the
+  /// lock.
+  bool has_waited_ = false;
   /// Questions in a row that no leader answered.
   int failures_ = 0;
 };

@@ -82,6 +82,43 @@ class Cluster(AccessTest):
         self.await_status(other, bearer(token), 401)
         self.assertRegex(client.ask("INCR", "app/n"), "^-NOAUTH")
 
+    def test_a_waiter_whose_right_was_revoked_does_not_get_the_lock(self):
+        token, root = self.add_user("queuer", "lock"), basic("root")
+
+        def claims():
+            return self.rest("GET /v1/locks?prefix=app/queue", headers=root)["claims"]
+
+        held = self.rest("POST /v1/locks/app/queue:acquire", headers=root, lease_ms=600000)["lock"]["token"]
+        streams = [self.stream("POST /v1/locks/app/queue:wait", headers=bearer(token) | key, lease_ms=600000)
+                   for key in ({}, {"Idempotency-Key": "queued"})]
+        client = self.redis(token)
+        client.send(["LOCK.ACQUIRE app/queue 600000 WAIT 600000"])
+        wait_for(lambda: len(claims()) == 4, "the waiters did not queue")
+        self.manage("POST /v1/roles/queuer:revoke", rights="lock", prefix=b64(b"app/"))
+        self.rest("POST /v1/locks/app/queue:release", headers=root, token=held)
+        for stream in streams:
+            self.assertTrue(next_event(stream)["data"]["in_line"])
+            self.assertEqual(next_event(stream)["data"]["code"], "PERMISSION_DENIED")
+        self.assertRegex(client.read(), "^-NOPERM")
+        wait_for(lambda: not claims(), "a waiter kept the lock")
+
+    def test_system_state(self):
+        user, root = bearer(self.add_user("wide", "read,write,lock", "", "*")), basic("root")
+        denied = {"status": 403, "code": "PERMISSION_DENIED"}
+        for space in ("pawl.restore.68356", "etcd.meta"):
+            self.rest("GET /v1/keys", headers=user, space=space)
+            for route in ("PUT /v1/keys/locks", "DELETE /v1/keys/locks", "DELETE /v1/keys"):
+                self.rest(route, {"prefix": b64(b"l")} if route.endswith("keys") else None, user, space=space, **denied)
+        self.rest("PUT /v1/keys/locks", headers=root, space="pawl.restore.68356", **denied)
+        self.assertEqual(self.pawl("resume locks"), "suspended: none\n")
+        lease = f"etcd/{0xab:016x}"
+        token = self.rest(f"POST /v1/locks/{lease}:acquire", headers=root, lease_ms=600000)["lock"]["token"]
+        for verb in ("acquire?lease_ms=1000", f"renew?lease_ms=1000&token={token}", f"release?token={token}"):
+            self.rest(f"POST /v1/locks/{lease}:{verb}", headers=user, **denied)
+        self.assertRegex(self.redis(user["authorization"].split()[1]).ask("LOCK.RELEASE", lease, token), "^-NOPERM")
+        self.rest(f"GET /v1/locks/{lease}", headers=user)
+        self.rest("POST /v1/locks/etcd/ordinary:acquire", headers=user, lease_ms=1000)
+
     def test_a_new_password_ends_old_logins(self):
         self.manage("PUT /v1/users/pat", password=PASSWORD)
         client = self.redis()

@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 import unittest
 
-from etcd_client import EVERYTHING, Gateway, Grpc, Refused, etcd, nodes, prefix
+from etcd_client import EVERYTHING, Gateway, Grpc, Refused, campaign, etcd, nodes, prefix
 from etcd_fixture import BIN, EtcdTest
 
 PASSWORD = "correct horse"
@@ -117,6 +117,25 @@ class Access(Secured):
         found = self.root.Range(**prefix(b"secret"))
         self.assertEqual([(kv.key, kv.version) for kv in found.kvs], [(b"secret", 1)])
         self.root.Compact(revision=found.header.revision)
+
+    def test_another_user_cannot_prevent_a_revocation(self):
+        owner, other = (self.client(token=self.add_user(name, f"read,write {name}/ --space etcd"))
+                        for name in ("dee", "eve"))
+        lease = owner.LeaseGrant(TTL=600).ID
+        other.Put(key=b"eve/k", lease=lease)
+        self.refused(*DENIED, other.LeaseRevoke, ID=lease)
+        owner.LeaseRevoke(ID=lease)
+        self.assertEqual(other.Range(key=b"eve/k").count, 0)
+
+    def test_waiter_without_the_right_is_not_granted_the_lock(self):
+        waiter = self.client(token=self.add_user("fay", "read,write fay/ --space etcd"))
+        held = self.root.Lock(name=b"fay/lock")
+        call = waiter.open("Lock", name=b"fay/lock")
+        campaign.wait_for(lambda: self.root.Range(**prefix(b"fay/")).count == 2, "the waiter did not queue")
+        self.pawl("role revoke fay write fay/ --space etcd")
+        self.root.Unlock(key=held.key)
+        self.refused(*DENIED, call.read)
+        self.assertEqual(self.root.Range(**prefix(b"fay/")).count, 0)
 
     def test_credentials(self):
         self.add_user("ann", "read ann/ --space etcd")
