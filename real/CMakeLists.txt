@@ -63,6 +63,7 @@ pawl_parses(pawl_real_resp)
 
 add_subdirectory(edges/http/ui)
 pawl_library(pawl_real_http edges/http/pages.cc edges/http/process_metrics.cc edges/http/server.cc
+             edges/http/budget.cc edges/http/connection_table.cc edges/http/listener.cc
              edges/http/status_page.cc LIBS pawl_real_host pawl_real_ui_assets)
 pawl_knows_version(edges/http/process_metrics.cc)
 

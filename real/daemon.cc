@@ -366,6 +366,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
   if (*http_acceptor) {
     log.info("server listens for HTTP clients address={}", text_of(local_address(**http_acceptor)));
     http_server.emplace(host, std::move(**http_acceptor), edges.http, log);
+    host.add(*http_server);
     // Who cannot serve yet must be able to say so.
     http_server->start();
   }

@@ -6,12 +6,13 @@
 
 #include "real/backup/source.h"
 #include "real/edges/etcd/port/server.h"
+#include "real/edges/http/usage.h"
 #include "real/edges/rest/server.h"
 #include "real/edges/settings.h"
 
 namespace pawl::real {
 
-class ApiPorts {
+class ApiPorts final : public http::UsageReporter {
  public:
   std::expected<void, Failure> listen(const Config& config, const EdgeSettings& settings, const Log& log) {
     if (config.grpc) {
@@ -38,9 +39,15 @@ class ApiPorts {
   void attach(Host& host, const Log& log) {
     if (rest_) log.info("server listens for REST clients address={}", text_of(rest_->address()));
     if (etcd_) log.info("server listens for etcd clients address={}", text_of(etcd_->address()));
+    host.add(*this);
     if (!grpc_) return;
     log.info("server listens for gRPC clients address={}", text_of(grpc_->address()));
     host.add(*grpc_);
+  }
+
+  void add_fills(std::vector<Fill>& fills) const override {
+    if (rest_) rest_->add_fills(fills);
+    if (etcd_) etcd_->add_fills(fills);
   }
 
   void change(const EdgeSettings& settings) {
@@ -54,7 +61,7 @@ class ApiPorts {
     gateway_->open(host);
     if (grpc_) grpc_->serve(host, &host.meter());
     if (rest_) rest_->start(host.meter());
-    if (etcd_) etcd_->start();
+    if (etcd_) etcd_->start(host.meter());
   }
 
   void retire() {

@@ -75,7 +75,9 @@ inline EdgeSettings edge_settings(const Config& config,
           .etcd = {.http = http_port(config.etcd, limits.etcd),
                    .advertised = config.advertised_etcd,
                    .calls_max = numbers.grpc_calls,
-                   .streams_max = numbers.grpc_streams}};
+                   .txn_operations_max = static_cast<int>(numbers.max_txn_ops),
+                   .history = {.time = seconds(numbers.etcd_history_seconds),
+                               .revisions = numbers.etcd_history_revisions}}};
 }
 
 }  // namespace pawl::real

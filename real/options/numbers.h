@@ -51,6 +51,9 @@ struct Numbers {
   std::uint32_t grpc_memory_mb = 512;
   std::uint32_t rest_connections = 2000;
   std::uint32_t etcd_connections = 4000;
+  std::uint32_t etcd_history_seconds = 0;
+  std::uint32_t etcd_history_revisions = 0;
+  std::uint32_t max_txn_ops = 128;
   std::uint32_t http_connections = 64;
   std::uint32_t http_seconds = 10;
   bool operator==(const Numbers&) const = default;
@@ -163,6 +166,14 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"etcd-connections", &Numbers::etcd_connections, 16, 16000,
      "maximum number of etcd connections, subject to the open file limit; at the limit the longest idle one "
      "is closed",
+     Holds::AtOnce},
+    {"etcd-history-seconds", &Numbers::etcd_history_seconds, 0, 31'536'000,
+     "compact the history of etcd keys automatically, and keep this much of it; 0 disables", Holds::AtOnce},
+    {"etcd-history-revisions", &Numbers::etcd_history_revisions, 0, 1'000'000'000,
+     "compact the history of etcd keys automatically, and keep this many revisions; 0 disables",
+     Holds::AtOnce},
+    {"max-txn-ops", &Numbers::max_txn_ops, 1, 10'000,
+     "maximum number of comparisons, and of operations in each branch, of an etcd transaction",
      Holds::AtOnce},
     {"rest-connections", &Numbers::rest_connections, 16, 16000,
      "maximum number of REST connections, subject to the open file limit; at the limit the longest idle one "

@@ -38,6 +38,9 @@ class Call {
   /// Notified when input arrives, congestion ends or the call closes.
   virtual Signal& changed() = 0;
 
+  /// For a caller who has not logged in: a large request finishes the call without being parsed.
+  virtual void refuse_large_requests() = 0;
+
   /// Also waits for congestion to end. False if no request follows.
   Task<bool> read(Message& request) {
     while (is_open()) {

@@ -99,6 +99,12 @@ Task<Status> get_status(Context& context, const pb::StatusRequest& /*request*/,
   co_return kOk;
 }
 
+Task<Status> defragment(Context& context, const pb::DefragmentRequest& /*request*/,
+                        pb::DefragmentResponse& response) {
+  if (!context.permits(auth::Right::Admin, {})) co_return kPermissionDenied;
+  co_return co_await context.read_revision(*response.mutable_header());
+}
+
 Task<Status> list_members(Context& context, const pb::MemberListRequest& request,
                           pb::MemberListResponse& response) {
   Backend& backend = context.backend;

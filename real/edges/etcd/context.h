@@ -8,10 +8,10 @@
 #include "core/base/check.h"
 #include "real/api/gateway.h"
 #include "real/base/random_choices.h"
-#include "real/edges/etcd/budget.h"
 #include "real/edges/etcd/call.h"
 #include "real/edges/etcd/keys.h"
 #include "real/edges/etcd/watch_feed.h"
+#include "real/edges/http/budget.h"
 
 namespace pawl::real::etcd {
 
@@ -32,6 +32,7 @@ struct Backend {
   std::map<std::string, std::string> client_urls{};
   /// By token.
   std::map<std::string, auth::LoginPtr> logins{};
+  int txn_operations_max = 0;
   bool is_retired = false;
 };
 

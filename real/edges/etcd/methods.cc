@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "real/base/clock.h"
 #include "real/edges/etcd/cluster.h"
 #include "real/edges/etcd/concurrency.h"
 #include "real/edges/etcd/kv.h"
@@ -14,15 +15,31 @@
 namespace pawl::real::etcd {
 namespace {
 
+/// Fails with an error that etcd's client retries.
+Task<Status> await_memory(Context& context) {
+  constexpr KnownStatus kBuffersFull{Code::Unavailable, "pawl: this node's response buffers are full"};
+  Signal& changed = context.call->changed();
+  context.memory.wait_for_turn(read_monotonic(), [&changed] { changed.notify(); });
+  while (context.memory.is_waiting() && !context.is_canceled()) co_await changed.wait();
+  if (!context.memory.has_turn()) co_return kBuffersFull;
+  co_return co_await identify(context);
+}
+
 template <class Request, class Response>
 Task<Status> serve_unary(Context& context, Task<Status> (*handler)(Context&, const Request&, Response&)) {
   Request request;
   const bool has_request = co_await context.call->read(request);
   if (!has_request) co_return kNoRequest;
   Response response;
-  const Status status = co_await handler(context, request, response);
+  Status status = co_await handler(context, request, response);
+  // A request that was refused for the size of its response has changed nothing.
+  if (!context.memory.fits() && status == kTooManyRequests) {
+    Response().Swap(&response);
+    status = co_await await_memory(context);
+    if (status.ok()) status = co_await handler(context, request, response);
+  }
   if (!status.ok()) co_return status;
-  // Large reads were refused long before this, but the size of a write's response is known only afterwards.
+  // Large reads were delayed long before this, but the size of a write's response is known only afterwards.
   if (const Budget& budget = context.backend.budget;
       budget.used - context.memory.bytes() >= 2 * budget.limit) {
     context.memory.set(response.ByteSizeLong());
@@ -59,7 +76,26 @@ constexpr auto kMethods = std::to_array<Method>({
     {"/etcdserverpb.Cluster/MemberList", "cluster/member/list", unary<list_members>, Method::Kind::Public},
     {"/etcdserverpb.Maintenance/Status", "maintenance/status", unary<get_status>, Method::Kind::Public},
     {"/etcdserverpb.Maintenance/Alarm", "maintenance/alarm", unary<list_alarms>, Method::Kind::Public},
+    {"/etcdserverpb.Maintenance/Defragment", "maintenance/defragment", unary<defragment>},
     {"/etcdserverpb.Auth/Authenticate", "auth/authenticate", unary<authenticate>, Method::Kind::Public},
+});
+
+/// For the methods whose paths begin like these.
+struct Substitute {
+  std::string_view grpc_path;
+  std::string_view json_path;
+  std::string_view command;
+};
+
+constexpr auto kSubstitutes = std::to_array<Substitute>({
+    {"/etcdserverpb.Auth/User", "auth/user/", "pawl user"},
+    {"/etcdserverpb.Auth/Role", "auth/role/", "pawl role"},
+    {"/etcdserverpb.Auth/Auth", "auth/", "pawl auth"},
+    {"/etcdserverpb.Cluster/Member", "cluster/member/", "pawl member"},
+    {"/etcdserverpb.Maintenance/Snapshot", "maintenance/snapshot", "pawl backup"},
+    {"/etcdserverpb.Maintenance/MoveLeader", "maintenance/transfer-leadership", "pawl leader transfer"},
+    {"/etcdserverpb.Maintenance/Hash", "maintenance/hash", "pawl group list --format json"},
+    {"/etcdserverpb.Maintenance/Downgrade", "maintenance/downgrade", "pawl upgrade"},
 });
 
 const Method* find_method(std::string_view path, std::string_view Method::* field) {
@@ -70,6 +106,15 @@ const Method* find_method(std::string_view path, std::string_view Method::* fiel
 }  // namespace
 
 const Method* find_grpc_method(std::string_view path) { return find_method(path, &Method::grpc_path); }
+
+Status unimplemented(std::string_view path) {
+  Status status = kUnimplemented;
+  const auto found = std::ranges::find_if(kSubstitutes, [&](const Substitute& it) {
+    return path.starts_with(it.grpc_path) || path.starts_with(it.json_path);
+  });
+  if (found != kSubstitutes.end()) status.message.append("; use `").append(found->command).append("`");
+  return status;
+}
 
 const Method* find_json_method(std::string_view path) {
   // The lease methods also have older paths.

@@ -35,4 +35,7 @@ struct Method {
 const Method* find_grpc_method(std::string_view path);
 const Method* find_json_method(std::string_view path);
 
+/// The error for a gRPC or JSON path without a method. It names the pawl command to use, if there is one.
+Status unimplemented(std::string_view path);
+
 }  // namespace pawl::real::etcd

@@ -3,6 +3,7 @@
 #include <set>
 
 #include "real/base/clock.h"
+#include "real/edges/etcd/auto_compaction.h"
 #include "real/edges/etcd/cluster.h"
 #include "real/edges/etcd/leases.h"
 #include "real/edges/etcd/logins.h"
@@ -23,14 +24,17 @@ class StoreService final : public Service {
                  settings.http.tls != nullptr},
         calls_(loop),
         monitor_(loop),
-        maintenance_(loop) {
+        maintenance_(loop),
+        compacting_(loop) {
     if (backend_.advertised.port == 0) backend_.advertised.port = settings.http.address.port;
     change(settings);
   }
 
   void change(const Settings& settings) override {
     calls_max_ = settings.calls_max;
-    backend_.budget.limit = backend_.watch_budget.limit = settings.http.held_bytes_max;
+    backend_.txn_operations_max = settings.txn_operations_max;
+    compaction_.set_retention(settings.history);
+    backend_.watch_budget.set_limit(settings.http.held_bytes_max);
     backend_.feed.set_options(
         {.total_bytes = settings.http.held_bytes_max, .unread_timeout = settings.http.unread_timeout});
   }
@@ -52,6 +56,8 @@ class StoreService final : public Service {
     if (backend_.is_retired) return;
     if (monitor_.running() == 0) monitor_.start(check_leader());
     if (maintenance_.running() == 0 && read_monotonic() >= maintain_at_) maintenance_.start(maintain());
+    if (compacting_.running() == 0 && compaction_.is_due(read_monotonic()))
+      compacting_.start(compaction_.run(backend_));
   }
 
   void retire() override {
@@ -60,13 +66,14 @@ class StoreService final : public Service {
   }
 
   bool is_idle() const override {
-    return calls_.running() + monitor_.running() + maintenance_.running() == 0;
+    return calls_.running() + monitor_.running() + maintenance_.running() + compacting_.running() == 0;
   }
 
  private:
   Task<Status> run(const Method& method, std::unique_ptr<Call> call) {
     Context context(backend_, call.get());
     if (method.is_stream() || method.kind == Method::Kind::Blocking) long_calls_.insert(call.get());
+    if (method.kind == Method::Kind::Public) call->refuse_large_requests();
     Status status;
     if (method.kind != Method::Kind::Public && method.kind != Method::Kind::Watch) {
       if (!is_initialized_) status = co_await initialize(context);
@@ -127,6 +134,8 @@ class StoreService final : public Service {
   TaskGroup calls_;
   TaskGroup monitor_;
   TaskGroup maintenance_;
+  TaskGroup compacting_;
+  AutoCompaction compaction_;
   std::set<Call*> long_calls_;
   std::size_t calls_max_ = 0;
   Instant leader_seen_at_ = read_monotonic();

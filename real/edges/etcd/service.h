@@ -3,10 +3,10 @@
 
 #include <memory>
 
-#include "real/edges/etcd/budget.h"
 #include "real/edges/etcd/call.h"
 #include "real/edges/etcd/methods.h"
 #include "real/edges/etcd/settings.h"
+#include "real/edges/http/budget.h"
 
 namespace pawl::real::api {
 class Gateway;
@@ -14,8 +14,8 @@ class Gateway;
 
 namespace pawl::real::etcd {
 
-/// Kubernetes uses progress requests only from this version on.
-inline constexpr const char* kServerVersion = "3.5.13";
+/// The lowest that kubeadm accepts. Kubernetes uses progress requests from 3.5.13 on.
+inline constexpr const char* kServerVersion = "3.5.24";
 inline constexpr const char* kClusterVersion = "3.5.0";
 
 class Service {

@@ -7,12 +7,19 @@
 
 namespace pawl::real::etcd {
 
+/// History that either member covers is kept. If both are zero, only clients compact.
+struct HistoryRetention {
+  Duration time;
+  std::uint64_t revisions = 0;
+};
+
 struct Settings {
   rest::Settings http;
   std::optional<Address> advertised;
-  /// Calls of all connections, and of one.
+  /// Of all connections.
   std::size_t calls_max = 0;
-  std::uint32_t streams_max = 0;
+  int txn_operations_max = 0;
+  HistoryRetention history;
 };
 
 }  // namespace pawl::real::etcd

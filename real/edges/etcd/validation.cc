@@ -8,8 +8,8 @@ namespace pawl::real::etcd {
 namespace {
 
 constexpr std::size_t kRequestBytesMax = 1536U << 10U;
-constexpr int kBranchOperationsMax = 128;
-/// At all levels of nesting together. It bounds the search for duplicate keys.
+/// At all levels of nesting together, unless --max-txn-ops allows more. It bounds the search for duplicate
+/// keys.
 constexpr int kTotalOperationsMax = 16'384;
 
 Status check_form(const pb::RangeRequest& request) {
@@ -28,16 +28,16 @@ Status check_form(const pb::PutRequest& request) {
   return kOk;
 }
 
-Status check_form(const pb::TxnRequest& request, int allowed, int& total) {
+Status check_form(const pb::TxnRequest& request, int allowed, int& total_left) {
   allowed -= std::max({request.compare_size(), request.success_size(), request.failure_size()});
-  total += request.compare_size() + request.success_size() + request.failure_size();
-  if (allowed < 0 || total > kTotalOperationsMax) return kTooManyOperations;
+  total_left -= request.compare_size() + request.success_size() + request.failure_size();
+  if (allowed < 0 || total_left < 0) return kTooManyOperations;
   for (const pb::Compare& compare : request.compare())
     if (compare.key().empty()) return kEmptyKey;
   const auto check = [&](const pb::RequestOp& operation) -> Status {
     if (operation.has_request_range()) return check_form(operation.request_range());
     if (operation.has_request_put()) return check_form(operation.request_put());
-    if (operation.has_request_txn()) return check_form(operation.request_txn(), allowed, total);
+    if (operation.has_request_txn()) return check_form(operation.request_txn(), allowed, total_left);
     if (!operation.has_request_delete_range()) return kKeyNotFound;
     return operation.request_delete_range().key().empty() ? kEmptyKey : kOk;
   };
@@ -122,8 +122,9 @@ Status admit(const Context& context, const pb::PutRequest& request) {
 }
 
 Status admit(const Context& context, const pb::TxnRequest& request) {
-  int total = 0;
-  if (Status status = check_form(request, kBranchOperationsMax, total); !status.ok()) return status;
+  const int allowed = context.backend.txn_operations_max;
+  int total_left = std::max(kTotalOperationsMax, 3 * allowed);
+  if (Status status = check_form(request, allowed, total_left); !status.ok()) return status;
   if (!WriteSet().collect(request.success()) || !WriteSet().collect(request.failure())) return kDuplicateKey;
   if (request.ByteSizeLong() > kRequestBytesMax) return kRequestTooLarge;
   return !context.user || may_run(context, request) ? kOk : kPermissionDenied;

@@ -94,6 +94,9 @@ class WatchStream {
 
   /// The watches go on after the last request.
   Task<Status> read_requests() {
+    const Status login = co_await identify(context_);
+    if (!login.ok() && !is_denial(login)) co_return login;
+    if (!login.ok()) call_.refuse_large_requests();
     pb::WatchRequest next;
     while (co_await call_.read(next)) {
       std::vector<pb::WatchRequest> requests;

@@ -9,6 +9,7 @@
 #include "real/edges/http/process_metrics.h"
 #include "real/edges/http/status_page.h"
 #include "real/net/descriptors.h"
+#include "real/tls/credentials.h"
 
 namespace pawl::real::http {
 namespace {
@@ -286,12 +287,14 @@ Page readiness(const NodeStatus& status, const Meter& meter, Instant now) {
                           std::ranges::count_if(status.members, is_there), status.members.size())};
 }
 
-Page page_at(std::string_view target, const NodeStatus& status, const Meter& meter, Instant now) {
+Page page_at(std::string_view target, const NodeStatus& status, const Meter& meter, Instant now,
+             const tls::Credentials* tls) {
   const std::string_view path = target.substr(0, target.find('?'));
   if (path == "/livez") return {.body = "alive\n"};
   if (path == "/readyz") return readiness(status, meter, now);
   if (path == "/metrics") {
-    return {.type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_text(status, meter)};
+    return {.type = "text/plain; version=0.0.4; charset=utf-8",
+            .body = metrics_text(status, meter) + (tls != nullptr ? tls->metrics() : "")};
   }
   if (path == kStatusDocumentPath)
     return {.type = "application/json", .body = status_document(status, meter, now, ServingPort::Http)};

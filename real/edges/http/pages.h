@@ -9,6 +9,10 @@
 #include "real/host/edge.h"
 #include "real/host/meter.h"
 
+namespace pawl::real::tls {
+class Credentials;
+}
+
 namespace pawl::real::http {
 
 struct Page {
@@ -21,6 +25,7 @@ struct Page {
 Page readiness(const NodeStatus& status, const Meter& meter, Instant now);
 
 /// The page at `target`, which may carry a query: /livez, /readyz, /metrics, /ui; else 404.
-Page page_at(std::string_view target, const NodeStatus& status, const Meter& meter, Instant now);
+Page page_at(std::string_view target, const NodeStatus& status, const Meter& meter, Instant now,
+             const tls::Credentials* tls = nullptr);
 
 }  // namespace pawl::real::http

@@ -18,7 +18,6 @@
 #include "real/base/clock.h"
 #include "real/edges/http/pages.h"
 #include "real/edges/http/status_page.h"
-#include "real/tls/credentials.h"
 
 namespace pawl::real::http {
 namespace {
@@ -59,26 +58,30 @@ std::optional<Page> rejection_of(const beast::error_code& error) {
 
 }  // namespace
 
-class Connection : public std::enable_shared_from_this<Connection> {
+class Connection final : public ClientConnection, public std::enable_shared_from_this<Connection> {
  public:
   using Pages = std::function<Page(std::string_view target)>;
   enum class Reuse : std::uint8_t { KeepAlive, OneRequest };
 
-  Connection(Pages pages, Reuse reuse, const Server::Settings& settings, tls::Stream stream)
-      : pages_(std::move(pages)), reuse_(reuse), settings_(settings), stream_(std::move(stream)) {}
+  Connection(Pages pages, Reuse reuse, const Server::Settings& settings, ConnectionTable& table,
+             tls::Stream stream)
+      : pages_(std::move(pages)),
+        reuse_(reuse),
+        settings_(settings),
+        table_(table),
+        stream_(std::move(stream)) {}
 
-  /// Closes the longest idle connections until one more fits. Returns whether it closed any.
-  static bool make_room(std::vector<std::weak_ptr<Connection>>& all, std::size_t limit) {
-    std::erase_if(all, [](const auto& each) { return each.expired(); });
-    const bool is_full = all.size() >= limit;
-    while (all.size() >= limit) {
-      const auto idlest = std::ranges::min_element(
-          all, {}, [](const std::weak_ptr<Connection>& it) { return it.lock()->idle_since_; });
-      idlest->lock()->stream_.close();
-      all.erase(idlest);
-    }
-    return is_full;
+  void enforce_timeouts(Instant now) override {
+    if (now - idle_since_ >= settings_.patience) close();
   }
+
+  void close() override {
+    stream_.close();
+    table_.remove(*this);
+  }
+
+  /// A probe must always get in, and a lost page can be requested again.
+  Instant idle_since() const override { return idle_since_; }
 
   void read() {
     idle_since_ = read_monotonic();
@@ -86,15 +89,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
     parser_->header_limit(kHeaderBytesMax);
     // A body is never parsed: its connection is closed after the response.
     parser_->body_limit(UINT64_MAX);
-    timer_.expires_after(std::chrono::nanoseconds(settings_.patience.ns));
-    timer_.async_wait([weak = weak_from_this()](const beast::error_code& cancelled) {
-      if (const auto self = weak.lock(); self && !cancelled) self->stream_.close();
-    });
     beast::http::async_read_header(stream_, buffer_, *parser_,
                                    [self = shared_from_this()](const beast::error_code& error, std::size_t) {
                                      if (!error) return self->answer();
                                      if (auto page = rejection_of(error))
-                                       self->send(*std::move(page), Reuse::OneRequest);
+                                       return self->send(*std::move(page), Reuse::OneRequest);
+                                     self->close();
                                    });
   }
 
@@ -129,13 +129,13 @@ class Connection : public std::enable_shared_from_this<Connection> {
     response_.prepare_payload();
     // The head of an answer tells of the body that a GET would have had.
     if (request.method() == beast::http::verb::head) response_.body().clear();
-    beast::http::async_write(stream_, response_,
-                             [self = shared_from_this()](beast::error_code error, std::size_t) {
-                               if (error) return;
-                               if (self->response_.keep_alive()) return self->read();
-                               self->stream_.shutdown_send();
-                               if (!self->parser_->is_done()) self->discard_input(kDiscardedBytesMax);
-                             });
+    beast::http::async_write(
+        stream_, response_, [self = shared_from_this()](beast::error_code error, std::size_t) {
+          if (error) return self->close();
+          if (self->response_.keep_alive()) return self->read();
+          self->stream_.shutdown_send();
+          self->parser_->is_done() ? self->close() : self->discard_input(kDiscardedBytesMax);
+        });
   }
 
   /// Closing with unread input resets the connection, which can lose the response (RFC 9112, section 9.6).
@@ -144,16 +144,16 @@ class Connection : public std::enable_shared_from_this<Connection> {
     stream_.async_read_some(
         buffer_.prepare(kHeaderBytesMax),
         [self = shared_from_this(), bytes_left](const beast::error_code& error, std::size_t bytes) {
-          if (!error && bytes < bytes_left) self->discard_input(bytes_left - bytes);
+          !error&& bytes < bytes_left ? self->discard_input(bytes_left - bytes) : self->close();
         });
   }
 
   Pages pages_;
   Reuse reuse_;
   const Server::Settings& settings_;
+  ConnectionTable& table_;
   Instant idle_since_;
   tls::Stream stream_;
-  boost::asio::steady_timer timer_{stream_.get_executor()};
   beast::flat_buffer buffer_{kHeaderBytesMax};
   std::optional<Request> parser_;
   Response response_;
@@ -163,30 +163,22 @@ Server::Server(const Host& host, boost::asio::ip::tcp::acceptor acceptor, const 
                const Log& log)
     : host_(host),
       settings_(settings),
-      log_(log),
-      handshaker_(settings.tls, tls::Protocol::Http, "--http",
-                  [this](tls::Stream stream) { on_accepted(std::move(stream)); }),
-      acceptor_(std::move(acceptor), "HTTP clients", log,
-                [this](auto socket) { handshaker_.take(std::move(socket)); }) {}
+      listener_(std::move(acceptor), {"HTTP", "--http", tls::Protocol::Http},
+                {settings.connections_max, settings.keepalive, settings.tls}, log,
+                [this](tls::Stream stream, ConnectionTable& table) { serve(std::move(stream), table); }) {}
 
-void Server::on_accepted(tls::Stream stream) {
-  if (Connection::make_room(connections_, settings_.connections_max)) {
-    const auto line = seldom_.pass(
-        log_message("HTTP connection limit reached: closing the longest idle connection limit={}",
-                    settings_.connections_max),
-        read_monotonic());
-    if (line) log_.write(LogLevel::Warn, *line);
-  }
-  end_when_gone(stream.socket(), settings_.keepalive);
+void Server::change(const Settings& settings) {
+  settings_ = settings;
+  listener_.set_limit(settings.connections_max);
+}
+
+void Server::serve(tls::Stream stream, ConnectionTable& table) {
   const auto pages = [this](std::string_view target) {
-    Page page = page_at(target, host_.status(), host_.meter(), read_monotonic());
-    if (settings_.tls && target.substr(0, target.find('?')) == "/metrics")
-      page.body += settings_.tls->metrics();
-    return page;
+    return page_at(target, host_.status(), host_.meter(), read_monotonic(), settings_.tls.get());
   };
   const auto connection =
-      std::make_shared<Connection>(pages, Connection::Reuse::KeepAlive, settings_, std::move(stream));
-  connections_.push_back(connection);
+      std::make_shared<Connection>(pages, Connection::Reuse::KeepAlive, settings_, table, std::move(stream));
+  table.add(connection);
   connection->read();
 }
 
@@ -226,10 +218,10 @@ void StartupServer::serve(tls::Stream stream) {
     if (target.substr(0, target.find('?')) == "/livez") return Page{.body = "alive\n"};
     return Page{.status = 503, .body = fmt::format("starting: {}\n", phase_())};
   };
-  Connection::make_room(connections_, settings_.connections_max);
-  const auto connection =
-      std::make_shared<Connection>(pages, Connection::Reuse::OneRequest, settings_, std::move(stream));
-  connections_.push_back(connection);
+  connections_.evict_down_to(settings_.connections_max - 1);
+  const auto connection = std::make_shared<Connection>(pages, Connection::Reuse::OneRequest, settings_,
+                                                       connections_, std::move(stream));
+  connections_.add(connection);
   connection->read();
 }
 

@@ -11,15 +11,13 @@
 #include <vector>
 
 #include "real/base/log.h"
+#include "real/edges/http/listener.h"
+#include "real/edges/http/usage.h"
 #include "real/host/host.h"
-#include "real/net/acceptor.h"
-#include "real/tls/handshaker.h"
 
 namespace pawl::real::http {
 
-class Connection;
-
-class Server {
+class Server final : public UsageReporter {
  public:
   struct Settings {
     /// With more connections the longest idle gives way.
@@ -35,19 +33,18 @@ class Server {
   Server(const Host& host, boost::asio::ip::tcp::acceptor acceptor, const Settings& settings, const Log& log);
 
   /// They hold from the next connection or request on.
-  void change(const Settings& settings) { settings_ = settings; }
-  void start() { acceptor_.start(); }
+  void change(const Settings& settings);
+  void start() { listener_.start(); }
+  void add_fills(std::vector<Fill>& fills) const override {
+    fills.push_back({"http_connections", listener_.connection_count(), listener_.limit()});
+  }
 
  private:
-  void on_accepted(tls::Stream stream);
+  void serve(tls::Stream stream, ConnectionTable& table);
 
   const Host& host_;
   Settings settings_;
-  Log log_;
-  Seldom seldom_;
-  std::vector<std::weak_ptr<Connection>> connections_;
-  tls::Handshaker handshaker_;
-  Acceptor acceptor_;
+  Listener listener_;
 };
 
 /// Answers from its own thread while the node loads its data: /livez succeeds, and all else is unavailable.
@@ -69,7 +66,7 @@ class StartupServer {
   std::function<std::string_view()> phase_;
   boost::asio::io_context loop_;
   boost::asio::ip::tcp::acceptor acceptor_{loop_};
-  std::vector<std::weak_ptr<Connection>> connections_;
+  ConnectionTable connections_{loop_.get_executor()};
   tls::Handshaker handshaker_;
   std::jthread thread_;
 };

@@ -6,18 +6,22 @@
 
 #include <algorithm>
 #include <charconv>
-#include <set>
+#include <map>
 #include <utility>
 
 #include "core/wire/store.pb.h"
 #include "real/edges/rest/fields.h"
 #include "real/edges/rest/json.h"
+#include "real/edges/rest/json_scanner.h"
 
 namespace pawl::real::rest {
 namespace {
 
 /// Holds the largest transaction in base64.
 constexpr std::uint64_t kJsonBodyBytesMax = 4U << 20U;
+constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
+
+using Parameters = std::map<std::string, std::string>;
 
 /// `plus` is what a plus sign stands for.
 OrRefusal<std::string> percent_decode(std::string_view text, char plus) {
@@ -42,13 +46,26 @@ std::string unquoted(std::string_view text) {
   return std::string(is_quoted ? text.substr(1, text.size() - 2) : text);
 }
 
-OrRefusal<void> bind_body(const Route& route, std::string body, api::Message& message) {
+OrRefusal<void> bind_body(const Route& route, std::string body, Encoding encoding, api::Message& message) {
   if (route.body_field != nullptr) return set_field(message, *route.body_field, std::move(body));
-  if (body.empty()) return {};
-  const auto status = google::protobuf::util::JsonStringToMessage(body, &message);
-  if (status.ok()) return {};
-  return refuse(400, fmt::format("the body is not a valid {} in JSON (keys and values are base64): {}",
-                                 message.GetDescriptor()->name(), std::string(status.message())));
+  if (body.starts_with(kByteOrderMark)) body.erase(0, kByteOrderMark.size());
+  if (body.find_first_not_of(" \t\r\n") == std::string::npos) return {};
+  JsonScanner scanner;
+  if (scanner.scan(body) == 0 && scanner.is_too_deep()) return refuse(400, kNestedTooDeeply);
+  const auto invalid = [&](std::string_view why) {
+    return refuse(
+        400,
+        fmt::format(
+            "the body is not a valid {} in JSON{}: {}", message.GetDescriptor()->name(),
+            encoding == Encoding::Text ? "" : " (keys and values are base64, unless you add ?encoding=text)",
+            why));
+  };
+  const auto standard = to_protobuf_json(body, *message.GetDescriptor(), encoding);
+  if (!standard && encoding == Encoding::Text) return invalid(standard.error());
+  // Protobuf also takes some text that is not standard JSON, such as trailing commas.
+  const auto status = google::protobuf::util::JsonStringToMessage(standard ? *standard : body, &message);
+  if (!status.ok()) return invalid(std::string(status.message()));
+  return {};
 }
 
 OrRefusal<void> bind_path(const Route& route, std::string_view path, api::Message& message) {
@@ -72,7 +89,7 @@ OrRefusal<void> bind_parameter(const Route& route, const std::string& name, std:
     std::vector<std::string_view> known;
     for (const QueryParameter& each : route.parameters) known.push_back(each.name);
     if (route.returns_value) known.emplace_back("format");
-    if (known.empty()) known.emplace_back("none");
+    known.emplace_back("encoding");
     return refuse(
         400, fmt::format("unknown query parameter '{}'; this route takes {}", name, fmt::join(known, ", ")));
   }
@@ -82,18 +99,25 @@ OrRefusal<void> bind_parameter(const Route& route, const std::string& name, std:
   return set_field(*message, *parameter->fields.back(), std::move(value));
 }
 
-OrRefusal<void> bind_query(const Route& route, std::string_view query, BoundRequest& bound) {
-  std::set<std::string> seen;
+OrRefusal<Parameters> parse_query(std::string_view query) {
+  Parameters parameters;
   while (!query.empty()) {
     std::string_view pair = take_until(query, '&');
     if (pair.empty()) continue;
     const auto name = percent_decode(take_until(pair, '='), ' ');
     auto value = percent_decode(pair, ' ');
     if (!name || !value) return std::unexpected(name ? value.error() : name.error());
-    if (!seen.insert(*name).second)
+    if (!parameters.emplace(*name, *std::move(value)).second)
       return refuse(400, fmt::format("query parameter '{}' is given twice", *name));
-    if (auto set = bind_parameter(route, *name, *std::move(value), bound); !set) return set;
   }
+  return parameters;
+}
+
+OrRefusal<void> take_encoding(Parameters& parameters, Presentation& presentation) {
+  const auto given = parameters.extract("encoding");
+  if (given.empty() || given.mapped() == "base64") return {};
+  if (given.mapped() != "text") return refuse(400, "encoding must be text or base64");
+  presentation.encoding = Encoding::Text;
   return {};
 }
 
@@ -159,9 +183,14 @@ OrRefusal<BoundRequest> bind_request(const Route& route, HttpRequest& request) {
   const std::string_view accept = request.header("accept").value_or("");
   bound.presentation.wants_json = accept.starts_with("application/json") && !accept.contains(',');
 
-  auto result = bind_body(route, std::exchange(request.body, {}), message);
+  auto parameters = parse_query(request.query);
+  if (!parameters) return std::unexpected(std::move(parameters.error()));
+  auto result = take_encoding(*parameters, bound.presentation);
+  if (result)
+    result = bind_body(route, std::exchange(request.body, {}), bound.presentation.encoding, message);
   if (result) result = bind_path(route, request.path, message);
-  if (result) result = bind_query(route, request.query, bound);
+  for (auto& [name, value] : *parameters)
+    if (result) result = bind_parameter(route, name, std::move(value), bound);
   if (result) result = bind_headers(route, request, message);
   if (result) result = check_payload_sizes(message);
   if (!result) return std::unexpected(std::move(result.error()));

@@ -1,6 +1,7 @@
 #pragma once
 // Builds the request message of an API method from an HTTP request.
 
+#include "real/edges/rest/encoding.h"
 #include "real/edges/rest/routes.h"
 
 namespace pawl::real::rest {
@@ -8,6 +9,8 @@ namespace pawl::real::rest {
 /// What a request means for the form of its response.
 struct Presentation {
   bool wants_json = false;
+  /// Of the request body too.
+  Encoding encoding = Encoding::Base64;
   /// A write that is not applied has failed a precondition.
   bool is_conditional = false;
 };

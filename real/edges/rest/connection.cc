@@ -9,6 +9,8 @@
 #include "real/base/clock.h"
 #include "real/edges/http/status_page.h"
 #include "real/edges/rest/json.h"
+#include "real/edges/rest/json_scanner.h"
+#include "real/edges/rest/node_view.h"
 #include "real/edges/rest/openapi.h"
 #include "real/edges/rest/origin.h"
 #include "real/edges/rest/responses.h"
@@ -16,12 +18,16 @@
 namespace pawl::real::rest {
 namespace {
 
-/// Bodies up to this size are served even when the buffers are full.
-constexpr std::uint64_t kSmallBodyBytes = 16U << 10U;
 constexpr Duration kHeartbeatInterval = seconds(15);
 
 HttpResponse buffers_full() {
   return error_response({{ErrorCode::Overloaded, "this node's client buffers are full; retry later"}, {}});
+}
+
+api::MessagePtr copy_of(const api::Message& message) {
+  api::MessagePtr copy(message.New());
+  copy->CopyFrom(message);
+  return copy;
 }
 
 }  // namespace
@@ -33,10 +39,9 @@ class Connection::EventSink final : public api::ReplySink {
       : loop_(connection.shared_.loop), connection_(connection.weak_from_this()) {}
 
   void write(const api::Message& message, std::function<void()> written) override {
-    api::MessagePtr copy(message.New());
-    copy->CopyFrom(message);
-    boost::asio::post(loop_, [weak = connection_, copy = std::move(copy), written = std::move(written)] {
-      if (const auto connection = weak.lock()) return connection->send_event(format_event(*copy), written);
+    boost::asio::post(loop_, [weak = connection_, copy = copy_of(message), written = std::move(written)] {
+      if (const auto connection = weak.lock())
+        return connection->send_event(format_event(*copy, connection->bound_.presentation.encoding), written);
       written();
     });
   }
@@ -57,13 +62,14 @@ void Connection::enter(State state) {
   state_since_ = read_monotonic();
 }
 
-void Connection::hold(std::uint64_t bytes) {
-  shared_.held_bytes -= std::exchange(held_bytes_, bytes);
-  shared_.held_bytes += bytes;
-}
-
-bool Connection::has_room_for(std::uint64_t bytes) const {
-  return bytes <= kSmallBodyBytes || shared_.held_bytes - held_bytes_ < shared_.settings.held_bytes_max;
+template <class... Arguments>
+auto Connection::resumer(void (Connection::*then)(const Arguments&...)) {
+  return [&loop = shared_.loop, weak = weak_from_this(), then](Arguments... arguments) {
+    boost::asio::post(loop, [weak, then, ... values = std::move(arguments)] {
+      const auto self = weak.lock();
+      if (self && self->state_ != State::Closed) (self.get()->*then)(values...);
+    });
+  };
 }
 
 Instant Connection::idle_since() const {
@@ -75,14 +81,19 @@ Instant Connection::idle_since() const {
 void Connection::close() {
   if (std::exchange(state_, State::Closed) == State::Closed) return;
   transport_->close();
-  hold(0);
+  request_memory_.release();
+  result_memory_.release();
   if (cancel_stream_) cancel_stream_();
-  shared_.closed(shared_from_this());
+  table_.remove(*this);
 }
 
-void Connection::tick(Instant now) {
+void Connection::enforce_timeouts(Instant now) {
   const Settings& settings = shared_.settings;
-  if (writing_since_ && now - *writing_since_ >= settings.unread_timeout) return close();
+  Budget& responses = shared_.buffers.responses;
+  responses.end_waits(now - settings.unread_timeout);
+  if (writing_since_ && (now - *writing_since_ >= settings.unread_timeout ||
+                         responses.is_hogged_for(now - transport_->last_progress())))
+    return close();
   const Duration elapsed = now - state_since_;
   if (state_ == State::Idle && elapsed >= settings.idle_timeout) return close();
   if (state_ == State::Streaming && elapsed >= kHeartbeatInterval) return send_event(":\n\n", [] {});
@@ -116,7 +127,7 @@ void Connection::received(std::string_view bytes) {
   if (state_ != State::Head && state_ != State::Body) return read();
   input_ += bytes;
   if (const auto response = advance()) return respond(*response);
-  if (state_ != State::Calling) read();
+  if (state_ == State::Head || state_ == State::Body) read();
 }
 
 std::optional<HttpResponse> Connection::advance() {
@@ -135,16 +146,15 @@ std::optional<HttpResponse> Connection::advance() {
   const auto has_body = reader_->read_body(input_, body_limit(*route_), request_);
   if (!has_body) return has_body.error();
   if (!*has_body) {
-    if (!has_room_for(reader_->body_bytes())) return buffers_full();
-    hold(reader_->body_bytes());
+    request_memory_.set(reader_->body_bytes());
+    if (!request_memory_.fits()) return buffers_full();
     if (!had_head && request_.is_http_1_1 &&
         boost::beast::iequals(request_.header("expect").value_or(""), "100-continue"))
       write("HTTP/1.1 100 Continue\r\n\r\n", [] {});
     return std::nullopt;
   }
-  auto bound = bind_request(*route_, request_);
-  if (!bound) return bound.error();
-  call(*std::move(bound));
+  request_memory_.set(request_.body.size());
+  authenticate();
   return std::nullopt;
 }
 
@@ -171,55 +181,69 @@ std::optional<HttpResponse> Connection::select_route() {
   return std::nullopt;
 }
 
-void Connection::call(BoundRequest bound) {
+/// The method checks the caller's rights. This check only keeps strangers from the JSON parser.
+void Connection::authenticate() {
   enter(State::Calling);
+  context_ = {.certificate_name = transport_->certificate_name(),
+              .authorization = std::string(request_.header("authorization").value_or(""))};
+  const bool has_json = route_->body_field == nullptr && !request_.body.empty();
+  const bool is_public = route_->is_public && request_.body.size() <= kAnonymousRequestBytesMax;
+  if (!has_json || is_public || shared_.gateway.access().is_open()) return bind(nullptr);
+  context_ = api::with_login(std::move(context_));
+  shared_.gateway.require(context_, auth::require_user, resumer(&Connection::bind));
+}
+
+void Connection::bind(const auth::Identity& identity) {
+  if (!identity) return respond(error_response({identity.error(), {}}));
+  auto bound = bind_request(*route_, request_);
+  if (!bound) return respond(bound.error());
+  bound_ = *std::move(bound);
+  call();
+}
+
+void Connection::call() {
   const api::Method& method = *route_->method;
-  const api::CallContext context{.certificate_name = transport_->certificate_name(),
-                                 .authorization = std::string(request_.header("authorization").value_or(""))};
   if (method.stream) {
     request_.keep_alive = false;
     cancel_stream_ =
-        method.stream(shared_.gateway, context, *bound.message, std::make_shared<EventSink>(*this));
+        method.stream(shared_.gateway, context_, *bound_.message, std::make_shared<EventSink>(*this));
+    bound_.message.reset();
+    request_memory_.release();
     // Notices when the client disconnects.
     return read();
   }
-  const auto finish = [weak = weak_from_this(),
-                       presentation = bound.presentation](const api::Response& result) {
-    const auto self = weak.lock();
-    if (!self || self->state_ == State::Closed) return;
-    if (result && !self->route_->method->writes && !self->has_room_for((*result)->ByteSizeLong()))
-      return self->respond(buffers_full());
-    self->respond(make_response(self->request_, presentation, result));
-  };
-  method.unary(shared_.gateway, context, std::move(bound.message),
-               [&loop = shared_.loop, finish](api::Response result) {
-                 boost::asio::post(loop, [finish, result = std::move(result)] { finish(result); });
-               });
+  // A read may have to be repeated.
+  method.unary(shared_.gateway, context_,
+               method.writes ? std::move(bound_.message) : copy_of(*bound_.message),
+               resumer(&Connection::finish_call));
 }
+
+void Connection::finish_call(const api::Response& result) {
+  if (result && !route_->method->writes) result_memory_.set((*result)->ByteSizeLong());
+  if (!result_memory_.fits())
+    return result_memory_.wait_for_turn(read_monotonic(), resumer(&Connection::repeat_read));
+  respond(make_response(request_, bound_.presentation, result));
+}
+
+void Connection::repeat_read() { result_memory_.has_turn() ? call() : respond(buffers_full()); }
 
 void Connection::call_status() {
   enter(State::Calling);
-  shared_.gateway.status(
-      {}, [&shared = shared_, weak = weak_from_this()](std::expected<NodeStatus, Error> status) {
-        // A stopped node calls back on the caller's thread, which must not read the meter.
-        if (status && shared.loop.get_executor().running_in_this_thread())
-          status = std::unexpected(Error{ErrorCode::ShuttingDown, "this node has stopped"});
-        Meter meter = status ? *shared.meter : Meter{};
-        boost::asio::post(shared.loop, [weak, status = std::move(status), meter = std::move(meter),
-                                        now = read_monotonic()] {
-          const auto self = weak.lock();
-          if (!self || self->state_ == State::Closed) return;
-          if (!status) return self->respond(error_response({status.error(), {}}));
-          self->respond(
-              {.body = real::http::status_document(*status, meter, now, real::http::ServingPort::Rest)});
-        });
-      });
+  view_node(shared_.gateway, *shared_.meter, shared_.loop,
+            [weak = weak_from_this()](const std::expected<NodeView, Error>& view) {
+              const auto self = weak.lock();
+              if (!self || self->state_ == State::Closed) return;
+              if (!view) return self->respond(error_response({view.error(), {}}));
+              self->respond({.body = http::status_document(view->status, view->meter, view->now,
+                                                           http::ServingPort::Rest)});
+            });
 }
 
 void Connection::respond(const HttpResponse& response) {
   const bool keep_alive = request_.keep_alive && reader_->is_done() && !shared_.is_stopping;
   reader_.reset();
-  hold(0);
+  bound_.message.reset();
+  request_memory_.release();
   std::string bytes = format_head(response);
   if (response.status != 304) bytes += fmt::format("Content-Length: {}\r\n", response.body.size());
   bytes += keep_alive ? "Connection: keep-alive\r\n\r\n" : "Connection: close\r\n\r\n";
@@ -227,6 +251,7 @@ void Connection::respond(const HttpResponse& response) {
   enter(State::Responding);
   write(std::move(bytes),
         [this, keep_alive] { keep_alive&& state_ != State::Closed ? await_request() : drain(); });
+  result_memory_.release();
 }
 
 /// Empty text ends the body.
@@ -257,7 +282,7 @@ void Connection::end_stream(const std::optional<wire::ApiError>& error) {
 }
 
 void Connection::write(std::string bytes, std::function<void()> written) {
-  shared_.held_bytes += bytes.size();
+  output_memory_.add(bytes.size());
   queued_.bytes = queued_.bytes.empty() ? std::move(bytes) : queued_.bytes + bytes;
   queued_.callbacks.push_back(std::move(written));
   flush();
@@ -270,7 +295,7 @@ void Connection::flush() {
   auto done = [self = shared_from_this(), size = output.bytes.size(),
                callbacks = std::move(output.callbacks)](bool ok) {
     self->writing_since_.reset();
-    self->shared_.held_bytes -= size;
+    self->output_memory_.set(self->output_memory_.bytes() - size);
     if (!ok) self->close();
     for (const auto& callback : callbacks) callback();
     self->flush();

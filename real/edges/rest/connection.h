@@ -7,6 +7,8 @@
 #include <optional>
 #include <string>
 
+#include "real/edges/http/budget.h"
+#include "real/edges/http/connection_table.h"
 #include "real/edges/rest/binding.h"
 #include "real/edges/rest/request_reader.h"
 #include "real/edges/rest/settings.h"
@@ -15,46 +17,47 @@
 
 namespace pawl::real::rest {
 
-class Connection;
-
 /// What the connections of a server share.
 struct SharedState {
   api::Gateway& gateway;
   boost::asio::io_context& loop;
+  Buffers& buffers;
   Settings settings;
-  std::function<void(const std::shared_ptr<Connection>&)> closed;
-  std::uint64_t held_bytes = 0;
   bool is_stopping = false;
   /// Read only on the node's thread.
   const Meter* meter = nullptr;
 };
 
-class Connection : public std::enable_shared_from_this<Connection> {
+class Connection final : public http::ClientConnection, public std::enable_shared_from_this<Connection> {
  public:
-  Connection(SharedState& shared, std::unique_ptr<Transport> transport)
-      : shared_(shared), transport_(std::move(transport)) {}
+  Connection(SharedState& shared, http::ConnectionTable& table, std::unique_ptr<Transport> transport)
+      : shared_(shared), table_(table), transport_(std::move(transport)) {}
 
   void await_request();
-  /// Enforces timeouts, and keeps an idle event stream alive.
-  void tick(Instant now);
-  void close();
-  /// kNever while a request is being served, when closing would lose its response.
-  Instant idle_since() const;
+  /// Also keeps an idle event stream alive.
+  void enforce_timeouts(Instant now) override;
+  void close() override;
+  Instant idle_since() const override;
 
  private:
   enum class State : std::uint8_t { Idle, Head, Body, Calling, Streaming, Responding, Draining, Closed };
   class EventSink;
 
   void enter(State state);
-  void hold(std::uint64_t bytes);
-  bool has_room_for(std::uint64_t bytes) const;
+  /// A callback for any thread, which runs `then` on the connection's unless that has closed.
+  template <class... Arguments>
+  auto resumer(void (Connection::*then)(const Arguments&...));
 
   void read();
   void received(std::string_view bytes);
   /// Returns the response if the request needs no API call.
   std::optional<HttpResponse> advance();
   std::optional<HttpResponse> select_route();
-  void call(BoundRequest bound);
+  void authenticate();
+  void bind(const auth::Identity& identity);
+  void call();
+  void finish_call(const api::Response& result);
+  void repeat_read();
   void call_status();
 
   void respond(const HttpResponse& response);
@@ -72,6 +75,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   };
 
   SharedState& shared_;
+  http::ConnectionTable& table_;
   std::unique_ptr<Transport> transport_;
   State state_ = State::Idle;
   Instant state_since_;
@@ -79,12 +83,17 @@ class Connection : public std::enable_shared_from_this<Connection> {
   bool is_reading_ = false;
   Output queued_;
   std::optional<Instant> writing_since_;
-  std::uint64_t held_bytes_ = 0;
+  Reservation request_memory_{shared_.buffers.requests};
+  /// For the result of a read, until it is in the output.
+  Reservation result_memory_{shared_.buffers.responses};
+  Reservation output_memory_{shared_.buffers.responses};
 
   std::optional<RequestReader> reader_;
   HttpRequest request_;
   /// Null for the status page's document.
   const Route* route_ = nullptr;
+  api::CallContext context_;
+  BoundRequest bound_;
   api::Cancel cancel_stream_;
 };
 

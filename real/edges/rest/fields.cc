@@ -1,5 +1,6 @@
 #include "real/edges/rest/fields.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 #include <google/protobuf/util/time_util.h>
 
@@ -33,7 +34,8 @@ std::optional<std::uint64_t> parse_timestamp(std::string text) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(TimeUtil::TimestampToMicroseconds(time), 1));
 }
 
-std::optional<bool> parse_flag(std::string_view text) {
+std::optional<bool> parse_flag(std::string text) {
+  absl::AsciiStrToLower(&text);
   if (text.empty() || text == "true" || text == "1") return true;
   if (text == "false" || text == "0") return false;
   return std::nullopt;

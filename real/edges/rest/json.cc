@@ -59,14 +59,15 @@ unsigned http_status(ErrorCode code) {
 
 }  // namespace
 
-std::string message_json(const api::Message& message) { return print_json(message, true); }
+std::string message_json(const api::Message& message, Encoding encoding) {
+  return from_protobuf_json(print_json(message, true), *message.GetDescriptor(), encoding);
+}
 
-HttpResponse error_response(const wire::ApiError& error, const api::Message* response) {
+HttpResponse error_response(const wire::ApiError& error, const std::string& response) {
   v1::Error message;
   wire::write_error(error.error, error.leader, message);
   HttpResponse result{.status = http_status(error.error.code), .body = print_json(message, false)};
-  if (response != nullptr)
-    result.body.insert(result.body.size() - 1, ",\"response\":" + message_json(*response));
+  if (!response.empty()) result.body.insert(result.body.size() - 1, ",\"response\":" + response);
   result.body += '\n';
   // A Basic challenge would make browsers store the password and send it unasked.
   if (result.status == 401) result.headers.emplace_back("WWW-Authenticate", "Bearer realm=\"pawl\"");

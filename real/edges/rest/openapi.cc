@@ -142,6 +142,10 @@ class OpenApiBuilder {
               : parameter_object("Idempotency-Key", "header",
                                  "A retry with the same key has no second effect. Prefer a UUIDv7."));
     }
+    all.push_back(parameter_object("encoding", "query",
+                                   "Of bytes in JSON: `base64`, as in these schemas, or `text`. With `text`, "
+                                   "bytes that are not UTF-8 are in "
+                                   "a member NAME_base64 instead."));
     if (route.returns_value) {
       all.push_back(parameter_object("format", "query",
                                      "`raw` for the value, `json` for the entry. Overrides Accept."));

@@ -14,13 +14,16 @@ namespace {
 
 std::string entity_tag(std::uint64_t revision) { return fmt::format("\"{}\"", revision); }
 
-HttpResponse json_response(const api::Message& reply) { return {.body = message_json(reply) + '\n'}; }
-
-HttpResponse key_not_found(const api::Message& reply) {
-  return error_response({{ErrorCode::NotFound, "the key does not exist"}, {}}, &reply);
+HttpResponse json_response(const api::Message& reply, Presentation presentation) {
+  return {.body = message_json(reply, presentation.encoding) + '\n'};
 }
 
-HttpResponse precondition_failed(const api::Message* reply) {
+HttpResponse key_not_found(const api::Message& reply, Presentation presentation) {
+  return error_response({{ErrorCode::NotFound, "the key does not exist"}, {}},
+                        message_json(reply, presentation.encoding));
+}
+
+HttpResponse precondition_failed(const std::string& reply) {
   HttpResponse response =
       error_response({{ErrorCode::Conflict, "the request's condition does not hold"}, {}}, reply);
   response.status = 412;
@@ -29,16 +32,16 @@ HttpResponse precondition_failed(const api::Message* reply) {
 
 HttpResponse value_response(const HttpRequest& request, Presentation presentation,
                             const v1::GetKeyReply& reply) {
-  if (!reply.has_entry()) return key_not_found(reply);
+  if (!reply.has_entry()) return key_not_found(reply, presentation);
   const std::string tag = entity_tag(reply.entry().revision());
   const auto matches = [&](std::string_view tags) { return tags == "*" || tags.contains(tag); };
   HttpResponse response;
   if (!matches(request.header("if-match").value_or("*"))) {
-    response = precondition_failed(nullptr);
+    response = precondition_failed({});
   } else if (matches(request.header("if-none-match").value_or(""))) {
     response.status = 304;
   } else if (presentation.wants_json) {
-    response = json_response(reply);
+    response = json_response(reply, presentation);
   } else {
     response = {.content_type = "application/octet-stream", .body = reply.entry().value()};
   }
@@ -48,9 +51,10 @@ HttpResponse value_response(const HttpRequest& request, Presentation presentatio
 
 HttpResponse write_response(const HttpRequest& request, Presentation presentation,
                             const v1::WriteReply& reply) {
-  if (!reply.applied() && presentation.is_conditional) return precondition_failed(&reply);
-  if (!reply.applied() && !reply.existed()) return key_not_found(reply);
-  HttpResponse response = json_response(reply);
+  if (!reply.applied() && presentation.is_conditional)
+    return precondition_failed(message_json(reply, presentation.encoding));
+  if (!reply.applied() && !reply.existed()) return key_not_found(reply, presentation);
+  HttpResponse response = json_response(reply, presentation);
   if (reply.applied() && request.method != "DELETE")
     response.headers.emplace_back("ETag", entity_tag(reply.revision()));
   return response;
@@ -66,7 +70,7 @@ HttpResponse make_response(const HttpRequest& request, Presentation presentation
     return value_response(request, presentation, *get);
   if (const auto* write = dynamic_cast<const v1::WriteReply*>(reply))
     return write_response(request, presentation, *write);
-  return json_response(*reply);
+  return json_response(*reply, presentation);
 }
 
 std::string format_head(const HttpResponse& response) {
@@ -87,11 +91,11 @@ std::string format_head(const HttpResponse& response) {
   return head;
 }
 
-std::string format_event(const api::Message& message) {
+std::string format_event(const api::Message& message, Encoding encoding) {
   const FieldDescriptor* cursor = message.GetDescriptor()->FindFieldByName("cursor");
   const std::string id =
       cursor != nullptr ? "id: " + message.GetReflection()->GetString(message, cursor) + '\n' : "";
-  return id + "data: " + message_json(message) + "\n\n";
+  return id + "data: " + message_json(message, encoding) + "\n\n";
 }
 
 std::string format_error_event(const wire::ApiError& error) {

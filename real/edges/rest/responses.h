@@ -14,7 +14,7 @@ HttpResponse make_response(const HttpRequest& request, Presentation presentation
 std::string format_head(const HttpResponse& response);
 
 /// The message's `cursor`, if it has one, is the event's ID.
-std::string format_event(const api::Message& message);
+std::string format_event(const api::Message& message, Encoding encoding);
 std::string format_error_event(const wire::ApiError& error);
 
 }  // namespace pawl::real::rest

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "core/base/check.h"
+#include "core/wire/cluster.pb.h"
 #include "core/wire/store.pb.h"
 #include "real/edges/rest/json.h"
 
@@ -45,6 +46,7 @@ Route make_route(const api::Method& method) {
   const FieldDescriptor* value = route.field("value");
   if (value != nullptr && value->options().GetExtension(v1::rules).payload()) route.body_field = value;
   route.returns_value = method.descriptor->output_type() == v1::GetKeyReply::descriptor();
+  route.is_public = method.descriptor->input_type() == v1::StatusRequest::descriptor();
   add_parameters(*method.descriptor->input_type(), {}, route);
   return route;
 }
@@ -52,6 +54,15 @@ Route make_route(const api::Method& method) {
 bool path_matches(const Route& route, std::string_view path) {
   if (route.path_field == nullptr) return path == route.prefix;
   return path.starts_with(route.prefix) && path.substr(route.prefix.size()).ends_with(route.suffix);
+}
+
+const Route* best_route(std::string_view verb, std::string_view path) {
+  const Route* best = nullptr;
+  for (const Route& route : routes()) {
+    if (route.method->http_method != verb || !path_matches(route, path)) continue;
+    if (best == nullptr || route.suffix.size() > best->suffix.size()) best = &route;
+  }
+  return best;
 }
 
 }  // namespace
@@ -65,12 +76,14 @@ const std::vector<Route>& routes() {
   return all;
 }
 
-OrRefusal<const Route*> find_route(const HttpRequest& request) {
+OrRefusal<const Route*> find_route(HttpRequest& request) {
   const std::string_view verb = request.method == "HEAD" ? "GET" : std::string_view(request.method);
-  const Route* best = nullptr;
-  for (const Route& route : routes()) {
-    if (route.method->http_method != verb || !path_matches(route, request.path)) continue;
-    if (best == nullptr || route.suffix.size() > best->suffix.size()) best = &route;
+  const Route* best = best_route(verb, request.path);
+  if (request.path.ends_with('/') && (best == nullptr || request.path == best->prefix)) {
+    if (const Route* route = best_route(verb, request.path.substr(0, request.path.size() - 1))) {
+      request.path.pop_back();
+      return route;
+    }
   }
   if (best != nullptr) return best;
 

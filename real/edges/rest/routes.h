@@ -30,6 +30,8 @@ struct Route {
   std::vector<QueryParameter> parameters;
   /// The response is a key's raw value, unless the client asks for JSON.
   bool returns_value = false;
+  /// It needs no login.
+  bool is_public = false;
 
   /// Null if the request has no such field.
   const FieldDescriptor* field(const std::string& name) const {
@@ -39,7 +41,7 @@ struct Route {
 
 const std::vector<Route>& routes();
 
-/// Refuses with 404 or 405.
-OrRefusal<const Route*> find_route(const HttpRequest& request);
+/// Refuses with 404 or 405. Removes a trailing slash that is not part of a name from the path.
+OrRefusal<const Route*> find_route(HttpRequest& request);
 
 }  // namespace pawl::real::rest

@@ -3,6 +3,7 @@
 
 #include <expected>
 #include <memory>
+#include <vector>
 
 #include "real/api/gateway.h"
 #include "real/base/failure.h"
@@ -24,6 +25,8 @@ class Server {
   virtual void change(const Settings& settings) = 0;
   /// `meter` belongs to the node behind the gateway, and feeds the status page.
   virtual void start(const Meter& meter) = 0;
+  /// Thread-safe.
+  virtual void add_fills(std::vector<Fill>& fills) const = 0;
   /// Sends pending responses for at most two seconds, then joins the thread.
   virtual void stop() = 0;
 };

@@ -13,8 +13,7 @@ namespace pawl::real::rest {
 struct Settings {
   Address address;
   std::size_t connections_max = 0;
-  /// Request bodies and unread responses of all connections. Above it, large bodies and large reads are
-  /// refused.
+  /// For the request bodies of all connections, and again for their unread responses.
   std::uint64_t held_bytes_max = 0;
   /// From the first byte of a request to its last.
   Duration request_timeout;

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/time.h"
 #include "real/tls/stream.h"
 
 namespace pawl::real::rest {
@@ -18,6 +19,8 @@ class Transport {
   /// `done` gets no bytes at the end of the stream or after an error.
   virtual void read(std::function<void(std::string_view)> done) = 0;
   virtual void write(std::string bytes, std::function<void(bool ok)> done) = 0;
+  /// When the pending write began, or the socket last took some of its bytes.
+  virtual Instant last_progress() const = 0;
   virtual void shutdown_send() = 0;
   /// Pending operations fail.
   virtual void close() = 0;

@@ -136,6 +136,12 @@ class Cluster(AccessTest):
         self.rest("GET /v1/auth", headers=bearer(token))
         self.rest("GET /v1/auth", headers=basic("root"))
 
+    def test_a_body_is_not_parsed_before_the_login(self):
+        self.rest("POST /v1/transactions", "{", status=401)
+        self.rest("POST /v1/transactions", "{", basic("root"), status=400)
+        self.rest("GET /v1/cluster", {"with_groups": True})
+        self.rest("GET /v1/cluster", "{}" + " " * 20000, status=401)
+
     def test_malformed_credentials(self):
         for header in ("Basic", "Basic !", "Basic " + b64(b"root"), "Basic " + b64(b":"), "Bearer", "Digest é"):
             self.rest("GET /v1/auth", headers={"authorization": header}, status=401)

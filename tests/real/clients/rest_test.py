@@ -44,6 +44,47 @@ class Operations(ApiTest):
         self.assertEqual([entry["key"] for entry in self.rest("GET /v1/keys", space="binary")["entries"]],
                          [b64(key) for key in sorted(map(urllib.parse.unquote_to_bytes, paths))])
 
+    def test_ordinary_forms(self):
+        self.assertEqual(self.rest("POST /v1/keys/visits:increment", {"delta": 5})["number"], "5")
+        self.assertEqual(self.rest("POST /v1/keys/visits:increment", {"delta": 2**53})["number"], str(2**53 + 5))
+        self.assertEqual(self.rest("POST /v1/keys/part:increment", {"delta": 0.5, "fractional": True})["number"], "0.5")
+        self.rest("POST /v1/sequences/forms:next", create=False, status=404)
+        self.assertEqual(self.rest("POST /v1/sequences/forms:next/", create=True)["value"], "1")
+        self.assertEqual(self.rest("POST /v1/sequences/forms:reserve", b'\xef\xbb\xbf{"count": 3}\r\n')["last"], "4")
+        self.assertEqual(self.rest("POST /v1/sequences/forms:reserve", "{'count': 2,}")["last"], "6")
+        self.assertEqual(len(self.rest("GET /v1/keys/", prefix="visits")["entries"]), 1)
+        self.rest("GET /v1/cluster/")
+        self.rest("GET /v1/keys/visits/", status=404, code="NOT_FOUND")
+        for method in ("PUT", "DELETE"):
+            self.rest(f"{method} /v1/keys/", status=400)
+
+    def test_text_encoding(self):
+        text = {"encoding": "text"}
+        watch = self.stream("GET /v1/watch", prefix="text/", **text)
+        next_event(watch)
+        steps = [{"set": {"key": "text/one", "value": 'fäst "\0'}}, {"set": {"key": "text/two", "value": 2}},
+                 {"set": {"key": "text/raw", "value_base64": b64(b"\xff")}}, {"get": {"key": "text/one"}},
+                 {"delete": {"key": "text/none", "ifValue": "not base64!"}}]
+        results = self.rest("POST /v1/transactions", {"steps": steps}, **text)["results"]
+        self.assertEqual(results[3]["get"]["entry"]["value"], 'fäst "\0')
+        self.assertEqual([self.rest(f"GET /v1/keys/text/{key}").body for key in ("one", "raw", "two")],
+                         ['fäst "\0'.encode(), b"\xff", b"2"])
+        entries = self.rest("GET /v1/keys", prefix="text/", **text)["entries"]
+        self.assertEqual([(it["key"], it.get("value"), it.get("value_base64")) for it in entries],
+                         [("text/one", 'fäst "\0', None), ("text/raw", None, "/w=="), ("text/two", "2", None)])
+        refused = self.rest("PUT /v1/keys/text/two?if_absent&return_previous&encoding=text", status=412)
+        self.assertEqual(refused["response"]["previous"]["value"], "2")
+        while not (events := next_event(watch)["data"]["events"]):
+            pass
+        self.assertRegex(events[0]["entry"]["key"], "^text/")
+        self.rest("PUT /v1/roles/text")
+        self.rest("POST /v1/roles/text:grant", {"rights": "read", "prefix": "billing/"}, **text)
+        self.assertIn(b64(b"billing/").encode(), self.rest("GET /v1/roles").body)
+        self.assertIn(b'"billing/"', self.rest("GET /v1/roles", **text).body)
+        self.rest("GET /v1/keys", encoding="utf8", status=400)
+        for body in ("{'steps': []}", b'{"steps": [{"get": {"key": "\xff"}}]}', '{"steps_base64": []}', "{}\0"):
+            self.rest("POST /v1/transactions", body, status=400, **text)
+
     def test_preconditions(self):
         failed = {"status": 412, "code": "CONFLICT"}
         for tag in ("*", '"0"', '"x"', ""):

@@ -1,15 +1,18 @@
 """What has no counterpart in etcd: internal retries, long leases, memory limits and shutdown."""
 
-import contextlib
+import http.client
 import json
 import pathlib
 import signal
 import socket
+import subprocess
 import tempfile
 import time
 import unittest
 
-from etcd_client import EVERYTHING, Gateway, Grpc, Refused, campaign, etcd, prefix
+import grpc
+
+from etcd_client import EVERYTHING, METHODS, Gateway, Grpc, Refused, campaign, etcd, prefix
 from etcd_fixture import BIN, EtcdTest
 
 MEGABYTE = bytes(1_000_000)
@@ -77,18 +80,88 @@ class OneNode(WithFlags):
             self.assertEqual(seen, revisions)
 
     def test_client_that_does_not_read_is_dropped(self):
-        def can_read():
-            with contextlib.suppress(Refused):
-                return self.grpc.Range(key=b"0").count
-
         self.start("--clients-mb 4")
         for i in range(16):
             self.grpc.Put(key=b"%d" % i, value=MEGABYTE)
         stalled = self.gateway.open("Range", **EVERYTHING).connection.getresponse()
         self.assertEqual(stalled.status, 200)
-        self.refused("RESOURCE_EXHAUSTED", "etcdserver: too many requests", self.grpc.Range, key=b"0")
-        self.grpc.Put(key=b"small")
-        campaign.wait_for(can_read, "the buffers stayed full", 20)
+        self.grpc.Put(key=b"large", value=MEGABYTE)
+        self.assertEqual(self.grpc.Range(key=b"0").count, 1)
+        self.assertRaises((http.client.IncompleteRead, ConnectionError), stalled.read)
+
+    def test_read_that_waits_too_long_can_be_retried(self):
+        self.start("--clients-mb 4 --unread-seconds 2")
+        for i in range(16):
+            self.grpc.Put(key=b"%d" % i, value=MEGABYTE)
+        slow = self.gateway.open("Range", **EVERYTHING).connection.getresponse()
+        waiting = self.grpc.open("Range", key=b"0")
+        while not waiting.responses.done():
+            slow.read(100_000)
+            time.sleep(0.05)
+        self.refused("UNAVAILABLE", "pawl: this node's response buffers are full", waiting.read)
+
+    def is_compacted(self, revision):
+        try:
+            self.grpc.Range(key=b"k", revision=revision)
+        except Refused as error:
+            return error.args[0] == "OUT_OF_RANGE"
+        return False
+
+    def test_automatic_compaction_by_revisions(self):
+        self.start("--etcd-history-revisions 3")
+        revisions = [self.grpc.Put(key=b"k").header.revision for _ in range(8)]
+        campaign.wait_for(lambda: self.is_compacted(revisions[-5]), "the history was not compacted")
+        self.assertFalse(self.is_compacted(revisions[-4]))
+
+    def test_automatic_compaction_by_time(self):
+        self.start("--etcd-history-seconds 2")
+        first = self.grpc.Put(key=b"k").header.revision
+        replaced_at = time.monotonic()
+        second = self.grpc.Put(key=b"k").header.revision
+        campaign.wait_for(lambda: self.is_compacted(first), "the history was not compacted")
+        self.assertGreaterEqual(time.monotonic() - replaced_at, 2)
+        self.assertFalse(self.is_compacted(second))
+
+    def test_max_txn_ops(self):
+        self.start("--max-txn-ops 10000")
+        puts = [{"request_put": {"key": b"%d" % i}} for i in range(10_001)]
+        self.refused("INVALID_ARGUMENT", "etcdserver: too many operations in txn request", self.grpc.Txn, success=puts)
+        self.grpc.Txn(compare=[{"key": b"%d" % i} for i in range(10_000)], success=puts[1:])
+        self.assertEqual(self.grpc.Range(**EVERYTHING, count_only=True).count, 10_000)
+
+    def test_streams_of_one_connection_are_served_or_refused(self):
+        self.start("--grpc-calls 1100")
+        self.grpc.Put(key=b"office/1")
+        method = METHODS["Observe"]
+        observe = self.grpc.channel.unary_stream(method.path, method.request.SerializeToString)
+        streams = []
+        for _ in range(1100):
+            streams.append(observe(method.request(name=b"office"), timeout=300))
+            next(streams[-1])
+        self.refused("RESOURCE_EXHAUSTED", "etcdserver: too many requests", self.grpc.Range, key=b"k")
+
+    def test_operator_tools(self):
+        self.start()
+
+        def etcdctl(*words, endpoint=self.address):
+            return subprocess.run(["etcdctl", "--endpoints", endpoint, "--command-timeout", "30s", *words], text=True,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60).stdout
+
+        self.assertIn(", 3.5.24, ", etcdctl("endpoint", "status", endpoint=f"http://{self.address}"))
+        self.assertIn(", 3.5.24, ", etcdctl("endpoint", "status", "--cluster"))
+        self.assertIn("Finished defragmenting", etcdctl("defrag"))
+        self.assertIn("use `pawl user`", etcdctl("user", "list"))
+        self.assertIn("use `pawl backup`", etcdctl("snapshot", "save", self.servers.directory / "snapshot"))
+        self.assertIn(b"use `pawl role`", self.gateway.raw("POST", "/v3/auth/role/list")[1])
+        # As etcd's Go client 3.5.0 does.
+        options = [("grpc.enable_http_proxy", 0), ("grpc.default_authority", f"#initially=[{self.address}]")]
+        with grpc.insecure_channel(self.address, options) as channel:
+            self.assertTrue(channel.unary_unary(METHODS["Status"].path)(b"", timeout=30))
+        campaign.wait_for(lambda: self.gateway.raw("GET", "/readyz?verbose") == (200, b"ready\n"), "it is not ready")
+        self.assertEqual(self.gateway.raw("GET", "/livez"), (200, b"alive\n"))
+        metrics = self.gateway.send("GET", "/metrics").getresponse()
+        self.assertRegex(metrics.headers["Content-Type"], "^text/plain")
+        self.assertIn(b'pawl_limit_used{limit="etcd_connections"}', metrics.read())
 
     def test_pipelined_and_incomplete_requests(self):
         self.start("--http-seconds 1")

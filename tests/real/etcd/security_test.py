@@ -95,7 +95,7 @@ class Access(Secured):
             ("Txn", {"compare": [outside]}, ""), ("Txn", {"failure": [{"request_put": outside}]}, ""),
             ("Txn", {"success": [{"request_txn": {"compare": [outside]}}]}, ""),
             ("Txn", {"success": [{"request_txn": {"failure": [{"request_range": outside}]}}]}, ""),
-            ("Compact", {"revision": 2}, ""),
+            ("Compact", {"revision": 2}, ""), ("Defragment", {}, ""),
             ("Watch", {"create_request": prefix(b"app/")}, readers), ("Watch", {"create_request": EVERYTHING}, ""),
             ("LeaseGrant", {"TTL": 600}, members), ("LeaseKeepAlive", {"ID": own}, members),
             ("LeaseLeases", {}, members), ("LeaseTimeToLive", {"ID": own}, members),
@@ -137,6 +137,15 @@ class Access(Secured):
         self.refused(*DENIED, call.read)
         self.assertEqual(self.root.Range(**prefix(b"fay/")).count, 0)
 
+    def test_large_requests_are_not_parsed_before_the_login(self):
+        too_large = "INVALID_ARGUMENT", "etcdserver: request is too large"
+        for transport in TRANSPORTS:
+            anonymous = self.client(transport)
+            self.refused(*too_large, anonymous.Authenticate, name="x" * 20000)
+            self.refused(*too_large, anonymous.Watch, create_request={"key": bytes(20000)})
+            self.watch(self.client(transport, identity="client-root"), key=bytes(20000))
+        self.assertEqual(anonymous.raw("POST", "/v3/kv/put", b"{]")[1].count(NO_USER[1].encode()), 2)
+
     def test_credentials(self):
         self.add_user("ann", "read ann/ --space etcd")
         subprocess.check_output([BIN / "pawl", "certs", self.certificates.directory, "--client", "ann"])
@@ -155,7 +164,8 @@ class Access(Secured):
                 self.refused(*DENIED, client.Put, key=b"ann/k")
             for wrong in "nonsense", token[:-4]:
                 self.refused(*BAD_TOKEN, self.client(transport, token=wrong).Range, key=b"ann/k")
-        self.assertEqual([anonymous.raw("GET", path)[0] for path in ("/health", "/version")], [200, 200])
+        self.assertEqual([anonymous.raw("GET", path)[0] for path in ("/health", "/version", "/livez")], [200] * 3)
+        self.assertIn(b"\npawl_tls_reload_failed 0\n", anonymous.raw("GET", "/metrics")[1])
         self.pawl("user passwd ann --no-password")
         self.refused(*BAD_TOKEN, self.client(token=token).Range, key=b"ann/k")
 

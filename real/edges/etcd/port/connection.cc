@@ -6,11 +6,9 @@
 
 namespace pawl::real::etcd {
 
-Connection::Connection(PortState& port, std::unique_ptr<rest::Transport> transport, Closed closed)
-    : port_(port),
-      transport_(std::move(transport)),
-      closed_(std::move(closed)),
-      active_at_(read_monotonic()) {}
+Connection::Connection(PortState& port, http::ConnectionTable& table,
+                       std::unique_ptr<rest::Transport> transport)
+    : port_(port), table_(table), transport_(std::move(transport)), active_at_(read_monotonic()) {}
 
 void Connection::read() {
   if (state_ == State::Closed || (session_ && !session_->wants_input()) || std::exchange(is_reading_, true))
@@ -85,7 +83,7 @@ void Connection::close() {
   if (std::exchange(state_, State::Closed) == State::Closed) return;
   session_.reset();
   transport_->close();
-  closed_(shared_from_this());
+  table_.remove(*this);
 }
 
 Instant Connection::idle_since() const {

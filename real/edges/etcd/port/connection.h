@@ -2,23 +2,21 @@
 // Moves bytes between a socket and its session. The first bytes select the HTTP version.
 
 #include "real/edges/etcd/port/session.h"
+#include "real/edges/http/connection_table.h"
 #include "real/edges/rest/transport.h"
 
 namespace pawl::real::etcd {
 
-class Connection : public std::enable_shared_from_this<Connection> {
+class Connection final : public http::ClientConnection, public std::enable_shared_from_this<Connection> {
  public:
-  using Closed = std::function<void(const std::shared_ptr<Connection>&)>;
-
-  Connection(PortState& port, std::unique_ptr<rest::Transport> transport, Closed closed);
+  Connection(PortState& port, http::ConnectionTable& table, std::unique_ptr<rest::Transport> transport);
 
   void read();
-  void enforce_timeouts(Instant now);
+  void enforce_timeouts(Instant now) override;
   /// Closes after the pending responses.
-  void retire();
-  void close();
-  /// kNever while closing would lose a response.
-  Instant idle_since() const;
+  void retire() override;
+  void close() override;
+  Instant idle_since() const override;
 
  private:
   enum class State : std::uint8_t { Detecting, Serving, Draining, Closed };
@@ -29,8 +27,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void flush();
 
   PortState& port_;
+  http::ConnectionTable& table_;
   std::unique_ptr<rest::Transport> transport_;
-  Closed closed_;
   State state_ = State::Detecting;
   std::string first_bytes_;
   /// Set while serving.

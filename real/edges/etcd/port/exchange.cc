@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "real/base/clock.h"
+#include "real/edges/rest/json_scanner.h"
 
 namespace pawl::real::etcd {
 
@@ -23,7 +24,11 @@ void ByteQueue::consume(std::size_t count) {
 }
 
 Exchange::Exchange(PortState& port, std::function<void()> wake)
-    : input(port.budget), changed(port.loop), port_(port), wake_(std::move(wake)), output_(port.budget) {}
+    : input(port.buffers.requests),
+      changed(port.loop),
+      port_(port),
+      wake_(std::move(wake)),
+      output_(port.buffers.responses) {}
 
 void Exchange::receive(std::string bytes) {
   if (!is_open() || has_overflowed_) return;
@@ -48,10 +53,8 @@ void Exchange::consume_output(std::size_t count) {
 bool Exchange::is_stalled(Instant now) const {
   const rest::Settings& settings = port_.settings.http;
   if (output().empty()) return is_open() && now - incomplete_since >= settings.request_timeout;
-  // Stalled clients must not keep the budget from the others for long.
-  const bool is_full = port_.budget.used >= port_.budget.limit;
-  return now - unread_since_ >=
-         (is_full ? std::min(settings.unread_timeout, seconds(2)) : settings.unread_timeout);
+  const Duration unread = now - unread_since_;
+  return unread >= settings.unread_timeout || port_.buffers.responses.is_hogged_for(unread);
 }
 
 void Exchange::close() {
@@ -77,7 +80,7 @@ void Exchange::finish() {
 }
 
 ExchangeCall::ExchangeCall(PortState& port, std::shared_ptr<Exchange> exchange, bool is_stream)
-    : exchange_(std::move(exchange)), is_stream_(is_stream), parsed_(port.budget) {
+    : exchange_(std::move(exchange)), is_stream_(is_stream), parsed_(port.buffers.requests) {
   const rest::HttpRequest& request = exchange_->request;
   for (const std::string_view name : {"authorization", "grpc-metadata-token", "token"})
     if (const auto value = request.header(name)) metadata_.token = *value;
@@ -85,6 +88,8 @@ ExchangeCall::ExchangeCall(PortState& port, std::shared_ptr<Exchange> exchange, 
   metadata_.requires_leader =
       request.header("hasleader") == "true" || request.header("grpc-metadata-hasleader") == "true";
 }
+
+void ExchangeCall::refuse_large_requests() { request_bytes_max_ = rest::kAnonymousRequestBytesMax; }
 
 bool ExchangeCall::is_congested() const {
   constexpr std::size_t kUnsentBytesMax = 32U << 10U;

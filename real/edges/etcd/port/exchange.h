@@ -6,6 +6,7 @@
 #include <string>
 
 #include "real/edges/etcd/service.h"
+#include "real/edges/http/pages.h"
 #include "real/edges/rest/message.h"
 
 namespace pawl::real::etcd {
@@ -17,7 +18,9 @@ inline constexpr std::size_t kInputBytesMax = 4U << 20U;
 struct PortState {
   Loop& loop;
   Settings settings;
-  Budget budget{};
+  /// Fetches a page of the monitoring port.
+  std::function<void(const std::string& path, std::function<void(http::Page)> done)> fetch_page{};
+  Buffers buffers{};
   std::unique_ptr<Service> service{};
 };
 
@@ -92,6 +95,7 @@ class ExchangeCall : public Call {
   bool is_open() const final { return exchange_->is_open(); }
   bool is_congested() const final;
   Signal& changed() final { return exchange_->changed; }
+  void refuse_large_requests() final;
 
  protected:
   /// Consumes one message. False if it is incomplete.
@@ -99,6 +103,7 @@ class ExchangeCall : public Call {
 
   const std::shared_ptr<Exchange> exchange_;
   const bool is_stream_;
+  std::size_t request_bytes_max_ = SIZE_MAX;
 
  private:
   Metadata metadata_;

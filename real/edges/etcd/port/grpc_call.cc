@@ -53,6 +53,7 @@ class GrpcCall final : public ExchangeCall {
       return std::unexpected(
           Status{Code::ResourceExhausted,
                  fmt::format("grpc: received message larger than max ({} vs. {})", size, kMessageBytesMax)});
+    if (size > request_bytes_max_) return std::unexpected(kRequestTooLarge);
     if (input.size() < kPrefixBytes + size) return false;
     if (!request.ParseFromArray(bytes + kPrefixBytes, static_cast<int>(size)))
       return std::unexpected(Status{Code::Internal, "grpc: error unmarshalling request"});
@@ -67,7 +68,7 @@ void serve_grpc(PortState& port, const std::shared_ptr<Exchange>& exchange) {
   exchange->content_type = kGrpcContentType;
   const Method* method = find_grpc_method(exchange->request.path);
   auto call = std::make_unique<GrpcCall>(port, exchange, method != nullptr && method->is_stream());
-  if (method == nullptr) return call->finish(kUnimplemented);
+  if (method == nullptr) return call->finish(unimplemented(exchange->request.path));
   port.service->serve(*method, std::move(call));
 }
 

@@ -16,7 +16,7 @@ constexpr std::size_t kPipelinedBytesMax = 16U << 10U;
 class Http1Session final : public Session {
  public:
   explicit Http1Session(SessionContext context)
-      : context_(std::move(context)), memory_(context_.port.budget) {}
+      : context_(std::move(context)), memory_(context_.port.buffers.requests) {}
   ~Http1Session() override {
     if (exchange_) exchange_->close();
   }
@@ -119,11 +119,13 @@ class Http1Session final : public Session {
 
   std::string response_head() {
     state_ = State::Responding;
-    // Only the messages of a stream end with a line break.
-    const bool is_stream = exchange_->output().ends_with('\n');
+    // In JSON, only the messages of a stream end with a line break.
+    const bool is_stream =
+        exchange_->content_type == "application/json" && exchange_->output().ends_with('\n');
     is_chunked_ = is_stream && exchange_->request.is_http_1_1;
     if (is_stream && !is_chunked_) keeps_alive_ = false;
-    std::string head = rest::format_head({.status = exchange_->status});
+    std::string head =
+        rest::format_head({.status = exchange_->status, .content_type = exchange_->content_type});
     if (is_chunked_) head += "Transfer-Encoding: chunked\r\n";
     if (!is_stream) head += fmt::format("Content-Length: {}\r\n", exchange_->output().size());
     if (exchange_->request.method == "HEAD") exchange_->consume_output(exchange_->output().size());

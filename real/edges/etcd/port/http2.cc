@@ -65,12 +65,17 @@ class Http2Session final : public Session {
     nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, on_frame_sent);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_closed);
     nghttp2_option_set_no_closed_streams(options, 1);
+    // Some of etcd's clients send a URL or a list of endpoints as :authority, which nghttp2 would refuse. Its
+    // other checks of headers matter only to a proxy.
+    nghttp2_option_set_no_http_messaging(options, 1);
     nghttp2_session_server_new2(&session_, callbacks, this, options);
     PAWL_CHECK(session_ != nullptr);
     nghttp2_option_del(options);
     nghttp2_session_callbacks_del(callbacks);
+    // A client queues the streams above this limit, forever if the others are watches. It is better refused.
+    const auto streams_max = static_cast<std::uint32_t>(context_.port.settings.calls_max + 1);
     const auto settings = std::to_array<nghttp2_settings_entry>({
-        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, context_.port.settings.streams_max},
+        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, streams_max},
         {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kStreamWindowBytes},
     });
     check(nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), settings.size()));
@@ -233,7 +238,7 @@ class Http2Session final : public Session {
   }
 
   void open(std::int32_t id) {
-    Stream& stream = streams_.try_emplace(id, context_.port.budget).first->second;
+    Stream& stream = streams_.try_emplace(id, context_.port.buffers.requests).first->second;
     stream.exchange = std::make_shared<Exchange>(context_.port, [this, id] {
       if (!std::exchange(streams_.at(id).is_woken, true)) woken_.push_back(id);
       context_.wake();

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "real/edges/rest/json_scanner.h"
 #include "real/edges/rest/origin.h"
 
 namespace pawl::real::etcd {
@@ -43,43 +44,11 @@ std::string quoted_message(const Status& status) {
   return text + '"';
 }
 
-void respond_json(Exchange& exchange, unsigned http_status, std::string body) {
+void respond_whole(Exchange& exchange, unsigned http_status, std::string body) {
   exchange.status = http_status;
   exchange.write(std::move(body));
   exchange.finish();
 }
-
-/// Finds the end of a JSON object that arrives in pieces.
-class ObjectScanner {
- public:
-  /// `text` begins with the object. Returns its length, or 0 if it is incomplete.
-  std::size_t scan(std::string_view text) {
-    while (position_ < text.size()) {
-      const char letter = text[position_++];
-      if (letter == '"') {
-        is_in_string_ = !is_in_string_;
-      } else if (is_in_string_) {
-        if (letter == '\\') ++position_;
-      } else if (letter == '{' || letter == '[') {
-        deepest_ = std::max(deepest_, ++depth_);
-      } else if ((letter == '}' || letter == ']') && --depth_ == 0) {
-        return std::exchange(position_, 0);
-      }
-    }
-    return 0;
-  }
-
-  /// Protobuf's parser limits the nesting of objects, but not that of arrays.
-  bool is_too_deep() const { return deepest_ > kDepthMax; }
-
- private:
-  static constexpr int kDepthMax = 200;
-
-  std::size_t position_ = 0;
-  int depth_ = 0;
-  int deepest_ = 0;
-  bool is_in_string_ = false;
-};
 
 class JsonCall final : public ExchangeCall {
  public:
@@ -100,7 +69,7 @@ class JsonCall final : public ExchangeCall {
     if (status.ok() || !is_open()) return exchange_->finish();
     const auto [number, reason] = http_status_of(status.code);
     if (!is_stream_) return refuse_json(*exchange_, number, status);
-    respond_json(
+    respond_whole(
         *exchange_, has_sent_ ? 200 : number,
         fmt::format(R"({{"error":{{"grpc_code":{},"http_code":{},"message":{},"http_status":"{}"}}}})",
                     static_cast<int>(status.code), number, quoted_message(status), reason) +
@@ -119,7 +88,9 @@ class JsonCall final : public ExchangeCall {
     if (input.view().empty()) return !is_stream_ && exchange_->has_input_ended();
     if (!input.view().starts_with('{')) return invalid("the request is not a JSON object");
     const std::size_t size = scanner_.scan(input.view());
-    if (scanner_.is_too_deep()) return invalid("the request is nested too deeply");
+    if (scanner_.is_too_deep()) return invalid(rest::kNestedTooDeeply);
+    if ((size > 0 ? size : input.view().size()) > request_bytes_max_)
+      return std::unexpected(kRequestTooLarge);
     if (size == 0) return false;
     google::protobuf::util::JsonParseOptions options;
     options.ignore_unknown_fields = true;
@@ -130,23 +101,30 @@ class JsonCall final : public ExchangeCall {
     return true;
   }
 
-  ObjectScanner scanner_;
+  rest::JsonScanner scanner_;
   bool has_sent_ = false;
 };
 
+void serve_monitoring_page(PortState& port, const std::shared_ptr<Exchange>& exchange) {
+  port.fetch_page(exchange->request.path, [exchange](http::Page page) {
+    exchange->content_type = page.type;
+    respond_whole(*exchange, static_cast<unsigned>(page.status), std::move(page.body));
+  });
+}
+
 void serve_health(PortState& port, const std::shared_ptr<Exchange>& exchange) {
   port.service->check_health([exchange](const Status& status) {
-    respond_json(*exchange, status.ok() ? 200 : 503,
-                 fmt::format(R"({{"health":"{}","reason":{}}})", status.ok(), quoted_message(status)));
+    respond_whole(*exchange, status.ok() ? 200 : 503,
+                  fmt::format(R"({{"health":"{}","reason":{}}})", status.ok(), quoted_message(status)));
   });
 }
 
 }  // namespace
 
 void refuse_json(Exchange& exchange, unsigned http_status, const Status& status) {
-  respond_json(exchange, http_status,
-               fmt::format(R"({{"error":{0},"code":{1},"message":{0}}})", quoted_message(status),
-                           static_cast<int>(status.code)));
+  respond_whole(exchange, http_status,
+                fmt::format(R"({{"error":{0},"code":{1},"message":{0}}})", quoted_message(status),
+                            static_cast<int>(status.code)));
 }
 
 void serve_json(PortState& port, const std::shared_ptr<Exchange>& exchange) {
@@ -157,19 +135,21 @@ void serve_json(PortState& port, const std::shared_ptr<Exchange>& exchange) {
                         "pawl: the request comes from a web page of another origin, or its Host header is "
                         "not an IP address, localhost or the host of --etcd"});
   const std::string_view path = request.path;
-  const bool is_page = path == "/version" || path == "/health";
+  const bool is_monitoring = path == "/metrics" || path == "/livez" || path == "/readyz";
+  const bool is_page = is_monitoring || path == "/version" || path == "/health";
   if (!is_page && !path.starts_with("/v3/") && !path.starts_with("/v3beta/"))
     return refuse_json(*exchange, 404, kNoRoute);
   if (is_page ? request.method != "GET" && request.method != "HEAD" : request.method != "POST")
     return refuse_json(*exchange, 405, {Code::Unimplemented, "Method Not Allowed"});
+  if (is_monitoring) return serve_monitoring_page(port, exchange);
   if (path == "/health") return serve_health(port, exchange);
   if (is_page)
-    return respond_json(
+    return respond_whole(
         *exchange, 200,
         fmt::format(R"({{"etcdserver":"{}","etcdcluster":"{}"}})", kServerVersion, kClusterVersion));
   const std::string_view route = path.substr(path.find('/', 1) + 1);
   const Method* method = find_json_method(route);
-  if (method == nullptr && is_administrative(route)) return refuse_json(*exchange, 501, kUnimplemented);
+  if (method == nullptr && is_administrative(route)) return refuse_json(*exchange, 501, unimplemented(route));
   if (method == nullptr) return refuse_json(*exchange, 404, kNoRoute);
   port.service->serve(*method, std::make_unique<JsonCall>(port, exchange, method->is_stream()));
 }

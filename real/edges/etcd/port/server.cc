@@ -1,17 +1,14 @@
 #include "real/edges/etcd/port/server.h"
 
-#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <set>
 #include <thread>
 
 #include "real/base/clock.h"
-#include "real/base/seldom.h"
 #include "real/edges/etcd/port/connection.h"
-#include "real/net/acceptor.h"
+#include "real/edges/http/listener.h"
+#include "real/edges/rest/node_view.h"
 #include "real/net/listener.h"
-#include "real/tls/handshaker.h"
 
 namespace pawl::real::etcd {
 namespace {
@@ -22,22 +19,25 @@ constexpr Duration kStopPollInterval = milliseconds(10);
 
 class PortServer final : public Server, private Loop {
  public:
-  PortServer(const Settings& settings, api::Gateway& gateway, const Log& log)
-      : gateway_(gateway),
-        log_(log),
-        port_{*this, settings},
-        handshaker_(settings.http.tls, tls::Protocol::Grpc, "--etcd",
-                    [this](tls::Stream stream) { accept(std::move(stream)); }) {}
+  PortServer(const Settings& settings, api::Gateway& gateway) : gateway_(gateway), port_{*this, settings} {
+    port_.buffers.set_limit(settings.http.held_bytes_max);
+  }
   ~PortServer() override { stop(); }
 
-  std::expected<void, Failure> bind() {
-    auto socket =
-        real::listen(loop_, port_.settings.http.address, {.clients = "etcd clients", .flag = "--etcd"});
+  std::expected<void, Failure> bind(const Log& log) {
+    rest::Settings& settings = port_.settings.http;
+    auto socket = real::listen(loop_, settings.address, {.clients = "etcd clients", .flag = "--etcd"});
     if (!socket) return std::unexpected(socket.error());
     address_ = local_address(*socket);
-    port_.settings.http.address.port = address_.port;
-    acceptor_.emplace(*std::move(socket), "etcd clients", log_,
-                      [this](tcp::socket client) { handshaker_.take(std::move(client)); });
+    settings.address.port = address_.port;
+    listener_.emplace(*std::move(socket), http::PortKind{"etcd", "--etcd", tls::Protocol::Grpc},
+                      http::ListenerSettings{settings.connections_max, settings.keepalive, settings.tls}, log,
+                      [this](tls::Stream stream, http::ConnectionTable& table) {
+                        const auto connection = std::make_shared<Connection>(
+                            port_, table, rest::tcp_transport(std::move(stream)));
+                        table.add(connection);
+                        connection->read();
+                      });
     return {};
   }
 
@@ -46,31 +46,50 @@ class PortServer final : public Server, private Loop {
   void change(const Settings& settings) override {
     post([this, settings] {
       port_.settings = settings;
+      port_.buffers.set_limit(settings.http.held_bytes_max);
+      listener_->set_limit(settings.http.connections_max);
       port_.service->change(settings);
     });
   }
 
-  void start() override {
+  void start(const Meter& meter) override {
+    port_.fetch_page = [this, &meter](const std::string& path, std::function<void(http::Page)> done) {
+      rest::view_node(
+          gateway_, meter, loop_,
+          [this, path, done = std::move(done)](const std::expected<rest::NodeView, Error>& view) {
+            if (!view) return done({.status = 503, .body = view.error().detail + '\n'});
+            done(http::page_at(path, view->status, view->meter, view->now, port_.settings.http.tls.get()));
+          });
+    };
     thread_ = std::thread([this] {
-      port_.service = Service::create(*this, gateway_, port_.budget, port_.settings);
-      acceptor_->start();
+      port_.service = Service::create(*this, gateway_, port_.buffers.responses, port_.settings);
+      listener_->start();
       tick();
       loop_.run();
     });
   }
 
+  void add_fills(std::vector<Fill>& fills) const override {
+    const auto& [requests, responses] = port_.buffers;
+    fills.push_back({"etcd_connections", listener_->connection_count(), listener_->limit()});
+    fills.push_back({"etcd_request_bytes", requests.reported_use(), requests.reported_limit()});
+    fills.push_back({"etcd_response_bytes", responses.reported_use(), responses.reported_limit()});
+  }
+
   void retire() override {
     post([this] {
-      if (std::exchange(is_retired_, true)) return;
       port_.service->retire();
-      for (const auto& connection : std::set(connections_)) connection->retire();
+      listener_->retire();
     });
   }
 
   void stop() override {
     if (!thread_.joinable()) return;
     retire();
-    post([this] { stop_when_idle(read_monotonic() + kStopTimeout); });
+    post([this] {
+      const Instant deadline = read_monotonic() + kStopTimeout;
+      listener_->drain(deadline, [this, deadline] { stop_when_idle(deadline + kStopTimeout); });
+    });
     thread_.join();
   }
 
@@ -83,54 +102,21 @@ class PortServer final : public Server, private Loop {
   }
 
   void stop_when_idle(Instant deadline) {
-    const Instant now = read_monotonic();
-    for (const auto& connection : std::set(connections_))
-      if (now >= deadline || connection->idle_since() != kNever) connection->close();
-    if (connections_.empty() && (port_.service->is_idle() || now >= deadline + kStopTimeout))
-      return loop_.stop();
+    if (port_.service->is_idle() || read_monotonic() >= deadline) return loop_.stop();
     post_after(kStopPollInterval, [this, deadline] { stop_when_idle(deadline); });
   }
 
-  bool make_room() {
-    const std::size_t limit = port_.settings.http.connections_max;
-    if (connections_.size() < limit) return true;
-    if (const auto line =
-            seldom_.pass(log_message("etcd connection limit reached limit={}", limit), read_monotonic()))
-      log_.write(LogLevel::Warn, *line);
-    Connection& longest_idle = **std::ranges::min_element(connections_, {}, &Connection::idle_since);
-    if (longest_idle.idle_since() == kNever) return false;
-    longest_idle.shared_from_this()->close();
-    return true;
-  }
-
-  void accept(tls::Stream stream) {
-    if (is_retired_ || !make_room()) return;
-    end_when_gone(stream.socket(), port_.settings.http.keepalive);
-    const auto connection =
-        std::make_shared<Connection>(port_, rest::tcp_transport(std::move(stream)),
-                                     [this](const auto& closed) { connections_.erase(closed); });
-    connections_.insert(connection);
-    connection->read();
-  }
-
   void tick() {
-    const Instant now = read_monotonic();
-    for (const auto& connection : std::set(connections_)) connection->enforce_timeouts(now);
+    port_.buffers.responses.end_waits(read_monotonic() - port_.settings.http.unread_timeout);
     port_.service->tick();
     post_after(kTickInterval, [this] { tick(); });
   }
 
   api::Gateway& gateway_;
-  Log log_;
-  Seldom seldom_;
   PortState port_;
   boost::asio::io_context loop_{1};
-  tls::Handshaker handshaker_;
   Address address_;
-  std::optional<Acceptor> acceptor_;
-  /// A connection removes itself when it closes, so loops iterate over a copy.
-  std::set<std::shared_ptr<Connection>> connections_;
-  bool is_retired_ = false;
+  std::optional<http::Listener> listener_;
   std::thread thread_;
 };
 
@@ -138,8 +124,8 @@ class PortServer final : public Server, private Loop {
 
 std::expected<std::unique_ptr<Server>, Failure> Server::listen(const Settings& settings,
                                                                api::Gateway& gateway, const Log& log) {
-  auto server = std::make_unique<PortServer>(settings, gateway, log);
-  if (const auto bound = server->bind(); !bound) return std::unexpected(bound.error());
+  auto server = std::make_unique<PortServer>(settings, gateway);
+  if (const auto bound = server->bind(log); !bound) return std::unexpected(bound.error());
   return server;
 }
 

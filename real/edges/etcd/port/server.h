@@ -3,10 +3,13 @@
 
 #include <expected>
 #include <memory>
+#include <vector>
 
 #include "real/base/failure.h"
 #include "real/base/log.h"
 #include "real/edges/etcd/settings.h"
+#include "real/host/edge.h"
+#include "real/host/meter.h"
 
 namespace pawl::real::api {
 class Gateway;
@@ -24,8 +27,10 @@ class Server {
   /// With the port that was assigned.
   virtual Address address() const = 0;
   virtual void change(const Settings& settings) = 0;
-  /// The gateway must be open.
-  virtual void start() = 0;
+  /// The gateway must be open. `meter` belongs to the node behind it.
+  virtual void start(const Meter& meter) = 0;
+  /// Thread-safe.
+  virtual void add_fills(std::vector<Fill>& fills) const = 0;
   /// Sends clients to other nodes.
   virtual void retire() = 0;
   /// Call when the node has stopped. Sends pending responses for at most a second, then joins the thread.

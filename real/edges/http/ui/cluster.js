@@ -15,6 +15,10 @@ const LIMIT_FLAGS = {
   free_form_keys: "--remembered-free-keys",
   resp_bytes: "--clients-mb (Redis)",
   grpc_bytes: "--clients-mb (gRPC)",
+  rest_request_bytes: "--clients-mb (REST requests)",
+  rest_response_bytes: "--clients-mb (REST responses)",
+  etcd_request_bytes: "--clients-mb (etcd requests)",
+  etcd_response_bytes: "--clients-mb (etcd responses)",
 };
 
 const flagOf = ({ name }) => LIMIT_FLAGS[name] ?? `--${name.replace(/_bytes$/, "_mb").replaceAll("_", "-")}`;
