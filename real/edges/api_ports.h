@@ -61,7 +61,7 @@ class ApiPorts final : public http::UsageReporter {
     gateway_->open(host);
     if (grpc_) grpc_->serve(host, &host.meter());
     if (rest_) rest_->start(host.meter());
-    if (etcd_) etcd_->start(host.meter());
+    if (etcd_) etcd_->start(host);
   }
 
   void retire() {

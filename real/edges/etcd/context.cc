@@ -4,6 +4,7 @@
 
 #include "core/client/request_key.h"
 #include "real/base/clock.h"
+#include "real/edges/etcd/serializable.h"
 
 namespace pawl::real::etcd {
 namespace {
@@ -26,7 +27,10 @@ machine::Outcome unknown_outcome() { return std::unexpected(Error{ErrorCode::Tim
 
 }  // namespace
 
-Task<machine::Outcome> Context::query(machine::Query query) { return submit(std::move(query)); }
+Task<machine::Outcome> Context::query(machine::Query query) {
+  if (reads_replica) return read_replica(backend, std::move(query));
+  return submit(std::move(query));
+}
 
 Task<machine::Outcome> Context::write(machine::Operation operation) {
   return submit(

@@ -13,12 +13,18 @@
 #include "real/edges/etcd/watch_feed.h"
 #include "real/edges/http/budget.h"
 
+namespace pawl::real {
+class Host;
+}
+
 namespace pawl::real::etcd {
 
 /// What all calls share.
 struct Backend {
   Loop& loop;
   api::Gateway& gateway;
+  /// The node behind the gateway.
+  Host& host;
   Budget& budget;
   Address advertised;
   bool uses_tls = false;
@@ -33,6 +39,8 @@ struct Backend {
   /// By token.
   std::map<std::string, auth::LoginPtr> logins{};
   int txn_operations_max = 0;
+  /// The group has had no leader for longer than an ordinary election takes.
+  bool is_leaderless = false;
   bool is_retired = false;
 };
 
@@ -74,6 +82,8 @@ class Context {
   Reservation memory;
   /// For how long one request is retried.
   Duration timeout = seconds(7);
+  /// Queries go to this node's replica, which may be out of date.
+  bool reads_replica = false;
 
  private:
   Task<machine::Outcome> submit(node::Ask ask);

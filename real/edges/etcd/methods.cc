@@ -9,6 +9,7 @@
 #include "real/edges/etcd/kv.h"
 #include "real/edges/etcd/leases.h"
 #include "real/edges/etcd/logins.h"
+#include "real/edges/etcd/serializable.h"
 #include "real/edges/etcd/txn.h"
 #include "real/edges/etcd/watch_stream.h"
 
@@ -55,7 +56,7 @@ Task<Status> unary(Context& context) {
 }
 
 constexpr auto kMethods = std::to_array<Method>({
-    {"/etcdserverpb.KV/Range", "kv/range", unary<get_range>},
+    {"/etcdserverpb.KV/Range", "kv/range", unary<serve_range>},
     {"/etcdserverpb.KV/Put", "kv/put", unary<put_key>},
     {"/etcdserverpb.KV/Txn", "kv/txn", unary<txn>},
     {"/etcdserverpb.KV/DeleteRange", "kv/deleterange", unary<delete_range>},

@@ -19,8 +19,12 @@ constexpr Duration kMaintenanceRetryInterval = seconds(5);
 
 class StoreService final : public Service {
  public:
-  StoreService(Loop& loop, api::Gateway& gateway, Budget& budget, const Settings& settings)
-      : backend_{loop, gateway, budget, settings.advertised.value_or(settings.http.address),
+  StoreService(Loop& loop, api::Gateway& gateway, Host& host, Budget& budget, const Settings& settings)
+      : backend_{loop,
+                 gateway,
+                 host,
+                 budget,
+                 settings.advertised.value_or(settings.http.address),
                  settings.http.tls != nullptr},
         calls_(loop),
         monitor_(loop),
@@ -41,7 +45,7 @@ class StoreService final : public Service {
 
   void serve(const Method& method, std::unique_ptr<Call> call) override {
     if (backend_.is_retired) return call->finish(kStopped);
-    if (is_leaderless_ && call->metadata().requires_leader) return call->finish(kNoLeader);
+    if (backend_.is_leaderless && call->metadata().requires_leader) return call->finish(kNoLeader);
     if (calls_.running() >= calls_max_) return call->finish(kTooManyRequests);
     calls_.start(run(method, std::move(call)));
   }
@@ -112,8 +116,8 @@ class StoreService final : public Service {
     Status status;
     if (space_group(node).leader == kNobody) status = co_await probe();
     if (status.ok()) leader_seen_at_ = read_monotonic();
-    is_leaderless_ = read_monotonic() - leader_seen_at_ >= kLeaderlessTimeout;
-    if (!is_leaderless_) co_return kOk;
+    backend_.is_leaderless = read_monotonic() - leader_seen_at_ >= kLeaderlessTimeout;
+    if (!backend_.is_leaderless) co_return kOk;
     for (Call* call : long_calls_)
       if (call->metadata().requires_leader) call->finish(kNoLeader);
     co_return status;
@@ -140,15 +144,14 @@ class StoreService final : public Service {
   std::size_t calls_max_ = 0;
   Instant leader_seen_at_ = read_monotonic();
   Instant maintain_at_;
-  bool is_leaderless_ = false;
   bool is_initialized_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<Service> Service::create(Loop& loop, api::Gateway& gateway, Budget& budget,
+std::unique_ptr<Service> Service::create(Loop& loop, api::Gateway& gateway, Host& host, Budget& budget,
                                          const Settings& settings) {
-  return std::make_unique<StoreService>(loop, gateway, budget, settings);
+  return std::make_unique<StoreService>(loop, gateway, host, budget, settings);
 }
 
 }  // namespace pawl::real::etcd

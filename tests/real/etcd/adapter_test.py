@@ -186,6 +186,28 @@ class OneNode(WithFlags):
         self.assertEqual(self.servers.processes[0].wait(30), 0)
 
 
+class NoQuorum(WithFlags):
+    def test_serializable_reads_come_from_the_replica(self):
+        self.start("--groups 1", 3)
+        revisions = [self.grpc.Put(key=b"k/%d" % i, value=MEGABYTE).header.revision for i in range(3)]
+        expected = self.grpc.Range(**prefix(b"k/")).kvs
+        campaign.wait_for(lambda: self.grpc.Status().raftAppliedIndex == self.applied_by_leader(), "the replica lags")
+        for member, address in enumerate(self.servers.addresses):
+            if address != self.address:
+                self.servers.kill(member)
+        for client in self.grpc, self.gateway:
+            found = client.Range(serializable=True, **prefix(b"k/"))
+            self.assertTrue(found.kvs == expected)
+            self.assertEqual(found.header.revision, revisions[-1])
+        self.assertEqual(self.grpc.Range(serializable=True, revision=revisions[0], **prefix(b"k/")).count, 1)
+        self.assertEqual([self.gateway.raw("GET", path)[0] for path in ("/health", "/health?serializable=true")],
+                         [503, 200])
+
+    def applied_by_leader(self):
+        with Grpc(self.servers.addresses[self.servers.leader()]) as leader:
+            return leader.Status().raftAppliedIndex
+
+
 class Retries(WithFlags):
     def test_retried_writes_apply_once_and_keep_their_responses(self):
         self.start("--groups 1 --election-ms 3000 --forward-ms 1000", 3)

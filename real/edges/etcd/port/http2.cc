@@ -38,6 +38,7 @@ void add_header(rest::HttpRequest& request, std::string_view name, std::string_v
     request.method = value;
   } else if (name == ":path") {
     request.path = rest::take_until(value, '?');
+    request.query = value;
   } else if (name != ":scheme" && name != "te" && name != "user-agent") {
     request.headers.emplace(name == ":authority" ? "host" : name, value);
   }

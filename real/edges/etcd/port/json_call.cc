@@ -113,10 +113,13 @@ void serve_monitoring_page(PortState& port, const std::shared_ptr<Exchange>& exc
 }
 
 void serve_health(PortState& port, const std::shared_ptr<Exchange>& exchange) {
-  port.service->check_health([exchange](const Status& status) {
+  const auto report = [exchange](const Status& status) {
     respond_whole(*exchange, status.ok() ? 200 : 503,
                   fmt::format(R"({{"health":"{}","reason":{}}})", status.ok(), quoted_message(status)));
-  });
+  };
+  // Liveness probes ask this way, so that a lost quorum does not restart the remaining nodes.
+  if (exchange->request.query.contains("serializable=true")) return report(kOk);
+  port.service->check_health(report);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "real/edges/etcd/port/connection.h"
 #include "real/edges/http/listener.h"
 #include "real/edges/rest/node_view.h"
+#include "real/host/host.h"
 #include "real/net/listener.h"
 
 namespace pawl::real::etcd {
@@ -52,8 +53,9 @@ class PortServer final : public Server, private Loop {
     });
   }
 
-  void start(const Meter& meter) override {
-    port_.fetch_page = [this, &meter](const std::string& path, std::function<void(http::Page)> done) {
+  void start(Host& host) override {
+    port_.fetch_page = [this, &meter = host.meter()](const std::string& path,
+                                                     std::function<void(http::Page)> done) {
       rest::view_node(
           gateway_, meter, loop_,
           [this, path, done = std::move(done)](const std::expected<rest::NodeView, Error>& view) {
@@ -61,8 +63,8 @@ class PortServer final : public Server, private Loop {
             done(http::page_at(path, view->status, view->meter, view->now, port_.settings.http.tls.get()));
           });
     };
-    thread_ = std::thread([this] {
-      port_.service = Service::create(*this, gateway_, port_.buffers.responses, port_.settings);
+    thread_ = std::thread([this, &host] {
+      port_.service = Service::create(*this, gateway_, host, port_.buffers.responses, port_.settings);
       listener_->start();
       tick();
       loop_.run();

@@ -9,7 +9,10 @@
 #include "real/base/log.h"
 #include "real/edges/etcd/settings.h"
 #include "real/host/edge.h"
-#include "real/host/meter.h"
+
+namespace pawl::real {
+class Host;
+}
 
 namespace pawl::real::api {
 class Gateway;
@@ -27,8 +30,8 @@ class Server {
   /// With the port that was assigned.
   virtual Address address() const = 0;
   virtual void change(const Settings& settings) = 0;
-  /// The gateway must be open. `meter` belongs to the node behind it.
-  virtual void start(const Meter& meter) = 0;
+  /// The gateway must be open, to `host`.
+  virtual void start(Host& host) = 0;
   /// Thread-safe.
   virtual void add_fills(std::vector<Fill>& fills) const = 0;
   /// Sends clients to other nodes.
