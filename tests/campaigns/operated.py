@@ -93,3 +93,14 @@ def info(node):
 
 def log_of(node):
     return node.log_path.read_text(errors="replace")
+
+
+def expect_no_divergence(cluster):
+    def hashes_agree():
+        lists = [[cluster.pawl, "--endpoints", it.grpc, "--format", "json", "group", "list"] for it in cluster.nodes]
+        views = [json.loads(subprocess.check_output(command, timeout=120))["groups"] for command in lists]
+        return len({tuple(group["digest"] for group in view) for view in views}) == 1
+
+    wait_for(hashes_agree, "the replicas' state hashes did not become equal")
+    for node in cluster.nodes:
+        require(not (node.data / "outvoted").exists() and "hash mismatch" not in log_of(node), f"{node.id} diverged")

@@ -1,31 +1,54 @@
 #!/usr/bin/env python3
 """Upgrades real nodes of an earlier release one at a time under load, rolls them back, upgrades again and finalizes.
 
---old DIR is required: the directory of the programs of a release at feature level 1.
+--old DIR is required: the directory of the programs of an earlier release. If that release supports the
+same feature level as --bin, there is nothing to finalize, and the stories about finalization are skipped.
 """
 
 import argparse
 import concurrent.futures
 import functools
 import pathlib
+import re
 import shutil
 import signal
 import sys
 import threading
+import typing
 
-from operated import NAMES, Operated, campaign, log_of, probe, require, terminate, wait_for
+from operated import NAMES, Operated, campaign, expect_no_divergence, log_of, probe, require, terminate, wait_for
 
 # Replicas compare state hashes every 1024 entries. Short logs make a returning node need a snapshot.
 FLAGS = ("--log-entries", "1024")
 ENTRIES_PER_PHASE = 1300
 BUSY = (NAMES[0], NAMES[7])
+STORE_LEVEL = 2
+
+
+class Version(typing.NamedTuple):
+    programs: pathlib.Path
+    level: int
+
+
+def version_of(programs, cli_programs, folder):
+    """Asks a node for the highest feature level that it supports."""
+    folder.mkdir()
+    with Operated(cli_programs, folder, 1) as cluster:
+        start_with(cluster.nodes[0], Version(programs, 0))
+        cluster.expect_next(1)
+        return Version(programs, cluster.query("upgrade status")["nodes"][0]["supported_level"])
 
 
 class Counters:
-    """One client for each group. It retries under an idempotency key, so it must receive exactly 1, 2, 3 and so on."""
+    """One client for each group. It retries under an idempotency key, so it must receive exactly 1, 2, 3 and so on.
 
-    def __init__(self, cluster):
+    With `with_keys`, the clients that are not busy first store each number in their own group and in group 0, so that
+    the snapshots that one version sends to the other hold keys, their history and transactions.
+    """
+
+    def __init__(self, cluster, with_keys):
         self.cluster = cluster
+        self.with_keys = with_keys
         self.counts = dict.fromkeys(NAMES, 0)
         self.stopping = threading.Event()
         self.pool = concurrent.futures.ThreadPoolExecutor(len(NAMES))
@@ -47,6 +70,8 @@ class Counters:
                 with probe.Connection(self.cluster.nodes[attempt % len(self.cluster.nodes)].resp, 5) as connection:
                     while not self.stopping.wait(0 if name in BUSY else 0.1):
                         expected = self.counts[name] + 1
+                        if self.with_keys and name not in BUSY:
+                            connection.ask("MSET", *(word for key in keys_of(name) for word in (key, str(expected))))
                         number = connection.ask("SEQ.NEXT", name, "CREATE", "KEY", f"{name}-{expected}")
                         require(number == expected, f"{name} issued {number}, expected {expected}")
                         self.counts[name] = number
@@ -65,8 +90,12 @@ class Counters:
                  "the clients made too little progress", 300)
 
 
-def start_with(node, programs):
-    node.command[0] = str(programs / "pawld")
+def keys_of(name):
+    return f"{{{name}}}last", f"{{{NAMES[0]}}}last-of-{name}"
+
+
+def start_with(node, version):
+    node.command[0] = str(version.programs / "pawld")
     node.start()
 
 
@@ -78,13 +107,13 @@ def wait_for_compaction(cluster, counters):
              "the log was not compacted", 300)
 
 
-def roll(cluster, counters, programs):
+def roll(cluster, counters, version):
     for node in cluster.nodes:
         cluster.wait_until(f"health {node.id}")
         terminate(node)
         wait_for_compaction(cluster, counters)
         logged = len(log_of(node))
-        start_with(node, programs)
+        start_with(node, version)
         cluster.wait_until("health")
         counters.advance()
         cluster.check_alive()
@@ -93,53 +122,51 @@ def roll(cluster, counters, programs):
         print(f"  node {node.id} runs {node.command[0]}; {sum(counters.counts.values())} numbers issued", flush=True)
 
 
-def expect_no_divergence(cluster):
-    def hashes_agree():
-        views = [cluster.query("group list", node.grpc)["groups"] for node in cluster.nodes]
-        return len({tuple(group["digest"] for group in view) for view in views}) == 1
-
-    wait_for(hashes_agree, "the replicas' state hashes did not become equal")
-    for node in cluster.nodes:
-        require(not (node.data / "outvoted").exists() and "hash mismatch" not in log_of(node), f"{node.id} diverged")
-
-
 def upgrade_and_roll_back(old, new, folder):
-    with Operated(new, folder, 3, *FLAGS) as cluster:
+    with Operated(new.programs, folder, 3, *FLAGS) as cluster:
         for node in cluster.nodes:
             start_with(node, old)
-        with Counters(cluster) as counters:
+        with Counters(cluster, with_keys=old.level >= STORE_LEVEL) as counters:
             counters.advance()
-            cluster.expect("upgrade finalize", 1, "does not support")
-            for programs in (new, old, new):
-                roll(cluster, counters, programs)
+            if old.level == 1:
+                cluster.expect("upgrade finalize", 1, "does not support")
+            for version in (new, old, new):
+                roll(cluster, counters, version)
             cluster.expect("--timeout 60 upgrade finalize", 0)
-            roll(cluster, counters, new)
+            if new.level > old.level:
+                roll(cluster, counters, new)
         expect_no_divergence(cluster)
-        require(all(it["feature_level"] == 2 for it in cluster.query("upgrade status")["nodes"]), "a level was lost")
+        levels = [it["feature_level"] for it in cluster.query("upgrade status")["nodes"]]
+        require(levels == [new.level] * 3, f"a level was lost: {levels}")
         for name, count in counters.counts.items():
+            if counters.with_keys and name not in BUSY:
+                values = probe.ask_once(cluster.nodes[0].resp, "MGET", *keys_of(name))
+                require(values in ([str(count)] * 2, [str(count + 1)] * 2), f"{name} counted {count}, stored {values}")
             for number in (1, count, count + 1):
                 cluster.expect(f"next-sequence {name} {name}-{number} --create", 0, f"{name} {number}\n")
         return f"{sum(counters.counts.values())} numbers, none lost or repeated"
 
 
 def old_version_is_refused(old, new, folder):
-    with Operated(new, folder, 3) as cluster:
+    with Operated(new.programs, folder, 3) as cluster:
         first, _, third = cluster.nodes
-        for node, programs in zip(cluster.nodes, (new, new, old)):
-            start_with(node, programs)
+        for node, version in zip(cluster.nodes, (new, new, old)):
+            start_with(node, version)
         cluster.expect_next(1)
         cluster.expect("leader transfer --to 1", 0)
         cluster.expect("upgrade finalize", 1, "node 3 does not support")
-        cluster.expect("upgrade status", 0, "feature level 1; mixed")
+        cluster.expect("upgrade status", 0, f"feature level {old.level}; mixed")
         terminate(third)
         start_with(third, new)
         cluster.expect("--timeout 60 upgrade finalize", 0)
         cluster.kill()
         start_with(third, old)
-        require(third.process.wait(30) == 65 and "format 8" in log_of(third), "the old version opened the directory")
+        require(third.process.wait(30) == 65 and re.search(r"format \d", third.log_tail()),
+                "the old version opened the directory")
         shutil.rmtree(third.data)
         cluster.start()
-        wait_for(lambda: "upgrade the older pawld" in log_of(first) and "version 8" in log_of(third), "no refusal")
+        wait_for(lambda: "upgrade the older pawld" in log_of(first), "no refusal")
+        wait_for(lambda: re.search(r"upgrade the older pawld|version \d", log_of(third)), "node 3 gave no reason")
         cluster.expect_next(2)
         terminate(third)
         start_with(third, new)
@@ -148,10 +175,10 @@ def old_version_is_refused(old, new, folder):
 
 def rollback_races_finalize(old, new, folder):
     """Node 3 is frozen, so it passes the leader's check and is rolled back before it can confirm."""
-    with Operated(new, folder, 3) as cluster:
+    with Operated(new.programs, folder, 3) as cluster:
         first, _, third = cluster.nodes
-        for node, programs in zip(cluster.nodes, (new, new, old)):
-            start_with(node, programs)
+        for node, version in zip(cluster.nodes, (new, new, old)):
+            start_with(node, version)
         cluster.wait_until("health")
         terminate(third)
         start_with(third, new)
@@ -163,15 +190,15 @@ def rollback_races_finalize(old, new, folder):
         start_with(third, old)
         cluster.wait_until("health")
         cluster.expect_next(1)
-        cluster.expect("upgrade status", 0, "feature level 1; finalizing")
+        cluster.expect("upgrade status", 0, f"feature level {old.level}; finalizing")
         terminate(third)
         start_with(third, new)
-        wait_for(lambda: cluster.query("upgrade status")["feature_level"] == 2, "finalization did not resume")
+        wait_for(lambda: cluster.query("upgrade status")["feature_level"] == new.level, "finalization did not resume")
         cluster.expect_next(2)
 
 
 def five_keep_their_placement(old, new, folder):
-    with Operated(new, folder, 5) as cluster:
+    with Operated(new.programs, folder, 5) as cluster:
         def placement():
             cluster.wait_until("health")
             return [group["nodes"] for group in cluster.query("group list")["groups"]]
@@ -179,7 +206,8 @@ def five_keep_their_placement(old, new, folder):
         for node in cluster.nodes:
             start_with(node, old)
         before = placement()
-        require(all(len(it) == 3 for it in before[1:]), f"unexpected placement of the old release: {before}")
+        replicas = 3 if old.level == 1 else 5
+        require(all(len(it) == replicas for it in before[1:]), f"unexpected placement of the old release: {before}")
         for node in cluster.nodes:
             terminate(node)
             start_with(node, new)
@@ -196,10 +224,17 @@ def main():
     parser.add_argument("--old", type=pathlib.Path)
     arguments, sys.argv[1:] = parser.parse_known_args()
 
-    def make_stories(new, _):
+    def make_stories(programs, home):
         require(arguments.old and (arguments.old / "pawld").is_file(), "--old must name a directory with a pawld")
-        stories = (old_version_is_refused, rollback_races_finalize, five_keep_their_placement, upgrade_and_roll_back)
-        return {it.__name__: functools.partial(it, arguments.old.resolve(), new) for it in stories}
+        old = version_of(arguments.old.resolve(), programs, home / "old")
+        new = version_of(programs, programs, home / "new")
+        require(old.level <= new.level, f"--old supports feature level {old.level}, and --bin only {new.level}")
+        stories = [five_keep_their_placement, upgrade_and_roll_back]
+        if old.level < new.level:
+            stories[:0] = old_version_is_refused, rollback_races_finalize
+        else:
+            print(f"rolling-upgrade: skipped finalization, because both versions support feature level {new.level}")
+        return {it.__name__: functools.partial(it, old, new) for it in stories}
 
     return campaign.main("rolling-upgrade", __doc__, make_stories, jobs=1)
 

@@ -9,6 +9,7 @@ The workloads run at the same time. Half of the operations are retried with an i
 to node by cursor, and must see every acknowledged write once, in order per key, and no write that failed.
 
 Power cuts need root and loop devices. Partitions need iproute2 and user namespaces, so one run cannot have both.
+The fault `upgrade` begins with the pawld in --old. Ten of them upgrade, roll back, upgrade again and finalize.
 Exit codes: 0 passed, 1 failed, 2 usage error, 77 this machine cannot inject the faults.
 """
 
@@ -29,7 +30,7 @@ import threading
 import time
 
 import store_faults
-from operated import NAMES, campaign, nodes, require, wait_for
+from operated import NAMES, campaign, expect_no_divergence, nodes, require, wait_for
 from cluster import network
 from store_client import Client, NoEffect, RpcError, UnknownOutcome, api, details_of
 from store_events import check_events, event_of
@@ -128,6 +129,8 @@ class Run:
         for key in END_MARKERS:
             self.client.call("Set", api.SetKeyRequest(key=key), PERSISTENT)
         self.wait(lambda: not any(it.awaited for it in self.watchers), "a watcher did not see the last writes")
+        if "upgrade" in self.options.faults:
+            expect_no_divergence(self.cluster)
 
     def check(self):
         for workload in self.workloads:
@@ -154,6 +157,7 @@ def parse_options():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path, default=campaign.ROOT / "build/release/bin",
                         help="directory of the programs")
+    parser.add_argument("--old", type=pathlib.Path, help="directory of an earlier release, for the fault `upgrade`")
     parser.add_argument("--checker", type=pathlib.Path, help="path of pawl-check (the one in --bin)")
     parser.add_argument("--workloads", nargs="+", choices=WORKLOADS, default=list(WORKLOADS), help="(all)")
     parser.add_argument("--faults", nargs="+", choices=store_faults.NAMES, default=["kill", "kill-all"],
@@ -167,6 +171,8 @@ def parse_options():
         parser.error("--rounds, --clients and --fault-seconds must be positive")
     if "partition" in options.faults and store_faults.needs_disks(options.faults):
         parser.error("partitions and power cuts need separate runs")
+    if "upgrade" in options.faults and not (options.old and (options.old / "pawld").is_file()):
+        parser.error("the fault `upgrade` needs --old, a directory with a pawld")
     for program in (options.bin / "pawld", options.bin / "pawl", options.checker):
         if not program.is_file():
             parser.error(f"{program} does not exist: build it first")
@@ -178,7 +184,7 @@ def run_in(directory, options):
     cluster = nodes.Cluster(options.bin / "pawld", options.bin / "pawl", directory, 3, **hosts)
     with contextlib.ExitStack() as cleanup:
         try:
-            faults = store_faults.Faults(cluster, options.faults, cleanup)
+            faults = store_faults.Faults(cluster, options.faults, cleanup, options.old)
         except (subprocess.CalledProcessError, FileNotFoundError) as error:
             print(f"store: skipped: {error}")
             return EXIT_SKIPPED

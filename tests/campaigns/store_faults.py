@@ -5,10 +5,10 @@ import random
 import runpy
 import signal
 
-from operated import campaign, require
+from operated import campaign, require, terminate
 from cluster import network
 
-NAMES = ("kill", "kill-all", "power-cut", "power-cut-all", "pause", "partition")
+NAMES = ("kill", "kill-all", "power-cut", "power-cut-all", "pause", "partition", "upgrade")
 
 
 def needs_disks(names):
@@ -16,8 +16,9 @@ def needs_disks(names):
 
 
 class Faults:
-    def __init__(self, cluster, names, cleanup):
-        """Prepares the disks or the network of a cluster that has not started yet."""
+    def __init__(self, cluster, names, cleanup, old_programs=None):
+        """Prepares the disks, the network or the versions of a cluster that has not started yet."""
+        self.cluster = cluster
         self.nodes = cluster.nodes
         self.disks = {}
         if needs_disks(names):
@@ -28,8 +29,15 @@ class Faults:
                 disk.mount()
         if "partition" in names:
             self.network = cleanup.enter_context(contextlib.closing(network.Network(cluster)))
+        if "upgrade" in names:
+            old, new = str(old_programs / "pawld"), self.nodes[0].command[0]
+            self.upgrades = [(node, pawld) for pawld in (new, old, new) for node in self.nodes]
+            for node in self.nodes:
+                node.command[0] = old
 
     def inject(self, name):
+        if name == "upgrade":
+            return self.upgrade()
         faults = {"kill": self.kill, "power-cut": self.power_cut, "pause": self.pause, "partition": self.partition}
         return faults[name.removesuffix("-all")](self.nodes if name.endswith("-all") else [random.choice(self.nodes)])
 
@@ -40,6 +48,20 @@ class Faults:
         yield
         for node in victims:
             node.start()
+
+    @contextlib.contextmanager
+    def upgrade(self):
+        """The next step: upgrade each node, roll each back, upgrade each again, and from then on finalize."""
+        if not self.upgrades:
+            done = self.cluster.ask("--timeout", "50", "upgrade", "finalize")
+            require(done.returncode == 0, f"finalization failed: {done}")
+            yield
+            return
+        node, pawld = self.upgrades.pop(0)
+        terminate(node)
+        yield
+        node.command[0] = pawld
+        node.start()
 
     @contextlib.contextmanager
     def power_cut(self, victims):

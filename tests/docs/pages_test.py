@@ -8,6 +8,7 @@ from manual import ROOT, pages, prose, read
 
 # A timestamp in a sample log line (with T after the day) is not the date of a run.
 HISTORY = re.compile(r"\b20\d\d-\d\d-\d\d\b|\b(?:[Dd]ecision|[Ii]ssue)s?\s+#?\d+|DECISIONS\.md")
+COMMIT = re.compile(r"\b(?:[Rr]elease|[Cc]ommit|from|to|on|by) `?(?=\w*\d)(?=\w*[a-f])[0-9a-f]{7,8}\b")
 SOURCE_DIRECTORIES = ("bench", "checker", "ci", "core", "real", "scenarios", "sim", "tests")
 
 
@@ -55,6 +56,9 @@ class Pages(unittest.TestCase):
     def test_pages_and_scripts_hold_no_history(self):
         texts = [(page.relative_to(ROOT), read(page)) for page in pages()] + list(sources("ci", "bench"))
         self.assertEqual([], [f"{name}: {found}" for name, text in texts for found in HISTORY.findall(text)])
+
+    def test_only_the_upgrade_page_names_releases_by_commit(self):
+        self.assertEqual(["upgrade.md"], [page.name for page in pages() if COMMIT.search(prose(read(page)))])
 
     def test_documented_log_events_exist(self):
         # Adjacent string literals are joined first.

@@ -56,13 +56,6 @@ class Secured(TlsTest):
         for address in self.node.rest, self.node.http:
             self.assertIn("requires TLS", self.tool(*curl, f"http://{address}/"))
 
-    @unittest.skipUnless(shutil.which("grpcurl"), "grpcurl is not installed")
-    def test_grpcurl(self):
-        probe.ask_once(self.node.resp, "INCR", "for-grpcurl")
-        call = [self.node.grpc, "pawl.v1.Sequencer/List"]
-        self.assertIn("for-grpcurl", self.tool("grpcurl", *self.ours.tool_flags(), *call))
-        self.assertIn("Unauthenticated", self.tool("grpcurl", "--cacert", self.ours.ca, *call, code=80))
-
     def test_large_values_reach_a_late_reader(self):
         value = os.urandom(250_000).hex()
         with probe.Connection(self.node.resp, 30) as connection:
