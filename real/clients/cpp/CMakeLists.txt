@@ -1,6 +1,7 @@
 # The C++ client library, installed as pawl::client.
-pawl_library(pawl_cpp_client block_allocator.cc client.cc operations.cc scoped_lock.cc script.cc transaction.cc watcher.cc
+pawl_library(pawl_cpp_client block_allocator.cc client.cc observer.cc operations.cc scoped_lock.cc script.cc transaction.cc watcher.cc
              internal/acquisition.cc internal/endpoints.cc internal/rpc.cc internal/transport.cc
+             internal/credentials.cc internal/reporter.cc internal/write_buffer.cc
              LIBS pawl_client pawl_wire gRPC::grpc++ absl::strings Threads::Threads)
 set_target_properties(pawl_cpp_client PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 
@@ -10,8 +11,12 @@ install(TARGETS ${client_archives} ARCHIVE DESTINATION lib/pawl OPTIONAL)
 configure_file(pawl-client.cmake.in pawl-client.cmake @ONLY)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/pawl-client.cmake DESTINATION lib/cmake/pawl)
 
-install(FILES client.h clocks.h DESTINATION include/pawl)
-install(FILES block_allocator.h operations.h options.h result.h scoped_lock.h script.h watcher.h
+install(FILES clocks.h DESTINATION include/pawl)
+# Without its library, the header would only lead to link errors.
+install(CODE "if(EXISTS \"$<TARGET_FILE:pawl_cpp_client>\")
+  file(INSTALL \"${CMAKE_CURRENT_SOURCE_DIR}/client.h\" DESTINATION \"\${CMAKE_INSTALL_PREFIX}/include/pawl\")
+endif()")
+install(FILES block_allocator.h observer.h operations.h options.h result.h scoped_lock.h script.h watcher.h
         DESTINATION include/pawl/real/clients/cpp)
 foreach(header operation.h locks/operations.h sequences/operations.h store/boxes.h store/operations.h
                streams/requests.h validate.h)

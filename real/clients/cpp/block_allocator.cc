@@ -1,12 +1,53 @@
 #include "real/clients/cpp/block_allocator.h"
 
+#include <pthread.h>
+
 #include <condition_variable>
 #include <mutex>
+#include <set>
 #include <thread>
+#include <tuple>
 
 #include "real/clients/cpp/internal/transport.h"
 
 namespace pawl {
+
+/// Empties every allocator in a forked child, which would otherwise hand out its parent's IDs.
+class BlockAllocator::ForkGuard {
+ public:
+  /// Never destroyed, because allocators can be static objects.
+  static ForkGuard& instance() {
+    static auto* const guard = new ForkGuard;
+    return *guard;
+  }
+
+  void add(BlockAllocator* allocator) {
+    const std::lock_guard lock(mutex_);
+    allocators_.insert(allocator);
+  }
+
+  void remove(BlockAllocator* allocator) {
+    const std::lock_guard lock(mutex_);
+    allocators_.erase(allocator);
+  }
+
+ private:
+  ForkGuard() {
+    ::pthread_atfork([] { instance().mutex_.lock(); }, [] { instance().mutex_.unlock(); },
+                     [] { instance().enter_child(); });
+  }
+
+  void enter_child() {
+    for (BlockAllocator* allocator : allocators_) {
+      allocator->available_ = 0;
+      allocator->is_inherited_ = true;
+    }
+    mutex_.unlock();
+  }
+
+  std::mutex mutex_;
+  std::set<BlockAllocator*> allocators_;
+};
 
 /// Makes each block available in two parts. Reaching the second starts the next reservation.
 class BlockAllocator::Supply {
@@ -100,12 +141,21 @@ class BlockAllocator::Supply {
 };
 
 BlockAllocator::BlockAllocator(const Client& client, std::string sequence, std::int32_t block_size)
-    : supply_(std::make_unique<Supply>(*this, client, std::move(sequence), block_size)) {}
+    : supply_(std::make_unique<Supply>(*this, client, std::move(sequence), block_size)) {
+  ForkGuard::instance().add(this);
+}
 
-BlockAllocator::~BlockAllocator() = default;
+BlockAllocator::~BlockAllocator() {
+  ForkGuard::instance().remove(this);
+  // A forked child has no thread to join.
+  if (is_inherited_) std::ignore = supply_.release();
+}
 
 ClientResult<std::int64_t> BlockAllocator::next(const CallOptions& options) {
   if (std::int64_t id = 0; try_take(id)) return id;
+  if (is_inherited_)
+    return client::invalid(
+        "this allocator was inherited through a fork: create the client and its allocators after forking");
   return supply_->take(options);
 }
 

@@ -14,6 +14,7 @@ namespace pawl {
 class Client;
 
 /// Thread-safe. IDs are in order within one allocator only, and those that it does not hand out are gaps.
+/// After a fork it belongs to the parent: in the child, next() fails.
 class BlockAllocator {
  public:
   /// The sequence must exist. Nothing is reserved before the first next().
@@ -30,6 +31,7 @@ class BlockAllocator {
 
  private:
   class Supply;
+  class ForkGuard;
 
   bool try_take(std::int64_t& id) {
     std::uint64_t index = taken_.load();
@@ -46,6 +48,7 @@ class BlockAllocator {
   std::atomic<std::uint64_t> available_ = 0;
   std::atomic<std::uint64_t> base_ = 0;
   std::atomic<std::uint64_t> increment_ = 0;
+  bool is_inherited_ = false;
   std::unique_ptr<Supply> supply_;
 };
 

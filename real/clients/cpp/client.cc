@@ -1,31 +1,10 @@
 #include "real/clients/cpp/client.h"
 
-#include <random>
-
-#include "core/client/request_key.h"
-#include "real/base/clock.h"
 #include "real/clients/cpp/internal/transport.h"
 
 namespace pawl {
-namespace {
 
-/// Has no seed, which a forked process or a cloned machine would share.
-class SystemEntropy final : public Choices {
- public:
-  std::uint64_t choose(const char* /*label*/, std::uint64_t count) override {
-    return std::uniform_int_distribution<std::uint64_t>(0, count - 1)(device_);
-  }
-
- private:
-  std::random_device device_;
-};
-
-}  // namespace
-
-std::string make_idempotency_key() {
-  thread_local SystemEntropy entropy;
-  return client::make_request_key(real::read_wall(), entropy);
-}
+std::string make_idempotency_key() { return client::make_key({}); }
 
 Client::Client(std::shared_ptr<client::Transport> transport) : transport_(std::move(transport)) {}
 
@@ -40,9 +19,8 @@ ClientResult<Client> Client::connect(ClientOptions options) {
 ClientResult<machine::Answer> Client::execute(Command command, const CallOptions& options) const {
   if (auto* query = std::get_if<machine::Query>(&command))
     return transport_->exchange(std::move(*query), transport_->policy(options));
-  return transport_->exchange(
-      machine::Request{client::key_for(options), std::get<machine::Operation>(std::move(command)),
-                       options.guard},
+  return transport_->write(
+      {options.idempotency_key, std::get<machine::Operation>(std::move(command)), options.guard},
       transport_->policy(options));
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "real/clients/cpp/block_allocator.h"
+#include "real/clients/cpp/observer.h"
 #include "real/clients/cpp/operations.h"
 #include "real/clients/cpp/scoped_lock.h"
 #include "real/clients/cpp/script.h"
@@ -56,6 +57,9 @@ class Client final : public ClientOperations {
   /// idempotency key or guard.
   ClientResult<ScopedLock> lock(std::string name, const LockOptions& settings = {},
                                 const CallOptions& options = {}) const;
+
+  /// Follows the holder of a lock. It sends nothing before the first next().
+  Observer observe(std::string name) const;
 
   /// Returns once a node has confirmed the watch, so no later change is missed.
   ClientResult<Watcher> watch(const store::WatchRequest& request, const CallOptions& options = {}) const;

@@ -66,4 +66,11 @@ ClientResult<machine::Deleted> ClientOperations::delete_sequence(std::string nam
   return run<machine::Deleted>(machine::SequenceDelete{std::move(name)}, options);
 }
 
+ClientResult<std::vector<machine::StepAnswer>> ClientOperations::batch(std::vector<machine::Step> steps,
+                                                                       const CallOptions& options) const {
+  if (steps.empty()) return {};
+  return field_of(run<machine::Transacted>(machine::Transaction{{}, std::move(steps)}, options),
+                  &machine::Transacted::answers);
+}
+
 }  // namespace pawl

@@ -8,6 +8,7 @@
 #include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "core/machine/store/operations.h"
 #include "real/clients/cpp/options.h"
@@ -49,6 +50,10 @@ class ClientOperations {
   ClientResult<machine::Sequence> alter_sequence(machine::SequenceAlter change,
                                                  const CallOptions& options = {}) const;
   ClientResult<machine::Deleted> delete_sequence(std::string name, const CallOptions& options = {}) const;
+
+  /// Runs the steps atomically in one request, also inside an interactive transaction.
+  ClientResult<std::vector<machine::StepAnswer>> batch(std::vector<machine::Step> steps,
+                                                       const CallOptions& options = {}) const;
 
  protected:
   using Command = std::variant<machine::Operation, machine::Query>;

@@ -2,6 +2,8 @@
 // Settings of a client and of a single call.
 
 #include <chrono>
+#include <cstdint>
+#include <functional>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -20,6 +22,16 @@ struct ClientTls {
   std::string key{};
 };
 
+struct ConnectionState {
+  /// A node responds. It may still lack a quorum.
+  bool connected = false;
+  std::string endpoint{};
+  /// Why the connection failed.
+  std::string error{};
+};
+
+enum class ClientLogLevel : std::uint8_t { Info, Warning };
+
 struct ClientOptions {
   /// gRPC addresses, as "host:port".
   std::vector<std::string> endpoints;
@@ -32,6 +44,18 @@ struct ClientOptions {
   std::string user{};
   std::string password{};
   std::string token{};
+  /// Instead of `password` or `token`. Like the TLS files, they are read again after a failure or a refusal.
+  std::string password_file{};
+  std::string token_file{};
+  /// Try the endpoints in the given order, instead of a random one.
+  bool ordered_endpoints = false;
+  /// An HTTP proxy, as "http://host:port". Variables such as http_proxy are ignored.
+  std::string proxy{};
+  /// Called at the first response or connection failure, and then at each change. It runs inside a call,
+  /// possibly the renewal of a lock, so it should return soon. It may call the client.
+  std::function<void(const ConnectionState&)> on_connection_state{};
+  /// Called on any thread, and must not throw. By default, warnings go to standard error.
+  std::function<void(ClientLogLevel, const std::string& message)> log{};
 };
 
 struct CallOptions {

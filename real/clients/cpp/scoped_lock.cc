@@ -1,7 +1,10 @@
 #include "real/clients/cpp/scoped_lock.h"
 
+#include <unistd.h>
+
 #include <atomic>
 #include <thread>
+#include <tuple>
 
 #include "real/clients/cpp/internal/acquisition.h"
 
@@ -11,6 +14,7 @@ struct ScopedLock::Holding {
   Holding(std::shared_ptr<client::Transport> shared, const client::HeldLock& held)
       : transport(std::move(shared)),
         guard{held.lock().name, held.lock().token},
+        lease(held.lock().lease),
         safe_until(loss_time(held)),
         renewer([this, held](const std::stop_token& stop) { renew(held, stop); }) {}
 
@@ -34,6 +38,8 @@ struct ScopedLock::Holding {
       safe_until = loss_time(held);
     }
     lost.request_stop();
+    transport->endpoints().reporter().log(
+        ClientLogLevel::Warning, "lock lost name=" + guard.lock + " token=" + std::to_string(guard.token));
   }
 
   ClientResult<void> release(const client::RetryPolicy& policy) {
@@ -46,6 +52,8 @@ struct ScopedLock::Holding {
 
   std::shared_ptr<client::Transport> transport;
   machine::Guard guard;
+  Duration lease;
+  pid_t process = ::getpid();
   std::atomic<Instant> safe_until;
   std::atomic<bool> is_released = false;
   std::stop_source lost;
@@ -55,7 +63,11 @@ struct ScopedLock::Holding {
 ScopedLock::ScopedLock(std::unique_ptr<Holding> holding) : holding_(std::move(holding)) {}
 ScopedLock::ScopedLock(ScopedLock&&) noexcept = default;
 ScopedLock& ScopedLock::operator=(ScopedLock&&) noexcept = default;
-ScopedLock::~ScopedLock() = default;
+
+ScopedLock::~ScopedLock() {
+  // A forked child has no renewal thread to join, and the lock is its parent's.
+  if (holding_ && holding_->process != ::getpid()) std::ignore = holding_.release();
+}
 
 std::uint64_t ScopedLock::token() const { return holding_->guard.token; }
 machine::Guard ScopedLock::guard() const { return holding_->guard; }
@@ -64,6 +76,14 @@ std::stop_token ScopedLock::lost() const { return holding_->lost.get_token(); }
 bool ScopedLock::is_held() const {
   return holding_ && !holding_->renewer.get_stop_token().stop_requested() &&
          !holding_->lost.stop_requested() && client::now() < holding_->safe_until.load();
+}
+
+ClientResult<void> ScopedLock::proclaim(std::string owner, const CallOptions& options) const {
+  const machine::LockRenew renewal{holding_->guard.lock, token(), holding_->lease, std::move(owner)};
+  const auto answer = holding_->transport->write({options.idempotency_key, renewal, options.guard},
+                                                 holding_->transport->policy(options));
+  if (!answer && answer.error().code != ErrorCode::AlreadyDone) return std::unexpected(answer.error());
+  return {};
 }
 
 ClientResult<void> ScopedLock::release(const CallOptions& options) {

@@ -27,7 +27,8 @@ class ScopedLock {
  public:
   ScopedLock(ScopedLock&&) noexcept;
   ScopedLock& operator=(ScopedLock&&) noexcept;
-  /// Tries for up to two seconds to release the lock, which otherwise expires.
+  /// Tries for up to two seconds to release the lock, which otherwise expires. In a forked child it does
+  /// nothing.
   ~ScopedLock();
 
   /// The fencing token, which is larger than that of every earlier holder.
@@ -39,6 +40,8 @@ class ScopedLock {
   /// Stops when a renewal is refused or only a sixth of the lease is left, but not on release. Its callbacks
   /// run on the renewal thread and must not destroy the lock.
   std::stop_token lost() const;
+  /// Changes the owner that other clients see, such as the address of an election's leader.
+  ClientResult<void> proclaim(std::string owner, const CallOptions& options = {}) const;
   /// Stops renewing and releases the lock. Fenced if it had already ended.
   ClientResult<void> release(const CallOptions& options = {});
 

@@ -29,10 +29,15 @@ ClientResult<ScriptValue> Client::run_script(const Script& script, const CallOpt
   for (const std::string& key : script.keys) request.add_keys(key);
   for (const std::string& argument : script.args) request.add_args(argument);
   client::RetryPolicy policy = transport_->policy(options);
-  client::prepare_write(options, request, policy);
+  client::set_guard(options, request);
   policy.refusals_are_recorded = false;
   v1::RunScriptReply reply;
-  const auto status = transport_->unary("/pawl.v1.Scripts/Run", request, reply, policy);
+  policy.idempotency_key = options.idempotency_key ? *options.idempotency_key : transport_->new_key();
+  const auto status = transport_->with_key(
+      policy.idempotency_key, !options.idempotency_key, policy, [&](const std::string& key) {
+        request.set_idempotency_key(key);
+        return transport_->unary("/pawl.v1.Scripts/Run", request, reply, policy);
+      });
   if (!status) return std::unexpected(status.error());
   return script_value_of(reply.value());
 }

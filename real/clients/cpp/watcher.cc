@@ -17,13 +17,14 @@ class Watcher::Stream {
   /// Receives the confirmation, which has no events.
   ClientResult<void> open(const client::RetryPolicy& policy) {
     return transport_->retry(request_, policy, [&](const client::Connection& connection, Instant until) {
-      connection_ = connection;
       rpc_.emplace(transport_->endpoints(), connection, "/pawl.v1.Store/Watch", request_, reply_);
-      auto status = rpc_->read(until, policy.stop);
-      if (status)
-        note_progress();
-      else
+      auto status = rpc_->read(until, policy.deadline, policy.stop);
+      if (!status) {
         rpc_.reset();
+        return status;
+      }
+      connection_ = connection;
+      note_progress();
       return status;
     });
   }
@@ -35,7 +36,7 @@ class Watcher::Stream {
       if (const auto opened = rpc_ ? ClientResult<void>() : open(policy); !opened)
         return std::unexpected(opened.error());
       const auto status = policy.deadline < silent_at_ ? rpc_->poll(policy.deadline, policy.stop)
-                                                       : rpc_->read(silent_at_, policy.stop);
+                                                       : rpc_->read(silent_at_, kNever, policy.stop);
       if (!status) return client::expired();
       if (*status) {
         note_progress();
@@ -46,8 +47,12 @@ class Watcher::Stream {
         continue;
       }
       rpc_.reset();
-      if (!client::is_transient(status->error().code)) return std::unexpected(status->error());
-      if (!policy.stop.stop_requested()) transport_->endpoints().after(connection_);
+      // A channel that is kept would reconnect by itself.
+      const client::Connection ended = std::exchange(connection_, {});
+      const ErrorCode code = status->error().code;
+      if (code == ErrorCode::Unauthenticated && transport_->endpoints().reload(ended)) continue;
+      if (!client::is_transient(code)) return std::unexpected(status->error());
+      if (!policy.stop.stop_requested()) transport_->endpoints().leave(ended);
       client::sleep_until(client::now() + kResumePause, policy.stop);
     }
     return client::cancelled();

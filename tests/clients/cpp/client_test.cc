@@ -3,6 +3,8 @@
 #include "real/clients/cpp/client.h"
 
 #include <gtest/gtest.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -39,6 +41,9 @@ TEST_F(CppClient, RefusesBadOptions) {
       {.endpoints = endpoints, .tls = ClientTls{.ca = "missing.crt"}},
       {.endpoints = endpoints, .tls = ClientTls{.ca = "."}},
       {.endpoints = endpoints, .user = "app"},
+      {.endpoints = endpoints, .token_file = "missing"},
+      {.endpoints = endpoints, .token_file = "/dev/null"},
+      {.endpoints = endpoints, .proxy = "127.0.0.1:1"},
   };
   for (const ClientOptions& options : cases) EXPECT_EQ(code_of(Client::connect(options)), "invalid-argument");
 }
@@ -111,6 +116,62 @@ TEST_F(CppClient, AssignmentAndReleaseEndALock) {
   EXPECT_FALSE(lock.is_held());
   EXPECT_FALSE(lock.lost().stop_requested());
   EXPECT_TRUE(client.list_locks({"lock-"}).value().claims.empty());
+}
+
+TEST_F(CppClient, ForkedChildGetsNoIdsAndLeavesTheLock) {
+  client.create_sequence("forked").value();
+  std::optional<BlockAllocator> allocator(std::in_place, client, "forked");
+  std::optional<ScopedLock> lock = client.lock("forked", {.lease = 60s}).value();
+  EXPECT_EQ(allocator->next().value(), 1);
+  const pid_t child = ::fork();
+  if (child == 0) {
+    const auto id = allocator->next();
+    allocator.reset();
+    lock.reset();
+    ::_exit(!id && id.error().message.contains("fork") ? 0 : 1);
+  }
+  int status = -1;
+  ASSERT_EQ(::waitpid(child, &status, 0), child);
+  EXPECT_EQ(status, 0);
+  EXPECT_EQ(allocator->next().value(), 2);
+  EXPECT_EQ(client.get_lock("forked").value().lock.token, lock->token());
+}
+
+TEST_F(CppClient, DelayedSetsGiveTheNodesResponses) {
+  client.set("stored", "a").value();
+  const auto body = [&](const ClientOperations& tx) -> ClientResult<void> {
+    EXPECT_FALSE(tx.set("fresh", "1").value().existed);
+    EXPECT_TRUE(tx.set("fresh", "2").value().existed);
+    EXPECT_EQ(tx.increment("fresh", 1).value(), 3);
+    tx.erase("fresh").value();
+    EXPECT_FALSE(tx.set("fresh", "4").value().existed);
+    const auto answers =
+        tx.batch({machine::SequenceGet{"none"}, store::operation({store::GetKeyRequest{.key = "stored"}})})
+            .value();
+    EXPECT_TRUE(std::holds_alternative<machine::Missing>(answers.at(0)));
+    EXPECT_TRUE(tx.set("stored", "b").value().existed);
+    return {};
+  };
+  EXPECT_EQ(code_of(client.transact(body)), "ok");
+  EXPECT_EQ(client.get("fresh").value().value().value.view(), "4");
+  EXPECT_EQ(client.get("stored").value().value().value.view(), "b");
+}
+
+TEST_F(CppClient, StateHookMayCallTheClientAndThrow) {
+  std::optional<Client> hooked;
+  std::vector<std::string> messages;
+  const auto hook = [&](const ConnectionState&) {
+    throw std::runtime_error(std::string(code_of(hooked->get("k"))));
+  };
+  hooked = Client::connect({.endpoints = endpoints,
+                            .timeout = 60s,
+                            .attempt_timeout = 60s,
+                            .on_connection_state = hook,
+                            .log = [&](ClientLogLevel, const std::string& it) { messages.push_back(it); }})
+               .value();
+  EXPECT_EQ(code_of(hooked->get("k")), "ok");
+  EXPECT_EQ(messages, (std::vector<std::string>{"connected endpoint=" + endpoints[0],
+                                                "the connection-state hook failed: ok"}));
 }
 
 TEST_F(CppClient, ThreadsTakeEachIdOnce) {

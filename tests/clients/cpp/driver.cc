@@ -97,6 +97,16 @@ ClientOptions client_options(const Json& in) {
                         .token = in.value("token", "")};
   options.attempt_timeout = Millis(in.value("attempt_timeout_ms", options.attempt_timeout.count()));
   if (in.contains("ca")) options.tls = ClientTls{in["ca"], in.value("cert", ""), in.value("cert_key", "")};
+  options.password_file = in.value("password_file", "");
+  options.token_file = in.value("token_file", "");
+  options.ordered_endpoints = in.value("ordered", true);
+  options.proxy = in.value("proxy", "");
+  options.on_connection_state = [id = in.at("id").get<std::int64_t>()](const ConnectionState& state) {
+    emit({{"id", id}, {"event", {{"connected", state.connected}, {"endpoint", state.endpoint}}}});
+  };
+  options.log = [](ClientLogLevel level, const std::string& message) {
+    emit({{"log", {{"level", level == ClientLogLevel::Info ? "info" : "warning"}, {"message", message}}}});
+  };
   return options;
 }
 
@@ -122,11 +132,12 @@ class Handler {
     if (op == "increment")
       return number_reply(client_.increment(key_, number_in(in_.at("delta")), options_).value());
     static const std::map<std::string, Json (Handler::*)()> methods{
-        {"create", &Handler::create}, {"reserve", &Handler::reserve}, {"allocate", &Handler::allocate},
-        {"get", &Handler::get},       {"set", &Handler::set},         {"delete", &Handler::erase},
-        {"scan", &Handler::scan},     {"swap", &Handler::swap},       {"transfer", &Handler::transfer},
-        {"script", &Handler::script}, {"lock", &Handler::lock},       {"unlock", &Handler::unlock},
-        {"watch", &Handler::watch}};
+        {"create", &Handler::create},  {"reserve", &Handler::reserve}, {"allocate", &Handler::allocate},
+        {"get", &Handler::get},        {"set", &Handler::set},         {"delete", &Handler::erase},
+        {"scan", &Handler::scan},      {"swap", &Handler::swap},       {"transfer", &Handler::transfer},
+        {"script", &Handler::script},  {"lock", &Handler::lock},       {"unlock", &Handler::unlock},
+        {"watch", &Handler::watch},    {"steps", &Handler::steps},     {"proclaim", &Handler::proclaim},
+        {"observe", &Handler::observe}};
     return (this->*methods.at(op))();
   }
 
@@ -215,6 +226,53 @@ class Handler {
     return {{"value", to_string(to)}, {"runs", to_string(runs)}};
   }
 
+  Json steps() {
+    std::vector<machine::Step> all;
+    for (const Json& step : in_.at("steps")) {
+      const std::string key = step.at("key");
+      all.emplace_back(step.contains("value") ? store::operation({store::SetKeyRequest{
+                                                    .key = key, .value = Bytes(step.value("value", ""))}})
+                                              : store::operation({store::GetKeyRequest{.key = key}}));
+    }
+    Json values;
+    const auto add = [&](const std::optional<store::KeyValue>& entry) {
+      values.push_back(entry ? Json(entry->value.view()) : Json());
+    };
+    const auto body = [&](const ClientOperations& tx) -> ClientResult<void> {
+      values = Json::array();
+      if (in_.value("batch", false)) {
+        const auto answers = tx.batch(all).value();
+        for (const machine::StepAnswer& answer : answers)
+          if (const auto* reply = store::reply_as<store::GetKeyReply>(answer)) add(reply->entry);
+        return {};
+      }
+      for (const Json& step : in_.at("steps")) {
+        if (step.contains("value"))
+          tx.set(step.at("key"), step.value("value", "")).value();
+        else
+          add(tx.get(step.at("key")).value());
+      }
+      return {};
+    };
+    client_.transact(body, options_).value();
+    return {{"values", values}};
+  }
+
+  Json proclaim() {
+    connected_.locks.at(in_.at("handle"))->lock.proclaim(in_.at("owner"), options_).value();
+    return Json::object();
+  }
+
+  Json observe() {
+    Observer observer = client_.observe(name_);
+    while (true) {
+      const auto leader = observer.next({.stop = options_.stop}).value();
+      const Json change{{"owner", leader ? Json(leader->owner) : Json()},
+                        {"token", leader ? Json(to_string(leader->token)) : Json()}};
+      emit({{"id", in_.at("id")}, {"event", change}});
+    }
+  }
+
   Json script() {
     return {
         {"value",
@@ -222,7 +280,8 @@ class Handler {
   }
 
   Json lock() {
-    const LockOptions settings{Millis(in_.value("lease_ms", 0)), Millis(in_.value("wait_ms", 0))};
+    const LockOptions settings{Millis(in_.value("lease_ms", 0)), Millis(in_.value("wait_ms", 0)),
+                               in_.value("owner", "")};
     const auto held =
         connected_.locks.add(in_.at("handle"), client_.lock(name_, settings, options_).value(), in_.at("id"));
     return {{"token", to_string(held->lock.token())}};

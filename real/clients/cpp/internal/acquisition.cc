@@ -27,10 +27,11 @@ class Acquisition {
 
  private:
   ClientResult<HeldLock> claim() {
-    key_ = make_idempotency_key();
+    key_ = transport_.new_key();
     token_ = 0;
     Instant sent = now();
-    auto answer = send_acquire(policy_);
+    auto answer =
+        transport_.with_key(key_, true, policy_, [&](const std::string&) { return send_acquire(policy_); });
     if (!answer) return Failure(answer.error());
     const bool was_queued = std::holds_alternative<machine::InLine>(*answer);
     if (was_queued) {
@@ -102,8 +103,7 @@ ClientResult<HeldLock> acquire_lock(Transport& transport, std::string name, cons
 
 ClientResult<void> release_lock(Transport& transport, const machine::Guard& claim,
                                 const RetryPolicy& policy) {
-  const auto answer = transport.exchange(
-      machine::Request{make_idempotency_key(), machine::LockRelease{claim.lock, claim.token}}, policy);
+  const auto answer = transport.write({std::nullopt, machine::LockRelease{claim.lock, claim.token}}, policy);
   if (!answer && answer.error().code != ErrorCode::AlreadyDone) return Failure(answer.error());
   return {};
 }

@@ -17,7 +17,8 @@ Rpc::Rpc(Endpoints& endpoints, Connection connection, const char* method, const 
   void* tag = nullptr;
   bool ok = false;
   queue_.AsyncNext(&tag, &ok, gpr_inf_past(GPR_CLOCK_MONOTONIC));
-  if (!connection_.authorization.empty()) context_.AddMetadata("authorization", connection_.authorization);
+  const std::string& authorization = connection_.credentials->authorization;
+  if (!authorization.empty()) context_.AddMetadata("authorization", authorization);
   stream_ = grpc::TemplatedGenericStub<Message, Message>(connection_.channel)
                 .PrepareCall(&context_, method_, &queue_);
   stream_->StartCall(this);
@@ -43,12 +44,16 @@ std::optional<ClientResult<void>> Rpc::poll(Instant until, const std::stop_token
     if (queue_.AsyncNext(&tag, &ok, left) != grpc::CompletionQueue::GOT_EVENT) return std::nullopt;
     advance(ok);
   }
+  if (!std::exchange(has_responded_, true)) endpoints_.responded(connection_);
   return ClientResult<void>();
 }
 
-ClientResult<void> Rpc::read(Instant until, const std::stop_token& stop) {
+ClientResult<void> Rpc::read(Instant until, Instant deadline, const std::stop_token& stop) {
   if (auto result = poll(until, stop)) return *std::move(result);
-  endpoints_.discard(connection_);
+  if (until < deadline)
+    endpoints_.failed(connection_, "no response in time");
+  else
+    endpoints_.discard(connection_);
   return connection_error("no response in time");
 }
 
@@ -80,11 +85,13 @@ void Rpc::advance(bool ok) {
 
 ClientResult<void> Rpc::final_error(bool was_cancelled) {
   if (status_.ok()) return connection_error("the node ended the call");
-  if (const auto details = wire::decode_status_details(status_.error_details()))
+  if (const auto details = wire::decode_status_details(status_.error_details())) {
+    endpoints_.responded(connection_);
     return failure(details->error);
+  }
   if (status_.error_code() == grpc::StatusCode::UNIMPLEMENTED)
     return failure({ErrorCode::Unsupported, connection_.address + " does not support " + method_});
-  if (!was_cancelled) endpoints_.discard(connection_);
+  if (!was_cancelled) endpoints_.failed(connection_, status_.error_message());
   return connection_error(status_.error_message());
 }
 

@@ -26,8 +26,9 @@ class Rpc {
   /// Waits for the next response in `reply`, or for the error that ends the call. Nothing if `until` comes
   /// first; the call then continues.
   std::optional<ClientResult<void>> poll(Instant until, const std::stop_token& stop);
-  /// The same, but treats silence as a broken connection.
-  ClientResult<void> read(Instant until, const std::stop_token& stop);
+  /// The same, but silence discards the connection. That counts as a failure of the node unless `until` is
+  /// the caller's `deadline`.
+  ClientResult<void> read(Instant until, Instant deadline, const std::stop_token& stop);
   /// Lets the node end a call that has had its only response.
   void finish();
 
@@ -49,6 +50,7 @@ class Rpc {
   grpc::Status status_;
   Stage stage_ = Stage::Starting;
   bool was_sent_ = false;
+  bool has_responded_ = false;
 };
 
 }  // namespace pawl::client

@@ -1,8 +1,12 @@
 #include "real/clients/cpp/internal/transport.h"
 
+#include <random>
+
+#include "core/client/request_key.h"
 #include "core/client/verdict.h"
 #include "core/wire/api.h"
-#include "real/base/random_choices.h"
+#include "core/wire/transactions.pb.h"
+#include "real/base/clock.h"
 
 namespace pawl::client {
 namespace {
@@ -18,14 +22,16 @@ ClientResult<void> check_encoding(const Message& request) {
   return {};
 }
 
-/// The pause after every node has failed `round` times. It stays short during an election.
-Duration backoff(std::size_t round, ErrorCode code) {
-  thread_local real::RandomChoices jitter;
-  const Duration limit = milliseconds(code == ErrorCode::Overloaded ? 500 : 40);
-  const std::int64_t half = std::min(milliseconds(5 << std::min<std::size_t>(round, 7)), limit).ns / 2;
-  return {half +
-          static_cast<std::int64_t>(jitter.choose("client-backoff", static_cast<std::uint64_t>(half)))};
-}
+/// Has no seed, which a forked process or a cloned machine would share.
+class SystemEntropy final : public Choices {
+ public:
+  std::uint64_t choose(const char* /*label*/, std::uint64_t count) override {
+    return std::uniform_int_distribution<std::uint64_t>(0, count - 1)(device_);
+  }
+
+ private:
+  std::random_device device_;
+};
 
 /// The error of a whole call, from that of its last attempt.
 Failure call_error(ClientError error, bool any_unknown, const RetryPolicy& policy) {
@@ -50,8 +56,9 @@ bool is_transient(ErrorCode code) {
   return verdict != Verdict::Final && verdict != Verdict::Refused;
 }
 
-std::string key_for(const CallOptions& options) {
-  return options.idempotency_key ? *options.idempotency_key : make_idempotency_key();
+std::string make_key(Duration clock_offset) {
+  thread_local SystemEntropy entropy;
+  return make_request_key({real::read_wall().ns + clock_offset.ns}, entropy);
 }
 
 Transport::Transport(std::unique_ptr<Endpoints> endpoints, const ClientOptions& options)
@@ -62,6 +69,32 @@ Transport::Transport(std::unique_ptr<Endpoints> endpoints, const ClientOptions& 
 RetryPolicy Transport::policy(const CallOptions& options) const {
   return {now() + (options.timeout ? duration_of(*options.timeout) : timeout_), attempt_timeout_,
           options.stop};
+}
+
+bool Transport::may_redate(const ClientError& error, RetryPolicy policy) {
+  // A UUIDv7 gets these errors only for its date.
+  if (error.code != ErrorCode::KeyFromFuture && error.code != ErrorCode::KeyExpired &&
+      error.code != ErrorCode::KeysFull)
+    return false;
+  v1::RunScriptRequest request;
+  v1::RunScriptReply reply;
+  request.set_source("local now = redis.call('time') return now[1] * 1000 + math.floor(now[2] / 1000)");
+  policy.idempotency_key.clear();
+  if (!unary("/pawl.v1.Scripts/Run", request, reply, policy) || !reply.value().has_integer()) return false;
+  const std::int64_t offset_ms = reply.value().integer() - real::read_wall().ns / milliseconds(1).ns;
+  clock_offset_ = duration_of(std::chrono::milliseconds(offset_ms));
+  endpoints_->reporter().log(
+      ClientLogLevel::Warning,
+      "using the cluster's clock for idempotency keys offset_ms=" + std::to_string(offset_ms));
+  return error.certainty == Certainty::DidNotHappen;
+}
+
+ClientResult<machine::Answer> Transport::write(machine::Request request, const RetryPolicy& policy) {
+  const bool is_own = !request.key;
+  if (is_own) request.key = new_key();
+  Content content = std::move(request);
+  return with_key(*std::get<machine::Request>(content).key, is_own, policy,
+                  [&](const std::string&) { return exchange(content, policy); });
 }
 
 ClientResult<machine::Answer> Transport::exchange(const Content& content, RetryPolicy policy) {
@@ -95,7 +128,7 @@ ClientResult<void> Transport::unary(const char* method, const Message& request, 
                                     const std::function<ClientResult<void>()>& check) {
   return retry(request, policy, [&](const Connection& connection, Instant until) {
     Rpc rpc(*endpoints_, connection, method, request, reply);
-    auto status = rpc.read(until, policy.stop);
+    auto status = rpc.read(until, policy.deadline, policy.stop);
     if (!status) return status;
     rpc.finish();
     return check ? check() : status;
@@ -110,19 +143,24 @@ ClientResult<void> Transport::retry(const Message& request, const RetryPolicy& p
   Duration attempt_timeout = policy.attempt_timeout;
   std::size_t timeouts = 0;
   const std::size_t nodes = endpoints_->size();
-  Connection connection = endpoints_->current();
-  for (std::size_t count = 1; !policy.stop.stop_requested() && now() < policy.deadline; ++count) {
+  Backoff refusals;
+  bool has_attempted = false;
+  while (auto connection = endpoints_->current(policy.deadline, policy.stop)) {
     const Instant until = std::min(now() + attempt_timeout, policy.deadline);
-    auto status = attempt(connection, until);
+    auto status = attempt(*connection, until);
     if (status) return status;
+    has_attempted = true;
     last = std::move(status).error();
     any_unknown = any_unknown || last.certainty == Certainty::MayHaveHappened;
+    if (last.code == ErrorCode::Unauthenticated && endpoints_->reload(*connection)) continue;
     if (!is_transient(last.code) || policy.stop.stop_requested()) break;
     if (now() >= until && ++timeouts % nodes == 0) attempt_timeout = attempt_timeout * 2;
-    if (count % nodes == 0)
-      sleep_until(std::min(now() + backoff(count / nodes, last.code), policy.deadline), policy.stop);
-    connection = endpoints_->after(connection);
+    // After a failed connection, current() pauses instead.
+    if (endpoints_->leave(*connection))
+      sleep_until(std::min(now() + refusals.next(now()), policy.deadline), policy.stop);
   }
+  if (const std::string cause = has_attempted ? "" : endpoints_->last_failure(); !cause.empty())
+    last = failure({ErrorCode::NotLeader, "cannot connect to " + cause}).error();
   return call_error(std::move(last), any_unknown, policy);
 }
 

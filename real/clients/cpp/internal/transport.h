@@ -1,6 +1,7 @@
 #pragma once
 // The retry loop that every call goes through. Thread-safe; attempts run on the caller's thread.
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -26,13 +27,11 @@ struct RetryPolicy {
 /// Whether another attempt can succeed.
 bool is_transient(ErrorCode code);
 
-/// The caller's idempotency key, or a new one.
-std::string key_for(const CallOptions& options);
+/// A new UUIDv7, dated by this machine's clock plus the offset.
+std::string make_key(Duration clock_offset);
 
-/// Gives a protobuf request its idempotency key and guard.
-void prepare_write(const CallOptions& options, auto& request, RetryPolicy& policy) {
-  policy.idempotency_key = key_for(options);
-  request.set_idempotency_key(policy.idempotency_key);
+/// Gives a protobuf request the caller's guard.
+void set_guard(const CallOptions& options, auto& request) {
   if (!options.guard) return;
   auto& guard = *request.mutable_options()->mutable_guard();
   guard.set_lock(options.guard->lock);
@@ -49,6 +48,18 @@ class Transport {
   /// For a call that begins now.
   RetryPolicy policy(const CallOptions& options) const;
 
+  std::string new_key() const { return make_key(clock_offset_); }
+  /// Calls `send` with `key`. If this library made the key and the cluster refuses its date, replaces it and
+  /// calls `send` once more.
+  auto with_key(std::string& key, bool is_own, const RetryPolicy& policy, const auto& send) {
+    auto result = send(key);
+    if (result || !is_own || !may_redate(result.error(), policy)) return result;
+    key = new_key();
+    return send(key);
+  }
+
+  /// exchange() for a write, with a new idempotency key unless it has one.
+  ClientResult<machine::Answer> write(machine::Request request, const RetryPolicy& policy);
   /// Runs an operation of the state machine.
   ClientResult<machine::Answer> exchange(const Content& content, RetryPolicy policy);
   /// `check` can find the attempt's error inside the response.
@@ -58,9 +69,13 @@ class Transport {
   ClientResult<void> retry(const Message& request, const RetryPolicy& policy, const Attempt& attempt);
 
  private:
+  /// If the error is about a key's date, adopts the cluster's clock. Returns whether a new key is safe.
+  bool may_redate(const ClientError& error, RetryPolicy policy);
+
   std::unique_ptr<Endpoints> endpoints_;
   Duration timeout_;
   Duration attempt_timeout_;
+  std::atomic<Duration> clock_offset_{};
 };
 
 }  // namespace pawl::client
