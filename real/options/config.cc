@@ -270,6 +270,7 @@ std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbe
     return std::unexpected(fmt::format("--readmit: invalid value '{}'; use auto or manual", readmit));
   config.readmit = readmit == "manual" ? Readmit::Manual : Readmit::Auto;
   if (given.has_resp_create()) config.resp_create = given.resp_create();
+  config.resp_incr_keys = given.resp_incr_keys();
   const std::string confirm = given.has_confirm() ? given.confirm() : "moved";
   const auto known = std::ranges::find(kConfirms, confirm, &std::pair<std::string_view, Confirm>::first);
   if (known == kConfirms.end())
@@ -308,6 +309,11 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
   app.add_option_function<bool>(
          "--resp-create", [&to](bool it) { to.set_resp_create(it); },
          "yes or no: whether INCR creates a missing sequence, as Redis does [yes]")
+      ->check([](const std::string& word) { return std::string(word.empty() ? "use yes or no" : ""); });
+  app.add_option_function<bool>(
+         "--resp-incr-keys", [&to](bool it) { to.set_resp_incr_keys(it); },
+         "yes or no: whether INCR creates an ordinary key, which DECR and SET accept, instead of a sequence "
+         "[no]")
       ->check([](const std::string& word) { return std::string(word.empty() ? "use yes or no" : ""); });
   text("rest", "HOST:PORT for REST clients, or off [off]");
   text("etcd", "HOST:PORT for etcd v3 clients (gRPC and JSON), or off [off]");

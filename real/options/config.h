@@ -73,6 +73,7 @@ struct Config {
   Readmit readmit = Readmit::Auto;
   /// Whether INCR makes a name that is not there.
   bool resp_create = true;
+  bool resp_incr_keys = false;
   Confirm confirm = Confirm::Moved;
   LogLevel log = LogLevel::Info;
   LogFormat log_format = LogFormat::Text;

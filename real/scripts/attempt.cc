@@ -101,7 +101,7 @@ void Attempt::call(const resp::Command& command, bool is_read_only, std::string&
 }
 
 void Attempt::call_on_keys(const resp::Command& command, const resp::CommandFacts& facts, std::string& out) {
-  auto plan = resp::read_key_command(facts, command.arguments(), job_.on_missing);
+  auto plan = resp::read_key_command(facts, command.arguments(), job_.on_missing, job_.incr_creates_key);
   if (!plan) return resp::add_error(out, plan.error());
   if (!adopt_options(plan->idempotency_key.has_value(), plan->guard, out)) return;
   // Only MSETNX has conditions: that none of its names exists.

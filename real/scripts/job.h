@@ -31,6 +31,7 @@ struct Job {
   resp::Protocol protocol = resp::Protocol::Resp2;
   /// For INCR.
   machine::OnMissing on_missing = machine::OnMissing::CreateOrAddToKey;
+  bool incr_creates_key = false;
   /// If one does not hold, the job ends with Conflict.
   std::vector<machine::Condition> watched{};
   std::optional<machine::Guard> guard{};

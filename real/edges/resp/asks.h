@@ -43,9 +43,15 @@ inline constexpr std::size_t kWhole = SIZE_MAX;
 class Asks final : public Asker {
  public:
   /// `redirects`: what clients get that do not say otherwise. `on_missing`: what INCR does with a name that
-  /// is not there.
-  Asks(NodeSide& node, Clients& clients, Budget budget, bool redirects, machine::OnMissing on_missing)
-      : node_(node), clients_(clients), redirects_(redirects), on_missing_(on_missing), budget_(budget) {}
+  /// is not there. `creates_keys`: what it creates is a key.
+  Asks(NodeSide& node, Clients& clients, Budget budget, bool redirects, machine::OnMissing on_missing,
+       bool creates_keys = false)
+      : node_(node),
+        clients_(clients),
+        redirects_(redirects),
+        on_missing_(on_missing),
+        creates_keys_(creates_keys),
+        budget_(budget) {}
 
   /// To be answered behind all that was asked before it.
   void ask(Single single, node::Ask content, node::WhenNotLeader when_not_leader);
@@ -87,6 +93,9 @@ class Asks final : public Asker {
   machine::OnMissing on_missing() const {
     return on_missing_ == machine::OnMissing::Create && has_store() ? machine::OnMissing::CreateOrAddToKey
                                                                     : on_missing_;
+  }
+  bool incr_creates_key() const {
+    return creates_keys_ && on_missing() == machine::OnMissing::CreateOrAddToKey;
   }
   TransferWindow& window() { return window_; }
   SizeEstimator& sizes() { return sizes_; }
@@ -158,6 +167,7 @@ class Asks final : public Asker {
   Clients& clients_;
   bool redirects_;
   machine::OnMissing on_missing_;
+  bool creates_keys_;
   Budget budget_;
   Instant began_ = read_monotonic();
   Cursors cursors_;

@@ -188,7 +188,7 @@ Plan plan_decr(Words words) {
   KeyCommand command = add_to_key(words[1], -*by);
   command.error_for_sequence =
       "WRONGTYPE sequences cannot be decremented: create the counter with SET or INCRBY name 0 instead of "
-      "INCR";
+      "INCR, or run pawld with --resp-incr-keys yes";
   return command;
 }
 
@@ -302,7 +302,8 @@ bool is_key_command(std::string_view name) {
   return std::ranges::find(kPlanners, name, &Planner::name) != kPlanners.end();
 }
 
-Plan read_key_command(const CommandFacts& facts, Words words, machine::OnMissing on_missing) {
+Plan read_key_command(const CommandFacts& facts, Words words, machine::OnMissing on_missing,
+                      bool incr_creates_key) {
   const Planner& planner = *std::ranges::find(kPlanners, facts.name, &Planner::name);
   const std::size_t count = count_unwrapped(words, facts, planner.wrappers);
   KeyCommand wrappers;
@@ -313,8 +314,12 @@ Plan read_key_command(const CommandFacts& facts, Words words, machine::OnMissing
   if (!command) return command;
   command->idempotency_key = std::move(wrappers.idempotency_key);
   command->guard = std::move(wrappers.guard);
-  if (auto* reserve = std::get_if<machine::SequenceReserve>(&command->steps.front()))
-    reserve->on_missing = on_missing;
+  auto* reserve = std::get_if<machine::SequenceReserve>(&command->steps.front());
+  if (reserve == nullptr) return command;
+  reserve->on_missing = on_missing;
+  // The reserve then finds a key to add to, unless the name is a sequence already.
+  if (incr_creates_key)
+    command->steps.insert(command->steps.begin(), key_write(words[1], Bytes("0"), {.if_absent = true}));
   return command;
 }
 

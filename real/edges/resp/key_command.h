@@ -46,10 +46,11 @@ struct KeyCommand {
 bool is_key_command(std::string_view name);
 
 /// `words` begin with the command's name, `facts` takes that many, and is_key_command(facts.name) holds.
-/// `on_missing` is for INCR. The error is the text of an error reply.
+/// `on_missing` and `incr_creates_key` are for INCR. The error is the text of an error reply.
 std::expected<KeyCommand, std::string> read_key_command(const CommandFacts& facts,
                                                         std::span<const std::string_view> words,
-                                                        machine::OnMissing on_missing);
+                                                        machine::OnMissing on_missing,
+                                                        bool incr_creates_key = false);
 
 /// Appends the error of a refused step, in the words of Redis where Redis has that error.
 void add_key_error(std::string& out, const Error& error, std::string_view error_for_sequence = {});

@@ -58,7 +58,7 @@ void new_decimal(std::string& out, const StepResults& results) {
 }
 
 void last_reserved(std::string& out, const StepResults& results) {
-  add_integer(out, std::get<machine::Reserved>(results.answers[0]).last);
+  add_integer(out, std::get<machine::Reserved>(results.answers.back()).last);
 }
 
 void value(std::string& out, const StepResults& results) {

@@ -43,7 +43,15 @@ void add_error(std::string& out, const Error& error) {
   }
   text += ' ';
   if (certainty(error.code) == Certainty::MayHaveHappened) text += "it may have happened: ";
-  text += error.detail;
+  if (error.code == ErrorCode::WrongType && error.detail.starts_with("the name belongs to a sequence"))
+    text +=
+        "the name belongs to a sequence, not a key: DEL it first; INCR creates sequences unless pawld runs "
+        "with "
+        "--resp-incr-keys yes";
+  else if (error.code == ErrorCode::WrongType && error.detail.starts_with("the name belongs to a key"))
+    text += "the name belongs to a key, not a sequence: use GET and SET, or DEL it first";
+  else
+    text += error.detail;
   add_error(out, text);
 }
 

@@ -147,6 +147,7 @@ bool ScriptCommands::exec(TransactionQueue& queue, std::vector<machine::Conditio
 bool ScriptCommands::start(scripts::Job job, const char* failure_prefix) {
   job.protocol = responder_.protocol();
   job.on_missing = asks_.on_missing();
+  job.incr_creates_key = asks_.incr_creates_key();
   // The reference is weak so that no worker thread destroys the responder.
   asks_.node().run_script_as(responder_.access().login(), std::move(job),
                              [weak = responder_.weak_from_this(), number = pipeline_.block(),

@@ -46,7 +46,8 @@ Server::Server(Host& host, api::Gateway& gateway, boost::asio::ip::tcp::acceptor
       connections_max_(settings.connections_max),
       keepalive_(settings.keepalive),
       asks_(*this, *this, settings.budget, settings.redirects,
-            settings.creates ? machine::OnMissing::Create : machine::OnMissing::Refuse) {
+            settings.creates ? machine::OnMissing::Create : machine::OnMissing::Refuse,
+            settings.creates_keys) {
   surroundings_.patience = settings.patience;
 }
 

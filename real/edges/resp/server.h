@@ -34,6 +34,8 @@ class Server final : public TurnHook, public Clients, private NodeSide {
     bool redirects = false;
     /// Whether INCR makes a name that is not there.
     bool creates = true;
+    /// Whether that name is a key instead of a sequence.
+    bool creates_keys = false;
     /// As for end_when_gone().
     Duration keepalive;
     /// Null: plain text only.

@@ -115,7 +115,7 @@ bool Session::run(const Command& command) {
   ClientAccess& access = responder_->access();
   if (!transactions_.is_open()) {
     if (const std::int64_t by = combinable_count(command);
-        by > 0 && access.allows(auth::Right::Allocate, command[1])) {
+        by > 0 && !asks_.incr_creates_key() && access.allows(auth::Right::Allocate, command[1])) {
       client_.last_command = "incr";
       return pipeline_.run_increment(command[1], by);
     }
@@ -156,7 +156,7 @@ bool Session::refuse_without_store(const CommandFacts& facts) {
 
 bool Session::run_key_command(const Command& command, const CommandFacts& facts) {
   if (!asks_.has_store()) return refuse_without_store(facts);
-  auto read = read_key_command(facts, command.arguments(), asks_.on_missing());
+  auto read = read_key_command(facts, command.arguments(), asks_.on_missing(), asks_.incr_creates_key());
   if (!read) return transactions_.complain(read.error());
   return transactions_.is_open() ? transactions_.queue(*std::move(read)) : pipeline_.ask(*std::move(read));
 }
