@@ -188,7 +188,7 @@ std::expected<Command, std::string> parse_access_command(std::span<const std::st
 std::expected<int, Error> run_access_command(const Flags& flags, const AccessCommand& command) {
   const auto request = new_message(command.method->input_type());
   if (const auto filled = fill_access_request(command, *request); !filled) {
-    fmt::print(stderr, "pawl: {}\n", filled.error());
+    write_error(fmt::format("pawl: {}\n", filled.error()));
     return kExitUsage;
   }
   const auto reply = new_message(command.method->output_type());

@@ -137,6 +137,7 @@ int write_pairs(const std::string& directory, const std::vector<NewPair>& pairs)
 int run_certs(int argc, const char* const* argv) {
   CertsRequest request;
   CLI::App app("Creates TLS certificates, and a CA if DIR has none. Never overwrites a file.", "pawl certs");
+  app.footer("Example:\n  pawl certs certs --node a.example --node b.example --client root");
   app.add_option("DIR", request.directory, "directory for the files")->required();
   app.add_option("--node", request.nodes,
                  "HOST[,HOST...]: all names and IP addresses of one node; repeat for each node")

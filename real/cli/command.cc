@@ -10,9 +10,11 @@
 #include "core/base/limits.h"
 #include "core/wire/utf8.h"
 #include "real/cli/access_command.h"
+#include "real/cli/help.h"
 #include "real/cli/resume_command.h"
 #include "real/cli/script_command.h"
 #include "real/cli/store_command.h"
+#include "real/cli/suggestion.h"
 #include "real/cli/transact_command.h"
 
 namespace pawl::real::cli {
@@ -26,18 +28,22 @@ constexpr const char* kTimestamps = "timestamps";
 constexpr std::array<Usage, 37> kUsages{{
     {Verb::Create, "create-sequence",
      "NAME [INITIAL [INCREMENT [MAX]]] [--min N] [--max N] [--cycle] [--clock] [--guard LOCK:TOKEN] "
-     "[--key KEY]",
+     "[--idempotency-key TEXT]",
      "create a sequence whose first value is INITIAL (0) + INCREMENT (1); --clock, without other parameters, "
      "creates a timestamp sequence"},
-    {Verb::Next, "next-sequence", "NAME [KEY] [--create [--initial N]] [--guard LOCK:TOKEN]",
+    {Verb::Next, "next-sequence",
+     "NAME [--create [--initial N]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "allocate the next value; --create atomically creates a missing sequence, with first value N (0) + 1; "
      "--guard requires that LOCK is held under TOKEN"},
-    {Verb::Reserve, "reserve-sequence", "NAME COUNT [KEY] [--create [--initial N]] [--guard LOCK:TOKEN]",
+    {Verb::Reserve, "reserve-sequence",
+     "NAME COUNT [--create [--initial N]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "allocate a range of COUNT values"},
-    {Verb::Batch, "batch-sequences", "NAME COUNT [NAME COUNT ...] [--guard LOCK:TOKEN] [--key KEY]",
+    {Verb::Batch, "batch-sequences",
+     "NAME COUNT [NAME COUNT ...] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "allocate values from several sequences atomically"},
     {Verb::Transact, "transact",
-     "[if CONDITION [and ...] then] STEP [and ...] [else [STEP [and ...]]] [--guard LOCK:TOKEN] [--key KEY]",
+     "[if CONDITION [and ...] then] STEP [and ...] [else [STEP [and ...]]] [--guard LOCK:TOKEN] "
+     "[--idempotency-key TEXT]",
      "run the steps of one branch atomically; without else, a failed condition is an error. CONDITION is "
      "'SEQUENCE value|revision|incarnation RELATION N', 'key KEY exists|missing', 'key KEY unchanged-since "
      "TIME' or "
@@ -48,32 +54,34 @@ constexpr std::array<Usage, 37> kUsages{{
     {Verb::Begin, "begin", "",
      "in the shell: start a transaction; key and sequence commands then read a snapshot and buffer their "
      "writes"},
-    {Verb::Commit, "commit", "[--guard LOCK:TOKEN] [--key KEY]",
+    {Verb::Commit, "commit", "[--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "apply the transaction's writes, unless something that it read has changed"},
     {Verb::Rollback, "rollback", "", "discard the transaction"},
-    {Verb::Run, "run", "FILE [--key KEY]... [ARG]... [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
-     "run a Lua script as one transaction; each --key adds to its KEYS, and each ARG to its ARGV"},
-    {Verb::Timestamp, "timestamp", "[NAME [KEY]] [--guard LOCK:TOKEN]",
+    {Verb::Run, "run", "FILE [--script-key KEY]... [ARG]... [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
+     "run a Lua script as one transaction; each --script-key adds to its KEYS, and each ARG to its ARGV"},
+    {Verb::Timestamp, "timestamp", "[NAME] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "allocate a strictly increasing timestamp, in microseconds since 1970; NAME defaults to 'timestamps'"},
     {Verb::Get, "get-sequence", "NAME", "show a sequence"},
-    {Verb::Delete, "delete-sequence", "NAME [KEY] [--guard LOCK:TOKEN]", "delete a sequence"},
+    {Verb::Delete, "delete-sequence", "NAME [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
+     "delete a sequence"},
     {Verb::Alter, "alter-sequence",
      "NAME [--restart N] [--increment N] [--min N] [--max N] [--cycle] [--no-cycle] [--guard LOCK:TOKEN] "
-     "[--key KEY]",
+     "[--idempotency-key TEXT]",
      "change a sequence's parameters; --restart N makes N the next value"},
     {Verb::List, "list-sequences", "[PREFIX]", "list all sequences, or those that start with PREFIX"},
     {Verb::Lock, "lock",
-     "NAME [LEASE-MS] [--wait MS] [--slots N] [--shared] [--owner OWNER] [--guard LOCK:TOKEN] [--key KEY] "
+     "NAME [LEASE] [--wait DURATION] [--slots N] [--shared] [--owner OWNER] [--guard LOCK:TOKEN] "
+     "[--idempotency-key TEXT] "
      "[--ephemeral] [-- COMMAND...]",
-     "acquire a lock (default lease 30000 ms); --wait queues for it; --slots allows N holders; --shared "
-     "shares it with other --shared holders; --guard attaches it to a session lock, and without LEASE-MS it "
+     "acquire a lock (default lease 30s); --wait queues for it; --slots allows N holders; --shared "
+     "shares it with other --shared holders; --guard attaches it to a session lock, and without LEASE it "
      "lasts as long as that lock; with COMMAND, hold the lock while COMMAND runs, then release it; "
      "--ephemeral changes nothing, because locks are always replicated"},
-    {Verb::Lock, kElect, "NAME [LEASE-MS] [--owner OWNER] -- COMMAND...",
+    {Verb::Lock, kElect, "NAME [LEASE] [--owner OWNER] -- COMMAND...",
      "wait without a timeout to win the election NAME, then run COMMAND; watch-lock shows the winner"},
-    {Verb::ExtendLock, "extend-lock", "NAME LEASE-MS [--token N] [--owner OWNER] [--key KEY]",
+    {Verb::ExtendLock, "extend-lock", "NAME LEASE [--token N] [--owner OWNER] [--idempotency-key TEXT]",
      "renew a lock's lease, starting now; --owner changes the owner name"},
-    {Verb::Unlock, "unlock", "NAME [--token N] [--key KEY]", "release a lock"},
+    {Verb::Unlock, "unlock", "NAME [--token N] [--idempotency-key TEXT]", "release a lock"},
     {Verb::GetLock, "get-lock", "NAME", "show the first holder of a lock; list-locks shows all holders"},
     {Verb::WatchLock, "watch-lock", "NAME [--times N]",
      "show the holder of a lock, then every change of holder or owner name"},
@@ -117,7 +125,8 @@ const Usage* usage_of(std::string_view word) {
 std::unexpected<std::string> wrong(std::string text) { return std::unexpected(std::move(text)); }
 
 std::unexpected<std::string> unknown_command(const std::string& word) {
-  return wrong(fmt::format("unknown command '{}'; 'help' lists the commands", wire::to_utf8(word)));
+  return wrong(fmt::format("unknown command '{}'{}; 'help' lists the commands", wire::to_utf8(word),
+                           did_you_mean(word, command_words())));
 }
 
 std::string how_to(const Usage& usage) { return fmt::format("usage: {} {}", usage.word, usage.arguments); }
@@ -194,7 +203,8 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
     if (word == "--increment" && alters) value = &sorted.increment;
     if (word == "--min" && has_parameters) value = &sorted.min;
     if (word == "--max" && has_parameters) value = &sorted.max;
-    if (word == "--key" && usage.arguments.find("KEY") != std::string_view::npos) value = &sorted.key;
+    if ((word == "--idempotency-key" || word == "--key") && usage.arguments.contains("--idempotency-key"))
+      value = &sorted.key;
     if (word == "--to" && usage.verb == Verb::Leader) value = &sorted.to;
     if (word == "--owner" && usage.arguments.find("--owner") != std::string_view::npos) value = &sorted.owner;
     if (word == "--wait" && locks) value = &sorted.wait;
@@ -204,7 +214,8 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
     if (word == "--token" && (usage.verb == Verb::ExtendLock || usage.verb == Verb::Unlock))
       value = &sorted.token;
     if (value == nullptr)
-      return wrong(fmt::format("{} has no option {}; {}", usage.word, word, how_to(usage)));
+      return wrong(fmt::format("{} has no option {}{}; {}", usage.word, word,
+                               did_you_mean(word, options_in(usage.arguments)), how_to(usage)));
     if (i + 1 == words.size() || words[i + 1] == "--") return wrong(fmt::format("{} needs a value", word));
     *value = words[++i];
   }
@@ -329,8 +340,8 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
   if (usage->verb == Verb::Resume) return parse_resume_command(words.subspan(1));
   for (const std::string& word : std::span(words.begin(), std::ranges::find(words, "--")))
     if (auto valid = require_utf8(word); !valid && usage->verb != Verb::Inspect) return wrong(valid.error());
-  if (usage->verb == Verb::Help && words.size() > 1 &&
-      std::ranges::count(usages(), words[1], &Usage::word) == 0)
+  if (usage->verb == Verb::Help && words.size() > 1 && usage_of(words[1]) == nullptr &&
+      find_store_command(words[1]) == nullptr)
     return unknown_command(words[1]);
   auto arguments = sort_arguments(*usage, words);
   if (!arguments) return std::unexpected(arguments.error());
@@ -387,7 +398,7 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
     }
     // A repetition would be told of the first holding, which may be over.
     if (command.key && (command.lock.wait || !command.lock.program.empty()))
-      return wrong("--key cannot be used with --wait or a command, which send several requests");
+      return wrong("--idempotency-key cannot be used with --wait or a command, which send several requests");
   }
   if (arguments->guard) {
     auto guard = read_guard(*arguments->guard);

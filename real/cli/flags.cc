@@ -13,7 +13,9 @@
 #include "core/base/address.h"
 #include "core/base/version.h"
 #include "real/base/defaults.h"
+#include "real/cli/help.h"
 #include "real/cli/store_table.h"
+#include "real/cli/suggestion.h"
 #include "real/edges/grpc/client_tls.h"
 
 namespace pawl::real::cli {
@@ -24,7 +26,7 @@ namespace {
 struct Raw {
   std::string endpoints = kDefaultGrpcAddress;  // separated by commas
   std::string format = "text";
-  double timeout_s = 10;
+  std::string timeout = "10s";
   std::optional<std::string> create;
   std::optional<std::string> next;
   std::optional<std::string> reserve;
@@ -68,8 +70,8 @@ std::string footer() {
   }
   text += "  certs DIR [--node HOST[,HOST...]]... [--client NAME]... [--days N]\n";
   text += "        create a CA and TLS certificates (only as the first argument of pawl)\n";
-  text += "pawl COMMAND --help lists the OPTIONS of a key command.\n";
-  text += "Lock commands can also be written as flags: pawl --lock deploy 30000.\n";
+  text += "pawl COMMAND --help shows the OPTIONS of a command, and an example.\n";
+  text += "Lock commands can also be written as flags: pawl --lock deploy 30s.\n";
   text +=
       "Exit codes: 0 success, 1 refused, not found or not applied, 2 outcome unknown, 3 already done "
       "(response too large to store), 64 "
@@ -82,8 +84,9 @@ std::string footer() {
 }
 
 void declare(CLI::App& app, Raw& raw) {
+  app.set_help_all_flag("--help-all", "print this text");
   app.add_option("--endpoints", raw.endpoints,
-                 "comma-separated gRPC addresses (HOST:PORT); also read from PAWL_ENDPOINTS")
+                 "comma-separated gRPC addresses (HOST:PORT or a URL); also read from PAWL_ENDPOINTS")
       ->capture_default_str();
   app.add_flag("--keep-going", raw.keeps_going, "continue a script on standard input after a command fails");
   app.add_option("--user", raw.login.user, "log in as this user; also read from PAWL_USER");
@@ -93,8 +96,8 @@ void declare(CLI::App& app, Raw& raw) {
   app.add_option("--format", raw.format, "output format: text or json")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
-  app.add_option("--timeout", raw.timeout_s, "timeout per command in seconds, including retries")
-      ->check(CLI::Range(0.01, 1e6))
+  app.add_option("--timeout", raw.timeout, "timeout per command, including retries, as in 500ms or 2m")
+      ->type_name("DURATION")
       ->capture_default_str();
   api::declare_tls_flags(app, raw.tls);
   app.add_option("--create-sequence", raw.create, "create this sequence");
@@ -154,7 +157,7 @@ std::expected<void, std::string> check_belongings(const Raw& raw, const std::opt
   if (raw.key && !takes_key)
     return std::unexpected(
         "--idempotency-key requires --create-sequence, --next-sequence, --reserve-sequence or "
-        "--delete-sequence (other commands take KEY or --key)");
+        "--delete-sequence (in other commands it follows the command)");
   return {};
 }
 
@@ -176,13 +179,34 @@ std::expected<void, std::string> read_numbers(const Raw& raw, Command& command) 
   return {};
 }
 
+/// A number without a unit is in seconds.
+std::optional<Duration> read_timeout(const std::string& text) {
+  double number = 0;
+  const bool is_number = CLI::detail::lexical_cast(text, number);
+  const std::optional<Duration> timeout = parse_duration(is_number ? fmt::format("{:f}s", number) : text);
+  return timeout >= milliseconds(10) && timeout <= seconds(1'000'000) ? timeout : std::nullopt;
+}
+
+/// Turns a URL, as etcd's tools take it, into HOST:PORT.
+void strip_scheme(std::string& endpoint) {
+  if (!endpoint.starts_with("http://") && !endpoint.starts_with("https://")) return;
+  endpoint.erase(0, endpoint.find("//") + 2);
+  if (endpoint.ends_with('/')) endpoint.pop_back();
+}
+
 std::expected<Flags, Failure> check(const Raw& raw) {
+  const std::optional<Duration> timeout = read_timeout(raw.timeout);
+  if (!timeout)
+    return usage_error(
+        fmt::format("--timeout is '{}': expected a duration from 10ms to 11d, as in 30s", raw.timeout));
   Flags flags{.endpoints = split_at_commas(raw.endpoints),
               .format = raw.format == "json" ? Format::Json : Format::Text,
-              .timeout = {static_cast<std::int64_t>(raw.timeout_s * 1e9)},
+              .timeout = *timeout,
               .keeps_going = raw.keeps_going,
               .command = std::nullopt};
-  for (const std::string& endpoint : flags.endpoints) {
+  for (std::string& endpoint : flags.endpoints) {
+    if (endpoint.starts_with("https://")) flags.needs_tls = true;
+    strip_scheme(endpoint);
     if (const auto address = parse_address(endpoint); !address) {
       return usage_error(fmt::format("--endpoints: {}", address.error()));
     }
@@ -202,18 +226,6 @@ std::expected<Flags, Failure> check(const Raw& raw) {
   flags.tls = raw.tls;
   flags.command = *std::move(command);
   return flags;
-}
-
-/// How many words the flag `word` takes if it may stand anywhere, also behind a command of the shell's form;
-/// 0 if it may not.
-std::size_t word_count_of_free_flag(std::string_view word) {
-  if (word == "--help" || word == "-h" || word == "--keep-going") return 1;
-  const std::size_t equals = word.find('=');
-  const std::string_view name = word.substr(0, equals);
-  const bool is_login = name == "--user" || name == "--password-file" || name == "--token-file";
-  const bool is_tls = name == "--tls-ca" || name == "--tls-cert" || name == "--tls-key";
-  if (!is_login && !is_tls && name != "--endpoints" && name != "--format" && name != "--timeout") return 0;
-  return equals == std::string_view::npos ? 2 : 1;
 }
 
 /// Of the verbs of locks `--lock` is `lock`: all that follows it reads as in the shell.
@@ -243,6 +255,16 @@ std::vector<std::string> in_reading_order(std::span<const char* const> words,
 
 }  // namespace
 
+std::size_t word_count_of_free_flag(std::string_view word) {
+  if (word == "--help" || word == "-h" || word == "--keep-going") return 1;
+  const std::size_t equals = word.find('=');
+  const std::string_view name = word.substr(0, equals);
+  const bool is_login = name == "--user" || name == "--password-file" || name == "--token-file";
+  const bool is_tls = name == "--tls-ca" || name == "--tls-cert" || name == "--tls-key";
+  if (!is_login && !is_tls && name != "--endpoints" && name != "--format" && name != "--timeout") return 0;
+  return equals == std::string_view::npos ? 2 : 1;
+}
+
 std::expected<Flags, Failure> read_flags(int argc, const char* const* argv) {
   Raw raw;
   if (const char* endpoints = std::getenv("PAWL_ENDPOINTS"); endpoints != nullptr && *endpoints != '\0')
@@ -252,6 +274,7 @@ std::expected<Flags, Failure> read_flags(int argc, const char* const* argv) {
       "shell if "
       "no command is given.",
       "pawl");
+  app.set_help_flag("-h,--help", "print a summary, or the help of a command");
   app.set_version_flag("--version", std::string("pawl ") + program_version());
   declare(app, raw);
   // The options of a command in the shell's form are its own.
@@ -266,16 +289,22 @@ std::expected<Flags, Failure> read_flags(int argc, const char* const* argv) {
   try {
     app.parse(std::move(words));
   } catch (const CLI::CallForHelp&) {
-    app.footer(footer());
     const StoreSyntax* syntax = find_store_command(command);
-    if (syntax == nullptr && !command.empty() && !subcommand_help(command.front()).empty())
-      return std::unexpected(Failure{0, subcommand_help(command.front())});
-    return std::unexpected(Failure{0, syntax == nullptr ? app.help() : store_help(*syntax)});
+    const std::string help =
+        command.empty() ? "" : help_text(syntax == nullptr ? command.front() : syntax->word);
+    return std::unexpected(Failure{0, help.empty() ? overview_text() : help});
+  } catch (const CLI::CallForAllHelp&) {
+    app.footer(footer());
+    return std::unexpected(Failure{0, app.help()});
   } catch (const CLI::CallForVersion& version) {
     return std::unexpected(Failure{0, version.what()});
   } catch (const CLI::ParseError& error) {
     return usage_error(error.what());
   }
+  if (const auto unknown = app.remaining();
+      !unknown.empty() && unknown.front().starts_with("--") && unknown.front() != "--")
+    return usage_error(fmt::format("unknown option {}{}", unknown.front(),
+                                   did_you_mean(unknown.front(), options_in(app.help()))));
   for (const std::string& word : app.remaining()) raw.words.push_back(word);
   raw.words.insert(raw.words.end(), command.begin(), command.end());
   raw.words.insert(raw.words.end(), end, given.end());

@@ -28,7 +28,13 @@ struct Flags {
   std::optional<Command> command;
   LoginFlags login{};
   tls::Files tls{};
+  /// An endpoint was written with https://.
+  bool needs_tls = false;
 };
+
+/// How many words the flag `word` takes if it may stand anywhere, also behind a command of the shell's form;
+/// 0 if it may not.
+std::size_t word_count_of_free_flag(std::string_view word);
 
 /// Reads the command line. A request for help is a Failure with exit code 0 whose text is the help.
 std::expected<Flags, Failure> read_flags(int argc, const char* const* argv);

@@ -9,12 +9,16 @@ namespace pawl::real::cli {
 
 namespace {
 
+static_assert(kLeaseMax == seconds(24 * 3600));
+
 std::expected<Duration, std::string> read_time(std::string_view what, const std::string& text) {
   constexpr std::int64_t kMost = kLeaseMax.ns / milliseconds(1).ns;
-  const auto time = parse_number(what, text);
-  if (time && *time >= 0 && *time <= kMost) return milliseconds(*time);
+  const std::optional<Duration> duration = parse_duration(text);
+  // A number without a unit is in milliseconds.
+  const std::int64_t time = duration ? whole_milliseconds(*duration) : parse_number(what, text).value_or(-1);
+  if (time >= 0 && time <= kMost) return milliseconds(time);
   return std::unexpected(
-      fmt::format("{} is '{}': expected a whole number of milliseconds up to {}", what, text, kMost));
+      fmt::format("{} is '{}': expected a duration of at most 24h, as in 500ms, 30s or 5m", what, text));
 }
 
 std::expected<std::uint64_t, std::string> read_token(std::string_view what, const std::string& text) {

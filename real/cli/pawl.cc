@@ -7,7 +7,9 @@
 #include <string_view>
 
 #include "real/cli/certs.h"
+#include "real/cli/completion.h"
 #include "real/cli/flags.h"
+#include "real/cli/output.h"
 #include "real/cli/runner.h"
 #include "real/cli/shell.h"
 #include "real/cli/signal_handlers.h"
@@ -22,18 +24,31 @@ int main(int argc, char** argv) {
   // With SIGCHLD ignored, the kernel would discard the exit status of children.
   std::signal(SIGCHLD, SIG_DFL);
   if (argc > 1 && std::string_view(argv[1]) == "certs") return run_certs(argc - 1, argv + 1);
+  if (argc > 2 && std::string_view(argv[1]) == kComplete) {
+    const std::vector<std::string> before(argv + 2, argv + argc - 1);
+    std::string text = before.empty() && std::string_view("certs").starts_with(argv[2]) ? "certs\n" : "";
+    for (const std::string& word : completions(before, argv[argc - 1])) text += word + "\n";
+    return write_out(text, 0);
+  }
   const auto flags = read_flags(argc, argv);
   if (!flags) {
     const bool is_help = flags.error().exit_code == 0;
-    fmt::print(is_help ? stdout : stderr, "{}{}\n", is_help ? "" : "pawl: ", flags.error().what);
+    if (is_help)
+      fmt::print("{}\n", flags.error().what);
+    else
+      write_error("pawl: " + flags.error().what + "\n");
     return flags.error().exit_code;
   }
   if (const auto logged_in = log_in(flags->login); !logged_in) {
-    fmt::print(stderr, "pawl: {}\n", logged_in.error());
+    write_error(fmt::format("pawl: {}\n", logged_in.error()));
     return pawl::real::kExitUsage;
   }
   if (const auto secured = pawl::real::api::configure_client_tls(flags->tls); !secured) {
-    fmt::print(stderr, "pawl: {}\n", secured.error());
+    write_error(fmt::format("pawl: {}\n", secured.error()));
+    return pawl::real::kExitUsage;
+  }
+  if (flags->needs_tls && !pawl::real::api::channel_tls()) {
+    write_error("pawl: an https:// endpoint needs the cluster's CA certificate: pass --tls-ca FILE\n");
     return pawl::real::kExitUsage;
   }
   Runner runner(*flags);

@@ -23,6 +23,7 @@
 #include "real/cli/health.h"
 #include "real/cli/help.h"
 #include "real/cli/members.h"
+#include "real/cli/name_kind.h"
 #include "real/cli/output.h"
 #include "real/cli/render.h"
 #include "real/cli/resume_command.h"
@@ -93,6 +94,7 @@ int Runner::dispatch(const Command& command) {
     case Verb::Begin:
     case Verb::Commit:
     case Verb::Rollback: return run_transaction_command(command);
+    case Verb::Transact: return run_transact(command);
     case Verb::Status: return run_status();
     case Verb::Health: return run_survey(command);
     case Verb::Upgrade:
@@ -152,8 +154,23 @@ int Runner::run_transaction_command(const Command& command) {
   return write_out(is_json ? "{\"rolled_back\":true}\n" : "rolled back\n", 0);
 }
 
+int Runner::run_transact(const Command& command) {
+  const Instant began = read_monotonic();
+  const auto mismatch = find_condition_on_other_kind(command.transaction, [&](machine::Query query) {
+    const Duration left = began + nanoseconds(flags_.timeout.ns / 2) - read_monotonic();
+    return api::call_and_wait(session_,
+                              {.content = std::move(query), .deadline = std::max(left, milliseconds(1))});
+  });
+  if (mismatch && !command.key) return print(command, std::unexpected(*mismatch));
+  // This may repeat a transaction that has happened, and must then get its response.
+  if (mismatch) write_error("pawl: warning: " + mismatch->detail + "\n");
+  const Duration left = began + flags_.timeout - read_monotonic();
+  return print(command, api::call_and_wait(session_, {.content = content_of(command, session_),
+                                                      .deadline = std::max(left, milliseconds(1))}));
+}
+
 int Runner::refuse_line(const std::string& error) {
-  fmt::print(stderr, "{}\n", error);
+  write_error(fmt::format("{}\n", error));
   if (transaction_) transaction_->abort();
   return kExitUsage;
 }
@@ -179,7 +196,7 @@ int Runner::run_survey(const Command& command) {
                                   : report_upgrade(flags_.format, survey);
   if (answer.exit_code < kExitUsage || flags_.format == Format::Json)
     return write_out(answer.text, answer.exit_code);
-  fmt::print(stderr, "{}", answer.text);
+  write_error(answer.text);
   return answer.exit_code;
 }
 
@@ -196,7 +213,7 @@ int Runner::run_groups() {
 int Runner::run_members(const Command& command) {
   const MemberAnswer answer = manage_members(flags_, command.member);
   if (answer.exit_code == 0 || flags_.format == Format::Json) return write_out(answer.text, answer.exit_code);
-  fmt::print(stderr, "{}", answer.text);
+  write_error(answer.text);
   return answer.exit_code;
 }
 
@@ -212,8 +229,8 @@ int Runner::run_inspect(const Command& command) const {
   int status = 0;
   const int failed = ::posix_spawn(&child, pawld.c_str(), nullptr, nullptr, arguments.data(), environ);
   if (failed == 0 && ::waitpid(child, &status, 0) == child && WIFEXITED(status)) return WEXITSTATUS(status);
-  fmt::print(stderr, "pawl: cannot run {}: {}; run `pawld inspect {}` where pawld is installed\n", pawld,
-             std::strerror(failed), folder);
+  write_error(fmt::format("pawl: cannot run {}: {}; run `pawld inspect {}` where pawld is installed\n", pawld,
+                          std::strerror(failed), folder));
   return kExitUnavailable;
 }
 
@@ -237,8 +254,8 @@ int Runner::run_lock(Command command) {
   if (command.verb != Verb::Lock && !token) {
     const auto known = tokens_.find(command.name);
     if (known == tokens_.end() || known->second.empty()) {
-      fmt::print(stderr, "pawl: this shell did not acquire the lock {}: pass its token with --token N\n",
-                 command.name);
+      write_error(fmt::format("pawl: this shell did not acquire the lock {}: pass its token with --token N\n",
+                              command.name));
       return kExitUsage;
     }
     // Of several the newest.
@@ -329,9 +346,9 @@ int Runner::print(const Command& command, const machine::Outcome& outcome) {
   const int code = exit_code_of(outcome);
   const std::string troubles = code == 1 ? "" : session_.troubles();
   const std::string text =
-      render_error(flags_.format, command, outcome.error(), troubles, session_.was_answered());
+      render_error(flags_.format, command, with_remedy(outcome.error()), troubles, session_.was_answered());
   if (flags_.format == Format::Json) return write_out(text, code);
-  fmt::print(stderr, "{}", text);
+  write_error(text);
   return code;
 }
 
@@ -342,7 +359,7 @@ std::vector<std::string> Runner::names(const std::string& prefix) {
   std::vector<std::string> names;
   if (!outcome) return names;
   for (const machine::Sequence& sequence : std::get<machine::Listed>(*outcome).sequences) {
-    names.push_back(sequence.name);
+    if (without_controls(sequence.name) == sequence.name) names.push_back(sequence.name);
   }
   return names;
 }

@@ -47,7 +47,7 @@ std::expected<std::string, std::string> read_script_file(const std::string& path
 
 std::expected<void, std::string> set_run_option(const std::string& name, const std::string& value,
                                                 v1::RunScriptRequest& request) {
-  if (name == "--key") {
+  if (name == "--script-key" || name == "--key") {
     request.add_keys(value);
     return {};
   }
@@ -129,13 +129,13 @@ std::expected<Command, std::string> parse_run_command(std::span<const std::strin
       continue;
     }
     const std::string name = word->substr(0, word->find('='));
-    if (name != "--key" && name != "--idempotency-key" && name != "--guard")
+    if (name != "--script-key" && name != "--key" && name != "--idempotency-key" && name != "--guard")
       return std::unexpected(fmt::format("run has no option {}; put -- before such an argument", name));
     if (name == *word && word + 1 == words.end()) return std::unexpected(name + " needs a value");
     const std::string value = name == *word ? *++word : word->substr(name.size() + 1);
     if (auto set = set_run_option(name, value, script->request); !set) return std::unexpected(set.error());
   }
-  if (plain.empty()) return std::unexpected("missing FILE; usage: run FILE [--key KEY]... [ARG]...");
+  if (plain.empty()) return std::unexpected("missing FILE; usage: run FILE [--script-key KEY]... [ARG]...");
   auto source = read_script_file(plain.front(), input);
   if (!source) return std::unexpected(source.error());
   script->request.set_source(*std::move(source));

@@ -19,6 +19,7 @@
 
 #include "real/base/failure.h"
 #include "real/cli/access_command.h"
+#include "real/cli/completion.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -41,27 +42,22 @@ char* next_match(const char* text, int state, const Find& find) {
   return copy_for_readline(matches[static_cast<std::size_t>(state)]);
 }
 
-char* next_command(const char* text, int state) {
-  return next_match(text, state, [](const std::string& begun) {
-    std::vector<std::string> words;
-    for (const Usage& usage : usages()) {
-      if (usage.word.starts_with(begun)) words.emplace_back(usage.word);
-    }
-    return words;
-  });
-}
+/// The words in front of the one that is being completed.
+std::vector<std::string> words_before;
 
-char* next_name(const char* text, int state) {
-  return next_match(text, state, [](const std::string& begun) { return completing_runner->names(begun); });
+char* next_word(const char* text, int state) {
+  return next_match(text, state, [](const std::string& begun) {
+    const bool takes_name =
+        words_before.size() == 1 && !begun.starts_with('-') && completions(words_before, "").empty();
+    return takes_name ? completing_runner->names(begun) : completions(words_before, begun);
+  });
 }
 
 char** complete(const char* text, int start, int /*end*/) {
   rl_attempted_completion_over = 1;  // never file names
   const std::string before(rl_line_buffer, static_cast<std::size_t>(start));
-  const std::size_t words = split_words(before).value_or(std::vector<std::string>{}).size();
-  if (words == 0) return rl_completion_matches(text, next_command);
-  if (words == 1) return rl_completion_matches(text, next_name);
-  return nullptr;
+  words_before = split_words(before).value_or(std::vector<std::string>{});
+  return rl_completion_matches(text, next_word);
 }
 
 std::string history_path() {

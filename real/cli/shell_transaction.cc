@@ -28,6 +28,21 @@ std::unexpected<Error> misplaced(std::string detail) {
   return std::unexpected(Error{ErrorCode::InvalidArgument, std::move(detail)});
 }
 
+/// Sequences have no history, so a get that includes them cannot be served from the snapshot. It needs to
+/// only if the name is a sequence.
+machine::Step without_needless_sequence(const machine::Step& step, const ShellTransaction::Send& send) {
+  const auto* get = store::request_as<store::GetKeyRequest>(step);
+  if (get == nullptr || !get->include_sequence) return step;
+  store::GetKeyRequest changed = *get;
+  changed.omit_value = true;
+  const machine::Outcome now = send(machine::Query(store::operation({changed})));
+  const auto* reply = now ? store::reply_as<store::GetKeyReply>(*now) : nullptr;
+  if (reply == nullptr || (reply->entry && reply->entry->is_sequence)) return step;
+  changed.omit_value = get->omit_value;
+  changed.include_sequence = false;
+  return store::operation({std::move(changed)});
+}
+
 }  // namespace
 
 ShellTransaction::ShellTransaction(Send send, std::string idempotency_key)
@@ -73,7 +88,7 @@ machine::Outcome ShellTransaction::execute(client::Content content) {
 
   machine::Transacted done;
   for (const machine::Step& step : steps) {
-    auto answer = work_.run(step, read_wall(), send_);
+    auto answer = work_.run(without_needless_sequence(step, send_), read_wall(), send_);
     if (!answer) return abort_with(answer.error());
     done.answers.push_back(*std::move(answer));
   }

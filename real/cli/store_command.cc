@@ -11,7 +11,10 @@
 
 #include "core/base/check.h"
 #include "core/wire/store_api.h"
+#include "real/cli/completion.h"
+#include "real/cli/help.h"
 #include "real/cli/store_fields.h"
+#include "real/cli/suggestion.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -42,6 +45,11 @@ class StoreParser {
     }
     if (auto assigned = assign_positionals(); !assigned) return std::unexpected(assigned.error());
     if (auto valid = check_watch(); !valid) return std::unexpected(valid.error());
+    if (store_->step.has_get() && !is_given("include_sequence")) {
+      v1::GetKeyRequest& get = *store_->step.mutable_get();
+      get.set_include_sequence(get.space().empty() && !get.ephemeral() && get.revision() == 0 &&
+                               get.as_of() == 0);
+    }
     command_.verb = is_watch() ? Verb::Watch : Verb::Store;
     command_.store = store_;
     return command_;
@@ -83,7 +91,9 @@ class StoreParser {
     const bool is_write_option = name == "--idempotency-key" || name == "--key" || name == "--guard";
     const bool is_known =
         is_field || (is_write_option && syntax_.rules.writes()) || (name == "--times" && is_watch());
-    if (!is_known) return misuse(fmt::format("{} has no option {}", syntax_.word, name));
+    if (!is_known)
+      return misuse(fmt::format("{} has no option {}{}", syntax_.word, name,
+                                did_you_mean(name, options_in(store_help(syntax_)))));
     std::string value = "true";
     if (equals != std::string::npos) {
       value = word.substr(equals + 1);
@@ -181,8 +191,8 @@ std::optional<std::expected<Command, std::string>> parse_subcommand_help(std::sp
   if (words.empty() || subcommand_help(words.front()).empty()) return std::nullopt;
   const StoreSyntax* syntax = find_store_command(words);
   if (syntax == nullptr && words.size() > 1)
-    return std::unexpected(
-        fmt::format("{0} has no subcommand {1:?}; 'help {0}' lists them", words[0], words[1]));
+    return std::unexpected(fmt::format("{0} has no subcommand {1:?}{2}; 'help {0}' lists them", words[0],
+                                       words[1], did_you_mean(words[1], completions(words.first(1), ""))));
   Command command;
   command.verb = Verb::Help;
   command.name = syntax != nullptr ? syntax->word : words.front();

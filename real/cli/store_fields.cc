@@ -33,15 +33,9 @@ std::expected<std::int64_t, std::string> parse_time(std::string_view what, const
 }
 
 std::expected<std::int64_t, std::string> parse_duration_ms(std::string_view what, const std::string& text) {
-  absl::Duration duration;
-  if (text.ends_with('d')) {
-    duration = absl::Hours(24) * parse_number(what, text.substr(0, text.size() - 1)).value_or(0);
-  } else if (!absl::ParseDuration(text, &duration)) {
-    duration = absl::ZeroDuration();
-  }
-  if (duration <= absl::ZeroDuration() || duration == absl::InfiniteDuration())
-    return expected_form(what, text, "a positive duration with a unit, as in 500ms, 10s, 1h30m or 7d");
-  return absl::ToInt64Milliseconds(absl::Ceil(duration, absl::Milliseconds(1)));
+  const std::optional<Duration> duration = parse_duration(text);
+  if (duration > Duration{}) return whole_milliseconds(*duration);
+  return expected_form(what, text, "a positive duration with a unit, as in 500ms, 10s, 1h30m or 7d");
 }
 
 std::expected<std::int64_t, std::string> parse_integer(const StoreFlag& flag, const std::string& text) {

@@ -42,6 +42,16 @@ std::expected<int, Error> run_scan(const Execute& execute, const Flags& flags, v
   return write_out(count_line, 0);
 }
 
+/// Exists does not see sequences, so this reads the name's metadata instead.
+std::expected<int, Error> run_exists(const Execute& execute, const Flags& flags, const std::string& name) {
+  const machine::Outcome outcome = execute(machine::Query{
+      store::operation({store::GetKeyRequest{.key = name, .omit_value = true, .include_sequence = true}})});
+  if (!outcome) return std::unexpected(outcome.error());
+  v1::StepResult result;
+  result.mutable_exists()->set_exists(step_result_of(*outcome).get().has_entry());
+  return write_out(render_store_result(flags.format, result), is_negative(result) ? 1 : 0);
+}
+
 /// A pipe or file gets the exact bytes. In a script, a line feed separates the value from the next output.
 std::string value_output(const Flags& flags, const std::string& value) {
   if (::isatty(STDOUT_FILENO) != 0) return escape_for_terminal(value) + (value.ends_with('\n') ? "" : "\n");
@@ -54,6 +64,8 @@ std::expected<int, Error> run_store_command(api::Session& session, const Execute
                                             const Command& command) {
   const v1::Step& step = command.store->step;
   if (step.has_scan()) return run_scan(execute, flags, step);
+  if (step.has_exists() && step.exists().space().empty() && !step.exists().ephemeral())
+    return run_exists(execute, flags, step.exists().key());
   if (step.has_read_stream()) return run_stream_read(execute, flags, *command.store);
   if (step.has_list_streams()) return run_stream_list(execute, flags, *command.store);
   if (step.has_append_stream() && step.append_stream().values().empty() && flags.command)
@@ -77,7 +89,7 @@ std::expected<int, Error> run_store_command(api::Session& session, const Execute
   const std::string text = render_store_result(flags.format, result);
   const int code = is_negative(result) ? 1 : 0;
   if (code == 0 || flags.format == Format::Json || result.has_exists()) return write_out(text, code, writes);
-  fmt::print(stderr, "{}", text);
+  write_error(text);
   return code;
 }
 

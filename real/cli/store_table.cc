@@ -1,6 +1,7 @@
 #include "real/cli/store_table.h"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/str_replace.h>
 #include <absl/strings/str_split.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -41,14 +42,20 @@ std::string comment_of(const pb::MethodDescriptor& method) {
 std::string comment_of(const pb::FieldDescriptor& field) {
   if (field.full_name() == "pawl.v1.ScanKeysRequest.limit")
     return "Stop after this many keys. By default all keys are listed; a transaction step lists 100.";
+  if (field.full_name() == "pawl.v1.GetKeyRequest.include_sequence")
+    return "If the name is a sequence, show its last number. On by default; turn it off with =false.";
   if (field.full_name() == "pawl.v1.ReadStreamRequest.limit") return "Stop after this many records.";
   if (field.full_name() == "pawl.v1.ReadStreamRequest.partition")
     return "Only this partition. By default all are read.";
   if (field.full_name() == "pawl.v1.AppendStreamRequest.values")
     return "One or more records. By default, the lines of standard input.";
-  return comment_at(*field.file(),
-                    {pb::FileDescriptorProto::kMessageTypeFieldNumber, field.containing_type()->index(),
-                     pb::DescriptorProto::kFieldFieldNumber, field.index()});
+  const std::string comment = comment_at(
+      *field.file(), {pb::FileDescriptorProto::kMessageTypeFieldNumber, field.containing_type()->index(),
+                      pb::DescriptorProto::kFieldFieldNumber, field.index()});
+  // Options take a unit, unlike their fields.
+  return absl::StrReplaceAll(comment, {{"after this many milliseconds", "after this time"},
+                                       {"this many milliseconds", "this long"},
+                                       {"Unix time in milliseconds", "time"}});
 }
 
 void add_flags(const pb::FieldDescriptor* field, StoreSyntax& syntax) {
@@ -59,12 +66,17 @@ void add_flags(const pb::FieldDescriptor* field, StoreSyntax& syntax) {
   if (name.ends_with("-ms"))
     syntax.flags.push_back({name.substr(0, name.size() - 3), field,
                             name.ends_with("-at-ms") ? Notation::UnixMilliseconds : Notation::Duration});
-  // Beside a KEY argument, --key is the idempotency key, as in the sequence and lock commands.
-  if (name != "--key" || std::ranges::count(syntax.positionals, field) == 0)
-    syntax.flags.push_back({name, field, Notation::Plain});
-  if (field->type() != pb::FieldDescriptor::TYPE_BYTES) return;
-  syntax.flags.push_back({name + "-file", field, Notation::File});
-  syntax.flags.push_back({name + "-base64", field, Notation::Base64});
+  const auto add_notations = [&](const std::string& stem, bool is_listed) {
+    // Beside a KEY argument, --key is the idempotency key, as in the sequence and lock commands.
+    if (stem != "--key" || std::ranges::count(syntax.positionals, field) == 0)
+      syntax.flags.push_back({stem, field, Notation::Plain, is_listed});
+    if (field->type() != pb::FieldDescriptor::TYPE_BYTES) return;
+    syntax.flags.push_back({stem + "-file", field, Notation::File, is_listed});
+    syntax.flags.push_back({stem + "-base64", field, Notation::Base64, is_listed});
+  };
+  const bool is_record_key = field->full_name() == "pawl.v1.AppendStreamRequest.key";
+  if (is_record_key) add_notations("--record-key", true);
+  add_notations(name, !is_record_key && !name.ends_with("-ms"));
 }
 
 StoreSyntax derive_syntax(const pb::MethodDescriptor& method, const std::string& command) {
@@ -133,6 +145,8 @@ std::span<const StoreSyntax> store_commands() {
 }
 
 const StoreSyntax* find_store_command(std::string_view word) {
+  if (word == "put") word = "set";
+  if (word == "del") word = "delete";
   const auto commands = store_commands();
   const auto found = std::ranges::find(commands, word, &StoreSyntax::word);
   return found == commands.end() ? nullptr : &*found;
@@ -166,7 +180,8 @@ std::string store_help(const StoreSyntax& syntax) {
     if (std::ranges::count(syntax.positionals, field) > 0)
       forms.push_back(absl::AsciiStrToUpper(field->name()));
     for (const StoreFlag& flag : syntax.flags)
-      if (flag.field == field) forms.push_back(flag.name + std::string(placeholder_of(flag)));
+      if (flag.field == field && flag.is_listed)
+        forms.push_back(flag.name + std::string(placeholder_of(flag)));
     if (!forms.empty()) describe(fmt::format("{}", fmt::join(forms, ", ")), comment_of(*field));
   }
   if (syntax.step == nullptr) describe("--times N", "Exit after this many events.");

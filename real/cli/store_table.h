@@ -20,6 +20,8 @@ struct StoreFlag {
   std::string name;
   const pb::FieldDescriptor* field = nullptr;
   Notation notation = Notation::Plain;
+  /// False for an earlier spelling, which works but is left out of help.
+  bool is_listed = true;
 };
 
 struct StoreSyntax {
@@ -42,7 +44,7 @@ struct StoreSyntax {
 
 std::span<const StoreSyntax> store_commands();
 
-/// Null if there is no such command.
+/// Null if there is no such command. `put` and `del` stand for `set` and `delete`.
 const StoreSyntax* find_store_command(std::string_view word);
 /// The command with which the words begin.
 const StoreSyntax* find_store_command(std::span<const std::string> words);

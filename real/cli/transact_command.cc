@@ -182,7 +182,8 @@ std::expected<machine::Step, std::string> take_step(Unread& words, StandardInput
   if (!command) return std::unexpected(command.error());
   if (command->key || command->guard)
     return std::unexpected(
-        "a step cannot have its own key or guard: give --key and --guard once, at the end");
+        "a step cannot have its own idempotency key or guard: give --idempotency-key and --guard once, at "
+        "the end");
   if (command->initial)
     return std::unexpected("a step cannot have --initial: put a create-sequence step before it");
   if (command->verb == Verb::Store) return store_operation_of(command->store->step);

@@ -16,6 +16,7 @@
 #include "core/base/limits.h"
 #include "real/base/failure.h"
 #include "real/base/lease_clock.h"
+#include "real/cli/output.h"
 #include "real/cli/signal_handlers.h"
 #include "real/cli/supervisor.h"
 #include "real/edges/grpc/kept_lock.h"
@@ -63,8 +64,8 @@ class PatientAsker {
           is_given_up_())
         return outcome;
       if (!std::exchange(has_told_, true))
-        fmt::print(stderr, "pawl: no node available: {}; retrying\n{}\n", outcome.error().detail,
-                   session_.troubles());
+        write_error(fmt::format("pawl: no node available: {}; retrying\n{}\n", outcome.error().detail,
+                                session_.troubles()));
     }
   }
 
@@ -147,7 +148,7 @@ int run_under(api::Session& session, const Taken& taken, const std::vector<std::
   Instant lease_end = taken.asked + lock.lease;
   Supervisor supervisor(grace);
   if (!supervisor.start(program, lease_end)) {
-    fmt::print(stderr, "pawl: cannot start a process: {}\n", std::strerror(errno));
+    write_error(fmt::format("pawl: cannot start a process: {}\n", std::strerror(errno)));
     return kExitUnavailable;
   }
   const api::KeptLock held(session, lock, taken.asked);
@@ -158,9 +159,9 @@ int run_under(api::Session& session, const Taken& taken, const std::vector<std::
     if (const Instant until = held.until(); !code && std::exchange(lease_end, until) != until)
       supervisor.set_lease_end(until);
     if (read_lease_clock() >= lease_end - grace && !std::exchange(has_warned, true)) {
-      fmt::print(stderr, "pawl: the lock {} {}\n", lock.name,
-                 held.is_lost() ? "is no longer held; killing the command"
-                                : "cannot be renewed; terminating the command");
+      write_error(fmt::format("pawl: the lock {} {}\n", lock.name,
+                              held.is_lost() ? "is no longer held; killing the command"
+                                             : "cannot be renewed; terminating the command"));
     }
     if (code) return *code;
     const unsigned pending = signals_to_forward.exchange(0);

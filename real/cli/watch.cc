@@ -56,7 +56,7 @@ class KeyWatch {
         if (state_ == State::Starting && read_monotonic() >= start_deadline)
           return std::unexpected(Error{ErrorCode::NotLeader, "no node accepted the watch; " + cause});
         if (state_ != State::Streaming) continue;
-        fmt::print(stderr, "pawl: watch interrupted ({}); resuming\n", cause);
+        write_error(fmt::format("pawl: watch interrupted ({}); resuming\n", cause));
         state_ = State::Resuming;
       }
       std::this_thread::sleep_for(kWatchRetryPause);
@@ -88,7 +88,7 @@ class KeyWatch {
     // The members' addresses must be learned while a configured node still runs.
     if (state_ == State::Starting) discovery_.collect(Discovery::Goal::Leader, kWatchDiscoveryTimeout, {});
     if (state_ == State::Resuming || (state_ == State::Starting && ::isatty(STDERR_FILENO) != 0))
-      fmt::print(stderr, "pawl: watching through {}\n", address);
+      write_error(fmt::format("pawl: watching through {}\n", address));
     state_ = State::Streaming;
     std::string text;
     for (int i = 0; i < reply.events_size() && !exit_code_; ++i) {

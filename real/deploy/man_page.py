@@ -13,7 +13,8 @@ SUMMARIES = {
     "pawld": "node of the pawl coordination service",
 }
 # Finds, in a program's help, the commands that have a --help of their own.
-COMMANDS = {"pawl": r"^  ([a-z][\w-]*) .*\[OPTIONS\]$", "pawl-sim": r"^  ([a-z]+)  ", "pawld": r"`pawld ([a-z]+)"}
+COMMANDS = {"pawl": r"^  ([a-z][\w-]*(?: [a-z]+)?) .*\[OPTIONS\]$", "pawl-sim": r"^  ([a-z]+)  ",
+            "pawld": r"`pawld ([a-z]+)"}
 ESCAPES = str.maketrans({"\\": r"\e", "-": r"\-", "'": r"\(aq", "`": r"\(ga", '"': r"\(dq", "^": r"\(ha"})
 
 
@@ -46,7 +47,8 @@ def body(text: str, with_headings: bool) -> Iterator[str]:
 
 
 def page(program: pathlib.Path) -> Iterator[str]:
-    name, text = program.name, output(program, "--help")
+    name = program.name
+    text = output(program, "--help-all" if name == "pawl" else "--help")
     description, _, rest = text.partition("Usage: ")
     synopsis, _, rest = rest.partition("\n")
     yield f'.TH {name.upper()} 1 "" "{output(program, "--version").strip()}" "pawl manual"\n.nh\n.ad l'
@@ -56,7 +58,7 @@ def page(program: pathlib.Path) -> Iterator[str]:
         yield ".SH COMMAND OPTIONS"
         for command in dict.fromkeys(re.findall(COMMANDS[name], text, re.MULTILINE)):
             yield f".SS {escape(f'{name} {command}')}"
-            yield from body(output(program, command, "--help"), with_headings=False)
+            yield from body(output(program, *command.split(), "--help"), with_headings=False)
     yield ".SH SEE ALSO"
     yield ",\n".join(f".BR {other} (1)" for other in SUMMARIES if other != name)
     yield ".PP\nThe manual is in share/doc/pawl under the installation prefix."

@@ -12,8 +12,8 @@ import unittest
 from manual import BIN, nodes, read, running_cluster
 
 
-def help_of(program):
-    return subprocess.run([BIN / program, "--help"], capture_output=True, text=True, check=True, timeout=60).stdout
+def help_of(program, flag="--help"):
+    return subprocess.run([BIN / program, flag], capture_output=True, text=True, check=True, timeout=60).stdout
 
 
 def first_column(page):
@@ -47,7 +47,7 @@ class Reference(unittest.TestCase):
         self.assertEqual(set(re.findall(r"--[\w-]+", declared)), first_column("docs/reference/flags.md"))
 
     def test_client_commands(self):
-        commands = re.findall(r"^  ([a-z][a-z-]+)\b.*\n {8}\S", help_of("pawl"), re.MULTILINE)
+        commands = re.findall(r"^  ([a-z][a-z-]+)\b.*\n {8}\S", help_of("pawl", "--help-all"), re.MULTILINE)
         self.assert_listed(commands, "docs/reference/cli.md")
 
 

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "real/cli/flags.h"
+#include "real/cli/help.h"
 #include "real/cli/render.h"
 
 namespace pawl::real::cli {
@@ -89,8 +90,10 @@ TEST(Command, TakesTheArgumentsOfTheTutorial) {
 TEST(Command, TakesWhatIsToBecomeOfALock) {
   Command command = parsed("lock nightly 5000 --owner worker-a --key k");
   EXPECT_EQ(parsed("lock nightly --wait 700").lock.wait, milliseconds(700));
-  EXPECT_TRUE(error_of("lock nightly --key k --wait 700").starts_with("--key cannot be used with --wait"));
-  EXPECT_TRUE(error_of("lock nightly --key k -- date").starts_with("--key cannot be used with --wait"));
+  EXPECT_TRUE(error_of("lock nightly --key k --wait 700")
+                  .starts_with("--idempotency-key cannot be used with --wait"));
+  EXPECT_TRUE(
+      error_of("lock nightly --key k -- date").starts_with("--idempotency-key cannot be used with --wait"));
   EXPECT_EQ(command.name, "nightly");
   EXPECT_EQ(command.lock.lease, seconds(5));
   EXPECT_EQ(command.lock.owner, "worker-a");
@@ -113,9 +116,9 @@ TEST(Command, TakesWhatIsToBecomeOfALock) {
   EXPECT_FALSE(parsed("unlock nightly").lock.token.has_value());
   EXPECT_EQ(parsed("get-lock nightly").verb, Verb::GetLock);
   EXPECT_EQ(error_of("lock nightly soon"),
-            "the lease is 'soon': expected a whole number of milliseconds up to 86400000");
+            "the lease is 'soon': expected a duration of at most 24h, as in 500ms, 30s or 5m");
   EXPECT_EQ(error_of("lock nightly 999999999999"),
-            "the lease is '999999999999': expected a whole number of milliseconds up to 86400000");
+            "the lease is '999999999999': expected a duration of at most 24h, as in 500ms, 30s or 5m");
   EXPECT_EQ(error_of("lock nightly --"), "-- must be followed by the command to run under the lock");
   EXPECT_EQ(error_of("unlock nightly --token 0"), "--token is '0': expected a positive integer");
   EXPECT_TRUE(error_of("extend-lock nightly").starts_with("missing argument; usage: extend-lock"));
@@ -151,8 +154,8 @@ TEST(Command, TakesWhatIsToBecomeOfTheMembers) {
 TEST(Command, SaysWhatToWriteInstead) {
   EXPECT_EQ(error_of("frobnicate"), "unknown command 'frobnicate'; 'help' lists the commands");
   EXPECT_EQ(error_of("reserve-sequence orders"),
-            "missing argument; usage: reserve-sequence NAME COUNT [KEY] [--create [--initial N]] [--guard "
-            "LOCK:TOKEN]");
+            "missing argument; usage: reserve-sequence NAME COUNT [--create [--initial N]] [--guard "
+            "LOCK:TOKEN] [--idempotency-key TEXT]");
   EXPECT_EQ(error_of("get-sequence a b"), "unexpected argument 'b'; usage: get-sequence NAME");
   EXPECT_EQ(error_of("reserve-sequence a b"),
             "the count is 'b': expected an integer from -9223372036854775808 to 9223372036854775807");
@@ -163,8 +166,8 @@ TEST(Command, SaysWhatToWriteInstead) {
   EXPECT_EQ(error_of("next-sequence a k --key k"), "the idempotency key is given twice");
   EXPECT_EQ(error_of("create-sequence a --min"), "--min needs a value");
   EXPECT_EQ(error_of("next-sequence a --cycle"),
-            "next-sequence has no option --cycle; usage: next-sequence NAME [KEY] [--create [--initial N]] "
-            "[--guard LOCK:TOKEN]");
+            "next-sequence has no option --cycle; usage: next-sequence NAME [--create [--initial N]] "
+            "[--guard LOCK:TOKEN] [--idempotency-key TEXT]");
 }
 
 TEST(Number, CoversInt64) {
@@ -218,6 +221,52 @@ TEST(Flags, WhatSaysWhereAndHowStandsAnywhere) {
   }
   EXPECT_EQ(flags_of({"next-sequence", "orders", "--timeout", "3"})->timeout, seconds(3));
   EXPECT_EQ(flags_of({"next-sequence", "orders", "--help"}).error().exit_code, 0);
+}
+
+TEST(Flags, DurationsTakeAUnitOrKeepTheirOldOne) {
+  for (const char* timeout : {"90", "90.0", "9e1", "90s", "1m30s", "90000ms"})
+    EXPECT_EQ(flags_of({"status", "--timeout", timeout})->timeout, seconds(90)) << timeout;
+  for (const char* timeout : {"", "0s", "9ms", "-1s", "12d", "inf", "nan", "1e30", "soon"})
+    EXPECT_FALSE(flags_of({"status", "--timeout", timeout}).has_value()) << timeout;
+  EXPECT_EQ(parsed("lock a 1m30s").lock.lease, seconds(90));
+  EXPECT_EQ(parsed("lock a --wait 1d").lock.wait, seconds(86400));
+  EXPECT_EQ(parsed("lock a --wait 0s").lock.wait, Duration{});
+  EXPECT_EQ(parsed("extend-lock a 1500us").lock.lease, milliseconds(2));
+  for (const std::string lease : {"25h", "-1s", "1.5", "d", "9999999999999999d"})
+    EXPECT_TRUE(error_of("lock a " + lease).starts_with("the lease is")) << lease;
+}
+
+TEST(Flags, EndpointsMayBeUrls) {
+  const auto flags = flags_of({"--endpoints", "http://a:1,http://[::1]:2/,c:3", "status"});
+  EXPECT_EQ(flags->endpoints, (Words{"a:1", "[::1]:2", "c:3"}));
+  EXPECT_FALSE(flags->needs_tls);
+  EXPECT_TRUE(flags_of({"--endpoints", "https://a:1", "status"})->needs_tls);
+  EXPECT_FALSE(flags_of({"--endpoints", "http://a", "status"}).has_value());
+}
+
+TEST(Command, SuggestsCloseWords) {
+  for (const auto& [line, meant] : {std::pair{"stauts", "'status'"},
+                                    {"next a", "'next-sequence'"},
+                                    {"bet a", "'get' or 'set'"},
+                                    {"set a 1 --if-absnet", "'--if-absent'"},
+                                    {"lock a --wiat 1s", "'--wait'"},
+                                    {"stream reed", "'read'"}})
+    EXPECT_TRUE(error_of(line).contains(std::string("did you mean ") + meant + "?")) << error_of(line);
+  EXPECT_TRUE(flags_of({"--endpoint", "a:1", "status"}).error().what.contains("did you mean '--endpoints'?"));
+}
+
+TEST(Help, EveryCommandHasAnExampleThatParses) {
+  for (const Usage& usage : usages()) {
+    const std::string help = help_text(usage.word);
+    const std::size_t at = help.find("Example:\n  pawl");
+    ASSERT_NE(at, std::string::npos) << usage.word;
+    const std::string example = help.substr(help.find(' ', help.find("pawl", at)));
+    // The example of `run` names a file.
+    EXPECT_TRUE(error_of(example).starts_with(usage.verb == Verb::Run ? "cannot read" : "no error"))
+        << error_of(example);
+    for (const std::string& option : options_in(help))
+      EXPECT_FALSE(option == "--key" || option.ends_with("-ms")) << help;
+  }
 }
 
 TEST(Flags, WrongUsageIsTold) {

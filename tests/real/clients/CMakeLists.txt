@@ -2,12 +2,14 @@
 # The distribution's interpreter is preferred, because python3-grpcio is installed for it.
 find_program(PAWL_SYSTEM_PYTHON python3 HINTS /usr/bin REQUIRED)
 
-foreach(name generated_client locked_command one_endpoint redis_differential redis_masters redis_strings script streams
+foreach(name cli_usability name_kinds generated_client locked_command one_endpoint redis_differential redis_masters redis_strings script streams
              access access_matrix lua lua_sandbox rest rest_http run_command store_cli store_grpc transactions watch)
   add_test(NAME clients_${name}_test
            COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(clients_${name}_test PROPERTIES LABELS real TIMEOUT 300)
 endforeach()
+# These compare with Redis 7.0, which Debian 12 has and Debian 13 has not.
+set_tests_properties(clients_redis_differential_test clients_lua_sandbox_test PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=")
 
 add_test(NAME store_operations_test
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/store_operations_test.py ${CMAKE_BINARY_DIR}/bin)
@@ -29,10 +31,11 @@ add_test(NAME cache_faults_test COMMAND ${cache_test} Campaign)
 set_tests_properties(cache_test PROPERTIES LABELS real TIMEOUT 300)
 set_tests_properties(cache_faults_test PROPERTIES LABELS campaign TIMEOUT 600)
 
-foreach(name tls_test tls_operations_test)
+foreach(name tls_test tls_operations_test grpcurl_test)
   add_test(NAME ${name} COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${CMAKE_BINARY_DIR}/bin)
 endforeach()
 set_tests_properties(tls_test PROPERTIES LABELS real TIMEOUT 300)
+set_tests_properties(grpcurl_test PROPERTIES LABELS "real;campaign" TIMEOUT 300 SKIP_REGULAR_EXPRESSION "OK \\(skipped=")
 set_tests_properties(tls_operations_test PROPERTIES LABELS "real;campaign" TIMEOUT 600)
 
 foreach(name status_routes_test status_page_test dashboard_test)
