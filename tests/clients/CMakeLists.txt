@@ -6,9 +6,9 @@ endforeach()
 function(conformance name labels)
   add_test(NAME conformance_${name}
            COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/conformance.py --bin ${CMAKE_BINARY_DIR}/bin
-                   python python-asyncio typescript cpp ${ARGN})
+                   python python-asyncio typescript cpp go ${ARGN})
   set_tests_properties(conformance_${name} PROPERTIES LABELS "${labels}" TIMEOUT 900)
 endfunction()
 
 conformance(short real)
-conformance(long "real;clients" dotnet --kills 14)
+conformance(long "real;clients" dotnet --kills 14 --outage 30)

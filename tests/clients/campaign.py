@@ -96,13 +96,24 @@ class Campaign:
         leader.start()
         wait_until_healthy(self.cluster)
 
-    def run(self, kills):
+    def stop_all_nodes(self, seconds):
+        for node in self.cluster.nodes:
+            node.kill()
+        print(f"killed all nodes for {seconds} s", flush=True)
+        time.sleep(seconds)
+        self.cluster.start()
+        wait_until_healthy(self.cluster)
+        self.wait_for_progress()
+
+    def run(self, kills, outage_seconds):
         self.wait_for_progress()
         for done, workload in enumerate(itertools.cycle(self.workloads)):
             if done >= kills and all(self.interrupted.values()):
                 break
             check.assertLess(done, kills + EXTRA_KILLS_MAX, f"the kills missed a language's calls: {self.interrupted}")
             self.kill_leader(workload)
+        if outage_seconds:
+            self.stop_all_nodes(outage_seconds)
         self.wait(lambda: all(it.proxy.dropped for it in self.participants), "a client never lost a response")
         self.stopped.set()
         self.wait(lambda: all(task.done() for task in self.workers.values()), "a workload did not stop")

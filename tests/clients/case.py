@@ -3,7 +3,7 @@
 import contextlib
 import unittest
 
-from drivers import CallError, Client
+from drivers import CallError, Client, wait_for
 from proxy import Proxy
 
 DID_NOT_HAPPEN, MAY_HAVE_HAPPENED = "DID_NOT_HAPPEN", "MAY_HAVE_HAPPENED"
@@ -44,6 +44,11 @@ class Case(unittest.TestCase):
     def counter(self, suffix):
         self.client("set", key=self.name + suffix, value="0")
         return self.name + suffix
+
+    def wait_for_waiters(self, count):
+        def matches():
+            return len(self.servers.cluster.ask("list-locks", self.name).stdout.splitlines()) == 1 + count
+        wait_for(matches, f"the lock did not come to have {count} waiters", interval=0.2)
 
     def error_of(self, call):
         with self.assertRaises(CallError) as caught:

@@ -4,6 +4,7 @@
 import argparse
 import concurrent.futures
 import contextlib
+import itertools
 import pathlib
 import shutil
 import signal
@@ -16,12 +17,26 @@ from campaign import Campaign
 from data_cases import Keys, Sequences, Watches
 from drivers import add_arguments, make_cluster, start_drivers, wait_until_healthy
 from lock_cases import Locks
+from outage_cases import Outages
+from process_cases import Processes, ShiftedNodes
 from proxy import Network
 from retry_cases import Retries
 from secured_cases import Secured, SecuredNode
+from transaction_cases import Transactions
 
 # Those that wait longest come first.
-CASES = (Watches, Locks, Secured, Retries, Keys, Sequences)
+CASES = (Outages, Processes, Watches, Locks, Secured, Retries, Transactions, Keys, Sequences)
+# The cases that a library or its driver does not support. They are reported as skipped.
+UNSUPPORTED = {
+    "cpp": {
+        "outage_backs_off", "clients_spread_over_the_endpoints", "connection_state_is_reported",
+        "secrets_are_reloaded", "certificates_are_reloaded", "dead_waiter_loses_its_place",
+        "live_waiter_keeps_its_place", "proxy_variables_are_ignored", "proxy_is_used_on_request",
+        "clock_ahead_does_not_stop_writes", "clock_behind_does_not_stop_writes", "election_is_followed",
+        "steps_are_batched", "blind_writes_are_batched", "invalid_delayed_write_fails_the_transaction",
+        "rerun_passes_the_last_token",
+    },
+}
 CONCURRENT_CASES = 32
 
 
@@ -30,8 +45,10 @@ class Servers:
         self.cluster = make_cluster(options, directory / "default", 3, cleanup)
         self.cluster.start()
         self.secured = SecuredNode(make_cluster(options, directory / "secured", 1, cleanup))
+        self.shifted = ShiftedNodes(*(make_cluster(options, directory / it, 1, cleanup) for it in ("behind", "ahead")))
         self.network = Network()
-        wait_until_healthy(self.cluster)
+        for cluster in self.cluster, self.shifted.behind, self.shifted.ahead:
+            wait_until_healthy(cluster)
 
 
 def passes(case):
@@ -48,12 +65,18 @@ def run(options, directory, cleanup):
     pool = cleanup.enter_context(concurrent.futures.ThreadPoolExecutor(CONCURRENT_CASES))
     servers = Servers(options, directory, cleanup)
     drivers = start_drivers(options, servers.cluster, cleanup)
-    cases = [kind(method, driver, servers) for kind, method in options.cases for driver in drivers]
+    cases, skipped = [], 0
+    for (kind, method), driver in itertools.product(options.cases, drivers):
+        if (name := method.removeprefix("test_")) in UNSUPPORTED.get(driver.language, ()):
+            print(f"skipped {driver.language}.{name}: not supported", flush=True)
+            skipped += 1
+        else:
+            cases.append(kind(method, driver, servers))
     failed = [case.name.rstrip(".") for case, passed in zip(cases, pool.map(passes, cases)) if not passed]
-    print(f"{len(cases) - len(failed)} of {len(cases)} cases passed", flush=True)
+    print(f"{len(cases) - len(failed)} of {len(cases)} cases passed, {skipped} skipped", flush=True)
     if options.campaign:
         campaign = Campaign(drivers, servers, cleanup)
-        campaign.run(options.kills)
+        campaign.run(options.kills, options.outage)
         campaign.verify(options.bin / "pawl-check")
     return failed
 
@@ -63,6 +86,8 @@ def parse_options():
     add_arguments(parser)
     parser.add_argument("--only", default="", metavar="TEXT", help="a part of the cases' names, or `campaign`")
     parser.add_argument("--kills", type=int, default=2, help="leader kills in the campaign (2)")
+    parser.add_argument("--outage", type=int, default=0, metavar="SECONDS",
+                        help="how long the campaign stops all nodes (0)")
     options = parser.parse_args()
     options.cases = [(kind, method) for kind in CASES for method in unittest.TestLoader().getTestCaseNames(kind)
                      if options.only in method]

@@ -16,7 +16,8 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1] / "ci"))
 from cluster import nodes  # noqa: E402
 
-LANGUAGES = ("python", "python-asyncio", "typescript", "cpp", "dotnet")
+LANGUAGES = ("python", "python-asyncio", "typescript", "cpp", "dotnet", "go")
+REST_LANGUAGES = ("dotnet", "go")
 # The deadline of calls that must succeed.
 TIMEOUT_MS = 60_000
 BUILD_TIMEOUT_S = 600
@@ -88,19 +89,23 @@ class Call(concurrent.futures.Future):
 class Driver:
     """One driver process. Any thread may use it."""
 
-    def __init__(self, language, programs):
-        self.language = language
+    def __init__(self, language, programs, variables=None):
+        self.language, self.programs = language, programs
+        self.log = []
         self.ids = itertools.count(1)
         self.calls = {}
         self.writing = threading.Lock()
         self.process = subprocess.Popen(command_of(language, programs), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                        encoding="utf-8", start_new_session=True, env=ENVIRONMENT)
+                                        encoding="utf-8", start_new_session=True, env=ENVIRONMENT | (variables or {}))
         threading.Thread(target=self.read_responses, daemon=True).start()
 
     def read_responses(self):
         try:
             for line in self.process.stdout:
                 message = json.loads(line)
+                if "log" in message:
+                    self.log.append(message["log"])
+                    continue
                 call = self.calls[message["id"]]
                 if "event" in message:
                     call.events.append(message["event"])
@@ -121,11 +126,12 @@ class Driver:
         return call
 
     def endpoints(self, cluster):
-        return [node.rest if self.language == "dotnet" else node.grpc for node in cluster.nodes]
+        return [node.rest if self.language in REST_LANGUAGES else node.grpc for node in cluster.nodes]
 
     def close(self):
-        with contextlib.suppress(ProcessLookupError):
-            os.killpg(self.process.pid, signal.SIGKILL)
+        if self.process.returncode is None:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
 
 
@@ -142,9 +148,10 @@ def start_drivers(options, cluster, cleanup):
 class Client:
     """One instance of a library's client. Calling it performs an operation and returns the result."""
 
-    def __init__(self, driver, endpoints, **options):
+    def __init__(self, driver, endpoints, ordered=True, **options):
         self.driver, self.name = driver, f"client-{next(driver.ids)}"
-        self.start("connect", endpoints=endpoints, timeout_ms=None, **options).result(BUILD_TIMEOUT_S)
+        self.connect_call = self.start("connect", endpoints=endpoints, ordered=ordered, timeout_ms=None, **options)
+        self.connect_call.result(BUILD_TIMEOUT_S)
 
     def start(self, op, **fields):
         request = {"op": op, "client": self.name, "timeout_ms": TIMEOUT_MS, **fields}

@@ -23,11 +23,6 @@ class Locks(Case):
     def break_lock(self, lock):
         self.servers.cluster.ask("unlock", self.name, "--token", str(token_of(lock))).check_returncode()
 
-    def wait_for_waiters(self, count):
-        def matches():
-            return len(self.servers.cluster.ask("list-locks", self.name).stdout.splitlines()) == 1 + count
-        wait_for(matches, f"the lock did not come to have {count} waiters")
-
     def test_lock_renews_itself(self):
         lock = self.held(self.client, lease_ms=LEASE_MS)
         self.assert_fails(self.client.lock(self.name, wait_ms=0), "LOCK_HELD")
@@ -72,6 +67,32 @@ class Locks(Case):
         self.break_lock(lock)
         proxy.heal()
         self.assertEqual(write.result()["revision"], self.client("get", key=key)["revision"])
+
+    def test_election_is_followed(self):
+        proxy, client = self.proxied()
+        observer = client.start("observe", name=self.name, timeout_ms=None)
+        expected = []
+
+        def sees(owner, lock):
+            expected.append({"owner": owner, "token": lock and lock.result()["token"]})
+            wait_for(lambda: len(observer.events) >= len(expected) or observer.done() and observer.result(),
+                     f"the leader {owner} was not reported")
+
+        sees(None, None)
+        first = self.held(self.client, owner="a")
+        sees("a", first)
+        proxy.drop(Fault.CUT)
+        self.client("proclaim", handle=first.request["handle"], owner="a:8080")
+        sees("a:8080", first)
+        second = self.client.lock(self.name, owner="b")
+        self.wait_for_waiters(1)
+        self.client.unlock(first)
+        sees("b", second)
+        self.client.unlock(second)
+        sees(None, None)
+        self.assertEqual((observer.events, proxy.dropped), (expected, 1))
+        client.cancel(observer)
+        wait_for(observer.done, "the cancelled observer did not end")
 
     def test_lock_owns_keys(self):
         lock, key = self.client.lock(self.name + "/lock"), self.name + "/member"

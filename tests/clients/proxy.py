@@ -5,7 +5,9 @@ import contextlib
 import enum
 import ipaddress
 import itertools
+import re
 import threading
+import time
 
 from drivers import nodes
 
@@ -46,13 +48,18 @@ async def read_http2(reader):
 
 
 class Proxy:
-    """`faults` yields a Fault or None for each response. `dropped` counts the responses that were lost that way."""
+    """`faults` yields a Fault or None for each response. `dropped` counts the responses that were lost that way.
+
+    `accepted` has the time and target of each connection, and `requests` all bytes that the client sent.
+    """
 
     def __init__(self, network, targets):
         self.network, self.targets = network, targets
         self.faults = iter(())
         self.dropped = 0
         self.silent = set()
+        self.rejects = False
+        self.accepted, self.requests = [], bytearray()
         self.endpoints, self.servers, self.connections = [], [], set()
         for target in targets:
             network.run(self.listen(target))
@@ -63,6 +70,11 @@ class Proxy:
 
     def silence_all(self):
         self.silent = set(self.targets)
+
+    def reject(self):
+        """Closes all connections, and each new one at once, like a load balancer without a node. Returns the time."""
+        self.network.run(self.reset(rejects=True))
+        return time.monotonic()
 
     def heal(self):
         """Ends all faults. The open connections are closed, because they may have lost bytes."""
@@ -76,13 +88,16 @@ class Proxy:
             server.close()
         await self.reset()
 
-    async def reset(self):
-        self.faults, self.silent = iter(()), set()
+    async def reset(self, rejects=False):
+        self.faults, self.silent, self.rejects = iter(()), set(), rejects
         for connection in self.connections:
             connection.cancel()
 
     async def listen(self, target):
         def accept(reader, writer):
+            self.accepted.append((time.monotonic(), target))
+            if self.rejects:
+                return writer.close()
             connection = asyncio.create_task(self.serve(target, reader, writer))
             self.connections.add(connection)
             connection.add_done_callback(self.connections.discard)
@@ -104,6 +119,7 @@ class Proxy:
     async def relay_requests(self, target, data, from_client, to_node):
         with contextlib.suppress(OSError), contextlib.closing(to_node):
             while data:
+                self.requests += data
                 if target not in self.silent:
                     to_node.write(data)
                     await to_node.drain()
@@ -128,3 +144,29 @@ class Proxy:
                     return
                 case Fault.SHUT_DOWN:
                     return await self.shut_down()
+
+
+class HttpProxy(Proxy):
+    """A forward proxy for CONNECT and absolute URLs, which reaches only `allowed`. `requested` lists the targets."""
+
+    def __init__(self, network, allowed):
+        self.allowed, self.requested = allowed, []
+        super().__init__(network, [None])
+        self.url = f"http://{self.endpoints[0]}"
+
+    async def serve(self, _, from_client, to_client):
+        with contextlib.suppress(OSError, EOFError), contextlib.ExitStack() as cleanup:
+            head = await from_client.readuntil(b"\r\n\r\n")
+            target = re.match(rb"\S+ (?:http://)?([^/ ]*)", head)[1].decode()
+            self.requested.append(target)
+            if target not in self.allowed:
+                return
+            from_node, to_node = await asyncio.open_connection(*target.split(":"))
+            cleanup.callback(to_node.close)
+            if head.startswith(b"CONNECT"):
+                to_client.write(b"HTTP/1.1 200 OK\r\n\r\n")
+                first = await from_client.read(READ_BYTES)
+            else:
+                first = head.replace(f"http://{target}".encode(), b"", 1)[:-2] + b"Connection: close\r\n\r\n"
+            cleanup.callback(asyncio.create_task(self.relay_requests(target, first, from_client, to_node)).cancel)
+            await self.relay_responses(target, read_http1, from_node, to_client)

@@ -1,6 +1,7 @@
 """TLS, credentials and compaction, which need a node with other than the default flags."""
 
 import json
+import pathlib
 
 from case import Case
 from drivers import TIMEOUT_MS, nodes, wait_for
@@ -15,7 +16,7 @@ class SecuredNode:
         self.cluster = cluster
         cluster.nodes[0].command += ["--history-seconds", "1"]
         self.files = cluster.start_secured().files()
-        self.other_ca = nodes.tls.Certificates(cluster.pawl, cluster.folder / "other", [nodes.LOOPBACK]).ca
+        self.other_files = nodes.tls.Certificates(cluster.pawl, cluster.folder / "other", [nodes.LOOPBACK]).files()
         password_file = cluster.folder / "password"
         password_file.touch(0o600)
         password_file.write_text(PASSWORD, encoding="utf-8")
@@ -47,8 +48,30 @@ class Secured(Case):
         self.assert_fails(client.start("set", key=self.name, value=""), "PERMISSION_DENIED")
         self.assert_fails(client.watch(self.name, 1), "PERMISSION_DENIED")
 
+    def file(self, suffix, content):
+        path = self.node.cluster.folder / (self.name + suffix)
+        path.write_text(content, encoding="utf-8")
+        return str(path)
+
+    def test_secrets_are_reloaded(self):
+        for login, field, secret in ({}, "token_file", self.node.token), ({"user": "app"}, "password_file", PASSWORD):
+            client = self.login(**login, **{field: self.file(field, "outdated\n")})
+            self.assert_fails(client.start("set", key=self.key, value=""), "UNAUTHENTICATED")
+            self.file(field, secret + "\n")
+            client("set", key=self.key, value="")
+
+    def test_certificates_are_reloaded(self):
+        def copy(files):
+            return {field: self.file(field, pathlib.Path(files[name]).read_text())
+                    for field, name in (("ca", "ca"), ("cert", "cert"), ("cert_key", "key"))}
+
+        client = self.login(**copy(self.node.other_files))
+        self.assert_fails(client.start("set", key=self.key, value="", timeout_ms=1000))
+        copy(self.node.files)
+        client("set", key=self.key, value="")
+
     def test_tls_verifies_the_ca(self):
-        client = self.login(token=self.node.token, ca=self.node.other_ca)
+        client = self.login(token=self.node.token, ca=self.node.other_files["ca"])
         self.assert_fails(client.start("set", key=self.key, value="", timeout_ms=1000))
         self.assertIsNone(self.login(token=self.node.token)("get", key=self.key)["value"])
 

@@ -1,0 +1,57 @@
+"""Backoff, the choice of a node, and what the application learns of an outage."""
+
+import contextlib
+import time
+
+from case import Case
+from drivers import wait_for
+from proxy import Proxy
+
+
+class Outages(Case):
+    def test_outage_backs_off(self):
+        proxy, client = self.proxied()
+        name, key = self.sequence(), self.name + "key"
+        before = self.client("set", key=key, value="")["revision"]
+        watches = [client.watch(key, before) for _ in range(10)]
+
+        def reaches_every_watch(value):
+            self.client("set", key=key, value=value)
+            wait_for(lambda: all(it.events and it.events[-1]["value"] == value for it in watches), "missing event")
+
+        reaches_every_watch("before")
+        began = proxy.reject()
+        calls = [client.start("next", name=name) for _ in range(10)]
+        time.sleep(10)
+        ages = [at - began for at, _ in proxy.accepted if at > began]
+        proxy.heal()
+        reaches_every_watch("after")
+        self.assertCountEqual([int(it.result()["value"]) for it in calls], range(1, 11))
+        self.assertGreater(sum(age < 5 for age in ages), 3 * len(proxy.targets), "the first retries were slow")
+        self.assertLessEqual(sum(5 < age < 10 for age in ages), 10 * len(proxy.targets))
+
+    def test_clients_spread_over_the_endpoints(self):
+        def first_choice(**options):
+            with contextlib.closing(Proxy(self.servers.network, self.endpoints)) as proxy:
+                self.connect(proxy.endpoints, **options)("get", key=self.name)
+                return proxy.accepted[0][1]
+
+        self.assertEqual({first_choice() for _ in range(4)}, {self.endpoints[0]})
+        self.assertTrue(any(first_choice(ordered=False) != self.endpoints[0] for _ in range(20)))
+
+    def test_connection_state_is_reported(self):
+        proxy, client = self.proxied(self.endpoints[:1], attempt_timeout_ms=30_000)
+        [endpoint], states = proxy.endpoints, client.connect_call.events
+        proxy.reject()
+        call = client.start("get", key=self.name)
+        wait_for(lambda: len(proxy.accepted) > 5, "the client did not retry")
+        proxy.heal()
+        call.result()
+        wait_for(lambda: len(states) >= 3, "the recovery was not reported")
+        self.assertEqual([(it["connected"], endpoint in it["endpoint"]) for it in states],
+                         [(True, True), (False, True), (True, True)])
+
+        def logged():
+            return [it["level"] for it in self.driver.log if endpoint in it["message"]]
+        wait_for(lambda: len(logged()) >= 3, "the recovery was not logged")
+        self.assertEqual(logged(), ["info", "warning", "info"])
