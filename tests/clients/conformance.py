@@ -18,7 +18,7 @@ from data_cases import Keys, Sequences, Watches
 from drivers import add_arguments, make_cluster, start_drivers, wait_until_healthy
 from lock_cases import Locks
 from outage_cases import Outages
-from process_cases import Processes, ShiftedNodes
+from process_cases import DAY_S, Processes, start_shifted
 from proxy import Network
 from retry_cases import Retries
 from secured_cases import Secured, SecuredNode
@@ -37,6 +37,7 @@ UNSUPPORTED = {
         "rerun_passes_the_last_token",
     },
 }
+SLOW = {"test_clock_behind_does_not_stop_writes"}
 CONCURRENT_CASES = 32
 
 
@@ -45,10 +46,11 @@ class Servers:
         self.cluster = make_cluster(options, directory / "default", 3, cleanup)
         self.cluster.start()
         self.secured = SecuredNode(make_cluster(options, directory / "secured", 1, cleanup))
-        self.shifted = ShiftedNodes(*(make_cluster(options, directory / it, 1, cleanup) for it in ("behind", "ahead")))
+        self.behind = start_shifted(make_cluster(options, directory / "behind", 1, cleanup), -600)
+        if options.slow:
+            self.ahead = start_shifted(make_cluster(options, directory / "ahead", 1, cleanup), 3 * DAY_S)
         self.network = Network()
-        for cluster in self.cluster, self.shifted.behind, self.shifted.ahead:
-            wait_until_healthy(cluster)
+        wait_until_healthy(self.cluster)
 
 
 def passes(case):
@@ -88,9 +90,10 @@ def parse_options():
     parser.add_argument("--kills", type=int, default=2, help="leader kills in the campaign (2)")
     parser.add_argument("--outage", type=int, default=0, metavar="SECONDS",
                         help="how long the campaign stops all nodes (0)")
+    parser.add_argument("--slow", action="store_true", help="also run the cases that wait for minutes")
     options = parser.parse_args()
     options.cases = [(kind, method) for kind in CASES for method in unittest.TestLoader().getTestCaseNames(kind)
-                     if options.only in method]
+                     if options.only in method and (options.slow or method not in SLOW)]
     options.campaign = options.only in ("", "campaign")
     if not options.cases and not options.campaign:
         parser.error(f"no case has {options.only!r} in its name")

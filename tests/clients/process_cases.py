@@ -8,23 +8,23 @@ import time
 import uuid
 
 from case import Case
-from drivers import HERE, CallError, Client, Driver, wait_for
+from drivers import HERE, CallError, Client, Driver, wait_for, wait_until_healthy
 from proxy import HttpProxy
 
 DAY_S = 86400
+# The shortest that a node allows.
+RETENTION_S = 120
 
 
-class ShiftedNodes:
-    """One node whose wall clock is behind that of the clients, and one whose clock is ahead."""
-
-    def __init__(self, behind, ahead):
-        self.behind, self.ahead = behind, ahead
-        library = behind.folder / "shift_clock.so"
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, HERE / "shift_clock.c"], check=True)
-        sanitizer = os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"
-        for cluster, seconds in (behind, -600), (ahead, 3 * DAY_S):
-            cluster.nodes[0].start(env=os.environ | {
-                "LD_PRELOAD": str(library), "PAWL_CLOCK_SHIFT_SECONDS": str(seconds), "ASAN_OPTIONS": sanitizer})
+def start_shifted(cluster, seconds):
+    """Starts one node whose wall clock differs from that of the clients."""
+    library, [node] = cluster.folder / "shift_clock.so", cluster.nodes
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", library, HERE / "shift_clock.c"], check=True)
+    node.command += ["--remembered-seconds", str(RETENTION_S)]
+    node.start(env=os.environ | {"LD_PRELOAD": str(library), "PAWL_CLOCK_SHIFT_SECONDS": str(seconds),
+                                 "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"})
+    wait_until_healthy(cluster)
+    return cluster
 
 
 def key_dated(unix_seconds):
@@ -76,7 +76,7 @@ class Processes(Case):
         client().lock(name + "lock").result()
 
     def test_clock_ahead_does_not_stop_writes(self):
-        cluster = self.servers.shifted.behind
+        cluster = self.servers.behind
         client = self.connect(self.driver.endpoints(cluster))
         client("create", name=self.name)
         self.assert_fails(client.start("next", name=self.name, idempotency_key=key_dated(time.time())),
@@ -84,7 +84,7 @@ class Processes(Case):
         self.check_writes(cluster, self.name)
 
     def test_clock_behind_does_not_stop_writes(self):
-        cluster, name, key = self.servers.shifted.ahead, "{" + self.name + "}", key_dated(time.time() + DAY_S)
+        cluster, name, key = self.servers.ahead, "{" + self.name + "}", key_dated(time.time() + DAY_S)
         client = self.connect(self.driver.endpoints(cluster))
         client("create", name=name)
 
@@ -95,5 +95,7 @@ class Processes(Case):
             except CallError as error:
                 return error.code == "KEY_EXPIRED"
 
-        wait_for(has_expired, "the node kept an old idempotency key", interval=0.2)
+        self.assertFalse(has_expired())
+        time.sleep(RETENTION_S)
+        wait_for(has_expired, "the node kept an old idempotency key", interval=1)
         self.check_writes(cluster, name)

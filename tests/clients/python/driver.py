@@ -4,8 +4,10 @@ import asyncio
 import collections
 import concurrent.futures
 import json
+import logging
 import os
 import sys
+import threading
 import time
 import traceback
 
@@ -14,10 +16,21 @@ from pawl import conditions, ops
 
 ASYNC = "--asyncio" in sys.argv
 clients, allocators, locks, cancels, tasks = {}, {}, {}, {}, set()
+output = threading.Lock()
+
+
+def write(message):
+    with output:
+        print(json.dumps(message), flush=True)
 
 
 def send(request, **fields):
-    print(json.dumps({"id": request["id"], **fields}), flush=True)
+    write({"id": request["id"], **fields})
+
+
+class LogHandler(logging.Handler):
+    def emit(self, record):
+        write({"log": {"level": record.levelname.lower(), "message": record.getMessage()}})
 
 
 def spawn(work):
@@ -43,7 +56,9 @@ def text(value):
 
 
 def connect(request):
-    options = {name: request.get(name) for name in ("user", "password", "token")}
+    options = {name: request.get(name) for name in ("user", "password", "password_file", "token", "token_file", "proxy")}
+    options["ordered_endpoints"] = request["ordered"]
+    options["on_state_change"] = lambda it: send(request, event={"connected": it.connected, "endpoint": it.endpoint})
     if "attempt_timeout_ms" in request:
         options["attempt_timeout"] = request["attempt_timeout_ms"] / 1000
     if "ca" in request:
@@ -73,6 +88,28 @@ async def transfer(client, request):
         return values[1]
 
     return {"value": await call(client.transaction, awaitable if ASYNC else blocking), "runs": str(len(runs))}
+
+
+async def run_steps(client, request):
+    steps = [ops.set(it["key"], it["value"]) if "value" in it else ops.get(it["key"]) for it in request["steps"]]
+
+    def blocking(transaction):
+        return transaction.execute_batch(steps) if request.get("batch") else [transaction.execute(it) for it in steps]
+
+    async def awaitable(transaction):
+        if request.get("batch"):
+            return await transaction.execute_batch(steps)
+        return [await transaction.execute(it) for it in steps]
+
+    results = await call(client.transaction, awaitable if ASYNC else blocking)
+    return {"values": [it and text(it.value) for it in results if not isinstance(it, pawl.WriteResult)]}
+
+
+async def observe(client, request):
+    leaders = client.observe(request["name"])
+    while True:
+        leader = await call(anext if ASYNC else next, leaders)
+        send(request, event={"owner": leader and leader.owner, "token": leader and text(leader.token)})
 
 
 async def allocate(client, request, keep=None):
@@ -150,15 +187,22 @@ async def perform(request, cancel):
             return {"swapped": not result.took_else}
         case "transfer":
             return await transfer(client, request)
+        case "steps":
+            return await run_steps(client, request)
         case "script":
             return {"value": text(await call(client.run_script, request["source"], request["keys"], request["args"]))}
         case "lock":
-            lock = client.lock(name, lease=request["lease_ms"] / 1000, wait=request["wait_ms"] / 1000)
+            lock = client.lock(name, lease=request["lease_ms"] / 1000, wait=request["wait_ms"] / 1000,
+                               owner=request.get("owner", ""))
             locks[request["handle"]] = await call(lock.acquire)
             spawn(report_loss(lock, request))
             return {"token": text(lock.token)}
         case "unlock":
             await call(locks[request["handle"]].release)
+        case "proclaim":
+            await call(locks[request["handle"]].proclaim, request["owner"])
+        case "observe":
+            await observe(client, request)
         case "watch":
             await watch(client, request)
         case unknown:
@@ -182,6 +226,8 @@ async def respond(request):
 
 
 async def main():
+    logging.getLogger("pawl").setLevel(logging.INFO)
+    logging.getLogger("pawl").addHandler(LogHandler())
     asyncio.get_running_loop().set_default_executor(concurrent.futures.ThreadPoolExecutor(10_000))
     while line := await asyncio.to_thread(sys.stdin.buffer.readline):
         spawn(respond(json.loads(line)))

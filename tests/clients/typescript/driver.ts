@@ -1,5 +1,4 @@
 // The conformance driver. tests/clients/README.md describes its protocol.
-import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hasCode, PawlClient, PawlError, text, type BlockAllocator, type CallOptions, type Lock } from "pawl-client";
@@ -11,7 +10,9 @@ type Request =
   & Record<"endpoints" | "keys" | "args", string[]>
   & Partial<Record<"timeout_ms" | "attempt_timeout_ms" | "pause_ms", number>>
   & Partial<Record<"ca" | "cert" | "cert_key" | "user" | "token" | "idempotency_key" | "guard" | "session", string>>
-  & Partial<Record<"initial" | "increment" | "max", string>>;
+  & Partial<Record<"initial" | "increment" | "max" | "password_file" | "token_file" | "proxy" | "owner", string>>
+  & Partial<Record<"ordered" | "batch", boolean>>
+  & { steps: { key: string; value?: string }[] };
 
 const clients = new Map<string, PawlClient>();
 const allocators = new Map<string, BlockAllocator>();
@@ -34,15 +35,21 @@ function named<T>(objects: Map<string, T>, name: string): T {
 
 const integer = (digits?: string) => (digits === undefined ? undefined : BigInt(digits));
 const guardOf = (handle?: string) => (handle === undefined ? undefined : named(locks, handle).guard);
-const file = (path?: string) => (path === undefined ? undefined : readFileSync(path));
+const log = (level: string) => (message: string) => write({ log: { level, message } });
 
-function connect({ endpoints, attempt_timeout_ms, ca, cert, cert_key, user, password, token }: Request): PawlClient {
+function connect(request: Request): PawlClient {
+  const { id, ca, cert, cert_key, user, password, password_file: passwordFile, token, token_file: tokenFile } = request;
   return new PawlClient({
-    endpoints,
-    attemptTimeoutMs: attempt_timeout_ms,
-    ...(ca && { tls: { ca: file(ca), cert: file(cert), key: file(cert_key) } }),
-    ...(user && { credentials: { user, password } }),
+    endpoints: request.endpoints,
+    orderedEndpoints: request.ordered,
+    attemptTimeoutMs: request.attempt_timeout_ms,
+    proxy: request.proxy,
+    logger: { info: log("info"), warn: log("warning") },
+    onStateChange: ({ connected, endpoint }) => write({ id, event: { connected, endpoint } }),
+    ...(ca && { tls: { caFile: ca, certFile: cert, keyFile: cert_key } }),
+    ...(user && { credentials: passwordFile ? { user, passwordFile } : { user, password } }),
     ...(token && { credentials: { token } }),
+    ...(tokenFile && { credentials: { tokenFile } }),
   });
 }
 
@@ -116,13 +123,27 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
       return { value: target + 1n, runs: String(runs) };
     }, options);
   },
+  steps: (pawl, { steps, batch }, options) => pawl.transaction(async (tx) => {
+    const values = [];
+    if (batch) {
+      const all = steps.map(({ key, value }) => (value === undefined ? { get: { key } } : { set: { key, value } }));
+      for (const { result } of await tx.execute(...all)) {
+        if (result.case === "get") values.push(result.value.entry?.value ?? null);
+      }
+    }
+    for (const { key, value } of batch ? [] : steps) {
+      if (value === undefined) values.push((await tx.get(key))?.value ?? null);
+      else await tx.set(key, value);
+    }
+    return { values };
+  }, options),
   async script(pawl, { source, keys, args }, options) {
     return { value: await pawl.runScript(source, { ...options, keys, args }) };
   },
-  async lock(pawl, { id, handle, name, lease_ms: leaseMs, wait_ms }, options) {
+  async lock(pawl, { id, handle, name, lease_ms: leaseMs, wait_ms, owner }, options) {
     const lock = wait_ms
-      ? await pawl.locks.acquire(name, { ...options, leaseMs, timeoutMs: wait_ms })
-      : await pawl.locks.tryAcquire(name, { ...options, leaseMs });
+      ? await pawl.locks.acquire(name, { ...options, leaseMs, owner, timeoutMs: wait_ms })
+      : await pawl.locks.tryAcquire(name, { ...options, leaseMs, owner });
     if (!lock) throw new PawlError("LOCK_HELD", "tryAcquire returned nothing");
     locks.set(handle, lock);
     lock.signal.addEventListener("abort", () => {
@@ -131,6 +152,12 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
     return { token: lock.token };
   },
   unlock: (_, { handle }) => named(locks, handle)[Symbol.asyncDispose](),
+  proclaim: (_, { handle, owner }, options) => named(locks, handle).proclaim(owner ?? "", options),
+  async observe(pawl, { id, name }, options) {
+    for await (const leader of pawl.locks.observe(name, options)) {
+      write({ id, event: { owner: leader?.owner ?? null, token: leader?.token ?? null } });
+    }
+  },
   async watch(pawl, { id, prefix, after }, options) {
     const watch = await pawl.keys.watch({ ...options, prefix, fromRevision: BigInt(after) + 1n });
     for await (const { entry, deleted } of watch) {

@@ -22,6 +22,7 @@ class AsyncAllocator:
         if block < 1:
             raise ValueError(f"block must be at least 1, not {block}")
         self._caller = replace(caller, idempotency_key=None)
+        self._pid = os.getpid()
         self._name = name
         self._block = block
         self._create = create
@@ -39,7 +40,7 @@ class AsyncAllocator:
         return await self._next_after_refill() if value is None else value
 
     async def _next_after_refill(self) -> int:
-        if os.getpid() != self._caller.pid:
+        if os.getpid() != self._pid:
             raise RuntimeError("an allocator cannot be used across fork(); create it in the child process")
         while True:
             with self._mutex:

@@ -1,17 +1,19 @@
 """The retry loop."""
 
 import asyncio
-import os
-import random
 import secrets
 import time
 import uuid
 from collections.abc import Coroutine
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from typing import Any, TypeVar
 
+from . import ops
+from ._backoff import Backoff
+from ._connection import ConnectionFailed
 from ._deadline import CancelToken, Deadline, now
 from ._operation import Operation
+from ._state import log
 from ._transport import Transport
 from .errors import Certainty, PawlError, _typed
 from .results import Guard
@@ -21,22 +23,41 @@ RETRIED = {"NOT_LEADER", "SHUTTING_DOWN", "OVERLOADED", "LEADERSHIP_LOST", "TIME
 # The state machine gives these after it has looked up the idempotency key, so they cover earlier attempts too.
 _FINAL = {"COMPACTED", "FUTURE_REVISION", "WRONG_TYPE", "NOT_FOUND", "ALREADY_EXISTS", "EXHAUSTED", "CONFLICT",
           "LOCK_HELD", "ALREADY_DONE", "FENCED"}
+# A UUIDv7 gets these only for its date.
+_MISDATED = {"KEY_FROM_FUTURE", "KEY_EXPIRED", "KEYS_FULL"}
+_CLOCK_SCRIPT = "local now = redis.call('time') return now[1] * 1000 + math.floor(now[2] / 1000)"
+
+
+def _unix_ms() -> int:
+    return time.time_ns() // 1_000_000
+
+
+def _key_at(unix_ms: int) -> str:
+    return str(uuid.UUID(int=unix_ms << 80 | 7 << 76 | secrets.randbits(12) << 64 | 2 << 62 | secrets.randbits(62)))
 
 
 def new_idempotency_key() -> str:
     """Returns a UUIDv7. Its timestamp lets the cluster tell a late retry from a new request."""
-    unix_ms = time.time_ns() // 1_000_000
-    return str(uuid.UUID(int=unix_ms << 80 | 7 << 76 | secrets.randbits(12) << 64 | 2 << 62 | secrets.randbits(62)))
+    return _key_at(_unix_ms())
 
 
-def backoff(failures: int) -> float:
-    """At most 25 ms, so that a call succeeds soon after an election."""
-    return random.uniform(0.5, 1) * min(0.025, 0.003 * failures)
+def needs_pause(error: PawlError) -> bool:
+    """The transport paces attempts that get no connection."""
+    return not isinstance(error, ConnectionFailed) or error.certainty is not Certainty.DID_NOT_HAPPEN
+
+
+@dataclass
+class WriteKey:
+    """The idempotency key of one write, which may take several calls."""
+
+    value: str
+    is_generated: bool
+    may_have_happened: bool = False
 
 
 @dataclass(frozen=True)
 class Caller:
-    """A transport and the options of its calls. Copies share the transport, `closed` and `tasks`."""
+    """A transport and the options of its calls."""
 
     transport: Transport
     timeout: float
@@ -44,70 +65,110 @@ class Caller:
     idempotency_key: str | None = None
     guard: Guard | None = None
     cancel: CancelToken | None = None
-    closed: CancelToken = field(default_factory=CancelToken)
-    tasks: set[asyncio.Task[Any]] = field(default_factory=set)
-    pid: int = field(default_factory=os.getpid)
+    shared_key: WriteKey | None = None
 
     def __post_init__(self) -> None:
         if not (self.timeout > 0 and 0 < self.attempt_timeout <= 86400):
             raise ValueError("timeout and attempt_timeout must be positive, and attempt_timeout at most a day")
+
+    @property
+    def closed(self) -> CancelToken:
+        return self.transport.closed
 
     def deadline(self, timeout: float | None = None) -> Deadline:
         return Deadline(self.timeout if timeout is None else timeout, self.cancel, self.closed)
 
     def keyed(self) -> "Caller":
         """For several calls under one idempotency key."""
-        return self if self.idempotency_key is not None else replace(self, idempotency_key=new_idempotency_key())
+        return replace(self, shared_key=self._key())
+
+    def _key(self) -> WriteKey:
+        if self.idempotency_key is not None:
+            return WriteKey(self.idempotency_key, is_generated=False)
+        return self.shared_key or WriteKey(self._new_key(), is_generated=True)
+
+    def _new_key(self) -> str:
+        return _key_at(_unix_ms() + self.transport.clock_offset_ms)
 
     def spawn(self, work: Coroutine[Any, Any, T]) -> asyncio.Task[T]:
         task = asyncio.create_task(work)
-        self.tasks.add(task)
-        task.add_done_callback(self.tasks.discard)
+        self.transport.tasks.add(task)
+        task.add_done_callback(self.transport.tasks.discard)
         return task
 
     async def close(self) -> None:
         self.closed.cancel()
-        if self.tasks:
-            await asyncio.wait(self.tasks)
-        self.transport.close()
+        if self.transport.tasks:
+            await asyncio.wait(self.transport.tasks)
+        self.transport.disconnect()
 
     async def call(self, operation: Operation[T], deadline: Deadline | None = None, *, keyed: bool = True) -> T:
-        request, key = type(operation._request)(), None
+        request, deadline = type(operation._request)(), deadline or self.deadline()
         request.CopyFrom(operation._request)
-        if keyed and hasattr(request, "idempotency_key"):
-            key = new_idempotency_key() if self.idempotency_key is None else self.idempotency_key
-            request.idempotency_key = key
-            if self.guard:
-                request.options.guard.lock, request.options.guard.token = self.guard.lock, self.guard.token
-        reply = await self._retry(operation._method, request.SerializeToString(), key, deadline or self.deadline())
+        key = self._key() if keyed and hasattr(request, "idempotency_key") else None
+        if key and self.guard:
+            request.options.guard.lock, request.options.guard.token = self.guard.lock, self.guard.token
+        try:
+            reply = await self._retry(operation._method, request, key, deadline)
+        except PawlError as error:
+            if not (key and key.is_generated and error.code in _MISDATED and await self._replace(key, deadline)):
+                raise
+            reply = await self._retry(operation._method, request, key, deadline)
         return operation._decode(reply)
 
-    async def _retry(self, method: str, request: bytes, key: str | None, deadline: Deadline) -> Any:
+    async def _replace(self, key: WriteKey, deadline: Deadline) -> bool:
+        """Adopts the cluster's clock. A new key is safe only if the old one cannot have taken effect."""
+        try:
+            unix_ms = await self.call(ops.run_script(_CLOCK_SCRIPT), deadline, keyed=False)
+        except PawlError:
+            return False
+        if not isinstance(unix_ms, int):
+            return False
+        self.transport.clock_offset_ms = unix_ms - _unix_ms()
+        log.warning("using the cluster's clock for idempotency keys offset_ms=%d", self.transport.clock_offset_ms)
+        if not key.may_have_happened:
+            key.value = self._new_key()
+        return not key.may_have_happened
+
+    async def _retry(self, method: str, message: Any, key: WriteKey | None, deadline: Deadline) -> Any:
+        if key:
+            message.idempotency_key = key.value
+        transport, request, backoff = self.transport, message.SerializeToString(), Backoff()
         last: PawlError | None = None
-        unknown, failures, slow_attempts = False, 0, 0
-        while not deadline.over:
-            connection, began = self.transport.connection(), now()
+        unknown, failures, slow_attempts, duration = False, 0, 0, 0.0
+        while connection := await transport.connection(deadline):
+            # An attempt that the deadline cuts short would turn a clear refusal into an unknown outcome.
+            if last and not unknown and last.code != "TIMED_OUT" and deadline.left < min(0.1, 4 * duration + 0.02):
+                await deadline.wait(deadline.left)
+                break
             # If every node was too slow, the request itself needs more time.
-            timeout = self.attempt_timeout * (1 + slow_attempts // len(self.transport.endpoints))
+            timeout = self.attempt_timeout * (1 + slow_attempts // len(transport.endpoints))
+            began, version, is_short = now(), transport.credentials.version, deadline.left < timeout
             try:
-                return await connection.call(method, request, timeout, deadline, writes=key is not None)
+                reply = await connection.call(method, request, timeout, deadline, writes=key is not None)
             except PawlError as error:
-                last = error
-            if key is not None and (last.certainty is Certainty.MAY_HAVE_HAPPENED or last.code == "KEY_EXPIRED"):
-                unknown = True
+                last, duration = error, now() - began
+            else:
+                transport.record(connection, None)
+                return reply
+            transport.record(connection, last, was_cut_short=is_short)
+            # The application may have used its own key in an earlier call, whose record is gone.
+            if key and (last.certainty is Certainty.MAY_HAVE_HAPPENED
+                        or last.code == "KEY_EXPIRED" and not key.is_generated):
+                unknown = key.may_have_happened = True
+            if transport.has_new_credentials(last, version):
+                continue
             if last.code not in RETRIED:
-                raise _typed(last, unknown and last.code not in _FINAL, key)
+                raise _typed(last, unknown and last.code not in _FINAL, key.value if key else None)
             failures += 1
             slow_attempts += last.code == "TIMED_OUT"
             if last.code != "OVERLOADED" or failures % 8 == 0:
-                self.transport.leave(connection)
-            await deadline.wait(backoff(failures))
-            # An attempt that the deadline cuts short would turn a clear refusal into an unknown outcome.
-            if not unknown and last.code != "TIMED_OUT" and deadline.left < min(0.1, 4 * (now() - began)):
-                await deadline.wait(deadline.left)
-                break
+                transport.leave(connection)
+            if needs_pause(last):
+                await deadline.wait(backoff.next())
+        last = last or transport.failure
         if last is None or deadline.cancelled:
             last = deadline.error()
         elif unknown and last.code != "TIMED_OUT":
             last = PawlError("TIMED_OUT", f"no result in time; the last error was {last.code}: {last.detail}")
-        raise _typed(last, unknown, key)
+        raise _typed(last, unknown, key.value if key else None)

@@ -2,7 +2,6 @@
 
 import copy
 import dataclasses
-import functools
 import inspect
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
 from typing import Any, Self, TypeVar
@@ -11,14 +10,17 @@ from . import _transaction
 from ._allocator import Allocator, AsyncAllocator
 from ._blocking import Runner
 from ._caller import Caller
+from ._credentials import Credentials, Path, Tls
 from ._deadline import CancelToken
+from ._election import Observer
 from ._lock import AsyncLock, Claim, Lock
 from ._methods import AsyncCalls, Calls
 from ._operation import Data, Operation
+from ._state import ConnectionState, StateReporter
 from ._transaction import AsyncTransaction, Transaction
-from ._transport import Tls, Transport, authorization
+from ._transport import Transport
 from ._watch import AsyncWatch, Watch
-from .results import Entry, Guard
+from .results import Entry, Guard, Holder
 
 T = TypeVar("T")
 
@@ -26,12 +28,21 @@ T = TypeVar("T")
 class _Options:
     def __init__(self, endpoints: str | Iterable[str], *, timeout: float = 10, attempt_timeout: float = 2,
                  tls: Tls | None = None, user: str | None = None, password: str | None = None,
-                 token: str | None = None) -> None:
+                 token: str | None = None, password_file: Path | None = None, token_file: Path | None = None,
+                 ordered_endpoints: bool = False, proxy: str | None = None,
+                 on_state_change: Callable[[ConnectionState], object] | None = None) -> None:
         """Takes gRPC addresses (host:port), as a list or separated by commas, and connects at the first call.
 
         `timeout` limits a call with all its retries. After `attempt_timeout` seconds, a call leaves a silent node.
+        The endpoints are shuffled unless `ordered_endpoints` is set. Files are read again after a failure.
+        `on_state_change` runs on a thread of its own in Client, and on the event loop in AsyncClient.
         """
-        self._caller = Caller(Transport(endpoints, tls, authorization(user, password, token)), timeout, attempt_timeout)
+        if inspect.iscoroutinefunction(on_state_change):
+            raise TypeError("on_state_change must not be an async function")
+        credentials = Credentials(tls, user, password, password_file, token, token_file)
+        reporter = StateReporter(on_state_change, may_block=isinstance(self, Client))
+        transport = Transport(endpoints, ordered_endpoints, credentials, proxy, reporter)
+        self._caller = Caller(transport, timeout, attempt_timeout)
 
     def with_options(self, *, timeout: float | None = None, idempotency_key: str | None = None,
                      guard: Guard | None = None, cancel: CancelToken | None = None) -> Self:
@@ -75,6 +86,12 @@ class AsyncClient(_Options, AsyncCalls):
         """A lock for up to `slots` holders. `async with` waits for it: without limit, or for `wait` seconds."""
         return AsyncLock(Claim(self._caller, name, lease, wait, owner, slots))
 
+    async def observe(self, name: str) -> AsyncIterator[Holder | None]:
+        """Yields the holder of a lock, or None, and then each change. The timeout applies only to the first."""
+        observer = Observer(self._caller, name)
+        while True:
+            yield await observer.next()
+
     def allocator(self, name: str, *, block: int = 1000, create: bool = False) -> AsyncAllocator:
         """An allocator that reserves `block` values of a sequence at a time."""
         return AsyncAllocator(self._caller, name, block, create)
@@ -105,11 +122,11 @@ class AsyncClient(_Options, AsyncCalls):
 
 
 class Client(_Options, Calls):
-    """The synchronous client. Threads can share it."""
+    """The synchronous client. Threads can share it, and a forked child connects anew."""
 
-    @functools.cached_property
+    @property
     def _run(self) -> Runner:
-        return Runner(self._caller.pid)
+        return Runner()
 
     def execute(self, operation: Operation[T]) -> T:
         return self._run(self._caller.call(operation))
@@ -134,6 +151,12 @@ class Client(_Options, Calls):
     def lock(self, name: str, *, lease: float = 10, wait: float | None = None, owner: str = "", slots: int = 1) -> Lock:
         """A lock for up to `slots` holders. `with` waits for it: without limit, or for `wait` seconds."""
         return Lock(Claim(self._caller, name, lease, wait, owner, slots), self._run)
+
+    def observe(self, name: str) -> Iterator[Holder | None]:
+        """Yields the holder of a lock, or None, and then each change. The timeout applies only to the first."""
+        observer = Observer(self._caller, name)
+        while True:
+            yield self._run(observer.next())
 
     def allocator(self, name: str, *, block: int = 1000, create: bool = False) -> Allocator:
         """An allocator that reserves `block` values of a sequence at a time."""

@@ -43,6 +43,10 @@ class CancelToken:
             for waiter in self._waiters:
                 resolve(waiter)
 
+    def _forget_waiters(self) -> None:
+        """After a fork, they belong to the parent."""
+        self._mutex, self._waiters = threading.RLock(), set()
+
     def _subscribe(self, waiter: asyncio.Future[None]) -> Callable[[], None]:
         def unsubscribe() -> None:
             with self._mutex:

@@ -12,11 +12,14 @@ from ._blocking import Runner
 from ._caller import Caller
 from ._deadline import CancelToken, Deadline, now
 from ._operation import milliseconds, raw
+from ._runtime import runtime
+from ._state import log
 from .errors import AlreadyDoneError, FencedError, LockHeldError, NotAppliedError, OutcomeUnknownError, PawlError
 from .results import Guard
 
-_QUEUE_SECONDS_MAX = 86400
-_POLL_SECONDS = 1
+# How long a place in the queue outlives its process.
+_POSITION_SECONDS = 6
+POLL_SECONDS = 1
 _RELEASE_SECONDS = 5
 # The loss is signalled after this part of the lease, which leaves the holder time to stop.
 _TRUSTED_PART = 0.8
@@ -36,7 +39,7 @@ class Claim:
         self._lease_ms = milliseconds("lease", lease)
         self._wait = math.inf if wait is None else wait
         self._acquire = raw("Locks/Acquire", name=name, owner=owner, lease_ms=self._lease_ms, holders_max=slots,
-                            wait_ms=math.ceil(min(self._wait, _QUEUE_SECONDS_MAX) * 1000))
+                            wait_ms=math.ceil(min(self._wait, _POSITION_SECONDS) * 1000))
         self._unanswered: Caller | None = None
         self._stop = CancelToken()
         self._task: asyncio.Task[None] | None = None
@@ -60,6 +63,15 @@ class Claim:
             self._stop.cancel()
             await asyncio.shield(self._task)
 
+    async def proclaim(self, owner: str) -> None:
+        if not self.token:
+            raise RuntimeError("the lock has not been acquired")
+        if now() >= self.held_until:
+            raise FencedError("FENCED", f"{self.name} is no longer held")
+        with contextlib.suppress(AlreadyDoneError):
+            await replace(self._caller, idempotency_key=None, guard=None).call(
+                raw("Locks/Renew", name=self.name, token=self.token, lease_ms=self._lease_ms, owner=owner))
+
     async def _live(self, outcome: asyncio.Future[Exception | None], signal_loss: Callable[[], None]) -> None:
         try:
             renewed = await self._obtain()
@@ -67,12 +79,16 @@ class Claim:
             outcome.set_result(error)
         else:
             outcome.set_result(None)
+            with runtime.gate:
+                runtime.leases.add(self)
             try:
                 with contextlib.suppress(PawlError):
                     await self._keep(renewed)
             finally:
                 if not self._stop.cancelled or now() >= self.held_until:
                     signal_loss()
+                    if not self._caller.closed.cancelled:
+                        log.warning("lock lost name=%r token=%d", self.name, self.token)
                 self.held_until = -math.inf
         finally:
             with contextlib.suppress(PawlError):
@@ -83,10 +99,10 @@ class Claim:
 
     async def _obtain(self) -> float:
         """Returns the time from which the lease counts."""
-        wait, caller = self._deadline(self._wait), self._caller
+        wait, caller, timeout = self._deadline(self._wait), self._caller, self._caller.timeout
         while True:
             sent = now()
-            granted = await self._join(caller.keyed(), self._deadline(caller.timeout))
+            granted = await self._join(caller.keyed(), self._deadline(timeout))
             # The application's own key may replay a grant of any age.
             if granted and caller.idempotency_key is None and now() - sent < self._lease / 3:
                 return sent
@@ -97,7 +113,7 @@ class Claim:
                     raise self._wait_over() from None
                 if wait.over:
                     raise
-            caller = replace(caller, idempotency_key=None)
+            caller, timeout = replace(caller, idempotency_key=None), max(caller.timeout, wait.left)
 
     async def _join(self, caller: Caller, deadline: Deadline) -> bool:
         """Gets a token. Returns false if it is known to be queued."""
@@ -115,29 +131,42 @@ class Claim:
 
     async def _confirm(self, granted: bool, wait: Deadline) -> float:
         """Waits for the grant, then renews, because the lease began at an unknown time."""
-        poller = replace(self._caller, attempt_timeout=self._caller.attempt_timeout + _POLL_SECONDS)
-        while not granted:
-            try:
-                granted = not (await poller.call(raw("Locks/Await", name=self.name, token=self.token), wait)).in_line
-            except NotAppliedError as error:
-                if error.code == "TIMED_OUT":
-                    raise self._wait_over() from None
-                raise
+        if not granted:
+            await self._await_grant(wait)
         deadline = self._deadline(self._caller.timeout)
         while True:
-            sent = await self._renew(deadline)
+            sent = await self._renew(self._lease, deadline)
             if now() - sent < self._lease / 2:
                 return sent
+
+    async def _await_grant(self, wait: Deadline) -> None:
+        poller = replace(self._caller, attempt_timeout=self._caller.attempt_timeout + POLL_SECONDS)
+        position = self._caller.spawn(self._keep_position(wait))
+        try:
+            while (await poller.call(raw("Locks/Await", name=self.name, token=self.token), wait)).in_line:
+                pass
+        except NotAppliedError as error:
+            if error.code == "TIMED_OUT":
+                raise self._wait_over() from None
+            raise
+        finally:
+            position.cancel()
+
+    async def _keep_position(self, wait: Deadline) -> None:
+        while not wait.over:
+            await wait.wait(_POSITION_SECONDS / 4)
+            with contextlib.suppress(PawlError):  # The poll reports a lost position.
+                await self._renew(_POSITION_SECONDS, wait)
 
     def _wait_over(self) -> PawlError:
         return LockHeldError("LOCK_HELD", f"{self.name} was not granted within {self._wait:g} s")
 
-    async def _renew(self, deadline: Deadline) -> float:
+    async def _renew(self, lease: float, deadline: Deadline) -> float:
         """A renewal is safe to repeat, and without a key it rarely needs a log write."""
         sent = now()
-        caller = replace(self._caller, attempt_timeout=min(self._caller.attempt_timeout, self._lease / 5))
-        await caller.call(raw("Locks/Renew", name=self.name, token=self.token, lease_ms=self._lease_ms), deadline,
-                          keyed=False)
+        caller = replace(self._caller, attempt_timeout=min(self._caller.attempt_timeout, lease / 5))
+        await caller.call(raw("Locks/Renew", name=self.name, token=self.token, lease_ms=milliseconds("lease", lease)),
+                          deadline, keyed=False)
         return sent
 
     async def _keep(self, renewed: float) -> None:
@@ -145,7 +174,7 @@ class Claim:
             self.held_until = renewed + self._lease * _TRUSTED_PART
             deadline = Deadline(self.held_until - now(), self._stop, self._caller.closed)
             await deadline.wait(renewed + self._lease / 4 - now())
-            renewed = await self._renew(deadline)
+            renewed = await self._renew(self._lease, deadline)
             if deadline.over:
                 return
 
@@ -197,6 +226,10 @@ class AsyncLock(_LockState):
         """Releases the lock. If the cluster does not respond in five seconds, the lease expires instead."""
         await self._claim.release()
 
+    async def proclaim(self, owner: str) -> None:
+        """Changes the owner that observers see, without a new election."""
+        await self._claim.proclaim(owner)
+
     async def __aenter__(self) -> Self:
         return await self.acquire()
 
@@ -224,6 +257,10 @@ class Lock(_LockState):
     def release(self) -> None:
         """Releases the lock. If the cluster does not respond in five seconds, the lease expires instead."""
         self._run(self._claim.release())
+
+    def proclaim(self, owner: str) -> None:
+        """Changes the owner that observers see, without a new election."""
+        self._run(self._claim.proclaim(owner))
 
     def __enter__(self) -> Self:
         return self.acquire()

@@ -2,16 +2,17 @@
 
 import asyncio
 import contextlib
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import Any, TypeVar
 
 from . import _wire
 from ._blocking import Runner
 from ._caller import Caller
+from ._connection import decode_error
 from ._deadline import Deadline
 from ._methods import AsyncSteps, Steps
 from ._operation import Operation, raw
-from ._transport import decode_error
+from ._write_buffer import WriteBuffer
 from .errors import ConflictError, PawlError, _typed
 
 T = TypeVar("T")
@@ -27,22 +28,45 @@ class AsyncTransaction(AsyncSteps):
         self._has_pins = bool(retry)
         self._conflict: ConflictError | None = None
         self._ended = False
+        self._buffer = WriteBuffer()
         # Each step needs the token of the one before it.
         self._turn = asyncio.Lock()
 
     async def execute(self, operation: Operation[T]) -> T:
         async with self._turn:
-            reply = await self._call("Execute", transaction=self._token, steps=[_wire.step(operation._request)])
-            self._token = reply.transaction
-        if reply.results[0].HasField("error"):
-            raise _typed(decode_error(reply.results[0].error))
-        return operation._decode_step(reply.results[0])
+            self._check_open()
+            if (reply := self._buffer.hold(operation._request)) is not None:
+                return operation._decode(reply)
+            [result] = await self._send([operation._request])
+        if result.HasField("error"):
+            raise _typed(decode_error(result.error))
+        return operation._decode_step(result)
 
-    async def _call(self, method: str, **fields: Any) -> Any:
+    async def execute_batch(self, operations: Iterable[Operation[object]]) -> list[Any]:
+        """Runs steps from `pawl.ops` in one request, all or none. A missing sequence has the result None."""
+        steps = list(operations)
+        async with self._turn:
+            results = await self._send([step._request for step in steps])
+        return [None if result.HasField("error") else step._decode_step(result) for step, result in zip(steps, results)]
+
+    async def _send(self, requests: list[Any]) -> list[Any]:
+        """Also sends the buffer. A failure keeps it, so that no commit can omit a write."""
+        self._check_open()
+        steps = [_wire.step(request) for request in self._buffer.requests + requests]
+        if not steps:
+            return []
+        reply = await self._call("Execute", transaction=self._token, steps=steps)
+        self._token, results = reply.transaction, list(reply.results[len(steps) - len(requests):])
+        self._buffer.sent(requests, results)
+        return results
+
+    def _check_open(self) -> None:
         if self._conflict:
             raise self._conflict
         if self._ended:
             raise RuntimeError("the transaction has ended")
+
+    async def _call(self, method: str, **fields: Any) -> Any:
         try:
             return await self._caller.call(raw(f"Transactions/{method}", **fields), self._deadline)
         except ConflictError as conflict:
@@ -54,6 +78,7 @@ class AsyncTransaction(AsyncSteps):
 
     async def _commit(self) -> None:
         async with self._turn:
+            await self._send([])
             await self._call("Commit", transaction=self._token)
             self._ended = True
 
@@ -80,6 +105,10 @@ class Transaction(Steps):
 
     def execute(self, operation: Operation[T]) -> T:
         return self._run(self._transaction.execute(operation))
+
+    def execute_batch(self, operations: Iterable[Operation[object]]) -> list[Any]:
+        """Runs steps from `pawl.ops` in one request, all or none. A missing sequence has the result None."""
+        return self._run(self._transaction.execute_batch(list(operations)))
 
 
 def runs(caller: Caller) -> Iterator[AsyncTransaction]:

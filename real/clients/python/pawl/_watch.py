@@ -6,15 +6,18 @@ import math
 from typing import Any, Self
 
 from . import _wire
+from ._backoff import Backoff
 from ._blocking import Runner
-from ._caller import RETRIED, Caller, backoff
+from ._caller import RETRIED, Caller, needs_pause
+from ._connection import Interrupted, Stream
 from ._deadline import CancelToken, Deadline
-from ._transport import Stream
 from .errors import PawlError, _typed
 from .results import Event
 
 # An idle watch reports progress this often.
 _PROGRESS_SECONDS = 5
+# Workers are forked in a row, and gRPC should have to stop only for the first.
+_FORK_PAUSE_SECONDS = 0.25
 
 
 class AsyncWatch:
@@ -28,6 +31,7 @@ class AsyncWatch:
         self._cursor_before: str = self._request.cursor
         self._events: collections.deque[Event] = collections.deque()
         self._stream: Stream | None = None
+        self._credentials_version = 0
         self._closed = CancelToken()
         self._reading = asyncio.Lock()
         self._closer: asyncio.Task[None] | None = None
@@ -83,28 +87,37 @@ class AsyncWatch:
 
     async def _receive(self) -> None:
         """Reads one response. Only the first has a deadline: a watch that has started outlasts any outage."""
-        transport, failures = self._caller.transport, 0
+        transport, backoff = self._caller.transport, Backoff()
         deadline = self._deadline(math.inf if self._closer else self._caller.timeout)
         last: PawlError | None = None
         while not deadline.over:
             timeout = self._caller.attempt_timeout + (_PROGRESS_SECONDS + 1 if self._stream else 0)
-            stream = self._stream or transport.connection().stream("Store/Watch", self._request.SerializeToString())
-            self._stream = stream
+            if not self._stream and (connection := await transport.connection(deadline)):
+                self._stream = connection.stream("Store/Watch", self._request.SerializeToString())
+                self._credentials_version = transport.credentials.version
+            if not (stream := self._stream):
+                break
+            is_short = deadline.left < timeout
             try:
                 reply = await stream.read(timeout, deadline)
             except PawlError as error:
                 last = error
             else:
+                transport.record(stream.connection, None)
                 self._closer = self._closer or self._caller.spawn(self._disconnect_at_end())
                 self._cursor_before, self._request.cursor = self.cursor, reply.cursor
                 self._events.extend(_wire.convert(Event, event) for event in reply.events)
                 return
             self._disconnect()
+            transport.record(stream.connection, last, was_cut_short=is_short)
+            if transport.has_new_credentials(last, self._credentials_version):
+                continue
             if last.code not in RETRIED or deadline.cancelled:
                 break
             transport.leave(stream.connection)
-            failures += 1
-            await deadline.wait(backoff(failures))
+            if needs_pause(last):
+                await deadline.wait(_FORK_PAUSE_SECONDS if isinstance(last, Interrupted) else backoff.next())
+        last = last or transport.failure
         if not self._closed.cancelled:
             raise deadline.error() if last is None or deadline.cancelled else _typed(last)
 

@@ -1,5 +1,5 @@
 import { hasCode, ignoring, mayHaveHappened, PawlError } from "./errors.js";
-import { newIdempotencyKey } from "./idempotency-key.js";
+import type { WriteKey } from "./idempotency-key.js";
 import { required } from "./input.js";
 import { Lock, renew, RENEW_AFTER, type Claim } from "./lock.js";
 import type { Fields } from "./options.js";
@@ -9,19 +9,24 @@ import * as wire from "./wire.js";
 
 const { method } = wire.Locks;
 
-/** How long a node delays its response to Await. */
-const LONG_POLL_MS = 1_000;
+/** How long a node delays its response to a poll. */
+export const LONG_POLL_MS = 1_000;
+
+/** How long a place in the queue outlives its process. */
+export const positionMs = (leaseMs: number) => Math.min(leaseMs, 6_000);
 
 /** One request for a lock, from joining the queue to the grant. */
 export class Acquisition {
-  readonly #idempotencyKey = newIdempotencyKey();
+  readonly #key: WriteKey;
   #token: bigint | undefined;
   #unknown = false;
 
   constructor(
     private readonly transport: Transport,
     private readonly request: Fields<wire.AcquireRequest> & Omit<Claim, "token">,
-  ) {}
+  ) {
+    this.#key = transport.key();
+  }
 
   /** Waits for the grant. Fails with `FENCED` if the queue position or the lease has ended meanwhile. */
   async run(signal: AbortSignal): Promise<Lock> {
@@ -29,18 +34,21 @@ export class Acquisition {
     let sentAt = performance.now();
     const { token, granted } = await this.#join(signal);
     const claim = { name, token, leaseMs };
+    const position = { ...claim, leaseMs: positionMs(leaseMs) };
     let queued = !granted;
     try {
-      // Only a prompt response proves how much of the lease is left.
-      for (;;) {
-        const untilRenewalMs = sentAt + leaseMs * RENEW_AFTER - performance.now();
-        if (untilRenewalMs > 0) {
-          if (!queued) return new Lock(this.transport, claim, sentAt);
-          await this.#poll(claim, untilRenewalMs, signal);
-        }
+      while (queued) {
+        queued = await this.#poll(claim, sentAt + position.leaseMs * RENEW_AFTER - performance.now(), signal);
         sentAt = performance.now();
-        queued = (await renew(this.transport, claim, signal)).inLine;
+        queued &&= (await renew(this.transport, position, signal)).inLine;
       }
+      if (!granted) sentAt = -Infinity;
+      // Only a prompt response proves how much of the lease is left.
+      while (performance.now() >= sentAt + leaseMs * RENEW_AFTER) {
+        sentAt = performance.now();
+        await renew(this.transport, claim, signal);
+      }
+      return new Lock(this.transport, claim, sentAt);
     } catch (error) {
       if (!hasCode(error, "TIMED_OUT") || !queued) throw error;
       throw new PawlError("LOCK_HELD", `timed out while waiting for lock ${name}`, { cause: error });
@@ -61,9 +69,9 @@ export class Acquisition {
   }
 
   async #join(signal: AbortSignal): Promise<{ token: bigint; granted: boolean }> {
-    const request = { ...this.request, idempotencyKey: this.#idempotencyKey, signal, timeoutMs: Infinity };
+    const request = { ...this.request, signal, timeoutMs: Infinity };
     try {
-      const { lock, inLine } = await this.transport.call(method.acquire, request);
+      const { lock, inLine } = await this.transport.call(method.acquire, request, { key: this.#key });
       this.#token = required(lock).token;
       return { token: this.#token, granted: !inLine };
     } catch (error) {
@@ -74,15 +82,16 @@ export class Acquisition {
     }
   }
 
-  /** Returns when the lock is granted, or after `durationMs`. */
-  async #poll({ name, token }: Claim, durationMs: number, signal: AbortSignal): Promise<void> {
+  /** Returns false when the lock is granted, or true after `durationMs`. */
+  async #poll({ name, token }: Claim, durationMs: number, signal: AbortSignal): Promise<boolean> {
+    if (durationMs <= 0) return true;
     // A cancellation, unlike a timeout, does not count as a failure of the node.
     using scope = new Scope(Infinity, signal, AbortSignal.timeout(Math.ceil(durationMs)));
     const request = { name, token, signal: scope.signal, timeoutMs: Infinity };
     const policy = { attemptTimeoutMs: LONG_POLL_MS + this.transport.attemptTimeoutMs };
     for (;;) {
       const response = await ignoring(this.transport.call(method.await, request, policy), "CANCELLED");
-      if (!response?.inLine) return;
+      if (!response?.inLine) return !response;
     }
   }
 }

@@ -1,8 +1,8 @@
 import { isIP } from "node:net";
 import { checkServerIdentity } from "node:tls";
 import * as grpc from "@grpc/grpc-js";
+import type { Credentials, Pem } from "./credentials.js";
 import { amend, checkArgument, fromStatus, PawlError } from "./errors.js";
-import type { Bytes } from "./input.js";
 import type { ClientOptions } from "./options.js";
 import type { Scope } from "./scope.js";
 
@@ -12,51 +12,49 @@ const unchanged = (bytes: Buffer) => bytes;
 /** gRPC always sends a TLS server name, and Node.js objects to an IP address there. The address is still verified. */
 const NO_SERVER_NAME = "pawl.invalid";
 
-function channelCredentials(host: string, { tls }: ClientOptions): grpc.ChannelCredentials {
-  if (!tls) return grpc.credentials.createInsecure();
-  const pem = (content?: Bytes) => {
-    if (content === undefined) return null;
-    const buffer = Buffer.from(content);
-    checkArgument(buffer.includes("-----BEGIN "), "tls takes the content of PEM files, not their paths");
-    return buffer;
-  };
-  checkArgument(!tls.cert === !tls.key, "tls.cert and tls.key must be set together");
-  return grpc.credentials.createSsl(pem(tls.ca), pem(tls.key), pem(tls.cert), {
+export function checkAddress(address: string): void {
+  const port = Number(/^(?:[\w.-]+|\[[\w:.%]+\]):(\d+)$/.exec(address)?.[1]);
+  checkArgument(port > 0 && port < 65536, `endpoint "${address}" is not host:port`);
+}
+
+export function parseProxy(proxy: string): URL {
+  checkArgument(proxy.startsWith("http://") && URL.canParse(proxy), "the proxy must be http://host:port");
+  return new URL(proxy);
+}
+
+function channelCredentials(host: string, pem: Pem | undefined): grpc.ChannelCredentials {
+  if (!pem) return grpc.credentials.createInsecure();
+  return grpc.credentials.createSsl(pem.ca, pem.key, pem.cert, {
     checkServerIdentity: (name, certificate) => checkServerIdentity(name === NO_SERVER_NAME ? host : name, certificate),
   });
 }
 
-function loginMetadata({ credentials }: ClientOptions): grpc.Metadata {
-  const metadata = new grpc.Metadata();
-  if (credentials && "token" in credentials) {
-    const token = credentials.token.trim();
-    checkArgument(/^[ -~]+$/.test(token), "the token must be printable ASCII");
-    metadata.set("authorization", `Bearer ${token}`);
-  } else if (credentials) {
-    const login = Buffer.from(`${credentials.user}:${credentials.password}`);
-    metadata.set("authorization", `Basic ${login.toString("base64")}`);
-  }
-  return metadata;
+/** The options that gRPC itself derives from `http_proxy`. */
+function tunnelOptions(address: string, { username, password }: URL): grpc.ChannelOptions {
+  return {
+    "grpc.default_authority": address,
+    "grpc.http_connect_target": `dns:${address}`,
+    ...(username && { "grpc.http_connect_creds": decodeURIComponent(`${username}:${password}`) }),
+  };
 }
 
-/** The connection to one node. It makes single attempts. */
+/** One connection to a node. It makes single attempts, and is replaced after a failure. */
 export class Endpoint {
-  readonly #metadata: grpc.Metadata;
-  readonly #open: () => grpc.Client;
   #client: grpc.Client | undefined;
 
-  constructor(readonly address: string, options: ClientOptions) {
-    const port = Number(/^(?:[\w.-]+|\[[\w:.%]+\]):(\d+)$/.exec(address)?.[1]);
-    checkArgument(port > 0 && port < 65536, `endpoint "${address}" is not host:port`);
+  constructor(
+    readonly address: string, private readonly credentials: Credentials, proxy: URL | undefined, options: ClientOptions,
+  ) {
     const host = address.replace(/^\[|\]?:\d+$/g, "");
-    const credentials = channelCredentials(host, options);
-    this.#metadata = loginMetadata(options);
-    this.#open = () => new grpc.Client(`dns:${address}`, credentials, {
+    const target = proxy ? `${proxy.hostname}:${proxy.port || 80}` : address;
+    this.#client = new grpc.Client(`dns:${target}`, channelCredentials(host, credentials.pem), {
       "grpc.enable_channelz": 0,
+      "grpc.enable_http_proxy": 0,
       "grpc.max_receive_message_length": -1,
       "grpc.service_config_disable_resolution": 1,
       "grpc.use_local_subchannel_pool": 1,
       ...(options.tls && isIP(host) !== 0 && { "grpc.ssl_target_name_override": NO_SERVER_NAME }),
+      ...(proxy && tunnelOptions(address, proxy)),
       ...options.channelOptions,
       "grpc.enable_retries": 0,
     });
@@ -70,18 +68,25 @@ export class Endpoint {
   async stream(path: string, request: Buffer, scope: Scope): Promise<grpc.ClientReadableStream<Buffer>> {
     const client = await this.#connect(scope);
     if (client !== this.#client) throw new PawlError("UNREACHABLE", "the connection failed");
-    return client.makeServerStreamRequest(path, unchanged, unchanged, request, this.#metadata.clone());
+    return client.makeServerStreamRequest(path, unchanged, unchanged, request, this.#metadata());
   }
 
-  /** Makes the next attempt open a connection, without gRPC's reconnect delay. Calls in flight continue. */
-  disconnect(): void {
+  /** Calls in flight continue. */
+  close(): void {
     this.#client?.close();
     this.#client = undefined;
   }
 
+  #metadata(): grpc.Metadata {
+    const metadata = new grpc.Metadata();
+    if (this.credentials.authorization) metadata.set("authorization", this.credentials.authorization);
+    return metadata;
+  }
+
   /** Connects before a request is sent, so that a failure to connect is known to have had no effect. */
   async #connect(scope: Scope): Promise<grpc.Client> {
-    const client = (this.#client ??= this.#open());
+    const client = this.#client;
+    if (!client) throw new PawlError("UNREACHABLE", "the connection failed");
     const channel = client.getChannel();
     const currentState = () => (client === this.#client ? channel.getConnectivityState(true) : SHUTDOWN);
     let state;
@@ -105,7 +110,7 @@ export class Endpoint {
     const options = { deadline: Date.now() + Math.ceil(scope.remainingMs) };
     let call: grpc.ClientUnaryCall;
     const response = new Promise<Buffer | PawlError>((resolve) => {
-      call = client.makeUnaryRequest(path, unchanged, unchanged, request, this.#metadata.clone(), options,
+      call = client.makeUnaryRequest(path, unchanged, unchanged, request, this.#metadata(), options,
         (failure, bytes) => resolve(failure ? fromStatus(failure) : (bytes as Buffer)));
     });
     const result = await scope.race(response, () => call.cancel()).catch((error: unknown) => {

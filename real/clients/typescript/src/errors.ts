@@ -34,6 +34,13 @@ export class PawlError extends Error {
   }
 }
 
+/** An error that a node sent. */
+class Refusal extends PawlError {}
+
+export function isResponse(error: PawlError): boolean {
+  return error instanceof Refusal;
+}
+
 /** Tests whether `error` is a `PawlError` with one of `codes`. */
 export function hasCode<C extends ErrorCode>(error: unknown, ...codes: C[]): error is PawlError & { code: C } {
   return error instanceof PawlError && codes.some((code) => code === error.code);
@@ -93,5 +100,5 @@ export function fromStatus(failure: ServiceError): PawlError {
   const code = (error.code && wire.ErrorCode[error.code]) || "UNKNOWN";
   const certainty = (error.certainty && wire.Certainty[error.certainty]) || "MAY_HAVE_HAPPENED";
   const { detail, revision, tookElse } = error;
-  return new PawlError(code as ErrorCode, detail, { certainty: certainty as Certainty, revision, tookElse });
+  return new Refusal(code as ErrorCode, detail, { certainty: certainty as Certainty, revision, tookElse });
 }

@@ -10,6 +10,7 @@ export type { LockOptions, Locks } from "./locks.js";
 export type { CallOptions, ClientOptions, Fields, Guard, Options, WriteOptions } from "./options.js";
 export type { ScriptResult } from "./script.js";
 export type { Sequences } from "./sequences.js";
+export type { ConnectionState, Logger } from "./state.js";
 export type { ReadOptions, Streams } from "./streams.js";
 export type { Step, Transaction } from "./transaction.js";
 export type { Watch } from "./watch.js";

@@ -53,6 +53,12 @@ export class Lock implements AsyncDisposable {
     return !this.signal.aborted;
   }
 
+  /** Changes the owner that observers see, without a new election. Fails with `FENCED` if the lock has ended. */
+  async proclaim(owner: string, options?: CallOptions): Promise<void> {
+    if (!this.held) throw new PawlError("FENCED", `lock ${this.name} is no longer held`);
+    await ignoring(this.transport.call(wire.Locks.method.renew, { ...options, ...this.claim, owner }), "ALREADY_DONE");
+  }
+
   /** Stops renewing and releases the lock. If this fails, the lock ends with its lease. */
   release(options?: CallOptions): Promise<void> {
     return (this.#released ??= this.#release(options));
@@ -95,6 +101,8 @@ export class Lock implements AsyncDisposable {
 
   #end(reason: PawlError): void {
     this.#timers.forEach(clearTimeout);
+    const isLoss = reason.code === "FENCED" && !this.#ended.signal.aborted;
     this.#ended.abort(reason);
+    if (isLoss) this.transport.logger.warn(`lock lost name=${JSON.stringify(this.name)} token=${this.token}`);
   }
 }

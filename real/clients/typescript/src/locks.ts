@@ -1,5 +1,5 @@
 import { setMaxListeners } from "node:events";
-import { Acquisition } from "./acquisition.js";
+import { Acquisition, LONG_POLL_MS, positionMs } from "./acquisition.js";
 import { hasCode, ignoring } from "./errors.js";
 import { required } from "./input.js";
 import type { Lock } from "./lock.js";
@@ -48,6 +48,19 @@ export class Locks {
     return (await ignoring(this.transport.call(method.get, { ...options, name }), "NOT_FOUND"))?.lock;
   }
 
+  /** Yields the holder, or `undefined`, and then each change. `timeoutMs` applies only to the first. */
+  async *observe(name: string, options: CallOptions = {}): AsyncGenerator<wire.Lock | undefined> {
+    const policy = { attemptTimeoutMs: LONG_POLL_MS + this.transport.attemptTimeoutMs };
+    for (let holder = await this.get(name, options); ;) {
+      const seen = { token: holder?.token ?? 0n, owner: holder?.owner ?? "" };
+      yield holder;
+      const request = { name, seen, signal: options.signal, timeoutMs: Infinity };
+      do {
+        holder = (await ignoring(this.transport.call(method.get, request, policy), "NOT_FOUND"))?.lock;
+      } while ((holder?.token ?? 0n) === seen.token && (holder?.owner ?? "") === seen.owner);
+    }
+  }
+
   /** Lists holders and waiters, by name and then in queue order. */
   async *list({ ...request }: Options<wire.ListLocksRequest, "limit"> = {}): AsyncGenerator<wire.Claim> {
     for (;;) {
@@ -71,7 +84,8 @@ export class Locks {
     using caller = new Scope(Infinity, signal, this.#closed.signal);
     using scope = this.transport.scope({ signal: caller.signal, timeoutMs });
     for (;;) {
-      const acquisition = new Acquisition(this.transport, { ...fields, name, leaseMs, waitMs: wait ? leaseMs : 0 });
+      const waitMs = wait ? positionMs(leaseMs) : 0;
+      const acquisition = new Acquisition(this.transport, { ...fields, name, leaseMs, waitMs });
       try {
         const lock = await acquisition.run(scope.signal);
         lock.signal.addEventListener("abort", () => this.#held.delete(lock));

@@ -1,14 +1,30 @@
 import type { ChannelOptions } from "@grpc/grpc-js";
 import type { Bytes, Input, Int64 } from "./input.js";
+import type { ConnectionState, Logger } from "./state.js";
 
 /** Settings of a `PawlClient`. */
 export interface ClientOptions {
   /** The gRPC addresses of any nodes, as `host:port`. */
   endpoints: readonly string[];
-  /** Enables TLS. The fields hold PEM text, not paths. Without `ca`, the roots of Node.js are trusted. */
-  tls?: { ca?: Bytes; cert?: Bytes; key?: Bytes };
-  /** Sent with every request. */
-  credentials?: { token: string } | { user: string; password: string };
+  /** Tries the endpoints in the given order. By default, each client shuffles them. */
+  orderedEndpoints?: boolean;
+  /**
+   * Enables TLS. Give PEM text, or the paths of files, which are read again after a failure. Without a CA, the roots of
+   * Node.js are trusted.
+   */
+  tls?: { ca?: Bytes; cert?: Bytes; key?: Bytes; caFile?: string; certFile?: string; keyFile?: string };
+  /** Sent with every request. A file is read again after a failure. */
+  credentials?:
+    | { token: string }
+    | { tokenFile: string }
+    | { user: string; password: string }
+    | { user: string; passwordFile: string };
+  /** An HTTP proxy, as `http://host:port`. Variables such as `http_proxy` are ignored. */
+  proxy?: string;
+  /** Default: `util.debuglog`, which `NODE_DEBUG=pawl` turns on. */
+  logger?: Logger;
+  /** Called when the client connects, or loses its node. */
+  onStateChange?: (state: ConnectionState) => unknown;
   /** Time limit of a call with all its retries. Default: 10 s. */
   timeoutMs?: number;
   /** How long to wait for one node before trying the next. Grows by half after each timeout of a call. Default: 2 s. */

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { amend, checkArgument, PawlError } from "./errors.js";
 
 /** Node.js fires a longer timer at once. */
@@ -52,6 +53,11 @@ export class Scope implements Disposable {
       this.signal.addEventListener("abort", abort);
       void work.then(resolve, reject).finally(() => this.signal.removeEventListener("abort", abort));
     });
+  }
+
+  /** Returns early if the scope ends. */
+  async sleep(durationMs: number): Promise<void> {
+    await sleep(durationMs, undefined, { signal: this.signal }).catch(() => undefined);
   }
 
   [Symbol.dispose](): void {

@@ -1,19 +1,28 @@
-import { checkArgument, hasCode, type PawlError } from "./errors.js";
-import { newIdempotencyKey } from "./idempotency-key.js";
+import { Backoff } from "./backoff.js";
+import { checkArgument, hasCode, ignoring, type PawlError } from "./errors.js";
+import type { WriteKey } from "./idempotency-key.js";
 import { checkExact, required, type Bytes, type Input, type Int64 } from "./input.js";
 import type { CallOptions, Fields, WriteOptions } from "./options.js";
-import { backOff, type Transport } from "./transport.js";
+import type { Transport } from "./transport.js";
 import * as wire from "./wire.js";
+import { WriteBuffer } from "./write-buffer.js";
 
 const { method } = wire.Transactions;
 
 /** Pins expire after a second, so a later rollback has no use. */
 const ROLLBACK_TIMEOUT_MS = 1_000;
+/** A conflict is no outage: a longer pause would favor newer transactions. */
+const RERUN_PAUSE_MS_MAX = 25;
 
 /** One operation of a transaction, such as `{ set: { key, value } }`. */
 export type Step = Input<wire.Step>;
 
 type Results = { [R in wire.StepResult["result"] as R["case"] & string]: R["value"] };
+
+function onlyResult<Kind extends keyof Results>(results: wire.StepResult[], kind: Kind): Results[Kind] {
+  const { result } = required(results[0]);
+  return required(result.case === kind ? result.value : undefined) as Results[Kind];
+}
 
 /** One run of an interactive transaction. Reads see a snapshot and the run's own writes. */
 export class Transaction {
@@ -21,6 +30,7 @@ export class Transaction {
   #queue: Promise<unknown> = Promise.resolve();
   #conflict: PawlError | undefined;
   #open = true;
+  readonly #buffer = new WriteBuffer();
 
   private constructor(
     private readonly transport: Transport, private readonly limits: CallOptions, private token: string,
@@ -30,14 +40,17 @@ export class Transaction {
   static async run<T>(transport: Transport, body: (tx: Transaction) => Promise<T>, options: WriteOptions): Promise<T> {
     using scope = transport.scope(options);
     const limits = { signal: scope.signal, timeoutMs: Infinity };
-    const commit = { ...options, ...limits, idempotencyKey: options.idempotencyKey ?? newIdempotencyKey() };
+    const key = transport.key(options.idempotencyKey);
+    const backoff = new Backoff();
     let retry = "";
     for (let conflicts = 0; ; conflicts++) {
-      const { transaction } = await transport.call(method.begin, { ...limits, retry });
-      const tx = new Transaction(transport, limits, transaction);
+      if (conflicts > 1) await scope.sleep(Math.min(backoff.nextMs(), RERUN_PAUSE_MS_MAX));
+      const begun = await ignoring(transport.call(method.begin, { ...limits, retry }), "CONFLICT");
+      if (!begun) continue;
+      const tx = new Transaction(transport, limits, begun.transaction);
       try {
         const result = await body(tx);
-        await tx.#commit(commit);
+        await tx.#commit({ ...options, ...limits }, key);
         return result;
       } catch (error) {
         tx.#open = false;
@@ -47,17 +60,12 @@ export class Transaction {
         }
       }
       retry = tx.token;
-      if (conflicts > 0) await backOff(conflicts);
     }
   }
 
   /** Runs any steps in one request. If one fails, none is added to the transaction. */
   execute(...steps: Step[]): Promise<wire.StepResult[]> {
-    return this.#enqueue(async () => {
-      const response = await this.transport.call(method.execute, { ...this.limits, transaction: this.token, steps });
-      this.token = response.transaction;
-      return response.results;
-    });
+    return this.#enqueue(() => this.#send(steps));
   }
 
   /** Reads a key; `undefined` if it does not exist. */
@@ -65,9 +73,10 @@ export class Transaction {
     return (await this.#step({ get: { ...fields, key } }, "get")).entry;
   }
 
-  /** Stores a value. */
+  /** Stores a value. Without a condition, it is usually sent with the next request. */
   set(key: Bytes, value: Bytes, fields?: Fields<wire.SetKeyRequest, "key" | "value">): Promise<wire.WriteReply> {
-    return this.#step({ set: { ...fields, key, value } }, "write");
+    const set = { ...fields, key, value };
+    return this.#enqueue(async () => this.#buffer.hold(set) ?? onlyResult(await this.#send([{ set }]), "write"));
   }
 
   /** Deletes a key. */
@@ -96,12 +105,24 @@ export class Transaction {
   }
 
   async #step<Kind extends keyof Results>(step: Step, kind: Kind): Promise<Results[Kind]> {
-    const { result } = required((await this.execute(step))[0]);
-    return required(result.case === kind ? result.value : undefined) as Results[Kind];
+    return onlyResult(await this.execute(step), kind);
   }
 
-  async #commit(options: WriteOptions): Promise<void> {
-    const done = this.#enqueue(() => this.transport.call(method.commit, { ...options, transaction: this.token }));
+  /** Also sends the buffer. A failure keeps it, so that no commit can omit a write. */
+  async #send(steps: Step[]): Promise<wire.StepResult[]> {
+    const request = { ...this.limits, transaction: this.token, steps: [...this.#buffer.steps, ...steps] };
+    const response = await this.transport.call(method.execute, request);
+    const results = response.results.slice(this.#buffer.steps.length);
+    this.token = response.transaction;
+    this.#buffer.sent(steps, results);
+    return results;
+  }
+
+  async #commit(options: WriteOptions, key: WriteKey): Promise<void> {
+    const done = this.#enqueue(async () => {
+      if (this.#buffer.steps.length > 0) await this.#send([]);
+      await this.transport.call(method.commit, { ...options, transaction: this.token }, { key });
+    });
     this.#open = false;
     await done;
   }

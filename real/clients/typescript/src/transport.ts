@@ -1,12 +1,15 @@
 import { setMaxListeners } from "node:events";
-import { setTimeout as sleep } from "node:timers/promises";
 import { fromBinary, type DescMessage, type DescMethod, type MessageShape } from "@bufbuild/protobuf";
-import { Endpoint } from "./endpoint.js";
-import { amend, checkArgument, hasCode, PawlError, type ErrorCode } from "./errors.js";
-import { newIdempotencyKey } from "./idempotency-key.js";
+import { Backoff } from "./backoff.js";
+import type { Endpoint } from "./endpoint.js";
+import { amend, checkArgument, hasCode, mayHaveHappened, PawlError, type ErrorCode } from "./errors.js";
+import { idempotencyKeyAt, type WriteKey } from "./idempotency-key.js";
 import { encode } from "./input.js";
+import { Nodes } from "./nodes.js";
 import type { CallOptions, ClientOptions, Options, WriteOptions } from "./options.js";
 import { Scope } from "./scope.js";
+import type { Logger } from "./state.js";
+import * as wire from "./wire.js";
 
 /** A unary method of a generated service. */
 export type Method<I extends DescMessage, O extends DescMessage> =
@@ -16,6 +19,8 @@ interface Policy {
   attemptTimeoutMs?: number;
   /** The write can be applied twice without harm, so it gets no idempotency key. */
   repeatable?: boolean;
+  /** A key that several calls share. */
+  key?: WriteKey;
 }
 
 const RETRYABLE: ErrorCode[] =
@@ -27,10 +32,10 @@ const CONCLUSIVE: ErrorCode[] = [
   "FUTURE_REVISION", "WRONG_TYPE",
 ];
 
-/** Waits for at most 25 ms, so that a call finds a new leader soon after its election. */
-export function backOff(failures: number): Promise<void> {
-  return sleep(Math.min(2 ** failures, 25) * (0.5 + Math.random() / 2));
-}
+/** A UUIDv7 gets these only for its date. */
+const MISDATED: ErrorCode[] = ["KEY_FROM_FUTURE", "KEY_EXPIRED", "KEYS_FULL"];
+
+const CLOCK_SCRIPT = "local now = redis.call('time') return now[1] * 1000 + math.floor(now[2] / 1000)";
 
 export function pathOf(method: Pick<DescMethod, "parent" | "name">): string {
   return `/${method.parent.typeName}/${method.name}`;
@@ -39,18 +44,26 @@ export function pathOf(method: Pick<DescMethod, "parent" | "name">): string {
 /** Retries calls over a list of endpoints. */
 export class Transport {
   readonly attemptTimeoutMs: number;
+  readonly nodes: Nodes;
+  readonly logger: Logger;
   readonly #timeoutMs: number;
-  readonly #endpoints: Endpoint[];
   readonly #closed = new AbortController();
-  #preferred = 0;
+  /** The cluster's wall clock minus ours. */
+  #clockOffsetMs = 0;
 
   constructor(options: ClientOptions) {
-    checkArgument(options.endpoints instanceof Array && options.endpoints.length > 0, "endpoints must list a node");
-    this.#endpoints = options.endpoints.map((address) => new Endpoint(address, options));
+    this.nodes = new Nodes(options);
+    this.logger = this.nodes.reporter.logger;
     this.#timeoutMs = options.timeoutMs ?? 10_000;
     this.attemptTimeoutMs = options.attemptTimeoutMs ?? 2_000;
     checkArgument(this.#timeoutMs > 0 && this.attemptTimeoutMs > 0, "timeouts must be positive");
     setMaxListeners(0, this.#closed.signal);
+  }
+
+  /** Returns the application's key, or a new one. */
+  key(given?: string): WriteKey {
+    const value = given ?? idempotencyKeyAt(Date.now() + this.#clockOffsetMs);
+    return { value, isGenerated: given === undefined, mayHaveHappened: false };
   }
 
   /** Returns the scope of a call, which also ends when the client closes. */
@@ -66,63 +79,85 @@ export class Transport {
   ): Promise<MessageShape<O>> {
     const { signal, timeoutMs, guard, idempotencyKey: givenKey, ...fields } = request as WriteOptions;
     const writes = "idempotencyKey" in method.input.field;
-    const idempotencyKey = givenKey ?? (writes && !policy.repeatable ? newIdempotencyKey() : undefined);
-    const bytes = encode(method.input, { ...fields, idempotencyKey, ...(guard && { options: { guard } }) });
+    const needsKey = givenKey !== undefined || (writes && !policy.repeatable);
+    const key = policy.key ?? (needsKey ? this.key(givenKey) : undefined);
+    const encoded = () =>
+      encode(method.input, { ...fields, idempotencyKey: key?.value, ...(guard && { options: { guard } }) });
+    let bytes = encoded();
+    using call = this.scope({ signal, timeoutMs });
+    const attempt = (endpoint: Endpoint, scope: Scope) => endpoint.unary(pathOf(method), bytes, scope);
     try {
-      const attempt = (endpoint: Endpoint, scope: Scope) => endpoint.unary(pathOf(method), bytes, scope);
-      return fromBinary(method.output, await this.retry(attempt, { signal, timeoutMs }, writes, policy));
+      const response = await this.retry(attempt, call, writes, policy).catch(async (error: unknown) => {
+        if (key && mayHaveHappened(error)) key.mayHaveHappened = true;
+        if (!key?.isGenerated || !hasCode(error, ...MISDATED) || !(await this.#replace(key, call))) throw error;
+        bytes = encoded();
+        return this.retry(attempt, call, writes, policy);
+      });
+      return fromBinary(method.output, response);
     } catch (cause) {
       const certainty = writes ? "MAY_HAVE_HAPPENED" : "DID_NOT_HAPPEN";
       const error = cause instanceof PawlError ? cause : new PawlError("UNKNOWN", String(cause), { certainty, cause });
+      if (key && mayHaveHappened(error)) key.mayHaveHappened = true;
       // The caller may have used its key in an earlier call, whose record is gone.
-      const forgotten = error.code === "KEY_EXPIRED" && givenKey !== undefined;
-      throw amend(error, { idempotencyKey, ...(forgotten && { certainty }) });
+      const forgotten = error.code === "KEY_EXPIRED" && (!key?.isGenerated || key.mayHaveHappened);
+      throw amend(error, { idempotencyKey: key?.value, ...(forgotten && { certainty }) });
     }
   }
 
-  /** Repeats `attempt` until it succeeds, is refused for good, or the call's scope ends. */
+  /** Repeats `attempt` until it succeeds, is refused for good, or `call` ends. */
   async retry<T>(
     attempt: (endpoint: Endpoint, scope: Scope) => Promise<T>,
-    options: CallOptions,
+    call: Scope,
     writes = false,
     { attemptTimeoutMs = this.attemptTimeoutMs }: Policy = {},
   ): Promise<T> {
-    using call = this.scope(options);
+    const { nodes } = this;
+    const backoff = new Backoff();
     let unknown = false;
     let last: PawlError | undefined;
     const failure = (error: PawlError, detail?: string) =>
       amend(error, { certainty: unknown && writes ? "MAY_HAVE_HAPPENED" : "DID_NOT_HAPPEN" }, detail);
-    const first = this.#preferred;
-    for (let failures = 0; !call.error; failures++) {
-      const endpoint = this.#endpoints[(first + failures) % this.#endpoints.length] as Endpoint;
+    for (let endpoint; (endpoint = await nodes.pick(call));) {
       const isLastAttempt = call.remainingMs <= attemptTimeoutMs;
+      const { version } = nodes.credentials;
       try {
         using scope = new Scope(Math.ceil(Math.min(attemptTimeoutMs, call.remainingMs)), call.signal);
-        return await attempt(endpoint, scope);
+        const result = await attempt(endpoint, scope);
+        nodes.record(endpoint);
+        return result;
       } catch (error) {
-        if (!(error instanceof PawlError) || CONCLUSIVE.includes(error.code)) throw error;
+        if (!(error instanceof PawlError)) throw error;
+        // The end of a short deadline is no reason to drop a connection, or to hide an earlier error.
+        if (error.code !== "TIMED_OUT" || !(isLastAttempt || call.error)) nodes.record(endpoint, (last = error));
+        if (CONCLUSIVE.includes(error.code)) throw error;
         unknown ||= error.certainty !== "DID_NOT_HAPPEN";
+        if (nodes.hasNewCredentials(error, version)) continue;
         if (!RETRYABLE.includes(error.code)) throw failure(error);
         if (error.code === "TIMED_OUT") attemptTimeoutMs *= 1.5;
-        // The end of a short deadline is no reason to drop a connection, or to hide an earlier error.
-        const fault = error.code === "TIMED_OUT" && isLastAttempt ? undefined : error;
-        last = fault ?? last;
-        this.failOver(endpoint, fault);
+        nodes.leave(endpoint);
+        // `nodes` paces the attempts that get no connection.
+        if (error.code !== "UNREACHABLE" || mayHaveHappened(error)) await call.sleep(backoff.nextMs());
       }
-      await backOff(failures);
     }
-    throw failure(call.error, last && `${call.error.detail}; the last error was ${last.message}`);
-  }
-
-  /** Makes later calls begin with another node. */
-  failOver(endpoint: Endpoint, error: unknown): void {
-    if (hasCode(error, "UNREACHABLE", "TIMED_OUT")) endpoint.disconnect();
-    if (this.#endpoints[this.#preferred] === endpoint) this.#preferred = (this.#preferred + 1) % this.#endpoints.length;
+    const ended = call.error as PawlError;
+    last ??= nodes.failure;
+    throw failure(ended, last && `${ended.detail}; the last error was ${last.message}`);
   }
 
   close(): void {
     this.#closed.abort(new Error("the client is closed"));
-    for (const endpoint of this.#endpoints) endpoint.disconnect();
+    this.nodes.disconnect();
+  }
+
+  /** Adopts the cluster's clock. A new key is safe only if the old one cannot have taken effect. */
+  async #replace(key: WriteKey, { signal }: Scope): Promise<boolean> {
+    const request = { source: CLOCK_SCRIPT, signal, timeoutMs: Infinity };
+    const response = await this.call(wire.Scripts.method.run, request, { repeatable: true }).catch(() => undefined);
+    if (response?.value?.kind.case !== "integer") return false;
+    this.#clockOffsetMs = Number(response.value.kind.value) - Date.now();
+    this.logger.warn(`using the cluster's clock for idempotency keys offset_ms=${this.#clockOffsetMs}`);
+    if (!key.mayHaveHappened) key.value = this.key().value;
+    return !key.mayHaveHappened;
   }
 }
 

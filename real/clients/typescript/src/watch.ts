@@ -1,11 +1,12 @@
 import { fromBinary } from "@bufbuild/protobuf";
 import type { ClientReadableStream, ServiceError } from "@grpc/grpc-js";
+import { Backoff } from "./backoff.js";
 import type { Endpoint } from "./endpoint.js";
 import { checkArgument, fromStatus, PawlError } from "./errors.js";
 import { encode } from "./input.js";
 import type { Fields, Options } from "./options.js";
 import { Scope } from "./scope.js";
-import { backOff, isRetryable, pathOf, type Transport } from "./transport.js";
+import { isRetryable, pathOf, type Transport } from "./transport.js";
 import * as wire from "./wire.js";
 
 const method = wire.Store.method.watch;
@@ -38,6 +39,7 @@ class Stream {
 export class Watch implements AsyncIterable<wire.Event>, Disposable {
   #stream: Stream | undefined;
   #cursor: string;
+  #credentialsVersion = 0;
   #closed = false;
   #iterated = false;
 
@@ -114,28 +116,33 @@ export class Watch implements AsyncIterable<wire.Event>, Disposable {
   }
 
   async #read(): Promise<wire.WatchReply> {
-    for (let failures = 0; ; failures++) {
+    const { nodes } = this.transport;
+    for (const backoff = new Backoff(); ;) {
       this.lifetime.signal.throwIfAborted();
       const stream = this.#stream ?? (await this.#connect(Infinity));
       try {
         using scope = new Scope(PROGRESS_INTERVAL_MS + this.transport.attemptTimeoutMs, this.lifetime.signal);
         return await stream.read(scope);
       } catch (error) {
-        if (!isRetryable(error)) throw error;
-        this.transport.failOver(stream.endpoint, error);
+        if (!(error instanceof PawlError)) throw error;
+        nodes.record(stream.endpoint, error);
+        if (!isRetryable(error) && !nodes.hasNewCredentials(error, this.#credentialsVersion)) throw error;
+        nodes.leave(stream.endpoint);
         this.#stream = undefined;
       }
-      await backOff(failures);
+      await this.lifetime.sleep(backoff.nextMs());
     }
   }
 
-  #connect(timeoutMs: number | undefined): Promise<Stream> {
+  async #connect(timeoutMs: number | undefined): Promise<Stream> {
     const request = encode(method.input, { ...this.request, cursor: this.#cursor });
-    return this.transport.retry(async (endpoint, scope) => {
+    using call = this.transport.scope({ timeoutMs, signal: this.lifetime.signal });
+    return await this.transport.retry(async (endpoint, scope) => {
+      this.#credentialsVersion = this.transport.nodes.credentials.version;
       const stream = new Stream(endpoint, await endpoint.stream(pathOf(method), request, scope));
       this.#stream = stream;
       this.#cursor = (await stream.read(scope)).cursor;
       return stream;
-    }, { timeoutMs, signal: this.lifetime.signal });
+    }, call);
   }
 }

@@ -1,0 +1,53 @@
+"""Holds back the plain sets of a transaction, because each request carries all earlier writes in its token."""
+
+from typing import Any
+
+from . import _wire
+
+_BYTES_MAX = 1 << 20
+_KEY_BYTES_MAX = 4096
+
+
+def _has_only(request: Any, kind: str, *fields: str) -> bool:
+    return request.DESCRIPTOR.name == kind and all(field.name in fields for field, _ in request.ListFields())
+
+
+def _is_plain_set(request: Any) -> bool:
+    return _has_only(request, "SetKeyRequest", "space", "key", "value", "ttl_ms")
+
+
+class WriteBuffer:
+    """A set is held back only if its result is known, so the result does not depend on when it is sent."""
+
+    def __init__(self) -> None:
+        self.requests: list[Any] = []
+        self._bytes = 0
+        # Whether a key that the transaction has used exists; None if only the node knows. It reads no other key.
+        self._exists: dict[tuple[str, bytes], bool | None] = {}
+
+    def hold(self, request: Any) -> Any:
+        """Returns the response, or None if the request has to be sent."""
+        if not _is_plain_set(request) or not 0 < len(request.key) <= _KEY_BYTES_MAX:
+            return None
+        existed = self._exists.get((request.space, request.key), False)
+        if existed is None or self._bytes + request.ByteSize() > _BYTES_MAX:
+            return None
+        self.requests.append(request)
+        self._bytes += request.ByteSize()
+        self._exists[request.space, request.key] = True
+        return _wire.message_class("WriteReply")(applied=True, existed=existed)
+
+    def sent(self, requests: list[Any], results: list[Any]) -> None:
+        """The node has accepted the buffer, followed by these requests."""
+        self.requests, self._bytes = [], 0
+        for request, result in zip(requests, results):
+            if _is_plain_set(request):
+                self._exists[request.space, request.key] = True
+            elif _has_only(request, "GetKeyRequest", "space", "key"):
+                self._exists[request.space, request.key] = result.get.HasField("entry")
+            elif hasattr(request, "key"):
+                self._exists[request.space, result.write.key or request.key] = None
+            elif hasattr(request, "name"):
+                self._exists["", request.name.encode()] = None
+            elif request.DESCRIPTOR.name == "DeleteRangeRequest":
+                self._exists = dict.fromkeys(self._exists)
