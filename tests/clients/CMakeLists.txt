@@ -11,4 +11,4 @@ function(conformance name labels)
 endfunction()
 
 conformance(short real)
-conformance(long "real;clients" dotnet --kills 14 --outage 30 --slow)
+conformance(long "real;clients" dotnet dotnet-grpc --kills 14 --outage 30 --slow)

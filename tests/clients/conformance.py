@@ -36,6 +36,8 @@ UNSUPPORTED = {
         "steps_are_batched", "blind_writes_are_batched", "invalid_delayed_write_fails_the_transaction",
         "rerun_passes_the_last_token",
     },
+    # .NET cannot send HTTP/2 through a proxy without TLS.
+    "dotnet-grpc": {"proxy_is_used_on_request"},
 }
 SLOW = {"test_clock_behind_does_not_stop_writes"}
 CONCURRENT_CASES = 32

@@ -16,7 +16,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(HERE.parents[1] / "ci"))
 from cluster import nodes  # noqa: E402
 
-LANGUAGES = ("python", "python-asyncio", "typescript", "cpp", "dotnet", "go")
+LANGUAGES = ("python", "python-asyncio", "typescript", "cpp", "dotnet", "dotnet-grpc", "go")
 REST_LANGUAGES = ("dotnet", "go")
 # The deadline of calls that must succeed.
 TIMEOUT_MS = 60_000

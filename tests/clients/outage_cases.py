@@ -4,7 +4,7 @@ import contextlib
 import time
 
 from case import Case
-from drivers import wait_for
+from drivers import REST_LANGUAGES, TIMEOUT_MS, wait_for
 from proxy import Proxy
 
 
@@ -17,7 +17,9 @@ class Outages(Case):
 
         def reaches_every_watch(value):
             self.client("set", key=key, value=value)
-            wait_for(lambda: all(it.events and it.events[-1]["value"] == value for it in watches), "missing event")
+            for watch in watches:
+                wait_for(lambda: value in (it["value"] for it in watch.events) or watch.done() and watch.result(),
+                         f"a watch missed the value {value!r}")
 
         reaches_every_watch("before")
         began = proxy.reject()
@@ -38,6 +40,19 @@ class Outages(Case):
 
         self.assertEqual({first_choice() for _ in range(4)}, {self.endpoints[0]})
         self.assertTrue(any(first_choice(ordered=False) != self.endpoints[0] for _ in range(20)))
+
+    def test_calls_share_connections(self):
+        proxy, client = self.proxied(attempt_timeout_ms=TIMEOUT_MS)
+        before = self.client("set", key=self.name, value="")["revision"]
+        watches = [client.watch(self.name, before) for _ in range(5)]
+        for call in [client.start("increment", key=self.name + "n", delta="1") for _ in range(150)]:
+            call.result()
+        wait_for(lambda: all(len(it.events) == 150 for it in watches), "missing event")
+        if self.driver.language in REST_LANGUAGES:
+            # HTTP/1.1 needs one for each watch and running call, and net/http may dial more than it then uses.
+            self.assertLess(len(proxy.accepted), 140)
+        else:
+            self.assertEqual(len(proxy.accepted), 1)
 
     def test_connection_state_is_reported(self):
         proxy, client = self.proxied(self.endpoints[:1], attempt_timeout_ms=30_000)

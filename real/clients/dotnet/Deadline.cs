@@ -16,6 +16,11 @@ internal sealed class Deadline(TimeSpan limit)
 
     public bool HasPassed => Left == TimeSpan.Zero;
 
+    /// <summary>Returns early at the deadline or a cancellation. Rounds up, as timers count in milliseconds.</summary>
+    public async Task Sleep(TimeSpan time, CancellationToken cancel) =>
+        await Task.Delay((int)Math.Ceiling(Min(time, Left).TotalMilliseconds), cancel)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
     public static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
     public static TimeSpan Max(TimeSpan a, TimeSpan b) => a > b ? a : b;

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace Pawl.Client;
 
 /// <summary>Reads a key.</summary>
-public sealed record GetKey(PawlBytes Key) : PawlOperation<PawlReadResult>("get", new("GET", "keys/{key}"))
+public sealed record GetKey(PawlBytes Key) : PawlOperation<PawlReadResult>("get", new("GET", "keys/{key}", "Store/Get"))
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
@@ -23,7 +23,7 @@ public sealed record GetKey(PawlBytes Key) : PawlOperation<PawlReadResult>("get"
 
 /// <summary>Stores a value under a key.</summary>
 public sealed record SetKey(PawlBytes Key, PawlBytes Value)
-    : PawlOperation<PawlWriteResult>("set", new("PUT", "keys/{key}") { RawValue = true })
+    : PawlOperation<PawlWriteResult>("set", new("PUT", "keys/{key}", "Store/Set") { RawValue = true })
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
@@ -72,7 +72,8 @@ public sealed record SetKey(PawlBytes Key, PawlBytes Value)
 }
 
 /// <summary>Deletes a key.</summary>
-public sealed record DeleteKey(PawlBytes Key) : PawlOperation<PawlWriteResult>("delete", new("DELETE", "keys/{key}"))
+public sealed record DeleteKey(PawlBytes Key)
+    : PawlOperation<PawlWriteResult>("delete", new("DELETE", "keys/{key}", "Store/Delete"))
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
@@ -92,7 +93,7 @@ public sealed record DeleteKey(PawlBytes Key) : PawlOperation<PawlWriteResult>("
 
 /// <summary>Changes or removes a key's time to live.</summary>
 public sealed record ExtendKey(PawlBytes Key)
-    : PawlOperation<PawlWriteResult>("extend", new("POST", "keys/{key}:extend"))
+    : PawlOperation<PawlWriteResult>("extend", new("POST", "keys/{key}:extend", "Store/Extend"))
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
@@ -110,7 +111,7 @@ public sealed record ExtendKey(PawlBytes Key)
 
 /// <summary>Adds to the integer that a key holds. A missing key counts as 0.</summary>
 public sealed record IncrementKey(PawlBytes Key, long? Delta = 1)
-    : PawlOperation<PawlNumberResult>("increment", new("POST", "keys/{key}:increment"))
+    : PawlOperation<PawlNumberResult>("increment", new("POST", "keys/{key}:increment", "Store/Increment"))
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
@@ -121,7 +122,7 @@ public sealed record IncrementKey(PawlBytes Key, long? Delta = 1)
 
 /// <summary>Appends to a value. A missing key counts as empty.</summary>
 public sealed record AppendKey(PawlBytes Key, PawlBytes Value)
-    : PawlOperation<PawlWriteResult>("append", new("POST", "keys/{key}:append") { RawValue = true })
+    : PawlOperation<PawlWriteResult>("append", new("POST", "keys/{key}:append", "Store/Append") { RawValue = true })
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
@@ -134,7 +135,7 @@ public sealed record AppendKey(PawlBytes Key, PawlBytes Value)
 }
 
 /// <summary>Lists one page of keys in byte order. <see cref="PawlClient.Scan"/> lists all pages.</summary>
-public sealed record ScanKeys() : PawlOperation<PawlScanPage>("scan", new("GET", "keys"))
+public sealed record ScanKeys() : PawlOperation<PawlScanPage>("scan", new("GET", "keys", "Store/Scan"))
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }
@@ -168,7 +169,8 @@ public sealed record ScanKeys() : PawlOperation<PawlScanPage>("scan", new("GET",
 }
 
 /// <summary>Deletes all keys of a prefix or range atomically.</summary>
-public sealed record DeleteRange() : PawlOperation<PawlDeleteRangeResult>("delete_range", new("DELETE", "keys"))
+public sealed record DeleteRange()
+    : PawlOperation<PawlDeleteRangeResult>("delete_range", new("DELETE", "keys", "Store/DeleteRange"))
 {
     /// <summary>A named space; null for the default space.</summary>
     public string? Space { get; init; }

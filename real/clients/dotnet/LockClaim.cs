@@ -5,17 +5,21 @@ namespace Pawl.Client;
 internal sealed record LockReply(PawlLockHolder Lock, bool InLine);
 
 /// <summary>The requests of one fencing token, from joining the wait queue to the release.</summary>
-internal sealed class LockClaim(PawlClient client, string name, TimeSpan expiry, bool queues, PawlLockOptions options)
+internal sealed class LockClaim(PawlClient client, string name, TimeSpan expiry, bool queues, PawlLockOptions settings)
 {
     /// <summary>How long a queue position lasts without a renewal.</summary>
     private static readonly TimeSpan PositionLease = TimeSpan.FromSeconds(6);
     /// <summary>How long a node holds back its response to a poll.</summary>
-    private static readonly TimeSpan LongPoll = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan LongPoll = TimeSpan.FromSeconds(1);
     /// <summary>How long a failed acquire waits for its cleanup, which then continues in the background.</summary>
     private static readonly TimeSpan CleanupWait = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(100);
+    private static readonly Route RenewRoute = new("POST", "locks/{name}:renew", "Locks/Renew");
 
-    private readonly string idempotencyKey = PawlClient.NewIdempotencyKey();
+    private readonly WriteKey key = client.KeyOf(null);
+    // Only the guard: a session that nothing else refers to must remain collectable.
+    private readonly (string? Owner, int MaxHolders, PawlGuard? Session) options =
+        (settings.Owner, settings.MaxHolders, settings.Session?.Guard);
 
     public string Name => name;
 
@@ -63,11 +67,26 @@ internal sealed class LockClaim(PawlClient client, string name, TimeSpan expiry,
         return lease;
     }
 
+    public async Task Proclaim(string owner, PawlCallOptions call, CancellationToken cancel)
+    {
+        // A lease is required, although a lock without one still lasts as long as its session.
+        var leaseMs = expiry == TimeSpan.Zero ? LongPoll : expiry;
+        try
+        {
+            await client.Call<LockReply>(RenewRoute, new { name, Token, leaseMs, owner }, call, cancel)
+                .ConfigureAwait(false);
+        }
+        catch (PawlException error) when (error.Code == PawlErrorCode.AlreadyDone)
+        {
+            // Only the response was lost.
+        }
+    }
+
     /// <summary>Gives up when the claim would have expired anyway.</summary>
     public Task Release()
     {
         var timeout = Deadline.Min(new Deadline(client.Options.Timeout).Left, Deadline.Max(expiry, PositionLease));
-        return client.Call<JsonElement>(new("POST", "locks/{name}:release"), new { name, Token },
+        return client.Call<JsonElement>(new("POST", "locks/{name}:release", "Locks/Release"), new { name, Token },
             new() { Timeout = timeout }, CancellationToken.None);
     }
 
@@ -80,9 +99,9 @@ internal sealed class LockClaim(PawlClient client, string name, TimeSpan expiry,
         var waitMs = queues ? PositionLease : TimeSpan.Zero;
         try
         {
-            var reply = await client.Call<LockReply>(new("POST", "locks/{name}:acquire"),
+            var reply = await client.Call<LockReply>(new("POST", "locks/{name}:acquire", "Locks/Acquire"),
                 new { name, options.Owner, leaseMs = expiry, waitMs, holdersMax = options.MaxHolders },
-                new() { Timeout = timeout, IdempotencyKey = idempotencyKey, Guard = options.Session?.Guard },
+                new() { Timeout = timeout, SharedKey = key, Guard = options.Session },
                 cancel).ConfigureAwait(false);
             Token = reply.Lock.Token;
             return !reply.InLine;
@@ -103,7 +122,8 @@ internal sealed class LockClaim(PawlClient client, string name, TimeSpan expiry,
             poll.CancelAfter(waiting.Left);
             try
             {
-                var reply = await client.Call<LockReply>(new("GET", "locks/{name}:await"), new { name, Token },
+                var reply = await client.Call<LockReply>(new("GET", "locks/{name}:await", "Locks/Await"),
+                    new { name, Token },
                     new() { Timeout = deadline.Left, AttemptTimeout = client.Options.AttemptTimeout + LongPoll },
                     poll.Token).ConfigureAwait(false);
                 if (!reply.InLine) return true;
@@ -124,7 +144,7 @@ internal sealed class LockClaim(PawlClient client, string name, TimeSpan expiry,
     {
         // A silent node must leave time to try others.
         var attemptTimeout = Deadline.Min(client.Options.AttemptTimeout, Deadline.Max(lease / 6, ShortestAttempt));
-        return client.Call<LockReply>(new("POST", "locks/{name}:renew") { Writes = false },
+        return client.Call<LockReply>(RenewRoute with { Writes = false },
             new { name, Token, leaseMs = lease }, new() { Timeout = timeout, AttemptTimeout = attemptTimeout }, cancel);
     }
 

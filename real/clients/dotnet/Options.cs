@@ -1,3 +1,4 @@
+using System.Diagnostics.Tracing;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 
@@ -23,6 +24,36 @@ public sealed class PawlClientOptions
 
     /// <summary>An access token, instead of <see cref="Credential"/>.</summary>
     public string? Token { get; init; }
+
+    /// <summary>A file with an access token. Like all files here, it is read again after a failure.</summary>
+    public string? TokenFile { get; init; }
+
+    /// <summary>The user who logs in with <see cref="PasswordFile"/>.</summary>
+    public string? User { get; init; }
+
+    /// <summary>A file with the password of <see cref="User"/>.</summary>
+    public string? PasswordFile { get; init; }
+
+    /// <summary>A PEM file with a client certificate, instead of <see cref="Certificate"/>.</summary>
+    public string? CertificateFile { get; init; }
+
+    /// <summary>A PEM file with the private key of <see cref="CertificateFile"/>.</summary>
+    public string? KeyFile { get; init; }
+
+    /// <summary>The endpoints are gRPC ports. All calls and watches then share one connection.</summary>
+    public bool UseGrpc { get; init; }
+
+    /// <summary>Tries the endpoints in the given order. By default, each client shuffles them.</summary>
+    public bool OrderedEndpoints { get; init; }
+
+    /// <summary>An HTTP proxy. The system's settings and variables such as http_proxy are ignored.</summary>
+    public IWebProxy? Proxy { get; init; }
+
+    /// <summary>Receives the library's log, which also goes to the EventSource "Pawl.Client".</summary>
+    public Action<EventLevel, string>? Log { get; init; }
+
+    /// <summary>Called in order, on the thread pool, when the client connects or loses its node.</summary>
+    public Action<PawlConnectionState>? OnStateChange { get; init; }
 }
 
 /// <summary>Settings of one call.</summary>
@@ -38,6 +69,8 @@ public readonly record struct PawlCallOptions
     public PawlGuard? Guard { get; init; }
 
     internal TimeSpan? AttemptTimeout { get; init; }
+
+    internal WriteKey? SharedKey { get; init; }
 }
 
 /// <summary>Settings of a lock request.</summary>

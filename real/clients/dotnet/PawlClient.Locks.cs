@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Pawl.Client;
 
 public sealed partial class PawlClient
@@ -24,7 +26,7 @@ public sealed partial class PawlClient
             try
             {
                 var lease = await claim.Acquire(waiting, deadline, cancellationToken).ConfigureAwait(false);
-                return new(claim, lease, options.Session, Closed);
+                return new(this, claim, lease, options.Session);
             }
             catch (PawlException error) when (error.Code == PawlErrorCode.Fenced && claim.Token != 0)
             {
@@ -44,12 +46,38 @@ public sealed partial class PawlClient
     }
 
     /// <summary>Returns a lock's first holder, or null if the lock is free.</summary>
-    public async Task<PawlLockHolder?> GetLockHolder(string name,
-        PawlCallOptions options = default, CancellationToken cancellationToken = default)
+    public Task<PawlLockHolder?> GetLockHolder(string name,
+        PawlCallOptions options = default, CancellationToken cancellationToken = default) =>
+        ReadHolder(new { name }, options, cancellationToken);
+
+    /// <summary>
+    /// Follows an election: yields a lock's holder, or null, and then each change of its token or owner. The timeout
+    /// applies only to the first.
+    /// </summary>
+    public async IAsyncEnumerable<PawlLockHolder?> Observe(string name,
+        PawlCallOptions options = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var holder = await GetLockHolder(name, options, cancellationToken).ConfigureAwait(false);
+        options = new()
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+            AttemptTimeout = Options.AttemptTimeout + LockClaim.LongPoll,
+        };
+        while (true)
+        {
+            yield return holder;
+            // As a nullable, the token is sent even if it is 0.
+            var seen = new { token = (ulong?)(holder?.Token ?? 0), owner = holder?.Owner ?? "" };
+            while ((holder?.Token ?? 0) == seen.token && (holder?.Owner ?? "") == seen.owner)
+                holder = await ReadHolder(new { name, seen }, options, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<PawlLockHolder?> ReadHolder(object message, PawlCallOptions options, CancellationToken cancel)
     {
         try
         {
-            return (await Call<LockReply>(new("GET", "locks/{name}"), new { name }, options, cancellationToken)
+            return (await Call<LockReply>(new("GET", "locks/{name}", "Locks/Get"), message, options, cancel)
                 .ConfigureAwait(false)).Lock;
         }
         catch (PawlException error) when (error.Code == PawlErrorCode.NotFound)

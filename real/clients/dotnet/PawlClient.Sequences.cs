@@ -38,8 +38,8 @@ public sealed partial class PawlClient
         string? after = null;
         do
         {
-            var page = await Call<SequencePage>(new("GET", "sequences"), new { prefix, after }, options,
-                cancellationToken).ConfigureAwait(false);
+            var page = await Call<SequencePage>(new("GET", "sequences", "Sequencer/List"), new { prefix, after },
+                options, cancellationToken).ConfigureAwait(false);
             foreach (var sequence in page.Sequences) yield return sequence;
             after = page.More ? page.Sequences[^1].Name : null;
         } while (after is not null);

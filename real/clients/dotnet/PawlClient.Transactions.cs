@@ -1,9 +1,9 @@
-using System.Text.Json;
-
 namespace Pawl.Client;
 
 public sealed partial class PawlClient
 {
+    private static readonly Route ScriptRoute = new("POST", "scripts:run", "Scripts/Run");
+
     /// <summary>
     /// Runs one branch atomically, in one request. Without an else branch, a false condition throws Conflict.
     /// </summary>
@@ -18,8 +18,8 @@ public sealed partial class PawlClient
             steps = thenSteps.Select(step => step.ToStep()),
             elseBranch = otherwise is null ? null : new { steps = elseSteps.Select(step => step.ToStep()) },
         };
-        var reply = await Call<StepsReply>(new("POST", "transactions"), message, options, cancellationToken)
-            .ConfigureAwait(false);
+        var reply = await Call<StepsReply>(new("POST", "transactions", "Store/Txn"), message, options,
+            cancellationToken).ConfigureAwait(false);
         return new(reply.TookElse ? elseSteps : thenSteps, reply);
     }
 
@@ -35,18 +35,18 @@ public sealed partial class PawlClient
         while (true)
         {
             var transaction = new PawlTransaction(this, deadline, cancellationToken);
-            await transaction.Begin(retry).ConfigureAwait(false);
             try
             {
+                await transaction.Begin(retry).ConfigureAwait(false);
                 var result = await body(transaction).ConfigureAwait(false);
                 await transaction.Commit(options).ConfigureAwait(false);
                 return result;
             }
-            catch (PawlException) when (transaction.HasConflict && !deadline.HasPassed)
+            catch (Exception) when (transaction.HasConflict && !deadline.HasPassed)
             {
                 retry = transaction.Token;
             }
-            catch when (retry is not null)
+            catch when (retry is not null && transaction.Token != retry)
             {
                 await transaction.ReleasePins().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 throw;
@@ -69,8 +69,9 @@ public sealed partial class PawlClient
         PawlCallOptions options = default, CancellationToken cancellationToken = default)
     {
         var message = new { source, keys = keys?.ToArray(), args = args?.ToArray() };
-        var reply = await Call<JsonElement>(new("POST", "scripts:run"), message, options, cancellationToken)
-            .ConfigureAwait(false);
-        return (reply.TryGetProperty("value", out var value) ? value : Json.Parse("{}")).As<PawlScriptValue>();
+        var reply = await Call<ScriptReply>(ScriptRoute, message, options, cancellationToken).ConfigureAwait(false);
+        return reply.Value ?? new(null, null, null, null, null);
     }
+
+    private sealed record ScriptReply(PawlScriptValue? Value);
 }

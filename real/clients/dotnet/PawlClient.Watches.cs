@@ -34,6 +34,7 @@ public sealed partial class PawlClient
 {
     /// <summary>An idle watch reports progress about every 5 s.</summary>
     private static readonly TimeSpan WatchSilence = TimeSpan.FromSeconds(6);
+    private static readonly Route WatchRoute = new("GET", "watch", "Store/Watch");
 
     /// <summary>
     /// Streams changes until canceled. The timeout applies to the start; after that, the watch resumes on any node
@@ -50,37 +51,54 @@ public sealed partial class PawlClient
     public async IAsyncEnumerable<PawlWatchBatch> WatchBatches(WatchKeys keys,
         PawlCallOptions options = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        var (deadline, backoff) = (new Deadline(options.Timeout ?? Options.Timeout), new Backoff());
         while (true)
         {
-            using var reader = await Retry(new("GET", "watch"), keys, options, EventReader.Open, cancellationToken)
+            var (target, stream) = await Retry(WatchRoute, keys, options, deadline, Open, cancellationToken)
                 .ConfigureAwait(false);
-            do
+            using (stream)
             {
-                var batch = reader.Current.As<PawlWatchBatch>();
-                keys = keys with { Cursor = batch.Cursor };
-                yield return batch;
-            } while (await TryAdvance(reader, cancellationToken).ConfigureAwait(false));
-            transport.FailOver(reader.Node);
-            options = options with { Timeout = Timeout.InfiniteTimeSpan };
-            await Task.Delay(Backoff(int.MaxValue), cancellationToken).ConfigureAwait(false);
+                for (var isFirst = true; ; isFirst = false)
+                {
+                    var batch = stream.Current.As<PawlWatchBatch>();
+                    keys = keys with { Cursor = batch.Cursor };
+                    if (!isFirst) backoff = new();
+                    yield return batch;
+                    if (!await TryAdvance(target, stream, cancellationToken).ConfigureAwait(false)) break;
+                }
+            }
+            deadline = new(Timeout.InfiniteTimeSpan);
+            await Task.Delay(backoff.Next(), cancellationToken).ConfigureAwait(false);
         }
     }
 
+    private async Task<(Target, MessageStream)> Open(Target target, HttpResponseMessage response,
+        CancellationToken cancel) =>
+        (target, await transport.Protocol.Open(WatchRoute, response, cancel).ConfigureAwait(false));
+
     /// <summary>Returns false if the watch has to resume on another node.</summary>
-    private async Task<bool> TryAdvance(EventReader reader, CancellationToken cancel)
+    private async Task<bool> TryAdvance(Target target, MessageStream stream, CancellationToken cancel)
     {
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancel, Closed);
         silence.CancelAfter(WatchSilence + Options.AttemptTimeout);
+        var connection = target.Connection;
         try
         {
-            await reader.Advance(silence.Token).ConfigureAwait(false);
+            await stream.Advance(silence.Token).ConfigureAwait(false);
             return true;
         }
-        catch (Exception error) when (error is PawlException { IsTransient: true } || Transport.IsFailure(error))
+        catch (PawlException error)
+        {
+            if (!error.IsTransient && !transport.HasNewCredentials(error, target)) throw;
+            transport.Leave(connection);
+        }
+        catch (Exception failure) when (Connection.IsFailure(failure))
         {
             cancel.ThrowIfCancellationRequested();
             Closed.ThrowIfCancellationRequested();
-            return false;
+            transport.Failed(connection,
+                connection.Describe(failure, silence.IsCancellationRequested, PawlCertainty.DidNotHappen));
         }
+        return false;
     }
 }

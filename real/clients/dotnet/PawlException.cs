@@ -43,6 +43,13 @@ public sealed class PawlException(PawlErrorCode code, PawlCertainty certainty, s
         or PawlErrorCode.Exhausted or PawlErrorCode.Conflict or PawlErrorCode.LockHeld or PawlErrorCode.Fenced
         or PawlErrorCode.AlreadyDone or PawlErrorCode.Compacted or PawlErrorCode.FutureRevision
         or PawlErrorCode.WrongType;
+
+    /// <summary>A UUIDv7 gets these only for its date.</summary>
+    internal bool IsMisdatedKey =>
+        Code is PawlErrorCode.KeyFromFuture or PawlErrorCode.KeyExpired or PawlErrorCode.KeysFull;
+
+    /// <summary>For another call to throw.</summary>
+    internal PawlException Copy() => new(Code, Certainty, base.Message, InnerException);
 }
 
 /// <summary>A call was canceled, or its client was disposed while it ran.</summary>

@@ -1,32 +1,31 @@
 namespace Pawl.Client;
 
-/// <summary>The result of a lock request. An acquired lock renews itself until it is disposed or lost.</summary>
+/// <summary>
+/// The result of a lock request. An acquired lock renews itself until it is disposed, lost or garbage-collected.
+/// </summary>
 public sealed class PawlLock : IAsyncDisposable
 {
     private readonly LockClaim claim;
+    private readonly LockKeeper? keeper;
     private readonly PawlLock? session;
-    private readonly CancellationTokenSource lost = new();
-    private readonly TaskCompletionSource disposed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Task holding = Task.CompletedTask;
-    private volatile Deadline? lease;
 
-    internal PawlLock(LockClaim claim, Deadline? lease, PawlLock? session, CancellationToken closed)
+    internal PawlLock(PawlClient client, LockClaim claim, Deadline? lease, PawlLock? session)
     {
-        (this.claim, this.lease, this.session) = (claim, lease, session);
-        IsAcquired = lease is not null;
-        if (lease is null) lost.Cancel();
-        else holding = Hold(lease, closed);
+        (this.claim, this.session) = (claim, session);
+        if (lease is not null) keeper = new(client, claim, lease, session?.keeper);
     }
+
+    /// <summary>Stops renewing a lock that the application can no longer release.</summary>
+    ~PawlLock() => keeper?.Abandon();
 
     /// <summary>The lock's name.</summary>
     public string Name => claim.Name;
 
     /// <summary>The request obtained the lock. This stays true after a loss; see <see cref="IsHeld"/>.</summary>
-    public bool IsAcquired { get; }
+    public bool IsAcquired => keeper is not null;
 
     /// <summary>The lease still runs. This reads the clock, so it does not depend on the thread pool.</summary>
-    public bool IsHeld => lease is { HasPassed: false } && !lost.IsCancellationRequested
-        && !disposed.Task.IsCompleted && session is not { IsHeld: false };
+    public bool IsHeld => keeper is { IsHeld: true };
 
     /// <summary>Larger than the token of every earlier grant. Throws if the lock was not acquired.</summary>
     public ulong FencingToken =>
@@ -36,41 +35,25 @@ public sealed class PawlLock : IAsyncDisposable
     public PawlGuard Guard => new(Name, FencingToken);
 
     /// <summary>
-    /// Canceled when a renewal is refused, when only a tenth of the lease is left, or when the session or the client
-    /// ends. Disposing the lock does not cancel it.
+    /// Canceled when a renewal is refused, when only a tenth of the lease is left, when the session or the client
+    /// ends, or when this object is collected. Disposing the lock does not cancel it.
     /// </summary>
-    public CancellationToken Lost => lost.Token;
+    public CancellationToken Lost => keeper?.Lost ?? new(canceled: true);
+
+    /// <summary>Changes the owner that observers see. Throws Fenced if the lock has ended.</summary>
+    public async Task Proclaim(string owner,
+        PawlCallOptions options = default, CancellationToken cancellationToken = default)
+    {
+        if (!IsHeld)
+            throw new PawlException(PawlErrorCode.Fenced, PawlCertainty.DidNotHappen, $"the lock {Name} is not held");
+        await claim.Proclaim(owner, options, cancellationToken).ConfigureAwait(false);
+    }
 
     /// <summary>Releases the lock. It does not throw: a lock that cannot be released expires.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (!disposed.TrySetResult() || !IsAcquired) return;
-        await holding.ConfigureAwait(false);
-        await claim.Release().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private async Task Hold(Deadline first, CancellationToken closed)
-    {
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(closed);
-        var renewing = KeepRenewing(first, stop.Token);
-        await Task.WhenAny(renewing, disposed.Task, session?.holding ?? disposed.Task).ConfigureAwait(false);
-        // Not awaited, because the application's callbacks may block or dispose this lock.
-        if (!disposed.Task.IsCompleted) _ = lost.CancelAsync();
-        await stop.CancelAsync().ConfigureAwait(false);
-        await renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    /// <summary>Ends, by returning or throwing, no later than the lease.</summary>
-    private async Task KeepRenewing(Deadline current, CancellationToken stop)
-    {
-        if (claim.Expiry == TimeSpan.Zero) await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(false);
-        while (true)
-        {
-            var pause = Deadline.Max(TimeSpan.Zero, current.Left - (claim.Expiry * 0.6));
-            await Task.Delay(pause, stop).ConfigureAwait(false);
-            var renewed = await claim.Renew(current.Left, stop).WaitAsync(current.Left, stop).ConfigureAwait(false);
-            if (current.HasPassed) return;
-            lease = current = renewed;
-        }
+        GC.SuppressFinalize(this);
+        if (keeper is not null) await keeper.Release().ConfigureAwait(false);
+        GC.KeepAlive(session);
     }
 }

@@ -42,6 +42,11 @@ public sealed class PawlResults
     {
         var index = Array.FindIndex(steps, each => ReferenceEquals(each, step));
         if (index < 0) throw new ArgumentException("The step is not in the branch that ran.", nameof(step));
+        return At<TResult>(index);
+    }
+
+    internal TResult At<TResult>(int index)
+    {
         var result = results[index].EnumerateObject().Single();
         return result.NameEquals("error") ? throw result.Value.AsError() : result.Value.As<TResult>();
     }

@@ -6,6 +6,7 @@ public sealed class PawlTransaction
     private readonly PawlClient client;
     private readonly Deadline deadline;
     private readonly CancellationToken cancel;
+    private readonly WriteBuffer buffer = new();
     private Task latest = Task.CompletedTask;
     private PawlException? conflict;
     private bool hasEnded;
@@ -30,28 +31,49 @@ public sealed class PawlTransaction
     public async Task<long> NextSequenceValue(string name) =>
         (await Execute(new ReserveSequence(name)).ConfigureAwait(false)).Start;
 
-    /// <summary>Runs any operation on a key or sequence.</summary>
-    public async Task<TResult> Execute<TResult>(PawlOperation<TResult> operation) =>
-        (await ExecuteBatch(operation).ConfigureAwait(false)).Of(operation);
+    /// <summary>Runs any operation on a key or sequence. A plain set is usually sent with the next request.</summary>
+    public Task<TResult> Execute<TResult>(PawlOperation<TResult> operation) => InTurn(async () =>
+        buffer.Hold(operation) is TResult held ? held : (await Send(operation).ConfigureAwait(false)).Of(operation));
 
     /// <summary>Runs several operations in one request.</summary>
-    public async Task<PawlResults> ExecuteBatch(params PawlOperation[] operations) =>
-        new(operations, await Send("execute", operations.Select(step => step.ToStep()), default).ConfigureAwait(false));
+    public Task<PawlResults> ExecuteBatch(params PawlOperation[] operations) => InTurn(() => Send(operations));
 
-    internal async Task Begin(string? retry) =>
-        Token = (await client.Call<StepsReply>(RouteOf("begin"), new { retry }, new() { Timeout = deadline.Left },
-            cancel).ConfigureAwait(false)).Transaction;
+    internal Task Begin(string? retry) => InTurn(async () =>
+    {
+        Token = retry ?? ""; // For the next run, if this request conflicts.
+        return Token = (await Call("Begin", new { retry }).ConfigureAwait(false)).Transaction;
+    });
 
-    internal Task Commit(PawlCallOptions options) => Send("commit", null, options);
+    internal Task Commit(PawlCallOptions options) => InTurn(async () =>
+    {
+        hasEnded = true;
+        if (buffer.Steps.Count > 0) await Send().ConfigureAwait(false);
+        return await Call("Commit", new { transaction = Token }, options).ConfigureAwait(false);
+    });
 
     /// <summary>Only a rerun has pins, and they expire after a second anyway.</summary>
-    internal Task ReleasePins() => client.Call<StepsReply>(RouteOf("rollback"), new { transaction = Token },
+    internal Task ReleasePins() => client.Call<StepsReply>(RouteOf("Rollback"), new { transaction = Token },
         new() { Timeout = TimeSpan.FromSeconds(1) }, cancel);
 
-    private static Route RouteOf(string verb) => new("POST", $"transactions:{verb}") { Writes = verb == "commit" };
+    private static Route RouteOf(string verb) =>
+        new("POST", $"transactions:{verb.ToLowerInvariant()}", $"Transactions/{verb}") { Writes = verb == "Commit" };
+
+    private Task<StepsReply> Call(string verb, object message, PawlCallOptions options = default) =>
+        client.Call<StepsReply>(RouteOf(verb), message, options with { Timeout = deadline.Left }, cancel);
+
+    /// <summary>Also sends the buffer. A failure keeps it, so that no commit can omit a write.</summary>
+    private async Task<PawlResults> Send(params PawlOperation[] operations)
+    {
+        var steps = buffer.Steps.Concat(operations).Select(step => step.ToStep());
+        var reply = await Call("Execute", new { transaction = Token, steps }).ConfigureAwait(false);
+        var results = new PawlResults(operations, reply with { Results = reply.Results[buffer.Steps.Count..] });
+        Token = reply.Transaction;
+        buffer.Sent(operations, results);
+        return results;
+    }
 
     /// <summary>Each request needs the token of the one before, so concurrent calls take turns.</summary>
-    private async Task<StepsReply> Send(string verb, object? steps, PawlCallOptions options)
+    private async Task<T> InTurn<T>(Func<Task<T>> work)
     {
         var turn = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await Interlocked.Exchange(ref latest, turn.Task).ConfigureAwait(false);
@@ -59,11 +81,7 @@ public sealed class PawlTransaction
         {
             if (conflict is not null) throw conflict;
             if (hasEnded) throw new InvalidOperationException("The transaction has ended.");
-            hasEnded = verb == "commit";
-            var reply = await client.Call<StepsReply>(RouteOf(verb), new { transaction = Token, steps },
-                options with { Timeout = deadline.Left }, cancel).ConfigureAwait(false);
-            if (!hasEnded) Token = reply.Transaction;
-            return reply;
+            return await work().ConfigureAwait(false);
         }
         catch (PawlException error) when (error.Code == PawlErrorCode.Conflict)
         {

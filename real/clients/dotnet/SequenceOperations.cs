@@ -2,7 +2,7 @@ namespace Pawl.Client;
 
 /// <summary>Creates a sequence. Creating it again with equal parameters changes nothing.</summary>
 public sealed record CreateSequence(string Name)
-    : PawlOperation<PawlSequenceResult>("create_sequence", new("PUT", "sequences/{name}"))
+    : PawlOperation<PawlSequenceResult>("create_sequence", new("PUT", "sequences/{name}", "Sequencer/Create"))
 {
     /// <summary>The value before the first one. Default: 0.</summary>
     public long? Initial { get; init; }
@@ -25,7 +25,7 @@ public sealed record CreateSequence(string Name)
 
 /// <summary>Allocates consecutive values of a sequence.</summary>
 public sealed record ReserveSequence(string Name, long Count = 1)
-    : PawlOperation<PawlSequenceRange>("reserve", new("POST", "sequences/{name}:reserve"))
+    : PawlOperation<PawlSequenceRange>("reserve", new("POST", "sequences/{name}:reserve", "Sequencer/Reserve"))
 {
     /// <summary>Creates a missing sequence with default parameters.</summary>
     public bool Create { get; init; }
@@ -33,11 +33,11 @@ public sealed record ReserveSequence(string Name, long Count = 1)
 
 /// <summary>Reads a sequence.</summary>
 public sealed record GetSequence(string Name)
-    : PawlOperation<PawlSequenceResult>("get_sequence", new("GET", "sequences/{name}"));
+    : PawlOperation<PawlSequenceResult>("get_sequence", new("GET", "sequences/{name}", "Sequencer/Get"));
 
 /// <summary>Changes a sequence. Null properties keep their values.</summary>
 public sealed record AlterSequence(string Name)
-    : PawlOperation<PawlSequenceResult>("alter_sequence", new("PATCH", "sequences/{name}"))
+    : PawlOperation<PawlSequenceResult>("alter_sequence", new("PATCH", "sequences/{name}", "Sequencer/Alter"))
 {
     /// <summary>The next value to allocate.</summary>
     public long? Restart { get; init; }
@@ -57,4 +57,4 @@ public sealed record AlterSequence(string Name)
 
 /// <summary>Deletes a sequence.</summary>
 public sealed record DeleteSequence(string Name)
-    : PawlOperation<PawlDeletedSequence>("delete_sequence", new("DELETE", "sequences/{name}"));
+    : PawlOperation<PawlDeletedSequence>("delete_sequence", new("DELETE", "sequences/{name}", "Sequencer/Delete"));

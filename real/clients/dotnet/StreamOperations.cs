@@ -4,7 +4,7 @@ namespace Pawl.Client;
 
 /// <summary>Creates a stream, unless an equal one exists.</summary>
 public sealed record StreamCreate(string Stream)
-    : PawlOperation<PawlStreamCreated>("create_stream", new("PUT", "streams/{stream}"))
+    : PawlOperation<PawlStreamCreated>("create_stream", new("PUT", "streams/{stream}", "Store/CreateStream"))
 {
     /// <summary>At most 256; 0 means 1.</summary>
     public int Partitions { get; init; }
@@ -19,15 +19,15 @@ public sealed record StreamCreate(string Stream)
 
 /// <summary>Deletes a stream with its records and consumer offsets.</summary>
 public sealed record StreamDelete(string Stream)
-    : PawlOperation<PawlStreamDeleted>("delete_stream", new("DELETE", "streams/{stream}"));
+    : PawlOperation<PawlStreamDeleted>("delete_stream", new("DELETE", "streams/{stream}", "Store/DeleteStream"));
 
 /// <summary>Lists one page of streams. It cannot be a step of a transaction.</summary>
 public sealed record StreamList(string? Prefix = null, string? Start = null)
-    : PawlOperation<PawlStreamList>("list_streams", new("GET", "streams"));
+    : PawlOperation<PawlStreamList>("list_streams", new("GET", "streams", "Store/ListStreams"));
 
 /// <summary>Reads the settings and offsets of a stream.</summary>
 public sealed record StreamDescribe(string Stream)
-    : PawlOperation<PawlStreamInfo>("describe_stream", new("GET", "streams/{stream}"))
+    : PawlOperation<PawlStreamInfo>("describe_stream", new("GET", "streams/{stream}", "Store/DescribeStream"))
 {
     /// <summary>Also returns this consumer's offsets.</summary>
     public string? Consumer { get; init; }
@@ -35,7 +35,7 @@ public sealed record StreamDescribe(string Stream)
 
 /// <summary>Appends a batch of records to one partition.</summary>
 public sealed record StreamAppend(string Stream, IReadOnlyList<PawlBytes> Values)
-    : PawlOperation<PawlAppended>("append_stream", new("POST", "streams/{stream}:append"))
+    : PawlOperation<PawlAppended>("append_stream", new("POST", "streams/{stream}:append", "Store/AppendStream"))
 {
     /// <summary>The key of the records. Equal keys go to the same partition.</summary>
     public PawlBytes? Key { get; init; }
@@ -49,7 +49,8 @@ public sealed record StreamAppend(string Stream, IReadOnlyList<PawlBytes> Values
 
 /// <summary>Reads one page of a partition. It cannot be a step of a transaction.</summary>
 public sealed record StreamRead(string Stream)
-    : PawlOperation<PawlStreamPage>("read_stream", new("GET", "streams/{stream}:read"))
+    : PawlOperation<PawlStreamPage>("read_stream",
+        new("GET", "streams/{stream}:read", "Store/ReadStream") { Waits = true })
 {
     /// <summary>The partition.</summary>
     public int Partition { get; init; }
@@ -70,7 +71,7 @@ public sealed record StreamRead(string Stream)
 
 /// <summary>Stores the next offset that a consumer will read.</summary>
 public sealed record StreamCommit(string Stream, string Consumer, ulong Offset)
-    : PawlOperation<PawlPartitionState>("commit_offset", new("POST", "streams/{stream}:commit"))
+    : PawlOperation<PawlPartitionState>("commit_offset", new("POST", "streams/{stream}:commit", "Store/CommitOffset"))
 {
     /// <summary>The partition.</summary>
     public int Partition { get; init; }
@@ -81,7 +82,7 @@ public sealed record StreamCommit(string Stream, string Consumer, ulong Offset)
 
 /// <summary>Deletes the batches that lie entirely before an offset.</summary>
 public sealed record StreamTrim(string Stream, ulong Offset)
-    : PawlOperation<PawlPartitionState>("trim_stream", new("POST", "streams/{stream}:trim"))
+    : PawlOperation<PawlPartitionState>("trim_stream", new("POST", "streams/{stream}:trim", "Store/TrimStream"))
 {
     /// <summary>The partition.</summary>
     public int Partition { get; init; }

@@ -1,98 +1,131 @@
-using System.Net;
-using System.Net.Security;
-using System.Security.Cryptography.X509Certificates;
-using System.Text;
-using System.Text.Json;
-
 namespace Pawl.Client;
 
-/// <summary>Sends single HTTP requests, and remembers which node to use.</summary>
+/// <summary>Chooses the node for all calls of a client, and paces their connections in an outage.</summary>
 internal sealed class Transport : IDisposable
 {
-    // Keeps the keys "." and ".." in the path. Route does all escaping.
-    private static readonly UriCreationOptions Verbatim = new() { DangerousDisablePathAndQueryCanonicalization = true };
-
+    private readonly object gate = new();
+    private readonly PawlClientOptions options;
+    private readonly Reporter reporter;
     private readonly string[] endpoints;
-    private readonly SocketsHttpHandler handler;
-    private readonly HttpClient http;
-    private int current;
+    private readonly Connection?[] connections;
+    private Credentials credentials;
+    private Backoff backoff = new();
+    private Deadline pause = new(TimeSpan.Zero);
+    private int current, failures;
+    private bool isDisposed;
 
-    public Transport(IEnumerable<string> endpoints, PawlClientOptions options)
+    public Transport(IEnumerable<string> endpoints, PawlClientOptions options, Reporter reporter)
     {
-        var needsTls = options.CaFile is not null || options.Certificate is not null;
+        (this.options, this.reporter) = (options, reporter);
+        var needsTls = (options.CaFile ?? options.CertificateFile) is not null || options.Certificate is not null;
         this.endpoints = endpoints.Select(endpoint => BaseUrl(endpoint, needsTls)).ToArray();
         if (Count == 0) throw new ArgumentException("At least one endpoint is required.", nameof(endpoints));
-        if (options is { Token: not null, Credential: not null })
-            throw new ArgumentException("Set either Token or Credential, not both.", nameof(options));
-        handler = new()
-        {
-            SslOptions = Tls(options),
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            UseProxy = false,
-            MaxResponseDrainSize = 0,
-            ConnectTimeout = Deadline.Max(options.AttemptTimeout, TimeSpan.FromSeconds(5)),
-        };
-        http = new(handler, disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan };
-        http.DefaultRequestHeaders.Accept.Add(new("application/json"));
-        http.DefaultRequestHeaders.Authorization = options switch
-        {
-            { Token: { } token } => new("Bearer", token.Trim()),
-            { Credential: { } user } =>
-                new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{user.UserName}:{user.Password}"))),
-            _ => null,
-        };
+        if (options is { UseGrpc: true, Proxy: not null }
+            && this.endpoints.Any(url => url.StartsWith("http:", StringComparison.Ordinal)))
+            throw new ArgumentException("gRPC through a proxy needs TLS.", nameof(options));
+        if (!options.OrderedEndpoints) Random.Shared.Shuffle(this.endpoints);
+        connections = new Connection?[Count];
+        credentials = Credentials.Read(options);
+        Protocol = options.UseGrpc ? new GrpcProtocol() : new RestProtocol();
     }
+
+    public Protocol Protocol { get; }
 
     public int Count => endpoints.Length;
 
-    public int Current => Volatile.Read(ref current);
+    /// <summary>The connection failure that holds calls back.</summary>
+    public PawlException? Failure { get; private set; }
 
-    /// <summary>Returns the next node. New calls start there, unless they have already left the failed one.</summary>
-    public int FailOver(int node)
+    /// <summary>Waits until an attempt may start. Returns null if the call is over first.</summary>
+    public async ValueTask<Target?> Pick(Deadline deadline, CancellationToken cancel)
     {
-        var next = (node + 1) % Count;
-        Interlocked.CompareExchange(ref current, next, node);
-        return next;
-    }
-
-    /// <summary>Calls onSend whenever a body starts to be sent. Until then, a write cannot have happened.</summary>
-    public async Task<HttpResponseMessage> Send(int node, Request request, Action onSend, CancellationToken cancel)
-    {
-        using var message = new HttpRequestMessage(request.Method, new Uri(endpoints[node] + request.Target, Verbatim));
-        if (request.Method != HttpMethod.Get) message.Content = new ObservedContent(request.Body, onSend);
-        return await http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancel).ConfigureAwait(false);
-    }
-
-    /// <summary>Consumes a response, and returns its result or throws its error.</summary>
-    public static async Task<JsonElement> Read(HttpResponseMessage response, CancellationToken cancel)
-    {
-        using (response)
+        while (!cancel.IsCancellationRequested && !deadline.HasPassed)
         {
-            if (response.Content.Headers.ContentType?.MediaType != "application/json")
-                throw new IOException($"The response with HTTP status {(int)response.StatusCode} is not JSON.");
-            var json = Json.Parse(await response.Content.ReadAsStringAsync(cancel).ConfigureAwait(false));
-            if (response.IsSuccessStatusCode) return json;
-            var error = json.AsError();
-            // A missing key and a false condition are HTTP errors that contain an ordinary result.
-            return json.TryGetProperty("response", out var result) ? result : throw error;
+            TimeSpan wait;
+            lock (gate)
+            {
+                if (isDisposed) return null;
+                if ((wait = pause.Left) == TimeSpan.Zero) return new(connections[current] ?? Connect(), credentials);
+            }
+            await deadline.Sleep(wait, cancel).ConfigureAwait(false);
+        }
+        return null;
+    }
+
+    /// <summary>Notes any response from pawl.</summary>
+    public void Responded(Connection connection)
+    {
+        lock (gate)
+        {
+            if (connections[current] != connection) return;
+            if (Failure is not null) (Failure, failures, backoff) = (null, 0, new());
+            reporter.Report(new(true, connection.Endpoint, null));
         }
     }
 
-    /// <summary>The attempt ended without a response from pawl.</summary>
-    public static bool IsFailure(Exception error) => error is HttpRequestException or IOException or JsonException
-        or OperationCanceledException or ObjectDisposedException;
+    /// <summary>Moves to the next node, unless another call has done so.</summary>
+    public void Leave(Connection connection)
+    {
+        lock (gate)
+        {
+            if (connections[current] == connection) current = (current + 1) % Count;
+        }
+    }
 
-    public PawlException Describe(int node, Exception failure, PawlCertainty certainty) =>
-        failure is OperationCanceledException
-            ? new(PawlErrorCode.TimedOut, certainty, $"{endpoints[node]} did not respond in time")
-            : new(PawlErrorCode.Unreachable, certainty, $"{endpoints[node]}: {failure.GetBaseException().Message}",
-                failure);
+    /// <summary>Replaces a connection. The error is null if the node had less than its usual time.</summary>
+    public void Failed(Connection connection, PawlException? error)
+    {
+        lock (gate)
+        {
+            var node = Array.IndexOf(connections, connection);
+            if (node < 0) return;
+            var wasCurrent = node == current;
+            Leave(connection);
+            Disconnect(node);
+            if (!wasCurrent || error is null) return;
+            Failure = error;
+            if (++failures % Count == 0) pause = new(backoff.Next());
+            reporter.Report(new(false, connection.Endpoint, error));
+        }
+    }
+
+    /// <summary>Tests whether the target's credentials were refused, and have been replaced.</summary>
+    public bool HasNewCredentials(PawlException error, Target target)
+    {
+        if (error.Code != PawlErrorCode.Unauthenticated) return false;
+        lock (gate)
+        {
+            Reload();
+            return credentials != target.Credentials;
+        }
+    }
 
     public void Dispose()
     {
-        http.Dispose();
-        handler.Dispose();
+        lock (gate)
+        {
+            isDisposed = true;
+            for (var node = 0; node < Count; node++) Disconnect(node);
+        }
+    }
+
+    private Connection Connect()
+    {
+        Reload();
+        return connections[current] = new(endpoints[current], Protocol, credentials.Tls, options, Failure is not null);
+    }
+
+    private void Disconnect(int node)
+    {
+        connections[node]?.Dispose();
+        connections[node] = null;
+    }
+
+    private void Reload()
+    {
+        var before = credentials.Tls;
+        credentials = credentials.Reload(options);
+        for (var node = 0; node < Count && credentials.Tls != before; node++) Disconnect(node);
     }
 
     private static string BaseUrl(string endpoint, bool needsTls)
@@ -105,39 +138,7 @@ internal sealed class Transport : IDisposable
             throw new ArgumentException($"TLS options are set, but the endpoint {endpoint} does not use https.");
         return uri.AbsoluteUri.TrimEnd('/');
     }
-
-    private static SslClientAuthenticationOptions Tls(PawlClientOptions options)
-    {
-        var tls = new SslClientAuthenticationOptions();
-        if (options.Certificate is { } certificate)
-            tls.ClientCertificateContext = SslStreamCertificateContext.Create(certificate, null, offline: true);
-        if (options.CaFile is null) return tls;
-        tls.CertificateChainPolicy = new()
-        {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-        };
-        var roots = tls.CertificateChainPolicy.CustomTrustStore;
-        roots.ImportFromPemFile(options.CaFile);
-        return roots.Count > 0 ? tls : throw new ArgumentException($"{options.CaFile} contains no PEM certificate.");
-    }
-
-    private sealed class ObservedContent(ReadOnlyMemory<byte> body, Action onSend) : HttpContent
-    {
-        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context) =>
-            SerializeToStreamAsync(stream, context, CancellationToken.None);
-
-        protected override Task SerializeToStreamAsync(
-            Stream stream, TransportContext? context, CancellationToken cancellationToken)
-        {
-            onSend();
-            return stream.WriteAsync(body, cancellationToken).AsTask();
-        }
-
-        protected override bool TryComputeLength(out long length)
-        {
-            length = body.Length;
-            return true;
-        }
-    }
 }
+
+/// <summary>The destination of one attempt.</summary>
+internal sealed record Target(Connection Connection, Credentials Credentials);

@@ -8,19 +8,19 @@ import (
 
 // backoff retries quickly for a second, in which most elections end, and then slows down.
 type backoff struct {
-	failures int
-	waited   time.Duration
+	pauses int
+	began  time.Time
 }
 
 func (b *backoff) next() time.Duration {
-	limit := clamp(b.waited/4, 0, 2*time.Second)
-	if b.waited < time.Second {
-		b.failures++
-		limit = clamp(time.Duration(b.failures)*3*time.Millisecond, 0, 25*time.Millisecond)
+	if b.pauses++; b.pauses == 1 {
+		b.began = time.Now()
 	}
-	pause := limit - randomBelow(limit/2)
-	b.waited += pause
-	return pause
+	limit := clamp(time.Duration(b.pauses)*3*time.Millisecond, 0, 25*time.Millisecond)
+	if age := time.Since(b.began); age >= time.Second {
+		limit = clamp(age/4, 0, 2*time.Second)
+	}
+	return limit - randomBelow(limit/2)
 }
 
 // randomBelow avoids math/rand, which before Go 1.20 gives every process the same numbers.

@@ -14,7 +14,7 @@ import (
 type Config struct {
 	// Endpoints are the nodes' --rest addresses: HOST:PORT, http://HOST:PORT or https://HOST:PORT.
 	Endpoints []string
-	// OrderedEndpoints starts at the first endpoint instead of a random one.
+	// OrderedEndpoints tries the endpoints in the given order. By default, each client shuffles them.
 	OrderedEndpoints bool
 	// Timeout limits a call whose context has no deadline, including its retries. The default is 10 s.
 	Timeout time.Duration

@@ -19,6 +19,7 @@ type endpoints struct {
 	responding  bool
 	probe       *target
 	changed     chan struct{} // Closed and replaced when waiting calls should look again.
+	failures    int           // Since the last response.
 	backoff     backoff
 	reconnectAt time.Time
 	failure     *Error // The latest connection failure, unless a response followed.
@@ -43,8 +44,9 @@ func newEndpoints(config *Config) (*endpoints, error) {
 	}
 	e := &endpoints{config: config, urls: urls, changed: make(chan struct{})}
 	e.reporter.logger, e.reporter.hook = config.Logger, config.OnStateChange
-	if !config.OrderedEndpoints {
-		e.generation = randomBelow(len(urls))
+	for i := len(urls) - 1; i > 0 && !config.OrderedEndpoints; i-- {
+		j := randomBelow(i + 1)
+		urls[i], urls[j] = urls[j], urls[i]
 	}
 	return e, e.credentials.load(config)
 }
@@ -102,7 +104,7 @@ func (e *endpoints) responded(t *target) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if t.generation == e.generation && !e.responding {
-		e.responding, e.backoff, e.failure = true, backoff{}, nil
+		e.responding, e.failures, e.backoff, e.failure = true, 0, backoff{}, nil
 		e.endProbe()
 		e.reporter.report(State{Connected: true, Endpoint: t.url})
 	}
@@ -117,12 +119,15 @@ func (e *endpoints) leave(t *target) {
 	}
 }
 
-// failed moves on after a connection failure, and delays the next connection.
+// failed moves on after a connection failure, and pauses after each round of the endpoints.
 func (e *endpoints) failed(t *target, failure *Error) {
 	e.mu.Lock()
 	isCurrent := t.generation == e.generation
 	if isCurrent {
-		e.failure, e.reconnectAt = failure, time.Now().Add(e.backoff.next())
+		e.failure = failure
+		if e.failures++; e.failures%len(e.urls) == 0 {
+			e.reconnectAt = time.Now().Add(e.backoff.next())
+		}
 		e.advance()
 		e.reporter.report(State{Endpoint: t.url, Err: failure})
 	}

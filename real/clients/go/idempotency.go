@@ -83,7 +83,7 @@ func (c *Client) NewIdempotencyKey() string {
 // replaceKey adopts the cluster's clock if the date of our key was refused. It reports whether the write has a new
 // key, which is safe only if the old one cannot have taken effect.
 func (c *Client) replaceKey(ctx context.Context, w *write, refusal Code) bool {
-	if w == nil || w.isCallersKey || refusal != ErrKeyFromFuture && refusal != ErrKeyExpired {
+	if w == nil || w.isCallersKey || refusal != ErrKeyFromFuture && refusal != ErrKeyExpired && refusal != ErrKeysFull {
 		return false
 	}
 	var reply struct{ Value struct{ Integer int64 } }

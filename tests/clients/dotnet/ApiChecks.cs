@@ -6,16 +6,18 @@ internal sealed class ApiChecks(PawlClient client)
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
-    public static async Task Run(string endpoint)
+    public static async Task Run(string endpoint, bool useGrpc)
     {
-        using var client = new PawlClient(new[] { endpoint, endpoint });
+        using var client = new PawlClient(new[] { endpoint, endpoint }, new() { UseGrpc = useGrpc });
         var checks = new ApiChecks(client);
         await checks.Sequences();
         await checks.BinaryKeys();
         await checks.KeyOptions();
         await checks.Cursors();
         await checks.Transactions();
+        await checks.DelayedWrites();
         await checks.Locks();
+        await checks.AbandonedLock();
         await checks.Sessions();
         await checks.BadInput(endpoint);
         Console.WriteLine("API checks passed");
@@ -106,6 +108,45 @@ internal sealed class ApiChecks(PawlClient client)
         Equal("5", $"{results.Of(read).Entry?.Value}");
         await Fails(PawlErrorCode.Conflict, client.Transact([PawlCondition.Missing("sum")], [read]));
         Equal(true, (await client.Transact([PawlCondition.Missing("sum")], [read], [])).TookElse);
+    }
+
+    private async Task DelayedWrites()
+    {
+        await client.Transact([], [new SetKey("w/read", ""), new SetKey("w/blind", ""), new SetKey("w/deleted", "")]);
+        string[] keys = ["w/read", "w/blind", "w/deleted", "w/new", "w/new"];
+        var results = new List<PawlWriteResult>();
+        foreach (var isBatch in new[] { false, true })
+            await Throws<FormatException>(() => client.RunTransaction(async transaction =>
+            {
+                await transaction.Get("w/read");
+                await transaction.Delete("w/deleted");
+                foreach (var set in keys.Select(key => new SetKey(key, "1")))
+                    results.Add(isBatch
+                        ? (await transaction.ExecuteBatch(set)).Of(set)
+                        : await transaction.Execute(set));
+                throw new FormatException();
+            }));
+        Equal(true, results[..keys.Length].SequenceEqual(results[keys.Length..]));
+        var value = "old"u8.ToArray();
+        await client.RunTransaction(async transaction =>
+        {
+            await transaction.Set("w/new", value);
+            Array.Clear(value);
+        });
+        Equal("old", $"{(await client.Get("w/new"))?.Value}");
+    }
+
+    private async Task AbandonedLock()
+    {
+        await using var kept = await client.AcquireLock("kept", Minute);
+        var lost = await Task.Run(async () => (await client.AcquireLock("abandoned", Minute / 20)).Lost);
+        for (var i = 0; !lost.IsCancellationRequested || await client.GetLockHolder("abandoned") is not null; i++)
+        {
+            Equal(true, i < 600);
+            GC.Collect();
+            await Task.Delay(100);
+        }
+        Equal(true, kept.IsHeld);
     }
 
     private async Task Locks()

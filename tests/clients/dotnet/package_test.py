@@ -1,4 +1,4 @@
-"""Installs the NuGet package in an empty project, and runs the guide's examples and ApiChecks.cs.
+"""Packs a copy of the library, and runs the guide's examples and ApiChecks.cs in an empty project, on REST and gRPC.
 
 Usage: package_test.py BIN
 """
@@ -26,11 +26,11 @@ class Package(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pawl-dotnet-")))
 
-    def dotnet(self, *words):
+    def dotnet(self, *words, directory="."):
         # A shared package cache would supply an earlier build of the same version.
         environment = os.environ | {"NUGET_PACKAGES": str(self.directory / "packages")}
-        done = subprocess.run([HERE / "sdk", *words], cwd=self.directory, env=environment, capture_output=True,
-                              text=True, timeout=300)
+        done = subprocess.run([HERE / "sdk", *words], cwd=self.directory / directory, env=environment,
+                              capture_output=True, text=True, timeout=300)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         return done.stdout
 
@@ -42,27 +42,33 @@ class Package(unittest.TestCase):
         if tls:
             cluster.use_tls()
         cluster.start()
-        return cluster.nodes[0].rest
+        return cluster.nodes[0]
 
     def test_guide_and_api(self):
-        plain = "http://" + self.start_node(self.directory / "plain", tls=False)
-        secure = "https://" + self.start_node(self.directory, tls=True)
         guide = (ROOT / "docs/clients/dotnet.md").read_text()
         program = "".join(re.findall(r"```csharp\n(.*?)```", guide, re.DOTALL))
-        program = re.sub(r'http(s?)://[^"]+', lambda url: secure if url[1] else plain, program)
+        program = re.sub(r'"http(s?)://[^"]+"', lambda url: "args[1]" if url[1] else "args[0]", program)
+        program = program.replace("Client(args[0])", 'Client(args[0], new() { UseGrpc = args[2] == "grpc" })')
+        program = program.replace("CaFile =", 'UseGrpc = args[2] == "grpc", CaFile =')
         expected = re.findall(r"Console\.WriteLine.*;  // (.*)", program)
         self.assertTrue(expected)
 
         feed, app = self.directory / "feed", self.directory / "app"
         (self.directory / "nuget.config").write_text(NO_FEEDS)
-        self.dotnet("pack", ROOT / "real/clients/dotnet", "-o", feed, "--artifacts-path", self.directory / "build")
+        self.dotnet("pack", shutil.copytree(ROOT / "real/clients/dotnet", self.directory / "copy"), "-o", feed)
         self.dotnet("new", "console", "-o", app, "--no-restore", "--no-update-check")
         version = re.search(r"--version (\S+)", guide)[1]
         self.dotnet("add", app, "package", "Pawl.Client", "--version", version, "--source", feed)
-        (app / "Program.cs").write_text(program + f'await ApiChecks.Run("{plain}");\n')
+        (app / "Program.cs").write_text(program + 'await ApiChecks.Run(args[0], args[2] == "grpc");\n')
         shutil.copy(HERE / "ApiChecks.cs", app)
         self.dotnet("build", app, "-o", "out", "-warnaserror")
-        self.assertEqual(self.dotnet("out/app.dll").splitlines(), expected + ["API checks passed"])
+        for port in "rest", "grpc":
+            with self.subTest(port):
+                secure = self.start_node(self.directory / port, tls=True)
+                plain = self.start_node(self.directory / port / "plain", tls=False)
+                printed = self.dotnet(self.directory / "out/app.dll", f"http://{getattr(plain, port)}",
+                                      f"https://{getattr(secure, port)}", port, directory=port)
+                self.assertEqual(printed.splitlines(), expected + ["API checks passed"])
 
 
 if __name__ == "__main__":

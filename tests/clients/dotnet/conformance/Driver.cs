@@ -1,6 +1,7 @@
 // Turns JSON lines into library calls; tests/clients/README.md has the protocol.
 using System.Collections.Concurrent;
-using System.Security.Cryptography.X509Certificates;
+using System.Diagnostics.Tracing;
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Pawl.Client;
@@ -98,16 +99,25 @@ internal sealed class Command(JsonNode request)
                 return new { swapped = !swap.TookElse };
             case "transfer":
                 return await Transfer(cancel);
+            case "steps":
+                return await Client.RunTransaction(Steps, Options, cancel);
             case "script":
                 var result = await Client.RunScript(Text("source"), Bytes("keys"), Bytes("args"), Options, cancel);
                 return new { value = Plain(result) };
             case "lock":
                 var held = Locks[Text("handle")] = await Client.AcquireLock(Text("name"), Time("lease_ms")!.Value,
-                    Time("wait_ms") ?? default, new() { Timeout = Options.Timeout }, cancel);
+                    Time("wait_ms") ?? default, new() { Timeout = Options.Timeout, Owner = Optional("owner") }, cancel);
                 held.Lost.Register(() => Event(new { lost = true }));
                 return new { token = $"{held.FencingToken}" };
             case "unlock":
                 await Locks[Text("handle")].DisposeAsync();
+                break;
+            case "proclaim":
+                await Locks[Text("handle")].Proclaim(Text("owner"), Options, cancel);
+                break;
+            case "observe":
+                await foreach (var leader in Client.Observe(Text("name"), Options, cancel))
+                    Event(new { owner = leader?.Owner, token = leader?.Token.ToString() });
                 break;
             case "watch":
                 var watch = new WatchKeys { Prefix = Text("prefix"), FromRevision = (ulong)Number("after") + 1 };
@@ -124,10 +134,36 @@ internal sealed class Command(JsonNode request)
     {
         AttemptTimeout = Time("attempt_timeout_ms") ?? new PawlClientOptions().AttemptTimeout,
         CaFile = Optional("ca"),
-        Certificate = Optional("cert") is { } file ? X509Certificate2.CreateFromPemFile(file, Text("cert_key")) : null,
-        Credential = Optional("user") is { } user ? new(user, Text("password")) : null,
+        CertificateFile = Optional("cert"),
+        KeyFile = Optional("cert_key"),
+        Credential = Optional("password") is { } password ? new(Text("user"), password) : null,
+        User = Optional("password_file") is null ? null : Text("user"),
+        PasswordFile = Optional("password_file"),
         Token = Optional("token"),
+        TokenFile = Optional("token_file"),
+        UseGrpc = Environment.GetCommandLineArgs().Contains("--grpc"),
+        OrderedEndpoints = Flag("ordered"),
+        Proxy = Optional("proxy") is { } proxy ? new WebProxy(proxy) : null,
+        Log = (level, message) =>
+            Write(new { log = new { level = level == EventLevel.Warning ? "warning" : "info", message } }),
+        OnStateChange = state => Event(new { connected = state.Connected, endpoint = state.Endpoint }),
     });
+
+    private async Task<object> Steps(PawlTransaction transaction)
+    {
+        var steps = request["steps"]!.AsArray().Select(step => step!["value"] is { } value
+            ? new SetKey($"{step["key"]}", $"{value}")
+            : (PawlOperation)new GetKey($"{step["key"]}")).ToArray();
+        var batch = Flag("batch") ? await transaction.ExecuteBatch(steps) : null;
+        var values = new List<string?>();
+        foreach (var step in steps)
+        {
+            if (step is GetKey get)
+                values.Add((batch?.Of(get) ?? await transaction.Execute(get)).Entry?.Value.ToString());
+            if (step is SetKey set && batch is null) await transaction.Set(set.Key, set.Value);
+        }
+        return new { values };
+    }
 
     private Task<object> Transfer(CancellationToken cancel)
     {
@@ -167,6 +203,8 @@ internal sealed class Command(JsonNode request)
     private void Event(object content) => Write(new { id = Id, @event = content });
 
     private string? Optional(string field) => request[field]?.ToString();
+
+    private bool Flag(string field) => Optional(field) == "true";
 
     private string Text(string field) => Optional(field) ?? throw new KeyNotFoundException(field);
 

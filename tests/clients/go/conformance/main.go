@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"log"
 	"os"
@@ -61,10 +62,21 @@ func load[T any](values *sync.Map, key any) T {
 	return typed
 }
 
-func (r *request) send(kind string, content object) {
+type logger struct{}
+
+func (logger) Info(message string, args ...any) { writeLog("info", message, args) }
+func (logger) Warn(message string, args ...any) { writeLog("warning", message, args) }
+
+func writeLog(level, message string, args []any) {
+	write(object{"log": object{"level": level, "message": fmt.Sprint(message, args)}})
+}
+
+func (r *request) send(kind string, content object) { write(object{"id": r.ID, kind: content}) }
+
+func write(line object) {
 	output.Lock()
 	defer output.Unlock()
-	if err := json.NewEncoder(os.Stdout).Encode(object{"id": r.ID, kind: content}); err != nil {
+	if err := json.NewEncoder(os.Stdout).Encode(line); err != nil {
 		log.Fatal(err)
 	}
 }

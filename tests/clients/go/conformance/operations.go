@@ -85,6 +85,8 @@ func (r *request) perform(ctx context.Context, c *pawl.Client) (object, error) {
 		return r.lock(ctx, c)
 	case "unlock":
 		return object{}, load[*pawl.Lock](&locks, r.Handle).Unlock(ctx)
+	case "proclaim":
+		return object{}, load[*pawl.Lock](&locks, r.Handle).Proclaim(ctx, r.Owner)
 	case "watch":
 		return object{}, r.watch(ctx, c)
 	case "observe":
@@ -119,6 +121,7 @@ func (r *request) connect() error {
 		Endpoints: r.Endpoints, OrderedEndpoints: r.Ordered, AttemptTimeout: r.AttemptTimeout.duration(),
 		CAFile: r.CA, CertFile: r.Cert, KeyFile: r.CertKey, Proxy: r.Proxy,
 		User: r.User, Password: r.Password, PasswordFile: r.PasswordFile, Token: r.Token, TokenFile: r.TokenFile,
+		Logger: logger{},
 		OnStateChange: func(state pawl.State) {
 			r.send("event", object{"connected": state.Connected, "endpoint": state.Endpoint})
 		},
