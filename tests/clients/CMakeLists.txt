@@ -1,7 +1,10 @@
-# The client libraries. Tests with the label `clients` need .NET, and run only in that step of ci/test.
+# The client libraries. Tests with the label `clients` need .NET or are slow, and run only in that step of ci/test.
 foreach(language cpp dotnet go python typescript)
   add_subdirectory(${language})
 endforeach()
+
+add_test(NAME client_schemas COMMAND ${CMAKE_SOURCE_DIR}/ci/client-schemas --check)
+set_tests_properties(client_schemas PROPERTIES LABELS clients)
 
 function(conformance name labels)
   add_test(NAME conformance_${name}

@@ -3,6 +3,7 @@
 import asyncio
 import os
 import pickle
+import queue
 import socket
 import sys
 import threading
@@ -68,6 +69,38 @@ class ClientTest(unittest.TestCase):
         self.assertEqual((len(runs), self.client.exists("rolled-back")), (1, False))
         self.assertRaises(RuntimeError, runs[0].set, "late", "1")
 
+    def test_delayed_set_has_the_result_of_the_node(self):
+        keys = ["d/read", "d/blind", "d/deleted", "d/counted", "d/range/a", "d/new", "d/new"]
+        self.client.txn(then=[ops.set(key, "1") for key in keys[:3]])
+
+        def results(send):
+            def function(transaction):
+                transaction.execute_batch([ops.get("d/read"), ops.delete("d/deleted"), ops.increment("d/counted")])
+                transaction.set("d/range/a", "1")
+                transaction.delete_range("d/range/")
+                raise LookupError([send(transaction, ops.set(key, "2")) for key in keys])
+
+            with self.assertRaises(LookupError) as caught:
+                self.client.transaction(function)
+            return caught.exception.args[0]
+
+        self.assertEqual(results(pawl.Transaction.execute), results(lambda tx, step: tx.execute_batch([step])[0]))
+
+    def test_refused_delayed_set_fails_the_commit(self):
+        def function(transaction):
+            transaction.set("kept-back", "1")
+            transaction.set("a", "1", space="s" * 5000)
+            self.assertRaises(pawl.NotAppliedError, transaction.get, "a")
+
+        self.assertRaisesRegex(pawl.NotAppliedError, "INVALID_ARGUMENT", self.client.transaction, function)
+        self.assertFalse(self.client.exists("kept-back"))
+
+    def test_hook_may_call_the_client(self):
+        seen = queue.Queue()
+        with pawl.Client(ENDPOINT, timeout=60, on_state_change=lambda _: seen.put(client.exists("hook"))) as client:
+            client.get("hook")
+            self.assertIs(seen.get(timeout=60), False)
+
     def test_watch_resumes_from_its_cursor_and_closes_from_another_thread(self):
         with self.client.watch("w") as watch:
             self.client.set("w", "1")
@@ -118,6 +151,9 @@ class ClientTest(unittest.TestCase):
         for endpoints in ([], "", f"http://{ENDPOINT}"):
             self.assertRaises(ValueError, pawl.Client, endpoints)
         self.assertRaises(ValueError, pawl.Client, ENDPOINT, user="alone")
+        self.assertRaises(ValueError, pawl.Client, ENDPOINT, token="a", token_file=__file__)
+        self.assertRaises(ValueError, pawl.Client, ENDPOINT, token_file=os.devnull)
+        self.assertRaises(ValueError, pawl.Client, ENDPOINT, proxy=ENDPOINT)
         self.assertRaises(ValueError, client.set, "a", "1", ttl=0)
         self.assertRaises(ValueError, client.reserve, "a", 2**63)
         self.assertRaises(ValueError, client.txn, then=[ops.get_lock("a")])

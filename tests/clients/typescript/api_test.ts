@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
-import { PawlClient, text } from "pawl-client";
+import { PawlClient, text, type wire } from "pawl-client";
 
 const endpoints = process.argv.slice(2);
 const invalid = { code: "INVALID_ARGUMENT", certainty: "DID_NOT_HAPPEN" };
@@ -22,7 +22,10 @@ async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
 }
 
 void test("bad settings are refused", () => {
-  const bad = [{ endpoints: [] }, { endpoints: ["localhost"] }, { timeoutMs: NaN }, { tls: { ca: "ca.crt" } }];
+  const bad = [
+    { endpoints: [] }, { endpoints: ["localhost"] }, { timeoutMs: NaN }, { tls: { ca: "ca.crt" } },
+    { tls: { caFile: "missing.crt" } }, { credentials: { tokenFile: "/dev/null" } }, { proxy: "localhost" },
+  ];
   for (const settings of bad) assert.throws(() => new PawlClient({ endpoints, ...settings }), invalid);
 });
 
@@ -87,6 +90,30 @@ withClient("a transaction that throws writes nothing", async (pawl, name) => {
   const ended = await pawl.transaction((tx) => Promise.resolve(tx));
   await assert.rejects(ended.set(name, ""), invalid);
   assert.equal(await pawl.keys.get(name), undefined);
+});
+
+withClient("a delayed set has the result of the node", async (pawl, name) => {
+  const keys = ["read", "blind", "deleted", "new", "new"].map((suffix) => name + suffix);
+  await pawl.txn({ then: keys.slice(0, 3).map((key) => ({ set: { key } })) });
+  const results: unknown[] = [];
+  for (const isBatch of [false, true]) {
+    await assert.rejects(pawl.transaction(async (tx) => {
+      await tx.execute({ get: { key: `${name}read` } }, { delete: { key: `${name}deleted` } });
+      for (const key of keys) {
+        const reply = isBatch ? (await tx.execute({ set: { key } }))[0]?.result.value : await tx.set(key, "");
+        const { applied, existed, revision } = reply as wire.WriteReply;
+        results.push({ applied, existed, revision });
+      }
+      throw new RangeError();
+    }), RangeError);
+  }
+  assert.deepEqual(results.slice(0, keys.length), results.slice(keys.length));
+  const value = Buffer.from("old");
+  await pawl.transaction(async (tx) => {
+    await tx.set(name, value);
+    value.fill(0);
+  });
+  assert.equal(text((await pawl.keys.get(name))?.value), "old");
 });
 
 withClient("listings page on one snapshot", async (pawl, prefix) => {
