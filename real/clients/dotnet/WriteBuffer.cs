@@ -10,7 +10,7 @@ internal sealed class WriteBuffer
     private const int KeyBytesMax = 4096;
     private const int StepOverheadBytes = 64;
 
-    /// <summary>Whether a key that the transaction has used exists; null if only the node knows.</summary>
+    /// <summary>A plain set's Existed reflects only the transaction's writes. Null: only the node knows it.</summary>
     private readonly Dictionary<(string, PawlBytes), bool?> exists = [];
     private long bytes;
 
@@ -42,8 +42,7 @@ internal sealed class WriteBuffer
                 case SetKey { AppendNumber: true } set:
                     exists[Id(set.Space, results.At<PawlWriteResult>(index).Key)] = null;
                     break;
-                case GetKey get when get == new GetKey(get.Key) { Space = get.Space }:
-                    exists[Id(get.Space, get.Key)] = results.At<PawlReadResult>(index).Entry is not null;
+                case GetKey:
                     break;
                 case DeleteRange:
                     foreach (var id in exists.Keys.ToArray()) exists[id] = null;

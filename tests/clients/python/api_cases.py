@@ -75,9 +75,9 @@ class ClientTest(unittest.TestCase):
 
         def results(send):
             def function(transaction):
-                transaction.execute_batch([ops.get("d/read"), ops.delete("d/deleted"), ops.increment("d/counted")])
                 transaction.set("d/range/a", "1")
                 transaction.delete_range("d/range/")
+                transaction.execute_batch([ops.get("d/read"), ops.delete("d/deleted"), ops.increment("d/counted")])
                 raise LookupError([send(transaction, ops.set(key, "2")) for key in keys])
 
             with self.assertRaises(LookupError) as caught:

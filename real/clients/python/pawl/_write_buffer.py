@@ -8,12 +8,9 @@ _BYTES_MAX = 1 << 20
 _KEY_BYTES_MAX = 4096
 
 
-def _has_only(request: Any, kind: str, *fields: str) -> bool:
-    return request.DESCRIPTOR.name == kind and all(field.name in fields for field, _ in request.ListFields())
-
-
 def _is_plain_set(request: Any) -> bool:
-    return _has_only(request, "SetKeyRequest", "space", "key", "value", "ttl_ms")
+    return request.DESCRIPTOR.name == "SetKeyRequest" and all(
+        field.name in ("space", "key", "value", "ttl_ms") for field, _ in request.ListFields())
 
 
 class WriteBuffer:
@@ -22,7 +19,7 @@ class WriteBuffer:
     def __init__(self) -> None:
         self.requests: list[Any] = []
         self._bytes = 0
-        # Whether a key that the transaction has used exists; None if only the node knows. It reads no other key.
+        # The `existed` of a plain set reflects only the transaction's own writes. None: only the node knows it.
         self._exists: dict[tuple[str, bytes], bool | None] = {}
 
     def hold(self, request: Any) -> Any:
@@ -41,10 +38,10 @@ class WriteBuffer:
         """The node has accepted the buffer, followed by these requests."""
         self.requests, self._bytes = [], 0
         for request, result in zip(requests, results):
+            if request.DESCRIPTOR.name == "GetKeyRequest":
+                continue
             if _is_plain_set(request):
                 self._exists[request.space, request.key] = True
-            elif _has_only(request, "GetKeyRequest", "space", "key"):
-                self._exists[request.space, request.key] = result.get.HasField("entry")
             elif hasattr(request, "key"):
                 self._exists[request.space, result.write.key or request.key] = None
             elif hasattr(request, "name"):

@@ -6,12 +6,12 @@ type Step = Input<wire.Step>;
 
 const BYTES_MAX = 1 << 20;
 const KEY_BYTES_MAX = 4096;
+const PLAIN_FIELDS = ["space", "key", "value", "ttlMs"];
 
-function hasOnly(request: object, ...names: string[]): boolean {
-  return Object.entries(request).every(([name, value]) => value === undefined || names.includes(name));
+function isPlainSet(set: object): boolean {
+  return Object.entries(set).every(([name, value]) => value === undefined || PLAIN_FIELDS.includes(name));
 }
 
-const isPlainSet = (set: object) => hasOnly(set, "space", "key", "value", "ttlMs");
 const idOf = (space: string | undefined, key: Bytes) => `${Buffer.from(key).toString("hex")} ${space ?? ""}`;
 
 /**
@@ -21,7 +21,7 @@ const idOf = (space: string | undefined, key: Bytes) => `${Buffer.from(key).toSt
 export class WriteBuffer {
   steps: Step[] = [];
   #bytes = 0;
-  /** Whether a key that the transaction has used exists. It reads no other key. */
+  /** The `existed` of a plain set reflects only the transaction's own writes. */
   readonly #exists = new Map<string, boolean | "unknown">();
 
   /** Returns the response, or `undefined` if the request has to be sent. */
@@ -48,9 +48,7 @@ export class WriteBuffer {
       const id = idOf(space, numberedKey ?? key ?? name ?? "");
       if (step.set && isPlainSet(step.set)) {
         this.#exists.set(id, true);
-      } else if (step.get && hasOnly(step.get, "space", "key") && result?.case === "get") {
-        this.#exists.set(id, result.value.entry !== undefined);
-      } else {
+      } else if (!step.get) {
         for (const used of step.deleteRange ? this.#exists.keys() : [id]) this.#exists.set(used, "unknown");
       }
     });
