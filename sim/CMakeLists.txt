@@ -44,4 +44,5 @@ set_source_files_properties(evidence/timeline.cc PROPERTIES COMPILE_OPTIONS -Wno
 
 add_subdirectory(scenario)
 add_subdirectory(cli)
+add_subdirectory(external)
 add_subdirectory(pawl)

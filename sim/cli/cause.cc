@@ -24,9 +24,10 @@ CauseCurve curve_of(const Cause& cause) {
   return curve;
 }
 
-ExitCode cause(const Subject& subject, const FailingRun& asked) {
+ExitCode cause(const Subject& subject, FailingRun& asked) {
   const auto found = find(subject, asked);
   if (!found) return kDamaged;
+  asked.invocation.arguments = found->scenario.arguments;
   end_work_on_signals();
   if (!is_repeatable(asked, *found)) return kViolation;
   CauseSettings settings;

@@ -72,6 +72,7 @@ ExitCode leave_minimal(std::FILE* out, const FailingRun& run, const Found& found
   Invocation invocation = run.invocation;
   invocation.scenario = file.string();
   invocation.choices.clear();
+  invocation.arguments.clear();
   RunSettings smallest;
   smallest.choices = &minimized->smallest.choices;
   smallest.oracles_off = run.invocation.oracles_off;

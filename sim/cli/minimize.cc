@@ -36,9 +36,10 @@ ExitCode leave_test_of_core(const Subject& subject, const AskedToMinimize& asked
   return kViolation;
 }
 
-ExitCode minimize_run(const Subject& subject, const AskedToMinimize& asked) {
+ExitCode minimize_run(const Subject& subject, AskedToMinimize& asked) {
   const auto found = find(subject, asked.run);
   if (!found) return kDamaged;
+  asked.run.invocation.arguments = found->scenario.arguments;
   end_work_on_signals();
   if (!is_repeatable(asked.run, *found)) return kViolation;
   ExitCode code = leave_minimal(stdout, asked.run, *found, asked.save);

@@ -49,6 +49,7 @@ CLI::App* add_verb(CLI::App& app, const Verb& verb) {
           [complaint = option.complaint](std::string& words) { return complaint(words); }, ""));
   }
   for (const Option& option : verb.options) {
+    if (option.excludes.empty() && option.needs.empty()) continue;
     CLI::Option* added = command->get_option(option.name);
     if (!option.excludes.empty()) added->excludes(command->get_option(option.excludes));
     if (!option.needs.empty()) added->needs(command->get_option(option.needs));

@@ -73,6 +73,7 @@ CampaignReport read_campaign(const json& in) {
   in.at("oracles_off").get_to(report.invocation.oracles_off);
   in.at("scenario_hash").get_to(report.scenario_hash);
   in.at("interrupted").get_to(report.was_interrupted);
+  report.invocation.arguments = in.value("arguments", "");
   report.incomplete = in.value("incomplete", "");
   report.sum = read_sum(in);
   report.cost = {seconds_field(in, "wall_s"), seconds_field(in, "processor_s")};

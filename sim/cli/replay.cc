@@ -66,12 +66,13 @@ ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings set
   return kViolation;
 }
 
-ExitCode replay(const Subject& subject, const AskedToReplay& asked) {
+ExitCode replay(const Subject& subject, AskedToReplay& asked) {
   const auto scenario = subject.read(asked.invocation.scenario);
   if (!scenario) {
     complain(scenario.error());
     return kDamaged;
   }
+  asked.invocation.arguments = scenario->arguments;
   ChoiceList list;
   Recording record;
   RunSettings settings;

@@ -88,7 +88,7 @@ class Campaign {
   Campaign(const AskedToRun& asked, const ScenarioFile& scenario,
            std::optional<std::chrono::nanoseconds> time)
       : asked_(asked), scenario_(scenario), time_(time), bar_({own_seeds(asked, scenario).run_count, time}) {
-    report_.invocation = {asked.program, scenario.path, asked.campaign.oracles_off, {}};
+    report_.invocation = {asked.program, scenario.path, asked.campaign.oracles_off, {}, scenario.arguments};
     if (const auto shard = parse_shard(asked.shard))
       report_.shard = Shard{shard->index, shard->count, asked.campaign.first_seed, asked.campaign.run_count};
     if (scenario.text_with)

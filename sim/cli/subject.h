@@ -25,6 +25,8 @@ struct ScenarioFile {
   bool is_one_run = false;
   /// The text of this scenario with other choices.
   std::function<std::string(const ChoiceList&)> text_with;
+  /// If not empty, these shell words end a replay command and name the scenario in place of `path`.
+  std::string arguments{};
 };
 
 /// A rule broken by the system's core alone: without hosts, disks, clients or faults that the simulator

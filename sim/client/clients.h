@@ -304,6 +304,13 @@ void Clients<S>::request_arrives(RequestId request) {
 template <System S>
 void Clients<S>::replied(HostId host, Answer<S>&& answer) {
   Attempt& attempt = at(answer.request);
+  if constexpr (requires { requires S::kAnyHostAnswers; }) {
+    if (attempt.state == State::AtHost && attempt.host != host) {
+      std::erase(at_host_[attempt.host.value], answer.request);
+      at_host_[host.value].push_back(answer.request);
+      attempt.host = host;
+    }
+  }
   if (attempt.state != State::AtHost || attempt.host != host) return;
   const std::uint64_t flight =
       parts_.trace.answered(now(), between(attempt), [&] { return S::words_of(answer.reply); });

@@ -109,6 +109,7 @@ void add_vocabulary(Json& json, const Vocabulary& words) {
     json.row(value.name, truth(value.meaning == Vocabulary::Meaning::PlaceInLog));
   });
   json.field("epoch", words.epoch);
+  json.rows("names", words.hosts, [&](std::string_view name) { json.add(name); });
 }
 
 /// The last index, then the first index and the number of each run; nothing if nothing was told.

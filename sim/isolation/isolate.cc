@@ -1,17 +1,21 @@
 #include "sim/isolation/isolate.h"
 
+#include <errno.h>
 #include <fmt/format.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <condition_variable>
 #include <cstdio>
+#include <cstdlib>
 #include <ctime>
 #include <deque>
 #include <memory>
 #include <mutex>
 #include <system_error>
 
+#include "sim/cli/exit_code.h"
 #include "sim/isolation/remote_run.h"
 #include "sim/oracle/builtin.h"
 #include "sim/run/strings.h"
@@ -35,6 +39,8 @@ std::string diagnostic_line(std::string_view text) {
 std::string crash_detail(const Worker::Outcome& outcome, RunProgress::Stage stage) {
   std::string detail = outcome.death.empty() ? "the worker's memory was corrupted" : outcome.death;
   if (outcome.has_timed_out) detail = "a step did not finish within --step-timeout";
+  if (outcome.has_timed_out && outcome.was_child_busy)
+    return detail + ": the node's program keeps running without waiting for input or for time to pass";
   if (stage == RunProgress::Stage::Start) detail += " at startup";
   if (stage == RunProgress::Stage::Check) detail += " while checking or cleaning up the run";
   const std::string line = diagnostic_line(outcome.standard_error);
@@ -47,6 +53,17 @@ RunResult empty_result(std::uint64_t seed) {
   result.marks.resize(marks::names().size());
   result.strikes.resize(marks::names().size() * kPhasesMax);
   return result;
+}
+
+/// No other seed or search could do better, and no verdict may be given.
+RunResult exit_if_unsupported(RunResult result) {
+  if (!result.is_unsupported) return result;
+  static std::mutex first_only;
+  first_only.lock();
+  std::fflush(stdout);
+  fmt::print(stderr, "{}{}: {}\n", isatty(STDERR_FILENO) == 1 ? "\r\033[K" : "",
+             program_invocation_short_name, result.unknown);
+  std::quick_exit(kDamaged);
 }
 
 class WorkerPool {
@@ -151,7 +168,12 @@ void raise_descriptor_limit() {
 }  // namespace
 
 RunnerSource isolate(const RunnerSource& source, std::uint32_t runners_max, const Isolation& isolation) {
-  if (isolation.is_in_process) return source;
+  if (isolation.is_in_process) {
+    return [source]() -> Runner {
+      return
+          [runner = source()](const RunSettings& settings) { return exit_if_unsupported(runner(settings)); };
+    };
+  }
   raise_descriptor_limit();
   const std::chrono::duration<double> timeout(isolation.step_timeout_seconds);
   const auto pool = std::make_shared<WorkerPool>(
@@ -160,7 +182,7 @@ RunnerSource isolate(const RunnerSource& source, std::uint32_t runners_max, cons
     const std::shared_ptr<Worker> worker(pool->acquire(), [pool](Worker* used) { pool->release(used); });
     return [pool, worker](const RunSettings& settings) {
       try {
-        return pool->run(*worker, settings);
+        return exit_if_unsupported(pool->run(*worker, settings));
       } catch (const std::system_error& error) {
         RunResult result = empty_result(settings.seed);
         result.unknown = fmt::format("the run could not be made: {}", error.what());
@@ -170,9 +192,14 @@ RunnerSource isolate(const RunnerSource& source, std::uint32_t runners_max, cons
   };
 }
 
+void note_running_child(int process_id) {
+  if (isolation::Heartbeat* heartbeat = isolation::own_heartbeat())
+    heartbeat->running_child.store(process_id, std::memory_order_relaxed);
+}
+
 std::chrono::nanoseconds cpu_time_with_workers() {
   const std::int64_t own = static_cast<std::int64_t>(std::clock()) * (1'000'000'000 / CLOCKS_PER_SEC);
-  return std::chrono::nanoseconds(own + g_worker_cpu_ns);
+  return std::chrono::nanoseconds(own + g_worker_cpu_ns) + isolation::children_cpu_time();
 }
 
 }  // namespace pawl::sim

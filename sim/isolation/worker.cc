@@ -81,7 +81,42 @@ std::string death_text(const Packet& death) {
                          : fmt::format("killed by signal {}", death.value);
 }
 
+/// 0 if there is no such process.
+std::chrono::nanoseconds cpu_time_of(pid_t process) {
+  clockid_t clock{};
+  timespec time{};
+  if (process == 0 || clock_getcpuclockid(process, &clock) != 0 || clock_gettime(clock, &time) != 0)
+    return {};
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
+/// Samples the CPU time of the child that a worker is waiting for.
+class ChildMeter {
+ public:
+  /// The time used since the last sample, if that was of the same child.
+  std::chrono::nanoseconds sample(pid_t child) {
+    const auto before = std::exchange(cpu_time_, cpu_time_of(child));
+    return std::exchange(child_, child) == child ? std::max(cpu_time_, before) - before
+                                                 : std::chrono::nanoseconds{};
+  }
+
+ private:
+  pid_t child_ = 0;
+  std::chrono::nanoseconds cpu_time_{};
+};
+
+Heartbeat* g_own_heartbeat = nullptr;
+
 }  // namespace
+
+Heartbeat* own_heartbeat() { return g_own_heartbeat; }
+
+std::chrono::nanoseconds children_cpu_time() {
+  rusage usage{};
+  getrusage(RUSAGE_CHILDREN, &usage);
+  return std::chrono::seconds(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
+         std::chrono::microseconds(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec);
+}
 
 Worker::Worker(Job job)
     : job_(std::move(job)), memory_(sizeof(Heartbeat)), heartbeat_(new(memory_.address()) Heartbeat) {
@@ -137,8 +172,11 @@ void Worker::supervise() noexcept {
 void Worker::serve() noexcept {
   dup2(standard_error_.descriptor(), STDERR_FILENO);
   send_packet(socket_, Packet::Kind::Started, getpid());
+  g_own_heartbeat = heartbeat_;
   while (receive_packet(socket_).kind == Packet::Kind::Run) {
+    const auto children_before = children_cpu_time();
     job_(log_.take(), log_, *heartbeat_);
+    heartbeat_->children_cpu_ns = (children_cpu_time() - children_before).count();
     std::fflush(nullptr);
     send_packet(socket_, Packet::Kind::Done);
   }
@@ -158,13 +196,16 @@ Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds s
     worker_ = started.value;
   }
   heartbeat_->steps = 0;
+  heartbeat_->running_child = 0;
+  heartbeat_->children_cpu_ns = 0;
   log_.append(request);
   const auto cpu_before = cpu_time();
   send_packet(socket_, Packet::Kind::Run);
 
   Outcome outcome;
   outcome.has_timed_out = !wait_for_job(step_timeout, outcome);
-  outcome.cpu_time = std::max(cpu_time(), cpu_before) - cpu_before;
+  outcome.cpu_time =
+      std::max(cpu_time(), cpu_before) - cpu_before + std::chrono::nanoseconds(heartbeat_->children_cpu_ns);
   if (outcome.has_timed_out) kill(worker_, SIGKILL);
   const Packet end = outcome.has_timed_out ? receive_death(socket_) : receive_packet(socket_);
   outcome.output = log_.take();
@@ -185,6 +226,8 @@ bool Worker::wait_for_job(std::chrono::nanoseconds step_timeout, Outcome& outcom
   std::chrono::nanoseconds step_began{};
   std::chrono::nanoseconds used{};
   std::chrono::nanoseconds blocked{};
+  std::chrono::nanoseconds used_by_children{};
+  ChildMeter children;
   bool is_long = false;
   while (true) {
     pollfd readable{socket_, POLLIN, 0};
@@ -195,10 +238,13 @@ bool Worker::wait_for_job(std::chrono::nanoseconds step_timeout, Outcome& outcom
       step = heartbeat_->steps;
       is_long = heartbeat_->is_long_step;
       step_began = cpu_time();
-      used = blocked = {};
+      used = blocked = used_by_children = {};
+      children = {};
       continue;
     }
-    const auto used_before = std::exchange(used, cpu_time() - step_began);
+    used_by_children += children.sample(heartbeat_->running_child);
+    const auto used_before = std::exchange(used, cpu_time() - step_began + used_by_children);
+    outcome.was_child_busy = used_by_children * 4 > used;
     // A loop that sleeps still uses a little.
     blocked = used - used_before < kPollInterval / 10 ? blocked + kPollInterval : std::chrono::nanoseconds{};
     const auto timeout = is_long ? step_timeout + kLongStepExtra : step_timeout;
@@ -206,12 +252,7 @@ bool Worker::wait_for_job(std::chrono::nanoseconds step_timeout, Outcome& outcom
   }
 }
 
-std::chrono::nanoseconds Worker::cpu_time() const {
-  clockid_t clock{};
-  timespec time{};
-  if (clock_getcpuclockid(worker_, &clock) != 0 || clock_gettime(clock, &time) != 0) return {};
-  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
-}
+std::chrono::nanoseconds Worker::cpu_time() const { return cpu_time_of(worker_); }
 
 void Worker::stop() {
   if (std::exchange(worker_, 0) == 0) return;

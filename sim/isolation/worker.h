@@ -23,7 +23,16 @@ struct Heartbeat {
   std::atomic<std::uint64_t> steps = 0;
   /// The current step checks a whole run, and gets extra time.
   std::atomic<bool> is_long_step = false;
+  /// The process to which the worker last handed the CPU; 0: none.
+  std::atomic<pid_t> running_child = 0;
+  /// The CPU time of the processes that this job started and reaped.
+  std::atomic<std::int64_t> children_cpu_ns = 0;
 };
+
+/// Null outside worker processes.
+Heartbeat* own_heartbeat();
+/// Of the children that this process has reaped.
+std::chrono::nanoseconds children_cpu_time();
 
 class Worker {
  public:
@@ -34,6 +43,8 @@ class Worker {
     /// How the process ended, such as "killed by SIGSEGV"; empty if it completed the job.
     std::string death;
     bool has_timed_out = false;
+    /// A child of the worker used much of the time of the step that timed out.
+    bool was_child_busy = false;
     std::chrono::nanoseconds cpu_time{};
     /// Roughly the CPU time of the slowest ordinary step that ended.
     std::chrono::nanoseconds slowest_step{};

@@ -82,7 +82,11 @@ void narrow_to_first_violation(checker::History& history, checker::Result& resul
 
 checker::CheckOptions checker_options(const std::string& model, std::optional<std::int64_t> init) {
   checker::CheckOptions options;
-  options.model = model;
+  options.model = model.substr(0, model.find(' '));
+  const std::string_view flag = std::string_view(model).substr(options.model.size());
+  constexpr std::string_view kLevelFlag = " --level ";
+  if (flag.starts_with(kLevelFlag)) options.level = checker::level_of(flag.substr(kLevelFlag.size()));
+  if (flag == " --cas-fail differs") options.cas_fail = checker::CasFail::Differs;
   if (init) options.init = checker::Value::of(*init);
   options.deadline = std::chrono::seconds(20);
   return options;
@@ -105,8 +109,10 @@ Counterexample counterexample_of(const checker::History& history, const checker:
 }
 
 std::string check_history(const HistoryCheck& input, Findings& findings) {
-  const OracleRule& rule =
-      checker::find_workload(input.model) != nullptr ? kValidHistoryRule : kLinearizableRule;
+  const checker::CheckOptions options = checker_options(input.model, input.init);
+  const bool is_weaker = checker::find_workload(options.model) != nullptr ||
+                         (options.level && *options.level != checker::Level::StrictSerializable);
+  const OracleRule& rule = is_weaker ? kValidHistoryRule : kLinearizableRule;
   if (input.model.empty() || !findings.is_clean() || !findings.is_enabled(rule.name)) return {};
   constexpr const char* kNoSuccess = "no client call succeeded, so the history proves nothing";
   if (input.edn.empty()) return kNoSuccess;
@@ -114,7 +120,6 @@ std::string check_history(const HistoryCheck& input, Findings& findings) {
   if (!history) return "the checker cannot read the history: " + history.error().what;
   if (std::ranges::count(history->operations, checker::Outcome::Ok, &checker::Operation::outcome) == 0)
     return kNoSuccess;
-  const checker::CheckOptions options = checker_options(input.model, input.init);
   auto result = checker::check(*history, options);
   if (!result) {
     const auto mismatch = checker::find_mismatched_reply(*history, options.model);

@@ -39,6 +39,7 @@ struct HistoryCheck {
 /// verdict, or an empty string if there is one.
 std::string check_history(const HistoryCheck& input, Findings& findings);
 
+/// `model` is a name, which `--level LEVEL` or `--cas-fail differs` may follow as for pawl-check.
 checker::CheckOptions checker_options(const std::string& model, std::optional<std::int64_t> init);
 
 /// The checker may explain any of a history's violations. This replaces a history that is not linearizable,

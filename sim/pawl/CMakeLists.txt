@@ -22,7 +22,7 @@ pawl_library(pawl_under_test
 
 add_subdirectory(explore)
 add_subdirectory(site)
-pawl_program(pawl-sim main.cc cli/blame_raft.cc cli/explore.cc LIBS pawl_site pawl_under_test pawl_explore pawl_sim_cli pawl_version)
+pawl_program(pawl-sim main.cc cli/blame_raft.cc cli/explore.cc LIBS pawl_site pawl_under_test pawl_explore pawl_sim_external pawl_sim_cli pawl_version)
 if(NOT PAWL_SANITIZE)
   target_sources(pawl-sim PRIVATE memory.cc)
 endif()

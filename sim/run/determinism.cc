@@ -46,9 +46,10 @@ bool have_same_verdict(const RunResult& a, const RunResult& b) {
   return !a.violation && !b.violation;
 }
 
-std::string event_text(const RunProgress& event) {
+std::string event_text(const RunProgress& event, const RunResult& result) {
   return fmt::format("{}{} at {} us", name_of(event.kind),
-                     event.node == 0 ? "" : fmt::format(" on n{}", event.node), event.at.ns / 1000);
+                     event.node == 0 ? "" : " on " + host_name(result.host_names, HostId{event.node}),
+                     event.at.ns / 1000);
 }
 
 std::string outcome_text(const RunResult& result) {
@@ -65,10 +66,10 @@ std::optional<Violation> first_difference(const LoggedRun& a, const LoggedRun& b
   if (in_a != a.events.end() && in_b != b.events.end() && in_a->hash == in_b->hash) {
     ++step;
     what = fmt::format("first differing event: {} is {} in one run and {} in the other", step,
-                       event_text(*in_a), event_text(*in_b));
+                       event_text(*in_a, a.result), event_text(*in_b, b.result));
   } else if (step != 0) {
     what = fmt::format("first differing event: {} ({}) has a different result", step,
-                       event_text(a.events[step - 1]));
+                       event_text(a.events[step - 1], a.result));
   }
   if (a.result.violation || b.result.violation)
     what += fmt::format("; first run: {}; second run: {}", outcome_text(a.result), outcome_text(b.result));

@@ -22,11 +22,11 @@ std::string with_commas(std::uint64_t number) {
 }  // namespace
 
 std::string replay_command(const Invocation& invocation, std::uint64_t seed) {
-  std::string command = fmt::format("{} replay {} --seed {}", shell_word(invocation.program),
-                                    shell_word(invocation.scenario), seed);
+  const std::string scenario = invocation.arguments.empty() ? " " + shell_word(invocation.scenario) : "";
+  std::string command = fmt::format("{} replay{} --seed {}", shell_word(invocation.program), scenario, seed);
   if (!invocation.choices.empty()) command += " --choices " + shell_word(invocation.choices);
   if (!invocation.oracles_off.empty()) command += " --oracles-off " + shell_word(invocation.oracles_off);
-  return command;
+  return invocation.arguments.empty() ? command : command + " " + invocation.arguments;
 }
 
 bool is_good(const RunResult& result) {

@@ -17,6 +17,8 @@ struct Invocation {
   std::string oracles_off;
   /// A recording whose choices are made; empty: the seed's.
   std::string choices;
+  /// As ScenarioFile::arguments.
+  std::string arguments{};
 };
 
 /// The one command that makes exactly this run again.

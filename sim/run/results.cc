@@ -52,6 +52,8 @@ std::string merge_fields(const CampaignReport& report) {
     text +=
         fmt::format(R"(, "shard": {{"index": {}, "count": {}, "campaign_seed": {}, "campaign_runs": {}}})",
                     shard->index, shard->count, shard->campaign_seed, shard->campaign_runs);
+  if (!report.invocation.arguments.empty())
+    text += ", \"arguments\": " + json_text(report.invocation.arguments);
   if (!report.incomplete.empty()) text += ", \"incomplete\": " + json_text(report.incomplete);
   return text;
 }

@@ -97,6 +97,10 @@ struct RunResult {
   ListFit fit;
   /// The initial state of the checker model; absent: its default.
   std::optional<std::int64_t> checker_init{};
+  /// As in Vocabulary::hosts.
+  std::vector<std::string_view> host_names{};
+  /// The system cannot be simulated at all, for the reason in `unknown`. The program ends (isolate.h).
+  bool is_unsupported = false;
 
   /// The figure of that name; 0 if there is none.
   std::uint64_t figure(std::string_view name) const;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "sim/run/strings.h"
+
 namespace pawl::sim {
 namespace {
 
@@ -16,6 +18,25 @@ Story::Story(std::uint32_t hosts, Vocabulary vocabulary)
     : vocabulary_(std::move(vocabulary)), hosts_(hosts + 1), before_(hosts + 1) {
   for (Host& host : hosts_) host.newest.values.resize(vocabulary_.values.size());
   for (Snapshot& before : before_) before.values.resize(vocabulary_.values.size());
+}
+
+std::uint8_t Story::kind_named(std::string_view name) {
+  constexpr std::size_t kKindsMax = 24;
+  constexpr std::size_t kTintsBesideGrey = 7;
+  std::vector<Vocabulary::Word>& kinds = vocabulary_.kinds;
+  const auto place_of = [&](std::string_view wanted) {
+    return static_cast<std::uint8_t>(std::ranges::find(kinds, wanted, &Vocabulary::Word::name) -
+                                     kinds.begin());
+  };
+  if (place_of(name) == kinds.size() && kinds.size() >= kKindsMax) name = "other";
+  const std::uint8_t kind = place_of(name);
+  if (kind < kinds.size()) return kind;
+  // Requests and answers keep their places after the system's kinds.
+  for (Flight& each : flights_)
+    if (each.told.kind >= kind) ++each.told.kind;
+  // Steps of two keep similar tints apart.
+  kinds.push_back({intern(name), static_cast<Tint>(1 + (1 + kinds.size() * 2) % kTintsBesideGrey)});
+  return kind;
 }
 
 void Story::stand(const Standing& now) {

@@ -150,6 +150,8 @@ class Story {
   /// The kinds of a client's request and of its answer: after the system's own.
   std::uint8_t request_kind() const { return static_cast<std::uint8_t>(vocabulary_.kinds.size()); }
   std::uint8_t answer_kind() const { return static_cast<std::uint8_t>(request_kind() + 1); }
+  /// The kind of message with this name, for systems that learn their kinds as they run. A new one is added.
+  std::uint8_t kind_named(std::string_view name);
   /// Everything that a finished story holds except its number of hosts, for copying it between processes.
   auto contents() {
     return std::tie(vocabulary_, standings_, before_, steps_, steps_dropped_, faults_, flights_, writes_,

@@ -34,6 +34,8 @@ struct Vocabulary {
   std::vector<Value> values;
   /// What the number of a role counts, such as "term".
   std::string_view epoch;
+  /// The names of the hosts; empty: n1, n2 and so on.
+  std::vector<std::string_view> hosts{};
 };
 
 /// A log as runs of entries of equal number: entries from `first` to the next run's, or to `last`, have it.

@@ -6,6 +6,11 @@
 
 namespace pawl::sim {
 
+std::string host_name(std::span<const std::string_view> names, HostId host) {
+  if (host == kNoHost || host.value > names.size()) return fmt::format("n{}", host.value);
+  return std::string(names[host.value - 1]);
+}
+
 void Trace::started(SimTime at, HostId host, std::uint64_t life) {
   if (story_ != nullptr) story_->started(at, number_of(host));
   tell(at, host, [&] { return fmt::format("starts (life {})", life); });
@@ -24,18 +29,19 @@ void Trace::became_durable(SimTime at, HostId host, std::uint64_t number) {
 
 void Trace::arrived(SimTime at, HostId to, HostId from, std::uint64_t flight) {
   if (story_ != nullptr) story_->arrived(at, flight);
-  if (sink_) line(at, to, fmt::format("<- n{}", from.value));
+  if (sink_) line(at, to, "<- " + host_name(host_names_, from));
 }
 
 void Trace::lost(SimTime at, HostId from, HostId to, std::uint64_t flight) {
   if (story_ != nullptr) story_->lost(at, flight);
   if (sink_)
     line(at, from,
-         to == kNoHost ? "LOST on its way to a client" : fmt::format("LOST on its way to n{}", to.value));
+         to == kNoHost ? "LOST on its way to a client" : "LOST on its way to " + host_name(host_names_, to));
 }
 
 std::uint64_t Trace::say_asked(SimTime at, const Between& between, std::string text) {
-  line(at, kNoHost, fmt::format("client {} -> n{}: {}", between.client, between.host.value, text));
+  line(at, kNoHost,
+       fmt::format("client {} -> {}: {}", between.client, host_name(host_names_, between.host), text));
   if (story_ == nullptr) return 0;
   return story_->asked(at, between.call, number_of(between.host), std::move(text));
 }
@@ -63,7 +69,7 @@ void Trace::say(SimTime at, HostId host, std::string text) {
 
 void Trace::line(SimTime at, HostId host, const std::string& text) {
   if (!sink_) return;
-  const std::string who = host == kNoHost ? std::string("--") : fmt::format("n{}", host.value);
+  const std::string who = host == kNoHost ? std::string("--") : host_name(host_names_, host);
   sink_(fmt::format("{:>5}.{:06} {} {}", at.ns / 1'000'000'000, at.ns / 1000 % 1'000'000, who, text));
 }
 

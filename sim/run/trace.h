@@ -5,7 +5,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "core/base/digest.h"
 #include "sim/run/story.h"
@@ -26,6 +29,9 @@ class Trace {
   /// Whether lines are wanted, and who keeps the story; null: nobody.
   bool has_lines() const { return static_cast<bool>(sink_); }
   Story* story() const { return story_; }
+  /// As in Vocabulary::hosts.
+  void name_hosts(std::vector<std::string_view> names) { host_names_ = std::move(names); }
+  const std::vector<std::string_view>& host_names() const { return host_names_; }
 
   /// Every event, before it happens.
   void happens(const Event& event) {
@@ -95,7 +101,11 @@ class Trace {
   std::uint64_t events_ = 0;
   Sink sink_;
   Story* story_ = nullptr;
+  std::vector<std::string_view> host_names_;
 };
+
+/// `names` is as in Vocabulary::hosts.
+std::string host_name(std::span<const std::string_view> names, HostId host);
 
 /// A host as the story numbers it.
 inline HostNumber number_of(HostId host) { return static_cast<HostNumber>(host.value); }

@@ -78,6 +78,12 @@ class World {
     if constexpr (requires { S::checker_init(); }) return S::checker_init();
     return std::nullopt;
   }
+  std::string checker_model() const {
+    if constexpr (requires { history_.checker_model(); })
+      return history_.checker_model();
+    else
+      return std::string(S::checker_model());
+  }
   /// Both return why there is no verdict, or an empty string.
   std::string run_checker();
   std::string judge(RunResult& result);
@@ -122,8 +128,11 @@ World<S>::World(const Draw& draw, const RunSettings& settings, const StackPool& 
   findings_.switch_off(settings.oracles_off);
   findings_.leave_to(plan_.expect.judges);
   if (settings.trace) trace_.tell_to(settings.trace);
+  if constexpr (requires { S::host_names(plan_); }) trace_.name_hosts(S::host_names(plan_));
   if (settings.story != nullptr) {
-    *settings.story = Story(plan_.hosts, S::vocabulary());
+    Vocabulary vocabulary = S::vocabulary();
+    if (!trace_.host_names().empty()) vocabulary.hosts = trace_.host_names();
+    *settings.story = Story(plan_.hosts, std::move(vocabulary));
     trace_.tell_to(settings.story);
   }
   clients_.meet(hosts_, nemesis_);
@@ -152,8 +161,8 @@ std::string World<S>::run_checker() {
     if (!findings_.is_clean()) return {};
     announce(RunProgress::Stage::Check, Event{.at = queue_.now()});
     return check_history(
-        {history_.to_edn(), std::string(S::checker_model()), checker_init(),
-         [this] { return S::calls_of(history_); }, event_times_, stage_ == Stage::Over, &success_counts_},
+        {history_.to_edn(), checker_model(), checker_init(), [this] { return S::calls_of(history_); },
+         event_times_, stage_ == Stage::Over, &success_counts_},
         findings_);
   }
   return {};
@@ -208,10 +217,11 @@ void World<S>::sum_up(RunResult& result) {
   result.hash = trace_.hash();
   result.recovery = recovery_;
   result.fit = book_.fit();
+  result.host_names = trace_.host_names();
   if (settings_.checkpoints.wants_end()) settings_.checkpoints.take(checkpoint(Event{.at = queue_.now()}));
   if constexpr (kHasEdn) {
     if (settings_.keep_history) result.edn = history_.to_edn();
-    result.checker_model = S::checker_model();
+    result.checker_model = checker_model();
     result.checker_init = checker_init();
   }
   if (settings_.story != nullptr) settings_.story->ended(queue_.now(), S::calls_of(history_));
@@ -316,7 +326,7 @@ void World<S>::too_late() {
       if (why == nullptr) break;
       const std::string what =
           fmt::format("the nodes did not converge within {} ms", ms(plan_.span.converge));
-      const std::string who = host == kNoHost ? "" : fmt::format("n{} ", host.value);
+      const std::string who = host == kNoHost ? "" : host_name(trace_.host_names(), host) + " ";
       findings_.violated(oracle::kConvergence, fmt::format("{}: {}{}", what, who, why), "no convergence");
       break;
     }
@@ -334,10 +344,10 @@ void World<S>::begin_faults() {
 
 template <System S>
 std::vector<HostId> World<S>::draw_minority(Stream& choices) {
-  const std::uint64_t count = std::min<std::uint64_t>((plan_.hosts - 1) / 2, plan_.span.away_max);
+  const std::uint64_t count = std::min<std::uint64_t>((hosts_.size() - 1) / 2, plan_.span.away_max);
   std::vector<HostId> away;
   for (std::uint32_t i = 0; i < count; ++i) {
-    const HostId host{1 + choices.choose("end.node", plan_.hosts)};
+    const HostId host{1 + choices.choose("end.node", hosts_.size())};
     // Often whoever leads now.
     const bool is_leader = i == 0 && hosts_.leader() != kNoHost && choices.chance("end.leader", 500'000);
     away.push_back(is_leader ? hosts_.leader() : host);
@@ -353,7 +363,7 @@ void World<S>::end_faults() {
   Stream& choices = book_.stream("end");
   std::vector<HostId> away;
   auto how = Absence::Down;
-  if (plan_.hosts > 2 && choices.chance("end.away", plan_.span.minority_away_ppm)) {
+  if (hosts_.size() > 2 && choices.chance("end.away", plan_.span.minority_away_ppm)) {
     how = static_cast<Absence>(choices.choose("end.how", kAbsenceCount));
     away = draw_minority(choices);
     trace_.tell(queue_.now(), away.front(), [] {

@@ -10,6 +10,7 @@
 #include "sim/scenario/draw.h"
 #include "sim/scenario/text.h"
 #include "sim/scenario/validate.h"
+#include "sim/system/system.h"
 
 namespace pawl::sim {
 namespace {
@@ -55,9 +56,22 @@ Complaint check_knobs(const proto::PlainScenario& scenario, const Spot& top, con
   return std::nullopt;
 }
 
+Complaint check_external_fields(const proto::PlainScenario& scenario, const Spot& top,
+                                const PlainWords& words) {
+  const bool has_any = scenario.has_workload() || !scenario.command().empty() || scenario.has_topology() ||
+                       scenario.has_consistency_models();
+  if (words.has_external_nodes || !has_any) return std::nullopt;
+  return complaint_at(top, "title", -1,
+                      "workload, command, topology and consistency_models are for external nodes; run this "
+                      "scenario with pawl-sim");
+}
+
 Complaint check(const proto::PlainScenario& scenario, const Spot& top, const PlainWords& words) {
   if (Complaint it = check_numbers(top, {})) return it;
-  if (Complaint it = check_hosts(top, "nodes", scenario.nodes())) return it;
+  if (Complaint it = check_external_fields(scenario, top, words)) return it;
+  // External nodes share the run with one host for their services.
+  const std::uint32_t nodes_max = words.has_external_nodes ? kHostsMax - 1 : kNodesMax;
+  if (Complaint it = check_hosts(top, "nodes", scenario.nodes(), nodes_max)) return it;
   if (Complaint it = check_clients(scenario, top, words)) return it;
   if (Complaint it = check_knobs(scenario, top, words)) return it;
   return check_faults(top, scenario.fault(), words.aims);

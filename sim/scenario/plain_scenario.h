@@ -23,6 +23,8 @@ struct PlainWords {
   std::vector<std::string_view> scripts;
   std::vector<std::string_view> aims;
   std::span<const PlainKnob> knobs;
+  /// The nodes are external programs, so the fields for those are allowed.
+  bool has_external_nodes = false;
 };
 
 /// A scenario that was read and found sound. Copies share it; it never changes.

@@ -143,6 +143,8 @@ struct ExpectPlan {
 struct RunPlan {
   std::string scenario;
   std::uint32_t hosts = 3;
+  /// So many of them, the last ones, stand for reliable services, which no fault strikes.
+  std::uint32_t spared_hosts = 0;
   /// A host waits so long for more inputs before it takes a step.
   Range turn_us{0, 300};
   Range timer_late_us{0, 1'000};

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "sim/scenario/aims.h"
-#include "sim/system/system.h"
 
 namespace pawl::sim {
 namespace {
@@ -150,14 +149,14 @@ Complaint check_faults(const Spot& top, const pb::RepeatedPtrField<proto::Fault>
   return std::nullopt;
 }
 
-Complaint check_hosts(const Spot& top, std::string_view field,
-                      const pb::RepeatedField<std::uint32_t>& counts) {
+Complaint check_hosts(const Spot& top, std::string_view field, const pb::RepeatedField<std::uint32_t>& counts,
+                      std::uint32_t most) {
   const bool is_a_list = top.message.GetDescriptor()->FindFieldByName(std::string(field))->is_repeated();
   for (int i = 0; i < counts.size(); ++i)
-    if (counts.Get(i) < 1 || counts.Get(i) > kHostsMax)
+    if (counts.Get(i) < 1 || counts.Get(i) > most)
       return complaint_at(
           top, field, is_a_list ? i : -1,
-          fmt::format("{}: {} nodes; between 1 and {} can be run", field, counts.Get(i), kHostsMax));
+          fmt::format("{}: {} nodes; between 1 and {} can be run", field, counts.Get(i), most));
   return std::nullopt;
 }
 

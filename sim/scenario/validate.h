@@ -12,6 +12,9 @@
 
 namespace pawl::sim {
 
+/// The most nodes that a scenario may ask for, unless its system allows more.
+inline constexpr std::uint32_t kNodesMax = 24;
+
 /// One message of a scenario and where it stands in the file.
 struct Spot {
   const google::protobuf::Message& message;
@@ -35,7 +38,8 @@ Complaint check_faults(const Spot& top, const google::protobuf::RepeatedPtrField
                        std::span<const std::string_view> aims);
 /// Checks how many hosts there are, which stands in or below `field`.
 Complaint check_hosts(const Spot& top, std::string_view field,
-                      const google::protobuf::RepeatedField<std::uint32_t>& counts);
+                      const google::protobuf::RepeatedField<std::uint32_t>& counts,
+                      std::uint32_t most = kNodesMax);
 /// Clients of one run, at most.
 inline constexpr std::uint32_t kClientsMax = 1000;
 std::uint32_t largest_of(const google::protobuf::RepeatedField<std::uint32_t>& numbers,

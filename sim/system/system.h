@@ -40,7 +40,7 @@ namespace pawl::sim {
 using HostId = StrongId<struct HostTag>;
 inline constexpr HostId kNoHost{0};
 /// Hosts of one run, at most.
-inline constexpr std::uint32_t kHostsMax = 24;
+inline constexpr std::uint32_t kHostsMax = 31;
 
 /// A client's request from its sending to its last reply.
 using RequestId = StrongId<struct RequestTag>;
@@ -95,7 +95,10 @@ struct Room {
 };
 struct Woken {};
 /// Leave in peace: the process will be ended soon.
-struct Leave {};
+struct Leave {
+  /// The reason is a write that failed.
+  bool has_disk_failed = false;
+};
 
 template <class S>
 using Input =

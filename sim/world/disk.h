@@ -44,6 +44,12 @@ class Disk {
   /// The process dies: a chosen prefix of the writes under way is durable, the others never were. Returns how
   /// many were lost.
   std::uint64_t crash();
+  /// For a system with `unsynced(node)`: what the dying node changed and never asked to have written. The
+  /// image's crash() decides how much of it survives.
+  template <class Changes>
+  void hold_unsynced(Changes&& changes) {
+    image_.hold_unsynced(std::forward<Changes>(changes));
+  }
   /// Whether the start after the last crash() notices damage.
   bool is_damaged() const { return is_damaged_; }
 

@@ -56,7 +56,8 @@ class Hosts final : public Victims {
     notice(at(host));
   }
 
-  std::uint32_t size() const override { return static_cast<std::uint32_t>(hosts_.size()); }
+  /// Without the spared hosts.
+  std::uint32_t size() const override { return parts_.plan.hosts - parts_.plan.spared_hosts; }
   bool is_up(HostId host) const override { return at(host).node.has_value(); }
   bool is_paused(HostId host) const override { return at(host).is_paused; }
   std::uint64_t life(HostId host) const override { return at(host).life; }
@@ -203,8 +204,9 @@ void Hosts<S>::happens(const Event& event) {
       // Who leads the epoch that this one is in has not died since.
       PAWL_STRIKES("fault.reset-parts-a-follower-from-a-living-leader",
                    follows(host, HostId{event.slot}) && life(HostId{event.slot}) == event.tag);
-      parts_.trace.tell(parts_.queue.now(), host.id,
-                        [&] { return fmt::format("loses its connection to host {}", event.slot); });
+      parts_.trace.tell(parts_.queue.now(), host.id, [&] {
+        return "loses its connection to " + host_name(parts_.trace.host_names(), HostId{event.slot});
+      });
       return feed(host.id, HungUp{HostId{event.slot}});
     case EventKind::Turn:
       if (!is_this_life) return;
@@ -245,7 +247,7 @@ void Hosts<S>::end_write(Host& host, const Event& event) {
     PAWL_SOMETIMES("disk.write-of-a-leader-fails", host.standing.leads);
     PAWL_SOMETIMES("disk.write-of-a-follower-fails", !host.standing.leads);
     parts_.trace.tell(event.at, host.id, [] { return std::string("its write fails"); });
-    feed(host.id, Leave{});
+    feed(host.id, Leave{.has_disk_failed = true});
   }
 }
 

@@ -16,6 +16,7 @@ namespace pawl::sim {
 template <System S>
 void Hosts<S>::die(Host& host, Duration down) {
   ++counts_.crashes;
+  if constexpr (requires { S::unsynced(*host.node); }) host.disk.hold_unsynced(S::unsynced(*host.node));
   PAWL_STRIKES("fault.death-finds-inputs-waiting", !host.inbox.empty());
   PAWL_STRIKES("fault.death-finds-a-paused-node", host.is_paused);
   PAWL_STRIKES("fault.death-finds-a-leader", leader() == host.id);

@@ -81,7 +81,7 @@ bool Hosts<S>::swap_folders(HostId one, HostId other, Duration down) {
   die(at(one), down);
   die(at(other), down);
   exchange_folders(at(one), at(other));
-  if constexpr (requires { S::exit_of(node(one)); }) {
+  if constexpr (requires { S::exit_of(node(one)); } && !requires { requires S::kAcceptsAnyFolder; }) {
     at(one).swapped_with = other;
     at(other).swapped_with = one;
   }

@@ -74,6 +74,8 @@ void Network<S>::send(HostId from, Send<S>&& sent) {
   const std::uint64_t flight = S::tell_sent(*trace_, queue_->now(), from, to, sent.message);
   Stream& link = choices(from, to);
   Slot slot{from, to, std::move(sent.message), queue_->now(), flight, counts_.sent};
+  if constexpr (requires { S::is_reliable(slot.message); })
+    if (S::is_reliable(slot.message)) return plan_delivery(std::move(slot));
   if (is_cut(from, to)) {
     ++counts_.cut;
     if (!link.chance("net.hold", plan_.held_ppm)) {

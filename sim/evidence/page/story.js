@@ -1,7 +1,10 @@
 // The story as things that can be drawn, listed, searched and selected. Times are microseconds; steps are places in `steps`.
 const data = JSON.parse(document.getElementById('data').textContent);
 const $ = id => document.getElementById(id);
-const OPEN = -1, NONE = -1, LOST = 2, UNHEARD = 3, HOSTS = data.nodes;
+const OPEN = -1, NONE = -1, LOST = 2, UNHEARD = 3;
+// The host of the services for external nodes gets a lane only if it is used.
+const HOSTS = data.nodes - (data.names.at(-1) === 'svc' && !data.flights.some(([, to]) => to === data.nodes) ? 1 : 0);
+for (const rows of ['standings', 'moments']) data[rows] = data[rows].filter(([node]) => node <= HOSTS);
 const bad = data.violation.oracle ? data.violation : null;
 const isOfHistory = !!bad && ['linearizable', 'valid-history'].includes(bad.oracle);
 // An oracle's name states what should hold, so it cannot be the headline by itself.
@@ -15,7 +18,7 @@ const VALUES = data.values.map(([name, isPlace]) => ({ name, isPlace }));
 
 const ms = us => (us / 1000).toLocaleString('en', { minimumFractionDigits: 3, maximumFractionDigits: 3 });
 const count = n => n.toLocaleString('en');
-const who = n => n === 0 ? '' : 'n' + n;
+const who = n => n === 0 ? '' : data.names[n - 1] ?? 'n' + n;
 const endOf = us => us === OPEN ? data.end : us;
 /// The place of a step that the story numbers; NONE if it is too old to be kept, or there was none.
 const placeOf = number => number >= data.firstStep ? number - data.firstStep : NONE;
@@ -45,7 +48,7 @@ const flights = data.flights.map(([node, to, at, end, kind, fate, sent, heard, c
 const writes = data.writes.map(([node, at, end, lost, step, heard, first, last, words]) => ({
   type: 'write', node, at, end: endOf(end), isDurable: end !== OPEN && !lost, lost: lost === 1, step: placeOf(step), heard: placeOf(heard), first, last,
   text: 'write ' + words + (lost ? ' (lost)' : end === OPEN ? ' (not durable yet)' : ', durable after ' + ms(end - at) + ' ms') }));
-const moments = data.moments.map(([node, at, step, text]) => ({ type: 'moment', node, at, end: at, step: placeOf(step), text }));
+const moments = data.moments.map(([node, at, step, text]) => ({ type: 'moment', node, at, end: at, step: placeOf(step), text, isOutput: text.startsWith('stderr: ') }));
 const faults = data.faults.map(([node, at, end, name]) => ({ type: 'fault', node, at, end: endOf(end), text: name.replaceAll('_', ' ').toLowerCase() + (node ? ' ' + who(node) : '') }));
 const standings = data.standings.map(([node, at, end, role, epoch]) => ({ node, at, end: endOf(end), role, epoch }));
 const entries = data.entries.map(([step, index, number, requests]) => ({ type: 'entry', node: 0, step: placeOf(step), index, number, requests, calls: [],

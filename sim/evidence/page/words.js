@@ -155,7 +155,7 @@ function fillPicked() {
 // -- the list --
 let listed = [];
 function fillList() {
-  const MOST = 250, inside = all.filter(it => it.at >= view.from && it.at <= view.to && isShown(it) && isHit(it) && !(view.linked.size && !view.linked.has(it) && it !== view.selected) && !(it.type === 'moment' && !it.isLoud && view.query === '' && !view.linked.size));
+  const MOST = 250, inside = all.filter(it => it.at >= view.from && it.at <= view.to && isShown(it) && isHit(it) && !(view.linked.size && !view.linked.has(it) && it !== view.selected) && !(it.type === 'moment' && !it.isLoud && !it.isOutput && view.query === '' && !view.linked.size));
   // Too much to read: what is nearest to the violation, or else to the end.
   let first = Math.max(0, inside.length - MOST);
   const at = inside.findIndex(it => it.type === 'bad');
