@@ -34,7 +34,8 @@ if(PAWL_LTO)
 endif()
 install(EXPORT pawl NAMESPACE pawl:: DESTINATION lib/cmake/pawl FILE pawl-targets.cmake)
 
-install(DIRECTORY sim checker DESTINATION include/pawl FILES_MATCHING PATTERN "*.h" PATTERN "sim/pawl" EXCLUDE)
+install(DIRECTORY sim checker DESTINATION include/pawl FILES_MATCHING PATTERN "*.h" PATTERN "sim/pawl" EXCLUDE
+        REGEX "/sim/external$" EXCLUDE)
 # The checker for those who write no C++: the library that every language can call.
 install(FILES checker/c/pawl_check.h DESTINATION include)
 if(TARGET pawl_check_shared)

@@ -77,7 +77,7 @@ std::optional<Violation> first_difference(const LoggedRun& a, const LoggedRun& b
   return Violation{
       .oracle = std::string(kDeterminismRule.name),
       .detail = fmt::format("the system is not deterministic; {}; look for static variables, real clocks, "
-                            "random numbers, pointer order and uninitialized memory",
+                            "random numbers, pointer order, cache files and uninitialized memory",
                             what),
       .step = step,
       .at = event.at,

@@ -395,7 +395,7 @@ void World<S>::note_stage_done() {
     recovery_ = queue_.now() - faults_ended_;
     trace_.tell(queue_.now(), kNoHost, [] { return std::string("the cluster serves again"); });
   }
-  if (stage_ == Stage::Converging)
+  if (stage_ == Stage::Converging && !requires { requires S::kComparesNoStates; })
     trace_.tell(queue_.now(), kNoHost, [] { return std::string("all nodes are equal"); });
 }
 

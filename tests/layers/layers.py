@@ -66,9 +66,16 @@ LAYERS = {
     "core/identity": Layer(pawl=("core/base", "core/birth", "core/raft", "core/node", "core/wire"), forbidden=IMPURE_HEADERS),
     # The simulator serves any system; pawl is one of them, in a folder of its own.
     "sim/pawl": Layer(
-        pawl=CORE + ("sim", "checker"),
+        pawl=CORE + ("sim", "sim/external", "checker"),
         headers=("boost/context/",) + PROTOBUF + FMT + COMMAND_LINE,
         libraries=(r"Boost::(context|headers|boost)",) + PROTOBUF_LIB + FMT_LIB + COMMAND_LINE_LIB + THREADS_LIB,
+        system=True,
+        forbidden=UNORDERED_HEADERS,
+    ),
+    "sim/external": Layer(
+        pawl=("core/base", "sim", "checker"),
+        headers=PROTOBUF + FMT + JSON,
+        libraries=FMT_LIB + JSON_LIB + (r"PkgConfig::seccomp",),
         system=True,
         forbidden=UNORDERED_HEADERS,
     ),

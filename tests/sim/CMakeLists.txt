@@ -31,6 +31,11 @@ add_test(NAME sim_timeline_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/time
 set_tests_properties(sim_timeline_test PROPERTIES LABELS page TIMEOUT 300)
 add_subdirectory(explore)
 
+add_test(NAME sim_external_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/external/external_test.py $<TARGET_FILE:pawl-sim>)
+add_test(NAME sim_external_campaign COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/external/campaign_test.py $<TARGET_FILE:pawl-sim>)
+set_tests_properties(sim_external_test PROPERTIES LABELS sim TIMEOUT 900 SKIP_RETURN_CODE 77)
+set_tests_properties(sim_external_campaign PROPERTIES LABELS campaign TIMEOUT 3600 SKIP_RETURN_CODE 77)
+
 # All nodes restart while only the leader has the entry that removes it, and its checkpoint predates its promotion. It must still
 # campaign. Mutant 529 fails this run.
 add_test(NAME sim_removed_leader_restarts_test

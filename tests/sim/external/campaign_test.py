@@ -1,0 +1,23 @@
+"""Many seeds of the correct external nodes. Usage: campaign_test.py PAWL_SIM [TEST...]"""
+
+import sys
+
+sys.dont_write_bytecode = True
+
+from harness import EXAMPLES, NODE, SimTest, main  # noqa: E402
+
+
+class Campaigns(SimTest):
+    def test_synced_data_survives(self):
+        for node in (["log"], ["file"], ["sqlite", "delete"], ["sqlite", "wal"]):
+            with self.subTest(node):
+                self.sim("run -w lin-kv --node-count 1 --nemesis crash-all --time-limit 3 --runs 500 --jobs 2",
+                         [*NODE, *node])
+
+    def test_broadcast_survives_the_network(self):
+        self.sim("run -w broadcast --nemesis partition,loss,duplicate,delay,pause --runs 100 --jobs 2",
+                 ["node", str(EXAMPLES / "broadcast.js")])
+
+
+if __name__ == "__main__":
+    main()
