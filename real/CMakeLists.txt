@@ -68,7 +68,6 @@ pawl_library(pawl_real_http edges/http/pages.cc edges/http/process_metrics.cc ed
 pawl_knows_version(edges/http/process_metrics.cc)
 
 add_subdirectory(auth)
-add_subdirectory(transactions)
 add_subdirectory(api)
 add_subdirectory(edges/etcd)
 add_subdirectory(edges/grpc)

@@ -12,7 +12,9 @@ using FeatureLevel = std::uint32_t;
 inline constexpr FeatureLevel kBaseLevel = 1;
 /// Adds the key/value store and transactions across groups.
 inline constexpr FeatureLevel kStoreLevel = 2;
+/// Adds holds on key intervals, deadlines for queued requests, and a budget for the work of a request.
+inline constexpr FeatureLevel kIsolationLevel = 3;
 /// The highest level that this binary supports.
-inline constexpr FeatureLevel kSupportedLevel = 2;
+inline constexpr FeatureLevel kSupportedLevel = 3;
 
 }  // namespace pawl

@@ -21,6 +21,9 @@ inline constexpr std::uint64_t kLocksUnderOneMax = 1000;
 /// Conditions and steps of one transaction, those of both branches, each counted as its name and its numbers
 /// at their longest; and what either branch may be answered, counted likewise.
 inline constexpr std::uint64_t kTransactionBytesMax = 2U << 20U;
+/// Keys that one request may visit in one group. Writing a key counts as kVisitsPerWrite visits.
+inline constexpr std::uint64_t kVisitsMax = 1'000'000;
+inline constexpr std::uint64_t kVisitsPerWrite = 8;
 /// Free-form keys of which a leader may say that they are remembered (machine::Retention).
 inline constexpr std::uint64_t kRememberedMax = 1U << 30U;
 /// Names that one page of a listing may hold.

@@ -3,7 +3,9 @@
 
 #include <cstdint>
 
+#include "core/base/feature_level.h"
 #include "core/base/ids.h"
+#include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/machine/requests/retention.h"
 
@@ -20,6 +22,16 @@ enum class Edition : std::uint8_t {
   Current,
 };
 
+/// The feature level by which an entry is applied, and the leader's settings for it.
+struct Rules {
+  /// Entries do not distinguish the levels below kIsolationLevel.
+  FeatureLevel level = kStoreLevel;
+  /// How long a request may wait for a hold.
+  Duration queue_time = seconds(2);
+  std::uint64_t visits_max = kVisitsMax;
+  bool operator==(const Rules&) const = default;
+};
+
 struct ApplyContext {
   LogIndex index;
   /// Decides how long requests are remembered.
@@ -30,6 +42,7 @@ struct ApplyContext {
   Edition edition = Edition::Current;
   /// One clock alone says `wall`: it counts for this entry, and later ones may go back behind it.
   bool is_one_clock = false;
+  Rules rules{};
 };
 
 }  // namespace pawl::machine

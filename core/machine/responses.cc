@@ -59,6 +59,11 @@ bool fits_message(const commit::CommitRequest& message, const Answer& answer) {
                    return fits_vote(*it.part, vote) &&
                           (!it.transfer || vote->busy || has_all_lifetimes(*vote));
                  },
+                 [&](const commit::Probe& it) {
+                   const auto* vote = reply_as<commit::Vote>(answer);
+                   if (it.since == 0) return fits_vote(*it.part, vote);
+                   return vote != nullptr ? vote->busy : reply_as<commit::Done>(answer) != nullptr;
+                 },
                  [&](const commit::Decide&) { return reply_as<commit::Decided>(answer) != nullptr; },
                  [&](const commit::Resolve& it) {
                    const auto* finish = reply_as<commit::Finish>(answer);

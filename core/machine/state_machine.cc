@@ -66,8 +66,13 @@ StateMachine::StateMachine(StoredState stored, std::uint64_t locks_under_one_max
 }
 
 void StateMachine::apply(const ApplyContext& said, std::span<const Request> requests,
-                         std::vector<Outcome>& outcomes) {
+                         std::vector<Outcome>& outcomes, const Observer& observe) {
   ApplyContext context = said;
+  ledger_->enter(context.rules.level);
+  // A new leader may not know yet that the level has risen.
+  if (ledger_->is_isolated()) context.rules.level = std::max(context.rules.level, kIsolationLevel);
+  rules_ = context.rules;
+  applied_time_ = context.now;
   if (context.edition == Edition::Current) {
     PAWL_SOMETIMES("machine.calendar-would-go-back", context.wall < calendar_);
     context.wall = std::max(calendar_, context.wall);
@@ -77,12 +82,16 @@ void StateMachine::apply(const ApplyContext& said, std::span<const Request> requ
   answered_.forget_due(context, 16 + 2 * requests.size());
   expire(context, requests.size());
   commit::Participant participant(*this, context);
-  participant.expire_pins();
+  participant.begin_entry();
+  if (observe) observe();
   for (std::size_t at = 0; at < requests.size(); ++at) {
     if (at % kForeseen == 0) foresee(requests.subspan(at));
     if (at != 0 && at % kRequestsPerTrim == 0) keys_->settle(context, ledger_->frontier());
     outcomes.push_back(participant.apply(requests[at]));
+    if (observe) observe();
   }
+  participant.end_entry();
+  if (observe) observe();
   keys_->settle(context, ledger_->frontier());
   sequences_.settle();
   roots_.settle();
@@ -145,6 +154,11 @@ Outcome StateMachine::perform(const ApplyContext& context, const Request& reques
 }
 
 Outcome StateMachine::query(const Query& query, ClusterTime now) const {
+  const store::Work::Budget budget(keys_->work(), rules_.visits_max);
+  return read(query, now);
+}
+
+Outcome StateMachine::read(const Query& query, ClusterTime now) const {
   return std::visit(Overloaded{
                         [&](const SequenceGet& get) { return look(get); },
                         [&](const SequenceList& list) -> Outcome { return sequences_.list(list); },
@@ -152,7 +166,10 @@ Outcome StateMachine::query(const Query& query, ClusterTime now) const {
                         [&](const LockAwait& await) { return look(await); },
                         [&](const LockList& list) -> Outcome { return locks_.list(list); },
                         [&](const StoreOperation& it) {
-                          return store::Reader{*keys_, sequences_, now, ledger_->frontier()}.read(*it.step);
+                          // Only watches need the frontier, which takes a look at every hold.
+                          const bool is_watch = store::request_as<store::ReadEventsRequest>(it) != nullptr;
+                          const std::uint64_t frontier = is_watch ? ledger_->frontier() : UINT64_MAX;
+                          return store::Reader{*keys_, sequences_, now, frontier}.read(*it.step);
                         },
                     },
                     query);

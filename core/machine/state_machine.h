@@ -4,6 +4,7 @@
 // it. A value: copy, compare, print.
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <span>
@@ -36,9 +37,13 @@ class StateMachine {
   /// Whether the rows that were restored are all of a state.
   bool is_whole() const;
 
+  /// Called at the points of an entry between which the state is consistent: after expiry, after each request
+  /// and after the queued requests.
+  using Observer = std::function<void()>;
   /// Applies the requests of one entry in order and appends one outcome for each to `outcomes`. Every request
   /// is valid (validate). The rows that changed wait in take_row_changes.
-  void apply(const ApplyContext& context, std::span<const Request> requests, std::vector<Outcome>& outcomes);
+  void apply(const ApplyContext& context, std::span<const Request> requests, std::vector<Outcome>& outcomes,
+             const Observer& observe = nullptr);
 
   /// Whether there is room for what the request may add. To what only changes or ends something it always
   /// says yes, and to what was answered already.
@@ -47,8 +52,16 @@ class StateMachine {
 
   /// Answers a valid query; changes nothing. Remaining times to live count from `now`.
   Outcome query(const Query& query, ClusterTime now = {}) const;
-  /// Whether the query must go through the log instead: it meets a hold, or needs the hybrid clock advanced.
-  bool must_log(const Query& query) const;
+  /// The same within the caller's store::Work::Budget.
+  Outcome read(const Query& query, ClusterTime now) const;
+  /// The hold that the query must wait for; 0 if there is none.
+  std::uint64_t hold_before(const Query& query) const;
+  /// Whether the query must go through the log, because it needs the hybrid clock advanced.
+  bool is_ahead_of_clock(const Query& query) const;
+  /// Evaluates a condition on the current state, regardless of holds.
+  bool holds(const Condition& condition) const;
+  /// The latest entry's, for reads.
+  const Rules& rules() const { return rules_; }
 
   /// The outcome of a request that apply() answered with commit::Queued.
   struct Completion {
@@ -57,6 +70,16 @@ class StateMachine {
   };
   std::vector<Completion> take_completions() { return std::exchange(completions_, {}); }
 
+  /// A hold from feature level 2 whose Finish did not fit its vote, and which an entry has now ended.
+  struct FreedHold {
+    std::uint64_t number = 0;
+    /// False if its writes had to be dropped.
+    bool was_applied = false;
+    /// Some of them, for the log.
+    std::string keys;
+  };
+  std::vector<FreedHold> take_freed_holds() { return std::exchange(freed_holds_, {}); }
+
   /// Whether anything may end as time passes, and when the leader must next log an entry for that.
   bool has_timers() const;
   std::optional<ClusterTime> next_expiry() const;
@@ -64,6 +87,8 @@ class StateMachine {
   /// For a leader's second machine, which holds the ephemeral keys: revisions continue above this one.
   void count_ephemeral_revisions_after(std::uint64_t revision);
 
+  /// No name under the root has had a larger number, and none will have this one or a smaller one anew.
+  std::uint64_t counter_of(std::string_view root, std::optional<SequenceTable::Place> own = {}) const;
   const store::KeyTable& keys() const { return *keys_; }
   const commit::Ledger& ledger() const { return *ledger_; }
   StoreUsage store_usage() const;
@@ -114,11 +139,14 @@ class StateMachine {
     std::uint64_t timestamp = 0;
     /// The first number of the latest step that took numbers.
     std::int64_t last_number = 0;
+    /// As store::Writer::own_revision, if it is not the default of the entry's level.
+    std::optional<std::uint64_t> own_revision{};
   };
   /// One group's part of a transaction across groups, while it is tried or applied.
   struct PartRun {
     std::uint64_t timestamp = 0;
     bool is_trial = false;
+    std::optional<std::uint64_t> own_revision{};
     std::uint32_t failed_step = 0;
   };
   // store/applying.cc
@@ -147,8 +175,6 @@ class StateMachine {
   /// Counts the change, which must then be made; none: the root has no more numbers.
   std::optional<std::uint64_t> take_number(const Change& change, Applying& applying);
   std::optional<std::uint64_t> take_former_number(What what, std::uint64_t revision);
-  /// No name under the root has had a larger number, and none will have this one or a smaller one anew.
-  std::uint64_t counter_of(std::string_view root, std::optional<SequenceTable::Place> own = {}) const;
   SequenceTable::Place own_sequence(std::string_view root) const;
   enum class Member : std::uint8_t { Sequence, Claim };
   std::optional<RootTable::Standing> root_with(Member member, std::string_view name, int more) const;
@@ -209,6 +235,10 @@ class StateMachine {
   Indirect<store::KeyTable> keys_;
   Indirect<commit::Ledger> ledger_;
   std::vector<Completion> completions_;
+  std::vector<FreedHold> freed_holds_;
+  // Of the latest entry since this machine was built. No entry's result depends on them.
+  Rules rules_;
+  ClusterTime applied_time_;
 };
 
 }  // namespace pawl::machine

@@ -159,7 +159,9 @@ void add_step_answer(Answer&& answer, std::vector<StepAnswer>& to) {
 
 Outcome StateMachine::change(const Transaction& transaction, Applying& applying) {
   for (const Condition& condition : transaction.conditions) {
-    if (std::visit([&](const auto& it) { return holds(it); }, condition)) continue;
+    const bool is_true = holds(condition);
+    if (keys_->work().is_exhausted()) return std::unexpected(store::too_much_work());
+    if (is_true) continue;
     PAWL_SOMETIMES("machine.transaction-fails-at-a-later-condition",
                    &condition != transaction.conditions.data());
     if (!transaction.else_steps) return refuse_condition(condition);
@@ -174,6 +176,7 @@ Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, 
   Before before(sequences_, roots_);
   std::map<std::string_view, std::uint64_t> numbers;
   Applying applying{context, &numbers, part == nullptr ? 0 : part->timestamp};
+  if (part != nullptr) applying.own_revision = part->own_revision;
   const bool is_trial = part != nullptr && part->is_trial;
   std::size_t response_bytes = 0;
   std::size_t written_bytes = 0;
@@ -191,6 +194,7 @@ Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, 
                                  step);
     limit_writes(step, *keys_, outcome, written_bytes);
     account_for(outcome, applying.last_number, response_bytes);
+    if (keys_->work().is_exhausted()) outcome = std::unexpected(store::too_much_work());
     if (!outcome && may_find_nothing(step) && outcome.error().code == ErrorCode::NotFound) {
       done.answers.emplace_back(Missing{});
     } else if (!outcome) {

@@ -40,6 +40,7 @@ struct Command {
   std::vector<machine::Request> requests{};
   /// Of all forwarded ones, in their order. The state machine sees nothing of it.
   std::vector<Origin> origins{};
+  machine::Rules rules{};
 };
 
 /// Nanoseconds since 1970 by a hybrid clock (core/clock/hybrid.h): later than those of every entry that stood
@@ -57,7 +58,8 @@ inline machine::ApplyContext context_of(LogIndex index, const Command& command) 
           .wall = command.wall,
           .retention = command.retention,
           .edition = command.edition,
-          .is_one_clock = command.is_one_clock};
+          .is_one_clock = command.is_one_clock,
+          .rules = command.rules};
 }
 
 }  // namespace pawl

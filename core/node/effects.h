@@ -219,7 +219,16 @@ struct Applied {
 struct Refused {
   std::uint64_t requests = 0;
 };
-using Event = std::variant<raft::Event, Applied, Refused, DiskNews, StateDiffers, FolderInQuestion>;
+/// A prepared transaction has held its keys for a long time, or such a hold has ended.
+struct HoldNotice {
+  enum class Kind : std::uint8_t { Old, Completed, Dropped };
+  Kind kind = Kind::Old;
+  std::uint64_t number = 0;
+  /// Printable.
+  std::string keys;
+};
+using Event =
+    std::variant<raft::Event, Applied, Refused, DiskNews, StateDiffers, FolderInQuestion, HoldNotice>;
 
 /// Independent of each other: any order, any delay, in parallel.
 struct Effects {

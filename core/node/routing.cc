@@ -75,6 +75,8 @@ std::optional<GroupId> Node::group_for(const Ask& content) const {
   const auto* request = std::get_if<machine::Request>(&content);
   if (request != nullptr && !may_span_roots(*request) && !machine::common_root(*request)) return std::nullopt;
   if (request == nullptr && Coordinator::is_historical(content)) return std::nullopt;
+  // The coordinator gives its own Prepares to the groups directly, so this is the barrier of a backup.
+  if (request != nullptr && commit::request_as<commit::Prepare>(*request) != nullptr) return std::nullopt;
   return std::visit([&](const auto& it) { return commit::group_of(it, places_.size()); }, content);
 }
 
@@ -95,7 +97,7 @@ void Node::route(FromClient& input, Work& work) {
   auto* query = std::get_if<machine::Query>(&input.content);
   if (query != nullptr ? std::holds_alternative<machine::StoreOperation>(*query)
                        : may_span_roots(std::get<machine::Request>(input.content))) {
-    coordinator_->begin(std::move(input), options_);
+    coordinator_->begin(std::move(input), options_, level_);
     return pass_on_coordinator_output(work);
   }
   if (query != nullptr) {

@@ -31,6 +31,19 @@ void write_rules(const Command& from, proto::Command& to) {
   if (kept.answer_bytes_max != kUnsaid.answer_bytes_max) to.set_answer_bytes_max(kept.answer_bytes_max);
   if (kept.history_time != kUnsaid.history_time) to.set_history_ns(kept.history_time.ns);
   if (kept.history_bytes != kUnsaid.history_bytes) to.set_history_bytes(kept.history_bytes);
+  if (from.rules.level < kIsolationLevel) return;
+  to.set_level(from.rules.level);
+  to.set_queue_ns(static_cast<std::uint64_t>(from.rules.queue_time.ns));
+  to.set_visits_max(from.rules.visits_max);
+}
+
+std::expected<machine::Rules, WireError> read_rules(const proto::Command& from) {
+  if (from.level() == 0) return machine::Rules{};
+  if (from.level() > kSupportedLevel) return wrong("Command.level: requires a newer version");
+  if (from.level() < kIsolationLevel || std::cmp_greater(from.queue_ns(), kLeaseMax.ns) ||
+      from.visits_max() == 0 || from.visits_max() > UINT32_MAX)
+    return wrong("Command: invalid level, queue time or work budget");
+  return machine::Rules{from.level(), {static_cast<std::int64_t>(from.queue_ns())}, from.visits_max()};
 }
 
 machine::Edition read_edition(const proto::Command& from) {
@@ -104,6 +117,8 @@ std::expected<Command, WireError> read_command(proto::Command& from) {
   }
   const auto retention = read_retention(from);
   if (!retention) return std::unexpected(retention.error());
+  const auto rules = read_rules(from);
+  if (!rules) return std::unexpected(rules.error());
   auto origins = read_origins(from, requests->size());
   if (!origins) return std::unexpected(std::move(origins.error()));
   return Command{.now = {from.now_ns()},
@@ -113,7 +128,8 @@ std::expected<Command, WireError> read_command(proto::Command& from) {
                  .edition = read_edition(from),
                  .is_one_clock = from.is_one_clock(),
                  .requests = *std::move(requests),
-                 .origins = *std::move(origins)};
+                 .origins = *std::move(origins),
+                 .rules = *rules};
 }
 
 }  // namespace

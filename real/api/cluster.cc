@@ -79,6 +79,7 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   to.set_sequences(from.node.sequences);
   to.set_waiting_requests(from.node.waiting_requests);
   to.set_waiting_bytes(from.node.waiting_bytes);
+  to.set_oldest_hold_ms(static_cast<std::uint64_t>(from.node.oldest_hold.ns / milliseconds(1).ns));
   to.set_write_us(static_cast<std::uint64_t>(from.write_time.ns / 1000));
   to.set_digest(digest_text(from.node.digest));
   to.set_retiring(from.node.is_retiring);

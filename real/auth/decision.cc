@@ -75,9 +75,7 @@ class Decision {
   }
 
  private:
-  bool has_grant(const auto& fits) const {
-    return user_ == nullptr || std::ranges::any_of(user_->grants, fits);
-  }
+  bool has_grant(const auto& fits) const { return user_ == nullptr || user_->grants.any(fits); }
   bool has(Right right, const Selection& names) const {
     return has_grant([&](const Grant& it) {
       return (it.right == right || it.right == Right::Admin) && covers(it, names);

@@ -34,7 +34,9 @@ std::optional<Right> parse_right(std::string_view name) {
   return std::nullopt;
 }
 
-bool User::is_admin() const { return std::ranges::count(grants, admin_grant()) > 0; }
+bool User::is_admin() const {
+  return grants.any([admin = admin_grant()](const Grant& it) { return it == admin; });
+}
 
 Policy derive_policy(Records records, std::uint64_t revision) {
   Policy policy{.revision = revision, .records = std::move(records)};
@@ -48,10 +50,14 @@ Policy derive_policy(Records records, std::uint64_t revision) {
     if (table == "roles") read_role_record(path, policy.roles[name]);
     if (table == "users") read_user_record(path, value, users[name]);
   }
+  std::map<std::string, Grants::OfRole> shared_grants;
+  for (const auto& [role, grants] : policy.roles)
+    shared_grants.emplace(role, std::make_shared<const std::vector<Grant>>(grants));
   for (auto& [name, user] : users) {
     user.name = name;
     for (const std::string& role : user.roles)
-      std::ranges::copy(policy.roles[role], std::back_inserter(user.grants));
+      if (const auto found = shared_grants.find(role); found != shared_grants.end())
+        user.grants.add(found->second);
     const auto shared = std::make_shared<const User>(std::move(user));
     policy.users.emplace(name, shared);
     for (const auto& [label, hash] : shared->tokens) policy.users_by_token_hash.emplace(hash, shared);

@@ -10,8 +10,10 @@
 //   users/USER/roles/ROLE
 //   users/USER/tokens/LABEL         a SHA-256 hash
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
+#include <initializer_list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -43,6 +45,23 @@ struct Grant {
 /// What makes a user an administrator of the cluster.
 inline Grant admin_grant() { return {Right::Admin, std::string(kAllSpaces)}; }
 
+/// The grants of a user's roles, which share them with all other users.
+class Grants {
+ public:
+  using OfRole = std::shared_ptr<const std::vector<Grant>>;
+
+  Grants() = default;
+  Grants(std::initializer_list<Grant> grants) : roles_{std::make_shared<const std::vector<Grant>>(grants)} {}
+  void add(OfRole role) { roles_.push_back(std::move(role)); }
+
+  bool any(const auto& fits) const {
+    return std::ranges::any_of(roles_, [&](const OfRole& it) { return std::ranges::any_of(*it, fits); });
+  }
+
+ private:
+  std::vector<OfRole> roles_;
+};
+
 struct User {
   std::string name{};
   std::string salt{};
@@ -50,8 +69,7 @@ struct User {
   std::vector<std::string> roles{};
   /// Hashes by label.
   std::map<std::string, std::string> tokens{};
-  /// Of all roles.
-  std::vector<Grant> grants{};
+  Grants grants{};
 
   bool is_admin() const;
 };

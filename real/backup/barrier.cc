@@ -10,10 +10,16 @@
 
 namespace pawl::real::backup {
 
-// The prefix is part of the file format. It has no partition key, so the scan holds every group.
+// The prefix is part of the file format. It has no partition key, so the scan reaches every group.
 Barrier::Barrier(std::uint64_t backup_id, Kind kind)
     : prefix_(fmt::format("pawl.backup/{}/{}", backup_id, kind == Kind::Cut ? "cut" : "end")) {
   transaction_.steps.emplace_back(store::operation({store::ScanKeysRequest{.prefix = prefix_, .limit = 1}}));
+}
+
+/// The coordinator lets a transaction that comes as a Prepare hold the groups whole.
+machine::Request Barrier::request(std::uint64_t groups) const {
+  if (groups == 1) return {std::nullopt, transaction_};
+  return commit::request({}, {commit::Prepare{.part = transaction_}});
 }
 
 bool Barrier::matches(const machine::Transaction& transaction) const {

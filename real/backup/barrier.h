@@ -16,7 +16,7 @@ class Barrier {
 
   Barrier(std::uint64_t backup_id, Kind kind);
 
-  machine::Request request() const { return {std::nullopt, transaction_}; }
+  machine::Request request(std::uint64_t groups) const;
   bool appears_in(const Command& command) const;
   /// The number of its hold on this group; 0 if it has none.
   std::uint64_t hold_in(const machine::StateMachine& machine) const;

@@ -80,7 +80,7 @@ bool Transfer::send_header() {
 }
 
 bool Transfer::commit(Barrier::Kind kind) {
-  host_.submit(Barrier(request_.id(), kind).request(), node::WhenNotLeader::Forward,
+  host_.submit(Barrier(request_.id(), kind).request(status_.groups.size()), node::WhenNotLeader::Forward,
                read_monotonic() + seconds(kNodeTimeout.count()),
                [self = shared_from_this()](const Answered& answered) {
                  if (answered.outcome) return self->signal(self->has_response_);

@@ -7,8 +7,8 @@
 #include <optional>
 
 #include "core/client/client.h"
+#include "core/transactions/optimistic.h"
 #include "real/cli/command.h"
-#include "real/transactions/optimistic.h"
 
 namespace pawl::real::cli {
 

@@ -37,6 +37,8 @@ struct Answered {
   std::uint64_t groups = 1;
   /// Access control refused the request, on any thread, before it reached the node.
   bool is_denial = false;
+  /// The highest that this node knows to be logged.
+  FeatureLevel level = kBaseLevel;
 };
 
 /// With more groups than this, metrics, INFO and the log give only totals.

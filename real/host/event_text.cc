@@ -99,6 +99,21 @@ EventLine line_of(const raft::Event& event, NodeId self) {
       event);
 }
 
+EventLine line_of(const node::HoldNotice& it) {
+  using enum node::HoldNotice::Kind;
+  if (it.kind == Completed)
+    return {LogLevel::Warn,
+            log_message("completed a transaction that was stuck hold={} keys={}", it.number, it.keys)};
+  if (it.kind == Dropped)
+    return {LogLevel::Error,
+            log_message("released a stuck transaction without its writes in this group hold={} keys={}",
+                        it.number, it.keys)};
+  return {LogLevel::Warn,
+          log_message("a transaction has held its keys for a long time hold={} keys={} remedy=\"restore the "
+                      "quorum of every group; below feature level 3, finalize the upgrade\"",
+                      it.number, it.keys)};
+}
+
 EventLine line_of(const node::DiskNews& news) {
   using What = node::DiskNews::What;
   const std::int64_t ms = news.after.ns / milliseconds(1).ns;
@@ -155,6 +170,7 @@ std::optional<EventLine> render(const node::Event& event, NodeId self, LogLevel 
                             "run, restart with --confirm never\"",
                             nodes_text(it.awaited))};
           },
+          [](const node::HoldNotice& it) { return line_of(it); },
           [](const node::StateDiffers& it) {
             return EventLine{LogLevel::Error, log_message("state hash mismatch with a peer peer={} index={}",
                                                           it.other.value, it.index.value)};

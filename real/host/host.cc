@@ -443,7 +443,8 @@ std::uint64_t Host::Submitted::keep(std::function<void(Answered)> done) {
 void Host::Submitted::answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) {
   const std::function<void(Answered)> done = std::exchange(slots_[token], nullptr);
   free_.push_back(token);
-  done({std::move(outcome), leader, host_.client_addresses(leader), host_.group_count()});
+  done({std::move(outcome), leader, host_.client_addresses(leader), host_.group_count(), false,
+        host_.highest_level()});
 }
 
 }  // namespace pawl::real

@@ -22,6 +22,7 @@ void add_counts(const node::Status& group, node::Status& all) {
   all.timed_keys += group.timed_keys;
   all.free_form_keys += group.free_form_keys;
   all.ephemeral_keys += group.ephemeral_keys;
+  all.oldest_hold = std::max(all.oldest_hold, group.oldest_hold);
   all.oldest_key = std::max(all.oldest_key, group.oldest_key);
   all.oldest_free_form_key = std::max(all.oldest_free_form_key, group.oldest_free_form_key);
 }

@@ -3,9 +3,9 @@
 
 #include <span>
 
+#include "core/transactions/optimistic.h"
 #include "real/edges/resp/commands.h"
 #include "real/scripts/job.h"
-#include "real/transactions/optimistic.h"
 
 namespace pawl::real::scripts {
 

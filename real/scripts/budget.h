@@ -1,9 +1,7 @@
 #pragma once
 // What one run may still use. Once it has stopped it stays stopped, so catching the error gains nothing.
 
-#include <array>
 #include <atomic>
-#include <mutex>
 #include <optional>
 #include <string>
 
@@ -18,9 +16,6 @@ struct Controls {
   /// Raising it stops the heavy runs.
   std::atomic<std::uint64_t> kills = 0;
   std::atomic<bool> is_stopping = false;
-  /// By group: held while waiting for a pin. Scripts queue here, because a long queue of pins in the group
-  /// would make every write behind it time out.
-  std::array<std::mutex, 256> pin_turns;
 };
 
 /// Belongs to the thread that creates it. The charge methods return whether the run may continue.

@@ -8,20 +8,15 @@
 
 #include "core/base/digest.h"
 #include "core/node/ask.h"
+#include "core/transactions/rerun.h"
 #include "real/scripts/lua/interpreter.h"
 
 namespace pawl::real::scripts {
 
 class Attempt;
 
-/// The cluster as one caller may use it.
-class Backend {
+class Backend : public transactions::Backend {
  public:
-  virtual ~Backend() = default;
-  /// Blocks until the outcome is known.
-  virtual machine::Outcome submit(node::Ask ask) = 0;
-  /// Valid after a submit().
-  virtual std::uint64_t group_count() const = 0;
   virtual Instant deadline() const = 0;
 };
 
@@ -47,13 +42,8 @@ struct Job {
 
 Job job_for(Script script);
 
-struct Committed {
-  /// One RESP value.
-  std::string reply;
-  /// 0 if no commit was needed.
-  std::uint64_t timestamp = 0;
-};
-using JobResult = std::expected<Committed, Error>;
+/// The reply is one RESP value.
+using JobResult = std::expected<transactions::Committed, Error>;
 
 JobResult run_job(const Job& job, Backend& backend, Controls& controls);
 

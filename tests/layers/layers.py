@@ -48,7 +48,7 @@ REAL_LIBS = (
 )
 
 CORE = ("core/base", "core/clock", "core/birth", "core/raft", "core/machine", "core/node", "core/client", "core/wire",
-        "core/journal", "core/identity")
+        "core/journal", "core/identity", "core/transactions")
 EVERYTHING = CORE + ("core", "sim", "sim/pawl", "real", "checker", "bench")
 
 LAYERS = {
@@ -59,6 +59,7 @@ LAYERS = {
     "core/machine": Layer(pawl=("core/base", "core/clock"), forbidden=IMPURE_HEADERS),
     "core/node": Layer(pawl=("core/base", "core/clock", "core/raft", "core/machine"), forbidden=IMPURE_HEADERS),
     "core/client": Layer(pawl=("core/base", "core/machine"), forbidden=IMPURE_HEADERS),
+    "core/transactions": Layer(pawl=("core/base", "core/machine"), forbidden=IMPURE_HEADERS),
     "core/wire": Layer(pawl=CORE, headers=PROTOBUF, libraries=PROTOBUF_LIB, forbidden=IMPURE_HEADERS),
     # A build tool, linked into nothing.
     "core/wire/generator": Layer(headers=PROTOBUF, libraries=PROTOBUF_LIB),

@@ -61,10 +61,22 @@ GroupId group_of_root(std::string_view root, std::uint64_t groups) {
   return group_of_slot(machine::slot_of_root(root), groups);
 }
 
-bool uses_store(const auto& step) {
+FeatureLevel level_of_step(const auto& step) {
   const auto* reserve = std::get_if<machine::SequenceReserve>(&step);
-  if (reserve != nullptr) return reserve->on_missing == machine::OnMissing::CreateOrAddToKey;
-  return std::holds_alternative<machine::StoreOperation>(step);
+  if (reserve != nullptr && reserve->on_missing == machine::OnMissing::CreateOrAddToKey) return kStoreLevel;
+  const auto* offset = store::request_as<store::CommitOffsetRequest>(step);
+  if (offset != nullptr && offset->if_stream_id != 0) return kIsolationLevel;
+  return std::holds_alternative<machine::StoreOperation>(step) ? kStoreLevel : kBaseLevel;
+}
+
+FeatureLevel level_of_transaction(const machine::Transaction& transaction) {
+  FeatureLevel level = kBaseLevel;
+  for (const machine::Condition& condition : transaction.conditions)
+    if (std::holds_alternative<machine::StoreCondition>(condition)) level = kStoreLevel;
+  for (const machine::Branch branch : machine::kBranches)
+    for (const machine::Step& step : steps_of(transaction, branch))
+      level = std::max(level, level_of_step(step));
+  return level;
 }
 
 }  // namespace
@@ -137,16 +149,11 @@ std::optional<GroupId> group_of(const machine::Query& query, std::uint64_t group
 }
 
 FeatureLevel required_level(const machine::Request& request) {
-  if (uses_store(request.operation) || std::holds_alternative<machine::CommitOperation>(request.operation))
-    return kStoreLevel;
+  if (const auto* prepare = request_as<Prepare>(request); prepare != nullptr && prepare->part)
+    return std::max(kStoreLevel, level_of_transaction(*prepare->part));
+  if (std::holds_alternative<machine::CommitOperation>(request.operation)) return kStoreLevel;
   const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
-  if (transaction == nullptr) return kBaseLevel;
-  for (const machine::Condition& condition : transaction->conditions)
-    if (std::holds_alternative<machine::StoreCondition>(condition)) return kStoreLevel;
-  for (const machine::Branch branch : machine::kBranches)
-    for (const machine::Step& step : steps_of(*transaction, branch))
-      if (uses_store(step)) return kStoreLevel;
-  return kBaseLevel;
+  return transaction != nullptr ? level_of_transaction(*transaction) : level_of_step(request.operation);
 }
 
 FeatureLevel required_level(const machine::Query& query) {

@@ -1,5 +1,6 @@
 #pragma once
-// What a request reads and writes, and therefore which groups it needs and which holds it must wait for.
+// The partition keys that a request touches, and therefore which groups it needs. Below feature level 3 these
+// claims are also what it holds and waits for; from then on, spans.h says that.
 
 #include <cstdint>
 #include <optional>

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/base/overloaded.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/store/operations.h"
@@ -11,6 +12,8 @@ namespace {
 
 constexpr std::size_t kQueuedMax = 16384;
 constexpr std::uint64_t kQueuedBytesMax = 32U << 20U;
+/// An entry that releases a hold may look at all of them.
+constexpr std::uint64_t kQueuedSpansMax = 65536;
 
 bool is_valid_hold(const Hold& hold) {
   const auto is_counter = [](const RootCounter& it) {
@@ -23,52 +26,68 @@ bool is_valid_hold(const Hold& hold) {
 
 }  // namespace
 
-void RootCounts::add(const Claims& claims) {
-  for (const Claim& claim : claims) ++counts_[claim.root];
+void Ledger::enter(FeatureLevel level) {
+  const bool isolates = level >= kIsolationLevel;
+  // Without a row, a restarted replica would not remember the level.
+  if (head_.last_number == 0) head_.is_isolated = isolates;
+  if (!isolates || head_.is_isolated) return;
+  set_head({head_.last_number, true, !queue_.empty()});
+  held_ = written_ = queued_ = {};
+  queued_releases_.clear();
+  queued_bytes_ = queued_spans_ = 0;
+  for (const auto& [number, hold] : std::exchange(holds_, {})) index_hold(hold.row);
+  for (const auto& [ticket, queued] : std::exchange(queue_, {})) index_queued(queued.row);
 }
 
-void RootCounts::remove(const Claims& claims) {
-  for (const Claim& claim : claims)
-    if (--counts_.at(claim.root) == 0) counts_.erase(claim.root);
+Spans Ledger::footprint_of_expiry(std::string_view space, std::string_view key) const {
+  return is_isolated() ? spans_for_expiry(space, key) : spans_of_claims({claim_for_expiry(space, key)});
 }
 
-bool RootCounts::overlaps(const Claims& claims) const {
-  return !counts_.empty() && std::ranges::any_of(claims, [&](const Claim& it) {
-    return it.root.empty() || counts_.begin()->first.empty() || counts_.contains(it.root);
-  });
+Spans Ledger::waiting_spans(Spans spans) const {
+  if (is_isolated()) return in_waiting_order(std::move(spans));
+  for (Span& span : spans)
+    if (span.kind == Span::Kind::Key) span = {.scope = std::move(span.scope)};
+  return spans;
 }
 
-bool Ledger::conflicts(const Claims& claims, Against against) const {
-  const auto counts = [&](auto it) {
-    return it != held_.end() && (it->second || against == Against::AllHolds);
-  };
-  return std::ranges::any_of(claims, [&](const Claim& claim) {
-    if (counts(held_.find({}))) return true;
-    if (!claim.key.empty())
-      return counts(held_.find({claim.root, {}})) || counts(held_.find({claim.root, claim.key}));
-    for (auto it = held_.lower_bound({claim.root, {}}); it != held_.end(); ++it) {
-      if (!claim.root.empty() && it->first.first != claim.root) break;
-      if (counts(it)) return true;
-    }
-    return false;
-  });
+std::uint64_t Ledger::writer_of(const Spans& spans, std::uint64_t timestamp) const {
+  if (!written_.overlaps(spans)) return 0;
+  SpanSet read;
+  read.add(spans);
+  const auto writes_there = [&](const Span& it) { return it.writes && read.overlaps(it); };
+  for (auto it = holds_.rbegin(); it != holds_.rend(); ++it)
+    if (it->second->timestamp <= timestamp && std::ranges::any_of(it->second.spans, writes_there))
+      return it->first;
+  return 0;
 }
 
-bool Ledger::holds_whole_root(std::string_view root) const {
-  return held_.contains({}) || held_.contains({std::string(root), {}});
+bool Ledger::is_queue_full() const {
+  return queue_.size() >= kQueuedMax || queued_bytes_ >= kQueuedBytesMax ||
+         (is_isolated() && queued_spans_ >= kQueuedSpansMax);
 }
 
-bool Ledger::is_queue_full() const { return queue_.size() >= kQueuedMax || queued_bytes_ >= kQueuedBytesMax; }
+void Ledger::set_backlog(bool has_backlog) {
+  if (has_backlog != head_.has_backlog) set_head({head_.last_number, head_.is_isolated, has_backlog});
+}
 
 std::uint64_t Ledger::frontier() const {
   std::uint64_t lowest = UINT64_MAX;
   for (const auto& [number, hold] : holds_)
-    if (std::ranges::any_of(hold.claims, &Claim::writes)) lowest = std::min(lowest, hold->timestamp);
+    if (std::ranges::any_of(hold.spans, &Span::writes)) lowest = std::min(lowest, hold->timestamp);
   return lowest;
 }
 
-std::optional<ClusterTime> Ledger::next_pin_expiry() const {
+const QueuedRequest* Ledger::next_to_expire() const {
+  if (!is_isolated()) return nullptr;
+  for (const auto& [ticket, queued] : queue_)
+    if (queued->expires_ns != 0) return queued.operator->();
+  return nullptr;
+}
+
+std::optional<ClusterTime> Ledger::next_deadline() const {
+  if (has_backlog()) return ClusterTime{};
   std::optional<ClusterTime> next;
+  if (const QueuedRequest* first = next_to_expire()) next = ClusterTime{first->expires_ns};
   for (const auto& [number, hold] : holds_)
     if (hold->expires_ns != 0 && (!next || hold->expires_ns < next->ns)) next = ClusterTime{hold->expires_ns};
   return next;
@@ -80,28 +99,42 @@ void Ledger::reserve_revisions_to(std::uint64_t last) {
   rows_.add(store::row_of({ReservedRevisions{last}}));
 }
 
+void Ledger::set_head(const LedgerHead& head) {
+  PAWL_CHECK(head.last_number != 0);
+  if (head_.last_number != 0) rows_.remove(store::row_of({head_}));
+  head_ = head;
+  rows_.add(store::row_of({head_}));
+}
+
 std::uint64_t Ledger::take_number() {
-  if (last_number_ != 0) rows_.remove(store::row_of({LedgerHead{last_number_}}));
-  rows_.add(store::row_of({LedgerHead{++last_number_}}));
-  return last_number_;
+  set_head({head_.last_number + 1, head_.is_isolated, head_.has_backlog});
+  return head_.last_number;
 }
 
 bool Ledger::index_hold(const machine::StoreRow& row) {
   const Hold& hold = std::get<Hold>(row.record->value);
-  const auto [place, is_new] = holds_.try_emplace(hold.number, Claimant<Hold>{row, claims_of(*hold.prepare)});
-  for (const Claim& claim : place->second.claims) held_[{claim.root, claim.key}] |= claim.writes;
-  return is_new;
+  const auto [place, is_new] = holds_.try_emplace(hold.number, Claimant<Hold>{row, footprint(*hold.prepare)});
+  // The spans of a hold from level 2 can overlap where its claims did not: a numbered key is now a prefix.
+  const bool is_alone = hold.is_isolated != is_isolated() || !held_.overlaps(place->second.spans);
+  held_.add(place->second.spans);
+  for (const Span& span : place->second.spans)
+    if (span.writes) written_.add(span);
+  return is_new && is_alone;
 }
 
 void Ledger::add(Hold hold) {
   machine::StoreRow row = store::row_of({std::move(hold)});
-  index_hold(row);
+  const bool overlaps_no_hold = index_hold(row);
+  PAWL_CHECK(overlaps_no_hold);
   rows_.add(std::move(row));
 }
 
 Claimant<Hold> Ledger::release(std::uint64_t number) {
   Claimant<Hold> hold = std::move(holds_.extract(number).mapped());
-  for (const Claim& claim : hold.claims) held_.erase({claim.root, claim.key});
+  held_.remove(hold.spans);
+  for (const Span& span : hold.spans)
+    if (span.writes) written_.remove(span);
+  PAWL_CHECK(has_holds() || held_.empty());
   rows_.remove(hold.row);
   return hold;
 }
@@ -109,23 +142,30 @@ Claimant<Hold> Ledger::release(std::uint64_t number) {
 bool Ledger::index_queued(const machine::StoreRow& row) {
   const auto& queued = std::get<QueuedRequest>(row.record->value);
   const auto [place, is_new] =
-      queue_.try_emplace(queued.ticket, Claimant<QueuedRequest>{row, claims_of(*queued.request)});
-  queued_roots_.add(place->second.claims);
+      queue_.try_emplace(queued.ticket, Claimant<QueuedRequest>{row, footprint(*queued.request)});
+  queued_.add(waiting_spans(place->second.spans));
+  if (const auto* release = std::get_if<machine::LockRelease>(&queued.request->operation))
+    queued_releases_.insert(release->name);
   queued_bytes_ += size_bytes(*queued.request);
+  queued_spans_ += place->second.spans.size();
   return is_new;
 }
 
-std::uint64_t Ledger::enqueue(LogIndex index, const machine::Request& request) {
-  machine::StoreRow row = store::row_of({QueuedRequest{take_number(), index.value, request}});
+std::uint64_t Ledger::enqueue(LogIndex index, const machine::Request& request, ClusterTime expires) {
+  machine::StoreRow row = store::row_of({QueuedRequest{take_number(), index.value, request, expires.ns}});
   index_queued(row);
   rows_.add(std::move(row));
-  return last_number_;
+  return head_.last_number;
 }
 
 Claimant<QueuedRequest> Ledger::dequeue(std::uint64_t ticket) {
   Claimant<QueuedRequest> queued = std::move(queue_.extract(ticket).mapped());
-  queued_roots_.remove(queued.claims);
+  queued_.remove(waiting_spans(queued.spans));
+  if (const auto* release = std::get_if<machine::LockRelease>(&queued->request->operation))
+    queued_releases_.erase(queued_releases_.find(release->name));
   queued_bytes_ -= size_bytes(*queued->request);
+  queued_spans_ -= queued.spans.size();
+  PAWL_CHECK(!queue_.empty() || queued_.empty());
   rows_.remove(queued.row);
   return queued;
 }
@@ -165,16 +205,16 @@ bool Ledger::restore(const machine::StoreRow& row) {
                           it.last <= store::kTimestampMax;
                  },
                  [&](const LedgerHead& it) {
-                   return std::exchange(last_number_, it.last_number) == 0 && last_number_ != 0 &&
-                          last_number_ <= kNumberMax;
+                   return std::exchange(head_, it).last_number == 0 && it.last_number != 0 &&
+                          it.last_number <= kNumberMax && (it.is_isolated || !it.has_backlog);
                  },
                  [&](const Hold& it) {
-                   return it.number <= last_number_ && is_valid_hold(it) &&
-                          !conflicts(claims_of(*it.prepare)) && index_hold(row);
+                   return it.number <= head_.last_number && is_valid_hold(it) && index_hold(row);
                  },
                  [&](const QueuedRequest& it) {
-                   return has_holds() && it.ticket <= last_number_ && it.index != 0 && it.request &&
-                          machine::validate(*it.request) && !releases_holds(*it.request) && index_queued(row);
+                   return (has_holds() || has_backlog()) && it.ticket <= head_.last_number && it.index != 0 &&
+                          it.request && machine::validate(*it.request) && !releases_holds(*it.request) &&
+                          index_queued(row);
                  },
                  [&](const Finish& it) { return decisions_.try_emplace({it.group, it.number}, it).second; },
                  [&](const Fence& it) { return fences_.try_emplace(it.group, it.number).second; },
@@ -184,7 +224,7 @@ bool Ledger::restore(const machine::StoreRow& row) {
 
 void Ledger::append_rows(std::vector<machine::StoreRow>& rows) const {
   if (reserved_revision_ != 0) rows.push_back(store::row_of({ReservedRevisions{reserved_revision_}}));
-  if (last_number_ != 0) rows.push_back(store::row_of({LedgerHead{last_number_}}));
+  if (head_.last_number != 0) rows.push_back(store::row_of({head_}));
   for (const auto& [number, hold] : holds_) rows.push_back(hold.row);
   for (const auto& [ticket, queued] : queue_) rows.push_back(queued.row);
   for (const auto& [hold, decision] : decisions_) rows.push_back(store::row_of({decision}));

@@ -9,27 +9,16 @@
 #include <utility>
 #include <vector>
 
-#include "core/machine/commit/footprint.h"
+#include "core/machine/commit/spans.h"
 #include "core/machine/store/row_tracker.h"
 
 namespace pawl::commit {
 
-/// Counts requests by partition key; the empty one overlaps all others.
-class RootCounts {
- public:
-  void add(const Claims& claims);
-  void remove(const Claims& claims);
-  bool overlaps(const Claims& claims) const;
-
- private:
-  std::map<std::string, std::uint64_t> counts_;
-};
-
-/// A stored record and its claims.
+/// A stored record and its spans.
 template <class T>
 struct Claimant {
   machine::StoreRow row;
-  Claims claims;
+  Spans spans;
   const T* operator->() const { return &std::get<T>(row.record->value); }
 };
 
@@ -38,7 +27,18 @@ class Ledger {
   /// A group, and the number of a hold there.
   using HoldKey = std::pair<std::uint64_t, std::uint64_t>;
 
-  /// Without holds nothing is queued either.
+  /// Before each entry. At feature level 3 the holds and the queue change to its spans, for good.
+  void enter(FeatureLevel level);
+  bool is_isolated() const { return head_.is_isolated; }
+  /// What the source touches, by the rules in force.
+  template <class Source>
+  Spans footprint(const Source& source) const {
+    return is_isolated() ? spans_of(source) : spans_of_claims(claims_of(source));
+  }
+  Spans footprint_of_expiry(std::string_view space, std::string_view key) const;
+  /// What a queued request keeps later ones from.
+  Spans waiting_spans(Spans spans) const;
+
   bool has_holds() const { return !holds_.empty(); }
   const std::map<std::uint64_t, Claimant<Hold>>& holds() const { return holds_; }
   /// By ticket, which is the order of arrival.
@@ -46,14 +46,25 @@ class Ledger {
   const std::map<HoldKey, Finish>& decisions() const { return decisions_; }
 
   enum class Against : std::uint8_t { AllHolds, Writes };
-  bool conflicts(const Claims& claims, Against against = Against::AllHolds) const;
-  bool holds_whole_root(std::string_view root) const;
-  /// Whether a queued request shares a partition key with the claims.
-  bool is_queued(const Claims& claims) const { return queued_roots_.overlaps(claims); }
+  bool conflicts(const Spans& spans, Against against = Against::AllHolds) const {
+    return (against == Against::AllHolds ? held_ : written_).overlaps(spans);
+  }
+  /// The newest hold that may write to the spans at or before the timestamp; 0 if there is none.
+  std::uint64_t writer_of(const Spans& spans, std::uint64_t timestamp = UINT64_MAX) const;
+  bool holds_whole_root(std::string_view root) const { return held_.has_whole_scope(root); }
+  /// Whether a request with these spans must stay behind a queued one.
+  bool is_queued(const Spans& spans) const { return queued_.overlaps(spans); }
+  bool is_release_queued(const std::string& lock) const { return queued_releases_.contains(lock); }
   bool is_queue_full() const;
+  /// Whether queued requests wait for nothing but another entry.
+  bool has_backlog() const { return head_.has_backlog; }
+  void set_backlog(bool has_backlog);
   /// The lowest timestamp at which a prepared transaction may still write.
   std::uint64_t frontier() const;
-  std::optional<ClusterTime> next_pin_expiry() const;
+  /// When the next entry is needed for a pin or for the queue.
+  std::optional<ClusterTime> next_deadline() const;
+  /// The first queued request that has a deadline; null if there is none.
+  const QueuedRequest* next_to_expire() const;
 
   std::uint64_t take_number();
   /// The end of the latest block of revisions for ephemeral keys; 0 if there was none.
@@ -61,7 +72,7 @@ class Ledger {
   void reserve_revisions_to(std::uint64_t last);
   void add(Hold hold);
   Claimant<Hold> release(std::uint64_t number);
-  std::uint64_t enqueue(LogIndex index, const machine::Request& request);
+  std::uint64_t enqueue(LogIndex index, const machine::Request& request, ClusterTime expires);
   Claimant<QueuedRequest> dequeue(std::uint64_t ticket);
 
   void record(const Finish& decision);
@@ -77,17 +88,21 @@ class Ledger {
   void append_rows(std::vector<machine::StoreRow>& rows) const;
 
  private:
+  void set_head(const LedgerHead& head);
   bool index_hold(const machine::StoreRow& row);
   bool index_queued(const machine::StoreRow& row);
 
-  std::uint64_t last_number_ = 0;
+  /// It has a row once a number was taken.
+  LedgerHead head_;
   std::uint64_t reserved_revision_ = 0;
   std::map<std::uint64_t, Claimant<Hold>> holds_;
-  /// For each held partition key and key: whether it may be written.
-  std::map<std::pair<std::string, std::string>, bool> held_;
+  SpanSet held_;
+  SpanSet written_;
   std::map<std::uint64_t, Claimant<QueuedRequest>> queue_;
-  RootCounts queued_roots_;
+  SpanSet queued_;
+  std::multiset<std::string> queued_releases_;
   std::uint64_t queued_bytes_ = 0;
+  std::uint64_t queued_spans_ = 0;
   std::map<HoldKey, Finish> decisions_;
   /// By group.
   std::map<std::uint64_t, std::uint64_t> fences_;

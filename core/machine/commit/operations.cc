@@ -1,14 +1,15 @@
 #include "core/machine/commit/operations.h"
 
 #include <algorithm>
-#include <map>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include "core/machine/commit/footprint.h"
+#include "core/machine/commit/probe.h"
 #include "core/machine/ranges/transfer.h"
+#include "core/machine/requests/request_key.h"
 #include "core/machine/sequences/validate.h"
-#include "core/machine/slot.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/store/validate.h"
 
@@ -43,8 +44,15 @@ Valid validate_message(const Decide& decide) { return require(is_timestamp(decid
 Valid validate_message(const Finish& finish) { return require(is_timestamp(finish.timestamp)); }
 Valid validate_message(const ReserveRevisions& reserve) { return require(reserve.count <= UINT32_MAX); }
 Valid validate_message(const Pin& pin) {
+  if (pin.reads)
+    if (auto valid = validate_message(Prepare{.part = pin.reads}); !valid) return valid;
   return require(pin.owner != 0 && pin.duration_ms != 0 && pin.duration_ms <= kPinMsMax &&
                  are_claims(pin.claims));
+}
+Valid validate_message(const Probe& probe) {
+  if (auto valid = validate_message(Prepare{.part = probe.part}); !valid) return valid;
+  return require(is_timestamp(probe.since) && std::ranges::all_of(probe.part->steps, can_probe) &&
+                 std::ranges::all_of(steps_of(*probe.part, machine::Branch::Else), can_probe));
 }
 Valid validate_message(const LoggedRead& read) {
   return read.query && is_timestamp(read.known_timestamp) ? machine::validate(*read.query) : require(false);
@@ -66,25 +74,38 @@ machine::Outcome reply(CommitReply message) {
 bool releases_holds(const machine::Request& request) {
   return std::holds_alternative<machine::CommitOperation>(request.operation) &&
          request_as<Prepare>(request) == nullptr && request_as<Pin>(request) == nullptr &&
-         request_as<LoggedRead>(request) == nullptr;
+         request_as<LoggedRead>(request) == nullptr && request_as<Probe>(request) == nullptr;
 }
 
-std::vector<machine::Request> pins_for(const machine::Request& attempt, std::uint64_t groups,
-                                       const Pin& settings) {
-  std::map<GroupId, Pin> pins;
-  for (Claim& claim : claims_of(attempt)) {
-    claim.writes = false;
-    // Any group may own a key of a ranged space.
-    const bool is_anywhere = claim.root.empty() || store::is_ranged(claim.root);
-    const GroupId first =
-        is_anywhere ? kFirstGroup : group_of_slot(machine::slot_of_root(claim.root), groups);
-    for (GroupId group = first; group == first || (is_anywhere && group.value < groups); group = group.next())
-      pins.try_emplace(group, settings).first->second.claims.push_back(claim);
+bool is_unlogged_read(const machine::Request& request) {
+  if (const auto* it = request_as<Decide>(request))
+    return it->number == 0 && it->others.empty() && it->timestamp == 0 && !it->record;
+  return request_as<Probe>(request) != nullptr;
+}
+
+std::string describe_keys(const Prepare& prepare) {
+  constexpr std::size_t kKeysMax = 16;
+  constexpr std::size_t kKeyBytesShown = 128;
+  std::set<std::string> names;
+  for (const Claim& claim : claims_of(prepare)) {
+    if (names.size() == kKeysMax) break;
+    const bool is_in_space = !claim.key.empty() && machine::root_of(claim.key) != claim.root;
+    const std::string name = claim.key.empty() ? claim.root + '*' : claim.key;
+    names.insert((is_in_space ? claim.root + '/' + name : name).substr(0, kKeyBytesShown));
   }
-  std::vector<machine::Request> requests;
-  requests.reserve(pins.size());
-  for (auto& [group, pin] : pins) requests.push_back(request(group, {std::move(pin)}));
-  return requests;
+  std::string text;
+  for (const std::string& name : names) {
+    if (!text.empty()) text += ',';
+    for (const char c : name) {
+      constexpr std::string_view kHex = "0123456789abcdef";
+      const auto byte = static_cast<unsigned char>(c);
+      if (byte > ' ' && byte < 0x7f && c != '%' && c != ',')
+        text += c;
+      else
+        text += {'%', kHex[byte / 16U], kHex[byte % 16U]};
+    }
+  }
+  return text;
 }
 
 }  // namespace pawl::commit

@@ -1,8 +1,8 @@
 #pragma once
 // Making, inspecting and validating the messages of core/wire/commit.proto.
 
+#include <string>
 #include <variant>
-#include <vector>
 
 #include "core/machine/commit/messages.h"
 #include "core/machine/validate.h"
@@ -30,10 +30,12 @@ const T* reply_as(const machine::Answer& answer) {
 /// others wait for them.
 bool releases_holds(const machine::Request& request);
 
-/// Requests that pin what `attempt` touched, to be sent one after another. The owner's next transaction,
-/// named by Receipt::pin_owner, replaces the pins; Abandon{.owner} drops them.
-std::vector<machine::Request> pins_for(const machine::Request& attempt, std::uint64_t groups,
-                                       const Pin& settings);
+/// Whether a leader answers it from memory, behind a read barrier: a Probe, or a Decide that only asks for
+/// the stored response.
+bool is_unlogged_read(const machine::Request& request);
+
+/// The first keys of a part, for the log. Unprintable bytes are escaped.
+std::string describe_keys(const Prepare& prepare);
 
 }  // namespace pawl::commit
 

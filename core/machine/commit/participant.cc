@@ -4,8 +4,10 @@
 #include <set>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/marks.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/commit/probe.h"
 #include "core/machine/ranges/routing.h"
 #include "core/machine/ranges/transfer.h"
 #include "core/machine/refuse.h"
@@ -17,6 +19,9 @@ namespace pawl::commit {
 namespace {
 
 using machine::Outcome;
+
+/// An entry runs one queued request for each so many visits of its budget.
+constexpr std::uint64_t kVisitsPerDequeue = 1024;
 
 std::uint64_t pin_owner_of(const machine::Request& request) {
   if (const auto* prepare = request_as<Prepare>(request)) return prepare->pin_owner;
@@ -36,6 +41,19 @@ bool is_historical_read(const machine::Request& request) {
   return operation != nullptr && store::read_timestamp(*operation) != 0;
 }
 
+bool names_pending_timestamp(const machine::Transaction& part) {
+  const auto names_it = [](const auto& request) {
+    if constexpr (requires { request.if_revision; }) return request.if_revision == store::kPendingTimestamp;
+    return false;
+  };
+  for (const machine::Branch branch : machine::kBranches)
+    for (const machine::Step& step : steps_of(part, branch))
+      if (const auto* it = std::get_if<machine::StoreOperation>(&step);
+          it != nullptr && std::visit(names_it, it->step->value))
+        return true;
+  return false;
+}
+
 Outcome aborted() {
   return machine::refuse(
       ErrorCode::Overloaded,
@@ -44,65 +62,142 @@ Outcome aborted() {
 
 }  // namespace
 
-void Participant::expire_pins() {
+void Participant::begin_entry() {
   for (auto next = ledger_.holds().begin(); next != ledger_.holds().end();) {
     const Claimant<Hold>& hold = (next++)->second;
     if (hold->expires_ns != 0 && hold->expires_ns <= context_.now.ns) release(hold->number);
   }
-  drain();
+  while (const QueuedRequest* first = ledger_.next_to_expire()) {
+    if (first->expires_ns > context_.now.ns) break;
+    PAWL_SOMETIMES("commit.queued-request-expires");
+    refuse_queued(first->ticket,
+                  machine::refuse(ErrorCode::Overloaded,
+                                  "nothing was changed: the request waited too long for a transaction"));
+  }
+  after_request();
 }
 
 Outcome Participant::apply(const machine::Request& request) {
   Outcome outcome = admit(request);
-  drain();
+  after_request();
   return outcome;
 }
 
+void Participant::after_request() {
+  if (!std::exchange(has_released_, false)) return;
+  // Expiry goes first, so that a stream of transactions cannot keep a lease or a key alive.
+  machine_.expire(context_, 1);
+  must_drain_ = true;
+  if (!ledger_.is_isolated()) drain();
+}
+
+void Participant::end_entry() {
+  if (must_drain_ || ledger_.has_backlog()) drain();
+  PAWL_CHECK(ledger_.queue().empty() || ledger_.has_holds() || ledger_.has_backlog());
+}
+
 Outcome Participant::admit(const machine::Request& request) {
-  if (!ledger_.has_holds()) return run(request);
+  const bool is_busy = ledger_.is_isolated() && (ledger_.has_backlog() || !has_work_to_spare());
+  if (!ledger_.has_holds() && ledger_.queue().empty() && !is_busy) return run(request);
+  // A renewal must not succeed ahead of the release that ends its lease.
+  if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
+      renew != nullptr && ledger_.is_isolated() && !ledger_.is_release_queued(renew->name))
+    return run(request);
   // The owner of a pin goes before the requests that waited for the pin.
-  const std::uint64_t pin_owner = pin_owner_of(request);
+  const std::uint64_t pin_owner = ledger_.is_isolated() ? 0 : pin_owner_of(request);
   const bool has_priority = pin_owner != 0 && release_all_of({.owner = pin_owner});
-  const Claims claims = claims_of(request);
-  if (!ledger_.conflicts(claims) && (has_priority || !ledger_.is_queued(claims))) return run(request);
+  const Spans spans = ledger_.footprint(request);
+  bool is_blocked = meets_a_hold(request, spans) || (!has_priority && ledger_.is_queued(spans));
   // Queued writes will get later timestamps. Waiting here would make a transaction wait for its own pins.
-  if (is_historical_read(request) && !ledger_.conflicts(claims, Ledger::Against::Writes)) return run(request);
+  if (is_blocked && is_historical_read(request))
+    is_blocked = ledger_.is_isolated() ? machine_.hold_before(*request_as<LoggedRead>(request)->query) != 0
+                                       : ledger_.conflicts(spans, Ledger::Against::Writes);
+  if (!is_blocked && !(is_busy && has_ranges(request))) return run(request);
   const auto* prepare = request_as<Prepare>(request);
-  if (prepare != nullptr && !prepare->wait) return reply({Vote{.busy = true}});
+  if (is_blocked && prepare != nullptr && !prepare->wait) return reply({Vote{.busy = true}});
   if (ledger_.is_queue_full())
     return machine::refuse(ErrorCode::Overloaded,
                            "too many requests are waiting for transactions; retry later");
-  PAWL_SOMETIMES("commit.request-waits-for-a-hold");
-  return reply({Queued{ledger_.enqueue(context_.index, request)}});
+  Outcome ticket = enqueue(request);
+  PAWL_SOMETIMES("commit.request-waits-for-a-hold", is_blocked);
+  PAWL_SOMETIMES("commit.request-waits-for-an-entry-with-work-to-spare", !is_blocked);
+  if (!is_blocked) ledger_.set_backlog(true);
+  return ticket;
+}
+
+Outcome Participant::enqueue(const machine::Request& request) {
+  const ClusterTime expires =
+      ledger_.is_isolated() ? context_.now + context_.rules.queue_time : ClusterTime{};
+  return reply({Queued{ledger_.enqueue(context_.index, request, expires)}});
+}
+
+bool Participant::meets_a_hold(const machine::Request& request, const Spans& spans) const {
+  if (ledger_.conflicts(spans)) return true;
+  // A release deletes the keys of its session, which a range without a partition key may hold.
+  const auto* release = std::get_if<machine::LockRelease>(&request.operation);
+  if (release == nullptr || !ledger_.is_isolated()) return false;
+  const store::Lifetimes& lifetimes = machine_.keys_->lifetimes();
+  const std::string_view root = machine::root_of(release->name);
+  if (!lifetimes.has_session_key(root, {})) return false;
+  for (const auto& [number, hold] : ledger_.holds())
+    for (const Span& span : hold.spans)
+      if (span.scope.empty() && span.kind == Span::Kind::Interval &&
+          lifetimes.has_session_key(root, {span.start, span.end}))
+        return true;
+  return false;
 }
 
 Outcome Participant::run(const machine::Request& request) {
-  const auto* message = std::get_if<machine::CommitOperation>(&request.operation);
-  Outcome outcome = message == nullptr
-                        ? machine_.apply_one(context_, request)
-                        : std::visit([&](const auto& it) { return execute(it); }, message->request->value);
+  store::Work& work = machine_.keys_->work();
+  const std::uint64_t before = work.done();
+  const auto execute_request = [&] {
+    // A part that has voted must be applied, whatever that takes.
+    const bool is_limited = ledger_.is_isolated() && !releases_holds(request);
+    const store::Work::Budget budget(work, is_limited ? context_.rules.visits_max : UINT64_MAX);
+    const auto* message = std::get_if<machine::CommitOperation>(&request.operation);
+    return message == nullptr
+               ? machine_.apply_one(context_, request)
+               : std::visit([&](const auto& it) { return execute(it); }, message->request->value);
+  };
+  Outcome outcome = execute_request();
   machine_.clean_up(context_);
+  work_done_ += work.done() - before;
   return outcome;
 }
 
 void Participant::drain() {
-  if (!std::exchange(has_released_, false)) return;
-  // Expiry goes first, so that a stream of transactions cannot keep a lease or a key alive.
-  machine_.expire(context_, 1);
-  RootCounts blocked;
+  must_drain_ = false;
+  const bool is_limited = ledger_.is_isolated();
+  std::uint64_t allowed = is_limited ? context_.rules.visits_max / kVisitsPerDequeue + 1 : UINT64_MAX;
+  bool has_backlog = false;
+  SpanSet blocked;
   for (auto next = ledger_.queue().begin(); next != ledger_.queue().end();) {
     const Claimant<QueuedRequest>& waiting = (next++)->second;
-    if (blocked.overlaps(waiting.claims) || ledger_.conflicts(waiting.claims)) {
-      blocked.add(waiting.claims);
+    const bool is_blocked = blocked.overlaps(waiting.spans) || meets_a_hold(*waiting->request, waiting.spans);
+    const bool is_deferred = !is_blocked && is_limited &&
+                             (allowed == 0 || (!has_work_to_spare() && has_ranges(*waiting->request)));
+    has_backlog = has_backlog || is_deferred;
+    if (is_deferred && allowed == 0) break;
+    if (is_blocked || is_deferred) {
+      blocked.add(ledger_.waiting_spans(waiting.spans));
       continue;
     }
+    --allowed;
     const Claimant<QueuedRequest> ready = ledger_.dequeue(waiting->ticket);
     machine_.completions_.push_back({ready->ticket, run(*ready->request)});
   }
+  PAWL_SOMETIMES("commit.queue-is-drained-over-several-entries", has_backlog);
+  ledger_.set_backlog(has_backlog);
+}
+
+void Participant::refuse_queued(std::uint64_t ticket, Outcome outcome) {
+  machine_.completions_.push_back({ledger_.dequeue(ticket)->ticket, std::move(outcome)});
+  has_released_ = true;
 }
 
 Claimant<Hold> Participant::release(std::uint64_t number) {
   has_released_ = true;
+  machine_.keys_->lifetimes().hold_released();
   // Watches may have been waiting at this hold's timestamp.
   machine_.keys_->add_news("");
   for (const std::string& space : machine_.keys_->ranged_spaces()) machine_.keys_->add_news(space);
@@ -126,7 +221,8 @@ Hold Participant::new_hold(const Prepare& prepare) {
             .prepare = prepare,
             .now_ns = context_.now.ns,
             .wall_ns = context_.wall.ns,
-            .timestamp = machine_.keys_->next_timestamp(context_.wall)};
+            .timestamp = machine_.keys_->next_timestamp(context_.wall),
+            .is_isolated = ledger_.is_isolated()};
   std::set<std::string_view> roots;
   for (const machine::Branch branch : machine::kBranches)
     for (const machine::Step& step : steps_of(*prepare.part, branch))
@@ -140,13 +236,17 @@ Hold Participant::new_hold(const Prepare& prepare) {
 Outcome Participant::execute(const Prepare& prepare) {
   if (prepare.replaces != 0 && !ledger_.holds().contains(prepare.replaces)) return aborted();
   if (!ranges::owns_all(*machine_.keys_, *prepare.part)) return std::unexpected(ranges::moved());
+  if (auto refusal = prepare.may_refuse ? refuse_if_doomed(machine_, *prepare.part) : std::nullopt)
+    return *std::move(refusal);
   Hold hold =
       prepare.replaces == 0 ? new_hold(prepare) : std::get<Hold>(release(prepare.replaces).row.record->value);
   if (prepare.replaces != 0) {
-    if (ledger_.conflicts(claims_of(prepare))) return aborted();
+    if (ledger_.conflicts(ledger_.footprint(prepare))) return aborted();
     hold.prepare = prepare;
+    hold.is_isolated = ledger_.is_isolated();
   }
   Vote vote = vote_on(hold);
+  if (machine_.keys_->work().is_exhausted()) return std::unexpected(store::too_much_work());
   ledger_.add(std::move(hold));
   return reply({std::move(vote)});
 }
@@ -165,8 +265,7 @@ Vote Participant::vote_on(const Hold& hold) {
   }
   const auto& conditions = prepare.part->conditions;
   for (std::uint32_t at = 0; at < conditions.size() && !vote.failed_condition; ++at)
-    if (!std::visit([&](const auto& it) { return machine_.holds(it); }, conditions[at]))
-      vote.failed_condition = at;
+    if (!machine_.holds(conditions[at]) || machine_.keys_->work().is_exhausted()) vote.failed_condition = at;
   vote.then_branch = run_part(hold, machine::Branch::Then, store::kPendingTimestamp);
   if (prepare.part->else_steps)
     vote.else_branch = run_part(hold, machine::Branch::Else, store::kPendingTimestamp);
@@ -187,6 +286,8 @@ Trial Participant::run_part(const Hold& hold, machine::Branch branch, std::uint6
   as_prepared.wall = {hold.wall_ns};
   machine::StateMachine::PartRun part{.timestamp = timestamp,
                                       .is_trial = timestamp == store::kPendingTimestamp};
+  // At level 2 a trial let the pending timestamp match its own writes, so the Finish must too.
+  if (!hold.is_isolated) part.own_revision = store::kPendingTimestamp;
   Outcome outcome = machine_.run_branch(*hold.prepare->part, branch, as_prepared, &part);
   return {std::move(outcome), part.failed_step};
 }
@@ -219,9 +320,8 @@ Outcome Participant::execute(const Finish& finish) {
   if (found == ledger_.holds().end()) return reply({Done{}});
   if (finish.timestamp != 0) {
     const Hold& hold = std::get<Hold>(found->second.row.record->value);
-    const machine::Branch branch = finish.took_else ? machine::Branch::Else : machine::Branch::Then;
     // The hold stays, so that nobody sees the transaction without this part.
-    if (finish.timestamp < hold.timestamp || !run_part(hold, branch, finish.timestamp).outcome->has_value())
+    if (finish.timestamp < hold.timestamp || !apply_part(hold, finish))
       return machine::refuse(ErrorCode::InvalidArgument, "the commit decision contradicts this group's vote");
     if (const auto& transfer = hold.prepare->transfer)
       ranges::apply_transfer(*machine_.keys_, *transfer, finish.timestamp, context_.now);
@@ -229,6 +329,16 @@ Outcome Participant::execute(const Finish& finish) {
   }
   release(finish.number);
   return reply({Done{}});
+}
+
+bool Participant::apply_part(const Hold& hold, const Finish& finish) {
+  const machine::Branch branch = finish.took_else ? machine::Branch::Else : machine::Branch::Then;
+  const bool is_applied = run_part(hold, branch, finish.timestamp).outcome->has_value();
+  if (hold.is_isolated || !ledger_.is_isolated()) return is_applied;
+  // Level 2 could leave a hold whose every Finish failed. It ends here, even if its writes are lost.
+  if (!is_applied || names_pending_timestamp(*hold.prepare->part))
+    machine_.freed_holds_.push_back({hold.number, is_applied, describe_keys(*hold.prepare)});
+  return true;
 }
 
 Outcome Participant::execute(const Resolve& resolve) {
@@ -250,8 +360,7 @@ Outcome Participant::execute(const Abandon& abandon) {
   for (auto next = ledger_.queue().begin(); next != ledger_.queue().end();) {
     const Claimant<QueuedRequest>& waiting = (next++)->second;
     if (owner_of(*waiting->request) != abandon) continue;
-    machine_.completions_.push_back({ledger_.dequeue(waiting->ticket)->ticket, aborted()});
-    has_released_ = true;
+    refuse_queued(waiting->ticket, aborted());
   }
   return reply({Done{}});
 }
@@ -265,6 +374,7 @@ Outcome Participant::execute(const ReserveRevisions& reserve) {
 }
 
 Outcome Participant::execute(const Pin& pin) {
+  if (ledger_.is_isolated()) return reply({Done{}});
   Hold hold = new_hold({.owner = pin.owner, .claims = pin.claims, .part = machine::Transaction{}});
   hold.expires_ns = (context_.now + milliseconds(pin.duration_ms)).ns;
   ledger_.add(std::move(hold));
@@ -278,7 +388,10 @@ Outcome Participant::execute(const LoggedRead& read) {
   if (timestamp <= read.known_timestamp ||
       std::cmp_less_equal(timestamp, machine::microsecond_of(context_.wall)))
     machine_.keys_->advance_clock(timestamp);
-  return machine_.query(*read.query, context_.now);
+  return machine_.read(*read.query, context_.now);
 }
+
+/// Leaders answer these without the log.
+Outcome Participant::execute(const Probe& /*probe*/) { return reply({Vote{.busy = true}}); }
 
 }  // namespace pawl::commit

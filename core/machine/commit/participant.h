@@ -12,15 +12,23 @@ class Participant {
   Participant(machine::StateMachine& machine, const machine::ApplyContext& context)
       : machine_(machine), ledger_(*machine.ledger_), context_(context) {}
 
-  void expire_pins();
+  /// Ends the pins and queued requests whose time is over.
+  void begin_entry();
   /// The request's outcome, or Queued.
   machine::Outcome apply(const machine::Request& request);
+  void end_entry();
 
  private:
   machine::Outcome admit(const machine::Request& request);
   machine::Outcome run(const machine::Request& request);
+  machine::Outcome enqueue(const machine::Request& request);
+  /// Whether a hold is in the way of the request, which has these spans.
+  bool meets_a_hold(const machine::Request& request, const Spans& spans) const;
+  bool has_work_to_spare() const { return work_done_ < context_.rules.visits_max; }
+  void after_request();
   /// Runs the queued requests that released holds no longer block.
   void drain();
+  void refuse_queued(std::uint64_t ticket, machine::Outcome outcome);
   Claimant<Hold> release(std::uint64_t number);
   /// True if there was any.
   bool release_all_of(const Abandon& owner);
@@ -34,15 +42,22 @@ class Participant {
   machine::Outcome execute(const ReserveRevisions& reserve);
   machine::Outcome execute(const Pin& pin);
   machine::Outcome execute(const LoggedRead& read);
+  static machine::Outcome execute(const Probe& probe);
 
   Hold new_hold(const Prepare& prepare);
   Vote vote_on(const Hold& hold);
+  /// False if the part cannot be applied.
+  bool apply_part(const Hold& hold, const Finish& finish);
   Trial run_part(const Hold& hold, machine::Branch branch, std::uint64_t timestamp);
 
   machine::StateMachine& machine_;
   Ledger& ledger_;
   const machine::ApplyContext& context_;
+  /// Since the last request, and since the queue was drained.
   bool has_released_ = false;
+  bool must_drain_ = false;
+  /// By the requests of this entry.
+  std::uint64_t work_done_ = 0;
 };
 
 }  // namespace pawl::commit

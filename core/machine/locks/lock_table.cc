@@ -192,15 +192,16 @@ void LockTable::end_alone(const LockRowKey& key, ClusterTime now) {
   }
 }
 
-const std::pair<ClusterTime, LockRowKey>* LockTable::first_end(const IsFrozen& is_frozen) const {
+const std::pair<ClusterTime, LockRowKey>* LockTable::first_end(ClusterTime now,
+                                                               const IsFrozen& is_frozen) const {
   for (const auto& end : ends_)
-    if (!is_frozen || !is_frozen(end.second.name)) return &end;
+    if (end.first > now || !is_frozen || !is_frozen(end.second.name)) return &end;
   return nullptr;
 }
 
 void LockTable::end_due(ClusterTime now, std::uint64_t count_max, const IsFrozen& is_frozen) {
   for (std::uint64_t count = 0; count < count_max;) {
-    const auto* first = first_end(is_frozen);
+    const auto* first = first_end(now, is_frozen);
     if (first == nullptr || first->first > now) return;
     const LockRowKey key = first->second;
     count += 1 + count_under(key);
@@ -208,8 +209,8 @@ void LockTable::end_due(ClusterTime now, std::uint64_t count_max, const IsFrozen
   }
 }
 
-std::optional<ClusterTime> LockTable::next_end(const IsFrozen& is_frozen) const {
-  const auto* first = first_end(is_frozen);
+std::optional<ClusterTime> LockTable::next_end(ClusterTime now, const IsFrozen& is_frozen) const {
+  const auto* first = first_end(now, is_frozen);
   if (first == nullptr || first->first == kNoEnd) return std::nullopt;
   return first->first;
 }

@@ -60,7 +60,8 @@ class LockTable {
   /// makes `count_max` or more.
   void end_due(ClusterTime now, std::uint64_t count_max, const IsFrozen& is_frozen = nullptr);
   /// When the next claim is over; none: there is none.
-  std::optional<ClusterTime> next_end(const IsFrozen& is_frozen = nullptr) const;
+  /// A time after `now` may be that of a frozen lock.
+  std::optional<ClusterTime> next_end(ClusterTime now = kNoEnd, const IsFrozen& is_frozen = nullptr) const;
 
   /// What happened since the last call that somebody may wait for.
   std::vector<LockNews> take_news() { return std::exchange(news_, {}); }
@@ -87,7 +88,7 @@ class LockTable {
   /// The first claims on a lock are its holders: this goes from one to the next.
   struct Holders;
   static std::uint64_t text_bytes(const Lock& claim);
-  const std::pair<ClusterTime, LockRowKey>* first_end(const IsFrozen& is_frozen) const;
+  const std::pair<ClusterTime, LockRowKey>* first_end(ClusterTime now, const IsFrozen& is_frozen) const;
   Claims::iterator add(Lock claim);
   Claims::iterator erase(Claims::iterator place);
   void end_alone(const LockRowKey& key, ClusterTime now);

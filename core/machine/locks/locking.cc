@@ -6,6 +6,7 @@
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
+#include "core/machine/commit/ledger.h"
 #include "core/machine/refuse.h"
 #include "core/machine/state_machine.h"
 #include "core/machine/store/operations.h"
@@ -106,13 +107,18 @@ Outcome StateMachine::change(const LockAcquire& acquire, const std::optional<Gua
 
 Outcome StateMachine::change(const LockRenew& renew, Applying& applying) {
   const ClusterTime now = applying.context.now;
-  const Lock* claim = find_claim({.name = renew.name, .token = renew.token}, now);
+  // A renewal passes holds, so it must neither end a lock nor take a number that a prepared part counts on.
+  const bool is_held = ledger_->holds_whole_root(root_of(renew.name));
+  PAWL_SOMETIMES("commit.renewal-passes-a-hold", is_held);
+  const LockRowKey key{.name = renew.name, .token = renew.token};
+  const Lock* claim = is_held ? locks_.find(key) : find_claim(key, now);
+  if (claim != nullptr && claim->ends <= now) claim = nullptr;
   PAWL_SOMETIMES("machine.lock-is-renewed-too-late", claim == nullptr);
   if (claim == nullptr) return refuse_fenced(renew.token);
   const bool holds = locks_.is_holder({.name = renew.name, .token = renew.token});
   PAWL_SOMETIMES("machine.lock-is-renewed", holds);
   PAWL_SOMETIMES("machine.place-in-line-is-renewed", !holds);
-  take_number({What::Lock, renew.name}, applying);
+  if (!is_held) take_number({What::Lock, renew.name}, applying);
   Lock lock = *claim;
   const std::int64_t leases = renew.is_generous ? 2 : 1;
   const ClusterTime ends = now + (holds ? with_drift(renew.lease) * leases : renew.lease);

@@ -8,8 +8,7 @@ namespace pawl::store {
 namespace {
 
 void measure_range(const Space& space, RangeInfo& range) {
-  space.for_each({range.start, range.end}, [&](const VersionPtr& it) {
-    if (it->count == 0) return true;
+  space.for_each_live({range.start, range.end}, [&](const VersionPtr& it) {
     ++range.keys;
     range.bytes += it->key.size() + it->value.size();
     return true;
@@ -19,8 +18,7 @@ void measure_range(const Space& space, RangeInfo& range) {
 std::string middle_key(const Space& space, const RangeInfo& range) {
   const Version* middle = nullptr;
   std::uint64_t before = 0;
-  space.for_each({range.start, range.end}, [&](const VersionPtr& it) {
-    if (it->count == 0) return true;
+  space.for_each_live({range.start, range.end}, [&](const VersionPtr& it) {
     if (before != 0) middle = it.get();
     return 2 * std::exchange(before, before + it->key.size() + it->value.size()) < range.bytes;
   });

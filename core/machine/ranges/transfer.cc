@@ -31,8 +31,8 @@ void record_owner(const RangeEditor& editor, const commit::RangeTransfer& transf
 void remove_moved_keys(const RangeEditor& editor, const commit::RangeTransfer& transfer) {
   std::vector<std::string> names;
   editor.keys.space(transfer.space)
-      .for_each({transfer.start, transfer.end}, [&](const store::VersionPtr& it) {
-        if (it->count != 0) names.push_back(it->key);
+      .for_each_live({transfer.start, transfer.end}, [&](const store::VersionPtr& it) {
+        names.push_back(it->key);
         return true;
       });
   for (std::string& name : names)

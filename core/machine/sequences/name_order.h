@@ -52,6 +52,12 @@ class NameOrder {
     return place.at + 1 < blocks_[place.block].entries.size() ? Place{place.block, place.at + 1}
                                                               : Place{place.block + 1, 0};
   }
+  /// How many names lie from `first` up to `last`, which is not before it.
+  std::size_t distance(Place first, Place last) const {
+    std::size_t count = last.at;
+    for (std::size_t block = first.block; block < last.block; ++block) count += blocks_[block].entries.size();
+    return count - first.at;
+  }
   std::uint32_t operator[](Place place) const { return blocks_[place.block].entries[place.at].number; }
 
   /// Before what stands at `place`, which lower_bound gave for its name.

@@ -15,7 +15,7 @@ constexpr std::uint64_t kKeyExpiriesPerEntry = 1024;
 
 store::Lifetimes::IsHeld held_keys(const commit::Ledger& ledger) {
   return [&ledger](const store::KeyName& it) {
-    return ledger.has_holds() && ledger.conflicts({commit::claim_for_expiry(it.space, it.key)});
+    return ledger.has_holds() && ledger.conflicts(ledger.footprint_of_expiry(it.space, it.key));
   };
 }
 
@@ -30,12 +30,15 @@ LockTable::IsFrozen held_locks(const commit::Ledger& ledger) {
 store::Writer StateMachine::writer(Applying& applying) {
   const ApplyContext& context = applying.context;
   if (applying.timestamp == 0) applying.timestamp = keys_->next_timestamp(context.wall);
+  // A part is tried before its timestamp is known, so a result must not depend on naming that timestamp.
+  const bool can_name_timestamp = context.rules.level < kIsolationLevel || keys_->is_ephemeral();
   return {*keys_,
           {*keys_, sequences_, context.now},
           locks_,
           context.wall,
           applying.timestamp,
-          applying.last_number};
+          applying.last_number,
+          can_name_timestamp ? applying.timestamp : applying.own_revision};
 }
 
 Outcome StateMachine::change(const StoreOperation& operation, Applying& applying) {
@@ -57,13 +60,18 @@ bool StateMachine::holds(const StoreCondition& condition) const {
   return store::Reader{*keys_, sequences_, {}}.holds(*condition.compare);
 }
 
+bool StateMachine::holds(const Condition& condition) const {
+  return std::visit([&](const auto& it) { return holds(it); }, condition);
+}
+
 void StateMachine::expire(const ApplyContext& context, std::uint64_t request_count) {
   locks_.end_due(context.now, 16 + 2 * request_count, held_locks(*ledger_));
   clean_up(context);
   if (keys_->lifetimes().expiring_count() == 0) return;
-  remove_keys(
-      keys_->lifetimes().expired(context.now, kKeyExpiriesPerEntry + 2 * request_count, held_keys(*ledger_)),
-      context);
+  const std::size_t held_max = ledger_->is_isolated() ? store::Lifetimes::kHeldMax : SIZE_MAX;
+  remove_keys(keys_->lifetimes().expired(context.now, kKeyExpiriesPerEntry + 2 * request_count, held_max,
+                                         held_keys(*ledger_)),
+              context);
 }
 
 void StateMachine::clean_up(const ApplyContext& context) {
@@ -84,22 +92,28 @@ void StateMachine::remove_keys(const std::vector<store::KeyName>& names, const A
 
 bool StateMachine::has_timers() const {
   return locks_.count() > 0 || keys_->lifetimes().expiring_count() > 0 || keys_->is_compacting() ||
-         ledger_->has_holds();
+         ledger_->has_holds() || ledger_->has_backlog();
 }
 
 std::optional<ClusterTime> StateMachine::next_expiry() const {
   if (keys_->is_compacting()) return ClusterTime{};
-  std::optional<ClusterTime> next = locks_.next_end(held_locks(*ledger_));
-  for (const auto other : {keys_->lifetimes().next_expiry(held_keys(*ledger_)), ledger_->next_pin_expiry()})
+  std::optional<ClusterTime> next = locks_.next_end(applied_time_, held_locks(*ledger_));
+  for (const auto other :
+       {keys_->lifetimes().next_expiry(applied_time_, held_keys(*ledger_)), ledger_->next_deadline()})
     if (other && (!next || *other < *next)) next = other;
   return next;
 }
 
-bool StateMachine::must_log(const Query& query) const {
+bool StateMachine::is_ahead_of_clock(const Query& query) const {
   const auto* operation = std::get_if<StoreOperation>(&query);
-  if (operation != nullptr && store::read_timestamp(*operation) > keys_->clock()) return true;
-  return ledger_->has_holds() &&
-         ledger_->conflicts(commit::claims_of(query), commit::Ledger::Against::Writes);
+  return operation != nullptr && store::read_timestamp(*operation) > keys_->clock();
+}
+
+std::uint64_t StateMachine::hold_before(const Query& query) const {
+  if (!ledger_->has_holds()) return 0;
+  const auto* operation = std::get_if<StoreOperation>(&query);
+  const std::uint64_t timestamp = operation == nullptr ? 0 : store::read_timestamp(*operation);
+  return ledger_->writer_of(ledger_->footprint(query), timestamp == 0 ? UINT64_MAX : timestamp);
 }
 
 std::uint64_t StateMachine::sequence_bytes() const {

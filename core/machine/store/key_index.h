@@ -1,5 +1,5 @@
 #pragma once
-// The newest version of each key, in key order. A search compares short prefixes that lie together, because a
+// Versions of different keys, in key order. A search compares short prefixes that lie together, because a
 // tree of pointers would take two cache misses at each level.
 
 #include <cstdint>
@@ -28,9 +28,13 @@ class KeyIndex {
     const Version* version = place == order_.end() ? nullptr : slots_[order_[place]].get();
     return version != nullptr && version->key == key ? version : nullptr;
   }
-  /// Visits the versions from that place on, until `visit` returns false.
-  void for_each(Place place, const auto& visit) const {
-    while (place != order_.end() && visit(slots_[order_[place]])) place = order_.after(place);
+  /// Null at the end.
+  const VersionPtr* at(Place place) const { return place == order_.end() ? nullptr : &slots_[order_[place]]; }
+  Place after(Place place) const { return order_.after(place); }
+  /// The number of keys from `start` up to `end`, which is no bound if it is empty.
+  std::size_t count(std::string_view start, std::string_view end) const {
+    if (!end.empty() && end <= start) return 0;
+    return order_.distance(locate(start), end.empty() ? order_.end() : locate(end));
   }
 
   void insert(Place place, VersionPtr version) {

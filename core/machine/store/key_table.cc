@@ -90,6 +90,7 @@ std::uint64_t KeyTable::add(const std::string& name, Version version) {
   lifetimes_.update(name, change.current.get(), change.previous.get());
   rows_.add({.space = name, .version = change.current});
   ++write_count_;
+  work_.charge(kVisitsPerWrite);
   if (clock_before_) undo_.push_back({name, std::move(change), before, was_new});
   return written;
 }
@@ -245,7 +246,7 @@ void KeyTable::append_rows(std::vector<machine::StoreRow>& rows) const {
       if (if_live(version.get()) != nullptr) rows.push_back({.space = name, .version = version});
       return true;
     };
-    tracked.space.for_each({}, append_live);
+    tracked.space.for_each_live({}, append_live);
     for (const Change& change : tracked.space.history()) {
       append_live(change.previous);
       if (change.current->count == 0) rows.push_back({.space = name, .version = change.current});

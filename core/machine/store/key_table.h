@@ -52,6 +52,7 @@ class KeyTable {
   void advance_clock(std::uint64_t timestamp);
   /// From now on the clock is a plain counter and the revision of every space, and empty spaces are dropped.
   void make_ephemeral() { is_ephemeral_ = true; }
+  bool is_ephemeral() const { return is_ephemeral_; }
 
   /// Writes with the same timestamp share a revision. Both return the revision.
   std::uint64_t put(const std::string& name, Version version);
@@ -69,6 +70,9 @@ class KeyTable {
   void settle(const machine::ApplyContext& context, std::uint64_t frontier);
   /// Whether a requested compaction needs further entries.
   bool is_compacting() const { return !oldest_.empty() && oldest_.begin()->first == 0; }
+
+  /// Reads charge it too.
+  Work& work() const { return work_; }
 
   Lifetimes& lifetimes() { return lifetimes_; }
   const Lifetimes& lifetimes() const { return lifetimes_; }
@@ -116,6 +120,7 @@ class KeyTable {
   bool is_ephemeral_ = false;
   Lifetimes lifetimes_;
   RowTracker rows_;
+  mutable Work work_;
   machine::StoreUsage usage_;
   /// Spaces with history to trim, by the timestamp of their oldest change; 0 after a requested compaction.
   std::set<std::pair<std::uint64_t, std::string>> oldest_;

@@ -1,5 +1,7 @@
 #include "core/machine/store/lifetimes.h"
 
+#include "core/machine/requests/request_key.h"
+
 namespace pawl::store {
 
 void Lifetimes::update(const std::string& space, const Version* added, const Version* removed) {
@@ -9,6 +11,8 @@ void Lifetimes::update(const std::string& space, const Version* added, const Ver
       const auto keys = by_session_.find({session->lock, session->token});
       keys->second.erase({space, removed->key});
       if (keys->second.empty()) by_session_.erase(keys);
+      if (space.empty())
+        default_space_session_keys_.erase({std::string(machine::root_of(removed->key)), removed->key});
     }
   }
   if (added == nullptr) return;
@@ -17,6 +21,7 @@ void Lifetimes::update(const std::string& space, const Version* added, const Ver
     const auto [keys, is_new] = by_session_.try_emplace({session->lock, session->token});
     keys->second.insert({space, added->key});
     if (is_new) unchecked_.insert(keys->first);
+    if (space.empty()) default_space_session_keys_.emplace(machine::root_of(added->key), added->key);
   }
 }
 
@@ -26,19 +31,35 @@ void Lifetimes::lock_ended(const std::string& name) {
     unchecked_.insert(it->first);
 }
 
-std::optional<ClusterTime> Lifetimes::next_expiry(const IsHeld& is_held) const {
-  for (const auto& [time, name] : by_expiry_)
-    if (!is_held(name)) return time;
-  return std::nullopt;
+std::optional<ClusterTime> Lifetimes::next_expiry(ClusterTime now, const IsHeld& is_held) const {
+  if (by_expiry_.empty()) return std::nullopt;
+  const auto& [first, name] = *by_expiry_.begin();
+  if (first > now || !is_held(name)) return first;
+  if (!expired(now, 1, kHeldMax, is_held).empty()) return now;
+  const auto later = by_expiry_.lower_bound({ClusterTime{now.ns + 1}, {}});
+  return later == by_expiry_.end() ? std::nullopt : std::optional(later->first);
 }
 
-std::vector<KeyName> Lifetimes::expired(ClusterTime now, std::size_t count_max, const IsHeld& is_held) const {
+std::vector<KeyName> Lifetimes::expired(ClusterTime now, std::size_t count_max, std::size_t held_max,
+                                        const IsHeld& is_held) const {
   std::vector<KeyName> names;
-  for (const auto& [time, name] : by_expiry_) {
-    if (time > now || names.size() == count_max) break;
-    if (!is_held(name)) names.push_back(name);
+  auto oldest = by_expiry_.begin();
+  auto end = by_expiry_.lower_bound({ClusterTime{now.ns + 1}, {}});
+  for (const bool is_forward : {true, false}) {
+    for (std::size_t held = 0; oldest != end && held < held_max && names.size() < count_max;) {
+      const KeyName& name = (is_forward ? oldest++ : --end)->second;
+      if (is_held(name))
+        ++held;
+      else
+        names.push_back(name);
+    }
   }
   return names;
+}
+
+bool Lifetimes::has_session_key(std::string_view root, const KeyRange& range) const {
+  const auto first = default_space_session_keys_.lower_bound({std::string(root), range.start});
+  return first != default_space_session_keys_.end() && first->first == root && range.contains(first->second);
 }
 
 std::vector<KeyName> Lifetimes::orphans(const machine::LockTable& locks, const IsHeld& is_held) {
@@ -48,7 +69,7 @@ std::vector<KeyName> Lifetimes::orphans(const machine::LockTable& locks, const I
     if (keys == by_session_.end() || locks.find(session) != nullptr) continue;
     for (const KeyName& name : keys->second) {
       if (is_held(name))
-        unchecked_.insert(session);
+        held_sessions_.insert(session);
       else
         names.push_back(name);
     }

@@ -1,5 +1,9 @@
 #include "core/machine/store/needed_values.h"
 
+#include <algorithm>
+#include <tuple>
+#include <vector>
+
 #include "core/base/overloaded.h"
 #include "core/machine/commit/ledger.h"
 #include "core/machine/commit/operations.h"
@@ -31,10 +35,19 @@ void NeededValues::merge(const NeededValues& other) {
 }
 
 void NeededValues::add_transaction(const KeyTable& keys, const machine::Transaction& transaction) {
+  std::vector<std::pair<std::string, KeyRange>> compared;
   for (const machine::Condition& condition : transaction.conditions) {
     const auto* it = std::get_if<machine::StoreCondition>(&condition);
     if (it != nullptr && it->compare->target == Target::Value)
-      add_range(keys, it->compare->space, range_of(*it->compare));
+      compared.emplace_back(it->compare->space, range_of(*it->compare));
+  }
+  // Each key is visited once, however many conditions cover it.
+  std::ranges::sort(compared, {}, [](const auto& it) { return std::tie(it.first, it.second.start); });
+  for (auto next = compared.begin(); next != compared.end();) {
+    auto& [space, range] = *next;
+    for (++next; next != compared.end() && next->first == space && range.contains(next->second.start); ++next)
+      range.end = later_end(range.end, next->second.end);
+    add_range(keys, space, range);
   }
   for (const machine::Branch branch : machine::kBranches)
     for (const machine::Step& step : steps_of(transaction, branch))
@@ -62,7 +75,7 @@ void NeededValues::add_step(const KeyTable& keys, const Step& step) {
 }
 
 void NeededValues::add_range(const KeyTable& keys, const std::string& space, const KeyRange& range) {
-  keys.space(space).for_each(range, [&](const VersionPtr& it) {
+  keys.space(space).for_each_live(range, [&](const VersionPtr& it) {
     if (evictable_bytes(space, *it) != 0) add_value(key_of(machine::StoreRow{space, it}), it->value);
     return true;
   });

@@ -1,6 +1,7 @@
 #pragma once
 // Making and inspecting store operations. core/wire/store.proto describes the operations themselves.
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -38,6 +39,11 @@ struct KeyRange {
   bool contains(std::string_view key) const { return key >= start && (end.empty() || key < end); }
   bool operator==(const KeyRange&) const = default;
 };
+
+/// The later of two ends of ranges.
+inline std::string later_end(const std::string& a, const std::string& b) {
+  return a.empty() || b.empty() ? std::string() : std::max(a, b);
+}
 
 /// The keys that have the prefix and lie within the bounds.
 KeyRange range_of(std::string_view prefix, std::string_view start, std::string_view end);

@@ -81,18 +81,26 @@ Result<ScanKeysReply> execute(const Reader& reader, const ScanKeysRequest& scan)
   const std::size_t limit = scan.limit == 0 ? kDefaultPageKeys : scan.limit;
   ScanKeysReply page{.revision = scan.ephemeral ? 0 : *revision};
   std::size_t bytes = 0;
-  reader.keys.space(scan.space).for_each(range_of(scan), [&](const VersionPtr& newest) {
+  const Space& space = reader.keys.space(scan.space);
+  const KeyRange range = range_of(scan);
+  Work& work = reader.keys.work();
+  if (scan.count) page.count = space.count_at(range, *revision, work);
+  if (work.is_exhausted()) return std::unexpected(too_much_work());
+  space.for_each_at(range, *revision, work, [&](const VersionPtr& newest) {
+    // The page ends early among many keys that did not exist at the revision.
+    if (!work.charge() && newest->key != range.start) {
+      page.next = newest->key;
+      return false;
+    }
     const Version* version = Space::at_revision(newest.get(), *revision);
     if (version == nullptr) return true;
-    if (scan.count) ++page.count;
-    if (!page.next.empty()) return true;
     KeyValue entry = past_entry(*version, !scan.omit_values);
     bytes += encoded_size(entry);
     if (page.entries.size() == limit || bytes > kPageBytesMax)
       page.next = version->key;
     else
       page.entries.push_back(std::move(entry));
-    return scan.count || page.next.empty();
+    return page.next.empty();
   });
   PAWL_SOMETIMES("store.scan-has-another-page", !page.next.empty());
   return page;
@@ -204,13 +212,13 @@ bool satisfies(const Version& version, const KeyCompare& compare) {
   }
 }
 
-bool is_unchanged(const Space& space, const KeyCompare& compare) {
+bool is_unchanged(const Space& space, const KeyCompare& compare, Work& work) {
   const auto is_old = [&](std::uint64_t timestamp) { return std::cmp_less_equal(timestamp, compare.number); };
   if (const Version* version = space.newest(compare.key)) return is_old(version->written_at());
   // A key may have been created and deleted in the part of the history that is gone.
   bool unchanged = is_old(space.head().dropped_timestamp);
-  space.for_each(range_of(compare),
-                 [&](const VersionPtr& it) { return unchanged = unchanged && is_old(it->timestamp); });
+  if (unchanged && compare.key.empty())
+    unchanged = !space.has_change_after(range_of(compare), static_cast<std::uint64_t>(compare.number), work);
   return unchanged;
 }
 
@@ -252,12 +260,11 @@ bool Reader::holds(const KeyCompare& compare) const {
       keys.find(compare.space, compare.key) == nullptr &&
       std::cmp_greater(ranges::RangeTable(keys, compare.space).last_move(range_of(compare)), compare.number))
     return false;
-  if (compare.target == Target::UnchangedSince) return is_unchanged(space, compare);
+  if (compare.target == Target::UnchangedSince) return is_unchanged(space, compare, keys.work());
   bool held = satisfies(Version{}, compare);
-  space.for_each(range_of(compare), [&](const VersionPtr& it) {
-    if (it->count == 0) return true;
+  space.for_each_live(range_of(compare), [&](const VersionPtr& it) {
     held = satisfies(*it, compare);
-    return held;
+    return held && keys.work().charge();
   });
   return held;
 }

@@ -3,7 +3,11 @@
 #include <algorithm>
 #include <iterator>
 #include <memory>
+#include <ranges>
+#include <vector>
 
+#include "core/base/check.h"
+#include "core/base/marks.h"
 #include "core/machine/store/cold_value.h"
 
 namespace pawl::store {
@@ -13,6 +17,8 @@ namespace {
 constexpr std::uint64_t kVersionBytes = 208;
 constexpr std::uint64_t kLifetimeBytes = 192;
 constexpr std::uint64_t kChangeBytes = 32;
+/// Every page of a historical scan may read this much of the history to find deleted keys.
+constexpr std::size_t kChangesPerScanMax = 16384;
 
 std::uint64_t memory_of(const Version& version) {
   return kVersionBytes + version.key.size() + version.value.size() +
@@ -34,7 +40,89 @@ std::deque<Change>::const_iterator Space::history_from(Position position) const 
                                       [&](const Change& it) { return it.current->position < position; });
 }
 
-const Version* Space::newest(std::string_view key) const { return index_.find(index_.locate(key), key); }
+const Version* Space::newest(std::string_view key) const {
+  const Version* version = live_.find(live_.locate(key), key);
+  return version != nullptr ? version : deleted_.find(deleted_.locate(key), key);
+}
+
+void Space::for_each(const KeyRange& range, const Visitor& visit) const {
+  KeyIndex::Place live = live_.locate(range.start);
+  KeyIndex::Place deleted = deleted_.locate(range.start);
+  while (true) {
+    const VersionPtr* next = live_.at(live);
+    const VersionPtr* deletion = deleted_.at(deleted);
+    if (deletion != nullptr && (next == nullptr || (*deletion)->key < (*next)->key)) {
+      next = deletion;
+      deleted = deleted_.after(deleted);
+    } else if (next != nullptr) {
+      live = live_.after(live);
+    }
+    if (next == nullptr || !range.contains((*next)->key) || !visit(*next)) return;
+  }
+}
+
+void Space::for_each_at(const KeyRange& range, std::uint64_t revision, Work& work,
+                        const Visitor& visit) const {
+  const std::ranges::subrange later(history_from({revision + 1, 0}), history_.end());
+  if (later.empty()) return for_each_live(range, visit);
+  if (later.size() > kChangesPerScanMax || later.size() >= deleted_.count(range.start, range.end))
+    return for_each(range, visit);
+  work.charge(later.size());
+  std::vector<const VersionPtr*> deletions;
+  for (const Change& change : later)
+    if (const Version& it = *change.current; it.count == 0 && range.contains(it.key) && newest(it.key) == &it)
+      deletions.push_back(&change.current);
+  PAWL_SOMETIMES("store.scan-finds-deleted-keys-in-the-history", !deletions.empty());
+  std::ranges::sort(deletions, {}, [](const VersionPtr* it) -> const std::string& { return (*it)->key; });
+  auto next = deletions.begin();
+  bool goes_on = true;
+  for_each_live(range, [&](const VersionPtr& it) {
+    while (goes_on && next != deletions.end() && (**next)->key < it->key) goes_on = visit(**next++);
+    return goes_on = goes_on && visit(it);
+  });
+  while (goes_on && next != deletions.end()) goes_on = visit(**next++);
+}
+
+/// Either counts the current keys and takes back the later changes, or visits the range, whichever is less.
+std::uint64_t Space::count_at(const KeyRange& range, std::uint64_t revision, Work& work) const {
+  const std::ranges::subrange later(history_from({revision + 1, 0}), history_.end());
+  std::uint64_t count = live_.count(range.start, range.end);
+  if (later.size() > count && later.size() > count + deleted_.count(range.start, range.end)) {
+    count = 0;
+    for_each(range, [&](const VersionPtr& it) {
+      if (at_revision(it.get(), revision) != nullptr) ++count;
+      return work.charge();
+    });
+    return count;
+  }
+  for (const Change& change : later) {
+    if (!work.charge()) break;
+    if (!range.contains(change.current->key)) continue;
+    if (if_live(change.previous.get()) != nullptr) ++count;
+    if (change.current->count != 0) --count;
+  }
+  return count;
+}
+
+/// Visits the range, unless that takes longer than reading the later changes.
+bool Space::has_change_after(const KeyRange& range, std::uint64_t timestamp, Work& work) const {
+  const std::ranges::subrange later(
+      std::ranges::partition_point(history_,
+                                   [&](const Change& it) { return it.current->timestamp <= timestamp; }),
+      history_.end());
+  bool has_change = false;
+  std::size_t visited = 0;
+  for_each(range, [&](const VersionPtr& it) {
+    has_change = it->timestamp > timestamp;
+    return !has_change && ++visited <= later.size() && work.charge();
+  });
+  if (has_change || visited <= later.size()) return has_change;
+  for (const Change& change : later) {
+    if (range.contains(change.current->key)) return true;
+    if (!work.charge()) break;
+  }
+  return false;
+}
 
 const Version* Space::at_revision(const Version* newest, std::uint64_t revision) {
   while (newest != nullptr && newest->position.revision > revision) newest = newest->previous;
@@ -57,8 +145,11 @@ void Space::account(const Version* added, const Version* removed) {
 }
 
 Change Space::index(Version version, bool is_stored) {
-  const KeyIndex::Place place = index_.locate(version.key);
-  version.previous = index_.find(place, version.key);
+  const KeyIndex::Place live = live_.locate(version.key);
+  version.previous = live_.find(live, version.key);
+  const bool replaces_a_value = version.previous != nullptr && version.count != 0;
+  const KeyIndex::Place deleted = replaces_a_value ? KeyIndex::Place{} : deleted_.locate(version.key);
+  if (version.previous == nullptr) version.previous = deleted_.find(deleted, version.key);
   if (!is_stored && version.count != 0 && version.moved_revision == 0) {
     const Version* before = if_live(version.previous);
     version.count = before == nullptr ? 1 : before->count + 1;
@@ -67,10 +158,18 @@ Change Space::index(Version version, bool is_stored) {
   account(&version, version.previous);
   all_evictable_ += evictable_bytes(head_.name, version);
   Change change{std::make_shared<const Version>(std::move(version)), nullptr};
-  if (change.current->previous != nullptr)
-    change.previous = index_.replace(place, change.current);
-  else
-    index_.insert(place, change.current);
+  const auto place_of = [&](const Version& it) { return it.count != 0 ? live : deleted; };
+  const Version& added = *change.current;
+  if (added.previous != nullptr) {
+    KeyIndex& former = index_of(*added.previous);
+    if (&former == &index_of(added)) {
+      change.previous = former.replace(place_of(added), change.current);
+      return change;
+    }
+    change.previous = *former.at(place_of(*added.previous));
+    former.erase(place_of(*added.previous));
+  }
+  index_of(added).insert(place_of(added), change.current);
   return change;
 }
 
@@ -99,11 +198,18 @@ void Space::undo(const Change& change) {
   history_.erase(history_from(change.current->position));
   account(change.previous.get(), change.current.get());
   all_evictable_ -= evictable_bytes(head_.name, *change.current);
-  const KeyIndex::Place place = index_.locate(change.current->key);
-  if (change.previous)
-    index_.replace(place, change.previous);
-  else
-    index_.erase(place);
+  const std::string& key = change.current->key;
+  KeyIndex& index = index_of(*change.current);
+  const KeyIndex::Place place = index.locate(key);
+  PAWL_CHECK(index.find(place, key) == change.current.get());
+  if (change.previous && &index_of(*change.previous) == &index) {
+    index.replace(place, change.previous);
+    return;
+  }
+  index.erase(place);
+  if (!change.previous) return;
+  KeyIndex& former = index_of(*change.previous);
+  former.insert(former.locate(key), change.previous);
 }
 
 Change Space::drop_oldest() {
@@ -113,8 +219,8 @@ Change Space::drop_oldest() {
   if (change.previous) all_evictable_ -= evictable_bytes(head_.name, *change.previous);
   const Version& dropped = *change.current;
   if (dropped.count == 0) {
-    const KeyIndex::Place place = index_.locate(dropped.key);
-    if (index_.find(place, dropped.key) == &dropped) index_.erase(place);
+    const KeyIndex::Place place = deleted_.locate(dropped.key);
+    if (deleted_.find(place, dropped.key) == &dropped) deleted_.erase(place);
   }
   head_.dropped_revision = dropped.position.revision;
   head_.dropped_ordinal = dropped.position.ordinal;

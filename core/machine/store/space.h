@@ -1,9 +1,11 @@
 #pragma once
-// The keys of one space in one group: an ordered index of their newest versions, and the history of recent
-// changes. The history serves watches, and keeps alive the older versions that historical reads need.
+// The keys of one space in one group: ordered indexes of their newest versions, and the history of recent
+// changes. The history serves watches, and keeps alive the older versions that historical reads need. Deleted
+// keys have an index of their own, so that they cost a scan nothing.
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <string_view>
 #include <utility>
 
@@ -11,6 +13,7 @@
 #include "core/machine/store/key_index.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/store/version.h"
+#include "core/machine/store/work.h"
 
 namespace pawl::store {
 
@@ -39,12 +42,21 @@ class Space {
 
   /// It may be a deletion. Null if there is none.
   const Version* newest(std::string_view key) const;
-  /// Calls `visit` with the newest version of each key, deletions included, until it returns false.
-  void for_each(const KeyRange& range, const auto& visit) const {
-    index_.for_each(index_.locate(range.start), [&](const VersionPtr& it) {
-      return (range.end.empty() || it->key < range.end) && visit(it);
-    });
+  /// The for_each functions visit newest versions in key order, until `visit` returns false.
+  using Visitor = std::function<bool(const VersionPtr&)>;
+  /// Includes deletions.
+  void for_each(const KeyRange& range, const Visitor& visit) const;
+  void for_each_live(const KeyRange& range, const auto& visit) const {
+    for (auto place = live_.locate(range.start); const VersionPtr* it = live_.at(place);
+         place = live_.after(place))
+      if ((!range.end.empty() && (*it)->key >= range.end) || !visit(*it)) return;
   }
+  /// Includes at least the keys that existed at the revision, which is not compacted. `visit` does its own
+  /// charging.
+  void for_each_at(const KeyRange& range, std::uint64_t revision, Work& work, const Visitor& visit) const;
+  std::uint64_t count_at(const KeyRange& range, std::uint64_t revision, Work& work) const;
+  /// Whether the history has a change in the range after the timestamp.
+  bool has_change_after(const KeyRange& range, std::uint64_t timestamp, Work& work) const;
   /// The key at a revision that is not compacted; null if it did not exist.
   static const Version* at_revision(const Version* newest, std::uint64_t revision);
 
@@ -60,10 +72,13 @@ class Space {
 
  private:
   Change index(Version version, bool is_stored);
+  KeyIndex& index_of(const Version& version) { return version.count != 0 ? live_ : deleted_; }
   void account(const Version* added, const Version* removed);
 
   commit::SpaceHead head_;
-  KeyIndex index_;
+  KeyIndex live_;
+  /// The keys whose newest version is a deletion in the history.
+  KeyIndex deleted_;
   std::deque<Change> history_;
   std::uint64_t payload_bytes_ = 0;
   std::uint64_t key_count_ = 0;

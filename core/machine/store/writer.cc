@@ -46,6 +46,9 @@ class KeyUpdate {
   }
 
   bool matches(const std::optional<std::uint64_t>& revision, const std::optional<Bytes>& value) const {
+    const bool is_own =
+        current_ != nullptr && spans_groups(space_) && current_->timestamp == writer_.timestamp;
+    if (revision && is_own) return revision == writer_.own_revision && (!value || current_->value == *value);
     if (revision && *revision != (current_ == nullptr ? 0 : current_->revision())) return false;
     return !value || (current_ != nullptr && current_->value == *value);
   }
@@ -207,18 +210,23 @@ Result<WriteReply> execute(Writer& writer, const AppendKeyRequest& append) {
 
 Result<DeleteRangeReply> execute(Writer& writer, const DeleteRangeRequest& request) {
   std::vector<const Version*> found;
-  writer.keys.space(request.space).for_each(range_of(request), [&](const VersionPtr& it) {
-    if (it->count != 0) found.push_back(it.get());
-    return found.size() <= kRangeDeletionsMax;
+  const Space& space = writer.keys.space(request.space);
+  const KeyRange range = range_of(request);
+  Work& work = writer.keys.work();
+  const std::uint64_t count = space.count_at(range, kPendingTimestamp, work);
+  if (count > kRangeDeletionsMax) return std::unexpected(too_many_deletions());
+  if (!work.can_afford(count * kVisitsPerWrite)) return std::unexpected(too_much_work());
+  space.for_each_live(range, [&](const VersionPtr& it) {
+    found.push_back(it.get());
+    return true;
   });
-  if (found.size() > kRangeDeletionsMax)
-    return failure(
-        ErrorCode::Exhausted,
-        "nothing was deleted: the range has more than 100000 keys in one group; delete smaller ranges");
   DeleteRangeReply reply{.deleted = found.size(), .revision = writer.keys.revision(request.space)};
   if (request.return_previous)
     for (const Version* version : found) reply.previous.push_back(writer.reader.entry_of(*version));
-  if (encoded_size(reply) > kResponseBytesMax) return std::unexpected(response_too_large());
+  if (encoded_size(reply) > kResponseBytesMax) {
+    work.charge(count);
+    return std::unexpected(response_too_large());
+  }
   for (const Version* version : found) {
     reply.revision = writer.keys.erase(request.space, version->key, writer.timestamp);
     reply.timestamp = writer.timestamp;
@@ -293,6 +301,11 @@ std::uint64_t added_bytes(const KeyTable& keys, const machine::StoreOperation& o
       },
       []<class Request>(const Request& it) -> Count { return Request::kWrites ? encoded_size(it) : 0; }};
   return std::visit(estimate, operation.step->value);
+}
+
+Error too_many_deletions() {
+  return {ErrorCode::Exhausted,
+          "nothing was deleted: the range has more than 100000 keys in one group; delete smaller ranges"};
 }
 
 Error response_too_large() {

@@ -17,6 +17,8 @@ struct Writer {
   std::uint64_t timestamp;
   /// For `append_number`.
   std::int64_t last_number = 0;
+  /// Where revisions are timestamps: the `if_revision` that matches a key which this request has written.
+  std::optional<std::uint64_t> own_revision{};
   /// Output: the caller must delete the sequence that the operation names.
   bool deletes_sequence = false;
 
@@ -31,5 +33,6 @@ struct Writer {
 /// How many bytes the operation may add to what the quota limits.
 std::uint64_t added_bytes(const KeyTable& keys, const machine::StoreOperation& operation);
 Error response_too_large();
+Error too_many_deletions();
 
 }  // namespace pawl::store

@@ -27,8 +27,9 @@ constexpr std::uint32_t kDefaultPageRecords = 1000;
 
 /// Visits the keys of the range until `visit` returns false.
 void for_each_stream_key(const KeyTable& keys, const KeyRange& range, const auto& visit) {
-  keys.space(kStreamSpace).for_each(range, [&](const VersionPtr& it) {
-    return it->count == 0 || visit(*it);
+  keys.space(kStreamSpace).for_each_live(range, [&](const VersionPtr& it) {
+    keys.work().charge();
+    return visit(*it);
   });
 }
 
@@ -56,6 +57,11 @@ Result<StreamSettings> find_stream(const KeyTable& keys, const std::string& stre
   return std::unexpected(Error{ErrorCode::NotFound, "no such partition: the stream " + stream +
                                                         " has partitions 0 to " +
                                                         std::to_string(settings.partitions - 1)});
+}
+
+/// The stream exists. Its settings are written once, with the same timestamp in every group.
+std::uint64_t stream_id(const KeyTable& keys, const std::string& stream) {
+  return keys.find(kStreamSpace, stream)->timestamp;
 }
 
 std::unexpected<Error> beyond_end(std::uint64_t end) {
@@ -200,6 +206,13 @@ Result<PartitionState> execute(Writer& writer, const CommitOffsetRequest& reques
   if (const auto found = find_stream(writer.keys, request.stream, request.partition); !found)
     return std::unexpected(found.error());
   const StreamPartition partition(writer.keys, request.stream, request.partition);
+  // The timestamp of a stream that this request has created is not known yet, so no ID matches it.
+  const std::uint64_t id = stream_id(writer.keys, request.stream);
+  if (request.if_stream_id != 0 && (request.if_stream_id != id || id == writer.timestamp)) {
+    PAWL_SOMETIMES("stream.offset-commit-meets-another-stream");
+    return std::unexpected(
+        Error{ErrorCode::Conflict, "the stream was deleted and created again since the records were read"});
+  }
   PartitionState state = partition.state(request.consumer);
   if (request.if_offset.value_or(state.committed) != state.committed) {
     PAWL_SOMETIMES("stream.offset-commit-conflicts");
@@ -262,7 +275,7 @@ Result<ReadStreamReply> execute(const Reader& reader, const ReadStreamRequest& r
               state.first_offset});
   }
   const std::uint64_t until = from + (read.limit == 0 ? kDefaultPageRecords : read.limit);
-  ReadStreamReply page{.next_offset = from, .state = state};
+  ReadStreamReply page{.next_offset = from, .state = state, .stream_id = stream_id(reader.keys, read.stream)};
   std::size_t bytes = 0;
   partition.for_each_batch(from, [&](const StreamPartition::Batch& it) {
     bytes += it.version.value.size();

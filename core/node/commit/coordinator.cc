@@ -17,7 +17,7 @@ bool Coordinator::is_historical(const Ask& content) {
   return operation != nullptr && store::read_timestamp(*operation) != 0;
 }
 
-void Coordinator::begin(FromClient input, const Options& options) {
+void Coordinator::begin(FromClient input, const Options& options, FeatureLevel level) {
   auto valid = std::visit([&](const auto& it) { return machine::validate(it, options.request_limits); },
                           input.content);
   if (const auto* write = std::get_if<machine::Request>(&input.content); valid && write != nullptr)
@@ -29,11 +29,12 @@ void Coordinator::begin(FromClient input, const Options& options) {
     output_.replies.emplace_back(input.client, std::unexpected(std::move(valid.error())), kNobody);
     return;
   }
-  const Caller caller{input.client, input.deadline, next_id()};
+  const Caller caller{
+      .who = input.client, .deadline = input.deadline, .owner = next_id(), .settings = {level}};
   if (query != nullptr) return start(caller, work_for(*query, options.groups), options);
   start(caller,
         TransactionDriver(std::get<machine::Request>(std::move(input.content)), options, caller.owner,
-                          directories_),
+                          directories_, caller.settings),
         options);
 }
 
@@ -86,8 +87,16 @@ void Coordinator::conclude(Task task, machine::Outcome response, const Options& 
     return;
   }
   if (auto retry = std::exchange(caller.retry, std::nullopt); retry && response)
-    return start(caller, TransactionDriver(*std::move(retry), options, caller.owner, directories_), options);
+    return start(caller,
+                 TransactionDriver(*std::move(retry), options, caller.owner, directories_, caller.settings),
+                 options);
   if (const auto* driver = std::get_if<TransactionDriver>(&task.work)) {
+    if (driver->must_reserve_all_groups() && !std::exchange(caller.settings.reserves_all_groups, true)) {
+      caller.owner += kOwnerStride;
+      return start(caller,
+                   TransactionDriver(driver->request(), options, caller.owner, directories_, caller.settings),
+                   options);
+    }
     const auto spaces = ranges::spaces_of(driver->request());
     if (ranges::is_moved(response) && !spaces.empty() && ++caller.lookups <= kRangeLookupsMax) {
       caller.retry = driver->request();

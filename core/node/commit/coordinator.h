@@ -31,8 +31,8 @@ class Coordinator {
   /// Whether a request for one group must come here all the same.
   static bool is_historical(const Ask& content);
 
-  /// A transaction or an operation that could be a step of one, or a read of the store.
-  void begin(FromClient input, const Options& options);
+  /// A transaction or an operation that could be a step of one, a backup's barrier, or a read of the store.
+  void begin(FromClient input, const Options& options, FeatureLevel level);
   void on_reply(ClientReply reply, const Options& options, Instant now);
 
   /// After each step of a group.
@@ -57,6 +57,7 @@ class Coordinator {
     /// The write to try again after a DirectoryLookup.
     std::optional<machine::Request> retry{};
     int lookups = 0;
+    TransactionPlan::Settings settings{};
   };
   using Work =
       std::variant<TransactionDriver, SnapshotRead, RangeRead, RangeListing, DirectoryLookup, SingleRequest>;

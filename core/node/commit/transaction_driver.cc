@@ -41,15 +41,22 @@ std::string record_root(const machine::Request& request) {
   return root + ':' + std::to_string(Hasher{}.add(store::selection_of(*first->step).key).finish().low);
 }
 
+machine::Request without_barrier(const machine::Request& request) {
+  const auto* barrier = commit::request_as<commit::Prepare>(request);
+  return barrier == nullptr ? request : machine::Request{{}, *barrier->part};
+}
+
 }  // namespace
 
 TransactionDriver::TransactionDriver(machine::Request request, const Options& options, std::uint64_t owner,
-                                     const RangeCache& cache)
+                                     const RangeCache& cache, TransactionPlan::Settings settings)
     : request_(std::move(request)),
-      plan_(request_, options.groups, cache),
+      plan_(without_barrier(request_), options.groups, cache, settings),
       identity_{options.raft.self.value, options.life, owner},
       home_(group_of_slot(machine::slot_of_root(record_root(request_)), options.groups)),
-      record_bytes_max_(options.retention.answer_bytes_max) {
+      record_bytes_max_(options.retention.answer_bytes_max),
+      settings_(settings) {
+  if (commit::request_as<commit::Prepare>(request_) != nullptr) plan_.hold_whole_groups();
   if (!request_.key && !plan_.parts().contains(home_)) home_ = plan_.parts().begin()->first;
 }
 
@@ -61,6 +68,40 @@ TransactionDriver::TransactionDriver(const commit::RangeTransfer& transfer, cons
       home_(home_of_space(transfer.space, options.groups)),
       record_bytes_max_(0) {}
 
+void TransactionDriver::start(TaskOutput& out) {
+  plan_.can_probe() ? probe(Phase::Reading, out) : prepare_missing(out);
+}
+
+void TransactionDriver::probe(Phase phase, TaskOutput& out) {
+  phase_ = phase;
+  for (const auto& [group, part] : plan_.parts()) {
+    commit::Probe message{.part = part.prepare.part, .boot_id = identity_.boot_id, .owner = identity_.owner};
+    if (phase == Phase::Rereading) {
+      message.since = votes_.at(group).timestamp;
+      message.counters = votes_.at(group).number;
+    }
+    out.requests.emplace_back(group, commit::request(group, {std::move(message)}));
+    ++outstanding_;
+  }
+}
+
+/// If no group has changed between its two reads, all results were true at once between the rounds.
+void TransactionDriver::on_probes(TaskOutput& out) {
+  if (std::exchange(busy_, std::nullopt)) {
+    PAWL_SOMETIMES("commit.read-only-transaction-needs-holds");
+    phase_ = Phase::Preparing;
+    votes_.clear();
+    return prepare_missing(out);
+  }
+  if (phase_ == Phase::Reading && votes_.size() > 1) return probe(Phase::Rereading, out);
+  PAWL_SOMETIMES("commit.read-only-transaction-needs-no-hold");
+  read_timestamp_ = commit_timestamp();
+  machine::Outcome outcome = plan_.outcome(votes_, read_timestamp_);
+  votes_.clear();
+  if (request_.key) return decide(std::move(outcome), true, out);
+  out.response = std::move(outcome);
+}
+
 void TransactionDriver::prepare(GroupId group, bool wait, TaskOutput& out) {
   commit::Prepare message = plan_.parts().at(group).prepare;
   message.node = identity_.node;
@@ -70,6 +111,9 @@ void TransactionDriver::prepare(GroupId group, bool wait, TaskOutput& out) {
   message.wait = wait;
   if (const auto earlier = votes_.find(group); earlier != votes_.end())
     message.replaces = earlier->second.number;
+  message.may_refuse = settings_.level >= kIsolationLevel && message.replaces == 0 &&
+                       !message.part->conditions.empty() && plan_.needs_all_conditions();
+  engaged_.insert(group);
   if (const store::Receipt* receipt = store::receipt_of(request_.operation))
     message.pin_owner = receipt->pin_owner;
   out.requests.emplace_back(group, commit::request(group, {std::move(message)}));
@@ -98,24 +142,47 @@ void TransactionDriver::on_deadline() {
 
 void TransactionDriver::on_outcome(GroupId group, machine::Outcome outcome, TaskOutput& out) {
   if (proposed_) return on_decision(std::move(outcome), out);
+  const auto* vote = outcome ? commit::reply_as<commit::Vote>(*outcome) : nullptr;
   if (!outcome) {
-    failure_ = not_committed(outcome.error());
-  } else if (const auto* vote = commit::reply_as<commit::Vote>(*outcome); vote->busy) {
+    const ErrorCode code = outcome.error().code;
+    const bool is_final = code == ErrorCode::Conflict || code == ErrorCode::Exhausted;
+    if (is_final && !votes_.contains(group)) engaged_.erase(group);
+    failure_ = is_final ? outcome.error() : not_committed(outcome.error());
+  } else if (vote != nullptr && vote->busy) {
     busy_ = std::min(busy_.value_or(group), group);
-  } else {
+  } else if (vote != nullptr) {
     votes_[group] = *vote;
   }
   if (--outstanding_ == 0) on_votes(out);
 }
 
+/// An earlier attempt may be what filled the quota or changed a key, and then its stored response is due.
+void TransactionDriver::refuse(TaskOutput& out) {
+  const ErrorCode code = failure_->code;
+  const bool may_be_done = code == ErrorCode::QuotaExceeded || code == ErrorCode::Overloaded ||
+                           code == ErrorCode::Conflict || code == ErrorCode::Exhausted;
+  PAWL_SOMETIMES("commit.doomed-transaction-is-refused", code == ErrorCode::Conflict);
+  abandon(std::unexpected(*failure_), out);
+  if (!may_be_done || !request_.key) return;
+  votes_.clear();
+  decide(*std::exchange(out.response, std::nullopt), false, out);
+}
+
 void TransactionDriver::on_votes(TaskOutput& out) {
-  // An earlier attempt may be what filled the quota, and then its stored response is due.
-  const bool is_full =
-      failure_ && (failure_->code == ErrorCode::QuotaExceeded || failure_->code == ErrorCode::Overloaded);
-  if (is_full && request_.key) return decide(std::unexpected(*failure_), false, out);
-  if (failure_) return abandon(std::unexpected(*failure_), out);
+  if (failure_) return refuse(out);
+  if (phase_ == Phase::Reading || phase_ == Phase::Rereading) return on_probes(out);
+  // Waiting now could deadlock, and releasing the other holds could change the number.
+  if (busy_ && phase_ == Phase::PreparingAgain) {
+    PAWL_SOMETIMES("commit.group-of-a-numbered-key-is-busy");
+    must_reserve_all_groups_ = true;
+    return abandon(machine::refuse(ErrorCode::Overloaded, "nothing was changed: a key is busy; try again"),
+                   out);
+  }
   if (busy_ || votes_.size() < plan_.parts().size()) return prepare_missing(out);
-  for (const GroupId group : plan_.resolve(votes_)) prepare(group, false, out);
+  for (const GroupId group : plan_.resolve(votes_)) {
+    phase_ = Phase::PreparingAgain;
+    prepare(group, false, out);
+  }
   if (outstanding_ > 0) return;
   const bool has_guard_ended =
       std::ranges::any_of(votes_, [](const auto& it) { return it.second.guard_ended; });
@@ -133,6 +200,7 @@ std::uint64_t TransactionDriver::commit_timestamp() const {
 void TransactionDriver::decide(machine::Outcome outcome, bool may_record, TaskOutput& out) {
   commit::Decide message{
       .home = home_.value, .timestamp = outcome ? commit_timestamp() : 0, .took_else = took_else(outcome)};
+  const std::uint64_t revision = std::max(message.timestamp, read_timestamp_);
   for (const auto& [group, vote] : votes_) {
     if (group == home_)
       message.number = vote.number;
@@ -145,14 +213,15 @@ void TransactionDriver::decide(machine::Outcome outcome, bool may_record, TaskOu
     message.fingerprint = machine::asked_by(request_, machine::Edition::Current).fingerprint;
     if (may_record) message.record = machine::outcome_to_record(request_, outcome);
     if (message.record && machine::RequestTable::bytes_of(*message.record) > record_bytes_max_)
-      message.record =
-          machine::shortened(outcome, machine::key_revision_in(outcome).value_or(message.timestamp));
+      message.record = machine::shortened(outcome, machine::key_revision_in(outcome).value_or(revision));
   }
   proposed_ = std::move(outcome);
   out.requests.emplace_back(home_, commit::request(home_, {std::move(message)}));
 }
 
 void TransactionDriver::on_decision(machine::Outcome outcome, TaskOutput& out) {
+  // Without a hold or a record, the Decide was only a question.
+  if (!outcome && failure_ && votes_.empty()) outcome = std::unexpected(not_committed(outcome.error()));
   if (!outcome && certainty(outcome.error().code) == Certainty::DidNotHappen)
     return abandon(std::move(outcome), out);
   if (!outcome) {
@@ -167,7 +236,7 @@ void TransactionDriver::on_decision(machine::Outcome outcome, TaskOutput& out) {
     return abandon(machine::refuse(ErrorCode::KeyReused, "the idempotency key was used for another request"),
                    out);
   }
-  if (!proposed_->has_value()) return abandon(*std::move(proposed_), out);
+  if (!proposed_->has_value() || votes_.empty()) return abandon(*std::move(proposed_), out);
   PAWL_SOMETIMES("commit.transaction-commits");
   const std::uint64_t timestamp = commit_timestamp();
   for (const auto& [group, vote] : votes_)
@@ -177,8 +246,8 @@ void TransactionDriver::on_decision(machine::Outcome outcome, TaskOutput& out) {
   out.response = std::move(proposed_);
 }
 
-void TransactionDriver::abandon(machine::Outcome response, TaskOutput& out) const {
-  for (const auto& [group, part] : plan_.parts()) out.deliveries.push_back({group, {identity_}});
+void TransactionDriver::abandon(machine::Outcome response, TaskOutput& out) {
+  for (const GroupId group : std::exchange(engaged_, {})) out.deliveries.push_back({group, {identity_}});
   out.response = std::move(response);
 }
 

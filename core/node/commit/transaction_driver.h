@@ -1,9 +1,12 @@
 #pragma once
 // Drives one transaction across groups through two-phase commit, on the node that received it. Nothing here
-// is durable: if the node dies, the participants settle the transaction with its home group.
+// is durable: if the node dies, the participants settle the transaction with its home group. A transaction
+// that only reads first tries to do without holds: it reads every group, and then checks that none has
+// changed.
 
 #include <cstdint>
 #include <optional>
+#include <set>
 
 #include "core/node/commit/task.h"
 #include "core/node/commit/transaction_plan.h"
@@ -13,24 +16,32 @@ namespace pawl::node {
 
 class TransactionDriver {
  public:
-  /// `owner` is unique within this process.
+  /// `owner` is unique within this process. A Prepare as the request asks for its part to hold every group
+  /// whole.
   TransactionDriver(machine::Request request, const Options& options, std::uint64_t owner,
-                    const RangeCache& cache);
+                    const RangeCache& cache, TransactionPlan::Settings settings);
   TransactionDriver(const commit::RangeTransfer& transfer, const Options& options, std::uint64_t owner);
 
   const machine::Request& request() const { return request_; }
-  void start(TaskOutput& out) { prepare_missing(out); }
+  /// After the response: it is void, and the request must run again with `reserves_all_groups`.
+  bool must_reserve_all_groups() const { return must_reserve_all_groups_; }
+  void start(TaskOutput& out);
   void on_outcome(GroupId group, machine::Outcome outcome, TaskOutput& out);
   /// The transaction aborts unless its decision is already on its way.
   void on_deadline();
 
  private:
+  enum class Phase : std::uint8_t { Reading, Rereading, Preparing, PreparingAgain };
+
+  void probe(Phase phase, TaskOutput& out);
+  void on_probes(TaskOutput& out);
+  void refuse(TaskOutput& out);
   void prepare(GroupId group, bool wait, TaskOutput& out);
   void prepare_missing(TaskOutput& out);
   void on_votes(TaskOutput& out);
   void decide(machine::Outcome outcome, bool may_record, TaskOutput& out);
   void on_decision(machine::Outcome outcome, TaskOutput& out);
-  void abandon(machine::Outcome response, TaskOutput& out) const;
+  void abandon(machine::Outcome response, TaskOutput& out);
   std::uint64_t commit_timestamp() const;
 
   machine::Request request_;
@@ -39,6 +50,13 @@ class TransactionDriver {
   /// It decides, and keeps the idempotency record.
   GroupId home_;
   std::uint64_t record_bytes_max_;
+  TransactionPlan::Settings settings_;
+  Phase phase_ = Phase::Preparing;
+  /// The groups in which it may have a hold or a queued Prepare.
+  std::set<GroupId> engaged_;
+  bool must_reserve_all_groups_ = false;
+  /// The highest clock that the Probes have seen.
+  std::uint64_t read_timestamp_ = 0;
   TransactionPlan::Votes votes_;
   std::size_t outstanding_ = 0;
   /// The lowest group that voted busy in this round.

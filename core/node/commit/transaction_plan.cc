@@ -5,6 +5,7 @@
 
 #include "core/base/overloaded.h"
 #include "core/machine/commit/footprint.h"
+#include "core/machine/commit/probe.h"
 #include "core/machine/ranges/transfer.h"
 #include "core/machine/refuse.h"
 #include "core/machine/responses.h"
@@ -57,8 +58,9 @@ void TransactionPlan::for_each_part(std::string_view name, const auto& visit) {
   for (GroupId group; group.value < groups_; group = group.next()) visit(parts_[group]);
 }
 
-TransactionPlan::TransactionPlan(machine::Request request, std::uint64_t groups, const RangeCache& cache)
-    : groups_(groups) {
+TransactionPlan::TransactionPlan(machine::Request request, std::uint64_t groups, const RangeCache& cache,
+                                 Settings settings)
+    : groups_(groups), settings_(settings) {
   if (auto* transaction = std::get_if<machine::Transaction>(&request.operation)) {
     transaction_ = std::move(*transaction);
   } else {
@@ -107,16 +109,39 @@ void TransactionPlan::add_step(machine::Branch branch, std::size_t position, con
       insert_step(parts_[group], branch, position, piece);
     return;
   }
-  if (const auto* set = numbered_set(step); set != nullptr && set->sequential)
-    add_step(branch, position, store::operation({store::numbering_half(*set)}));
-  for_each_part(name_in(step), [&](Part& part) {
-    if (numbered_set(step) != nullptr) {
-      has_unresolved_ = true;
-      part.prepare.claims.push_back({.root = std::string(machine::root_of(name_in(step))), .writes = true});
-      return;
-    }
-    insert_step(part, branch, position, step);
-  });
+  const store::SetKeyRequest* set = numbered_set(step);
+  if (set == nullptr)
+    return for_each_part(name_in(step), [&](Part& part) { insert_step(part, branch, position, step); });
+  has_unresolved_ = true;
+  if (set->sequential) add_step(branch, position, store::operation({store::numbering_half(*set)}));
+  if (name_in(step).empty() && !settings_.reserves_all_groups) return;
+  commit::Claim claim{.root = std::string(machine::root_of(name_in(step))), .writes = true};
+  if (settings_.level >= kIsolationLevel && set->space.empty()) claim.prefix = set->key;
+  for_each_part(name_in(step), [&](Part& part) { part.prepare.claims.push_back(claim); });
+}
+
+bool TransactionPlan::can_probe() const {
+  const auto is_simple = [](const machine::Step& step) {
+    // A scan of several groups reports one revision, up to which only an entry can advance their clocks.
+    const auto* scan = store::request_as<store::ScanKeysRequest>(step);
+    return commit::can_probe(step) &&
+           (scan == nullptr || (!name_in(step).empty() && !store::is_ranged(scan->space)));
+  };
+  const auto is_plain = [](const auto& it) {
+    return !it.second.prepare.guard && !it.second.prepare.transfer && it.second.prepare.claims.empty();
+  };
+  return settings_.level >= kIsolationLevel && std::ranges::all_of(parts_, is_plain) &&
+         std::ranges::all_of(transaction_.steps, is_simple) &&
+         std::ranges::all_of(steps_of(transaction_, machine::Branch::Else), is_simple);
+}
+
+bool TransactionPlan::needs_all_conditions() const {
+  return !transaction_.else_steps &&
+         std::ranges::none_of(parts_, [](const auto& it) { return it.second.prepare.guard.has_value(); });
+}
+
+void TransactionPlan::hold_whole_groups() {
+  for (auto& [group, part] : parts_) part.prepare.claims.emplace_back();
 }
 
 std::set<GroupId> TransactionPlan::resolve(const Votes& votes) {

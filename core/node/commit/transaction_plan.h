@@ -24,12 +24,25 @@ class TransactionPlan {
   };
   using Votes = std::map<GroupId, commit::Vote>;
 
+  struct Settings {
+    FeatureLevel level = kStoreLevel;
+    /// A key whose group depends on its number reserves its prefix in every group. Otherwise its group joins
+    /// once the number is known, and may then be busy.
+    bool reserves_all_groups = false;
+  };
+
   /// The request is valid, and is a transaction or could be a step of one.
-  TransactionPlan(machine::Request request, std::uint64_t groups, const RangeCache& cache);
+  TransactionPlan(machine::Request request, std::uint64_t groups, const RangeCache& cache, Settings settings);
   /// Moves the first page of a range, which has at most `keys_max` keys.
   TransactionPlan(const commit::RangeTransfer& transfer, std::uint64_t groups, std::uint32_t keys_max);
 
   const std::map<GroupId, Part>& parts() const { return parts_; }
+  /// For the barrier of a backup.
+  void hold_whole_groups();
+  /// Whether two rounds of Probes can replace the holds.
+  bool can_probe() const;
+  /// Whether a failed condition ends the transaction with CONFLICT.
+  bool needs_all_conditions() const;
 
   /// A key with `append_number` is unknown until its sequence's group has voted, and the keys of a transfer
   /// until its source has. This adds them to their parts, and returns the groups that must vote again.
@@ -48,6 +61,7 @@ class TransactionPlan {
   machine::Outcome combine_branch(const Votes& votes, machine::Branch branch) const;
 
   std::uint64_t groups_;
+  Settings settings_;
   machine::Transaction transaction_;
   /// The request was one operation, and gets that operation's response.
   bool is_single_ = false;

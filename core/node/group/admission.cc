@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
+#include <string>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -26,11 +27,14 @@ constexpr std::size_t kHeldMax = 10'000;
 void Admission::receive(FromClient& input, StepContext& ctx) {
   const Waiter waiter{.client = input.client};
   // Checked before forwarding, because the leader may run an older version.
-  if (ctx.level < kSupportedLevel &&
-      ctx.level < std::visit([](const auto& it) { return commit::required_level(it); }, input.content))
-    return ctx.refuse(
-        waiter, ErrorCode::Unsupported,
-        "this operation needs feature level 2: upgrade every node, then run `pawl upgrade finalize`");
+  if (ctx.level < kSupportedLevel) {
+    const FeatureLevel level =
+        std::visit([](const auto& it) { return commit::required_level(it); }, input.content);
+    if (ctx.level < level)
+      return ctx.refuse(waiter, ErrorCode::Unsupported,
+                        "this operation needs feature level " + std::to_string(level) +
+                            ": upgrade every node, then run `pawl upgrade finalize`");
+  }
   const auto* request = std::get_if<machine::Request>(&input.content);
   if (const auto* operation =
           request != nullptr ? std::get_if<machine::StoreOperation>(&request->operation)
@@ -42,9 +46,14 @@ void Admission::receive(FromClient& input, StepContext& ctx) {
 }
 
 void Admission::admit(const Dependencies& deps, StepContext& ctx) {
-  if (ctx.arrivals.empty() && held_.empty()) return;
-  take_held(ctx);
+  if (ctx.arrivals.empty() && held_.empty() && turns_.is_idle()) return;
   const raft::Status status = ctx.raft.status();
+  const bool gives_turns =
+      status.role == raft::Role::Leader && !ctx.lifecycle.is_retiring && !must_hold(status, deps, ctx);
+  if ((std::exchange(turns_term_, status.term) != status.term || !gives_turns) && !turns_.is_idle())
+    requeue(turns_.clear(ctx));
+  take_held(ctx);
+  if (gives_turns) turns_.order(has_room_to_delay(deps, ctx), ctx);
   const Instant now = ctx.now.monotonic;
   std::erase_if(ctx.arrivals, [&](const Arrival& it) {
     if (now < it.deadline) return false;
@@ -59,9 +68,10 @@ void Admission::admit(const Dependencies& deps, StepContext& ctx) {
     }
   } else if (status.role == raft::Role::Leader) {
     const Proposer::Backlog backlog{
-        .count = deps.queries.count() + held_.size() + ctx.queued.count() + ctx.loader.count(),
-        .bytes = held_bytes_};
+        .count = deps.queries.count() + held_count() + ctx.queued.count() + ctx.loader.count(),
+        .bytes = held_bytes()};
     Proposer(deps.pending, deps.leases, deps.disk, backlog).admit(ctx);
+    turns_.start_turns(ctx);
   } else {
     for (Arrival& arrival : ctx.arrivals) deps.forwarder.forward(arrival, status, ctx);
   }
@@ -72,7 +82,18 @@ void Admission::requeue(std::vector<Arrival> retries) {
                std::make_move_iterator(retries.end()));
 }
 
+bool Admission::has_room_to_delay(const Dependencies& deps, const StepContext& ctx) const {
+  const std::uint64_t count = deps.pending.count() + deps.queries.count() + ctx.queued.count() +
+                              ctx.loader.count() + turns_.count() + ctx.arrivals.size();
+  return count <= ctx.options.waiting_count_max / 2 &&
+         deps.pending.bytes() + turns_.bytes() <= ctx.options.waiting_bytes_max / 4;
+}
+
 Instant Admission::wake_at(const Dependencies& deps, const StepContext& ctx) const {
+  return std::min(wake_for_held(deps, ctx), turns_.wake_at(ctx));
+}
+
+Instant Admission::wake_for_held(const Dependencies& deps, const StepContext& ctx) const {
   const Instant now = ctx.now.monotonic;
   const Instant at_once = now + microseconds(1);
   if (deps.forwarder.outgoing().has_any_before(ctx.state.term())) return at_once;

@@ -11,6 +11,7 @@
 #include "core/node/group/pending_requests.h"
 #include "core/node/group/query_responder.h"
 #include "core/node/group/step_context.h"
+#include "core/node/group/turns.h"
 
 namespace pawl::node {
 
@@ -35,17 +36,23 @@ class Admission {
 
   /// When held requests or retries need another step.
   Instant wake_at(const Dependencies& deps, const StepContext& ctx) const;
-  std::uint64_t held_count() const { return held_.size(); }
-  std::uint64_t held_bytes() const { return held_bytes_; }
+  std::uint64_t held_count() const { return held_.size() + turns_.count(); }
+  std::uint64_t held_bytes() const { return held_bytes_ + turns_.bytes(); }
 
  private:
   static bool must_hold(const raft::Status& status, const Dependencies& deps, const StepContext& ctx);
+  /// Whether the limits leave room for the step's arrivals to wait for turns, and as much for all others.
+  bool has_room_to_delay(const Dependencies& deps, const StepContext& ctx) const;
+  Instant wake_for_held(const Dependencies& deps, const StepContext& ctx) const;
   /// Moves the held requests to the front of the step's arrivals.
   void take_held(StepContext& ctx);
   /// A leader still answers queries unless it is draining. Clients that try other nodes themselves are held
   /// only during a transfer.
   void hold(const raft::Status& status, const Dependencies& deps, StepContext& ctx);
 
+  Turns turns_;
+  /// The term in which turns_ was last used.
+  Term turns_term_;
   std::vector<Arrival> held_;
   std::uint64_t held_bytes_ = 0;
 };

@@ -8,11 +8,14 @@
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
+#include "core/machine/commit/ledger.h"
+#include "core/machine/commit/operations.h"
+#include "core/node/group/status.h"
 
 namespace pawl::node {
 
 void AppliedState::apply(const raft::Entry& entry, Now now, std::vector<machine::Outcome>& outcomes,
-                         Effects& effects) {
+                         Effects& effects, const machine::StateMachine::Observer& observe) {
   PAWL_CHECK(entry.index == index_.next());
   outcomes.clear();
   if (entry.command != nullptr) {
@@ -20,15 +23,32 @@ void AppliedState::apply(const raft::Entry& entry, Now now, std::vector<machine:
     time_ = entry.command->now;
     stamp_ = {entry.term, entry.index};
     outcomes.reserve(entry.command->requests.size());
-    machine_.apply(context_of(entry.index, *entry.command), entry.command->requests, outcomes);
+    machine_.apply(context_of(entry.index, *entry.command), entry.command->requests, outcomes, observe);
     PAWL_CHECK(outcomes.size() == entry.command->requests.size());
     effects.events.push_back(Applied{entry.index, entry.command->requests.size()});
+    report_holds(effects);
   }
   PAWL_SOMETIMES("node.applies-a-no-op", entry.command == nullptr);
   index_ = entry.index;
   term_ = entry.term;
   if (unwritten_bytes_ == 0) unwritten_since_ = now.monotonic;
   unwritten_bytes_ += std::max<std::uint64_t>(entry.bytes, kEntryBytesLeast);
+}
+
+Duration AppliedState::oldest_hold() const {
+  const auto& holds = machine_.ledger().holds();
+  return holds.empty() ? Duration{} : time_ - ClusterTime{holds.begin()->second->now_ns};
+}
+
+void AppliedState::report_holds(Effects& effects) {
+  using Kind = HoldNotice::Kind;
+  for (auto& [number, was_applied, keys] : machine_.take_freed_holds())
+    effects.events.emplace_back(
+        HoldNotice{was_applied ? Kind::Completed : Kind::Dropped, number, std::move(keys)});
+  if (oldest_hold() < kOldHold) return;
+  const auto& [number, hold] = *machine_.ledger().holds().begin();
+  if (std::exchange(reported_hold_, number) != number)
+    effects.events.emplace_back(HoldNotice{Kind::Old, number, commit::describe_keys(*hold->prepare)});
 }
 
 void AppliedState::install(machine::StateMachine& snapshot, raft::LogPosition last, ClusterTime time) {

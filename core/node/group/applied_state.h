@@ -27,7 +27,9 @@ class AppliedState {
   raft::LogPosition stamp() const { return stamp_; }
 
   /// Applies the next entry and replaces `outcomes` with one outcome per request.
-  void apply(const raft::Entry& entry, Now now, std::vector<machine::Outcome>& outcomes, Effects& effects);
+  void apply(const raft::Entry& entry, Now now, std::vector<machine::Outcome>& outcomes, Effects& effects,
+             const machine::StateMachine::Observer& observe = nullptr);
+  Duration oldest_hold() const;
   auto take_completions() { return machine_.take_completions(); }
   auto take_lock_changes() { return machine_.take_lock_news(); }
   /// Swaps in a complete snapshot; `snapshot` receives the previous state.
@@ -41,6 +43,8 @@ class AppliedState {
   RowsWrite take_checkpoint();
 
  private:
+  void report_holds(Effects& effects);
+
   machine::StateMachine machine_;
   LogIndex index_;
   ClusterTime time_;
@@ -49,6 +53,8 @@ class AppliedState {
   /// The size of the entries applied since the last checkpoint, at least kEntryBytesLeast each.
   std::uint64_t unwritten_bytes_ = 0;
   Instant unwritten_since_;
+  /// The last hold that was reported as old.
+  std::uint64_t reported_hold_ = 0;
 };
 
 }  // namespace pawl::node

@@ -191,6 +191,7 @@ void Group::finish(StepContext& ctx) {
   loader_.resume(output.committed, ctx);
   if (!output.committed.empty()) apply(output.committed, ctx);
   loader_.filter_reads(output.reads, ctx);
+  queries_.continue_blocked(leases_, ctx);
   // Runs before this step's reads, which already see the changes.
   if (!output.committed.empty() || queries_.count() > 0) queries_.answer_due(state_, leases_, ctx);
   if (!output.reads.empty()) pending_.on_reads_ready(output.reads, queries_, leases_, ctx);
@@ -235,7 +236,10 @@ void Group::apply(const std::vector<raft::Entry>& committed, StepContext& ctx) {
     if (loader_.defer({&entry, committed.data() + committed.size()}, ctx)) return;
     // Requests forwarded to the previous leader wait for the first commit of this term.
     if (state_.term() != entry.term && raft_.is_leader()) queries_.request_commit_broadcast();
-    state_.apply(entry, ctx.now, outcomes, ctx.effects);
+    machine::StateMachine::Observer observe;
+    if (queries_.waits_for_holds() && raft_.is_leader())
+      observe = [&] { queries_.evaluate_released(leases_, ctx); };
+    state_.apply(entry, ctx.now, outcomes, ctx.effects, observe);
     // Check for divergence before responding from this state.
     divergence_.on_applied(lifecycle_, ctx);
     if (entry.command != nullptr) forwarder_.on_applied(*entry.command, outcomes, queries_, leases_, ctx);
@@ -308,7 +312,8 @@ Status Group::status() const {
       .disk_is_full = disk().is_full(),
       .disk_is_behind = disk().is_behind(),
       .store = state_.machine().store_usage(),
-      .ephemeral_keys = ephemeral_.usage().keys};
+      .ephemeral_keys = ephemeral_.usage().keys,
+      .oldest_hold = state_.oldest_hold()};
 }
 
 }  // namespace pawl::node

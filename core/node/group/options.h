@@ -88,6 +88,8 @@ struct Options {
   std::uint64_t ephemeral_bytes_max = 128U << 20U;
   /// Revisions of ephemeral keys that one log entry reserves; at least 2.
   std::uint64_t ephemeral_block = 1'000'000;
+  /// Keys that one request may visit. The reads of one step, and the requests of one entry, share as many.
+  std::uint64_t visits_max = kVisitsMax;
   /// For the simulator's model, which cannot find ephemeral requests in the log.
   bool traces_ephemeral_keys = false;
   /// Memory for the large values of all groups. Nodes may differ in it.

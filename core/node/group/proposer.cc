@@ -11,6 +11,7 @@
 #include "core/base/limits.h"
 #include "core/base/marks.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/commit/probe.h"
 #include "core/machine/store/ephemeral.h"
 #include "core/node/group/timekeeper.h"
 
@@ -31,6 +32,23 @@ std::vector<Origin> origins_of(const std::vector<Waiter>& waiters) {
       origins.push_back({it.peer, it.forwarded_life, it.forwarded_id, position, 1});
   }
   return origins;
+}
+
+/// A condition that can never hold again needs neither an entry nor a read barrier: the applied state is
+/// committed, and has the idempotency record of any copy of the request that made the condition false.
+std::optional<machine::Outcome> early_refusal(const machine::Request& request, const StepContext& ctx) {
+  const machine::StateMachine& state = ctx.state.machine();
+  if (const auto* prepare = commit::request_as<commit::Prepare>(request))
+    return prepare->may_refuse ? commit::refuse_if_doomed(state, *prepare->part) : std::nullopt;
+  const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
+  if (transaction == nullptr || transaction->else_steps || request.guard) return std::nullopt;
+  auto refusal = commit::refuse_if_doomed(state, *transaction);
+  if (refusal && request.key &&
+      state.answered().recognise(context_of(ctx.state.index(), ctx.time.begin_command(ctx)),
+                                 machine::asked_by(request, machine::Edition::Current)))
+    return std::nullopt;
+  PAWL_SOMETIMES("commit.doomed-write-is-refused-without-an-entry", refusal.has_value());
+  return refusal;
 }
 
 }  // namespace
@@ -96,6 +114,10 @@ void Proposer::add_write(Arrival& arrival, StepContext& ctx) {
     ctx.respond(arrival.waiter, std::unexpected(std::move(valid.error())));
     return;
   }
+  if (commit::is_unlogged_read(request))
+    return add_query({arrival.waiter, {}, std::get<machine::CommitOperation>(request.operation).request},
+                     ctx);
+  if (auto refusal = early_refusal(request, ctx)) return ctx.respond(arrival.waiter, *std::move(refusal));
   const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
   const machine::Lock* holder = renew == nullptr ? nullptr : leases_.find_holder(*renew, ctx);
   if (holder != nullptr && leases_.renew_in_memory(request, *holder, ctx)) {

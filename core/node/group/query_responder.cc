@@ -7,21 +7,112 @@
 
 #include "core/base/limits.h"
 #include "core/base/marks.h"
+#include "core/machine/commit/ledger.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/commit/probe.h"
+#include "core/machine/store/key_table.h"
+#include "core/node/group/timekeeper.h"
 
 namespace pawl::node {
 
+namespace {
+
+/// Transactions can follow each other on the keys of a range without a gap. The log then gives the read a
+/// turn.
+constexpr int kHoldsPerRead = 3;
+
+const commit::Probe* probe_in(const WaitingQuery& query) {
+  return query.message ? std::get_if<commit::Probe>(&query.message->value) : nullptr;
+}
+
+std::uint64_t hold_before(const WaitingQuery& query, const machine::StateMachine& state) {
+  if (!query.message) return state.hold_before(query.query);
+  const commit::Probe* probe = probe_in(query);
+  if (probe == nullptr || !state.ledger().has_holds()) return 0;
+  return state.ledger().writer_of(state.ledger().footprint(commit::Prepare{.part = probe->part}));
+}
+
+bool visits_ranges(const WaitingQuery& query) {
+  if (!query.message) return commit::has_ranges(query.query);
+  return commit::has_ranges(machine::Request{{}, machine::CommitOperation{{}, query.message}});
+}
+
+machine::Outcome answer_message(const commit::CommitRequest& message, const StepContext& ctx) {
+  const machine::StateMachine& state = ctx.state.machine();
+  if (const auto* probe = std::get_if<commit::Probe>(&message.value))
+    return commit::answer_probe(state, *probe, ctx.time.read(ctx.now.monotonic));
+  const auto& decide = std::get<commit::Decide>(message.value);
+  if (!decide.request_key) return commit::reply({commit::Decided{}});
+  const machine::Asked asked{machine::request_key(decide.root, *decide.request_key), decide.fingerprint};
+  return commit::reply({commit::Decided{
+      state.answered().recognise(context_of(ctx.state.index(), ctx.time.begin_command(ctx)), asked)}});
+}
+
+void send_through_log(WaitingQuery query, StepContext& ctx) {
+  PAWL_SOMETIMES("commit.read-goes-through-the-log");
+  const WhenNotLeader when = query.waiter.peer == kNobody ? WhenNotLeader::Forward : WhenNotLeader::Refuse;
+  ctx.logged_reads.emplace_back(
+      query.waiter, commit::request({}, {commit::LoggedRead{std::move(query.query)}}), when, ctx.raft.term());
+}
+
+}  // namespace
+
 void QueryResponder::answer(WaitingQuery query, const Leases& leases, StepContext& ctx) {
-  if (ctx.state.machine().must_log(query.query)) {
-    PAWL_SOMETIMES("commit.read-goes-through-the-log");
-    const WhenNotLeader when = query.waiter.peer == kNobody ? WhenNotLeader::Forward : WhenNotLeader::Refuse;
-    ctx.logged_reads.emplace_back(query.waiter,
-                                  commit::request({}, {commit::LoggedRead{std::move(query.query)}}), when,
-                                  ctx.raft.term());
+  run({std::move(query), ctx.now.monotonic + ctx.options.forward_timeout}, leases, ctx);
+}
+
+void QueryResponder::run(BlockedReads::Read read, const Leases& leases, StepContext& ctx) {
+  if (auto outcome = evaluate(read, leases, ctx)) respond(std::move(read.query), *std::move(outcome), ctx);
+}
+
+std::optional<machine::Outcome> QueryResponder::evaluate(BlockedReads::Read& read, const Leases& leases,
+                                                         StepContext& ctx) {
+  const machine::StateMachine& state = ctx.state.machine();
+  WaitingQuery& query = read.query;
+  const std::uint64_t hold = hold_before(query, state);
+  const bool gives_up = hold != 0 && ++read.holds > kHoldsPerRead;
+  if (query.message && gives_up) return commit::reply({commit::Vote{.busy = true}});
+  if (!query.message && (gives_up || state.is_ahead_of_clock(query.query))) {
+    send_through_log(std::move(query), ctx);
+  } else if (hold != 0) {
+    PAWL_SOMETIMES("commit.read-waits-for-a-hold");
+    blocked_.wait_for_hold(hold, std::move(read));
+  } else if (ctx.read_visits >= ctx.options.visits_max && visits_ranges(query)) {
+    PAWL_SOMETIMES("store.read-waits-for-a-step-with-work-to-spare");
+    blocked_.wait_for_step(std::move(read));
+  } else {
+    const std::uint64_t before = state.keys().work().done();
+    machine::Outcome outcome =
+        query.message ? answer_message(*query.message, ctx) : leases.evaluate(query.query, ctx);
+    ctx.read_visits += state.keys().work().done() - before;
+    return outcome;
+  }
+  return std::nullopt;
+}
+
+void QueryResponder::evaluate_released(const Leases& leases, StepContext& ctx) {
+  for (BlockedReads::Read& read : blocked_.take_released(ctx.state.machine().ledger()))
+    if (auto outcome = evaluate(read, leases, ctx))
+      evaluated_.emplace_back(std::move(read.query), *std::move(outcome));
+}
+
+void QueryResponder::continue_blocked(const Leases& leases, StepContext& ctx) {
+  for (auto& [query, outcome] : std::exchange(evaluated_, {})) ctx.respond(query.waiter, std::move(outcome));
+  if (blocked_.count() == 0) return;
+  // A former leader may have given up its replica, or never learn the end of the hold.
+  if (!ctx.raft.is_leader() || ctx.lifecycle.is_retiring) {
+    for (const BlockedReads::Read& read : blocked_.take_all())
+      ctx.refuse(read.query.waiter, ErrorCode::NotLeader, "the leader changed; try again");
     return;
   }
+  for (BlockedReads::Read& read : blocked_.take_deferred()) run(std::move(read), leases, ctx);
+  for (const BlockedReads::Read& read : blocked_.take_expired(ctx.now.monotonic))
+    ctx.refuse(read.query.waiter, ErrorCode::TimedOut, "the read is waiting for a transaction; try again");
+}
+
+void QueryResponder::respond(WaitingQuery query, machine::Outcome outcome, StepContext& ctx) {
+  if (query.message) return ctx.respond(query.waiter, std::move(outcome));
   const Instant now = ctx.now.monotonic;
-  machine::Outcome outcome = leases.evaluate(query.query, ctx);
   auto news = machine::StateMachine::awaited(query.query, outcome);
   const Waiter& waiter = query.waiter;
   if (!news || ctx.lifecycle.is_retiring) return ctx.respond(waiter, std::move(outcome));
@@ -86,7 +177,8 @@ void QueryResponder::broadcast_commit_if_requested(StepContext& ctx) {
 }
 
 Instant QueryResponder::wake_at(Instant now) const {
-  return std::min(parked_.next_deadline(), must_broadcast_ ? now + microseconds(1) : kNever);
+  return std::min(
+      {parked_.next_deadline(), blocked_.wake_at(now), must_broadcast_ ? now + microseconds(1) : kNever});
 }
 
 void QueryResponder::answer_parked(std::vector<Awaiting::Kept> kept, const Leases& leases, StepContext& ctx) {

@@ -2,9 +2,12 @@
 // Answers queries, and parks long polls until their result changes or they time out (awaiting.h).
 
 #include <cstdint>
+#include <optional>
+#include <utility>
 #include <vector>
 
 #include "core/node/group/awaiting.h"
+#include "core/node/group/blocked_reads.h"
 #include "core/node/group/leases.h"
 #include "core/node/group/step_context.h"
 
@@ -19,6 +22,11 @@ class QueryResponder {
              StepContext& ctx);
   /// Answers the parked queries that applied changes affect, and those that have timed out.
   void answer_due(AppliedState& state, const Leases& leases, StepContext& ctx);
+  /// Within an entry: evaluates the reads whose holds have just ended, before another hold can take the keys.
+  bool waits_for_holds() const { return blocked_.waits_for_holds(); }
+  void evaluate_released(const Leases& leases, StepContext& ctx);
+  /// After the step's entries: sends those responses, and continues the other blocked reads.
+  void continue_blocked(const Leases& leases, StepContext& ctx);
   /// Answers every parked query.
   void answer_all(const Leases& leases, StepContext& ctx);
 
@@ -27,13 +35,20 @@ class QueryResponder {
   void broadcast_commit_if_requested(StepContext& ctx);
 
   Instant wake_at(Instant now) const;
-  std::uint64_t count() const { return parked_.count(); }
+  std::uint64_t count() const { return parked_.count() + blocked_.count(); }
 
  private:
+  /// None if the read goes on waiting, or goes through the log.
+  std::optional<machine::Outcome> evaluate(BlockedReads::Read& read, const Leases& leases, StepContext& ctx);
+  void respond(WaitingQuery query, machine::Outcome outcome, StepContext& ctx);
+  void run(BlockedReads::Read read, const Leases& leases, StepContext& ctx);
   /// Any state committed since a query arrived gives a linearizable response.
   static void answer_parked(std::vector<Awaiting::Kept> kept, const Leases& leases, StepContext& ctx);
 
   Awaiting parked_;
+  BlockedReads blocked_;
+  /// Evaluated within an entry. They are sent once the entry is known not to have diverged.
+  std::vector<std::pair<WaitingQuery, machine::Outcome>> evaluated_;
   /// Until then a query may be parked at a follower.
   Instant parked_elsewhere_until_;
   bool must_broadcast_ = false;

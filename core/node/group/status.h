@@ -11,6 +11,9 @@
 
 namespace pawl::node {
 
+/// No transaction takes so long while its groups have a quorum.
+inline constexpr Duration kOldHold = seconds(30);
+
 struct Status {
   raft::Status raft;
   LogIndex applied;
@@ -48,6 +51,8 @@ struct Status {
   bool disk_is_behind = false;
   machine::StoreUsage store{};
   std::uint64_t ephemeral_keys = 0;
+  /// As of the last applied entry; zero without holds.
+  Duration oldest_hold{};
 };
 
 /// Transactions across groups that this process has coordinated.

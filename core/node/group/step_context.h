@@ -59,6 +59,8 @@ struct StepContext {
   std::vector<NodeId> guests{};
   /// The number of requests refused because of a limit.
   std::uint64_t refused = 0;
+  /// Keys that this step's reads have visited.
+  std::uint64_t read_visits = 0;
   /// The snapshot chunks to persist.
   std::optional<StateWrite> snapshot{};
   bool has_installed_snapshot = false;

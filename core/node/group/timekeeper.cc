@@ -30,6 +30,9 @@ Command Timekeeper::begin_command(const StepContext& ctx) const {
                   .wall = shown.wall,
                   .retention = ctx.options.retention,
                   .is_one_clock = shown.is_one_clock};
+  if (ctx.level >= kIsolationLevel)
+    command.rules = {kIsolationLevel, std::min(ctx.options.forward_timeout, kLeaseMax),
+                     ctx.options.visits_max};
   const std::int64_t wall = hybrid_time_of(command);
   command.logical =
       static_cast<std::uint64_t>(clock::HybridClock(newest_hybrid_time(ctx.raft)).tick(wall) - wall);

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -31,6 +32,8 @@ struct WaitingEntry {
 struct WaitingQuery {
   Waiter waiter;
   machine::Query query;
+  /// If set, it replaces the query: a commit message that needs no entry (commit::is_unlogged_read).
+  std::shared_ptr<const commit::CommitRequest> message{};
 };
 
 /// The queries of one step: one barrier serves them all.

@@ -22,7 +22,7 @@ target_link_libraries(pawl_real_etcd_proto PUBLIC protobuf::libprotobuf)
 pawl_library(pawl_real_etcd cluster.cc compare.cc concurrency.cc context.cc keys.cc kv.cc leases.cc logins.cc methods.cc
              auto_compaction.cc serializable.cc
              range.cc replay.cc service.cc status.cc txn.cc validation.cc watch_feed.cc watch_stream.cc
-             LIBS pawl_real_api pawl_real_http pawl_real_etcd_proto absl::strings OpenSSL::Crypto fmt::fmt)
+             LIBS pawl_real_api pawl_real_http pawl_transactions pawl_real_etcd_proto absl::strings OpenSSL::Crypto fmt::fmt)
 # In a unity build, g++ objects to coroutine frames that hold a type from an anonymous namespace.
 target_compile_options(pawl_real_etcd PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 pawl_library(pawl_real_etcd_port port/connection.cc port/exchange.cc port/grpc_call.cc port/http1.cc port/http2.cc

@@ -50,6 +50,7 @@ Task<machine::Outcome> Context::submit(node::Ask ask) {
     backend.gateway.submit_unchecked({ask, node::WhenNotLeader::Forward}, completion.callback(),
                                      start + timeout);
     Answered answered = co_await completion.get();
+    group_count = std::max(group_count, answered.groups);
     if (answered.outcome) co_return std::move(answered.outcome);
 
     const ErrorCode code = answered.outcome.error().code;

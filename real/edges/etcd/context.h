@@ -84,6 +84,8 @@ class Context {
   Duration timeout = seconds(7);
   /// Queries go to this node's replica, which may be out of date.
   bool reads_replica = false;
+  /// Known after the first request.
+  std::uint64_t group_count = 1;
 
  private:
   Task<machine::Outcome> submit(node::Ask ask);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/machine/store/writer.h"
 #include "real/edges/etcd/range.h"
 #include "real/edges/etcd/txn.h"
 #include "real/edges/etcd/validation.h"
@@ -43,14 +44,53 @@ Task<Status> put_key(Context& context, const pb::PutRequest& request, pb::PutRes
   co_return kOk;
 }
 
-Task<Status> delete_range(Context& context, const pb::DeleteRangeRequest& request,
-                          pb::DeleteRangeResponse& response) {
+namespace {
+
+/// Keys of a large range that one revision deletes. Other requests run between two parts.
+constexpr std::uint32_t kKeysPerDeletion = 5000;
+
+Task<Status> delete_atomically(Context& context, const pb::DeleteRangeRequest& request,
+                               pb::DeleteRangeResponse& response) {
   pb::TxnRequest wrapped;
   *wrapped.add_success()->mutable_request_delete_range() = request;
   pb::TxnResponse result;
   const Status status = co_await txn(context, wrapped, result);
   if (status.ok()) response.Swap(result.mutable_responses(0)->mutable_response_delete_range());
   co_return status;
+}
+
+/// Deletes the range in key order, in several revisions.
+Task<Status> delete_in_parts(Context& context, const pb::DeleteRangeRequest& request,
+                             pb::DeleteRangeResponse& response) {
+  auto scan = request_for<store::ScanKeysRequest>(key_range(request));
+  scan.limit = kKeysPerDeletion;
+  scan.omit_values = true;
+  pb::DeleteRangeRequest part = request;
+  while (true) {
+    const machine::Outcome page = co_await context.run(scan);
+    Status status = status_of(page);
+    const std::string next = page ? reply_in<store::ScanKeysReply>(*page).next : "";
+    part.set_range_end(next.empty() ? request.range_end() : next);
+    pb::DeleteRangeResponse deleted;
+    if (status.ok()) status = co_await delete_atomically(context, part, deleted);
+    // After a part, any other error would tell the client that nothing changed.
+    if (!status.ok()) co_return response.deleted() == 0 ? status : kTimedOut;
+    deleted.set_deleted(deleted.deleted() + response.deleted());
+    response.MergeFrom(deleted);
+    if (next.empty()) co_return kOk;
+    part.set_key(next);
+    scan.start = next;
+  }
+}
+
+}  // namespace
+
+Task<Status> delete_range(Context& context, const pb::DeleteRangeRequest& request,
+                          pb::DeleteRangeResponse& response) {
+  const Status status = co_await delete_atomically(context, request, response);
+  const bool is_too_large = status.message.contains(store::too_many_deletions().detail);
+  if (!is_too_large || request.prev_kv()) co_return status;
+  co_return co_await delete_in_parts(context, request, response);
 }
 
 Task<Status> compact(Context& context, const pb::CompactionRequest& request,

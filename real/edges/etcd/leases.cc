@@ -21,7 +21,7 @@ constexpr const char* kTimerPrefix = "timers/";
 constexpr std::size_t kConcurrentRenewalsMax = 256;
 
 bool may_use_leases(const Context& context) {
-  return !context.user || std::ranges::any_of(context.user->grants, [](const auth::Grant& grant) {
+  return !context.user || context.user->grants.any([](const auth::Grant& grant) {
     return grant.space == kSpace || grant.space == auth::kAllSpaces;
   }) || context.permits(auth::Right::Write, {});
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/transactions/ticket.h"
 #include "real/base/clock.h"
 #include "real/edges/etcd/compare.h"
 #include "real/edges/etcd/leases.h"
@@ -129,7 +130,9 @@ Task<Status> translate_outcome(Context& context, const pb::TxnRequest& request,
 /// One optimistic attempt.
 class TxnAttempt {
  public:
-  explicit TxnAttempt(Context& context) : context_(context) {}
+  TxnAttempt(Context& context, std::uint64_t turn_owner) : context_(context), turn_owner_(turn_owner) {}
+
+  const std::vector<machine::Condition>& reads() const { return commit_.conditions; }
 
   /// Returns nothing if a concurrent write or compaction requires another attempt.
   Task<std::optional<Status>> run(const pb::TxnRequest& request, pb::TxnResponse& response) {
@@ -144,14 +147,41 @@ class TxnAttempt {
       co_return unless_compacted(status);
     }
     commit_.steps.emplace(commit_.steps.begin(), revision_marker());
-    const machine::Outcome outcome = co_await context_.write(std::move(commit_));
+    if (turn_owner_ != 0)
+      commit_.steps.emplace(
+          commit_.steps.begin(),
+          store::operation({store::Receipt{.space = kSpace, .key = "txn", .pin_owner = turn_owner_}}));
+    const machine::Outcome outcome = co_await context_.write(commit_);
     if (failed_with(outcome, ErrorCode::Conflict)) co_return std::nullopt;
     if (!was_executed(outcome)) co_return status_of(outcome);
-    status = co_await replay(context_, operations_, first_step_revision(outcome), *response.mutable_header());
+    std::uint64_t base = 0;
+    status = co_await find_base_revision(outcome, base);
+    if (status.ok()) status = co_await replay(context_, operations_, base, *response.mutable_header());
     co_return status.ok() ? kOk : kTimedOut;
   }
 
  private:
+  /// The revision before the commit. Of a commit with a receipt, the store remembers only the timestamp.
+  Task<Status> find_base_revision(const machine::Outcome& outcome, std::uint64_t& base) {
+    if (turn_owner_ == 0) {
+      base = first_step_revision(outcome);
+      co_return kOk;
+    }
+    const auto* done = outcome ? &std::get<machine::Transacted>(*outcome) : nullptr;
+    if (done != nullptr && done->answers.size() > 1) {
+      base = revision_in(done->answers[1]);
+      co_return kOk;
+    }
+    const std::uint64_t timestamp = done != nullptr
+                                        ? reply_in<store::ReceiptReply>(done->answers[0]).timestamp
+                                        : outcome.error().revision;
+    const store::GetKeyRequest before{
+        .space = kSpace, .key = "txn", .as_of = timestamp - 1, .omit_value = true};
+    const machine::Outcome read = co_await context_.run(before);
+    if (read) base = reply_in<store::GetKeyReply>(*read).revision;
+    co_return status_of(read);
+  }
+
   static std::optional<Status> unless_compacted(const Status& status) {
     return status == kCompacted ? std::nullopt : std::optional(status);
   }
@@ -220,24 +250,40 @@ class TxnAttempt {
   }
 
   Context& context_;
+  std::uint64_t turn_owner_;
   store::SpaceReply snapshot_;
   std::vector<PlannedOperation> operations_;
   machine::Transaction commit_;
 };
 
+/// After a conflict, the next attempt has a turn on everything that the earlier ones read, in which no other
+/// request can change it.
 Task<Status> run_optimistically(Context& context, const pb::TxnRequest& request, pb::TxnResponse& response) {
   const Instant start = read_monotonic();
+  transactions::Ticket ticket{.age = transactions::age_at(read_wall()), .conflicts = 1};
+  std::vector<machine::Condition> reads;
   while (true) {
     response.Clear();
     context.memory.set(0);
-    TxnAttempt attempt(context);
+    TxnAttempt attempt(context, ticket.owner);
     const std::optional<Status> status = co_await attempt.run(request, response);
+    for (machine::Request& end : ticket.end_turn(context.group_count))
+      context.backend.gateway.submit_unchecked({std::move(end), node::WhenNotLeader::Forward},
+                                               [](const Answered&) {});
     if (status) co_return *status;
-    const Duration elapsed = read_monotonic() - start;
-    if (elapsed >= context.timeout) co_return kTooManyRequests;
-    const auto spread = static_cast<std::uint64_t>(std::min(elapsed, milliseconds(50)).ns) + 1;
-    const Duration delay = nanoseconds(as_signed(context.backend.choices.choose("txn-retry", spread)));
-    co_await Sleep(context.backend.loop, delay);
+    if (read_monotonic() - start >= context.timeout) co_return kTooManyRequests;
+    for (const machine::Condition& read : attempt.reads()) {
+      store::KeyCompare keys = *std::get<machine::StoreCondition>(read).compare;
+      keys.target = store::Target::UnchangedSince;
+      keys.number = 0;
+      keys.value = {};
+      const machine::Condition it = store::condition(std::move(keys));
+      if (std::ranges::find(reads, it) == reads.end()) reads.push_back(it);
+    }
+    for (machine::Request& pin : ticket.next_turn(reads, context.group_count, RandomChoices::fresh())) {
+      ticket.requested(pin);
+      std::ignore = co_await context.write_repeatable(std::move(pin.operation));
+    }
   }
 }
 

@@ -100,8 +100,12 @@ constexpr std::array kFigures = std::to_array<Figure>({
     {"pawl_stream_bytes", "gauge",
      "Size of the streams in the groups that this node holds; part of pawl_key_bytes.",
      [](const NodeStatus& it, const Meter&) { return it.node.store.stream_bytes; }},
-    {"pawl_transaction_holds", "gauge", "Prepared parts of cross-group transactions, and pins.",
+    {"pawl_transaction_holds", "gauge", "Prepared parts of cross-group transactions.",
      [](const NodeStatus& it, const Meter&) { return it.node.store.holds; }},
+    {"pawl_oldest_hold_seconds", "gauge", "Age of the oldest prepared part of a cross-group transaction.",
+     [](const NodeStatus& it, const Meter&) {
+       return static_cast<std::uint64_t>(it.node.oldest_hold.ns / seconds(1).ns);
+     }},
     {"pawl_requests_blocked", "gauge", "Requests that wait for a hold.",
      [](const NodeStatus& it, const Meter&) { return it.node.store.queued; }},
     {"pawl_cross_group_commits_total", "counter",

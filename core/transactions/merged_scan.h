@@ -7,7 +7,7 @@
 
 #include "core/machine/store/operations.h"
 
-namespace pawl::real::transactions {
+namespace pawl::transactions {
 
 class MergedScan {
  public:
@@ -36,4 +36,4 @@ class MergedScan {
   bool is_complete_ = false;
 };
 
-}  // namespace pawl::real::transactions
+}  // namespace pawl::transactions

@@ -1,9 +1,9 @@
-#include "real/transactions/merged_scan.h"
+#include "core/transactions/merged_scan.h"
 
 #include <algorithm>
 #include <utility>
 
-namespace pawl::real::transactions {
+namespace pawl::transactions {
 
 MergedScan::MergedScan(store::ScanKeysRequest request, Overlay overlay)
     : request_(std::move(request)), overlay_(std::move(overlay)) {
@@ -54,4 +54,4 @@ void MergedScan::add_entry(store::KeyValue entry) {
     reply_.entries.push_back(std::move(entry));
 }
 
-}  // namespace pawl::real::transactions
+}  // namespace pawl::transactions

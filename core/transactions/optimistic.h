@@ -15,10 +15,10 @@
 #include <variant>
 #include <vector>
 
-#include "real/transactions/merged_scan.h"
-#include "real/transactions/preview.h"
+#include "core/transactions/merged_scan.h"
+#include "core/transactions/preview.h"
 
-namespace pawl::real::transactions {
+namespace pawl::transactions {
 
 class Optimistic {
  public:
@@ -54,6 +54,11 @@ class Optimistic {
   machine::Transaction commit(store::Receipt receipt) const;
   /// The same without the writes.
   machine::Transaction validation(store::Receipt receipt) const;
+  /// A transaction that changes nothing and fails with Conflict, unless its idempotency key has a record.
+  /// Something was read.
+  machine::Transaction lookup(store::Receipt receipt) const;
+  /// The receipt with the first name that was read; none if that makes no difference.
+  std::optional<store::Receipt> at_first_read(store::Receipt receipt) const;
   /// The receipt of an interactive transaction. A user's idempotency key also covers reruns, whose reads and
   /// writes can differ.
   store::Receipt receipt(bool has_user_key) const;
@@ -117,4 +122,4 @@ class Optimistic {
 /// The receipt in the response to commit() or validation(); null if there is none.
 const store::ReceiptReply* receipt_in(const machine::Answer& answer);
 
-}  // namespace pawl::real::transactions
+}  // namespace pawl::transactions

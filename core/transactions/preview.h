@@ -7,7 +7,7 @@
 
 #include "core/machine/store/operations.h"
 
-namespace pawl::real::transactions {
+namespace pawl::transactions {
 
 /// Of a key or a sequence.
 struct Name {
@@ -35,4 +35,4 @@ struct Preview {
 /// The step is valid, and has no `append_number`.
 std::expected<Preview, Error> preview(const machine::Step& step, const Content& content, WallTime now);
 
-}  // namespace pawl::real::transactions
+}  // namespace pawl::transactions

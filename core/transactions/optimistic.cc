@@ -1,14 +1,15 @@
-#include "real/transactions/optimistic.h"
+#include "core/transactions/optimistic.h"
 
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/machine/requests/request_key.h"
 #include "core/machine/responses.h"
 #include "core/machine/store/ephemeral.h"
 #include "core/machine/store/fields.h"
 #include "core/machine/validate.h"
 
-namespace pawl::real::transactions {
+namespace pawl::transactions {
 namespace {
 
 using machine::Step;
@@ -17,6 +18,7 @@ using store::request_as;
 /// Leaves room for a receipt with the longest key.
 constexpr std::size_t kWorkBytesMax = kTransactionBytesMax - 2 * store::kKeySizeMax;
 constexpr std::size_t kContentBytesMax = 64U << 20U;
+constexpr const char* kPlaceholderKey = "transaction";
 
 std::unexpected<Error> conflict(const std::string& cause) {
   return std::unexpected(Error{ErrorCode::Conflict, cause + "; run the transaction again"});
@@ -103,7 +105,7 @@ Name home_of(const machine::Transaction& work) {
     if (home.key.empty())
       home.key = std::visit([](const auto& it) { return it.name; }, work.conditions.front());
   }
-  if (home.key.empty()) home.key = "transaction";
+  if (home.key.empty()) home.key = kPlaceholderKey;
   return home;
 }
 
@@ -390,6 +392,36 @@ machine::Transaction Optimistic::commit(store::Receipt receipt) const {
   return transaction;
 }
 
+machine::Transaction Optimistic::lookup(store::Receipt receipt) const {
+  machine::Transaction transaction = validation(std::move(receipt));
+  // The caller has the right to read this name.
+  const Name name = name_of(transaction.conditions.front());
+  const auto* on_keys = std::get_if<machine::StoreCondition>(&state_.work.conditions.front());
+  const machine::Condition never =
+      on_keys != nullptr ? comparison(*on_keys->compare, store::Target::UnchangedSince, UINT64_MAX)
+                         : machine::SequenceStands{.name = name.key, .incarnation = kNumberMax};
+  transaction.conditions = {never};
+  return transaction;
+}
+
+std::optional<store::Receipt> Optimistic::at_first_read(store::Receipt receipt) const {
+  if (!has_reads()) return std::nullopt;
+  Name read = name_of(state_.work.conditions.front());
+  if (read.key.empty()) {
+    const store::KeyCompare& range =
+        *std::get<machine::StoreCondition>(state_.work.conditions.front()).compare;
+    read.key = (range.prefix.empty() ? range.start : range.prefix).substr(0, store::kKeySizeMax);
+    if (read.key.empty()) read.key = kPlaceholderKey;
+  }
+  const Name written = home_of(state_.work);
+  const bool has_same_root = read.space.empty() ? machine::root_of(read.key) == machine::root_of(written.key)
+                                                : !store::is_ranged(read.space) || read.key == written.key;
+  if (read.space == written.space && has_same_root) return std::nullopt;
+  receipt.space = std::move(read.space);
+  receipt.key = std::move(read.key);
+  return receipt;
+}
+
 store::Receipt Optimistic::receipt(bool has_user_key) const {
   const std::uint64_t hash = machine::fingerprint({.key = {}, .operation = state_.work});
   return {.fingerprint = has_user_key ? 0 : hash, .response = Bytes(std::to_string(hash))};
@@ -415,4 +447,4 @@ const store::ReceiptReply* receipt_in(const machine::Answer& answer) {
   return store::reply_as<store::ReceiptReply>(done->answers.front());
 }
 
-}  // namespace pawl::real::transactions
+}  // namespace pawl::transactions

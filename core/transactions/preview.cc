@@ -1,4 +1,4 @@
-#include "real/transactions/preview.h"
+#include "core/transactions/preview.h"
 
 #include <algorithm>
 #include <memory>
@@ -9,7 +9,7 @@
 #include "core/machine/state_machine.h"
 #include "core/machine/store/key_table.h"
 
-namespace pawl::real::transactions {
+namespace pawl::transactions {
 namespace {
 
 /// Above every real revision and timestamp, so that those of the scratch machine can be recognised.
@@ -162,4 +162,4 @@ std::expected<Preview, Error> preview(const machine::Step& step, const Content& 
   return run_on_scratch(step, content, now);
 }
 
-}  // namespace pawl::real::transactions
+}  // namespace pawl::transactions

@@ -1,0 +1,22 @@
+#pragma once
+// What a leader can tell about a transaction from its applied state, without a log entry.
+
+#include <cstdint>
+#include <optional>
+
+#include "core/machine/commit/messages.h"
+#include "core/machine/state_machine.h"
+
+namespace pawl::commit {
+
+/// The response to a transaction without an else branch, if one of its conditions is false now and in every
+/// later state. Cheap; none when in doubt.
+std::optional<machine::Outcome> refuse_if_doomed(const machine::StateMachine& machine,
+                                                 const machine::Transaction& transaction);
+
+/// Whether a Probe can evaluate the step.
+bool can_probe(const machine::Step& step);
+/// No hold may write what the probe reads.
+machine::Outcome answer_probe(const machine::StateMachine& machine, const Probe& probe, ClusterTime now);
+
+}  // namespace pawl::commit

@@ -1,0 +1,92 @@
+#pragma once
+// The calls of an interactive transaction. The client carries the transaction from call to call, so each call
+// has an object of its own, which its pending callback keeps alive.
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/feature_level.h"
+#include "core/transactions/optimistic.h"
+#include "core/transactions/ticket.h"
+
+namespace pawl::transactions {
+
+struct OpenTransaction {
+  Optimistic work;
+  /// For a commit without the caller's own.
+  std::string idempotency_key;
+  Ticket ticket;
+};
+
+/// The node as one call may use it. Callbacks may run before the call returns.
+class Port {
+ public:
+  struct Response {
+    machine::Outcome outcome;
+    std::uint64_t group_count = 1;
+    FeatureLevel level = kBaseLevel;
+  };
+
+  virtual ~Port() = default;
+  virtual void submit(Ask ask, std::function<void(const Response&)> done) = 0;
+  /// Without waiting for the response.
+  virtual void post(machine::Request request) = 0;
+  /// Lets other calls run first.
+  virtual void yield(std::function<void()> next) = 0;
+  virtual bool is_past_deadline() = 0;
+  virtual WallTime wall() = 0;
+  virtual std::uint64_t fresh_id() = 0;
+  virtual std::string fresh_key() = 0;
+};
+
+class InteractiveCall : public std::enable_shared_from_this<InteractiveCall> {
+ public:
+  /// gRPC's default message limit.
+  static constexpr std::size_t kResultBytesMax = 4U << 20U;
+  /// After a success the call holds the results.
+  using Done = std::function<void(const std::expected<void, Error>&, const InteractiveCall&)>;
+
+  InteractiveCall(std::shared_ptr<Port> port, OpenTransaction transaction, Done done)
+      : port_(std::move(port)), transaction_(std::move(transaction)), done_(std::move(done)) {}
+
+  // Call one of these, once.
+  void begin();
+  /// Begins the next attempt of a transaction that has conflicted.
+  void retry();
+  void execute(std::vector<machine::Step> steps);
+  void commit(std::optional<std::string> callers_key, std::optional<machine::Guard> guard);
+  void rollback();
+
+  const OpenTransaction& transaction() const { return transaction_; }
+  const machine::Transacted& results() const { return results_; }
+  /// Of the snapshot or the commit.
+  std::uint64_t timestamp() const { return timestamp_; }
+
+ private:
+  void submit(Ask ask, std::function<void(const Port::Response&)> next);
+  /// Sets timestamp_ to cover every acknowledged write, and group_count_.
+  void read_clock(std::function<void()> next);
+  void request_turn(std::size_t next);
+  void end_turn();
+  void run_steps();
+  void finish_commit(const machine::Outcome& outcome);
+  void finish(const std::expected<void, Error>& status = {}) { done_(status, *this); }
+
+  std::shared_ptr<Port> port_;
+  OpenTransaction transaction_;
+  Done done_;
+  /// Known after the node's first response.
+  std::uint64_t group_count_ = 0;
+  std::uint64_t timestamp_ = 0;
+  std::vector<machine::Request> pins_;
+  std::vector<machine::Step> steps_;
+  machine::Transacted results_;
+  std::size_t result_bytes_ = 0;
+};
+
+}  // namespace pawl::transactions
