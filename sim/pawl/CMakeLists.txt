@@ -18,7 +18,8 @@ pawl_library(pawl_under_test
   store/stored_streams.cc store/stream_model.cc store/stream_workloads.cc
   scenario/draw.cc scenario/scenario.cc scenario/validate.cc
   store/range_moves.cc store/workloads_ranges.cc
-  LIBS pawl_sim pawl_sim_scenario pawl_node pawl_client pawl_wire pawl_journal pawl_scenario_proto)
+  store/progress.cc store/workloads_contention.cc
+  LIBS pawl_sim pawl_sim_scenario pawl_node pawl_client pawl_transactions pawl_wire pawl_journal pawl_scenario_proto)
 
 add_subdirectory(explore)
 add_subdirectory(site)

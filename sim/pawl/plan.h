@@ -38,6 +38,9 @@ enum class Script : std::uint8_t {
   Optimistic,       ///< reads, then commits if nothing that it read has changed
   Sessions,         ///< holds the locks that the other store clients use as guards and sessions
   Watcher,          ///< watches keys, and resumes on other nodes
+  Contender,        ///< interactive transactions and scripts on the same few keys
+  Hog,              ///< abandons retries, writes the contenders' keys, and sends requests with many ranges
+  Bystander,        ///< uses only its own partition keys and space, and renews a lock
   Ephemeral = 220,  ///< reads, writes and transactions on ephemeral keys
   Streams = 230,    ///< appends, reads and consumer transactions
   SequentialKeys,   ///< sequential keys, alone and in transactions
@@ -82,6 +85,7 @@ struct ServiceLevels {
   std::int64_t lock_news_percent = 0;
   std::int64_t bad_disk_percent = 0;
   Duration store_response{};
+  Duration bystander_response{};
 };
 
 struct Plan : RunPlan {
@@ -124,6 +128,7 @@ struct Plan : RunPlan {
   ServiceLevels service;
   /// Most requests of the store scripts go to a ranged space.
   bool uses_ranges = false;
+  bool has_bystanders = false;
 };
 
 }  // namespace pawl::sim

@@ -203,19 +203,21 @@ std::vector<std::string> to_lines(const std::vector<node::PeerMessage>& messages
 
 std::string to_text(const node::Event& event) {
   return std::visit(
-      Overloaded{[](const raft::Event& e) { return raft_event_text(e); },
-                 [](const node::Applied& e) {
-                   return fmt::format("applied {} ({} requests)", e.index.value, e.requests);
-                 },
-                 [](const node::Refused& e) { return fmt::format("refused {} requests", e.requests); },
-                 [](const node::DiskNews& e) { return disk_news_text(e); },
-                 [](const node::StateDiffers& e) {
-                   return fmt::format("node {} has diverged at {}", e.other.value, e.index.value);
-                 },
-                 [](const node::FolderInQuestion& e) {
-                   return fmt::format("data directory may be stale: waiting for {} peers", e.awaited.size());
-                 },
-                 [](const auto&) { return std::string("other event"); }},
+      Overloaded{
+          [](const raft::Event& e) { return raft_event_text(e); },
+          [](const node::Applied& e) {
+            return fmt::format("applied {} ({} requests)", e.index.value, e.requests);
+          },
+          [](const node::Refused& e) { return fmt::format("refused {} requests", e.requests); },
+          [](const node::DiskNews& e) { return disk_news_text(e); },
+          [](const node::HoldNotice& e) { return fmt::format("hold {} on {} is old", e.number, e.keys); },
+          [](const node::StateDiffers& e) {
+            return fmt::format("node {} has diverged at {}", e.other.value, e.index.value);
+          },
+          [](const node::FolderInQuestion& e) {
+            return fmt::format("data directory may be stale: waiting for {} peers", e.awaited.size());
+          },
+          [](const auto&) { return std::string("other event"); }},
       event);
 }
 

@@ -272,6 +272,9 @@ PawlSession::Body script_of(Script script) {
     case Script::KeyTransactions: return key_transactions_script;
     case Script::Ephemeral: return ephemeral_script;
     case Script::Optimistic: return optimistic_script;
+    case Script::Contender: return contender_script;
+    case Script::Hog: return hog_script;
+    case Script::Bystander: return bystander_script;
     case Script::Streams: return streams_script;
     case Script::SequentialKeys: return sequential_keys_script;
     case Script::Sessions: return sessions_script;

@@ -6,7 +6,7 @@ namespace pawl::sim {
 
 std::span<const OracleRule> rules_of_pawl() {
   using namespace oracle;
-  static constexpr std::array<OracleRule, 27> kRules{{
+  static constexpr std::array<OracleRule, 30> kRules{{
       {kInvariant,
        "A node's Raft invariants hold after every step, and the node applies each committed entry once."},
       {kOneLeader,
@@ -66,6 +66,13 @@ std::span<const OracleRule> rules_of_pawl() {
       {kSerializable,
        "Responses, events and stored keys match a model that runs the requests of all groups one at a time, "
        "each between its arrival and its response."},
+      {kBystander,
+       "A client of other partition keys and spaces waits for no transaction and keeps its lock, whatever "
+       "other clients do or abandon."},
+      {kFairness,
+       "An optimistic transaction whose attempts fit into a turn commits after a bounded number of them, and "
+       "no write passes a queued one of its partition key."},
+      {kWork, "The keys that a request and a log entry visit stay within the budget."},
   }};
   return kRules;
 }

@@ -37,6 +37,9 @@ inline constexpr std::string_view kMemberStays = "sound-member-stays";
 inline constexpr std::string_view kMembership = "safe-membership-change";
 inline constexpr std::string_view kPipeline = "pipeline-order";
 inline constexpr std::string_view kSerializable = "strictly-serializable";
+inline constexpr std::string_view kBystander = "bystanders-are-served";
+inline constexpr std::string_view kFairness = "contenders-take-turns";
+inline constexpr std::string_view kWork = "bounded-work";
 }  // namespace oracle
 
 std::span<const OracleRule> rules_of_pawl();

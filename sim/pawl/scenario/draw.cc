@@ -108,6 +108,8 @@ void draw_node(const proto::Cluster& cluster, Stream& choices, node::Options& op
   knobs.draw_limit("ephemeral_block", cluster.has_ephemeral_block(), cluster.ephemeral_block(),
                    options.ephemeral_block);
   options.ephemeral_block = std::clamp<std::uint64_t>(options.ephemeral_block, 2, UINT32_MAX);
+  knobs.draw_limit("visits", cluster.has_visits_max(), cluster.visits_max(), options.visits_max);
+  options.visits_max = std::clamp<std::uint64_t>(options.visits_max, 1, UINT32_MAX);
   knobs.draw_limit("cache_bytes", cluster.has_cache_bytes(), cluster.cache_bytes(), options.cache_bytes);
   knobs.draw_limit("history_time", cluster.has_history_ms(), cluster.history_ms(),
                    options.retention.history_time);
@@ -225,7 +227,8 @@ ServiceLevels service_of(const proto::Expect& expect) {
           .lock_turn_percent = expect.lock_turn_percent(),
           .lock_news_percent = expect.lock_news_percent(),
           .bad_disk_percent = expect.bad_disk_percent(),
-          .store_response = milliseconds(expect.store_response_ms())};
+          .store_response = milliseconds(expect.store_response_ms()),
+          .bystander_response = milliseconds(expect.bystander_response_ms())};
 }
 
 /// What one of the numbers is where an old cluster begins: nothing, or a little before a number that readers
@@ -289,8 +292,11 @@ void enable_ranges(const proto::Cluster& cluster, Stream& choices, Plan& plan) {
       "range_page_keys", cluster.has_range_page_keys(), cluster.range_page_keys(), options.range_page_keys));
 }
 
-void enable_store(const proto::Expect& expect, Plan& plan) {
-  plan.options.raft.members.level = kStoreLevel;
+void enable_store(const proto::Scenario& scenario, Stream& choices, Plan& plan) {
+  const proto::Expect& expect = scenario.expect();
+  const bool is_old = has("level_2", scenario.cluster().level_2_percent(), choices);
+  plan.options.raft.members.level = is_old ? kStoreLevel : kSupportedLevel;
+  plan.has_bystanders = std::ranges::count(plan.clients, Script::Bystander, &ClientPlan::script) > 0;
   plan.options.traces_ephemeral_keys = true;
   // The store scripts send only requests that are valid under the default limits.
   plan.options.request_limits = {};
@@ -361,7 +367,7 @@ Plan Scenario::draw(Stream& choices) const {
   }
   plan.expect = expect_of(scenario.expect());
   plan.service = service_of(scenario.expect());
-  if (is_store_script(plan.clients.front().script)) enable_store(scenario.expect(), plan);
+  if (is_store_script(plan.clients.front().script)) enable_store(scenario, choices, plan);
   if (plan.options.groups > 1 && std::ranges::count(plan.clients, Script::Ranges, &ClientPlan::script) > 0)
     enable_ranges(scenario.cluster(), choices, plan);
   return plan;

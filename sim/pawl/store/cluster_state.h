@@ -63,6 +63,8 @@ struct StateView {
   ClusterTime now;
 
   machine::Outcome read(const machine::Query& query) const;
+  /// `doubts_history` decides an UNCHANGED_SINCE whose history is compacted or in another group.
+  bool holds(const machine::Condition& condition, bool doubts_history) const;
   /// The key or sequence of that name.
   std::optional<store::KeyValue> entry(const KeyName& name) const;
   Expiry expiry(const KeyName& name) const;

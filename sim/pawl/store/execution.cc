@@ -92,9 +92,9 @@ Outcome Execution::apply(const machine::LockRelease& release) {
 }
 
 bool Execution::holds(const machine::Condition& condition) {
-  if (const auto* on_keys = std::get_if<machine::StoreCondition>(&condition)) return holds(*on_keys->compare);
-  Counters unused(Beginning{});
-  return objects_.sequences.apply({}, machine::Transaction{{condition}, {}}, unused).has_value();
+  if (const auto* on_keys = std::get_if<machine::StoreCondition>(&condition))
+    touched_.push_back(keys_of(*on_keys->compare));
+  return StateView{state_, state_.serial(), {}}.holds(condition, choices_.has_failed_condition);
 }
 
 Outcome Execution::apply(const machine::Transaction& transaction) {

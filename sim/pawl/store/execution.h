@@ -45,6 +45,8 @@ class Execution {
     Expiry expiry;
     std::optional<machine::Guard> session;
     store::WriteReply reply;
+    /// This request has written it, at a timestamp that no client can name.
+    bool is_uncommitted = false;
 
     bool is_sequence() const { return before && before->is_sequence; }
     bool satisfies(const std::optional<std::uint64_t>& revision, const std::optional<Bytes>& value) const;
@@ -66,7 +68,6 @@ class Execution {
 
   // key_writes.cc
   Outcome apply(const machine::StoreOperation& operation);
-  bool holds(const store::KeyCompare& compare);
   Outcome add_to_key(const machine::SequenceReserve& reserve);
   Outcome write(const store::SetKeyRequest& set);
   Outcome write_sequential(store::SetKeyRequest set);

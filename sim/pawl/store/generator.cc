@@ -48,7 +48,7 @@ model::KeySet StoreGenerator::range() {
     }
   }
   switch (below("store.range", 8)) {
-    case 1: return {.start = std::string(1, '\0')};
+    case 1: return {.start = std::string(1, '\0'), .end = me_.run().has_bystanders ? "~" : ""};
     case 2: return {.prefix = "{"};
     case 3: return {.start = root(), .end = "{b}k"};
     case 4: return {.space = space(), .start = "a"};
@@ -115,6 +115,12 @@ void StoreGenerator::add_precondition(auto& request) {
     case 1: request.if_revision = seen.revision; break;
     case 2: request.if_revision = seen.create_revision; break;
     case 3: request.if_value = seen.value; break;
+    case 4:
+      // What a prepared part has in place of its commit timestamp, and a guess at that timestamp.
+      if (me_.run().options.raft.members.level < kIsolationLevel) break;
+      request.if_revision =
+          chance("store.pending", 50) ? store::kPendingTimestamp : state_.objects.back().timestamp + 1;
+      break;
     default: break;
   }
   request.return_previous = chance("store.previous", 30);
@@ -279,9 +285,36 @@ std::vector<machine::Step> StoreGenerator::steps(std::uint64_t count) {
         drawn.emplace_back(store::operation({numbered}));
         break;
       }
+      case 6: {
+        // A condition on the transaction's own write.
+        const model::KeySet keys = key();
+        auto first = request_for<store::SetKeyRequest>(keys);
+        first.value = value();
+        auto second = first;
+        second.value = Bytes("1");
+        add_precondition(second);
+        drawn.emplace_back(store::operation({first}));
+        drawn.emplace_back(store::operation({second}));
+        break;
+      }
       default: drawn.push_back(write());
     }
   }
+  return drawn;
+}
+
+machine::Transaction StoreGenerator::read_only_transaction() {
+  machine::Transaction drawn;
+  if (chance("store.condition", 35)) drawn.conditions.push_back(condition());
+  for (std::uint64_t left = 2 + below("store.steps", 3); left > 0; --left) {
+    switch (below("store.step", 8)) {
+      case 1: drawn.steps.emplace_back(store::operation({scan()})); break;
+      case 2: drawn.steps.emplace_back(machine::SequenceGet{sequence()}); break;
+      default: drawn.steps.emplace_back(store::operation({get()}));
+    }
+  }
+  if (!drawn.conditions.empty() && chance("store.else", 50))
+    drawn.else_steps.emplace().emplace_back(store::operation({get()}));
   return drawn;
 }
 

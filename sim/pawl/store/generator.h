@@ -31,6 +31,7 @@ class StoreGenerator {
   machine::Step write();
   machine::Query read();
   machine::Transaction transaction();
+  machine::Transaction read_only_transaction();
 
  private:
   std::string sequence();

@@ -58,15 +58,24 @@ bool passes(const store::KeyValue& entry, const store::KeyCompare& compare) {
 
 using machine::Outcome;
 
-bool Execution::holds(const store::KeyCompare& compare) {
-  const KeySet& keys = touched_.emplace_back(keys_of(compare));
-  const auto live = state_.keys.live(keys);
+bool StateView::holds(const machine::Condition& condition, bool doubts_history) const {
+  const auto* on_keys = std::get_if<machine::StoreCondition>(&condition);
+  if (on_keys == nullptr) {
+    Counters unused(Beginning{});
+    return Sequences(state.objects[serial].sequences)
+        .apply({}, machine::Transaction{{condition}, {}}, unused)
+        .has_value();
+  }
+  const store::KeyCompare& compare = *on_keys->compare;
+  const KeySet keys = keys_of(compare);
+  const auto live = state.keys.live(keys, {serial});
   if (compare.target == store::Target::UnchangedSince) {
+    if (compare.number < 0) return false;
     const auto since = static_cast<std::uint64_t>(compare.number);
-    const bool has_moved = keys.space == kRangedSpace && state_.keys.last_move() > since;
+    const bool has_moved = keys.space == kRangedSpace && state.keys.last_move() > since;
     const bool may_be_unknown =
-        (keys.key.empty() || live.empty()) && (has_moved || state_.horizon(keys).dropped_timestamp > since);
-    return state_.keys.last_timestamp(keys) <= since && !(may_be_unknown && choices_.has_failed_condition);
+        (keys.key.empty() || live.empty()) && (has_moved || state.horizon(keys).dropped_timestamp > since);
+    return state.keys.last_timestamp(keys, {serial}) <= since && !(may_be_unknown && doubts_history);
   }
   if (live.empty()) return passes({}, compare);
   return std::ranges::all_of(live, [&](const KeyWrite* it) { return passes(it->entry, compare); });
@@ -89,6 +98,7 @@ Outcome Execution::apply(const machine::StoreOperation& operation) {
 bool Execution::Target::satisfies(const std::optional<std::uint64_t>& revision,
                                   const std::optional<Bytes>& value) const {
   if (!before) return revision.value_or(0) == 0 && !value;
+  if (revision && is_uncommitted) return false;
   return revision.value_or(before->revision) == before->revision &&
          value.value_or(before->value) == before->value;
 }
@@ -103,7 +113,8 @@ Execution::Target Execution::target(const KeyName& name, bool returns_previous) 
           before ? before->session : std::nullopt,
           {.existed = before.has_value(),
            .revision = current.revision(name.first),
-           .previous = returns_previous ? before : std::nullopt}};
+           .previous = returns_previous ? before : std::nullopt},
+          has_timestamp_revisions(name.first) && std::ranges::count(written_, name) > 0};
 }
 
 std::optional<Expiry> Execution::expiry(const KeyName& name, std::uint64_t ttl_ms,

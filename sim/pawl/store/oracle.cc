@@ -29,7 +29,7 @@ void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask) {
   if (ephemeral_.asked(client, ask)) return;
   Call call{node, ask, findings_->now(), {order_.state().serial()}};
   if (const auto* request = std::get_if<machine::Request>(&ask)) {
-    call.earlier_results = writes_.received(*request);
+    call.earlier_results = writes_.received(*request, order_.state().serial());
     if (!commit::group_of(*request, plan_->options.groups)) uncoordinated_[node].push_back(*request);
   } else {
     call.start = start_of(std::get<machine::Query>(ask));
@@ -59,6 +59,8 @@ void StoreOracle::stepped(NodeId node, std::span<const GroupStep> groups) {
     for (const node::FromClient& input : group.asked) {
       const auto* request = std::get_if<machine::Request>(&input.content);
       const auto* prepare = request == nullptr ? nullptr : commit::request_as<commit::Prepare>(*request);
+      if (const auto* probe = request == nullptr ? nullptr : commit::request_as<commit::Probe>(*request))
+        attempts.insert(SerialOrder::attempt_of(*probe));
       if (prepare != nullptr && !prepare->transfer) attempts.insert(SerialOrder::attempt_of(*prepare));
     }
   }
@@ -107,7 +109,7 @@ void StoreOracle::answered(const node::ClientReply& reply) {
 
 std::string StoreOracle::check_write(const Call& call, const machine::Outcome& response) {
   const auto& request = std::get<machine::Request>(call.ask);
-  // A pin has no visible effect.
+  // A turn has no visible effect.
   if (std::holds_alternative<machine::CommitOperation>(request.operation)) return {};
   const bool is_over_quota = !response && response.error().code == ErrorCode::QuotaExceeded;
   if (is_over_quota && !may_exceed_quota(request)) return "the quota allows this request";
@@ -115,8 +117,24 @@ std::string StoreOracle::check_write(const Call& call, const machine::Outcome& r
     if (certainty(response.error().code) == Certainty::DidNotHappen) writes_.count_end(request);
     return {};
   }
-  if (writes_.is_replay(request, response) || writes_.take_result(request, call.earlier_results, response))
+  const auto* transaction = request.guard ? nullptr : std::get_if<machine::Transaction>(&request.operation);
+  const auto is_true_read = [&] {
+    const std::uint64_t first = request.key ? writes_.first_serial(request) : call.start.serial;
+    return transaction != nullptr && was_true_since(order_.state(), *transaction, first, response);
+  };
+  if (writes_.is_replay(request, response)) {
+    // The record of a transaction without holds has not been compared with the model yet.
+    const bool is_unchecked = transaction != nullptr && response && writes_.last_result(request) == nullptr &&
+                              store::receipt_of(request.operation) == nullptr;
+    return is_unchecked && !is_true_read() ? "that was never true during the request" : "";
+  }
+  if (writes_.take_result(request, call.earlier_results, response)) return {};
+  // Reads and doomed writes need no entry.
+  if (is_true_read() && (response || !writes_.has_own_record(request))) {
+    if (!response) writes_.count_end(request);
     return {};
+  }
+  if (order_.is_over_budget(request, response, plan_->options.visits_max)) return {};
   // A leader may renew a lease without an entry.
   if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
       renew != nullptr && !request.key)

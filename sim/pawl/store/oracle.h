@@ -32,6 +32,9 @@ class StoreOracle {
                  const SerialOrder::LockObserver& observe);
   void answered(const node::ClientReply& reply);
 
+  /// For what only a client can see.
+  void report(std::string_view oracle, const std::string& what) const { findings_->violated(oracle, what); }
+
   EphemeralOracle& ephemeral() { return ephemeral_; }
   const SerialOrder& order() const { return order_; }
   std::uint64_t responses_checked() const { return responses_checked_; }
@@ -56,7 +59,7 @@ class StoreOracle {
   WriteChecks writes_;
   SerialOrder order_;
   std::map<ClientRef, Call> calls_;
-  /// Each node's transactions across groups whose first Prepare has not appeared yet.
+  /// Each node's transactions across groups whose first Prepare or Probe has not appeared yet.
   std::map<NodeId, std::deque<machine::Request>> uncoordinated_;
   /// The most that any group has counted against the quota.
   std::uint64_t peak_bytes_ = 0;

@@ -4,14 +4,9 @@
 
 #include "core/base/marks.h"
 #include "core/machine/store/key_table.h"
-#include "core/node/commit/task.h"
 #include "sim/pawl/store/serial_order.h"
 
 namespace pawl::sim {
-
-SerialOrder::AttemptId SerialOrder::attempt_of(const commit::Prepare& prepare) {
-  return {prepare.boot_id, prepare.owner % node::kOwnerStride};
-}
 
 bool SerialOrder::accept_range_command(const Executed& done) {
   const auto is_command = []<class T>(const T&) {

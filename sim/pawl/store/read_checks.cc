@@ -100,7 +100,62 @@ struct ReadCheck {
   }
 };
 
+/// None if the step writes.
+std::optional<machine::Outcome> read_only_step(const model::StateView& view, const machine::Step& step,
+                                               const machine::StepAnswer* given) {
+  if (const auto* receipt = store::request_as<store::Receipt>(step)) {
+    const auto* reply = given == nullptr ? nullptr : store::reply_as<store::ReceiptReply>(*given);
+    return store::result({store::ReceiptReply{receipt->response, reply == nullptr ? 0 : reply->timestamp}});
+  }
+  if (const auto* get = std::get_if<machine::SequenceGet>(&step)) return view.read(*get);
+  const auto* operation = std::get_if<machine::StoreOperation>(&step);
+  if (operation == nullptr || store::writes(*operation)) return std::nullopt;
+  machine::Outcome expected = view.read(*operation);
+  if (const auto* result = std::get_if<machine::StoreResult>(given)) allow_shorter_ttl(expected, *result);
+  return expected;
+}
+
+std::optional<machine::Outcome> read_only_result(const model::StateView& view,
+                                                 const machine::Transaction& transaction, bool doubts_history,
+                                                 const machine::Outcome& response) {
+  const bool all_hold = std::ranges::all_of(transaction.conditions,
+                                            [&](const auto& it) { return view.holds(it, doubts_history); });
+  if (!all_hold && !transaction.else_steps) return model::failure(ErrorCode::Conflict);
+  const auto* given = response ? std::get_if<machine::Transacted>(&*response) : nullptr;
+  machine::Transacted done{{}, all_hold ? machine::Branch::Then : machine::Branch::Else};
+  // A copy of a request that could have written must find a record.
+  for (const machine::Branch branch : machine::kBranches)
+    for (const machine::Step& step : steps_of(transaction, branch))
+      if (!read_only_step(view, step, nullptr)) return std::nullopt;
+  for (const machine::Step& step : steps_of(transaction, done.branch)) {
+    const std::size_t at = done.answers.size();
+    machine::Outcome outcome = *read_only_step(
+        view, step, given != nullptr && at < given->answers.size() ? &given->answers[at] : nullptr);
+    if (outcome)
+      machine::add_step_answer(*std::move(outcome), done.answers);
+    else if (outcome.error().code == ErrorCode::NotFound &&
+             std::holds_alternative<machine::SequenceGet>(step))
+      done.answers.emplace_back(machine::Missing{});
+    else
+      return outcome;
+  }
+  return done;
+}
+
 }  // namespace
+
+bool was_true_since(const model::ClusterState& state, const machine::Transaction& transaction,
+                    std::uint64_t first, const machine::Outcome& response) {
+  // Each group counts times to live by its own clock.
+  constexpr ClusterTime kLongAgo{-seconds(3600).ns};
+  for (std::uint64_t serial = first; serial <= state.serial(); ++serial)
+    for (const bool doubts_history : {false, true})
+      if (const auto expected =
+              read_only_result({state, serial, kLongAgo}, transaction, doubts_history, response);
+          expected && model::matches(*expected, response))
+        return true;
+  return false;
+}
 
 std::string check_read(model::ClusterState& state, const machine::Query& query, const ReadStart& start,
                        const machine::Outcome& response) {

@@ -32,4 +32,9 @@ struct EventRange {
 std::string check_events(const model::ClusterState& state, const EventRange& range,
                          std::span<const store::Event> events);
 
+/// Whether the response is that of the transaction at some point of the serial order from `first` on, at
+/// which it writes nothing.
+bool was_true_since(const model::ClusterState& state, const machine::Transaction& transaction,
+                    std::uint64_t first, const machine::Outcome& response);
+
 }  // namespace pawl::sim

@@ -1,10 +1,10 @@
 #include "sim/pawl/store/replay.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/overloaded.h"
 #include "core/machine/commit/operations.h"
-#include "core/machine/commit/participant.h"
 #include "core/machine/store/key_table.h"
 
 namespace pawl::sim {
@@ -14,27 +14,32 @@ void GroupReplay::apply(const Command* command, const std::function<void(const S
   if (command == nullptr) return;
   context_ = context_of(context_.index, *command);
   context_.wall = std::max(context_.wall, machine_.calendar());
-  // An entry begins with expiry and ends with compaction. Two empty entries stand in for these.
-  machine::ApplyContext without_compaction = context_;
-  without_compaction.retention.history_time = Duration{INT64_MAX};
-  without_compaction.retention.history_bytes = UINT64_MAX;
-  std::vector<machine::Outcome> none;
-  machine_.apply(without_compaction, {}, none);
-  observe(collect(std::nullopt));
-  for (const machine::Request& request : command->requests)
-    observe(collect(Executed{request, commit::Participant(machine_, context_).apply(request)}));
-  machine_.apply(context_, {}, none);
+  std::vector<machine::Outcome> outcomes;
+  std::size_t reported = 0;
+  bool has_begun = false;
+  visits_ = machine_.keys().work().done();
+  machine_.apply(context_, command->requests, outcomes, [&] {
+    std::optional<Executed> request;
+    if (reported < outcomes.size()) request = Executed{command->requests[reported++], outcomes.back()};
+    Step step = collect(std::move(request));
+    step.begins_entry = !std::exchange(has_begun, true);
+    observe(step);
+    visits_ = machine_.keys().work().done();
+  });
 }
 
 GroupReplay::Step GroupReplay::collect(std::optional<Executed> request) {
-  Step step;
+  Step step{.visits = machine_.keys().work().done() - visits_};
   if (const auto* queued =
-          request && request->outcome ? commit::reply_as<commit::Queued>(*request->outcome) : nullptr)
-    queued_.emplace(queued->ticket, std::move(request->request));
-  else
+          request && request->outcome ? commit::reply_as<commit::Queued>(*request->outcome) : nullptr) {
+    request->ticket = queued->ticket;
+    queued_.emplace(queued->ticket, request->request);
+    step.queued = std::move(request);
+  } else {
     step.request = std::move(request);
+  }
   for (auto& [ticket, outcome] : machine_.take_completions())
-    step.dequeued.push_back({queued_.at(ticket), std::move(outcome)});
+    step.dequeued.push_back({queued_.at(ticket), std::move(outcome), ticket});
   const auto add_version = [&](const machine::RowChange& change) {
     const auto* row = change.row ? std::get_if<machine::StoreRow>(&*change.row) : nullptr;
     if (row != nullptr && row->version) step.versions.push_back(*row);

@@ -1,5 +1,5 @@
 #pragma once
-// An extra replica of one group that applies committed entries one request at a time. It shows in which order
+// An extra replica of one group that reports each request of the committed entries. It shows in which order
 // the real code runs requests, and what it stores. The oracle checks all of that against the model.
 
 #include <functional>
@@ -16,12 +16,18 @@ class GroupReplay {
   struct Executed {
     machine::Request request;
     machine::Outcome outcome;
+    /// Not 0 if it was or is queued.
+    std::uint64_t ticket = 0;
   };
-  /// The effects of one request, or of the start of an entry.
+  /// The effects of one request, or of the start or the end of an entry.
   struct Step {
     /// None if it was queued.
     std::optional<Executed> request{};
+    std::optional<Executed> queued{};
     std::vector<Executed> dequeued{};
+    bool begins_entry = false;
+    /// Keys that it visited.
+    std::uint64_t visits = 0;
     /// New versions of keys, in their order within each space.
     std::vector<machine::StoreRow> versions{};
   };
@@ -38,6 +44,7 @@ class GroupReplay {
 
   machine::StateMachine machine_;
   machine::ApplyContext context_{};
+  std::uint64_t visits_ = 0;
   /// By ticket.
   std::map<std::uint64_t, machine::Request> queued_;
 };

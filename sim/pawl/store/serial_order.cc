@@ -47,6 +47,7 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
     for (const machine::StoreRow& row : step.versions)
       stored_[{row.version->moved_revision == 0 ? row.space : "#moved", row.version->key}].push_back(
           row.version);
+    progress_[group.value].observe(step, command->rules);
     if (step.request) execute(*step.request);
     check_arrivals(step);
     expire_locks();
@@ -74,7 +75,10 @@ model::Moment SerialOrder::moment() const {
 }
 
 void SerialOrder::execute(const Executed& done) {
-  if (!findings_->is_clean() || accept_range_command(done)) return;
+  if (!findings_->is_clean()) return;
+  // It has left the queue without running.
+  if (done.ticket != 0 && !done.outcome && done.outcome.error().code == ErrorCode::Overloaded) return;
+  if (accept_range_command(done)) return;
   if (!std::holds_alternative<machine::CommitOperation>(done.request.operation))
     return execute_in_group(done);
   if (!done.outcome) {
@@ -98,6 +102,8 @@ std::uint64_t SerialOrder::timestamp_of(const std::string& name, const auto& ans
   if (const auto* it = store::reply_as<store::DeleteRangeReply>(answer)) return it->timestamp;
   if (const auto* it = store::reply_as<store::ReceiptReply>(answer)) return it->timestamp;
   if (const auto* it = store::reply_as<store::AppendStreamReply>(answer)) return it->timestamp;
+  if (const auto* it = store::reply_as<store::CreateStreamReply>(answer); it != nullptr && it->created)
+    return replay(group_).machine().keys().clock();
   // INCR on a key does not report its timestamp.
   const auto* reserved = std::get_if<machine::Reserved>(&answer);
   const store::Version* version =
@@ -105,8 +111,20 @@ std::uint64_t SerialOrder::timestamp_of(const std::string& name, const auto& ans
   return version == nullptr ? 0 : version->timestamp;
 }
 
+bool SerialOrder::is_over_budget(const machine::Request& request, const machine::Outcome& outcome,
+                                 std::uint64_t visits_max) const {
+  if (outcome || outcome.error().code != ErrorCode::Exhausted) return false;
+  std::uint64_t items = 1;
+  if (const auto* it = std::get_if<machine::Transaction>(&request.operation))
+    items = it->conditions.size() + it->steps.size() + steps_of(*it, machine::Branch::Else).size();
+  const bool is_refused = outcome.error().detail.contains(store::too_much_work().detail) &&
+                          items * (state_.keys.logs().size() + items) * kVisitsPerWrite > visits_max;
+  PAWL_SOMETIMES("oracle.request-exceeds-its-budget", is_refused);
+  return is_refused;
+}
+
 void SerialOrder::execute_in_group(const Executed& done) {
-  const auto& [request, actual] = done;
+  const auto& [request, actual, ticket] = done;
   const auto* release = std::get_if<machine::LockRelease>(&request.operation);
   if (release == nullptr || !release->is_over) writes_->count_end(request);
   if (writes_->is_replay(request, actual)) return;
@@ -115,6 +133,11 @@ void SerialOrder::execute_in_group(const Executed& done) {
         oracle::kSerializable,
         fmt::format("the retry of {} got another result: {}", to_text(node::Ask(request)), to_text(actual)),
         "retry");
+
+  if (is_over_budget(request, actual, replay(group_).context().rules.visits_max)) {
+    writes_->add_result(request, actual);
+    return writes_->remember(request, actual);
+  }
 
   model::ClusterChoices choices{.moments = {{group_, moment()}},
                                 .has_failed_condition = !actual && actual.error().code == ErrorCode::Conflict,
@@ -147,7 +170,7 @@ void SerialOrder::execute_in_group(const Executed& done) {
 void SerialOrder::decide(const commit::Decide& decision) {
   std::vector<commit::HoldId> holds = decision.others;
   if (decision.number != 0) holds.push_back({group_.value, decision.number});
-  if (holds.empty()) return;
+  if (holds.empty()) return writes_->remember_read(decision);
   const commit::Prepare& any = prepared_.at({holds.front().group, holds.front().number}).prepare;
   if (any.transfer) return move_range(*any.transfer, holds, decision.timestamp);
   const machine::Request& request = coordinated_.at(attempt_of(any));

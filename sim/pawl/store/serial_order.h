@@ -7,8 +7,10 @@
 
 #include "core/machine/commit/messages.h"
 #include "core/machine/store/version.h"
+#include "core/node/commit/task.h"
 #include "sim/pawl/oracle/committed_entry.h"
 #include "sim/pawl/store/execution.h"
+#include "sim/pawl/store/progress.h"
 #include "sim/pawl/store/replay.h"
 #include "sim/pawl/store/write_checks.h"
 
@@ -21,10 +23,19 @@ class SerialOrder {
   using LockObserver = std::function<void(const CommittedEntry&)>;
 
   SerialOrder(std::uint64_t groups, WriteChecks& writes, Findings& findings)
-      : findings_(&findings), writes_(&writes), state_{model::KeyHistory(groups)}, replays_(groups) {}
+      : findings_(&findings),
+        writes_(&writes),
+        state_{model::KeyHistory(groups)},
+        replays_(groups),
+        progress_(groups, ProgressChecks(findings)) {}
 
   /// Stays the same when the coordinator retries at another owner of a range.
-  static AttemptId attempt_of(const commit::Prepare& prepare);
+  static AttemptId attempt_of(const auto& message) {
+    return {message.boot_id, message.owner % node::kOwnerStride};
+  }
+  /// Whether the outcome is a refusal for too much work, which the request can have caused.
+  bool is_over_budget(const machine::Request& request, const machine::Outcome& outcome,
+                      std::uint64_t visits_max) const;
   bool knows(AttemptId attempt) const { return coordinated_.contains(attempt); }
   void coordinates(AttemptId attempt, machine::Request request) {
     coordinated_.emplace(attempt, std::move(request));
@@ -82,6 +93,7 @@ class SerialOrder {
   WriteChecks* writes_;
   model::ClusterState state_;
   std::vector<GroupReplay> replays_;
+  std::vector<ProgressChecks> progress_;
   std::map<AttemptId, machine::Request> coordinated_;
   /// By group and hold number.
   std::map<std::pair<std::uint64_t, std::uint64_t>, Prepared> prepared_;

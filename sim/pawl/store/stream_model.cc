@@ -37,7 +37,7 @@ Outcome Streams::read(const store::Step& step) const {
 }
 
 Outcome Streams::apply(const store::Step& step, ClusterTime now, std::uint64_t timestamp) {
-  if (const auto* it = std::get_if<store::CreateStreamRequest>(&step.value)) return create(*it);
+  if (const auto* it = std::get_if<store::CreateStreamRequest>(&step.value)) return create(*it, timestamp);
   if (const auto* it = std::get_if<store::AppendStreamRequest>(&step.value))
     return append(*it, now, timestamp);
   if (const auto* it = std::get_if<store::CommitOffsetRequest>(&step.value)) return commit(*it);
@@ -78,14 +78,15 @@ Outcome Streams::fetch(const store::ReadStreamRequest& request) const {
       if (record.offset >= from && page.records.size() < (request.limit == 0 ? 1000 : request.limit))
         page.records.push_back(record);
   page.next_offset = from + page.records.size();
+  page.stream_id = streams_.at(request.stream).id;
   return store::result({page});
 }
 
-Outcome Streams::create(const store::CreateStreamRequest& request) {
+Outcome Streams::create(const store::CreateStreamRequest& request, std::uint64_t timestamp) {
   const store::StreamSettings settings{request.stream, request.partitions == 0 ? 1 : request.partitions,
                                        request.retention_bytes, request.retention_ms};
-  const auto [place, is_new] =
-      streams_.emplace(request.stream, Stream{settings, std::vector<Partition>(settings.partitions)});
+  const auto [place, is_new] = streams_.emplace(
+      request.stream, Stream{settings, std::vector<Partition>(settings.partitions), timestamp});
   if (place->second.settings != settings) return failure(ErrorCode::AlreadyExists);
   return store::result({store::CreateStreamReply{is_new}});
 }
@@ -93,7 +94,7 @@ Outcome Streams::create(const store::CreateStreamRequest& request) {
 Outcome Streams::append(const store::AppendStreamRequest& request, ClusterTime now, std::uint64_t timestamp) {
   const std::uint32_t number = request.partition.value_or(0);
   if (find(request.stream, number) == nullptr) return failure(ErrorCode::NotFound);
-  auto& [settings, partitions] = streams_.at(request.stream);
+  auto& [settings, partitions, id] = streams_.at(request.stream);
   Partition& partition = partitions[number];
   if ((request.if_offset && request.if_offset != partition.end) ||
       (request.partition_count != 0 && request.partition_count != partitions.size()))
@@ -115,6 +116,8 @@ Outcome Streams::append(const store::AppendStreamRequest& request, ClusterTime n
 
 Outcome Streams::commit(const store::CommitOffsetRequest& request) {
   if (find(request.stream, request.partition) == nullptr) return failure(ErrorCode::NotFound);
+  if (request.if_stream_id != 0 && request.if_stream_id != streams_.at(request.stream).id)
+    return failure(ErrorCode::Conflict);
   Partition& partition = streams_.at(request.stream).partitions[request.partition];
   if (request.if_offset &&
       request.if_offset != partition.state(request.partition, request.consumer).committed)

@@ -29,6 +29,8 @@ class Streams {
   struct Stream {
     store::StreamSettings settings;
     std::vector<Partition> partitions;
+    /// The timestamp of its creation.
+    std::uint64_t id = 0;
   };
 
   const std::map<std::string, Stream>& all() const { return streams_; }
@@ -44,7 +46,7 @@ class Streams {
   machine::Outcome list(const store::ListStreamsRequest& request) const;
   machine::Outcome describe(const store::DescribeStreamRequest& request) const;
   machine::Outcome fetch(const store::ReadStreamRequest& request) const;
-  machine::Outcome create(const store::CreateStreamRequest& request);
+  machine::Outcome create(const store::CreateStreamRequest& request, std::uint64_t timestamp);
   machine::Outcome append(const store::AppendStreamRequest& request, ClusterTime now,
                           std::uint64_t timestamp);
   machine::Outcome commit(const store::CommitOffsetRequest& request);

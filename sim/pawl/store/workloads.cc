@@ -1,8 +1,6 @@
 #include "sim/pawl/store/workloads.h"
 
-#include "core/base/marks.h"
 #include "core/base/overloaded.h"
-#include "core/machine/commit/operations.h"
 #include "core/machine/store/operations.h"
 #include "sim/pawl/store/generator.h"
 #include "sim/pawl/store/oracle.h"
@@ -68,33 +66,22 @@ void run_on_snapshot(PawlSession& me, StoreGenerator& draw) {
   submit(me, draw, transaction);
 }
 
-/// Acts like a script: reads current values, and after a conflict pins them and computes its writes anew.
+/// A script that reads two keys and writes them. It may run again under its idempotency key.
 void run_with_receipt(PawlSession& me, StoreGenerator& draw, std::uint64_t id) {
-  constexpr int kAttempts = 4;
   std::array<std::string, 2> keys;
   for (std::string& key : keys) key = "{" + draw.root() + "}k";
   const std::string idempotency_key = me.fresh_key();
-  for (int attempt = 0, conflicts = 0; attempt < kAttempts; ++attempt) {
-    machine::Transaction transaction;
-    transaction.steps.emplace_back(store::operation(
-        {store::Receipt{.key = keys[0], .fingerprint = id, .response = draw.value(), .pin_owner = id}}));
+  const auto steps = [&] {
+    std::vector<machine::Step> all;
     for (const std::string& key : keys) {
-      if (!read_for(transaction, me, {"", key}, 0)) return;
-      transaction.steps.emplace_back(
-          store::operation({store::SetKeyRequest{.key = key, .value = draw.value()}}));
+      all.emplace_back(store::operation({store::GetKeyRequest{.key = key}}));
+      all.emplace_back(store::operation({store::SetKeyRequest{.key = key, .value = draw.value()}}));
     }
-    me.sleep(me.choices().millis("store.computes", {1, 40}, Quiet::Least));
-    const machine::Request request{idempotency_key, transaction};
-    const machine::Outcome outcome = me.ask(request, kCallTimeout);
-    PAWL_SOMETIMES("client.commits-under-pins", outcome && conflicts > 0);
-    if (outcome && !draw.chance("store.repeats", 20)) return;
-    if (outcome || outcome.error().code != ErrorCode::Conflict) continue;
-    if (++conflicts == kAttempts && me.run().service.store_response != Duration{})
-      me.blame("an optimistic transaction keeps conflicting although it has pinned its keys");
-    for (machine::Request& pin :
-         commit::pins_for(request, me.run().options.groups, {.owner = id, .duration_ms = 300}))
-      (void)me.ask(std::move(pin), kCallTimeout);
-  }
+    return all;
+  };
+  const Duration computing = me.choices().millis("store.computes", {1, 40}, Quiet::Least);
+  run_script(me, steps, computing, idempotency_key, id);
+  if (draw.chance("store.repeats", 20)) run_script(me, steps, computing, idempotency_key, id);
 }
 
 }  // namespace
@@ -143,7 +130,7 @@ void key_transactions_script(PawlSession& me) {
   StoreGenerator draw(me);
   while (me.goes_on()) {
     me.think();
-    submit(me, draw, draw.transaction());
+    submit(me, draw, draw.chance("store.only_reads", 20) ? draw.read_only_transaction() : draw.transaction());
   }
 }
 

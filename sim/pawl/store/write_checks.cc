@@ -15,9 +15,11 @@ WriteChecks::Attempts& WriteChecks::attempts_of(const machine::Request& request)
   return attempts_.try_emplace(identity, Attempts{findings_->now()}).first->second;
 }
 
-std::size_t WriteChecks::received(const machine::Request& request) {
+std::size_t WriteChecks::received(const machine::Request& request, std::uint64_t serial) {
   Attempts& attempts = attempts_of(request);
-  ++attempts.received;
+  if (attempts.received++ == 0) attempts.serial = serial;
+  if (request.key && std::holds_alternative<machine::Transaction>(request.operation))
+    transactions_.insert_or_assign(*request.key, request.operation);
   return attempts.results.size();
 }
 
@@ -53,6 +55,13 @@ void WriteChecks::remember(const machine::Request& request, machine::Outcome out
     if (outcome) std::get<machine::Transacted>(*outcome).answers.resize(1);
   }
   records_.try_emplace(*request.key, request.operation, std::move(outcome));
+}
+
+void WriteChecks::remember_read(const commit::Decide& decision) {
+  if (!decision.request_key || !decision.record) return;
+  if (!records_.try_emplace(*decision.request_key, transactions_.at(*decision.request_key), *decision.record)
+           .second)
+    findings_->violated(oracle::kSerializable, "an idempotency key got a second record", "decided twice");
 }
 
 bool WriteChecks::is_replay(const machine::Request& request, const machine::Outcome& response) const {

@@ -6,7 +6,7 @@
 #include <tuple>
 #include <vector>
 
-#include "core/machine/operation.h"
+#include "core/machine/commit/messages.h"
 #include "sim/oracle/findings.h"
 
 namespace pawl::sim {
@@ -16,7 +16,9 @@ class WriteChecks {
   explicit WriteChecks(Findings& findings) : findings_(&findings) {}
 
   /// Returns how many results the same request has had before.
-  std::size_t received(const machine::Request& request);
+  std::size_t received(const machine::Request& request, std::uint64_t serial);
+  /// The place in the serial order at which the request first arrived.
+  std::uint64_t first_serial(const machine::Request& request) { return attempts_of(request).serial; }
   SimTime first_received(const machine::Request& request) { return attempts_of(request).first; }
   /// An attempt took effect, or a node said that it never will. Each attempt can end only once.
   void count_end(const machine::Request& request);
@@ -29,6 +31,12 @@ class WriteChecks {
 
   /// Stores the result under the request's idempotency key, if it uses the key up.
   void remember(const machine::Request& request, machine::Outcome outcome);
+  /// The same for a read-only transaction that took no hold.
+  void remember_read(const commit::Decide& decision);
+  /// Whether this very request has a record, not just its key.
+  bool has_own_record(const machine::Request& request) const {
+    return is_remembered(request) && records_.at(*request.key).first == request.operation;
+  }
   bool is_remembered(const machine::Request& request) const {
     return request.key && records_.contains(*request.key);
   }
@@ -43,6 +51,7 @@ class WriteChecks {
   /// Equal requests cannot be told apart in the log.
   struct Attempts {
     SimTime first;
+    std::uint64_t serial = 0;
     std::uint64_t received = 0;
     std::uint64_t ended = 0;
     std::vector<Result> results{};
@@ -53,6 +62,8 @@ class WriteChecks {
   /// By fingerprint, guard token, name and idempotency key.
   std::map<std::tuple<std::uint64_t, std::uint64_t, std::string, std::string>, Attempts> attempts_;
   std::map<std::string, std::pair<machine::Operation, machine::Outcome>> records_;
+  /// The latest transaction under each idempotency key.
+  std::map<std::string, machine::Operation> transactions_;
 };
 
 }  // namespace pawl::sim

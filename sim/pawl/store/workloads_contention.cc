@@ -1,0 +1,335 @@
+// Clients that compete for a few keys with the code that pawld runs, and a bystander that must not notice.
+// Each statement draws at most once.
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <array>
+#include <memory>
+
+#include "core/base/marks.h"
+#include "core/transactions/interactive.h"
+#include "core/transactions/rerun.h"
+#include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/render.h"
+#include "sim/pawl/store/generator.h"
+#include "sim/pawl/store/oracle.h"
+#include "sim/pawl/store/workloads.h"
+#include "sim/world/clock.h"
+
+namespace pawl::sim {
+namespace {
+
+using transactions::InteractiveCall;
+using Steps = std::vector<machine::Step>;
+
+/// Their values always sum up to 0. Of four groups, the first two share one.
+constexpr std::array kAccounts{"{p}hot", "{p}warm", "{q}hot"};
+constexpr const char* kJobs = "jobs/";
+
+Duration turn_length(const PawlSession& me) {
+  return std::min(seconds(1), Duration{me.run().options.forward_timeout.ns / 2});
+}
+
+WallTime wall_of(const PawlSession& me) { return {kWallBegin.ns + me.now().ns}; }
+
+/// Some node of the cluster, as the gateway of a transaction or a script sees it.
+class SimulatedPort final : public transactions::Port, public transactions::Backend {
+ public:
+  explicit SimulatedPort(PawlSession& me) : me_(me) { me.choices().vary_quiet("turn.owner"); }
+
+  machine::Outcome submit(transactions::Ask ask) override {
+    const auto* request = std::get_if<machine::Request>(&ask);
+    const bool is_pin = request != nullptr && commit::request_as<commit::Pin>(*request) != nullptr;
+    machine::Outcome outcome = me_.ask_directly(std::move(ask), me_.run().options.forward_timeout * 2);
+    const bool is_expected =
+        outcome || outcome.error().code == (is_pin ? ErrorCode::Overloaded : ErrorCode::Conflict);
+    has_met_a_fault_ = has_met_a_fault_ || !is_expected;
+    if (is_pin) turn_began_ = std::min(turn_began_, outcome ? me_.now() : kSimNever);
+    return outcome;
+  }
+  std::uint64_t group_count() const override { return me_.run().options.groups; }
+
+  void submit(transactions::Ask ask, std::function<void(const Response&)> done) override {
+    done({submit(std::move(ask)), group_count(), me_.run().options.raft.members.level});
+  }
+  void post(machine::Request request) override { std::ignore = submit(std::move(request)); }
+  void yield(std::function<void()> next) override { next(); }
+  bool is_past_deadline() override { return false; }
+  WallTime wall() override { return wall_of(me_); }
+  std::uint64_t fresh_id() override { return me_.choices().choose("turn.owner", std::uint64_t{1} << 62U); }
+  std::string fresh_key() override { return me_.fresh_key(); }
+
+  /// Call when an attempt is about to commit.
+  void attempt_ends() {
+    const bool has_outlasted_turn =
+        turn_began_ != kSimNever && (me_.now() - turn_began_).ns > turn_length(me_).ns * 9 / 10;
+    turn_began_ = kSimNever;
+    std::uint64_t terms = 0;
+    for (const char* name : kAccounts) terms += me_.newest_term(name).value;
+    terms += me_.newest_term(kJobs).value;
+    const bool is_disturbed = std::exchange(terms_, terms) != terms || has_outlasted_turn;
+    attempts_ = std::exchange(has_met_a_fault_, false) || is_disturbed ? 0 : attempts_ + 1;
+    // Each older transaction needs two turns at most: one on its contended keys, and one on all.
+    std::uint64_t rivals = 0;
+    for (const ClientPlan& it : me_.run().clients) rivals += it.script == Script::Bystander ? 0 : it.count;
+    if (attempts_ > 2 * rivals + 2)
+      me_.store_oracle().report(oracle::kFairness, "a transaction keeps conflicting although it takes turns");
+  }
+
+ private:
+  PawlSession& me_;
+  /// In a row that no fault has disturbed.
+  std::uint64_t attempts_ = 0;
+  std::uint64_t terms_ = 0;
+  bool has_met_a_fault_ = false;
+  SimTime turn_began_ = kSimNever;
+};
+
+/// The client of an interactive transaction, which carries it from call to call.
+class InteractiveClient {
+ public:
+  explicit InteractiveClient(PawlSession& me) : port_(std::make_shared<SimulatedPort>(me)) {}
+
+  /// Makes one call. Only one that succeeds replaces the transaction.
+  template <class... Parameters, class... Arguments>
+  std::expected<void, Error> call(void (InteractiveCall::*method)(Parameters...), Arguments&&... arguments) {
+    std::expected<void, Error> result;
+    const auto done = [&](const std::expected<void, Error>& status, const InteractiveCall& it) {
+      result = status;
+      if (!status) return;
+      transaction_ = it.transaction();
+      results_ = it.results().answers;
+    };
+    const auto it = std::make_shared<InteractiveCall>(port_, transaction_, done);
+    ((*it).*method)(std::forward<Arguments>(arguments)...);
+    return result;
+  }
+
+  SimulatedPort& port() { return *port_; }
+  const std::vector<machine::StepAnswer>& results() const { return results_; }
+
+ private:
+  std::shared_ptr<SimulatedPort> port_;
+  transactions::OpenTransaction transaction_;
+  std::vector<machine::StepAnswer> results_;
+};
+
+bool is_conflict(const std::expected<void, Error>& status) {
+  return !status && status.error().code == ErrorCode::Conflict;
+}
+
+machine::Step add_to(const char* account, int amount) {
+  return store::operation({store::IncrementKeyRequest{.key = account, .delta = std::to_string(amount)}});
+}
+
+Steps transfer(StoreGenerator& draw) {
+  const std::uint64_t from = draw.below("contention.from", kAccounts.size());
+  const std::uint64_t to = (from + 1 + draw.below("contention.to", kAccounts.size() - 1)) % kAccounts.size();
+  return {add_to(kAccounts[from], -1), add_to(kAccounts[to], 1)};
+}
+
+Steps audit() {
+  Steps steps;
+  for (const char* account : kAccounts)
+    steps.emplace_back(store::operation({store::GetKeyRequest{.key = account}}));
+  return steps;
+}
+
+Steps take_a_job(StoreGenerator& draw) {
+  const std::string job = kJobs + std::to_string(draw.below("contention.job", 12));
+  return {store::operation({store::ScanKeysRequest{.prefix = kJobs}}),
+          store::operation({store::SetKeyRequest{.key = job, .value = draw.value()}})};
+}
+
+void check_sum(PawlSession& me, const std::vector<machine::StepAnswer>& balances) {
+  std::int64_t sum = 0;
+  for (const machine::StepAnswer& answer : balances)
+    if (const auto& entry = store::reply_as<store::GetKeyReply>(answer)->entry)
+      sum += std::stoll(std::string(entry->value.view()));
+  if (sum != 0) me.blame(fmt::format("a snapshot of the accounts sums up to {}", sum));
+}
+
+/// Returns the outcome of the last commit, or the error that came before it.
+std::expected<void, Error> run_interactively(PawlSession& me, const std::function<Steps()>& steps,
+                                             Duration thinking, const std::optional<std::string>& key) {
+  InteractiveClient client(me);
+  for (auto status = client.call(&InteractiveCall::begin);; status = client.call(&InteractiveCall::retry)) {
+    const Steps attempt = steps();
+    if (status) status = client.call(&InteractiveCall::execute, attempt);
+    if (status && attempt == audit()) check_sum(me, client.results());
+    if (status) {
+      me.sleep(thinking);
+      client.port().attempt_ends();
+      status = client.call(&InteractiveCall::commit, key, std::nullopt);
+    }
+    if (!is_conflict(status) || !me.goes_on()) return status;
+  }
+}
+
+/// The second run writes another name under the same idempotency key.
+void book_twice(PawlSession& me, Duration thinking) {
+  const std::string key = me.fresh_key();
+  int bookings = 0;
+  for (const char* seat : {"{a}seat", "{b}seat"}) {
+    const auto steps = [&] {
+      return Steps{store::operation({store::GetKeyRequest{.key = "{c}show"}}),
+                   store::operation({store::SetKeyRequest{.key = seat, .value = Bytes(key)}})};
+    };
+    bookings += run_interactively(me, steps, thinking, key) ? 1 : 0;
+  }
+  if (bookings > 1) me.blame("an idempotency key let a transaction commit again");
+}
+
+/// More ranges than a small budget allows.
+machine::Transaction many_ranges(StoreGenerator& draw) {
+  const store::KeyCompare all_exist{
+      .prefix = "{p}", .target = store::Target::Version, .relation = store::Relation::GreaterOrEqual};
+  machine::Transaction transaction{{}, {add_to(kAccounts[0], 0)}};
+  transaction.conditions.assign(1 + draw.below("contention.conditions", 40), store::condition(all_exist));
+  if (draw.chance("contention.across_groups", 30)) transaction.steps.push_back(add_to(kAccounts[2], 0));
+  return transaction;
+}
+
+void abandon_a_retry(PawlSession& me, const Steps& steps) {
+  InteractiveClient client(me);
+  if (!client.call(&InteractiveCall::begin) || !client.call(&InteractiveCall::execute, steps)) return;
+  me.think();
+  if (client.call(&InteractiveCall::retry)) PAWL_SOMETIMES("client.abandons-a-retry");
+}
+
+class Bystander {
+ public:
+  explicit Bystander(PawlSession& me)
+      : me_(me),
+        root_(fmt::format("{}{}", kBystanderKeys, me.number())),
+        lock_(fmt::format("{}{}/lock", kBystanderLock, me.number())),
+        space_(fmt::format("{}{}", kBystanderSpace, me.number())) {}
+
+  void act(StoreGenerator& draw) {
+    keep_lock();
+    const std::string key = root_ + "/key";
+    switch (draw.below("bystander.action", 4)) {
+      case 1: return write(machine::SequenceReserve{root_, 1, machine::OnMissing::Create});
+      case 2: return write(store::operation({store::SetKeyRequest{space_, "k", draw.value()}}));
+      case 3: std::ignore = ask(machine::Query(store::operation({store::GetKeyRequest{.key = key}}))); return;
+      default: return write(store::operation({store::SetKeyRequest{"", key, draw.value()}}));
+    }
+  }
+
+ private:
+  static constexpr Duration kLease = milliseconds(400);
+
+  void write(machine::Operation operation) {
+    std::ignore = ask(machine::Request{me_.fresh_key(), std::move(operation)});
+  }
+
+  void keep_lock() {
+    if (token_ == 0) {
+      const machine::Outcome outcome =
+          me_.ask(machine::Request{me_.fresh_key(), machine::LockAcquire{lock_, "", kLease}}, seconds(1));
+      if (outcome) token_ = std::get<machine::Locked>(*outcome).lock.token;
+      return;
+    }
+    const machine::Outcome outcome = ask(machine::Request{{}, machine::LockRenew{lock_, token_, kLease}});
+    if (!outcome && outcome.error().code == ErrorCode::Fenced) token_ = 0;
+  }
+
+  machine::Outcome ask(const node::Ask& content) {
+    const SimTime began = me_.now();
+    machine::Outcome outcome = me_.ask(content, seconds(1));
+    const Duration limit = me_.run().service.bystander_response;
+    const bool is_judged = limit != Duration{} && began > SimTime{} + me_.run().span.warmup && me_.goes_on();
+    if (is_judged && (!outcome || me_.now() - began > limit))
+      me_.store_oracle().report(oracle::kBystander,
+                                fmt::format("{} took {} ms and ended with {}", to_text(content),
+                                            (me_.now() - began).ns / 1'000'000, to_text(outcome)));
+    return outcome;
+  }
+
+  PawlSession& me_;
+  std::string root_;
+  std::string lock_;
+  std::string space_;
+  std::uint64_t token_ = 0;
+};
+
+}  // namespace
+
+void run_script(PawlSession& me, const std::function<Steps()>& steps, Duration computing,
+                const std::string& idempotency_key, std::uint64_t id) {
+  SimulatedPort port(me);
+  const auto run = [&]() -> transactions::Draft {
+    if (!me.goes_on()) return {std::unexpected(Error{ErrorCode::ShuttingDown, "the run is over"})};
+    transactions::Optimistic work;
+    const auto read = [&](machine::Query query) { return port.submit(std::move(query)); };
+    for (const machine::Step& step : steps())
+      if (const auto answer = work.run(step, wall_of(me), read); !answer)
+        return {std::unexpected(answer.error()), work.state().work};
+    me.sleep(computing);
+    port.attempt_ends();
+    return {
+        .reply = fmt::format("{}", me.now().ns), .transaction = work.state().work, .has_several_reads = true};
+  };
+  std::ignore = transactions::run_until_committed({.run = run,
+                                                   .idempotency_key = idempotency_key,
+                                                   .first_key = "{a}script",
+                                                   .fingerprint = id,
+                                                   .began = wall_of(me),
+                                                   .id = port.fresh_id()},
+                                                  port);
+}
+
+void contender_script(PawlSession& me) {
+  StoreGenerator draw(me);
+  // Without turns, the quick ones would always win.
+  const bool is_slow = me.number() % 3 == 0;
+  const Duration thinking{turn_length(me).ns / (is_slow ? 2 : 50)};
+  for (std::uint64_t id = std::uint64_t{me.number()} << 32U; me.goes_on();) {
+    me.think();
+    switch (draw.below("contention.action", 10)) {
+      case 1: std::ignore = run_interactively(me, audit, thinking, std::nullopt); break;
+      case 2:
+      case 3:
+        std::ignore = run_interactively(me, [&] { return take_a_job(draw); }, thinking, std::nullopt);
+        break;
+      case 4: book_twice(me, thinking); break;
+      default: {
+        const Steps steps = transfer(draw);
+        if (draw.chance("contention.script", 40))
+          run_script(me, [&] { return steps; }, thinking, me.fresh_key(), ++id);
+        else
+          std::ignore = run_interactively(me, [&] { return steps; }, thinking, std::nullopt);
+      }
+    }
+  }
+}
+
+void hog_script(PawlSession& me) {
+  StoreGenerator draw(me);
+  while (me.goes_on()) {
+    me.think();
+    switch (draw.below("contention.hog", 8)) {
+      case 1: abandon_a_retry(me, transfer(draw)); break;
+      case 2: abandon_a_retry(me, take_a_job(draw)); break;
+      case 3:
+        for (std::uint64_t left = 1 + draw.below("contention.burst", 5); left > 0; --left)
+          me.ask_and_go_on(machine::Request{me.fresh_key(), many_ranges(draw)});
+        break;
+      case 4:
+        submit_store_write(me, draw, store::operation({store::DeleteRangeRequest{.prefix = kJobs}}));
+        break;
+      default:
+        submit_store_write(me, draw,
+                           std::get<machine::StoreOperation>(
+                               add_to(kAccounts[draw.below("contention.account", kAccounts.size())], 0)));
+    }
+  }
+}
+
+void bystander_script(PawlSession& me) {
+  StoreGenerator draw(me);
+  for (Bystander bystander(me); me.goes_on(); me.think()) bystander.act(draw);
+}
+
+}  // namespace pawl::sim
