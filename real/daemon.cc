@@ -33,11 +33,14 @@
 #include "real/healing/outvoted.h"
 #include "real/healing/renewal.h"
 #include "real/healing/restore_check.h"
+#include "real/host/disk_quota.h"
+#include "real/host/history_trimmer.h"
 #include "real/host/host.h"
 #include "real/net/listener.h"
 #include "real/options/changes.h"
 #include "real/peers/kept_cluster.h"
 #include "real/peers/peers.h"
+#include "real/supervision.h"
 
 namespace pawl::real {
 namespace {
@@ -152,15 +155,6 @@ void reload(Config& running, const std::expected<Config, Failure>& fresh, const 
   log.info("configuration reloaded on SIGHUP changed={}", fmt::join(changes.taken, ", "));
   if (!changes.left.empty())
     log.warn("some configuration changes require a restart settings={}", fmt::join(changes.left, ", "));
-}
-
-/// The terminal's end, or a log's rotation, ends nothing.
-void follow_hangups(boost::asio::signal_set& hangups, const std::function<void()>& then) {
-  hangups.async_wait([&hangups, then](const boost::system::error_code& error, int) {
-    if (error) return;
-    then();
-    follow_hangups(hangups, then);
-  });
 }
 
 /// An acceptor for an edge that may be switched off.
@@ -310,6 +304,7 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
 
   node::Options options = node_options(identity::Membership(known), config.numbers);
   if (!folder->is_in_memory()) options.cache_bytes = config.numbers.cache_mb * kMegabyte;
+  options.retention.history_bytes = history_bytes_for(*folder, config.numbers);
   options.raft.may_be_old = *may_be_old;
   if (auto checked = check_restored_voter(*folder, provenance, options.raft, boot->front().raft); !checked)
     return std::unexpected(checked.error());
@@ -347,6 +342,8 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
       .state_bytes_per_second = std::uint64_t{config.numbers.state_mb_per_second} << 20U};
   const auto failed = [log](const Failure& failure) { stop_at_once(log, failure); };
   Host host(loop, settings, options, *std::move(boot), *store, log, failed);
+  DiskQuota disk_quota(host, *folder, store->rows().backend(), config.numbers, log);
+  HistoryTrimmer history_trimmer(host, options.retention);
   giving_back.request_stop();
   progress.finish();
   if (probes) probes->stop_accepting();
@@ -380,15 +377,17 @@ std::expected<End, Failure> live(Config& config, const ReadAgain& read_again, co
     host.wait_for_leaders(milliseconds(config.numbers.ready_ms));
   };
   apply_limits();
+  const auto certificates = watch_tls(tls, config);
   follow_hangups(hangups, [&] {
     reload(config, read_again(), apply_limits, log);
-    reload_tls(tls, config);
+    if (certificates) certificates->reload(config.tls->files);
   });
   host.when_it_can_serve([&] {
     if (resp_server) resp_server->start();
     api_ports.serve(host);
   });
   peers.start();
+  notify_started(log);
 
   const auto retire = [&host, &api_ports](std::string_view why) {
     api_ports.retire();

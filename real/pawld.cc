@@ -14,6 +14,7 @@
 #include "real/daemon.h"
 #include "real/offline/offline.h"
 #include "real/options/memory_limit.h"
+#include "real/supervision.h"
 
 namespace {
 
@@ -68,6 +69,7 @@ int main(int argc, char** argv) {
   raise_file_limit();
   const std::span<const char* const> words(argv, static_cast<std::size_t>(argc));
   if (const auto done = run_offline(words.subspan(1))) return end_with(*done);
+  defer_hangups();
   const auto memory_limit = cgroup_memory_limit();
   const Numbers defaults = default_numbers(memory_limit);
   const auto config = read_config(argc, argv, defaults);

@@ -5,8 +5,10 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <utility>
 
 #include "core/base/feature_level.h"
 #include "core/base/groups.h"
@@ -42,8 +44,16 @@ bool may_replace(const std::string& path) {
   return file && kSignature.starts_with(read_bytes(file, kSignature.size()));
 }
 
-std::expected<File, Failure> open_backup(const std::string& path) {
-  File file(std::fopen(path.c_str(), "rbe"));
+/// Null for a terminal, which is no source or destination of a backup.
+File open_standard_stream(int descriptor, const char* mode) {
+  return File(::isatty(descriptor) != 0 ? nullptr : ::fdopen(::dup(descriptor), mode));
+}
+
+std::expected<File, Failure> open_backup(const std::string& path, bool is_standard_input) {
+  File file =
+      is_standard_input ? open_standard_stream(STDIN_FILENO, "rb") : File(std::fopen(path.c_str(), "rbe"));
+  if (is_standard_input && !file)
+    return std::unexpected(Failure{kExitUsage, "standard input must be a pipe or a file"});
   const std::string line = file ? read_bytes(file, kFirstLine.size()) : "";
   if (!file || std::ferror(file.get()) != 0) return std::unexpected(cannot("read", path, kExitData));
   if (kFirstLine.starts_with(line)) return file;
@@ -105,6 +115,12 @@ FileWriter::~FileWriter() {
 }
 
 std::expected<void, Failure> FileWriter::open() {
+  unwritten_ = kFirstLine;
+  if (path_ == kStandardStream) {
+    file_ = open_standard_stream(STDOUT_FILENO, "wb");
+    if (file_) return {};
+    return std::unexpected(Failure{kExitUsage, "standard output must be a pipe or a file"});
+  }
   if (!may_replace(path_))
     return std::unexpected(
         Failure{kExitCannotCreate, path_ + " exists and is not a backup file; choose another name"});
@@ -113,7 +129,7 @@ std::expected<void, Failure> FileWriter::open() {
   if (descriptor < 0) return std::unexpected(cannot("create", path_));
   temporary_ = name;
   file_.reset(::fdopen(descriptor, "wb"));
-  if (file_) return write(kFirstLine);
+  if (file_) return {};
   ::close(descriptor);
   return std::unexpected(cannot("create", path_));
 }
@@ -125,10 +141,11 @@ std::expected<void, Failure> FileWriter::append(const v1::BackupPart& part) {
   if (!added)
     return std::unexpected(Failure{kExitUnavailable, "a node sent an invalid backup: " + added.error()});
   checksum_ = wire::crc32c(checksum_, bytes);
-  std::string head;
-  wire::append_little(head, bytes.size(), 4);
-  wire::append_little(head, checksum_, 4);
-  return write(head + bytes);
+  wire::append_little(unwritten_, bytes.size(), 4);
+  wire::append_little(unwritten_, checksum_, 4);
+  unwritten_ += bytes;
+  if (part.has_header()) return {};
+  return write(std::exchange(unwritten_, {}));
 }
 
 std::expected<void, Failure> FileWriter::write(std::string_view bytes) {
@@ -141,21 +158,25 @@ std::expected<void, Failure> FileWriter::write(std::string_view bytes) {
 
 std::expected<void, Failure> FileWriter::sync() {
   unsynced_bytes_ = 0;
-  if (std::fflush(file_.get()) == 0 && ::fdatasync(::fileno(file_.get())) == 0) return {};
+  // A pipe or a socket cannot be synced.
+  if (std::fflush(file_.get()) == 0 &&
+      (::fdatasync(::fileno(file_.get())) == 0 || (path_ == kStandardStream && errno == EINVAL)))
+    return {};
   return std::unexpected(cannot("write", path_, kExitDisk));
 }
 
 std::expected<void, Failure> FileWriter::commit() {
   if (!contents_.is_complete())
     return std::unexpected(Failure{kExitUnavailable, "a node sent an incomplete backup"});
-  if (auto synced = sync(); !synced) return synced;
+  if (auto synced = sync(); !synced || path_ == kStandardStream) return synced;
   if (std::rename(temporary_.c_str(), path_.c_str()) != 0) return std::unexpected(cannot("create", path_));
   temporary_.clear();
   return sync_folder(std::filesystem::path(path_).replace_filename("."), kExitDisk);
 }
 
-std::expected<Contents, Failure> read_backup(const std::string& path, const VisitPart& visit) {
-  const auto file = open_backup(path);
+std::expected<Contents, Failure> read_backup(const std::string& source, const VisitPart& visit) {
+  const std::string path = source == kStandardStream ? "standard input" : source;
+  const auto file = open_backup(path, source == kStandardStream);
   if (!file) return std::unexpected(file.error());
   Contents contents;
   std::uint64_t offset = 0;

@@ -43,7 +43,11 @@ struct CloseFile {
 };
 using File = std::unique_ptr<std::FILE, CloseFile>;
 
-/// Writes to a temporary file with mode 0600, which it removes unless commit() succeeds.
+/// The path that stands for standard output or input.
+inline constexpr std::string_view kStandardStream = "-";
+
+/// Writes to a temporary file with mode 0600, which it removes unless commit() succeeds, or to standard
+/// output.
 class FileWriter {
  public:
   explicit FileWriter(std::string path) : path_(std::move(path)) {}
@@ -54,6 +58,8 @@ class FileWriter {
   std::expected<void, Failure> append(const v1::BackupPart& part);
   std::expected<void, Failure> commit();
   const Contents& contents() const { return contents_; }
+  /// False once bytes have gone to standard output.
+  bool can_start_over() const { return path_ != kStandardStream || !unwritten_.empty(); }
 
  private:
   std::expected<void, Failure> write(std::string_view bytes);
@@ -62,6 +68,8 @@ class FileWriter {
   std::string path_;
   std::string temporary_;
   File file_;
+  /// The first line and the header wait for the first data, until which an attempt often fails.
+  std::string unwritten_;
   Contents contents_;
   std::uint32_t checksum_ = 0;
   std::uint64_t unsynced_bytes_ = 0;
@@ -71,6 +79,6 @@ class FileWriter {
 using VisitPart = std::function<Checked(const v1::BackupPart&, const Contents&)>;
 
 /// Errors: kExitData if the file is missing or no backup that this version reads, kExitDisk if it is damaged.
-std::expected<Contents, Failure> read_backup(const std::string& path, const VisitPart& visit);
+std::expected<Contents, Failure> read_backup(const std::string& source, const VisitPart& visit);
 
 }  // namespace pawl::real::backup

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "real/backup/file.h"
+#include "real/backup/value_spill.h"
 #include "real/disk/store.h"
 
 namespace pawl::real::backup {
@@ -16,7 +17,8 @@ struct Replayed {
   std::uint64_t keys = 0;
 };
 
-/// Validates every row and entry, and compares the state hashes. Errors as with read_backup().
-std::expected<Replayed, Failure> replay_backup(const std::string& path);
+/// Validates every row and entry, and compares the state hashes. The states may have cold values, which
+/// `spill` loads. Errors as with read_backup(), or those of `spill`.
+std::expected<Replayed, Failure> replay_backup(const std::string& path, ValueSpill& spill);
 
 }  // namespace pawl::real::backup

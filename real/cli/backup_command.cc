@@ -125,8 +125,7 @@ std::expected<void, Failure> copy_parts(std::list<BackupCall>& calls, backup::Fi
   return {};
 }
 
-BackupResult attempt_backup(const Flags& flags, const std::string& path, std::size_t attempt) {
-  backup::FileWriter file(path);
+BackupResult attempt_backup(const Flags& flags, backup::FileWriter& file, std::size_t attempt) {
   if (const auto opened = file.open(); !opened) return std::unexpected(opened.error());
   auto plan = plan_backup(flags, attempt);
   if (!plan) return std::unexpected(plan.error());
@@ -152,10 +151,16 @@ BackupResult attempt_backup(const Flags& flags, const std::string& path, std::si
   return file.contents();
 }
 
-int report_backup(Format format, std::string_view verb, const std::string& path, const BackupResult& result) {
+int report_backup(Format format, std::string_view verb, const std::string& path, const BackupResult& result,
+                  bool is_output_taken = false) {
   using Object = nlohmann::ordered_json;
-  const auto print_json = [](const Object& object, int code) {
-    return write_out(object.dump(-1, ' ', false, Object::error_handler_t::replace) + "\n", code);
+  const auto print = [&](const std::string& text, int code) {
+    if (!is_output_taken) return write_out(text, code);
+    std::fputs(text.c_str(), stderr);
+    return code;
+  };
+  const auto print_json = [&](const Object& object, int code) {
+    return print(object.dump(-1, ' ', false, Object::error_handler_t::replace) + "\n", code);
   };
   if (!result) {
     const Failure& failure = result.error();
@@ -171,28 +176,29 @@ int report_backup(Format format, std::string_view verb, const std::string& path,
                        {"cluster_name", header.cluster_name()},
                        {"time", result->time()}},
                       0);
-  return write_out(fmt::format("{} {}: {} bytes, {} groups of cluster {} as of {}\n", verb, path,
-                               result->bytes(), header.groups(), header.cluster_name(), result->time()),
-                   0);
+  return print(fmt::format("{} {}: {} bytes, {} groups of cluster {} as of {}\n", verb, path, result->bytes(),
+                           header.groups(), header.cluster_name(), result->time()),
+               0);
 }
 
 }  // namespace
 
 int run_backup(const Flags& flags, const std::string& path) {
   const auto report = [&](const BackupResult& result) {
-    return report_backup(flags.format, "saved", path, result);
+    return report_backup(flags.format, "saved", path, result, path == backup::kStandardStream);
   };
-  if (path.empty() || path == "-")
-    return report(
-        std::unexpected(Failure{kExitUsage, "backup needs a file name; it cannot write to standard output"}));
+  if (path.empty())
+    return report(std::unexpected(Failure{kExitUsage, "backup needs a file name, or - for standard output"}));
   const EndNoted end;
   const SignalHandlers file_size_limit({SIGXFSZ}, [](int) {});
   const Instant deadline = read_monotonic() + flags.timeout;
   std::string last_error;
   for (std::size_t attempt = 0; !EndNoted::is_wanted(); ++attempt) {
-    const BackupResult result = attempt_backup(flags, path, attempt);
+    backup::FileWriter file(path);
+    const BackupResult result = attempt_backup(flags, file, attempt);
     if (result || result.error().exit_code != kExitUnavailable) return report(result);
     if (EndNoted::is_wanted()) break;
+    if (!file.can_start_over()) return report(result);
     if (attempt + 1 >= kBackupAttemptsMin && read_monotonic() > deadline) return report(result);
     if (std::exchange(last_error, result.error().what) != result.error().what)
       fmt::print(stderr, "pawl: retrying: {}\n", last_error);

@@ -91,6 +91,8 @@ struct Command {
   std::shared_ptr<const ScriptCommand> script{};
   /// Access.
   std::shared_ptr<const AccessCommand> access{};
+  /// Resume: how many values each suspended sequence skips.
+  std::optional<std::int64_t> skip{};
 };
 
 /// How a command is called, with which arguments, and what it does: for help and completion.

@@ -10,6 +10,7 @@
 
 #include "core/base/feature_level.h"
 #include "real/base/failure.h"
+#include "real/base/store_limits.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -64,6 +65,18 @@ HealthSummary summarize(const Survey& survey) {
   return summary;
 }
 
+/// They do not affect the exit code.
+std::vector<std::string> health_warnings(const Survey& survey) {
+  std::vector<std::string> warnings = survey.warnings;
+  for (const auto& [id, node] : survey.nodes)
+    for (const v1::Fill& limit : node.status.fills())
+      if (refuses_keys(limit.name(), limit.used(), limit.max()))
+        warnings.push_back(
+            fmt::format("node {} refuses writes to keys: {}", id,
+                        limit.name() == kDiskQuotaLimit ? kDiskQuotaReached : kMemoryQuotaReached));
+  return warnings;
+}
+
 std::string health_text(const Survey& survey, const HealthSummary& summary) {
   constexpr std::string_view kRow = "{:<6}{:<19}{:>14}{:>10}  {}\n";
   constexpr std::ptrdiff_t kListedMax = 32;
@@ -84,6 +97,7 @@ std::string health_text(const Survey& survey, const HealthSummary& summary) {
                     fmt::join(ids.begin(), ids.begin() + listed, ", "),
                     listed < std::ssize(ids) ? fmt::format(" and {} more", std::ssize(ids) - listed) : "");
   }
+  for (const std::string& warning : health_warnings(survey)) text += fmt::format("warning: {}\n", warning);
   return text + fmt::format("{}: {} of {} groups serve; further node failures tolerated: {}\n", summary.state,
                             summary.serving, survey.groups.size(), summary.tolerated);
 }
@@ -92,7 +106,8 @@ Json health_json(const Survey& survey, const HealthSummary& summary) {
   Json json{{"health", summary.state},
             {"groups_serving", summary.serving},
             {"failures_tolerated", summary.tolerated},
-            {"safe_to_stop", summary.stoppable}};
+            {"safe_to_stop", summary.stoppable},
+            {"warnings", health_warnings(survey)}};
   for (const auto& [id, node] : survey.nodes) {
     json["nodes"].push_back({{"id", id},
                              {"state", state_of_node(node)},

@@ -12,4 +12,7 @@ std::expected<Command, std::string> parse_resume_command(std::span<const std::st
 /// Prints the result and returns the exit code.
 std::expected<int, Error> run_resume(api::Session& session, const Flags& flags, const Command& command);
 
+/// A line with the remedy for each suspension in force. Empty if they cannot be read, as without the right.
+std::vector<std::string> suspension_warnings(api::Session& session, Duration timeout);
+
 }  // namespace pawl::real::cli

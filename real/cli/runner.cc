@@ -190,7 +190,10 @@ int Runner::run_status() {
 }
 
 int Runner::run_survey(const Command& command) {
-  const Survey survey = survey_cluster(flags_);
+  Survey survey = survey_cluster(flags_);
+  if (command.verb == Verb::Health && command.member.to_stop.empty() && survey.error.empty() &&
+      survey.groups.front().margin() >= 0)
+    survey.warnings = suspension_warnings(session_, std::min(flags_.timeout, seconds(2)));
   const MemberAnswer answer = command.verb == Verb::Health
                                   ? report_health(flags_.format, survey, command.member.to_stop)
                                   : report_upgrade(flags_.format, survey);

@@ -12,6 +12,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/wire/pawl.grpc.pb.h"
+#include "real/base/store_limits.h"
 #include "real/edges/grpc/link.h"
 
 namespace pawl::real::cli {
@@ -80,6 +81,16 @@ std::string group_warnings(const v1::StatusReply& status) {
     text += fmt::format("node {}: catching up in {} of {} groups\n", status.node_id(), count,
                         status.group_count());
   return text;
+}
+
+std::string disk_text(const v1::StatusReply& status) {
+  const auto volume = std::ranges::find(status.fills(), kVolumeLimit, &v1::Fill::name);
+  const auto quota = std::ranges::find(status.fills(), kDiskQuotaLimit, &v1::Fill::name);
+  if (volume == status.fills().end() || quota == status.fills().end()) return {};
+  return fmt::format(
+      "node {} has {} MiB on disk and {} MiB free; its data takes {} of {} MiB of the disk quota\n",
+      status.node_id(), volume->used() >> 20U, (volume->max() - volume->used()) >> 20U, quota->used() >> 20U,
+      quota->max() >> 20U);
 }
 
 std::string hexadecimal(std::uint64_t number) { return fmt::format("{:016x}", number); }
@@ -188,7 +199,7 @@ std::string status_text(const std::vector<NodeAnswer>& answers) {
     if (status.group_count() > 1)
       waiting += fmt::format("node {} leads {} of {} groups\n", status.node_id(), status.groups_led(),
                              status.group_count());
-    waiting += group_warnings(status);
+    waiting += disk_text(status) + group_warnings(status);
     if (!status.waiting().empty())
       waiting += fmt::format("node {}: {}\n", status.node_id(), status.waiting());
   }

@@ -46,6 +46,8 @@ struct Survey {
   /// Every member, by node ID.
   std::map<std::uint64_t, NodeSurvey> nodes;
   std::vector<GroupSurvey> groups;
+  /// What needs an operator although the cluster serves, as far as the nodes' status does not show it.
+  std::vector<std::string> warnings;
 };
 
 /// Evaluates `latest` against the applied indexes in `first`, which was collected no later.

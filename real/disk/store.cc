@@ -11,6 +11,7 @@
 
 #include "core/wire/members.h"
 #include "real/disk/durable_file.h"
+#include "real/disk/value_bytes.h"
 
 namespace pawl::real {
 namespace {
@@ -42,15 +43,29 @@ std::expected<void, Failure> check_room_for_new_rows(const Folder& folder, const
                              folder.path(), (bytes >> 20U) + 1, room >> 20U)});
 }
 
-std::expected<void, Failure> install_rows(Store::State& state, GroupId group, RowStore& store) {
+std::expected<void, Failure> load_if_cold(machine::Row& row, const Store::LoadValue& load) {
+  auto* stored = std::get_if<machine::StoreRow>(&row);
+  if (stored == nullptr || !stored->version || !stored->version->value.is_cold()) return {};
+  auto value = load(stored->version->value);
+  if (!value) return std::unexpected(value.error());
+  stored->version = std::make_shared<const store::Version>(*stored->version);
+  stored->version->value = *std::move(value);
+  return {};
+}
+
+std::expected<void, Failure> install_rows(Store::State& state, GroupId group, RowStore& store,
+                                          const Store::LoadValue& load) {
   // Of millions of rows a few are in memory twice.
   constexpr std::size_t kAtOnce = 10'000;
-  std::vector<machine::Row>& rows = state.rows;
-  for (std::size_t from = 0; from < rows.size(); from += kAtOnce) {
+  constexpr std::uint64_t kValueBytesAtOnce = 8U << 20U;
+  for (auto next = state.rows.begin(); next != state.rows.end();) {
     StatePart part;
-    const auto begin = rows.begin() + static_cast<std::ptrdiff_t>(from);
-    const auto end = rows.begin() + static_cast<std::ptrdiff_t>(std::min(from + kAtOnce, rows.size()));
-    part.rows.assign(std::move_iterator(begin), std::move_iterator(end));
+    for (std::uint64_t bytes = 0;
+         next != state.rows.end() && part.rows.size() < kAtOnce && bytes < kValueBytesAtOnce; ++next) {
+      if (auto loaded = load_if_cold(*next, load); !loaded) return loaded;
+      bytes += value_bytes(*next);
+      part.rows.push_back(std::move(*next));
+    }
     const node::StateWrite write{.is_new = false,
                                  .parts = {std::make_shared<const StatePart>(std::move(part))}};
     if (auto written = store.write(write, group); !written) return written;
@@ -112,7 +127,9 @@ std::expected<std::vector<node::Boot>, Failure> Store::look(const Folder& folder
   return Store(*std::move(log), *std::move(rows)).read(groups, unfinished);
 }
 
-std::expected<void, Failure> Store::fill(Folder& folder, std::vector<State> states) {
+std::expected<void, Failure> Store::fill(Folder& folder, std::vector<State> states,
+                                         const std::vector<raft::Configuration>& members,
+                                         const LoadValue& load) {
   auto log = make_log(folder);
   if (!log) return std::unexpected(log.error());
   // What fails in the background fails the flush, too.
@@ -122,10 +139,11 @@ std::expected<void, Failure> Store::fill(Folder& folder, std::vector<State> stat
   std::expected<void, Failure> done;
   for (GroupId group; done && group.value < states.size(); group = group.next()) {
     State& state = states[group.value];
-    done = install_rows(state, group, *store);
+    done = install_rows(state, group, *store, load);
     DiskWrite& begun = beginnings.emplace_back();
     begun.hard = raft::HardState{.term = state.last.term, .voted_for = kNobody};
     begun.reset_to = state.last;
+    if (!members.empty()) begun.members = members[group.value];
     begun.group = group;
   }
   if (done) done = store->flush();

@@ -45,8 +45,13 @@ class Store {
     ClusterTime time;
     std::vector<machine::Row> rows;
   };
-  /// Makes a new folder ready with these states, by groups. Errors as with open().
-  static std::expected<void, Failure> fill(Folder& folder, std::vector<State> states);
+  /// Returns the bytes of a cold value.
+  using LoadValue = std::function<std::expected<Bytes, Failure>(const Bytes&)>;
+  /// Makes a new folder ready with these states, by groups. Without `members`, which are by groups too, the
+  /// initial members vote. Errors as with open().
+  static std::expected<void, Failure> fill(Folder& folder, std::vector<State> states,
+                                           const std::vector<raft::Configuration>& members = {},
+                                           const LoadValue& load = {});
 
   /// Log and rows that hold nothing take the place of those that are there. Error: kExitCannotCreate.
   static std::expected<void, Failure> make_empty(const Folder& folder);

@@ -3,7 +3,7 @@
 
 #include "real/edges/grpc/channel.h"
 #include "real/options/config.h"
-#include "real/tls/credentials.h"
+#include "real/tls/reloader.h"
 
 namespace pawl::real {
 
@@ -19,10 +19,12 @@ inline std::expected<NodeTls, Failure> start_tls(const Config& config, const Log
   return credentials;
 }
 
-inline void reload_tls(const NodeTls& credentials, const Config& config) {
-  if (!config.tls) return;
-  credentials->reload(config.tls->files);
-  api::set_channel_tls(credentials->outgoing_context());
+/// Null if TLS is off. The credentials must outlive it.
+inline std::unique_ptr<tls::Reloader> watch_tls(const NodeTls& credentials, const Config& config) {
+  if (!config.tls) return nullptr;
+  return std::make_unique<tls::Reloader>(*credentials, config.tls->files, [credentials] {
+    api::set_channel_tls(credentials->outgoing_context());
+  });
 }
 
 }  // namespace pawl::real

@@ -168,7 +168,7 @@ bool Host::run_handlers() {
 bool Host::admit_asks(Instant now) {
   if (asks_.empty() || level_gate_.is_closed() || pacing_.should_hold(now, asks_.size())) return false;
   if (raft().members().level < kSupportedLevel) refuse_until_level_is_known(now);
-  refuse_suspended(now);
+  screen_writes(now);
   for (node::FromClient& each : asks_) {
     if (group_count() > 1 && std::holds_alternative<machine::Request>(each.content))
       pacing_.asked(each.client);
@@ -328,6 +328,8 @@ void Host::persist(node::NodeWrite wanted) {
 }
 
 DiskWrite Host::disk_write_of(node::Persist& persist) {
+  if (persist.rows)
+    for (TurnHook* hook : hooks_) hook->on_checkpoint(persist.group);
   DiskWrite write{.seq = persist.seq,
                   .must_sync = persist.must_sync,
                   .hard = persist.log.hard,
@@ -427,24 +429,6 @@ void Host::order(Order order, std::function<void(Ordered)> done) {
   given.done({.refusal = Error{ErrorCode::ShuttingDown, "this node has stopped; try another"},
               .leader = kNobody,
               .leader_addresses = {}});
-}
-
-std::uint64_t Host::Submitted::keep(std::function<void(Answered)> done) {
-  if (free_.empty()) {
-    slots_.push_back(std::move(done));
-    return slots_.size() - 1;
-  }
-  const std::uint64_t slot = free_.back();
-  free_.pop_back();
-  slots_[slot] = std::move(done);
-  return slot;
-}
-
-void Host::Submitted::answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) {
-  const std::function<void(Answered)> done = std::exchange(slots_[token], nullptr);
-  free_.push_back(token);
-  done({std::move(outcome), leader, host_.client_addresses(leader), host_.group_count(), false,
-        host_.highest_level()});
 }
 
 }  // namespace pawl::real

@@ -81,6 +81,11 @@ class TurnHook {
   virtual bool is_drained() const = 0;
   /// Of its own limits.
   virtual void add_fills(std::vector<Fill>& /*fills*/) const {}
+  /// The group's changes so far are on their way to the checkpoint.
+  virtual void on_checkpoint(GroupId /*group*/) {}
+  /// While it may refuse, check() sees each write of this node's clients before the node does.
+  virtual bool may_refuse() const { return false; }
+  virtual std::optional<Error> check(const machine::Request& /*request*/) { return std::nullopt; }
 };
 
 struct HostSettings {
@@ -124,6 +129,8 @@ class Host final : public Edge {
   void retire(std::string_view why = "shutdown requested");
   /// The disk failed, or what it holds is wrong: the node hands over and ends. Any thread.
   void fail(Failure failure);
+  /// As RowWriter::flush. Any thread.
+  void flush_checkpoint(std::function<void()> done) { rows_.flush(std::move(done)); }
 
   /// Asks the node in this turn, or in the next one that pays (Pacing).
   void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader,
@@ -200,7 +207,7 @@ class Host final : public Edge {
   void let_clients_in();
   void expect_level();
   void refuse_until_level_is_known(Instant now);
-  void refuse_suspended(Instant now);
+  void screen_writes(Instant now);
   void respond(node::ClientReply&& reply, Instant now);
   void follow_members();
   void continue_finalization();

@@ -1,6 +1,7 @@
-// Refuses requests that could repeat what a cluster issued after the backup from which it was restored. Part
-// of Host (real/host/host.h).
+// Refuses requests that could repeat what a cluster issued after the backup from which it was restored, and
+// those that a TurnHook objects to. Part of Host (real/host/host.h).
 
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -33,9 +34,10 @@ class SuspensionCheck {
 
   Refusal operator()(const machine::LockAcquire& /*acquire*/) const {
     if (!is_suspended(backup::kLockGrants)) return std::nullopt;
-    return Error{ErrorCode::Overloaded,
-                 "locks are suspended after a restore until earlier leases have ended; retry later, or run "
-                 "`pawl resume locks`"};
+    return Error{
+        ErrorCode::Overloaded,
+        "locks and leases are suspended after a restore until earlier leases have ended; retry later, or run "
+        "`pawl resume locks`"};
   }
 
   Refusal operator()(const machine::StoreOperation& operation) const {
@@ -118,21 +120,25 @@ class SuspensionCheck {
 
 }  // namespace
 
-void Host::refuse_suspended(Instant now) {
+void Host::screen_writes(Instant now) {
   // A joining node could forward a request before the snapshot of group 0 has told it of any suspension.
   const bool is_joining =
       node_of(options_.raft.self) != options_.raft.self && raft().status().commit == LogIndex{};
-  if (!is_joining && group(kFirstGroup).machine().keys().space(backup::kSuspensionSpace).key_count() == 0)
-    return;
+  const bool has_suspensions =
+      is_joining || group(kFirstGroup).machine().keys().space(backup::kSuspensionSpace).key_count() != 0;
+  if (!has_suspensions && std::ranges::none_of(hooks_, &TurnHook::may_refuse)) return;
   const SuspensionCheck check(node_, is_joining);
   std::vector<node::FromClient> admitted;
   // A response can make its recipient ask again.
   while (!asks_.empty()) {
     for (node::FromClient& each : std::exchange(asks_, {})) {
       const auto* request = std::get_if<machine::Request>(&each.content);
-      auto refusal = request == nullptr ? std::nullopt : std::visit(check, request->operation);
+      auto refusal =
+          request == nullptr || !has_suspensions ? std::nullopt : std::visit(check, request->operation);
       if (refusal && is_joining)
         refusal = Error{ErrorCode::NotLeader, "this node is still joining the cluster; try another"};
+      for (TurnHook* hook : hooks_)
+        if (request != nullptr && !refusal && hook->may_refuse()) refusal = hook->check(*request);
       if (refusal)
         respond({each.client, std::unexpected(*std::move(refusal)), kNobody}, now);
       else

@@ -10,6 +10,8 @@
 #include "core/base/limits.h"
 #include "core/base/overloaded.h"
 #include "core/machine/sequences/sequence.h"
+#include "core/machine/store/version.h"
+#include "real/backup/suspension.h"
 
 namespace pawl::real {
 namespace {
@@ -23,6 +25,17 @@ std::uint64_t highest_counter(const std::vector<machine::Row>& rows) {
   std::uint64_t highest = 0;
   for (const machine::Row& row : rows) highest = std::max(highest, std::visit(counter, row));
   return highest;
+}
+
+/// As etcd::lease_lock() names them.
+bool is_etcd_lease(std::string_view lock) {
+  constexpr std::string_view kPrefix = "etcd/";
+  return lock.starts_with(kPrefix) && lock.size() == kPrefix.size() + 16 &&
+         lock.find_first_not_of("0123456789abcdef", kPrefix.size()) == std::string_view::npos;
+}
+
+bool never_repeats(const machine::Sequence& sequence) {
+  return !sequence.parameters.cycle && !sequence.parameters.follows_clock;
 }
 
 }  // namespace
@@ -55,15 +68,14 @@ std::expected<std::uint64_t, Failure> choose_counter_base(std::span<const Store:
 }
 
 void raise_counters(std::vector<machine::Row>& rows, std::uint64_t base) {
-  const std::uint64_t counter = std::max(base, highest_counter(rows));
+  const std::uint64_t counter = std::max(base + 1, highest_counter(rows));
   // Partition keys that an early version created may have no counter row yet.
   std::set<std::string> roots;
   const Overloaded lift{[&](machine::Sequence& it) {
-                          it.revision = counter;
+                          if (it.revision != base) it.revision = counter;
                           if (!machine::is_root(it.name)) roots.emplace(machine::root_of(it.name));
                         },
                         [&](machine::Lock& it) { roots.emplace(machine::root_of(it.name)); },
-                        [&](machine::Root& it) { roots.insert(it.name); },
                         [&](machine::MachineHead& it) { it.floor = counter; }, [](auto&) {}};
   for (machine::Row& row : rows) std::visit(lift, row);
   std::erase_if(rows, [](const machine::Row& row) { return std::holds_alternative<machine::Root>(row); });
@@ -84,6 +96,9 @@ void fence_locks(Store::State& state, std::uint64_t base) {
   std::erase_if(state.rows,
                 [](const machine::Row& row) { return std::holds_alternative<machine::Lock>(row); });
   for (const auto& [name, lease] : leases) {
+    // etcd clients know no tokens, so they would renew the placeholder and not notice that their keys are
+    // gone.
+    if (is_etcd_lease(name)) continue;
     state.rows.emplace_back(machine::Lock{.name = name,
                                           .owner = "pawld-recover",
                                           .token = ++base,
@@ -98,14 +113,40 @@ void expire_unknown_keys(std::vector<machine::Row>& rows, WallTime now) {
       head->keys_expired_to = std::max(head->keys_expired_to, now);
 }
 
-std::string skip_values(std::vector<machine::Row>& rows, std::optional<std::uint64_t> count) {
+std::uint64_t find_mark(const Store::State& first_group) {
+  std::uint64_t mark = 0;
+  // Versions come in the order of their revisions, and a deletion has no value.
+  for (const machine::Row& row : first_group.rows) {
+    const auto* it = std::get_if<machine::StoreRow>(&row);
+    if (it != nullptr && it->version && it->space == backup::kSuspensionSpace &&
+        it->version->key == backup::kKnownSequences && !it->version->value.is_cold())
+      mark = backup::parse_mark(it->version->value.view());
+  }
+  return mark;
+}
+
+bool SequenceSuspension::suspends(const machine::Row& row, bool is_stale) const {
+  const auto* it = std::get_if<machine::Sequence>(&row);
+  if (it == nullptr || !never_repeats(*it)) return false;
+  return backup::is_suspended(*it, earlier_mark) ||
+         (is_stale && !skip && machine::values_left(it->parameters, it->current) > 0);
+}
+
+std::string SequenceSuspension::apply(std::vector<machine::Row>& rows, bool is_stale) const {
   std::string last_known;
   for (machine::Row& row : rows) {
     auto* sequence = std::get_if<machine::Sequence>(&row);
-    if (sequence == nullptr || sequence->parameters.cycle || sequence->parameters.follows_clock) continue;
+    const bool is_suspended = suspends(row, is_stale);
+    if (sequence == nullptr || !never_repeats(*sequence) || (!is_stale && !is_suspended)) continue;
+    if (backup::is_suspended(*sequence, earlier_mark)) sequence->current = sequence->parameters.initial;
     last_known += fmt::format("{} {}\n", sequence->current, sequence->name);
-    const std::uint64_t left = machine::values_left(sequence->parameters, sequence->current);
-    const std::uint64_t steps = std::min(count.value_or(left), left);
+    std::uint64_t steps = machine::values_left(sequence->parameters, sequence->current);
+    if (is_suspended) {
+      sequence->parameters.initial = sequence->current;
+      sequence->revision = mark;
+    } else {
+      steps = std::min(skip.value_or(0), steps);
+    }
     // Modular arithmetic is exact, because the result is within the sequence's bounds.
     sequence->current =
         static_cast<std::int64_t>(static_cast<std::uint64_t>(sequence->current) +

@@ -25,19 +25,33 @@ inline constexpr std::uint64_t kEpochMax = 32'766;
 std::expected<std::uint64_t, Failure> choose_counter_base(std::span<const Store::State> states, WallTime now,
                                                           std::optional<std::uint64_t> epoch);
 
-/// Every later revision, incarnation and token is above `base` and above every token in `rows`.
+/// Every later revision, incarnation and token is above `base` and above every token in `rows`. Suspended
+/// sequences keep `base` as their revision.
 void raise_counters(std::vector<machine::Row>& rows, std::uint64_t base);
 
 /// Replaces the holders and waiters of each lock, whose tokens may have been superseded, with one placeholder
-/// that outlasts their leases. Its token is above `base`; call raise_counters() afterwards.
+/// that outlasts their leases. Its token is above `base`; call raise_counters() afterwards. etcd leases
+/// are removed.
 void fence_locks(Store::State& state, std::uint64_t base);
 
 /// Requests under older UUIDv7 keys that are not on record fail instead of running a second time.
 void expire_unknown_keys(std::vector<machine::Row>& rows, WallTime now);
 
-/// Skips `count` values of each sequence, or all that it has left. Without a count the sequences are
-/// suspended: they are exhausted until restarted. Sequences that cycle or follow the clock are unchanged.
-/// Returns a line "LAST-KNOWN-VALUE NAME" for each of the others.
-std::string skip_values(std::vector<machine::Row>& rows, std::optional<std::uint64_t> count);
+/// The mark of the sequences that an earlier restore suspended (real/backup/suspension.h); 0 if there is
+/// none.
+std::uint64_t find_mark(const Store::State& first_group);
+
+struct SequenceSuspension {
+  std::uint64_t earlier_mark = 0;
+  std::uint64_t mark = 0;
+  /// Values to skip instead of suspending a sequence.
+  std::optional<std::uint64_t> skip;
+
+  /// Whether apply() leaves the row suspended. A sequence that was already suspended stays so, even in a
+  /// group that lacks no writes. Sequences that cycle or follow the clock never change.
+  bool suspends(const machine::Row& row, bool is_stale) const;
+  /// Returns a line "LAST-KNOWN-VALUE NAME" for each sequence that may have issued later values.
+  std::string apply(std::vector<machine::Row>& rows, bool is_stale) const;
+};
 
 }  // namespace pawl::real

@@ -44,6 +44,18 @@ struct RangeRepair {
     return false;
   }
 
+  /// Whether the destination lost the move that took the key from `source`. If it did not, a key that is
+  /// missing there was deleted, and the deletion may have left its history.
+  bool is_move_lost(std::size_t source, const store::Version& removal) const {
+    const store::KeyRange key{removal.key, removal.key + '\0'};
+    const ranges::RangeTable table = editor(source).table();
+    // The range has come back without the key.
+    if (table.owns(key)) return false;
+    const std::size_t destination = table.overlapping(key, removal.timestamp).front().owner.value_or(home);
+    // A group applies the moves of a space in order.
+    return destination >= tables.size() || editor(destination).table().last_move({}) < removal.timestamp;
+  }
+
   void copy_key(const store::Version& version, std::size_t from, std::size_t to) const {
     store::Lifetime lifetime;
     if (version.expires().ns != 0)
@@ -60,7 +72,7 @@ struct RangeRepair {
     const auto& [source, newest] = *std::ranges::max_element(
         copies, {}, [](const auto& it) { return std::pair(it.second->timestamp, it.second->count); });
     // If the destination lost a move, the source's history still has the value.
-    const bool has_left = newest->count == 0 && newest->moved_revision != 0;
+    const bool has_left = newest->count == 0 && newest->moved_revision != 0 && is_move_lost(source, *newest);
     const store::Version* kept =
         is_superseded(source, *newest) ? nullptr : store::if_live(has_left ? newest->previous : newest.get());
     for (const auto& [group, version] : copies)

@@ -50,7 +50,7 @@ void restart_history_at(std::vector<machine::Row>& rows, std::uint64_t revision)
 
 }  // namespace
 
-void apply_offline(Store::State& state, std::span<const machine::Request> requests) {
+std::vector<machine::Outcome> apply_offline(Store::State& state, std::span<const machine::Request> requests) {
   machine::StoredState stored;
   for (machine::Row& row : state.rows)
     if (record_in<commit::QueuedRequest>(row) == nullptr) stored.add(std::move(row));
@@ -58,34 +58,37 @@ void apply_offline(Store::State& state, std::span<const machine::Request> reques
   std::vector<machine::Outcome> outcomes;
   machine.apply({state.last.index, state.time, machine.calendar(), kKeepEverything}, requests, outcomes);
   state.rows = machine.rows();
+  return outcomes;
 }
 
-std::uint64_t settle_holds(std::span<Store::State> states) {
+SettledHolds settle_holds(std::span<Store::State> states) {
   std::map<commit::Ledger::HoldKey, commit::Finish> decisions;
   for (const Store::State& state : states)
     for (const machine::Row& row : state.rows)
       if (const auto* it = record_in<commit::Finish>(row)) decisions[{it->group, it->number}] = *it;
-  std::uint64_t count = 0;
+  SettledHolds settled;
   for (GroupId group; group.value < states.size(); group = group.next()) {
     Store::State& state = states[group.value];
     std::vector<machine::Request> finishes;
     for (const machine::Row& row : state.rows) {
       const auto* hold = record_in<commit::Hold>(row);
       if (hold == nullptr) continue;
-      ++count;
+      ++settled.count;
       if (const auto decided = decisions.find({group.value, hold->number}); decided != decisions.end())
         finishes.push_back(commit::request(group, {decided->second}));
       // Aborts the part unless it has just committed.
       finishes.push_back(
           commit::request(group, {commit::Finish{.group = group.value, .number = hold->number}}));
     }
-    if (!finishes.empty()) apply_offline(state, finishes);
+    const auto has_failed = [](const machine::Outcome& it) { return !it.has_value(); };
+    if (!finishes.empty() && std::ranges::any_of(apply_offline(state, finishes), has_failed))
+      settled.incomplete_groups.insert(group.value);
     // A group that lost writes reuses hold numbers, which must not meet old decisions or fences.
     std::erase_if(state.rows, [](const machine::Row& row) {
       return record_in<commit::Finish>(row) != nullptr || record_in<commit::Fence>(row) != nullptr;
     });
   }
-  return count;
+  return settled;
 }
 
 void restart_history(std::span<Store::State> states, std::uint64_t base) {

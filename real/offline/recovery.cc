@@ -11,14 +11,17 @@
 #include <utility>
 
 #include "core/base/member_id.h"
+#include "core/machine/store/operations.h"
 #include "core/raft/quorum.h"
+#include "real/backup/suspension.h"
 #include "real/base/clock.h"
 #include "real/disk/store.h"
 #include "real/offline/folder_view.h"
 #include "real/offline/lost_writes.h"
+#include "real/offline/recovered_directory.h"
 #include "real/offline/recovered_ranges.h"
 #include "real/offline/recovered_store.h"
-#include "real/peers/kept_cluster.h"
+#include "real/options/config.h"
 
 namespace pawl::real {
 namespace {
@@ -129,20 +132,27 @@ Recovered gather_groups(Sources& sources, const Recovery& recovery) {
     recovered.states.push_back({.last = group.last, .time = time, .rows = machine.rows()});
   }
   recovered.holds = settle_holds(recovered.states);
+  for (const std::size_t id : recovered.holds.incomplete_groups)
+    if (std::ranges::count(recovered.stale, id) == 0) recovered.stale.push_back(id);
   return recovered;
 }
 
 std::string loss_advice(const Recovered& recovered, const Recovery& recovery) {
   const auto& absent = recovered.absent_voters;
+  const auto& incomplete = recovered.holds.incomplete_groups;
   const std::string cause =
-      absent.empty() ? "the data directories may be out of date"
-                     : fmt::format("there is no data from the old cluster's {} {}",
-                                   absent.size() == 1 ? "voter" : "voters", fmt::join(absent, ", "));
+      !incomplete.empty()
+          ? fmt::format("part of a committed transaction could not be applied, and was dropped, in group {}",
+                        fmt::join(incomplete, ", "))
+      : absent.empty() ? "the data directories may be out of date"
+                       : fmt::format("there is no data from the old cluster's {} {}",
+                                     absent.size() == 1 ? "voter" : "voters", fmt::join(absent, ", "));
   const std::string sequences =
       recovery.skip ? fmt::format("skip {} values each; one that issued more than that will repeat values",
                                   *recovery.skip)
                     : "are SUSPENDED and fail with EXHAUSTED. Restart each beyond every value it may have "
-                      "issued (pawl alter-sequence NAME --restart N), or recover again with --skip COUNT";
+                      "issued (pawl resume sequence NAME NEXT, or pawl alter-sequence NAME --restart N at "
+                      "feature level 1), or recover again with --skip COUNT";
   return fmt::format(
       "Acknowledged writes may be missing: {}.\n"
       "{} sequences {}. Their last known values are in {}/{}.\n"
@@ -156,7 +166,7 @@ std::string loss_advice(const Recovered& recovered, const Recovery& recovery) {
 std::string store_advice(const Recovered& recovered) {
   if (recovered.level < kStoreLevel) return {};
   std::string text = fmt::format("Recovered {} keys, then settled {} holds of open transactions.\n",
-                                 recovered.keys, recovered.holds);
+                                 recovered.keys, recovered.holds.count);
   if (recovered.counter_base)
     text += "The history of all keys is compacted: watchers must read their keys again.\n";
   if (!recovered.stale.empty())
@@ -187,6 +197,27 @@ std::string advice(const Source& best, const Recovery& recovery, const Recovered
       "--join and `pawl member add`. Keep the old data directories, but never start a node on them again.",
       text + store_advice(recovered), best.view.identity.node.value, recovery.into,
       storage_flag(recovery.storage.value_or(best.view.identity.storage)));
+}
+
+bool lacks_writes(const Recovered& recovered, std::size_t group) {
+  return std::ranges::count(recovered.stale, group) != 0;
+}
+
+/// Tells `pawl resume` which sequences are suspended.
+void record_mark(Recovered& recovered, const SequenceSuspension& suspension) {
+  bool is_needed = false;
+  for (std::size_t id = 0; id < recovered.states.size() && !is_needed; ++id) {
+    const bool is_stale = lacks_writes(recovered, id);
+    is_needed = std::ranges::any_of(
+        recovered.states[id].rows, [&](const machine::Row& it) { return suspension.suspends(it, is_stale); });
+  }
+  if (!is_needed) return;
+  const machine::Request set{
+      std::nullopt,
+      store::operation({store::SetKeyRequest{.space = backup::kSuspensionSpace,
+                                             .key = backup::kKnownSequences,
+                                             .value = Bytes(std::to_string(suspension.mark))}})};
+  apply_offline(recovered.states.front(), std::span(&set, 1));
 }
 
 std::optional<std::uint64_t> parse_count(std::string_view text) {
@@ -221,13 +252,18 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
       recovery.storage = parse_storage(++i < words.size() ? words[i] : "");
       if (!recovery.storage || recovery.storage == StorageKind::Memory)
         return wrong("--storage must be rocksdb or sqlite");
+    } else if (word == "--members" && syntax.is_restore) {
+      const auto members = parse_members({++i < words.size() ? words[i] : ""});
+      if (!members) return wrong(members.error());
+      if (members->empty()) return wrong("--members requires a list of ID=HOST:PORT");
+      recovery.members.insert(members->begin(), members->end());
     } else if (word == "--stale") {
       recovery.is_stale = true;
     } else if (word == "--skip" || word == "--epoch") {
       const auto count = parse_count(++i < words.size() ? words[i] : "");
       if (!count) return wrong(fmt::format("{} requires a whole number", word));
       (word == "--skip" ? recovery.skip : recovery.epoch) = count;
-    } else if (word.starts_with("-")) {
+    } else if (word.starts_with("-") && (word != "-" || !syntax.is_restore)) {
       return wrong(fmt::format("unknown option {}", word));
     } else {
       recovery.from.emplace_back(word);
@@ -247,43 +283,23 @@ std::expected<void, Failure> prevent_repeats(Recovered& recovered, const Recover
   const auto base = choose_counter_base(recovered.states, now, recovery.epoch);
   if (!base) return std::unexpected(base.error());
   recovered.counter_base = *base;
-  reconcile_ranges(recovered.states);
+  const SequenceSuspension suspension{find_mark(recovered.states.front()), *base, recovery.skip};
+  if (recovered.level >= kStoreLevel) record_mark(recovered, suspension);
+  if (!recovered.is_one_instant) reconcile_ranges(recovered.states);
   if (recovered.level >= kStoreLevel) restart_history(recovered.states, *base);
   for (const std::size_t id : recovered.stale) {
     Store::State& state = recovered.states[id];
     fence_locks(state, *base);
     expire_unknown_keys(state.rows, now);
-    recovered.last_known += skip_values(state.rows, recovery.skip);
   }
-  for (Store::State& state : recovered.states) {
+  for (std::size_t id = 0; id < recovered.states.size(); ++id) {
+    Store::State& state = recovered.states[id];
+    recovered.last_known += suspension.apply(state.rows, lacks_writes(recovered, id));
     raise_counters(state.rows, *base);
     // A node that joins gets a snapshot only if the log does not start at the first entry.
     if (state.last.index == LogIndex{}) state.last = {Term{1}, LogIndex{1}};
   }
   return {};
-}
-
-std::expected<void, Failure> write_recovered(Recovered& recovered, const std::string& into, Identity identity,
-                                             const Address& peer) {
-  auto folder = Folder::open(into, identity);
-  if (!folder) return std::unexpected(folder.error());
-  if (!folder->is_new())
-    return std::unexpected(Failure{
-        kExitData,
-        fmt::format("{} already contains a node's data; use an empty directory; nothing was changed", into)});
-  Config alone;
-  alone.id = identity.node;
-  alone.cluster = identity.cluster;
-  alone.peer = peer;
-  alone.groups = recovered.states.size();
-  alone.numbers.bootstrap_level = recovered.level;
-  if (auto founded = KeptCluster::open(*folder, alone); !founded) return std::unexpected(founded.error());
-
-  std::expected<void, Failure> done;
-  if (!recovered.stale.empty()) done = folder->write(kLastKnownFile, recovered.last_known);
-  if (done) done = Store::fill(*folder, std::exchange(recovered.states, {}));
-  if (done) done = mark_place(*folder, MarkedAs::Stopped);
-  return done;
 }
 
 std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressReporter& progress) {
@@ -303,8 +319,8 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
           : fmt::format("taken from {} at entry {} of term {}", best.path, last.index.value, last.term.value);
   Identity identity = best.view.identity;
   identity.storage = recovery.storage.value_or(identity.storage);
-  const auto done =
-      write_recovered(recovered, recovery.into, identity, best.view.known.addresses.at(identity.node));
+  const auto done = write_recovered(recovered, recovery.into, identity,
+                                    {{identity.node, best.view.known.addresses.at(identity.node)}});
   if (!done) return std::unexpected(done.error());
   return fmt::format("{}{} holds {} sequences and {} idempotency records, {}.\n{}", sources->left_out,
                      recovery.into, recovered.sequences, recovered.remembered, whence,

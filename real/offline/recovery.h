@@ -18,6 +18,7 @@
 #include "real/base/failure.h"
 #include "real/base/progress.h"
 #include "real/disk/store.h"
+#include "real/offline/recovered_store.h"
 
 namespace pawl::real {
 
@@ -32,6 +33,8 @@ struct Recovery {
   std::optional<std::uint64_t> epoch;
   /// The back end of the new directory.
   std::optional<StorageKind> storage;
+  /// Only for a restore: the members of the new cluster; empty for a single node.
+  AddressBook members;
 };
 
 /// Reads what stands behind `recover`. Error kExitUsage.
@@ -48,6 +51,8 @@ struct RecoverySyntax {
   std::string_view usage;
   /// The error if only options are given.
   std::string_view no_source;
+  /// It takes --members, and - as a source.
+  bool is_restore = false;
 };
 std::expected<Recovery, Failure> read_recovery(std::span<const char* const> words,
                                                const RecoverySyntax& syntax);
@@ -68,7 +73,11 @@ struct Recovered {
   std::uint64_t sequences = 0;
   std::uint64_t remembered = 0;
   std::uint64_t keys = 0;
-  std::uint64_t holds = 0;
+  SettledHolds holds;
+  /// All groups are as of one instant, so they agree on every range.
+  bool is_one_instant = false;
+  /// Set if the states have cold values.
+  Store::LoadValue load_value;
   FeatureLevel level = kBaseLevel;
   std::optional<std::uint64_t> counter_base;
   /// The contents of kLastKnownFile.
@@ -77,9 +86,5 @@ struct Recovered {
 
 /// Applies lost_writes.h to states whose holds are settled.
 std::expected<void, Failure> prevent_repeats(Recovered& recovered, const Recovery& recovery);
-
-/// Moves the states into the data directory of a new one-node cluster.
-std::expected<void, Failure> write_recovered(Recovered& recovered, const std::string& into, Identity identity,
-                                             const Address& peer);
 
 }  // namespace pawl::real

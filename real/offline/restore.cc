@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstdlib>
+#include <filesystem>
 #include <utility>
 
 #include "core/machine/store/key_table.h"
@@ -10,6 +12,7 @@
 #include "real/backup/suspension.h"
 #include "real/base/defaults.h"
 #include "real/offline/lost_writes.h"
+#include "real/offline/recovered_directory.h"
 #include "real/offline/recovered_store.h"
 #include "real/offline/recovery.h"
 #include "real/options/config.h"
@@ -19,14 +22,46 @@ namespace {
 
 constexpr RecoverySyntax kRestoreSyntax{
     .usage =
-        "usage: pawld restore --into NEW-DIR [--skip COUNT] [--epoch N] [--storage S] FILE, or pawld restore "
+        "usage: pawld restore --into NEW-DIR [--members LIST] [--skip COUNT] [--epoch N] [--storage S] FILE, "
+        "or pawld restore "
         "--check FILE, "
-        "where FILE is from `pawl backup`\n"
+        "where FILE is from `pawl backup`, or - for standard input\n"
+        "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [node 1 alone]\n"
         "  --check       load the backup and compare its state hashes, but write nothing\n"
         "  --skip COUNT  skip COUNT values of each sequence instead of suspending it\n"
         "  --storage S   back end of NEW-DIR: rocksdb or sqlite [rocksdb]\n"
         "  --epoch N     start fencing tokens and revisions at N * 2^48 or above [the time in microseconds]",
-    .no_source = "no backup file given"};
+    .no_source = "no backup file given",
+    .is_restore = true};
+
+/// Where large values wait: on the file system that will hold them.
+std::string nearest_directory(const std::string& into) {
+  std::error_code ignored;
+  std::filesystem::path path = std::filesystem::absolute(into, ignored);
+  while (path.has_relative_path() && !std::filesystem::is_directory(path, ignored)) path = path.parent_path();
+  return path;
+}
+
+/// /tmp is often in memory.
+std::string temporary_directory() {
+  const char* given = std::getenv("TMPDIR");
+  return given != nullptr && *given != '\0' ? given : "/var/tmp";
+}
+
+std::string start_advice(const Recovery& recovery, const Identity& identity) {
+  const std::string flags = fmt::format(
+      "--id {}{} --data {}{}", identity.node.value,
+      identity.cluster == Config().cluster ? "" : fmt::format(" --cluster {}", identity.cluster.value),
+      recovery.into, storage_flag(identity.storage));
+  if (recovery.members.empty())
+    return fmt::format(
+        "Start the node with: pawld {} --peer HOST:PORT; then add nodes with --join and `pawl member add`.",
+        flags);
+  return fmt::format(
+      "Start this node with: pawld {} and the same --members. Start the other members with those and empty "
+      "data directories; they join by themselves.",
+      flags);
+}
 
 std::string describe_backup(const backup::Replayed& replayed) {
   return fmt::format("{} sequences and {} keys in {} groups, as of {}", replayed.sequences, replayed.keys,
@@ -66,14 +101,14 @@ void add_suspensions(std::span<Store::State> states, std::uint64_t lease_ms) {
   apply_offline(states.front(), requests);
 }
 
-std::string restore_advice(const Recovery& recovery, ClusterId cluster, std::uint64_t base,
+std::string restore_advice(const Recovery& recovery, const Identity& identity, std::uint64_t base,
                            std::uint64_t lease_ms) {
   const std::string sequences =
       recovery.skip
           ? fmt::format("skip {} values each; one that issued more since the backup WILL REPEAT values",
                         *recovery.skip)
           : "are SUSPENDED. Continue each beyond every value it may have issued: pawl resume sequence NAME "
-            "NEXT";
+            "NEXT, or pawl resume sequences --skip COUNT";
   return fmt::format(
       "Later writes are lost. Keys, including counters in keys, and cycling sequences have their old "
       "values.\n"
@@ -85,17 +120,14 @@ std::string restore_advice(const Recovery& recovery, ClusterId cluster, std::uin
       "Advance each prefix with --min-number, restart the consumers, then run: pawl resume sequential-keys "
       "streams\n"
       "Lock holders are fenced, and no lock is granted for {3} ms, the longest lease in the backup. If "
-      "clients use longer leases, keep them away until those have ended.\n"
+      "clients use longer leases, keep them away until those have ended. etcd leases are revoked, and count "
+      "as locks. Once all old holders have stopped, you can run: pawl resume locks\n"
       "Fencing tokens and revisions continue above {4} (epoch {5}). If an earlier restore or recovery used "
       "--epoch {6} or more, restore again with a higher one.\n"
       "The history of all keys is compacted: watchers must read their keys again.\n"
-      "Stop the old cluster for good. Start the node with: pawld --id 1{7} --data {1}{8} --peer HOST:PORT; "
-      "then "
-      "add nodes with --join and `pawl member add`.",
+      "Stop the old cluster for good. {7}",
       sequences, recovery.into, kLastKnownFile, lease_ms, base, base >> kEpochShift,
-      ((base - 1) >> kEpochShift) + 1,
-      cluster == Config().cluster ? "" : fmt::format(" --cluster {}", cluster.value),
-      storage_flag(recovery.storage.value_or(StorageKind::RocksDb)));
+      ((base - 1) >> kEpochShift) + 1, start_advice(recovery, identity));
 }
 
 }  // namespace
@@ -104,7 +136,8 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
   progress.enter("reading and verifying the backup");
   if (words.size() == 2 && std::ranges::count(words, std::string_view("--check")) == 1) {
     const char* path = words[words[0] == std::string_view("--check") ? 1 : 0];
-    const auto checked = backup::replay_backup(path);
+    backup::ValueSpill spill(temporary_directory());
+    const auto checked = backup::replay_backup(path, spill);
     if (!checked) return std::unexpected(checked.error());
     return fmt::format("{} is intact: {}", path, describe_backup(*checked));
   }
@@ -112,7 +145,8 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
   if (!recovery) return std::unexpected(recovery.error());
   if (recovery->from.size() > 1)
     return std::unexpected(Failure{kExitUsage, fmt::format("give only one file; {}", kRestoreSyntax.usage)});
-  auto replayed = backup::replay_backup(recovery->from.front());
+  backup::ValueSpill spill(nearest_directory(recovery->into));
+  auto replayed = backup::replay_backup(recovery->from.front(), spill);
   if (!replayed)
     return std::unexpected(
         Failure{replayed.error().exit_code, replayed.error().what + "; nothing was created"});
@@ -122,6 +156,8 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
   progress.enter("raising tokens and suspending sequences");
   Recovered recovered;
   recovered.states = std::move(replayed->states);
+  recovered.is_one_instant = true;
+  recovered.load_value = [&spill](const Bytes& cold) { return spill.load(cold); };
   recovered.level = header.feature_level();
   for (std::size_t group = 0; group < recovered.states.size(); ++group) recovered.stale.push_back(group);
   const std::uint64_t lease_ms = longest_lease_ms(recovered.states);
@@ -130,15 +166,15 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
   if (auto safe = prevent_repeats(recovered, *recovery); !safe) return std::unexpected(safe.error());
 
   progress.enter("writing the new data directory");
+  AddressBook members = recovery->members;
+  if (members.empty()) members.emplace(NodeId{1}, *parse_address(kDefaultPeerAddress));
   const Identity identity{.cluster = ClusterId{header.cluster_id()},
-                          .node = NodeId{1},
+                          .node = members.begin()->first,
                           .storage = recovery->storage.value_or(StorageKind::RocksDb)};
-  if (auto written =
-          write_recovered(recovered, recovery->into, identity, *parse_address(kDefaultPeerAddress));
-      !written)
+  if (auto written = write_recovered(recovered, recovery->into, identity, members); !written)
     return std::unexpected(written.error());
   return fmt::format("{} holds {}.\n{}", recovery->into, description,
-                     restore_advice(*recovery, identity.cluster, *recovered.counter_base, lease_ms));
+                     restore_advice(*recovery, identity, *recovered.counter_base, lease_ms));
 }
 
 }  // namespace pawl::real

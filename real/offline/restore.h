@@ -1,5 +1,5 @@
 #pragma once
-// `pawld restore`: a new one-node cluster from a file of `pawl backup`.
+// `pawld restore`: a new cluster from a file of `pawl backup`.
 
 #include <expected>
 #include <span>

@@ -346,7 +346,7 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
        "when a starting node checks its log against all other members before it votes: moved (if its data "
        "directory was moved or restored), always (use if whole disks can be rolled back) or never (only if "
        "no newer copy of the data has ever run) [moved]");
-  text("tls-cert", "this node's certificate (PEM); enables TLS on all ports; SIGHUP reloads it");
+  text("tls-cert", "this node's certificate (PEM); enables TLS on all ports; reloaded when it changes");
   text("tls-key", "private key of the certificate (PEM)");
   text("tls-ca", "CAs that sign node and client certificates (PEM)");
   text("tls-mode",

@@ -31,6 +31,7 @@ struct Numbers {
   std::uint32_t history_seconds = 3600;
   std::uint32_t history_mb = 256;
   std::uint32_t ephemeral_mb = 128;
+  std::uint32_t disk_quota_mb = 0;
   std::uint32_t disk_warning_mb = 1024;
   std::uint32_t range_mb = 64;
   std::uint32_t disk_patience_ms = 5000;
@@ -120,6 +121,10 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
      "memory limit for the history of keys; above it the oldest changes are compacted early"},
     {"ephemeral-mb", &Numbers::ephemeral_mb, 1, 1'048'576,
      "memory limit for ephemeral keys; writes that exceed it are rejected"},
+    {"disk-quota-mb", &Numbers::disk_quota_mb, 0, 1'073'741'824,
+     "size of the keys, values and sequences at which writes to keys are rejected; 0 is about a quarter of "
+     "the volume",
+     Holds::AtOnce},
     {"disk-warning-mb", &Numbers::disk_warning_mb, 128, 1'048'576,
      "log a warning when free disk space falls below this"},
     {"disk-patience-ms", &Numbers::disk_patience_ms, 1000, 600'000,

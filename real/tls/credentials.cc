@@ -25,12 +25,11 @@ void Credentials::install(std::shared_ptr<const Context> context) {
             (context_->expires_at - std::time(nullptr)) / 86'400);
 }
 
-void Credentials::reload(const Files& files) {
-  auto fresh = load_node_context(files);
+void Credentials::reload(const LoadedContext& fresh) {
   has_reload_failed_ = !fresh;
   if (!fresh)
     return log_.error("TLS reload failed: keeping the current certificates error={}", fresh.error());
-  install(*std::move(fresh));
+  install(*fresh);
 }
 
 std::string Credentials::metrics() const {

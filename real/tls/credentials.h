@@ -23,8 +23,8 @@ class Credentials {
   std::shared_ptr<const Context> outgoing_context() const {
     return mode_ == Mode::Allow ? nullptr : context();
   }
-  /// Affects new connections only. If any file is bad, logs why and keeps the current context.
-  void reload(const Files& files);
+  /// Affects new connections only. After a failed load, logs why and keeps the current context.
+  void reload(const LoadedContext& fresh);
 
   void count_failed_handshake() { ++failed_handshakes_; }
   void count_plain_connection() { ++plain_connections_; }

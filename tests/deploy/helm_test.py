@@ -142,6 +142,25 @@ class Helm(machines.MachineTest):
             first.wait_until_ready()
             self.assertIn(f"next orders {value}", first.pawl("next-sequence orders --create"))
 
+    def test_restore(self):
+        first, *others = pods = self.pods("restore=true")
+        first.machine.shell("""pawld --data old & pawl reserve-sequence orders 500 --create
+            pawl backup /tmp/pawl.backup; kill $!; wait""")
+        for pod in pods:
+            pod.start()
+        others[0].wait_until_live()
+        first.expect_waiting_script()
+        [command] = [line.split(" -- ")[1].split(" <")[0].split()
+                     for line in shell_blocks("docs/containers.md", "Restore a backup")[0].splitlines()
+                     if "pod.sh" in line]
+        backup = (first.machine.root / "tmp/pawl.backup").read_bytes()
+        for pod, data, status in (others[0], backup, 64), (first, backup[:-1], 74), (first, backup, 0):
+            done = subprocess.run(pod.command_of({"exec": {"command": command}}), input=data, timeout=120)
+            self.assertEqual(status, done.returncode)
+        eventually(lambda: self.assertIn("tolerated: 1", first.pawl("health")))
+        first.pawl("resume sequences --skip 100")
+        self.assertIn("next orders 601", others[1].pawl("next-sequence orders"))
+
     def test_pods_stay_ready_while_some_groups_serve(self):
         first, *others = self.grown_cluster(3, 2)
         for pod in others[2:]:

@@ -61,7 +61,7 @@ class Service(machines.MachineTest):
         self.assertEqual(("inactive", "disabled"), (unit(node, "ActiveState"), unit(node, "UnitFileState")))
 
         # An unconfigured node creates no cluster, and is not restarted.
-        node.shell("systemctl enable --now pawld")
+        node.shell("! systemctl enable --now pawld || exit 1")
         node.wait_for("systemctl is-failed pawld")
         self.assertEqual(("65", "0"), (unit(node, "ExecMainStatus"), unit(node, "NRestarts")))
 
@@ -87,23 +87,40 @@ class Service(machines.MachineTest):
         self.assertEqual("disabled", unit(node, "UnitFileState"))
         self.assertIn("next orders 3", node.shell(allocate))
 
-    def test_reload_before_the_signal_handler_exists(self):
+    def test_a_reload_waits_for_the_readiness_notice(self):
         node = self.node("a")
         node.shell("dpkg -i pawl_*.deb; echo 'alone: true' >>/etc/pawl/pawld.conf")
         override(node, "ExecStart=", "ExecStart=/bin/sh -c 'until [ -e /run/proceed ]; do sleep 0.1; done; "
                                      "exec pawld --config /etc/pawl/pawld.conf'")
-        node.shell("systemctl start pawld; systemctl reload --no-block pawld")
-        node.wait_for("pgrep -f '[S]igCgt'")
-        node.shell("touch /run/proceed")
+        node.shell("systemctl start --no-block pawld")
+        eventually(lambda: self.assertEqual("activating", unit(node, "ActiveState")))
+        node.shell("systemctl reload --no-block pawld; touch /run/proceed")
         eventually(lambda: self.assertEqual("active", unit(node, "ActiveState")))
         self.assertIn("next orders 1", node.shell("pawl next-sequence orders --create"))
         self.assertEqual(("success", "0"), (unit(node, "ReloadResult"), unit(node, "NRestarts")))
+
+    def test_the_page_restores_a_backup(self):
+        nodes = [self.node(name) for name in "abc"]
+        for number, node in enumerate(nodes, 1):
+            node.shell(f"""dpkg -i pawl_*.deb; sed -i 's/^id: 1/id: {number}/' /etc/pawl/pawld.conf
+                echo 'members: "1=a:7421,2=b:7421,3=c:7421" grpc: "0.0.0.0:7420"' >>/etc/pawl/pawld.conf
+                systemctl start pawld""")
+        first = nodes[0]
+        first.wait_for("pawl health")
+        first.shell("pawl reserve-sequence invoices 500 --create; pawl backup pawl.backup")
+        places = {"# On each node": nodes, "# On a": [first]}
+        for block in shell_blocks("docs/recovery.md", "Restore a backup"):
+            for node in places[block.splitlines()[0]]:
+                node.shell(block)
+        first.wait_for("pawl health | grep 'tolerated: 1'")
+        self.assertIn("next invoices 500000", nodes[2].shell("pawl next-sequence invoices"))
+        self.assertEqual("suspended: none", first.shell("pawl resume"))
 
     def test_restarts_until_the_address_exists(self):
         node = self.node("a")
         node.shell("""dpkg -i pawl_*.deb; echo 'alone: true resp: "192.0.2.99:7422"' >>/etc/pawl/pawld.conf""")
         override(node, "RestartSec=10ms")
-        node.shell("systemctl start pawld")
+        node.shell("systemctl start --no-block pawld")
         for count in range(5, 40, 5):
             eventually(lambda: self.assertGreater(int(unit(node, "NRestarts")), count))
         node.shell("ip address add 192.0.2.99/24 dev eth0")

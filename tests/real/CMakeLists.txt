@@ -4,6 +4,7 @@ pawl_test(resp_text_test commands_test.cc parser_test.cc sequence_command_test.c
 pawl_test(real_folder_test folder_marks_test.cc folder_test.cc LIBS pawl_real_host LABELS threads)
 pawl_test(real_store_test table_pace_test.cc older_rows_test.cc pending_rows_test.cc row_writer_test.cc store_groups_test.cc store_test.cc LIBS pawl_real_disk LABELS threads)
 pawl_test(real_backend_test backend_test.cc LIBS pawl_real_disk LABELS threads)
+pawl_test(real_recovery_test recovery_test.cc LIBS pawl_real_offline)
 pawl_test(real_whole_rows_test whole_rows_test.cc LIBS pawl_real_disk pawl_node)
 pawl_test(real_config_test config_test.cc memory_limit_test.cc shared_clock_test.cc LIBS pawl_real_config)
 pawl_test(real_host_test acceptor_test.cc crowds_test.cc held_parts_test.cc pacing_test.cc peer_reader_test.cc stand_in_test.cc state_rate_test.cc thrift_test.cc LIBS pawl_real_host pawld_process LABELS threads)

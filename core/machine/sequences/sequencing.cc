@@ -48,6 +48,17 @@ Outcome refuse_shortage(const Shortage& shortage, std::int64_t wanted) {
   return refuse(ErrorCode::Exhausted, left + " left" + asked + ": request at most " + left);
 }
 
+/// A restore suspends a sequence by exhausting it. Only a restore raises revisions this high.
+bool may_be_suspended(const SequenceView& sequence, const Shortage& shortage) {
+  return shortage.left == 0 && !shortage.begins_again && sequence.revision >> 48U != 0;
+}
+
+Outcome refuse_suspended() {
+  return refuse(ErrorCode::Exhausted,
+                "0 left: the sequence is exhausted, or suspended after a restore; `pawl resume` lists the "
+                "suspended ones, and `pawl resume sequence NAME NEXT` continues one");
+}
+
 Outcome refuse_times() {
   return refuse(ErrorCode::AlreadyExists,
                 "the sequence is a counter, not a timestamp sequence: choose another name for timestamps");
@@ -119,6 +130,7 @@ Outcome StateMachine::change(const SequenceReserve& reserve, Applying& applying)
                                   : sequence.current;
   PAWL_SOMETIMES("machine.time-is-counted-on-from-the-last", follows_clock && before == sequence.current);
   const auto allocation = allocate(sequence.parameters, before, reserve.count);
+  if (!allocation && may_be_suspended(sequence, allocation.error())) return refuse_suspended();
   if (!allocation) return refuse_shortage(allocation.error(), reserve.count);
   const bool is_counted = is_new && applying.context.edition == Edition::Current;
   const auto revision =

@@ -1,12 +1,15 @@
 # shellcheck shell=sh
-# The container's command, readiness probe and preStop hook.
-# Usage: sh pod.sh start FLAG... | ready | wait-to-stop SECONDS
+# The container's command, readiness probe and preStop hook, and the restore of a backup.
+# Usage: sh pod.sh start FLAG... | ready | wait-to-stop SECONDS | restore [FLAG...] <BACKUP
 set -eu
 
 id=$((${POD_NAME##*-} + 1))
-members_file=/var/lib/pawl/data/members
+data=/var/lib/pawl/data
+members_file=$data/members
 
 host_of() { echo "${POD_NAME%-*}-$(($1 - 1)).$POD_DOMAIN"; }
+
+initial_members() { for node in $(seq "$INITIAL_MEMBERS"); do echo "$node=$(host_of "$node"):7421"; done | paste -sd,; }
 
 # Like the kubelet's probes, this does not verify the certificate.
 metrics() { curl -fsSk --noproxy '*' -m 4 "http${PAWL_TLS_CA:+s}://127.0.0.1:7423/metrics"; }
@@ -47,16 +50,27 @@ must_join() {
 start() {
   # Process 1 ignores signals for which it has no handler.
   trap 'exit 0' TERM
+  if [ "$id" = 1 ] && [ -n "${AWAIT_RESTORE:-}" ]; then
+    # A restore writes this file last, and holds the lock until it exits.
+    until [ -e $data/marks ] && flock -n $data/LOCK true; do pause "for a backup: run pod.sh restore in this pod"; done
+  fi
   pod_count=$(cat "${0%/*}/pod-count")
   others=$(seq "$pod_count" | sed "/^$id\$/d")
   if ! must_join; then
-    members=$(for node in $(seq "$INITIAL_MEMBERS"); do echo "$node=$(host_of "$node"):7421"; done | paste -sd,)
-    exec pawld --id="$id" --peer=0.0.0.0:7421 --members="$members" "$@"
+    exec pawld --id="$id" --peer=0.0.0.0:7421 --members="$(initial_members)" "$@"
   fi
   own=$(host_of "$id")
   until getent hosts "$own" >/dev/null; do pause "for $own to resolve"; done
   peers=$(for node in $others; do echo "$(host_of "$node"):7421"; done | paste -sd,)
   exec pawld --id="$id" --peer="$own:7421" ${peers:+"--join=$peers"} "$@"
+}
+
+restore() {
+  if [ "$id" != 1 ] || [ -z "${AWAIT_RESTORE:-}" ]; then
+    echo "pod.sh: run this in pod ${POD_NAME%-*}-0 of a release with restore=true" >&2
+    exit 64
+  fi
+  exec pawld restore --into $data --members "$(initial_members)" "$@" -
 }
 
 # /readyz fails on every node when one group has no leader, although the other groups still serve.
@@ -96,6 +110,7 @@ shift
 case $action in
   start) start "$@" ;;
   ready) ready ;;
+  restore) restore "$@" ;;
   wait-to-stop) wait_to_stop "$1" ;;
   *) echo "pod.sh: unknown action $action" >&2 && exit 64 ;;
 esac

@@ -10,6 +10,8 @@ image:
 initialMembers: 3
 # Further nodes. Each starts with --join and becomes ready after `pawl member add ID`.
 addedMembers: 0
+# The first pod waits for a backup instead of bootstrapping; see containers.md.
+restore: false
 # How long a terminating pod keeps running while a group needs it for its quorum.
 stopWaitSeconds: 3600
 # More flags for pawld, such as --groups=4.

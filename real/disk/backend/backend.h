@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -94,6 +95,9 @@ class Backend {
   virtual BackendResult<> flush() = 0;
   /// Startup has finished reading, so compactions may use the disk.
   virtual void start_background_work() {}
+  /// Frees the space of deleted and overwritten data, unless flush() does. It changes no key, and blocks
+  /// until it is done or stopped.
+  virtual BackendResult<> compact(const std::stop_token& /*stop*/) const { return {}; }
 
   /// The scrubber reads these files itself, and calls verify() to read all others from the disk.
   virtual std::vector<Table> tables() const { return {}; }

@@ -2,6 +2,7 @@
 
 #include <rocksdb/write_batch.h>
 
+#include <atomic>
 #include <filesystem>
 #include <system_error>
 
@@ -85,6 +86,15 @@ class RocksDbBackend final : public Backend {
 
   void start_background_work() override {
     database_->EnableAutoCompaction({database_->DefaultColumnFamily()}).PermitUncheckedError();
+  }
+
+  BackendResult<> compact(const std::stop_token& stop) const override {
+    std::atomic<bool> is_canceled = false;
+    const std::stop_callback cancel(stop, [&] { is_canceled = true; });
+    rocksdb::CompactRangeOptions options;
+    options.exclusive_manual_compaction = false;
+    options.canceled = &is_canceled;
+    return result_of(database_->CompactRange(options, nullptr, nullptr));
   }
 
   std::vector<Table> tables() const override {

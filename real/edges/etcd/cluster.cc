@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "core/machine/slot.h"
+#include "real/base/store_limits.h"
 #include "real/edges/etcd/range.h"
 #include "real/edges/etcd/service.h"
 
@@ -26,6 +27,12 @@ std::string own_url(const Backend& backend, const NodeStatus& status) {
   if (is_wildcard(address) && self != status.members.end())
     address.host = parse_address(self->peer_address).value_or(address).host;
   return url_of(backend, text_of(address));
+}
+
+bool is_out_of_space(const NodeStatus& status) {
+  return status.node.disk_is_full || std::ranges::any_of(status.fills, [](const Fill& it) {
+           return refuses_keys(it.name, it.used, it.max);
+         });
 }
 
 Task<Status> read_client_urls(Context& context) {
@@ -86,6 +93,7 @@ Task<Status> get_status(Context& context, const pb::StatusRequest& /*request*/,
   if (Status status = co_await context.read_space(space); !status.ok()) response.add_errors(status.message);
   const NodeStatus node = co_await read_node_status(context.backend);
   const GroupStatus group = space_group(node);
+  if (is_out_of_space(node)) response.add_errors(fmt::format("memberID:{} alarm:NOSPACE ", node.self.value));
   set_revision(response, space.revision);
   response.set_version(kServerVersion);
   response.set_dbsize(as_signed(kEmptySpaceBytes + space.bytes + space.history_bytes));
@@ -128,6 +136,12 @@ Task<Status> list_members(Context& context, const pb::MemberListRequest& request
 Task<Status> list_alarms(Context& context, const pb::AlarmRequest& request, pb::AlarmResponse& response) {
   constexpr KnownStatus kNoAlarms{Code::Unimplemented, "pawl: alarms cannot be activated or deactivated"};
   if (request.action() != pb::AlarmRequest::GET) co_return kNoAlarms;
+  const NodeStatus node = co_await read_node_status(context.backend);
+  if (is_out_of_space(node)) {
+    pb::AlarmMember& alarm = *response.add_alarms();
+    alarm.set_memberid(node.self.value);
+    alarm.set_alarm(pb::NOSPACE);
+  }
   co_return co_await context.read_revision(*response.mutable_header());
 }
 

@@ -1,5 +1,7 @@
 #include "real/edges/etcd/status.h"
 
+#include "real/backup/suspension.h"
+
 namespace pawl::real::etcd {
 
 Status status_of(const Error& error) {
@@ -11,7 +13,9 @@ Status status_of(const Error& error) {
     case ErrorCode::LockHeld: return kLeaseExists;
     case ErrorCode::QuotaExceeded: return kNoSpace;
     case ErrorCode::KeysFull:
-    case ErrorCode::Overloaded: return kTooManyRequests;
+    case ErrorCode::Overloaded:
+      if (backup::is_suspension(error)) return {Code::ResourceExhausted, "pawl: " + error.detail};
+      return kTooManyRequests;
     case ErrorCode::NotLeader: return kNoLeader;
     case ErrorCode::ShuttingDown: return kStopped;
     case ErrorCode::AlreadyDone:

@@ -179,6 +179,22 @@ class Secured(TlsTest):
         for name in metrics:
             self.assertIn(f"`pawl_tls_{name}`", (ROOT / "docs/tls.md").read_text())
 
+    def test_changed_files_are_loaded_without_a_signal(self):
+        cluster = self.new_cluster(1)
+        certificates, [node] = cluster.use_tls(), cluster.nodes
+        other = tls.Certificates(BIN / "pawl", self.directory(), [node.grpc.split(":")[0]])
+        cluster.start()
+        cluster.leader(30)
+        since = len(node.log_path.read_text())
+        shutil.copy(other.directory / "node-1.crt", certificates.directory)
+        await_log(node, "TLS reload failed", since)
+        self.assertEqual(self.metrics(node, certificates)["reload_failed"], 1)
+        for name in "node-1.key", "ca.crt":
+            (certificates.directory / "link").symlink_to(other.directory / name)
+            (certificates.directory / "link").replace(certificates.directory / name)
+        await_log(node, "loaded TLS certificates", since)
+        self.assertEqual(self.metrics(node, other)["reload_failed"], 0)
+
     def test_environment(self):
         variables = [f"{name}={value}" for name, value in self.ours.environment().items()]
         said = self.tool("env", *variables, BIN / "pawl", "--endpoints", self.node.grpc, "--format=json", "status")

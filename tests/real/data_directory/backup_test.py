@@ -143,6 +143,7 @@ class BackupTest(support.Test):
         self.assertLessEqual(stored, last_known)
         self.assertLessEqual(last_known, load.numbers[load.numbers.index(stored) + 1])
         self.assertEqual([ask(node, f"INCR {it}") for it in ("invoices", "late")], ["-EXHAUSTED"] * 2)
+        self.assertIn("had already", self.pawl(node, "resume", "sequence", "invoices", last_known, status=1))
         self.pawl(node, "resume", "sequence", "invoices", load.numbers[-1] + 1)
         load.take_number(node)
         self.assertIn("not suspended", self.pawl(node, "resume", "sequence", "invoices", load.numbers[-1], status=1))

@@ -2,6 +2,7 @@
 
 import http.client
 import os
+import signal
 import socket
 import unittest
 
@@ -76,6 +77,24 @@ class Startup(support.Test):
             stop(node)
         config.write_text("id: 1\n", "utf-16")
         self.assertIn("save it as UTF-8", self.pawld(*node.command[1:], status=65))
+
+    def test_an_early_hangup_is_kept_and_the_start_is_announced(self):
+        home = self.directory()
+        config, regular = home / "pawld.conf", home / "regular"
+        os.mkfifo(config)
+        set_flag(self.node, "--config", config)
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+            manager.bind(str(home / "notify"))
+            manager.settimeout(60)
+            self.node.start(env=os.environ | {"NOTIFY_SOCKET": str(home / "notify")})
+            # The node is reading its configuration until this file is closed.
+            with config.open("w"):
+                regular.write_text("ready_ms: 3000")
+                regular.replace(config)
+                self.node.process.send_signal(signal.SIGHUP)
+            self.assertEqual(manager.recv(64), b"READY=1")
+        wait_for(lambda: "ready-ms 3000" in self.node.log_path.read_text(), "the reload")
+        self.assertEqual(ask(self.node, "INCR a"), 1)
 
     def test_tables_have_the_pinned_format(self):
         self.node.start()

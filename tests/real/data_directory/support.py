@@ -19,8 +19,8 @@ FAILING_CALLS = BIN / "failing_calls.so"
 TRANSIENT = ("-LOADING", "-NOTLEADER", "-LEADERSHIPLOST", "-TIMEDOUT", "-TRYAGAIN", "-CLUSTERDOWN", "-UNREACHABLE")
 
 
-def wait_for(condition, what):
-    deadline = time.monotonic() + 60
+def wait_for(condition, what, timeout_s=60):
+    deadline = time.monotonic() + timeout_s
     while not condition():
         if time.monotonic() > deadline:
             raise AssertionError(f"timed out waiting for {what}")

@@ -71,6 +71,9 @@ spec:
                 fieldRef: {fieldPath: metadata.name}
             - {name: POD_DOMAIN, value: {{ quote $domain }}}
             - {name: INITIAL_MEMBERS, value: {{ quote .Values.initialMembers }}}
+            {{- if .Values.restore }}
+            - {name: AWAIT_RESTORE, value: "yes"}
+            {{- end }}
             # For `kubectl exec POD -- pawl ...`.
             - {name: PAWL_ENDPOINTS, value: "$(POD_NAME).{{ $domain }}:7420"}
             {{- if .Values.tls.secretName }}
@@ -88,12 +91,12 @@ spec:
           lifecycle:
             preStop:
               exec: {command: [sh, /etc/pawl/chart/pod.sh, wait-to-stop, {{ quote $stopWait }}]}
-          # The start script may wait for DNS or for other pods.
+          # The start script may wait for DNS, for other pods or for a restore.
           startupProbe:
             httpGet: {path: /livez, port: 7423, scheme: {{ $scheme }}}
             periodSeconds: 2
             timeoutSeconds: 2
-            failureThreshold: 300
+            failureThreshold: {{ if .Values.restore }}43200{{ else }}300{{ end }}
             terminationGracePeriodSeconds: 30
           # /livez needs no quorum, and responds while the node loads its data.
           livenessProbe:

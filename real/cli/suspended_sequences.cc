@@ -1,0 +1,151 @@
+#include "real/cli/suspended_sequences.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cstdio>
+#include <optional>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/machine/store/operations.h"
+#include "real/backup/suspension.h"
+#include "real/base/clock.h"
+
+namespace pawl::real::cli {
+namespace {
+
+/// Fails if the sequence has changed since it was read.
+machine::Transaction restart_of(const machine::Sequence& sequence, std::int64_t next) {
+  return {{machine::SequenceStands{sequence.name, sequence.incarnation, sequence.revision}},
+          {machine::SequenceAlter{.name = sequence.name, .restart = next}}};
+}
+
+/// None if no value is left after the skipped ones.
+std::optional<std::int64_t> value_after_skip(const machine::Sequence& suspended, std::uint64_t count) {
+  const machine::SequenceParameters& it = suspended.parameters;
+  if (count >= machine::values_left(it, it.initial)) return std::nullopt;
+  // Modular arithmetic is exact, because the result is within the sequence's bounds.
+  return static_cast<std::int64_t>(static_cast<std::uint64_t>(it.initial) +
+                                   static_cast<std::uint64_t>(it.increment) * (count + 1));
+}
+
+}  // namespace
+
+machine::Outcome SuspendedSequences::call(client::Content content) {
+  return api::call_and_wait(session_, {.content = std::move(content), .deadline = timeout_});
+}
+
+std::expected<std::uint64_t, Error> SuspendedSequences::read_mark() {
+  const machine::Outcome outcome = call(machine::Query{store::operation(
+      {store::GetKeyRequest{.space = backup::kSuspensionSpace, .key = backup::kKnownSequences}})});
+  // Feature level 1 has no keys.
+  if (!outcome && outcome.error().code == ErrorCode::Unsupported) return mark_ = 0;
+  if (!outcome) return std::unexpected(outcome.error());
+  const auto& entry = store::reply_as<store::GetKeyReply>(*outcome)->entry;
+  return mark_ = entry ? backup::parse_mark(entry->value.view()) : 0;
+}
+
+std::expected<machine::Transaction, Error> SuspendedSequences::plan_restart(const std::string& name,
+                                                                            std::int64_t next) {
+  const machine::Outcome found = call(machine::Query{machine::SequenceGet{name}});
+  if (!found && found.error().code != ErrorCode::NotFound) return std::unexpected(found.error());
+  if (!found)
+    return machine::Transaction{
+        {machine::SequenceStands{name}},
+        {machine::SequenceCreate{name, {}}, machine::SequenceAlter{.name = name, .restart = next}}};
+  const machine::Sequence& sequence = std::get<machine::Found>(*found).sequence;
+  if (machine::values_left(sequence.parameters, sequence.current) == 0)
+    if (const auto read = read_mark(); !read) return std::unexpected(read.error());
+  const bool is_suspended = backup::is_suspended(sequence, mark_);
+  const std::int64_t last = is_suspended ? sequence.parameters.initial : sequence.current;
+  if (sequence.parameters.increment > 0 ? next > last : next < last) return restart_of(sequence, next);
+  return std::unexpected(
+      Error{ErrorCode::Conflict,
+            fmt::format("the sequence {} reached {}; give a value beyond that, or use alter-sequence "
+                        "--restart to issue values again",
+                        is_suspended ? "is suspended and had already" : "is not suspended and has", last)});
+}
+
+std::expected<bool, Error> SuspendedSequences::restart(const std::string& name, std::int64_t next) {
+  const auto transaction = plan_restart(name, next);
+  if (!transaction) return std::unexpected(transaction.error());
+  const machine::Outcome outcome = call(machine::Request{session_.make_key(), *transaction});
+  if (!outcome) return std::unexpected(outcome.error());
+  // This may have been the last one. If the check fails, the next `pawl resume` repeats it.
+  if (mark_ != 0) std::ignore = list(1);
+  return std::holds_alternative<machine::SequenceCreate>(transaction->steps.front());
+}
+
+std::expected<void, Error> SuspendedSequences::for_each_page(const VisitPage& visit) {
+  if (const auto read = read_mark(); !read) return std::unexpected(read.error());
+  Instant report_at = read_monotonic() + seconds(1);
+  std::uint64_t seen = 0;
+  for (machine::SequenceList request{.prefix = "", .limit = kListPageMax}; mark_ != 0;) {
+    machine::Outcome outcome = call(machine::Query{request});
+    if (!outcome) return std::unexpected(outcome.error());
+    auto& page = std::get<machine::Listed>(*outcome);
+    if (!page.sequences.empty()) request.after = page.sequences.back().name;
+    seen += page.sequences.size();
+    std::erase_if(page.sequences,
+                  [&](const machine::Sequence& it) { return !backup::is_suspended(it, mark_); });
+    const auto continues = visit(page.sequences);
+    if (!continues) return std::unexpected(continues.error());
+    if (!*continues || !page.more) break;
+    if (read_monotonic() < report_at) continue;
+    report_at = read_monotonic() + seconds(1);
+    std::fputs(fmt::format("pawl: {} sequences checked\n", seen).c_str(), stderr);
+  }
+  return {};
+}
+
+std::expected<SuspendedSequences::Skipped, Error> SuspendedSequences::skip(std::uint64_t count) {
+  Skipped skipped;
+  const auto done =
+      for_each_page([&](const std::vector<machine::Sequence>& page) -> std::expected<bool, Error> {
+        std::optional<Error> error;
+        std::size_t pending = 0;
+        for (const machine::Sequence& sequence : page) {
+          const auto next = value_after_skip(sequence, count);
+          if (!next) {
+            skipped.too_short.push_back(sequence.name);
+            continue;
+          }
+          ++pending;
+          session_.begin({.content = machine::Request{session_.make_key(), restart_of(sequence, *next)},
+                          .deadline = timeout_},
+                         [&](const client::Done& it) {
+                           --pending;
+                           if (it.outcome) ++skipped.resumed;
+                           // A conflict means that someone else has resumed it, or that it has expired.
+                           else if (it.outcome.error().code != ErrorCode::Conflict)
+                             error = it.outcome.error();
+                         });
+        }
+        while (pending > 0) session_.turn(kNever);
+        if (error) return std::unexpected(*error);
+        return true;
+      });
+  if (!done) return std::unexpected(done.error());
+  return skipped;
+}
+
+std::expected<std::vector<machine::Sequence>, Error> SuspendedSequences::list(std::size_t limit) {
+  std::vector<machine::Sequence> found;
+  const auto done =
+      for_each_page([&](const std::vector<machine::Sequence>& page) -> std::expected<bool, Error> {
+        std::ranges::copy_n(page.begin(),
+                            static_cast<std::ptrdiff_t>(std::min(page.size(), limit - found.size())),
+                            std::back_inserter(found));
+        return found.size() < limit;
+      });
+  if (!done) return std::unexpected(done.error());
+  if (!found.empty() || mark_ == 0) return found;
+  const machine::Outcome ended = call(machine::Request{
+      session_.make_key(), store::operation({store::DeleteKeyRequest{.space = backup::kSuspensionSpace,
+                                                                     .key = backup::kKnownSequences}})});
+  if (!ended) return std::unexpected(ended.error());
+  return found;
+}
+
+}  // namespace pawl::real::cli

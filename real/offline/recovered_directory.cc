@@ -1,0 +1,79 @@
+#include "real/offline/recovered_directory.h"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "real/base/random_choices.h"
+#include "real/disk/durable_file.h"
+#include "real/disk/folder_marks.h"
+#include "real/peers/kept_cluster.h"
+
+namespace pawl::real {
+namespace {
+
+/// For the rest of the process. Changing the owner afterwards would make the directory look like a copy.
+std::expected<void, Failure> become_owner_of(const std::string& path) {
+  struct stat directory{};
+  if (::geteuid() != 0 || ::stat(path.c_str(), &directory) != 0 || directory.st_uid == 0) return {};
+  if (::setegid(directory.st_gid) == 0 && ::seteuid(directory.st_uid) == 0) return {};
+  return std::unexpected(cannot("act as the owner of", path));
+}
+
+/// The others are recorded as initial members that have lost their directories, so that they start with the
+/// same --members as in any cluster and are readmitted like a node with a new disk.
+KnownCluster with_initial_members(KnownCluster known, const AddressBook& members) {
+  for (const auto& [node, address] : members)
+    if (node != known.self.node) known.record.members.push_back({node, RandomChoices::fresh() | 1U});
+  std::ranges::sort(known.record.members);
+  known.addresses = known.given = members;
+  return known;
+}
+
+/// The other groups follow the members of group 0.
+std::vector<raft::Configuration> initial_configurations(const Recovered& recovered, NodeId self,
+                                                        const AddressBook& members) {
+  std::vector<raft::Configuration> groups(recovered.states.size(),
+                                          {.voters = {self}, .outgoing = {}, .level = recovered.level});
+  for (const auto& [node, address] : members)
+    if (node != self) groups.front().learners.push_back(node);
+  return groups;
+}
+
+}  // namespace
+
+std::expected<void, Failure> write_recovered(Recovered& recovered, const std::string& into, Identity identity,
+                                             const AddressBook& members) {
+  if (auto owned = become_owner_of(into); !owned) return owned;
+  auto folder = Folder::open(into, identity);
+  if (!folder) return std::unexpected(folder.error());
+  if (!folder->is_new())
+    return std::unexpected(Failure{
+        kExitData,
+        fmt::format("{} already contains a node's data; use an empty directory; nothing was changed", into)});
+  Config alone;
+  alone.id = identity.node;
+  alone.cluster = identity.cluster;
+  alone.peer = members.at(identity.node);
+  alone.groups = recovered.states.size();
+  alone.numbers.bootstrap_level = recovered.level;
+  auto founded = KeptCluster::open(*folder, alone);
+  if (!founded) return std::unexpected(founded.error());
+
+  std::expected<void, Failure> done;
+  std::vector<raft::Configuration> configurations;
+  if (members.size() > 1) {
+    done = founded->keep(with_initial_members(founded->known(), members));
+    configurations = initial_configurations(recovered, identity.node, members);
+  }
+  if (done && !recovered.stale.empty()) done = folder->write(kLastKnownFile, recovered.last_known);
+  if (done)
+    done = Store::fill(*folder, std::exchange(recovered.states, {}), configurations, recovered.load_value);
+  if (done) done = mark_place(*folder, MarkedAs::Stopped);
+  return done;
+}
+
+}  // namespace pawl::real

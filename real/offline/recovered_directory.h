@@ -1,0 +1,14 @@
+#pragma once
+// Writes the data directory that `pawld recover` and `pawld restore` create.
+
+#include "real/offline/recovery.h"
+
+namespace pawl::real {
+
+/// Moves the states into the data directory of a new cluster. This node is its only voter at first, and
+/// admits the other `members` when they start with empty directories. If `into` exists, the files get its
+/// owner.
+std::expected<void, Failure> write_recovered(Recovered& recovered, const std::string& into, Identity identity,
+                                             const AddressBook& members);
+
+}  // namespace pawl::real

@@ -1,0 +1,107 @@
+"""A store that is filled through the API can be emptied through it, and serves sequences and locks meanwhile."""
+
+import os
+import signal
+import subprocess
+import sys
+
+import support
+from backup_test import MIB, BackupTest
+from restore_procedure_test import etcd, serve_etcd
+from support import ask, wait_for, write
+
+VALUE = os.urandom(MIB // 2).hex()
+
+
+def checkpoint_bytes(node):
+    try:
+        return sum(it.stat().st_size for it in (node.data / "rows").iterdir())
+    except FileNotFoundError:
+        return checkpoint_bytes(node)
+
+
+class QuotaTest(BackupTest):
+    def fill(self, nodes, count_max):
+        """Returns the number of values that fitted."""
+        for count in range(count_max):
+            replies = []
+            command = f"SET blob/{count} {VALUE}"
+            wait_for(lambda: replies.append(ask(nodes[count % len(nodes)], command)) or replies[-1] != "-OVERLOADED",
+                     "a write")
+            if replies[-1] != "OK":
+                self.assertEqual(replies[-1], "-QUOTAEXCEEDED")
+                return count
+        self.fail("no write was refused")
+
+    def check_way_out(self, nodes):
+        for number, node in enumerate(nodes, 1):
+            self.assertEqual(write(node, "SEQ.NEXT orders CREATE"), number)
+            self.assertGreater(write(node, f"LOCK.ACQUIRE job-{number} 1000"), 0)
+        self.pawl(nodes[0], "backup", self.file)
+        self.assertRegex(self.pawl(nodes[0], "delete-range", "blob/"), "^deleted [1-9]")
+        for node in nodes:
+            wait_for(lambda: ask(node, "SET after 1") == "OK", "room for a write")
+
+
+class Quick(QuotaTest):
+    def test_signals_and_reload(self):
+        config = self.directory() / "pawld.conf"
+        config.write_text("disk_quota_mb: 2")
+        node = self.started(1, "--config", str(config), "--groups", "2").nodes[0]
+        serve_etcd(node)
+        self.assertNotIn("alarms", etcd(node, "maintenance/alarm"))
+        self.assertEqual(self.fill([node], 9), 2)
+        self.assertEqual(ask(node, "MSET a 1 b 2"), "-QUOTAEXCEEDED")
+        self.assertIn("space exceeded", etcd(node, "kv/put", key="YQ==")["message"])
+        self.assertEqual(etcd(node, "maintenance/alarm")["alarms"], [{"memberID": "1", "alarm": "NOSPACE"}])
+        self.assertIn("NOSPACE", etcd(node, "maintenance/status")["errors"][0])
+        self.assertIn("warning: node 1 refuses writes to keys: the disk quota", self.pawl(node, "health"))
+        self.assertRegex(self.pawl(node, "status"), r"\d+ MiB on disk and \d+ MiB free; its data takes 2 of 2 MiB")
+        self.pawl(node, "set", "presence", "up", "--ephemeral")
+        config.write_text("disk_quota_mb: 3")
+        node.process.send_signal(signal.SIGHUP)
+        wait_for(lambda: "alarms" not in etcd(node, "maintenance/alarm"), "the larger quota")
+        self.assertEqual(ask(node, f"SET blob/more {VALUE}"), "OK")
+        self.assertEqual(ask(node, "SET small 1"), "-QUOTAEXCEEDED")
+        self.check_way_out([node])
+
+
+class SmallVolumes(QuotaTest):
+    def fill_and_empty(self, storage):
+        cluster = self.cluster(3)
+        cluster.use_storage(storage)
+        for node in cluster.nodes:
+            node.data.mkdir()
+            subprocess.run(["mount", "-t", "tmpfs", "-o", "size=512m", "tmpfs", node.data], check=True)
+            self.addCleanup(subprocess.run, ["umount", "--lazy", node.data], check=True)
+        cluster.start()
+        self.assertGreater(self.fill(cluster.nodes, 512), 64)
+        self.check_way_out(cluster.nodes)
+        # The history keeps about 20 MiB of the 80.
+        for node in cluster.nodes:
+            wait_for(lambda: checkpoint_bytes(node) < 72 * MIB, "the checkpoint to shrink", 150)
+        self.assertGreater(self.fill(cluster.nodes, 512), 64)
+        self.assertFalse(any("disk full" in node.log_path.read_text() for node in cluster.nodes))
+
+    def test_old_history_leaves_an_idle_node(self):
+        node = self.started(1, "--history-seconds", "30").nodes[0]
+        for count in range(48):
+            self.assertEqual(ask(node, f"SET blob/{count} {VALUE}"), "OK")
+        self.pawl(node, "delete-range", "blob/")
+        wait_for(lambda: checkpoint_bytes(node) < MIB, "the checkpoint to shrink", 200)
+
+    def test_rocksdb(self):
+        self.fill_and_empty("rocksdb")
+
+    def test_sqlite(self):
+        self.fill_and_empty("sqlite")
+
+
+if __name__ == "__main__":
+    if "SmallVolumes" in " ".join(sys.argv[2:]) and "PAWL_OWN_MOUNTS" not in os.environ:
+        isolate = ["unshare", "--map-root-user", "--mount"]
+        if subprocess.run([*isolate, "true"]).returncode != 0:
+            print("skipped: mounting a tmpfs needs a user namespace")
+            sys.exit(77)
+        os.execvpe("unshare", [*isolate, sys.executable, *sys.argv], os.environ | {"PAWL_OWN_MOUNTS": "1"})
+    support.main()

@@ -1,0 +1,167 @@
+"""What a restored cluster holds, refuses and explains, and how it gets its members."""
+
+import json
+import os
+import shutil
+import subprocess
+import urllib.error
+import urllib.request
+
+import support
+from backup_test import MIB, BackupTest
+from support import BIN, ask, flag, nodes, probe, set_flag, wait_for, write
+
+
+def etcd(node, route, **body):
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with opener.open(f"http://{flag(node, '--etcd')}/v3/{route}", json.dumps(body).encode(), 60) as response:
+            return json.loads(response.readline())
+    except urllib.error.HTTPError as error:
+        with error:
+            return json.load(error)
+
+
+def serve_etcd(node):
+    support.stop(node)
+    set_flag(node, "--etcd", f"{nodes.LOOPBACK}:{nodes.free_ports(1)[0]}")
+    node.start()
+    ask(node, "SEQ.LIST")
+    wait_for(lambda: "header" in etcd(node, "kv/range", key="YQ=="), "the etcd port")
+
+
+class Quick(BackupTest):
+    def json(self, node, *words):
+        return json.loads(self.pawl(node, "--format", "json", *words))
+
+    def test_known_values_never_repeat(self):
+        old = self.started(1, "--groups", "2").nodes[0]
+        for command in ("INCRBY up 500", "INCRBY other 7", "SEQ.CREATE down INCREMENT -3", "SEQ.NEXT down",
+                        "SEQ.CREATE short MAX 50", "SEQ.CREATE spent MAX 1", "SEQ.NEXT spent"):
+            ask(old, command)
+        self.pawl(old, "backup", self.file)
+        # The second restore starts from sequences that are still suspended.
+        self.pawl(self.restored(self.file), "backup", self.file)
+        node = self.restored(self.file, "--skip", 0)
+        self.assertEqual({it["name"]: it["last_known"] for it in self.json(node, "resume")["sequences"]},
+                         {"up": 500, "other": 7, "down": -3, "short": 0})
+        for command in ("INCR", "up"), ("EVAL", "return redis.call('INCR', 'up')", "0"):
+            self.assertRaisesRegex(probe.RespError, "pawl resume sequence", probe.ask_once, node.resp, *command)
+        self.assertIn("warning: sequences are suspended", self.pawl(node, "health"))
+        for name, value in ("up", 60), ("up", 500), ("down", -3), ("spent", 1):
+            self.assertIn("alter-sequence", self.pawl(node, "resume", "sequence", name, value, status=1))
+        for words in [], ["--skip"], ["--skip", -1]:
+            self.pawl(node, "resume", "sequences", *words, status=64)
+        self.pawl(node, "resume", "sequence", "up", 501)
+        self.pawl(node, "resume", "sequences", "--skip", 50, status=1)
+        self.assertEqual([ask(node, f"SEQ.NEXT {it}") for it in ("up", "other", "down", "short", "spent")],
+                         [501, 58, -156, "-EXHAUSTED", "-EXHAUSTED"])
+        self.assertEqual(self.pawl(node, "resume", "new-sequences", "new-spaces"), "suspended: sequences\n")
+        self.assertEqual(self.json(node, "resume", "sequences", "--skip", 49)["resumed"], 1)
+        self.assertEqual([ask(node, f"SEQ.NEXT {it}") for it in ("other", "short")], [59, 50])
+        self.assertEqual(self.json(node, "health")["warnings"], [])
+
+    def test_etcd_leases_end_with_their_keys(self):
+        old = self.started(1).nodes[0]
+        serve_etcd(old)
+        etcd(old, "lease/grant", ID=5, TTL=3660)
+        self.assertIn("header", etcd(old, "kv/put", key="YQ==", lease=5))
+        self.pawl(old, "backup", self.file)
+        node = self.restored(self.file)
+        serve_etcd(node)
+        self.assertNotIn("TTL", etcd(node, "lease/keepalive", ID=5)["result"])
+        self.assertIn("lease not found", etcd(node, "kv/put", key="Yg==", lease=5)["message"])
+        self.assertNotIn("kvs", etcd(node, "kv/range", key="YQ=="))
+        self.assertIn("pawl resume locks", etcd(node, "lease/grant", TTL=15)["message"])
+        self.pawl(node, "resume", "locks")
+        self.assertEqual(etcd(node, "lease/grant", TTL=15)["TTL"], "15")
+
+    def test_deleted_keys_of_a_moved_range_stay_deleted(self):
+        old = self.started(1, "--groups", "4", "--history-mb", "16").nodes[0]
+        spaces = {"ranged:back": (1, 0), "ranged:onward": (1, 2), "ranged:away": (1, 1)}
+
+        def move(space, group):
+            self.pawl(old, "range", "move", space, "--group", group)
+            wait_for(lambda: "mov" not in self.pawl(old, "range", "list", space), "the move")
+
+        for space, (second, third) in spaces.items():
+            move(space, 0)
+            for key in "kept", "deleted":
+                self.pawl(old, "set", "--space", space, key, 1)
+            move(space, second)
+            self.pawl(old, "delete", "--space", space, "deleted")
+            move(space, third)
+        # These writes push the deletions out of the history of group 1.
+        busy = next(it for it in range(99) if ask(old, f"CLUSTER KEYSLOT {it}") // 4096 == 1)
+        for _ in range(20):
+            self.assertEqual(ask(old, f"SET {busy} {'x' * MIB}"), "OK")
+        self.pawl(old, "backup", self.file)
+        support.stop(old)
+        recovered = self.cluster(1).nodes[0]
+        self.pawld("recover", "--stale", "--into", recovered.data, old.data)
+        recovered.start()
+        for node in recovered, self.restored(self.file):
+            for space in spaces:
+                self.assertEqual(self.pawl(node, "scan", "--space", space, "--omit-values").split(), ["kept"])
+
+    def test_a_piped_backup_starts_with_the_same_command_lines(self):
+        cluster = self.started(3)
+        first, second, third = cluster.nodes
+        ask(first, "SET mode fast")
+        write(first, "SEQ.NEXT orders CREATE")
+        backup = subprocess.run([BIN / "pawl", "--endpoints", cluster.endpoints, "--timeout", "60", "backup", "-"],
+                                capture_output=True, check=True)
+        self.assertIn(b"saved", backup.stderr)
+        cluster.kill()
+        for node in cluster.nodes:
+            shutil.rmtree(node.data)
+        restore = [BIN / "pawld", "restore", "--into", first.data, "--members", flag(first, "--members"), "-"]
+        for data, status in (backup.stdout[:-1], 74), (backup.stdout, 0):
+            self.assertEqual(subprocess.run(restore, input=data, capture_output=True).returncode, status)
+            self.assertEqual(first.data.exists(), status == 0)
+        cluster.start()
+        wait_for(lambda: json.loads(cluster.ask("health").stdout).get("failures_tolerated") == 1, "three voters")
+        first.kill()
+        self.assertEqual([ask(second, "GET mode"), ask(third, "SEQ.NEXT orders")], ["fast", "-EXHAUSTED"])
+        self.pawl(third, "resume", "sequences", "--skip", 10)
+        first.start()
+        self.assertEqual(write(first, "SEQ.NEXT orders"), 12)
+        for members in "", "1=a", "a:7421":
+            self.pawld("restore", "--into", self.directory(), "--members", members, self.file, status=64)
+
+    def test_files_get_the_owner_of_the_directory(self):
+        self.pawl(self.started(1).nodes[0], "backup", self.file)
+        into = self.directory()
+        try:
+            os.chown(into, 7420, 7421)
+        except OSError:
+            self.skipTest("changing an owner needs root")
+        self.pawld("restore", "--into", into, self.file)
+        self.assertEqual({(it.stat().st_uid, it.stat().st_gid) for it in into.rglob("*")}, {(7420, 7421)})
+
+
+class Long(BackupTest):
+    def test_memory_does_not_grow_with_the_values(self):
+        count = int(os.environ.get("PAWL_RESTORE_MIB", 768))
+        old = self.started(1, "--state-mb-per-second", "0").nodes[0]
+        filler = os.urandom(MIB // 2).hex()
+        for number in range(count):
+            self.assertEqual(ask(old, f"SET large-{number} {number}{filler}"), "OK")
+        # The backup's log then needs a value from its checkpoint.
+        last = count // 2
+        ask(old, f"APPEND large-{last} end")
+        self.pawl(old, "backup", self.file)
+        old.kill()
+        node = self.cluster(1).nodes[0]
+        process = nodes.start([BIN / "pawld", "restore", "--into", node.data, self.file], stdout=subprocess.DEVNULL)
+        _, process.returncode, usage = os.wait4(process.pid, 0)
+        print(f"{self.file.stat().st_size // MIB} MiB restored in {usage.ru_maxrss // 1024} MiB")
+        self.assertEqual(process.returncode, 0)
+        self.assertLess(usage.ru_maxrss * 1024, 512 * MIB)
+        node.start()
+        for number in range(0, count, 16):
+            self.assertTrue(ask(node, f"GET large-{number}") == f"{number}{filler}{'end' * (number == last)}")
+
+
+if __name__ == "__main__":
+    support.main()
