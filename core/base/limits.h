@@ -24,6 +24,8 @@ inline constexpr std::uint64_t kTransactionBytesMax = 2U << 20U;
 /// Keys that one request may visit in one group. Writing a key counts as kVisitsPerWrite visits.
 inline constexpr std::uint64_t kVisitsMax = 1'000'000;
 inline constexpr std::uint64_t kVisitsPerWrite = 8;
+/// No transaction holds its keys so long while its groups have a quorum.
+inline constexpr Duration kOldHold = seconds(30);
 /// Free-form keys of which a leader may say that they are remembered (machine::Retention).
 inline constexpr std::uint64_t kRememberedMax = 1U << 30U;
 /// Names that one page of a listing may hold.

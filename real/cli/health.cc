@@ -7,8 +7,10 @@
 #include <nlohmann/json.hpp>
 #include <ranges>
 #include <string_view>
+#include <utility>
 
 #include "core/base/feature_level.h"
+#include "core/base/limits.h"
 #include "real/base/failure.h"
 #include "real/base/store_limits.h"
 
@@ -74,6 +76,14 @@ std::vector<std::string> health_warnings(const Survey& survey) {
         warnings.push_back(
             fmt::format("node {} refuses writes to keys: {}", id,
                         limit.name() == kDiskQuotaLimit ? kDiskQuotaReached : kMemoryQuotaReached));
+  std::uint64_t oldest_hold_ms = 0;
+  for (const auto& [id, node] : survey.nodes)
+    oldest_hold_ms = std::max(oldest_hold_ms, node.status.oldest_hold_ms());
+  if (std::cmp_greater_equal(oldest_hold_ms, kOldHold.ns / milliseconds(1).ns))
+    warnings.push_back(fmt::format(
+        "a transaction has held its keys for {} s; the log names them. If every group has a quorum, "
+        "run `pawl upgrade finalize`",
+        oldest_hold_ms / 1000));
   return warnings;
 }
 

@@ -136,3 +136,10 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Cross-group transactions stay open and block their keys.
+
+      - alert: PawlOldHold
+        expr: pawl_oldest_hold_seconds >= 30
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A transaction has held its keys for over 30 seconds; the log names them.

@@ -253,3 +253,15 @@ tests:
         exp_alerts:
           - exp_labels: {instance: bad, severity: warning}
             exp_annotations: {summary: "Cross-group transactions stay open and block their keys."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'pawl_oldest_hold_seconds{instance="good"}', values: '2+0x10'}
+      - {series: 'pawl_oldest_hold_seconds{instance="bad"}', values: '0+60x10'}
+    alert_rule_test:
+      - {alertname: PawlOldHold, eval_time: 1m}
+      - alertname: PawlOldHold
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {instance: bad, severity: warning}
+            exp_annotations: {summary: "A transaction has held its keys for over 30 seconds; the log names them."}

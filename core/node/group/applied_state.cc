@@ -10,7 +10,6 @@
 #include "core/base/marks.h"
 #include "core/machine/commit/ledger.h"
 #include "core/machine/commit/operations.h"
-#include "core/node/group/status.h"
 
 namespace pawl::node {
 

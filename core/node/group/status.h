@@ -11,9 +11,6 @@
 
 namespace pawl::node {
 
-/// No transaction takes so long while its groups have a quorum.
-inline constexpr Duration kOldHold = seconds(30);
-
 struct Status {
   raft::Status raft;
   LogIndex applied;
