@@ -84,8 +84,7 @@ class Swap(Workload):
 
 
 class Transfer(Workload):
-    # Two are enough for conflicts. Reruns are not served in order, so one of many could starve until its deadline.
-    contenders = threading.Semaphore(2)
+    contenders = threading.Semaphore(10)
 
     def step(self, client):
         with self.contenders:

@@ -52,7 +52,8 @@ void pack(AppendStreamRequest& append) {
 }
 
 ReadStreamReply unpacked(const ReadStreamReply& stored) {
-  ReadStreamReply page{.next_offset = stored.next_offset, .state = stored.state};
+  ReadStreamReply page{
+      .next_offset = stored.next_offset, .state = stored.state, .stream_id = stored.stream_id};
   const std::uint32_t partition = stored.state ? stored.state->partition : 0;
   std::size_t bytes = 0;
   for (const StoredBatch& each : stored.batches) {

@@ -3,14 +3,23 @@
 #include <fmt/format.h>
 
 #include "core/machine/store/operations.h"
+#include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/store/cluster_state.h"
 
 namespace pawl::sim {
 
+std::string WriteChecks::record_name(const machine::Request& request) {
+  const store::Receipt* receipt = store::receipt_of(request.operation);
+  return receipt == nullptr ? *request.key : fmt::format("{} {}", *request.key, model::root_of(receipt->key));
+}
+
 WriteChecks::Attempts& WriteChecks::attempts_of(const machine::Request& request) {
-  const std::tuple identity{machine::fingerprint(request), request.guard ? request.guard->token : 0,
+  Hasher hasher;
+  hasher.add(machine::fingerprint(request));
+  if (store::receipt_of(request.operation) != nullptr && request.key) hasher.add(record_name(request));
+  const std::tuple identity{hasher.finish().low, request.guard ? request.guard->token : 0,
                             std::string(machine::sequence_name(request.operation)), request.key.value_or("")};
   return attempts_.try_emplace(identity, Attempts{findings_->now()}).first->second;
 }
@@ -19,7 +28,7 @@ std::size_t WriteChecks::received(const machine::Request& request, std::uint64_t
   Attempts& attempts = attempts_of(request);
   if (attempts.received++ == 0) attempts.serial = serial;
   if (request.key && std::holds_alternative<machine::Transaction>(request.operation))
-    transactions_.insert_or_assign(*request.key, request.operation);
+    transactions_.insert_or_assign(record_name(request), request.operation);
   return attempts.results.size();
 }
 
@@ -54,13 +63,14 @@ void WriteChecks::remember(const machine::Request& request, machine::Outcome out
     if (!outcome && outcome.error().code == ErrorCode::Conflict) return;
     if (outcome) std::get<machine::Transacted>(*outcome).answers.resize(1);
   }
-  records_.try_emplace(*request.key, request.operation, std::move(outcome));
+  records_.try_emplace(record_name(request), request.operation, std::move(outcome));
 }
 
 void WriteChecks::remember_read(const commit::Decide& decision) {
   if (!decision.request_key || !decision.record) return;
-  if (!records_.try_emplace(*decision.request_key, transactions_.at(*decision.request_key), *decision.record)
-           .second)
+  auto found = transactions_.find(fmt::format("{} {}", *decision.request_key, decision.root));
+  if (found == transactions_.end()) found = transactions_.find(*decision.request_key);
+  if (found == transactions_.end() || !records_.try_emplace(found->first, found->second, *decision.record).second)
     findings_->violated(oracle::kSerializable, "an idempotency key got a second record", "decided twice");
 }
 
@@ -70,7 +80,7 @@ bool WriteChecks::is_replay(const machine::Request& request, const machine::Outc
   if (request.key && (is(ErrorCode::KeyExpired) || is(ErrorCode::KeyFromFuture) || is(ErrorCode::KeysFull)))
     return true;
   if (!is_remembered(request)) return false;
-  const auto& [operation, outcome] = records_.at(*request.key);
+  const auto& [operation, outcome] = records_.at(record_name(request));
   const store::Receipt* first = store::receipt_of(operation);
   const store::Receipt* again = store::receipt_of(request.operation);
   const bool is_same = first != nullptr && again != nullptr ? first->fingerprint == again->fingerprint

@@ -35,10 +35,10 @@ class WriteChecks {
   void remember_read(const commit::Decide& decision);
   /// Whether this very request has a record, not just its key.
   bool has_own_record(const machine::Request& request) const {
-    return is_remembered(request) && records_.at(*request.key).first == request.operation;
+    return is_remembered(request) && records_.at(record_name(request)).first == request.operation;
   }
   bool is_remembered(const machine::Request& request) const {
-    return request.key && records_.contains(*request.key);
+    return request.key && records_.contains(record_name(request));
   }
   /// Whether the idempotency key explains the response, so that the request must not run.
   bool is_replay(const machine::Request& request, const machine::Outcome& response) const;
@@ -56,6 +56,8 @@ class WriteChecks {
     std::uint64_t ended = 0;
     std::vector<Result> results{};
   };
+  /// Only transactions with a receipt use one idempotency key under several partition keys.
+  static std::string record_name(const machine::Request& request);
   Attempts& attempts_of(const machine::Request& request);
 
   Findings* findings_;

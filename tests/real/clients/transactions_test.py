@@ -228,6 +228,26 @@ class Transactions(ApiTest):
         self.refused("FENCED", late.commit, options={"guard": guard})
         self.assertEqual(self.stored(b"job/owner"), b"")
 
+    def test_idempotency_key_covers_a_rerun_that_writes_another_name(self):
+        def book(key, show):
+            transaction = Transaction(self)
+            seats = (b"%s-seat-%d" % (show, number) for number in range(3))
+            transaction.set(next(seat for seat in seats if not transaction.get(seat)), b"taken")
+            return transaction.commit(idempotency_key=key)
+
+        for show in b"opera", b"circus":
+            book("first", show)
+            self.refused("ALREADY_DONE", book, "first", show)
+            book("second", show)
+            self.refused("ALREADY_DONE", book, "second", show)
+            self.assertEqual([self.stored(b"%s-seat-%d" % (show, it)) for it in range(3)], [b"taken", b"taken", b""])
+
+    def test_token_carries_a_name_that_is_not_utf8(self):
+        transaction = Transaction(self)
+        transaction.execute({"extend": {"key": b"id\xff\xfe", "ttl_ms": 60_000}})
+        transaction.set(b"after-binary", b"1")
+        self.assertEqual(transaction.commit().writes, 1)
+
     def test_invalid_input_leaves_the_token_usable(self):
         self.pawl("timestamp", "clock")
         transaction = Transaction(self)
@@ -262,7 +282,7 @@ class Transactions(ApiTest):
 
         with concurrent.futures.ThreadPoolExecutor(12) as clients:
             pairs, attempts = zip(*clients.map(transfer, range(72)))
-        # A second retry is needed only if a pin expires.
+        # A second retry is needed only if another of the keys changes, or a turn expires.
         self.assertIn(max(attempts), range(2, 6))
         for account in accounts:
             self.assertEqual(int(self.stored(account)), sum((to == account) - (of == account) for of, to in pairs))

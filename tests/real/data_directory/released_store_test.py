@@ -56,6 +56,20 @@ class ReleasedStore(support.Test):
     def test_backup(self) -> None:
         self.check("backup")
 
+    def test_finalization_completes_a_stuck_transaction(self) -> None:
+        for ending in "killed", "stopped":
+            cluster = self.cluster(1)
+            node = add_ports(cluster)
+            archive.unpack(f"format8-stuck-hold-{ending}", cluster.folder)
+            node.start()
+            self.assertEqual(support.ask(node, "GET a"), "new")
+            done = cluster.ask("--timeout", "50", "upgrade", "finalize")
+            self.assertEqual(done.returncode, 0, done)
+            self.assertEqual(support.ask(node, "GET b"), "6")
+            support.wait_for(lambda node=node: re.search("transaction that was stuck.*keys=b", node.log_tail(1000)),
+                             "the keys were not logged")
+            support.stop(node)
+
     def test_after_finalization(self) -> None:
         self.check("rocksdb", finalize=True)
 

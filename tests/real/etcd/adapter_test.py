@@ -1,5 +1,6 @@
 """What has no counterpart in etcd: internal retries, long leases, memory limits and shutdown."""
 
+import concurrent.futures
 import http.client
 import json
 import pathlib
@@ -7,6 +8,7 @@ import signal
 import socket
 import subprocess
 import tempfile
+import threading
 import time
 import unittest
 
@@ -41,6 +43,39 @@ class OneNode(WithFlags):
     def connect(self):
         host, port = self.address.split(":")
         return self.enterContext(socket.create_connection((host, int(port)), timeout=30))
+
+    def test_txn_on_a_busy_key_commits(self):
+        self.start()
+        stop = threading.Event()
+
+        def write():
+            with Grpc(self.address) as client:
+                while not stop.is_set():
+                    client.Put(key=b"busy", value=b"v")
+
+        self.grpc.Put(key=b"busy", value=b"v")
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            writers = [pool.submit(write) for _ in range(8)]
+            try:
+                for _ in range(20):
+                    done = self.grpc.Txn(compare=[{"key": b"busy", "target": "CREATE", "create_revision": 0}],
+                                         failure=[{"request_put": {"key": b"busy", "value": b"txn", "ignore_lease": True}}])
+                    entry = self.grpc.Range(key=b"busy", revision=done.header.revision).kvs[0]
+                    self.assertEqual((entry.value, entry.mod_revision), (b"txn", done.header.revision))
+            finally:
+                stop.set()
+        for writer in writers:
+            writer.result()
+
+    def test_large_prefix_is_deleted_in_parts(self):
+        self.start("--max-txn-ops 2000")
+        for first in range(0, 102_000, 2000):
+            self.grpc.Txn(success=[{"request_put": {"key": b"events/%06d" % it}} for it in range(first, first + 2000)])
+        before = self.grpc.Put(key=b"other").header.revision
+        done = self.grpc.DeleteRange(key=b"events/", range_end=b"events0")
+        self.assertEqual(done.deleted, 102_000)
+        self.assertGreater(done.header.revision, before + 1)
+        self.assertEqual(self.grpc.Range(key=b"a", range_end=b"z", count_only=True).count, 1)
 
     def test_long_lease_is_extended_to_its_timer(self):
         self.start()

@@ -1,0 +1,309 @@
+// Holds, the queue and the work budget of one group at feature level 3, and the change from level 2.
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "core/machine/commit/ledger.h"
+#include "core/machine/commit/operations.h"
+#include "core/machine/commit/probe.h"
+#include "core/machine/store/key_table.h"
+#include "tests/machine/store_story.h"
+
+namespace pawl::commit {
+namespace {
+
+using machine::Outcome;
+using machine::Transaction;
+using store::operation;
+using store::status_of;
+
+machine::StoreOperation put(const std::string& key, const std::string& value = "v") {
+  return operation({store::SetKeyRequest{.key = key, .value = Bytes(value)}});
+}
+
+machine::StoreOperation scan(const std::string& prefix) {
+  return operation({store::ScanKeysRequest{.prefix = prefix, .limit = 1}});
+}
+
+Transaction steps(std::vector<machine::Step> all) { return {{}, std::move(all)}; }
+
+/// Each condition visits every key under {t}.
+Transaction with_range_conditions(std::size_t count) {
+  const store::KeyCompare all_exist{
+      .prefix = "{t}", .target = store::Target::Version, .relation = store::Relation::Greater};
+  return {std::vector<machine::Condition>(count, store::condition(all_exist)), {put("{t}result")}};
+}
+
+class Contention : public testing::Test {
+ protected:
+  std::vector<Outcome> entry(const std::vector<machine::Request>& requests) {
+    std::vector<Outcome> outcomes;
+    index_ = index_.next();
+    story.machine.apply({.index = index_, .now = story.now, .wall = story.wall, .rules = rules}, requests,
+                        outcomes);
+    for (auto& [ticket, outcome] : story.machine.take_completions()) completed.push_back(status_of(outcome));
+    return outcomes;
+  }
+  Outcome run(machine::Operation it) { return entry({{{}, std::move(it)}}).front(); }
+  Outcome send(CommitRequest message) { return entry({request({}, std::move(message))}).front(); }
+  bool waits(machine::Operation it) {
+    const Outcome outcome = run(std::move(it));
+    return outcome && reply_as<Queued>(*outcome) != nullptr;
+  }
+  Vote prepare(Transaction part, std::optional<machine::Guard> guard = {}) {
+    return *reply_as<Vote>(send({Prepare{.node = 1, .part = std::move(part), .guard = std::move(guard)}}).value());
+  }
+  Outcome finish(const Vote& vote) { return send({Finish{.number = vote.number, .timestamp = vote.timestamp}}); }
+  std::uint64_t lock(const std::string& name) {
+    return std::get<machine::Locked>(run(machine::LockAcquire{name, "", seconds(10)}).value()).lock.token;
+  }
+  void fill(int count, const std::string& prefix = "{t}") {
+    Transaction all;
+    for (int i = 0; i < count; ++i) all.steps.emplace_back(put(prefix + std::to_string(i)));
+    ASSERT_EQ(status_of(run(all)), "ok");
+  }
+  std::string value_of(const std::string& key) const {
+    const store::Version* version = story.machine.keys().find("", key);
+    return version == nullptr ? "missing" : std::string(version->value.view());
+  }
+  std::uint64_t visits_of(const store::ScanKeysRequest& read, store::ScanKeysReply& page) const {
+    const std::uint64_t before = story.machine.keys().work().done();
+    page = *store::reply_as<store::ScanKeysReply>(story.machine.query(operation({read})).value());
+    return story.machine.keys().work().done() - before;
+  }
+  /// The write and the increment disagree on whether the condition in between holds.
+  static Transaction naming(std::uint64_t revision) {
+    return steps({put("b", "text"),
+                  operation({store::SetKeyRequest{.key = "b", .value = Bytes("5"), .if_revision = revision}}),
+                  operation({store::IncrementKeyRequest{.key = "b", .delta = "1"}})});
+  }
+
+  store::StoreStory story;
+  machine::Rules rules{.level = kIsolationLevel};
+  std::vector<std::string> completed;
+
+ private:
+  LogIndex index_;
+};
+
+TEST(SpanSet, AgreesWithComparingEveryPair) {
+  std::mt19937 random(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp): the test must repeat.
+  const auto draw = [&] {
+    Span span{random() % 2 == 0 ? Span::Kind::Key : Span::Kind::Interval, random() % 4 == 0 ? "s" : ""};
+    const auto first = static_cast<char>('a' + random() % 12);
+    if (span.kind == Span::Kind::Key || random() % 8 != 0) span.start = first;
+    if (span.kind == Span::Kind::Interval && random() % 8 != 0)
+      span.end = static_cast<char>(first + 1 + static_cast<int>(random() % 3));
+    return span;
+  };
+  const auto end_of = [](const Span& it) {
+    if (it.kind == Span::Kind::Key) return it.start + '\0';
+    return it.end.empty() ? "~" : it.end;
+  };
+  SpanSet set;
+  Spans all;
+  for (int round = 0; round < 20'000; ++round) {
+    if (random() % 8 >= all.size()) {
+      set.add(all.emplace_back(draw()));
+    } else {
+      const auto removed = all.begin() + static_cast<std::ptrdiff_t>(random() % all.size());
+      set.remove(*removed);
+      all.erase(removed);
+    }
+    const Span probe = draw();
+    const auto overlaps = [&](const Span& it) {
+      return it.scope == probe.scope && it.start < end_of(probe) && probe.start < end_of(it);
+    };
+    ASSERT_EQ(set.overlaps(probe), std::ranges::any_of(all, overlaps)) << round;
+    ASSERT_EQ(set.empty(), all.empty());
+  }
+}
+
+TEST_F(Contention, APrefixHoldsOnlyItsKeys) {
+  const Vote vote = prepare(steps({scan("jobs/")}));
+  EXPECT_FALSE(waits(put("orders/1")));
+  EXPECT_FALSE(waits(machine::draw("orders")));
+  EXPECT_FALSE(waits(operation({store::SetKeyRequest{"jobs-space", "jobs/1"}})));
+  EXPECT_TRUE(waits(put("jobs/{other}1")));
+  EXPECT_TRUE(story.restart());
+  EXPECT_EQ(status_of(finish(vote)), "ok");
+  EXPECT_EQ(value_of("jobs/{other}1"), "v");
+}
+
+TEST_F(Contention, HoldsFromLevelTwoShrinkAtLevelThreeForGood) {
+  rules = {};
+  const Vote vote = prepare(steps({scan("jobs/")}));
+  EXPECT_TRUE(waits(put("orders/1")));
+  rules.level = kIsolationLevel;
+  entry({});
+  EXPECT_EQ(value_of("orders/1"), "v");
+  EXPECT_TRUE(story.restart());
+  rules = {};
+  EXPECT_FALSE(waits(put("orders/2")));
+  EXPECT_EQ(status_of(finish(vote)), "ok");
+}
+
+TEST_F(Contention, ARenewalPassesHoldsButNotItsRelease) {
+  const std::uint64_t token = lock("app/lock");
+  const Vote vote = prepare(steps({machine::draw("app/numbers")}), machine::Guard{"app/lock", token});
+  const machine::LockRenew renew{"app/lock", token, seconds(20)};
+  EXPECT_TRUE(waits(put("app/key")));
+  EXPECT_EQ(machine::text(run(renew)), "locked " + std::to_string(token));
+  EXPECT_TRUE(waits(machine::LockRelease{"app/lock", token}));
+  EXPECT_TRUE(waits(renew));
+  EXPECT_EQ(status_of(finish(vote)), "ok");
+  EXPECT_EQ(completed, (std::vector<std::string>{"ok", "ok", "fenced"}));
+  const auto& voted = std::get<machine::Transacted>(vote.then_branch->outcome->value()).answers.front();
+  const Outcome stored = story.machine.query(machine::SequenceGet{"app/numbers"});
+  EXPECT_EQ(std::get<machine::Found>(stored.value()).sequence.revision, std::get<machine::Reserved>(voted).revision);
+}
+
+TEST_F(Contention, AReleaseWaitsOnlyIfARangeHoldsKeysOfItsSession) {
+  const std::uint64_t first = lock("a/lock");
+  const std::uint64_t second = lock("b/lock");
+  run(operation({store::SetKeyRequest{.key = "jobs/{a}", .session = machine::Guard{"a/lock", first}}}));
+  run(operation({store::SetKeyRequest{.key = "b/key", .session = machine::Guard{"b/lock", second}}}));
+  const Vote vote = prepare(steps({scan("jobs/")}));
+  EXPECT_FALSE(waits(machine::LockRelease{"b/lock", second}));
+  EXPECT_TRUE(waits(machine::LockRelease{"a/lock", first}));
+  EXPECT_EQ(status_of(finish(vote)), "ok");
+  EXPECT_EQ(value_of("jobs/{a}"), "missing");
+}
+
+TEST_F(Contention, AQueuedRequestHasADeadline) {
+  prepare(steps({put("k")}));
+  EXPECT_TRUE(waits(put("k", "late")));
+  EXPECT_EQ(story.machine.next_expiry(), story.now + rules.queue_time);
+  story.pass(rules.queue_time);
+  entry({});
+  EXPECT_EQ(completed, std::vector<std::string>{"overloaded"});
+}
+
+TEST_F(Contention, NoRevisionMatchesATransactionsOwnWrite) {
+  run(put("b", "old"));
+  // The first is the timestamp that the part would commit at.
+  for (const std::uint64_t revision : {story.machine.keys().clock() + 1, store::kPendingTimestamp}) {
+    EXPECT_EQ(status_of(run(naming(revision))), "wrong-type");
+    const Vote vote = prepare(naming(revision));
+    EXPECT_EQ(status_of(*vote.then_branch->outcome), "wrong-type");
+    send({Finish{.number = vote.number}});
+  }
+  EXPECT_EQ(value_of("b"), "old");
+}
+
+TEST_F(Contention, AHoldThatLevelTwoCannotFinishIsAppliedAsItVoted) {
+  rules = {};
+  const Vote vote = prepare(naming(store::kPendingTimestamp));
+  EXPECT_EQ(status_of(*vote.then_branch->outcome), "ok");
+  EXPECT_EQ(status_of(finish(vote)), "invalid-argument");
+  EXPECT_TRUE(story.restart());
+  rules.level = kIsolationLevel;
+  EXPECT_EQ(status_of(finish(vote)), "ok");
+  EXPECT_EQ(value_of("b"), "6");
+  const auto freed = story.machine.take_freed_holds();
+  ASSERT_EQ(freed.size(), 1U);
+  EXPECT_TRUE(freed.front().was_applied);
+  EXPECT_EQ(freed.front().keys, "b");
+}
+
+TEST_F(Contention, ARequestStopsAtItsBudget) {
+  fill(100);
+  rules.visits_max = 1000;
+  EXPECT_EQ(status_of(run(with_range_conditions(9))), "ok");
+  const std::uint64_t before = story.machine.keys().work().done();
+  EXPECT_EQ(status_of(run(with_range_conditions(1000))), "exhausted");
+  EXPECT_EQ(status_of(send({Prepare{.node = 1, .part = with_range_conditions(1000)}})), "exhausted");
+  EXPECT_LT(story.machine.keys().work().done() - before, 2100U);
+  EXPECT_FALSE(story.machine.ledger().has_holds());
+  rules.visits_max = 500;
+  EXPECT_EQ(status_of(run(operation({store::DeleteRangeRequest{.prefix = "{t}"}}))), "exhausted");
+  EXPECT_EQ(value_of("{t}0"), "v");
+}
+
+TEST_F(Contention, RangesBeyondAnEntrysBudgetWaitForLaterEntries) {
+  fill(100);
+  rules.visits_max = 1000;
+  std::vector<machine::Request> requests(6, {{}, with_range_conditions(6)});
+  requests.push_back({{}, put("bystander")});
+  entry(requests);
+  EXPECT_EQ(value_of("bystander"), "v");
+  EXPECT_EQ(story.machine.ledger().queue().size(), 4U);
+  EXPECT_TRUE(story.restart());
+  int entries = 0;
+  for (; story.machine.next_expiry() == ClusterTime{}; ++entries) entry({});
+  EXPECT_EQ(entries, 4);
+  EXPECT_EQ(completed, std::vector<std::string>(4, "ok"));
+}
+
+TEST_F(Contention, ScansAndCountsSkipWhatTheyDoNotReturn) {
+  fill(5000, "old/");
+  run(operation({store::DeleteRangeRequest{.prefix = "old/"}}));
+  fill(5000, "work/");
+  const std::uint64_t snapshot = story.machine.keys().clock();
+  run(operation({store::DeleteKeyRequest{.key = "work/0"}}));
+  store::ScanKeysReply page;
+  EXPECT_LT(visits_of({.limit = 1, .count = true}, page), 10U);
+  EXPECT_EQ(page.entries.at(0).key, "work/1");
+  EXPECT_EQ(page.count, 4999U);
+  EXPECT_LT(visits_of({.limit = 1, .as_of = snapshot, .count = true}, page), 10U);
+  EXPECT_EQ(page.entries.at(0).key, "work/0");
+  EXPECT_EQ(page.count, 5000U);
+}
+
+TEST(Expiry, PassesABoundedNumberOfHeldKeys) {
+  store::Lifetimes lifetimes;
+  for (std::int64_t i = 1; i <= 10'000; ++i) {
+    const store::Version version{.key = i == 9999 ? "free" : std::to_string(i),
+                                 .lifetime = store::Lifetime{ClusterTime{i}}.share()};
+    lifetimes.update("", &version, nullptr);
+  }
+  std::size_t looks = 0;
+  const auto is_held = [&](const store::KeyName& it) {
+    ++looks;
+    return it.key != "free";
+  };
+  EXPECT_EQ(lifetimes.next_expiry({0}, is_held), ClusterTime{1});
+  EXPECT_EQ(looks, 0U);
+  EXPECT_EQ(lifetimes.next_expiry({5000}, is_held), ClusterTime{5001});
+  EXPECT_EQ(lifetimes.expired({10'000}, 100, store::Lifetimes::kHeldMax, is_held).at(0).key, "free");
+  EXPECT_LT(looks, 5 * store::Lifetimes::kHeldMax);
+}
+
+TEST_F(Contention, OnlyConditionsThatCannotHoldAgainAreDoomed) {
+  run(put("k"));
+  const auto first = static_cast<std::int64_t>(story.machine.keys().clock());
+  run(put("k"));
+  const auto is_doomed = [&](store::Target target, std::int64_t number) {
+    const Transaction it{{store::condition({.key = "k", .target = target, .number = number})}, {put("k")}};
+    return refuse_if_doomed(story.machine, it).has_value();
+  };
+  EXPECT_TRUE(is_doomed(store::Target::Revision, first));
+  EXPECT_TRUE(is_doomed(store::Target::UnchangedSince, first));
+  EXPECT_FALSE(is_doomed(store::Target::Revision, first + 1));
+  EXPECT_FALSE(is_doomed(store::Target::Revision, 0));
+  EXPECT_FALSE(is_doomed(store::Target::Version, 1));
+}
+
+TEST_F(Contention, ARecreatedStreamRefusesAStaleOffset) {
+  const auto create = [&] {
+    run(operation({store::CreateStreamRequest{"s"}}));
+    run(operation({store::AppendStreamRequest{.stream = "s", .values = {"a", "b"}}}));
+    const Outcome page = story.machine.query(operation({store::ReadStreamRequest{"s"}}));
+    return store::reply_as<store::ReadStreamReply>(page.value())->stream_id;
+  };
+  const auto commit_offset = [&](std::uint64_t id) {
+    return status_of(run(operation({store::CommitOffsetRequest{"s", "c", 2, 0, 0, id}})));
+  };
+  const std::uint64_t old_id = create();
+  run(operation({store::DeleteStreamRequest{"s"}}));
+  const std::uint64_t new_id = create();
+  EXPECT_EQ(commit_offset(old_id), "conflict");
+  EXPECT_EQ(commit_offset(new_id), "ok");
+}
+
+}  // namespace
+}  // namespace pawl::commit
