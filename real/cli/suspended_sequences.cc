@@ -103,27 +103,26 @@ std::expected<SuspendedSequences::Skipped, Error> SuspendedSequences::skip(std::
   Skipped skipped;
   const auto done =
       for_each_page([&](const std::vector<machine::Sequence>& page) -> std::expected<bool, Error> {
-        std::optional<Error> error;
-        std::size_t pending = 0;
+        std::vector<machine::Outcome> outcomes;
+        std::size_t begun = 0;
         for (const machine::Sequence& sequence : page) {
           const auto next = value_after_skip(sequence, count);
           if (!next) {
             skipped.too_short.push_back(sequence.name);
             continue;
           }
-          ++pending;
+          ++begun;
           session_.begin({.content = machine::Request{session_.make_key(), restart_of(sequence, *next)},
                           .deadline = timeout_},
-                         [&](const client::Done& it) {
-                           --pending;
-                           if (it.outcome) ++skipped.resumed;
-                           // A conflict means that someone else has resumed it, or that it has expired.
-                           else if (it.outcome.error().code != ErrorCode::Conflict)
-                             error = it.outcome.error();
-                         });
+                         [&](client::Done it) { outcomes.push_back(std::move(it.outcome)); });
         }
-        while (pending > 0) session_.turn(kNever);
-        if (error) return std::unexpected(*error);
+        while (outcomes.size() < begun) session_.turn(kNever);
+        for (const machine::Outcome& outcome : outcomes) {
+          if (outcome) ++skipped.resumed;
+          // A conflict means that someone else has resumed it, or that it has expired.
+          if (!outcome && outcome.error().code != ErrorCode::Conflict)
+            return std::unexpected(outcome.error());
+        }
         return true;
       });
   if (!done) return std::unexpected(done.error());

@@ -1,8 +1,11 @@
 #include "real/disk/disk_writer.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
+#include <variant>
 
+#include "core/base/overloaded.h"
 #include "core/wire/members.h"
 #include "real/base/clock.h"
 
@@ -16,6 +19,16 @@ std::size_t count_until_second_state(std::span<const DiskWrite> writes) {
     if (it->reset_to && std::ranges::find(writes.begin(), it, it->group, &DiskWrite::group) != it)
       return static_cast<std::size_t>(it - writes.begin());
   return writes.size();
+}
+
+/// Such a write does not wait for the next sync, which may never come, because it frees disk space.
+bool deletes_keys(const DiskWrite& write) {
+  bool deletes = false;
+  const auto note = [&](const machine::RowChange& it) {
+    deletes = deletes || (!it.row && std::holds_alternative<machine::StoreRowKey>(it.key));
+  };
+  if (write.rows) write.rows->changes.for_each(Overloaded{note, [](const auto&) {}});
+  return deletes;
 }
 
 }  // namespace
@@ -75,7 +88,10 @@ bool DiskWriter::wait_for_room() {
 void DiskWriter::run() {
   std::unique_lock lock(mutex_);
   while (true) {
-    changed_.wait(lock, [&] { return !is_writing_ && (phase_ != Phase::Running || must_sync_); });
+    const bool is_called = changed_.wait_for(lock, std::chrono::seconds(1), [&] {
+      return !is_writing_ && (phase_ != Phase::Running || must_sync_);
+    });
+    if (!is_called && (is_writing_ || has_failed_ || std::ranges::none_of(waiting_, deletes_keys))) continue;
     if (phase_ == Phase::Stopped || has_failed_ || waiting_.empty()) return;
     write_waiting(lock);
   }

@@ -35,7 +35,11 @@ class ReleasedStore(support.Test):
                 with self.subTest(fixture=fixture.name, request=request[0]):
                     status, reply = call(node, *request)
                     self.assertEqual(status, 200, reply)
-                    self.assertEqual(released_fields(reply, released), released)
+                    if kind == "backup" and request[0] == "POST /v3/lease/timetolive":
+                        # The release reported a lease whose keys it had deleted; a restore revokes it.
+                        self.assertEqual(reply["TTL"], "-1")
+                    else:
+                        self.assertEqual(released_fields(reply, released), released)
 
     def test_replay_gives_the_released_state_hashes(self) -> None:
         """Otherwise replicas of two versions would diverge."""
