@@ -9,7 +9,7 @@ import signal
 import threading
 import time
 
-from drivers import Client, wait_for, wait_until_healthy
+from drivers import TIMEOUT_MS, Client, wait_for, wait_until_healthy
 from proxy import Fault, Proxy
 from workloads import PREFIX, WORKLOADS, check
 
@@ -24,15 +24,15 @@ def dropped_responses():
 
 
 class Participant:
-    """A client behind its own proxy."""
+    """A client behind its own proxy. Its deadlines leave time for the outage and the restart."""
 
-    def __init__(self, driver, servers, cleanup):
+    def __init__(self, driver, servers, cleanup, outage_seconds):
         self.language = driver.language
         endpoints = driver.endpoints(servers.cluster)
         random.shuffle(endpoints)
         self.proxy = cleanup.enter_context(contextlib.closing(Proxy(servers.network, endpoints)))
         self.proxy.faults = dropped_responses()
-        self.client = Client(driver, self.proxy.endpoints)
+        self.client = Client(driver, self.proxy.endpoints, patience_ms=TIMEOUT_MS + 2000 * outage_seconds)
         self.steps, self.workload = 0, None
 
     def work(self, workload, stopped):
@@ -47,12 +47,13 @@ class Participant:
 
 
 class Campaign:
-    def __init__(self, drivers, servers, cleanup):
+    def __init__(self, drivers, servers, cleanup, outage_seconds):
+        self.outage_seconds = outage_seconds
         self.cluster = servers.cluster
         self.client = Client(drivers[0], drivers[0].endpoints(self.cluster))
         self.workloads = [kind() for kind in WORKLOADS]
         first_revision = min(revision for it in self.workloads for revision in it.prepare(self.client))
-        watchers = [Participant(driver, servers, cleanup) for driver in drivers]
+        watchers = [Participant(driver, servers, cleanup, outage_seconds) for driver in drivers]
         self.watches = {it: it.client.watch(PREFIX, first_revision - 1) for it in watchers}
         self.interrupted = {driver.language: 0 for driver in drivers}
         self.stopped = threading.Event()
@@ -60,7 +61,7 @@ class Campaign:
         pool = concurrent.futures.ThreadPoolExecutor(len(drivers) * len(WORKLOADS))
         self.workers = {}
         for driver, workload in itertools.product(drivers, self.workloads):
-            worker = Participant(driver, servers, cleanup)
+            worker = Participant(driver, servers, cleanup, outage_seconds)
             self.workers[worker] = pool.submit(worker.work, workload, self.stopped)
         pool.shutdown(wait=False)
         self.participants = [*self.workers, *watchers]
@@ -105,15 +106,15 @@ class Campaign:
         wait_until_healthy(self.cluster)
         self.wait_for_progress()
 
-    def run(self, kills, outage_seconds):
+    def run(self, kills):
         self.wait_for_progress()
         for done, workload in enumerate(itertools.cycle(self.workloads)):
             if done >= kills and all(self.interrupted.values()):
                 break
             check.assertLess(done, kills + EXTRA_KILLS_MAX, f"the kills missed a language's calls: {self.interrupted}")
             self.kill_leader(workload)
-        if outage_seconds:
-            self.stop_all_nodes(outage_seconds)
+        if self.outage_seconds:
+            self.stop_all_nodes(self.outage_seconds)
         self.wait(lambda: all(it.proxy.dropped for it in self.participants), "a client never lost a response")
         self.stopped.set()
         self.wait(lambda: all(task.done() for task in self.workers.values()), "a workload did not stop")

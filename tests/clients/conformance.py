@@ -79,8 +79,8 @@ def run(options, directory, cleanup):
     failed = [case.name.rstrip(".") for case, passed in zip(cases, pool.map(passes, cases)) if not passed]
     print(f"{len(cases) - len(failed)} of {len(cases)} cases passed, {skipped} skipped", flush=True)
     if options.campaign:
-        campaign = Campaign(drivers, servers, cleanup)
-        campaign.run(options.kills, options.outage)
+        campaign = Campaign(drivers, servers, cleanup, options.outage)
+        campaign.run(options.kills)
         campaign.verify(options.bin / "pawl-check")
     return failed
 

@@ -80,7 +80,8 @@ class Call(concurrent.futures.Future):
         self.request = request
         self.events = []
 
-    def result(self, timeout=TIMEOUT_MS / 1000 + 10):
+    def result(self, timeout=None):
+        timeout = timeout or max(TIMEOUT_MS, self.request.get("timeout_ms", 0)) / 1000 + 10
         if not concurrent.futures.wait([self], timeout).done:
             raise AssertionError(f"no response to {self.request}")
         return super().result()
@@ -148,13 +149,14 @@ def start_drivers(options, cluster, cleanup):
 class Client:
     """One instance of a library's client. Calling it performs an operation and returns the result."""
 
-    def __init__(self, driver, endpoints, ordered=True, **options):
+    def __init__(self, driver, endpoints, ordered=True, patience_ms=TIMEOUT_MS, **options):
+        self.patience_ms = patience_ms
         self.driver, self.name = driver, f"client-{next(driver.ids)}"
         self.connect_call = self.start("connect", endpoints=endpoints, ordered=ordered, timeout_ms=None, **options)
         self.connect_call.result(BUILD_TIMEOUT_S)
 
     def start(self, op, **fields):
-        request = {"op": op, "client": self.name, "timeout_ms": TIMEOUT_MS, **fields}
+        request = {"op": op, "client": self.name, "timeout_ms": self.patience_ms, **fields}
         self.last_call = call = self.driver.send({name: it for name, it in request.items() if it is not None})
         return call
 
@@ -170,8 +172,9 @@ class Client:
     def watch(self, prefix, after):
         return self.start("watch", prefix=prefix, after=str(after), timeout_ms=None)
 
-    def lock(self, name, lease_ms=5 * TIMEOUT_MS, wait_ms=TIMEOUT_MS, **fields):
+    def lock(self, name, lease_ms=5 * TIMEOUT_MS, wait_ms=None, **fields):
         """By default the lease outlasts every deadline, so that its expiry cannot hide a lock that was left behind."""
+        wait_ms = self.patience_ms if wait_ms is None else wait_ms
         handle = f"lock-{next(self.driver.ids)}"
         return self.start("lock", name=name, handle=handle, lease_ms=lease_ms, wait_ms=wait_ms, **fields)
 

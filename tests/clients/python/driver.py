@@ -56,8 +56,8 @@ def text(value):
 
 
 def connect(request):
-    options = {name: request.get(name) for name in ("user", "password", "password_file", "token", "token_file", "proxy")}
-    options["timeout"] = 60
+    options = {it: request.get(it) for it in ("user", "password", "password_file", "token", "token_file", "proxy")}
+    options["timeout"] = 120
     options["ordered_endpoints"] = request["ordered"]
     options["on_state_change"] = lambda it: send(request, event={"connected": it.connected, "endpoint": it.endpoint})
     if "attempt_timeout_ms" in request:

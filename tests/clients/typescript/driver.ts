@@ -42,7 +42,7 @@ function connect(request: Request): PawlClient {
   return new PawlClient({
     endpoints: request.endpoints,
     orderedEndpoints: request.ordered,
-    timeoutMs: 60_000,
+    timeoutMs: 120_000,
     attemptTimeoutMs: request.attempt_timeout_ms,
     proxy: request.proxy,
     logger: { info: log("info"), warn: log("warning") },

@@ -132,6 +132,7 @@ internal sealed class Command(JsonNode request)
 
     private PawlClient Connect() => new(Texts("endpoints"), new()
     {
+        Timeout = TimeSpan.FromMinutes(2),
         AttemptTimeout = Time("attempt_timeout_ms") ?? new PawlClientOptions().AttemptTimeout,
         CaFile = Optional("ca"),
         CertificateFile = Optional("cert"),

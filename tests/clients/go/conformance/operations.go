@@ -121,7 +121,7 @@ func (r *request) connect() error {
 		Endpoints: r.Endpoints, OrderedEndpoints: r.Ordered, AttemptTimeout: r.AttemptTimeout.duration(),
 		CAFile: r.CA, CertFile: r.Cert, KeyFile: r.CertKey, Proxy: r.Proxy,
 		User: r.User, Password: r.Password, PasswordFile: r.PasswordFile, Token: r.Token, TokenFile: r.TokenFile,
-		Logger: logger{}, Timeout: time.Minute,
+		Logger: logger{}, Timeout: 2 * time.Minute,
 		OnStateChange: func(state pawl.State) {
 			r.send("event", object{"connected": state.Connected, "endpoint": state.Endpoint})
 		},
