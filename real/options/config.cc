@@ -296,6 +296,11 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
     };
     app.add_option_function<std::vector<std::string>>("--" + name, set, about)->allow_extra_args(false);
   };
+  const auto yes_no = [&](const std::string& name, const std::string& about) {
+    const auto set = [&to, name](bool it) { to.GetReflection()->SetBool(&to, field_of(name), it); };
+    app.add_option_function<bool>("--" + name, set, "yes or no: " + about)
+        ->check([](const std::string& word) { return std::string(word.empty() ? "use yes or no" : ""); });
+  };
   text("data", "data directory [./pawl-data]");
   text("storage", "storage back end: rocksdb, sqlite, or memory, which writes no file [rocksdb]");
   app.add_option_function<std::uint64_t>(
@@ -306,27 +311,16 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
   text("resp-mode",
        "how a follower handles Redis requests: proxy forwards them to the leader, cluster replies MOVED "
        "[proxy]");
-  app.add_option_function<bool>(
-         "--resp-create", [&to](bool it) { to.set_resp_create(it); },
-         "yes or no: whether INCR creates a missing sequence, as Redis does [yes]")
-      ->check([](const std::string& word) { return std::string(word.empty() ? "use yes or no" : ""); });
-  app.add_option_function<bool>(
-         "--resp-incr-keys", [&to](bool it) { to.set_resp_incr_keys(it); },
-         "yes or no: whether INCR creates an ordinary key, which DECR and SET accept, instead of a sequence "
-         "[no]")
-      ->check([](const std::string& word) { return std::string(word.empty() ? "use yes or no" : ""); });
+  yes_no("resp-create", "whether INCR creates a missing sequence, as Redis does [yes]");
+  yes_no("resp-incr-keys", "whether INCR creates a key, which DECR and SET accept, and not a sequence [no]");
   text("rest", "HOST:PORT for REST clients, or off [off]");
   text("etcd", "HOST:PORT for etcd v3 clients (gRPC and JSON), or off [off]");
   text("http", "HOST:PORT for /livez, /readyz and /metrics (Prometheus), or off [off]");
-  text("advertise-grpc",
-       "gRPC HOST:PORT to advertise to clients [the --grpc address, with this member's host in place of a "
-       "wildcard]");
-  text("advertise-resp",
-       "Redis HOST:PORT to advertise to clients [the --resp address, with this member's host in place of a "
-       "wildcard]");
-  text("advertise-etcd",
-       "etcd HOST:PORT to advertise to clients [the --etcd address, with this member's host in place of a "
-       "wildcard]");
+  for (const auto& [port, title] : {std::pair{"grpc", "gRPC"}, {"resp", "Redis"}, {"etcd", "etcd"}})
+    text(fmt::format("advertise-{}", port),
+         fmt::format("{} HOST:PORT to advertise to clients [the --{} address, with this member's host in "
+                     "place of a wildcard]",
+                     title, port));
   texts("members", "1=HOST:PORT,2=HOST:PORT,...: initial members for bootstrapping a new cluster");
   texts("join",
         "HOST:PORT,...: peer addresses of an existing cluster to join with an empty data directory; then run "

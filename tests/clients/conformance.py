@@ -28,14 +28,6 @@ from transaction_cases import Transactions
 CASES = (Outages, Processes, Watches, Locks, Secured, Retries, Transactions, Keys, Sequences)
 # The cases that a library or its driver does not support. They are reported as skipped.
 UNSUPPORTED = {
-    "cpp": {
-        "outage_backs_off", "clients_spread_over_the_endpoints", "connection_state_is_reported",
-        "secrets_are_reloaded", "certificates_are_reloaded", "dead_waiter_loses_its_place",
-        "live_waiter_keeps_its_place", "proxy_variables_are_ignored", "proxy_is_used_on_request",
-        "clock_ahead_does_not_stop_writes", "clock_behind_does_not_stop_writes", "election_is_followed",
-        "steps_are_batched", "blind_writes_are_batched", "invalid_delayed_write_fails_the_transaction",
-        "rerun_passes_the_last_token",
-    },
     # .NET cannot send HTTP/2 through a proxy without TLS.
     "dotnet-grpc": {"proxy_is_used_on_request"},
 }

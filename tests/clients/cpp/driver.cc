@@ -212,7 +212,8 @@ class Handler {
     std::int64_t to = 0;
     const auto body = [&](const ClientOperations& tx) -> ClientResult<void> {
       const auto read = [&](const char* field) {
-        return std::stoll(std::string(tx.get(in_.at(field)).value().value().value.view()));
+        const auto entry = tx.get(in_.at(field)).value();
+        return entry ? std::stoll(std::string(entry->value.view())) : 0;
       };
       ++runs;
       const std::int64_t from = read("from") - 1;
