@@ -20,7 +20,7 @@ from harness import EXAMPLES, HERE, NODE, PYTHON, SIM, SimTest, main  # noqa: E4
 SHORT = "--time-limit 2 --node-count 2"
 ONE = "--time-limit 1 --node-count 1"
 KV = [*PYTHON, str(EXAMPLES / "kv.py")]
-# Address randomisation cannot be turned off in some containers, and the nodes here do not depend on it.
+# Some containers refuse to turn off address randomisation.
 CAN_FIX_ADDRESSES = subprocess.run(["setarch", "-R", "true"], capture_output=True).returncode == 0
 
 
@@ -78,7 +78,7 @@ class Supervisor(SimTest):
     def test_wrapper_scripts_and_relative_paths(self):
         shutil.copy(HERE / "node.py", self.directory)
         script = self.directory / "start"
-        script.write_text(f'#!/bin/sh\nhere=$(dirname "$0" | cat)\nsleep 1\n{shlex.join(PYTHON)} "$here/node.py" ids\n')
+        script.write_text(f'#!/bin/sh\ndir=$(dirname "$0" | cat)\nsleep 1\n{shlex.join(PYTHON)} "$dir/node.py" ids\n')
         script.chmod(0o755)
         self.sim(f"run -w unique-ids {ONE} --bin start")
         self.passes(f"-w unique-ids {ONE}", ["sh", "-c", f"{shlex.join(PYTHON)} node.py ids; true"])
@@ -216,13 +216,19 @@ class Commands(SimTest):
         data = json.loads(re.search(r'type="application/json">(.*?)</script>', page)[1])
         self.assertEqual(["n0", "n1", "n2", "svc"], data["names"])
         self.assertEqual({"forward", "replicate"}, {name for name, _ in data["kinds"]})
-        self.assertIn('stderr: pawl: {"leader": true, "state": {}}', [moment[3] for moment in data["moments"]])
+        self.assertIn([0, "{}"], [step[4] for step in data["steps"]])
 
         self.sim(replay.replace("replay", "minimize --seconds 2 --no-evidence --save small.textproto", 1), code=1)
         self.sim("replay small.textproto --quiet --no-evidence", code=1, says="not linearizable")
         self.sim(replay.replace("replay", "cause --seconds 1 --no-evidence", 1), code=1, says="share of runs")
         node.write_text(source.replace(' or request["type"] == "read"', ""))
         self.passes("-w lin-kv --time-limit 3 --runs 3", command)
+
+    def test_standard_error_is_text_in_the_timeline(self):
+        self.sim(f"run -w echo {ONE}", echo("raise ValueError('</script><b>')"), 1)
+        page = (self.directory / "pawl-failures/echo-1/timeline.html").read_text()
+        data = json.loads(re.search(r'type="application/json">(.*?)</script>', page)[1])
+        self.assertIn("stderr: ValueError: </script><b>", [moment[3] for moment in data["moments"]])
 
     def test_shards_and_junit(self):
         for shard in (1, 2):
@@ -238,7 +244,7 @@ class Commands(SimTest):
     @unittest.skipUnless(shutil.which("go"), "Go is not installed")
     def test_the_go_example(self):
         subprocess.run(["go", "build", "-o", "counter", EXAMPLES / "counter.go"], cwd=self.directory, check=True,
-                       env={"GOCACHE": str(self.directory / "cache"), **os.environ} if "HOME" not in os.environ else None)
+                       env={"HOME": str(self.directory), **os.environ})
         self.sim("run -w pn-counter --time-limit 3", ["./counter"])
         self.fails("-w g-counter --time-limit 3 --rate 100 --runs 20", ["./counter", "-racy"], "the final read")
 
