@@ -55,9 +55,12 @@ class Contention : public testing::Test {
     return outcome && reply_as<Queued>(*outcome) != nullptr;
   }
   Vote prepare(Transaction part, std::optional<machine::Guard> guard = {}) {
-    return *reply_as<Vote>(send({Prepare{.node = 1, .part = std::move(part), .guard = std::move(guard)}}).value());
+    return *reply_as<Vote>(
+        send({Prepare{.node = 1, .part = std::move(part), .guard = std::move(guard)}}).value());
   }
-  Outcome finish(const Vote& vote) { return send({Finish{.number = vote.number, .timestamp = vote.timestamp}}); }
+  Outcome finish(const Vote& vote) {
+    return send({Finish{.number = vote.number, .timestamp = vote.timestamp}});
+  }
   std::uint64_t lock(const std::string& name) {
     return std::get<machine::Locked>(run(machine::LockAcquire{name, "", seconds(10)}).value()).lock.token;
   }
@@ -159,7 +162,8 @@ TEST_F(Contention, ARenewalPassesHoldsButNotItsRelease) {
   EXPECT_EQ(completed, (std::vector<std::string>{"ok", "ok", "fenced"}));
   const auto& voted = std::get<machine::Transacted>(vote.then_branch->outcome->value()).answers.front();
   const Outcome stored = story.machine.query(machine::SequenceGet{"app/numbers"});
-  EXPECT_EQ(std::get<machine::Found>(stored.value()).sequence.revision, std::get<machine::Reserved>(voted).revision);
+  EXPECT_EQ(std::get<machine::Found>(stored.value()).sequence.revision,
+            std::get<machine::Reserved>(voted).revision);
 }
 
 TEST_F(Contention, AReleaseWaitsOnlyIfARangeHoldsKeysOfItsSession) {

@@ -78,6 +78,9 @@ public sealed record StreamCommit(string Stream, string Consumer, ulong Offset)
 
     /// <summary>Fails with Conflict unless this is the consumer's offset; 0 if it has none.</summary>
     public ulong? IfOffset { get; init; }
+
+    /// <summary>If not 0, fails with Conflict unless the stream still has this StreamId.</summary>
+    public ulong IfStreamId { get; init; }
 }
 
 /// <summary>Deletes the batches that lie entirely before an offset.</summary>

@@ -27,4 +27,8 @@ public sealed record PawlStreamRecord(int Partition, ulong Offset, PawlBytes Key
 
 /// <summary>Consecutive records of a partition, and where to continue.</summary>
 public sealed record PawlStreamPage(
-    IReadOnlyList<PawlStreamRecord> Records, ulong NextOffset, PawlPartitionState State);
+    IReadOnlyList<PawlStreamRecord> Records, ulong NextOffset, PawlPartitionState State)
+{
+    /// <summary>Differs between streams that have had the same name.</summary>
+    public ulong StreamId { get; init; }
+}

@@ -86,6 +86,7 @@ type ReadStreamResult struct {
 	Records    []Record
 	NextOffset uint64
 	State      PartitionState
+	StreamID   uint64 // Differs between streams that have had the same name.
 }
 
 // CommitOffsetOp stores the next offset that a consumer will read.
@@ -95,6 +96,8 @@ type CommitOffsetOp struct {
 	Consumer  string
 	Offset    uint64
 	IfOffset  *uint64 // Fails with ErrConflict unless this is the consumer's current offset.
+
+	IfStreamID uint64 // If not 0, fails with ErrConflict unless the stream still has this StreamID.
 }
 
 // TrimStreamOp deletes the batches that lie entirely before an offset.

@@ -70,7 +70,8 @@ void WriteChecks::remember_read(const commit::Decide& decision) {
   if (!decision.request_key || !decision.record) return;
   auto found = transactions_.find(fmt::format("{} {}", *decision.request_key, decision.root));
   if (found == transactions_.end()) found = transactions_.find(*decision.request_key);
-  if (found == transactions_.end() || !records_.try_emplace(found->first, found->second, *decision.record).second)
+  if (found == transactions_.end() ||
+      !records_.try_emplace(found->first, found->second, *decision.record).second)
     findings_->violated(oracle::kSerializable, "an idempotency key got a second record", "decided twice");
 }
 

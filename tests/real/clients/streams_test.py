@@ -82,6 +82,13 @@ class Cluster(ApiTest, Commands):
                                     "stream list ou")[3:],
                          ["partition 0 first 0 end 0 bytes 0", "stream out partitions 3"])
 
+    def test_a_stream_that_was_created_again_refuses_a_stale_commit(self):
+        self.shell("stream create reborn", "stream append reborn a")
+        commit = f"stream commit reborn c 1 --if-stream-id {self.rest('GET /v1/streams/reborn:read')['stream_id']}"
+        self.shell(commit, "stream delete reborn", "stream create reborn", "stream append reborn b")
+        self.assertIn("conflict", self.cli(commit, 1))
+        self.assertEqual(self.shell("stream read reborn --consumer c"), ["0 0\tb"])
+
     def test_pages_are_bounded(self):
         self.rest("PUT /v1/streams/large")
         self.cli(f"stream append large --key {'k' * 4096}", data=b"\n" * 599 + b"last")

@@ -188,3 +188,4 @@ class StreamPage:
     records: list[StreamRecord]
     next_offset: int
     state: PartitionState
+    stream_id: int = 0

@@ -45,10 +45,14 @@ def read_stream(stream: str, partition: int = 0, *, offset: int | None = None, c
 
 
 def commit_offset(stream: str, consumer: str, offset: int, *, partition: int = 0,
-                  if_offset: int | None = None) -> Operation[PartitionState]:
-    """Stores the next offset that a consumer will read. Raises ConflictError if `if_offset` is not its current one."""
+                  if_offset: int | None = None, if_stream_id: int = 0) -> Operation[PartitionState]:
+    """Stores the next offset that a consumer will read.
+
+    Raises ConflictError if `if_offset` is not its current one, or if the stream is no longer the one whose page had
+    the `stream_id` given as `if_stream_id`.
+    """
     return Operation("Store/CommitOffset", into(PartitionState), stream=stream, consumer=consumer, offset=offset,
-                     partition=partition, if_offset=if_offset)
+                     partition=partition, if_offset=if_offset, if_stream_id=if_stream_id)
 
 
 def trim_stream(stream: str, offset: int, *, partition: int = 0) -> Operation[PartitionState]:

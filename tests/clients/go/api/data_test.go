@@ -125,7 +125,11 @@ func TestStreams(t *testing.T) {
 	must(c.TrimStream(ctx, pawl.TrimStreamOp{Stream: name, Partition: 1, Offset: 1}))
 	equal(t, must(c.ReadStream(ctx, read)).Records[0].Offset, 1)
 	equal(t, must(c.DescribeStream(ctx, pawl.DescribeStreamOp{Stream: name})).Partitions[1].EndOffset, 2)
+	stale := pawl.CommitOffsetOp{Stream: name, Consumer: "c", IfStreamID: must(c.ReadStream(ctx, read)).StreamID}
+	must(c.CommitOffset(ctx, stale))
 	equal(t, must(c.DeleteStream(ctx, pawl.DeleteStreamOp{Stream: name})), true)
+	must(c.CreateStream(ctx, pawl.CreateStreamOp(settings)))
+	is(t, errorOf(c.CommitOffset(ctx, stale)), pawl.ErrConflict)
 }
 
 func TestWatchPosition(t *testing.T) {
