@@ -25,7 +25,7 @@ std::expected<void, Failure> become_owner_of(const std::string& path) {
 
 /// The others are recorded as initial members that have lost their directories, so that they start with the
 /// same --members as in any cluster and are readmitted like a node with a new disk.
-KnownCluster with_initial_members(KnownCluster known, const AddressBook& members) {
+identity::KnownCluster with_initial_members(identity::KnownCluster known, const AddressBook& members) {
   for (const auto& [node, address] : members)
     if (node != known.self.node) known.record.members.push_back({node, RandomChoices::fresh() | 1U});
   std::ranges::sort(known.record.members);

@@ -12,6 +12,8 @@ const TONES = ["bad", "warn", "good"];
 const LIMIT_FLAGS = {
   sequence_bytes: "--quota-mb",
   lock_bytes: "--quota-mb (locks)",
+  disk_bytes: "--disk-quota-mb",
+  volume_bytes: "--data (volume)",
   free_form_keys: "--remembered-free-keys",
   resp_bytes: "--clients-mb (Redis)",
   grpc_bytes: "--clients-mb (gRPC)",
