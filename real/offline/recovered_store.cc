@@ -8,6 +8,7 @@
 
 #include "core/machine/commit/ledger.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/refuse.h"
 #include "core/machine/state_machine.h"
 #include "core/machine/store/key_table.h"
 
@@ -57,6 +58,9 @@ std::vector<machine::Outcome> apply_offline(Store::State& state, std::span<const
   machine::StateMachine machine(std::move(stored));
   std::vector<machine::Outcome> outcomes;
   machine.apply({state.last.index, state.time, machine.calendar(), kKeepEverything}, requests, outcomes);
+  // From feature level 3 on, the Finish of a stuck hold succeeds even if it drops the writes.
+  for (const auto& freed : machine.take_freed_holds())
+    if (!freed.was_applied) outcomes.push_back(machine::refuse(ErrorCode::InvalidArgument, freed.keys));
   state.rows = machine.rows();
   return outcomes;
 }
