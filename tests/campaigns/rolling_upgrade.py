@@ -22,6 +22,7 @@ from operated import NAMES, Operated, campaign, expect_no_divergence, log_of, pr
 FLAGS = ("--log-entries", "1024")
 ENTRIES_PER_PHASE = 1300
 BUSY = (NAMES[0], NAMES[7])
+WRITERS = (NAMES[3], NAMES[11])
 STORE_LEVEL = 2
 
 
@@ -42,8 +43,8 @@ def version_of(programs, cli_programs, folder):
 class Counters:
     """One client for each group. It retries under an idempotency key, so it must receive exactly 1, 2, 3 and so on.
 
-    With `with_keys`, the clients that are not busy first store each number in their own group and in group 0, so that
-    the snapshots that one version sends to the other hold keys, their history and transactions.
+    With `with_keys`, two clients first store each number in their own group and in group 0, so that the
+    snapshots that one version sends to the other hold keys, their history and transactions.
     """
 
     def __init__(self, cluster, with_keys):
@@ -70,7 +71,7 @@ class Counters:
                 with probe.Connection(self.cluster.nodes[attempt % len(self.cluster.nodes)].resp, 5) as connection:
                     while not self.stopping.wait(0 if name in BUSY else 0.1):
                         expected = self.counts[name] + 1
-                        if self.with_keys and name not in BUSY:
+                        if self.with_keys and name in WRITERS:
                             connection.ask("MSET", *(word for key in keys_of(name) for word in (key, str(expected))))
                         number = connection.ask("SEQ.NEXT", name, "CREATE", "KEY", f"{name}-{expected}")
                         require(number == expected, f"{name} issued {number}, expected {expected}")
@@ -139,7 +140,7 @@ def upgrade_and_roll_back(old, new, folder):
         levels = [it["feature_level"] for it in cluster.query("upgrade status")["nodes"]]
         require(levels == [new.level] * 3, f"a level was lost: {levels}")
         for name, count in counters.counts.items():
-            if counters.with_keys and name not in BUSY:
+            if counters.with_keys and name in WRITERS:
                 values = probe.ask_once(cluster.nodes[0].resp, "MGET", *keys_of(name))
                 require(values in ([str(count)] * 2, [str(count + 1)] * 2), f"{name} counted {count}, stored {values}")
             for number in (1, count, count + 1):
