@@ -21,6 +21,9 @@ from operated import NAMES, Operated, campaign, expect_no_divergence, log_of, pr
 # Replicas compare state hashes every 1024 entries. Short logs make a returning node need a snapshot.
 FLAGS = ("--log-entries", "1024")
 ENTRIES_PER_PHASE = 1300
+# Deadlines apply to this many entries, so that a slow machine passes and a stalled cluster fails.
+STEP = 100
+COMPACTION_STEPS_MAX = 1000
 BUSY = (NAMES[0], NAMES[7])
 WRITERS = (NAMES[3], NAMES[11])
 STORE_LEVEL = 2
@@ -86,9 +89,10 @@ class Counters:
 
     def advance(self, entries=ENTRIES_PER_PHASE):
         """Waits until the busy groups have logged this many more entries, and every other group one."""
-        goals = {name: count + (entries if name in BUSY else 1) for name, count in self.counts.items()}
-        wait_for(lambda: self.check() or all(self.counts[name] >= goal for name, goal in goals.items()),
-                 "the clients made too little progress", 300)
+        for _ in range(0, entries, STEP):
+            goals = {name: count + (STEP if name in BUSY else 1) for name, count in self.counts.items()}
+            wait_for(lambda: self.check() or all(self.counts[name] >= goal for name, goal in goals.items()),
+                     "the clients made too little progress", 300)
 
 
 def keys_of(name):
@@ -104,8 +108,11 @@ def wait_for_compaction(cluster, counters):
     """Waits until the running nodes have dropped entries of group 0 that a stopped node lacks."""
     running = [node for node in cluster.nodes if node.is_running()]
     end = max(cluster.metric(node, "pawl_log_last_index") for node in running) + 10
-    wait_for(lambda: counters.advance(100) or all(cluster.metric(it, "pawl_log_first_index") > end for it in running),
-             "the log was not compacted", 300)
+    for _ in range(COMPACTION_STEPS_MAX):
+        counters.advance(STEP)
+        if all(cluster.metric(it, "pawl_log_first_index") > end for it in running):
+            return
+    require(False, "the log was not compacted")
 
 
 def roll(cluster, counters, version):
