@@ -16,112 +16,14 @@
 #include "real/cli/store_command.h"
 #include "real/cli/suggestion.h"
 #include "real/cli/transact_command.h"
+#include "real/cli/usages.h"
 
 namespace pawl::real::cli {
 namespace {
 
-constexpr std::string_view kElect = "elect";
 /// As long as an election may take.
 constexpr Duration kForYears = seconds(std::int64_t{10} * 365 * 24 * 3600);
 constexpr const char* kTimestamps = "timestamps";
-
-constexpr std::array<Usage, 37> kUsages{{
-    {Verb::Create, "create-sequence",
-     "NAME [INITIAL [INCREMENT [MAX]]] [--min N] [--max N] [--cycle] [--clock] [--guard LOCK:TOKEN] "
-     "[--idempotency-key TEXT]",
-     "create a sequence whose first value is INITIAL (0) + INCREMENT (1); --clock, without other parameters, "
-     "creates a timestamp sequence"},
-    {Verb::Next, "next-sequence",
-     "NAME [--create [--initial N]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
-     "allocate the next value; --create atomically creates a missing sequence, with first value N (0) + 1; "
-     "--guard requires that LOCK is held under TOKEN"},
-    {Verb::Reserve, "reserve-sequence",
-     "NAME COUNT [--create [--initial N]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
-     "allocate a range of COUNT values"},
-    {Verb::Batch, "batch-sequences",
-     "NAME COUNT [NAME COUNT ...] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
-     "allocate values from several sequences atomically"},
-    {Verb::Transact, "transact",
-     "[if CONDITION [and ...] then] STEP [and ...] [else [STEP [and ...]]] [--guard LOCK:TOKEN] "
-     "[--idempotency-key TEXT]",
-     "run the steps of one branch atomically; without else, a failed condition is an error. CONDITION is "
-     "'SEQUENCE value|revision|incarnation RELATION N', 'key KEY exists|missing', 'key KEY unchanged-since "
-     "TIME' or "
-     "'key KEY value|number|revision|create-revision|version|session RELATION X'. RELATION is = "
-     "!= < <= > >=, or eq ne lt le gt ge; STEP is a key command such as set or get, or create-, next-, "
-     "reserve-, get-, delete- or alter-sequence, "
-     "or timestamp, followed by a NAME"},
-    {Verb::Begin, "begin", "",
-     "in the shell: start a transaction; key and sequence commands then read a snapshot and buffer their "
-     "writes"},
-    {Verb::Commit, "commit", "[--guard LOCK:TOKEN] [--idempotency-key TEXT]",
-     "apply the transaction's writes, unless something that it read has changed"},
-    {Verb::Rollback, "rollback", "", "discard the transaction"},
-    {Verb::Run, "run", "FILE [--script-key KEY]... [ARG]... [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
-     "run a Lua script as one transaction; each --script-key adds to its KEYS, and each ARG to its ARGV"},
-    {Verb::Timestamp, "timestamp", "[NAME] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
-     "allocate a strictly increasing timestamp, in microseconds since 1970; NAME defaults to 'timestamps'"},
-    {Verb::Get, "get-sequence", "NAME", "show a sequence"},
-    {Verb::Delete, "delete-sequence", "NAME [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
-     "delete a sequence"},
-    {Verb::Alter, "alter-sequence",
-     "NAME [--restart N] [--increment N] [--min N] [--max N] [--cycle] [--no-cycle] [--guard LOCK:TOKEN] "
-     "[--idempotency-key TEXT]",
-     "change a sequence's parameters; --restart N makes N the next value"},
-    {Verb::List, "list-sequences", "[PREFIX]", "list all sequences, or those that start with PREFIX"},
-    {Verb::Lock, "lock",
-     "NAME [LEASE] [--wait DURATION] [--slots N] [--shared] [--owner OWNER] [--guard LOCK:TOKEN] "
-     "[--idempotency-key TEXT] "
-     "[--ephemeral] [-- COMMAND...]",
-     "acquire a lock (default lease 30s); --wait queues for it; --slots allows N holders; --shared "
-     "shares it with other --shared holders; --guard attaches it to a session lock, and without LEASE it "
-     "lasts as long as that lock; with COMMAND, hold the lock while COMMAND runs, then release it; "
-     "--ephemeral changes nothing, because locks are always replicated"},
-    {Verb::Lock, kElect, "NAME [LEASE] [--owner OWNER] -- COMMAND...",
-     "wait without a timeout to win the election NAME, then run COMMAND; watch-lock shows the winner"},
-    {Verb::ExtendLock, "extend-lock", "NAME LEASE [--token N] [--owner OWNER] [--idempotency-key TEXT]",
-     "renew a lock's lease, starting now; --owner changes the owner name"},
-    {Verb::Unlock, "unlock", "NAME [--token N] [--idempotency-key TEXT]", "release a lock"},
-    {Verb::GetLock, "get-lock", "NAME", "show the first holder of a lock; list-locks shows all holders"},
-    {Verb::WatchLock, "watch-lock", "NAME [--times N]",
-     "show the holder of a lock, then every change of holder or owner name"},
-    {Verb::ListLocks, "list-locks", "[PREFIX]",
-     "list lock holders and waiters; `unlock NAME --token N` removes one"},
-    {Verb::Status, "status", "", "show the status of each node"},
-    {Verb::Access, "user",
-     "list | add|passwd|delete NAME | grant|revoke NAME ROLE | add-token|delete-token NAME LABEL",
-     "manage users; add and passwd prompt, or take --new-password-file FILE or --no-password"},
-    {Verb::Access, "role", "list | add|delete NAME | grant|revoke NAME RIGHTS PREFIX [--space SPACE]",
-     "manage roles; RIGHTS is a list from read,write,allocate,lock,admin"},
-    {Verb::Access, "auth", "status|enable|disable", "show or switch access control"},
-    {Verb::Health, "health", "[ID ...]",
-     "show whether every group serves and which nodes can be stopped; exits with 0 if the cluster is healthy "
-     "or, with IDs, if those nodes can be stopped together"},
-    {Verb::Member, "member",
-     "list | add ID | remove ID | promote ID | replace ID NEW-ID | set-address ID HOST:PORT",
-     "list or change the cluster's members; start a new node with --join before adding it"},
-    {Verb::Leader, "leader", "transfer [--to ID] | priority ID N",
-     "transfer leadership, or set a node's priority (default 1); an available voter with the highest "
-     "priority becomes leader"},
-    {Verb::Group, "group", "list | move GROUP FROM-ID TO-ID | replicas N",
-     "list Raft groups with their slots, nodes and leaders, move a replica, or set the replica count"},
-    {Verb::Upgrade, "upgrade", "status | finalize",
-     "show each node's feature level, or raise the cluster's level, which rules out a rollback"},
-    {Verb::Inspect, "inspect", "DATA-DIR", "verify the data directory of a stopped node (read-only)"},
-    {Verb::Backup, "backup", "FILE", "save a consistent backup of the running cluster, for pawld restore"},
-    {Verb::VerifyBackup, "verify-backup", "FILE", "check that a backup file is complete and undamaged"},
-    {Verb::Resume, "resume",
-     "sequence NAME NEXT | sequences --skip COUNT | [new-sequences] [new-spaces] [locks]",
-     "after a restore: set a sequence's next value, or end suspensions and list those that remain"},
-    {Verb::Help, "help", "[COMMAND]", "list the commands, or show the options of one"},
-    {Verb::Quit, "quit", "", "exit the shell (also: exit, Ctrl-D)"},
-    {Verb::Quit, "exit", "", ""},
-}};
-
-const Usage* usage_of(std::string_view word) {
-  const auto at = std::ranges::find(kUsages, word, &Usage::word);
-  return at == kUsages.end() ? nullptr : &*at;
-}
 
 std::unexpected<std::string> wrong(std::string text) { return std::unexpected(std::move(text)); }
 
@@ -317,17 +219,6 @@ std::optional<std::expected<MemberCommand, std::string>> read_admin_words(Verb v
 }
 
 }  // namespace
-
-std::span<const Usage> usages() {
-  static const std::vector<Usage> all = [] {
-    std::vector<Usage> list;
-    for (const StoreSyntax& it : store_commands())
-      list.push_back({it.step == nullptr ? Verb::Watch : Verb::Store, it.word, it.arguments, it.summary});
-    list.insert(list.end(), kUsages.begin(), kUsages.end());
-    return list;
-  }();
-  return all;
-}
 
 std::expected<Command, std::string> parse_command(std::span<const std::string> words, StandardInput input) {
   const Usage* usage = usage_of(words.front());
