@@ -59,7 +59,8 @@ class OneNode(WithFlags):
             try:
                 for _ in range(20):
                     done = self.grpc.Txn(compare=[{"key": b"busy", "target": "CREATE", "create_revision": 0}],
-                                         failure=[{"request_put": {"key": b"busy", "value": b"txn", "ignore_lease": True}}])
+                                         failure=[{"request_put": {"key": b"busy", "value": b"txn",
+                                                                   "ignore_lease": True}}])
                     entry = self.grpc.Range(key=b"busy", revision=done.header.revision).kvs[0]
                     self.assertEqual((entry.value, entry.mod_revision), (b"txn", done.header.revision))
             finally:
