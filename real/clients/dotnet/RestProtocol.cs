@@ -24,6 +24,9 @@ internal sealed class RestProtocol : Protocol
             else if (json is null) AddParameter(query, name, value);
             else json[name] = value;
         }
+        // The server ignores a trailing slash, so an empty name would select the listing.
+        if (path.EndsWith('/'))
+            throw new PawlException(PawlErrorCode.InvalidArgument, PawlCertainty.DidNotHappen, "the name is empty");
         if (path.Contains('{')) throw new ArgumentException("The name must not be null.");
         if (json is not null) body = JsonSerializer.SerializeToUtf8Bytes(json, Json.Options);
         // Unlike a header, the query can carry quotes and non-ASCII text.

@@ -31,6 +31,12 @@ class ReleasedStore(support.Test):
                 self.assertEqual(done.returncode, 0, done)
                 support.stop(node)
                 start(node, env=environment)
+            if kind == "backup":
+                # A restore fences sessions, and the release answered just before it deleted their keys.
+                support.wait_for(lambda node=node: support.ask(node, "EXISTS stored/owned") == 0, "a key stays")
+                for _, released in replies:
+                    if "entries" in released:
+                        released["entries"] = [it for it in released["entries"] if "session" not in it]
             for request, released in replies:
                 with self.subTest(fixture=fixture.name, request=request[0]):
                     status, reply = call(node, *request)

@@ -26,6 +26,10 @@ func NewRequest(route string, message any) (Request, error) {
 	path, bodyField, isRaw := strings.Cut(path, " ")
 	if prefix, rest, ok := strings.Cut(path, "{"); ok {
 		name, suffix, _ := strings.Cut(rest, "}")
+		// The server ignores a trailing slash, so an empty name would select the listing.
+		if text(fields[name]) == "" {
+			return Request{}, fmt.Errorf("%s is empty", name)
+		}
 		// PathEscape would keep a colon, which can select another route.
 		path = prefix + strings.ReplaceAll(url.QueryEscape(text(fields[name])), "+", "%20") + suffix
 		delete(fields, name)
