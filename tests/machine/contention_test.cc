@@ -169,8 +169,10 @@ TEST_F(Contention, ARenewalPassesHoldsButNotItsRelease) {
 TEST_F(Contention, AReleaseWaitsOnlyIfARangeHoldsKeysOfItsSession) {
   const std::uint64_t first = lock("a/lock");
   const std::uint64_t second = lock("b/lock");
-  run(operation({store::SetKeyRequest{.key = "jobs/{a}", .session = machine::Guard{"a/lock", first}}}));
-  run(operation({store::SetKeyRequest{.key = "b/key", .session = machine::Guard{"b/lock", second}}}));
+  EXPECT_TRUE(
+      run(operation({store::SetKeyRequest{.key = "jobs/{a}", .session = machine::Guard{"a/lock", first}}})));
+  EXPECT_TRUE(
+      run(operation({store::SetKeyRequest{.key = "b/key", .session = machine::Guard{"b/lock", second}}})));
   const Vote vote = prepare(steps({scan("jobs/")}));
   EXPECT_FALSE(waits(machine::LockRelease{"b/lock", second}));
   EXPECT_TRUE(waits(machine::LockRelease{"a/lock", first}));
@@ -188,13 +190,13 @@ TEST_F(Contention, AQueuedRequestHasADeadline) {
 }
 
 TEST_F(Contention, NoRevisionMatchesATransactionsOwnWrite) {
-  run(put("b", "old"));
+  EXPECT_TRUE(run(put("b", "old")));
   // The first is the timestamp that the part would commit at.
   for (const std::uint64_t revision : {story.machine.keys().clock() + 1, store::kPendingTimestamp}) {
     EXPECT_EQ(status_of(run(naming(revision))), "wrong-type");
     const Vote vote = prepare(naming(revision));
     EXPECT_EQ(status_of(*vote.then_branch->outcome), "wrong-type");
-    send({Finish{.number = vote.number}});
+    EXPECT_TRUE(send({Finish{.number = vote.number}}));
   }
   EXPECT_EQ(value_of("b"), "old");
 }
@@ -245,10 +247,10 @@ TEST_F(Contention, RangesBeyondAnEntrysBudgetWaitForLaterEntries) {
 
 TEST_F(Contention, ScansAndCountsSkipWhatTheyDoNotReturn) {
   fill(5000, "old/");
-  run(operation({store::DeleteRangeRequest{.prefix = "old/"}}));
+  EXPECT_TRUE(run(operation({store::DeleteRangeRequest{.prefix = "old/"}})));
   fill(5000, "work/");
   const std::uint64_t snapshot = story.machine.keys().clock();
-  run(operation({store::DeleteKeyRequest{.key = "work/0"}}));
+  EXPECT_TRUE(run(operation({store::DeleteKeyRequest{.key = "work/0"}})));
   store::ScanKeysReply page;
   EXPECT_LT(visits_of({.limit = 1, .count = true}, page), 10U);
   EXPECT_EQ(page.entries.at(0).key, "work/1");
@@ -278,9 +280,9 @@ TEST(Expiry, PassesABoundedNumberOfHeldKeys) {
 }
 
 TEST_F(Contention, OnlyConditionsThatCannotHoldAgainAreDoomed) {
-  run(put("k"));
+  EXPECT_TRUE(run(put("k")));
   const auto first = static_cast<std::int64_t>(story.machine.keys().clock());
-  run(put("k"));
+  EXPECT_TRUE(run(put("k")));
   const auto is_doomed = [&](store::Target target, std::int64_t number) {
     const Transaction it{{store::condition({.key = "k", .target = target, .number = number})}, {put("k")}};
     return refuse_if_doomed(story.machine, it).has_value();
@@ -294,8 +296,8 @@ TEST_F(Contention, OnlyConditionsThatCannotHoldAgainAreDoomed) {
 
 TEST_F(Contention, ARecreatedStreamRefusesAStaleOffset) {
   const auto create = [&] {
-    run(operation({store::CreateStreamRequest{"s"}}));
-    run(operation({store::AppendStreamRequest{.stream = "s", .values = {"a", "b"}}}));
+    EXPECT_TRUE(run(operation({store::CreateStreamRequest{"s"}})));
+    EXPECT_TRUE(run(operation({store::AppendStreamRequest{.stream = "s", .values = {"a", "b"}}})));
     const Outcome page = story.machine.query(operation({store::ReadStreamRequest{"s"}}));
     return store::reply_as<store::ReadStreamReply>(page.value())->stream_id;
   };
@@ -303,7 +305,7 @@ TEST_F(Contention, ARecreatedStreamRefusesAStaleOffset) {
     return status_of(run(operation({store::CommitOffsetRequest{"s", "c", 2, 0, 0, id}})));
   };
   const std::uint64_t old_id = create();
-  run(operation({store::DeleteStreamRequest{"s"}}));
+  EXPECT_TRUE(run(operation({store::DeleteStreamRequest{"s"}})));
   const std::uint64_t new_id = create();
   EXPECT_EQ(commit_offset(old_id), "conflict");
   EXPECT_EQ(commit_offset(new_id), "ok");
