@@ -186,7 +186,7 @@ machine::Transaction many_ranges(StoreGenerator& draw) {
   const store::KeyCompare all_exist{
       .prefix = "{p}", .target = store::Target::Version, .relation = store::Relation::GreaterOrEqual};
   machine::Transaction transaction{{}, {add_to(kAccounts[0], 0)}};
-  transaction.conditions.assign(1 + draw.below("contention.conditions", 40), store::condition(all_exist));
+  transaction.conditions.assign(1 + draw.below("contention.conditions", 150), store::condition(all_exist));
   if (draw.chance("contention.across_groups", 30)) transaction.steps.push_back(add_to(kAccounts[2], 0));
   return transaction;
 }
