@@ -122,7 +122,7 @@ class AsyncClient(_Options, AsyncCalls):
 
 
 class Client(_Options, Calls):
-    """The synchronous client. Threads can share it, and a forked child connects anew."""
+    """The synchronous client. Threads can share it, and a forked child reconnects."""
 
     @property
     def _run(self) -> Runner:
