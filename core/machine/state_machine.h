@@ -87,7 +87,7 @@ class StateMachine {
   /// For a leader's second machine, which holds the ephemeral keys: revisions continue above this one.
   void count_ephemeral_revisions_after(std::uint64_t revision);
 
-  /// No name under the root has had a larger number, and none will have this one or a smaller one anew.
+  /// An upper bound on the numbers that this partition key has used. New numbers are always higher.
   std::uint64_t counter_of(std::string_view root, std::optional<SequenceTable::Place> own = {}) const;
   const store::KeyTable& keys() const { return *keys_; }
   const commit::Ledger& ledger() const { return *ledger_; }

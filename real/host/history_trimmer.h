@@ -1,5 +1,5 @@
 #pragma once
-// Only log entries trim the history, so an idle group would keep deleted values for ever. Its leader
+// Only log entries trim the history, so an idle group would keep deleted values forever. Its leader
 // therefore logs a request without effect when the history is over its size limit or older than its retention
 // time.
 
