@@ -21,7 +21,6 @@ import threading
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "ci"))
 
 from cluster import etcd, nodes  # noqa: E402
 from cluster.campaign import require, wait_for  # noqa: E402

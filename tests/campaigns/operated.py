@@ -4,12 +4,9 @@ import binascii
 import http.client
 import itertools
 import json
-import pathlib
 import shutil
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "ci"))
 from cluster import campaign, nodes, probe  # noqa: E402
 
 GROUPS = 16

@@ -2,11 +2,11 @@
 
 import contextlib
 import random
-import runpy
 import signal
 
-from operated import campaign, require, terminate
+from operated import require, terminate
 from cluster import network
+from power_cut import Disk
 
 NAMES = ("kill", "kill-all", "power-cut", "power-cut-all", "pause", "partition", "upgrade")
 
@@ -22,9 +22,8 @@ class Faults:
         self.nodes = cluster.nodes
         self.disks = {}
         if needs_disks(names):
-            make_disk = runpy.run_path(str(campaign.ROOT / "ci/power-cut"))["Disk"]
             for node in self.nodes:
-                disk = self.disks[node.id] = make_disk(cluster.folder, node.id)
+                disk = self.disks[node.id] = Disk(cluster.folder, node.id)
                 cleanup.callback(disk.unmount)
                 disk.mount()
         if "partition" in names:

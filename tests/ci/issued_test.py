@@ -4,11 +4,9 @@ Goal: a lost, repeated or missing number is named, and an operation of unknown o
 as it asked for. Method: histories of a few lines, written by hand.
 """
 
-import pathlib
 import sys
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "ci"))
 sys.dont_write_bytecode = True
 
 from cluster import issued  # noqa: E402

@@ -13,7 +13,6 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BIN = sys.argv.pop(1)
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "ci"))
 
 from cluster import nodes  # noqa: E402
 

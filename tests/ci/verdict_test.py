@@ -10,7 +10,6 @@ import tempfile
 import time
 import unittest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "ci"))
 sys.dont_write_bytecode = True
 
 from cluster import verdict  # noqa: E402

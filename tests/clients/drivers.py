@@ -8,12 +8,10 @@ import os
 import pathlib
 import signal
 import subprocess
-import sys
 import threading
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parents[1] / "ci"))
 from cluster import nodes  # noqa: E402
 
 LANGUAGES = ("python", "python-asyncio", "typescript", "cpp", "dotnet", "dotnet-grpc", "go")

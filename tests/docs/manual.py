@@ -4,12 +4,10 @@ import contextlib
 import os
 import pathlib
 import re
-import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BIN = pathlib.Path(os.environ.get("PAWL_BIN", ROOT / "build/release/bin")).resolve()
-sys.path.insert(0, str(ROOT / "ci"))
 
 from cluster import nodes  # noqa: E402
 

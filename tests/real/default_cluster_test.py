@@ -7,7 +7,6 @@ import unittest
 
 BIN = pathlib.Path(sys.argv.pop(1))
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "ci"))
 
 from cluster import campaign, nodes, pipeline  # noqa: E402
 

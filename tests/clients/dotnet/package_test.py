@@ -16,7 +16,6 @@ BIN = pathlib.Path(sys.argv.pop(1)).resolve()
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
 GUIDES = pathlib.Path(os.environ.get("PAWL_GUIDES", ROOT / "docs/clients"))
-sys.path.insert(0, str(ROOT / "ci"))
 
 from cluster import nodes  # noqa: E402
 

@@ -15,7 +15,6 @@ import unittest
 BIN = pathlib.Path(sys.argv.pop(1)).resolve()
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
-sys.path.insert(0, str(ROOT / "ci"))
 
 from cluster import nodes  # noqa: E402
 

@@ -21,7 +21,6 @@ import time
 sys.dont_write_bytecode = True
 BIN = pathlib.Path(sys.argv[1]).resolve()
 ROOT = pathlib.Path(sys.argv[2])
-sys.path.insert(0, str(ROOT / "ci"))
 
 from cluster import nodes  # noqa: E402
 

@@ -18,7 +18,6 @@ import time
 
 sys.dont_write_bytecode = True
 BIN = pathlib.Path(sys.argv[1])
-sys.path.insert(0, str(pathlib.Path(sys.argv[2]) / "ci"))
 
 from cluster import nodes  # noqa: E402
 

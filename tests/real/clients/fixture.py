@@ -8,7 +8,6 @@ import unittest
 
 BIN = pathlib.Path(sys.argv.pop(1)).resolve()
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(ROOT / "ci"))
 
 from cluster import campaign, nodes  # noqa: E402
 

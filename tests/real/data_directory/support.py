@@ -9,7 +9,6 @@ import time
 import unittest
 import uuid
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "ci"))
 
 from cluster import nodes, probe  # noqa: E402
 

@@ -5,7 +5,6 @@ import http.client
 import json
 import pathlib
 import queue
-import sys
 
 import grpc
 from google.protobuf import json_format
@@ -13,7 +12,6 @@ from google.protobuf import json_format
 from schema import METHODS
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path.insert(0, str(ROOT / "ci"))
 
 from cluster import campaign, etcd, nodes  # noqa: E402, F401
 

@@ -9,8 +9,8 @@ import sys
 
 from cluster import nodes
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
-APPLICATIONS = ROOT / "ci/client-tests"
+ROOT = pathlib.Path(__file__).resolve().parents[3]
+APPLICATIONS = ROOT / "tests/campaigns/client-tests"
 NAMES = ("ioredis", "node-redis", "valkey-glide", "redis-py", "redigo", "go-redis", "phpredis", "hiredis", "redis-cli")
 NPM_PACKAGES = {"ioredis": "6.2.0", "redis": "6.4.0", "@valkey/valkey-glide": "2.5.3"}
 

@@ -13,7 +13,7 @@ import time
 
 from . import nodes
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 PATIENCE_S = 60
 # Of the clusters that stories are told on (--groups).
 groups = None
