@@ -17,10 +17,11 @@ class FieldReader {
  public:
   explicit FieldReader(std::string_view bytes) : rest_(bytes) {}
 
-  [[gnu::always_inline]] std::uint64_t varint(int field) {
+  [[gnu::always_inline]] std::uint64_t varint(int field) { return optional_varint(field).value_or(0); }
+  [[gnu::always_inline]] std::optional<std::uint64_t> optional_varint(int field) {
     std::string_view ahead = rest_;
     std::uint64_t number = 0;
-    if (!take_tag(ahead, field, Form::WIRETYPE_VARINT) || !take_varint(ahead, number)) return 0;
+    if (!take_tag(ahead, field, Form::WIRETYPE_VARINT) || !take_varint(ahead, number)) return std::nullopt;
     rest_ = ahead;
     return number;
   }

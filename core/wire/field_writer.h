@@ -18,6 +18,10 @@ class FieldWriter {
   void varint(int field, std::uint64_t number) {
     if (number != 0) always_varint(field, number);
   }
+  void always_varint(int field, std::uint64_t number) {
+    append(Form::MakeTag(field, Form::WIRETYPE_VARINT));
+    append(number);
+  }
   void zigzag(int field, std::int64_t number) { varint(field, Form::ZigZagEncode64(number)); }
   /// Of a field that may be there and 0.
   void always_zigzag(int field, std::int64_t number) { always_varint(field, Form::ZigZagEncode64(number)); }
@@ -31,7 +35,9 @@ class FieldWriter {
     to_.append(reinterpret_cast<const char*>(bytes), sizeof bytes);
   }
   void text(int field, std::string_view text) {
-    if (text.empty()) return;
+    if (!text.empty()) always_text(field, text);
+  }
+  void always_text(int field, std::string_view text) {
     append(Form::MakeTag(field, Form::WIRETYPE_LENGTH_DELIMITED));
     append(text.size());
     to_.append(text);
@@ -57,10 +63,6 @@ class FieldWriter {
   using Output = google::protobuf::io::CodedOutputStream;
   static constexpr std::size_t kVarintMax = 10;
 
-  void always_varint(int field, std::uint64_t number) {
-    append(Form::MakeTag(field, Form::WIRETYPE_VARINT));
-    append(number);
-  }
   void append(std::uint64_t number) {
     for (; number >= 0x80U; number >>= 7U) to_.push_back(static_cast<char>(number | 0x80U));
     to_.push_back(static_cast<char>(number));

@@ -8,6 +8,7 @@
 #include "core/machine/store/version.h"
 #include "core/wire/commit_messages.h"
 #include "core/wire/embedded.h"
+#include "core/wire/store_direct.h"
 #include "core/wire/store_messages.h"
 
 namespace pawl::wire {
@@ -28,13 +29,34 @@ auto parse(const std::string& bytes, const auto& wrap) -> std::expected<decltype
   return wrong(std::string(Message::descriptor()->name()) + ": corrupt or from a newer version");
 }
 
+/// The same for the steps and results, which every request of the store has.
+template <class Message>
+std::string serialize_directly(const auto& value) {
+  std::string bytes;
+  bytes.reserve(encoded_size(value));
+  FieldWriter writer(bytes);
+  if (!write_fields(value, writer)) bytes = serialize<Message>(value);
+  return bytes;
+}
+
+template <class Message, class Value>
+auto parse_directly(const std::string& bytes, const auto& wrap)
+    -> std::expected<decltype(wrap(Value{})), WireError> {
+  if (Value value; read_fields(bytes, value)) return wrap(std::move(value));
+  return parse<Message, Value>(bytes, wrap);
+}
+
 }  // namespace
 
-std::string encode(const machine::StoreOperation& operation) { return serialize<v1::Step>(*operation.step); }
+std::string encode(const machine::StoreOperation& operation) {
+  return serialize_directly<v1::Step>(*operation.step);
+}
 std::string encode(const machine::StoreCondition& condition) {
   return serialize<v1::KeyCompare>(*condition.compare);
 }
-std::string encode(const machine::StoreResult& result) { return serialize<v1::StepResult>(*result.result); }
+std::string encode(const machine::StoreResult& result) {
+  return serialize_directly<v1::StepResult>(*result.result);
+}
 std::string encode(const machine::CommitOperation& operation) {
   return serialize<commit_proto::CommitRequest>(*operation.request);
 }
@@ -45,23 +67,28 @@ std::string encode(const machine::CommitResult& result) {
 std::string encode(const machine::StoreRow& row) {
   if (!row.version) return serialize<commit_proto::Record>(*row.record);
   const store::Version& from = *row.version;
-  commit_proto::VersionRow to;
-  if (!row.space.empty()) to.set_space(row.space);
-  to.set_key(from.key);
-  to.set_value(from.value.data(), from.value.size());
-  to.set_revision(from.position.revision);
-  to.set_ordinal(from.position.ordinal);
-  to.set_age(from.position.revision - from.create_revision);
-  to.set_timestamp(from.timestamp ^ from.position.revision);
-  to.set_version(from.count);
-  to.set_moved_revision(from.moved_revision);
-  to.set_expires_ns(from.expires().ns);
-  if (from.session() != nullptr) to_proto(*from.session(), *to.mutable_session());
-  return to.SerializeAsString();
+  using Row = commit_proto::VersionRow;
+  constexpr std::size_t kNumbersBytes = 64;
+  std::string bytes;
+  bytes.reserve(kNumbersBytes + row.space.size() + from.key.size() + from.value.size());
+  FieldWriter to(bytes);
+  to.text(Row::kSpaceFieldNumber, row.space);
+  to.text(Row::kKeyFieldNumber, from.key);
+  to.text(Row::kValueFieldNumber, from.value.view());
+  to.varint(Row::kRevisionFieldNumber, from.position.revision);
+  to.varint(Row::kOrdinalFieldNumber, from.position.ordinal);
+  to.varint(Row::kAgeFieldNumber, from.position.revision - from.create_revision);
+  to.varint(Row::kTimestampFieldNumber, from.timestamp ^ from.position.revision);
+  to.varint(Row::kVersionFieldNumber, from.count);
+  to.zigzag(Row::kExpiresNsFieldNumber, from.expires().ns);
+  if (from.session() != nullptr)
+    to.always_text(Row::kSessionFieldNumber, serialize<proto::Guard>(*from.session()));
+  to.varint(Row::kMovedRevisionFieldNumber, from.moved_revision);
+  return bytes;
 }
 
 std::expected<machine::StoreOperation, WireError> decode_store_operation(const std::string& bytes) {
-  return parse<v1::Step, store::Step>(bytes, store::operation);
+  return parse_directly<v1::Step, store::Step>(bytes, store::operation);
 }
 
 std::expected<machine::StoreCondition, WireError> decode_store_condition(const std::string& bytes) {
@@ -69,7 +96,7 @@ std::expected<machine::StoreCondition, WireError> decode_store_condition(const s
 }
 
 std::expected<machine::StoreResult, WireError> decode_store_result(const std::string& bytes) {
-  return parse<v1::StepResult, store::StepResult>(bytes, store::result);
+  return parse_directly<v1::StepResult, store::StepResult>(bytes, store::result);
 }
 
 std::expected<machine::CommitOperation, WireError> decode_commit_operation(const std::string& bytes) {

@@ -1,11 +1,11 @@
 #pragma once
 // Versions of different keys, in key order. A search compares short prefixes that lie together, because a
-// tree of pointers would take two cache misses at each level.
+// tree of pointers would take two cache misses at each level. Single keys of a large index are found by hash.
 
 #include <cstdint>
 #include <string_view>
-#include <utility>
 
+#include "core/machine/sequences/name_index.h"
 #include "core/machine/sequences/name_order.h"
 #include "core/machine/slab.h"
 #include "core/machine/store/version.h"
@@ -14,7 +14,7 @@ namespace pawl::store {
 
 class KeyIndex {
   auto key_of() const {
-    return [this](std::uint32_t slot) { return std::string_view(slots_[slot]->key); };
+    return [this](std::uint32_t slot) { return std::string_view(slots_[slot].version->key); };
   }
 
  public:
@@ -23,13 +23,10 @@ class KeyIndex {
 
   /// The place of the key, or where it would be inserted.
   Place locate(std::string_view key) const { return order_.lower_bound(key, key_of()); }
-  /// Null unless the key is at that place.
-  const Version* find(Place place, std::string_view key) const {
-    const Version* version = place == order_.end() ? nullptr : slots_[order_[place]].get();
-    return version != nullptr && version->key == key ? version : nullptr;
-  }
   /// Null at the end.
-  const VersionPtr* at(Place place) const { return place == order_.end() ? nullptr : &slots_[order_[place]]; }
+  const VersionPtr* at(Place place) const {
+    return place == order_.end() ? nullptr : &slots_[order_[place]].version;
+  }
   Place after(Place place) const { return order_.after(place); }
   /// The number of keys from `start` up to `end`, which is no bound if it is empty.
   std::size_t count(std::string_view start, std::string_view end) const {
@@ -37,22 +34,32 @@ class KeyIndex {
     return order_.distance(locate(start), end.empty() ? order_.end() : locate(end));
   }
 
-  void insert(Place place, VersionPtr version) {
-    order_.insert(place, slots_.insert(std::move(version)), key_of());
-  }
-  /// Returns the version that was there, which has the same key.
-  VersionPtr replace(Place place, VersionPtr version) {
-    return std::exchange(slots_[order_[place]], std::move(version));
-  }
-  void erase(Place place) {
-    const std::uint32_t slot = order_[place];
-    order_.erase(place, key_of());
-    slots_.erase(slot);
-  }
+  /// Null if the key is not here.
+  const Version* find(std::string_view key) const;
+  /// The version's key is not here yet.
+  void insert(VersionPtr version);
+  /// For these two the key is here. They return the version that it had.
+  VersionPtr replace(VersionPtr version);
+  VersionPtr erase(std::string_view key);
+
+  /// A lookup follows this many pointers. Prefetching each step for several keys overlaps their cache misses.
+  static constexpr int kLookupSteps = 3;
+  void prefetch(std::uint32_t hash, int step) const;
 
  private:
-  machine::Slab<VersionPtr> slots_;
+  struct Slot {
+    VersionPtr version;
+    std::uint32_t hash = 0;
+  };
+
+  /// Most spaces are small, and a hash table would double their memory.
+  bool is_hashed() const { return slots_.end() > 16; }
+  std::uint32_t slot_of(std::string_view key) const;
+  void rehash();
+
+  machine::Slab<Slot> slots_;
   machine::NameOrder order_;
+  machine::NameIndex hashes_;
 };
 
 }  // namespace pawl::store

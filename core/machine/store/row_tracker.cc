@@ -1,6 +1,7 @@
 #include "core/machine/store/row_tracker.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 #include <numeric>
 #include <utility>
@@ -15,21 +16,27 @@ namespace pawl::machine {
 namespace {
 
 /// Big-endian, so that keys sort by number.
-std::string with_number(std::string key, std::uint64_t number, int bytes = 8) {
-  for (int shift = 8 * (bytes - 1); shift >= 0; shift -= 8) key.push_back(static_cast<char>(number >> shift));
+std::string with_number(std::string key, std::uint64_t number, std::size_t bytes = 8) {
+  std::array<char, sizeof number> digits{};
+  for (std::size_t at = digits.size(); at-- > 0; number >>= 8U) digits[at] = static_cast<char>(number);
+  key.append(digits.data() + digits.size() - bytes, bytes);
   return key;
 }
 
 std::string space_row_key(const std::string& space) { return 's' + space + '\0'; }
 
+StoreRowKey version_row_key(const std::string& space, store::Position position) {
+  std::string key;
+  key.reserve(space.size() + 2 + sizeof position.revision + sizeof position.ordinal);
+  key.append(1, 's').append(space).push_back('\0');
+  return {with_number(with_number(std::move(key), position.revision), position.ordinal, 4)};
+}
+
 }  // namespace
 
 /// These bytes are stored. Versions are ordered by position, so new rows mostly go to the end.
 StoreRowKey key_of(const StoreRow& row) {
-  if (row.version) {
-    const store::Position position = row.version->position;
-    return {with_number(with_number(space_row_key(row.space), position.revision), position.ordinal, 4)};
-  }
+  if (row.version) return version_row_key(row.space, row.version->position);
   return {std::visit(
       Overloaded{[](const commit::StoreHead&) { return std::string("a"); },
                  [](const commit::LedgerHead&) { return std::string("b"); },
@@ -77,10 +84,14 @@ machine::StoreRow row_of(commit::Record record) {
   return {.record = std::make_shared<const commit::Record>(std::move(record))};
 }
 
+RowTracker::RowId RowTracker::id_of(const machine::StoreRow& row) {
+  return row.version ? RowId{row.version->position, row.space} : RowId{{}, key_of(row).bytes};
+}
+
 void RowTracker::add(machine::StoreRow row) {
   restore(row);
-  machine::StoreRowKey key = key_of(row);
-  changes_.push_back({std::move(key), std::move(row)});
+  RowId id = id_of(row);
+  changes_.push_back({std::move(id), std::move(row)});
 }
 
 void RowTracker::remove(const machine::StoreRow& row) {
@@ -95,7 +106,7 @@ void RowTracker::remove(const machine::StoreRow& row) {
       return;
     }
   }
-  changes_.push_back({key_of(row), {}});
+  changes_.push_back({id_of(row), {}});
 }
 
 void RowTracker::undo_add() {
@@ -108,16 +119,18 @@ void RowTracker::take_changes(machine::RowChanges& changes) {
   std::vector<std::size_t> order(all.size());
   std::iota(order.begin(), order.end(), std::size_t{0});
   std::ranges::sort(
-      order, [&](std::size_t a, std::size_t b) { return std::tie(all[a].key, a) < std::tie(all[b].key, b); });
+      order, [&](std::size_t a, std::size_t b) { return std::tie(all[a].id, a) < std::tie(all[b].id, b); });
   const auto is_removal = [](const Change& it) { return !it.row.version && !it.row.record; };
   for (std::size_t first = 0, last = 0; first < order.size(); first = ++last) {
-    while (last + 1 < order.size() && all[order[last + 1]].key == all[order[first]].key) ++last;
+    while (last + 1 < order.size() && all[order[last + 1]].id == all[order[first]].id) ++last;
     Change& newest = all[order[last]];
     // A row that was added and removed since the last checkpoint never reaches the disk.
     if (!is_removal(newest))
       changes.add(std::move(newest.row));
     else if (is_removal(all[order[first]]))
-      changes.remove(std::move(newest.key));
+      changes.remove(newest.id.position == Position{}
+                         ? machine::StoreRowKey{std::move(newest.id.name)}
+                         : machine::version_row_key(newest.id.name, newest.id.position));
   }
 }
 

@@ -5,6 +5,7 @@
 
 #include "core/machine/commit/messages.h"
 #include "core/machine/row_changes.h"
+#include "core/machine/store/version.h"
 
 namespace pawl::store {
 
@@ -24,11 +25,19 @@ class RowTracker {
   void take_changes(machine::RowChanges& changes);
 
  private:
+  /// Identifies a row without building its key: a version by position and space, a record by its key alone.
+  struct RowId {
+    Position position;
+    std::string name;
+    auto operator<=>(const RowId&) const = default;
+  };
   struct Change {
-    machine::StoreRowKey key;
+    RowId id;
     /// Empty for a removal.
     machine::StoreRow row;
   };
+
+  static RowId id_of(const machine::StoreRow& row);
 
   Digest digest_;
   std::vector<Change> changes_;

@@ -41,8 +41,8 @@ std::deque<Change>::const_iterator Space::history_from(Position position) const 
 }
 
 const Version* Space::newest(std::string_view key) const {
-  const Version* version = live_.find(live_.locate(key), key);
-  return version != nullptr ? version : deleted_.find(deleted_.locate(key), key);
+  const Version* version = live_.find(key);
+  return version != nullptr ? version : deleted_.find(key);
 }
 
 void Space::for_each(const KeyRange& range, const Visitor& visit) const {
@@ -146,11 +146,7 @@ void Space::account(const Version* added, const Version* removed) {
 }
 
 Change Space::index(Version version, bool is_stored) {
-  const KeyIndex::Place live = live_.locate(version.key);
-  version.previous = live_.find(live, version.key);
-  const bool replaces_a_value = version.previous != nullptr && version.count != 0;
-  const KeyIndex::Place deleted = replaces_a_value ? KeyIndex::Place{} : deleted_.locate(version.key);
-  if (version.previous == nullptr) version.previous = deleted_.find(deleted, version.key);
+  version.previous = newest(version.key);
   if (!is_stored && version.count != 0 && version.moved_revision == 0) {
     const Version* before = if_live(version.previous);
     version.count = before == nullptr ? 1 : before->count + 1;
@@ -158,20 +154,19 @@ Change Space::index(Version version, bool is_stored) {
   }
   account(&version, version.previous);
   all_evictable_ += evictable_bytes(head_.name, version);
-  Change change{std::make_shared<const Version>(std::move(version)), nullptr};
-  const auto place_of = [&](const Version& it) { return it.count != 0 ? live : deleted; };
-  const Version& added = *change.current;
-  if (added.previous != nullptr) {
-    KeyIndex& former = index_of(*added.previous);
-    if (&former == &index_of(added)) {
-      change.previous = former.replace(place_of(added), change.current);
-      return change;
-    }
-    change.previous = *former.at(place_of(*added.previous));
-    former.erase(place_of(*added.previous));
+  auto added = std::make_shared<const Version>(std::move(version));
+  return {added, exchange_newest(added->previous, added)};
+}
+
+VersionPtr Space::exchange_newest(const Version* former, VersionPtr next) {
+  if (former != nullptr && next && &index_of(*former) == &index_of(*next))
+    return index_of(*former).replace(std::move(next));
+  VersionPtr replaced = former == nullptr ? nullptr : index_of(*former).erase(former->key);
+  if (next) {
+    KeyIndex& target = index_of(*next);
+    target.insert(std::move(next));
   }
-  index_of(added).insert(place_of(added), change.current);
-  return change;
+  return replaced;
 }
 
 Change Space::add(Version version) {
@@ -201,18 +196,8 @@ void Space::undo(const Change& change) {
   history_.erase(recorded);
   account(change.previous.get(), change.current.get());
   all_evictable_ -= evictable_bytes(head_.name, *change.current);
-  const std::string& key = change.current->key;
-  KeyIndex& index = index_of(*change.current);
-  const KeyIndex::Place place = index.locate(key);
-  PAWL_CHECK(index.find(place, key) == change.current.get());
-  if (change.previous && &index_of(*change.previous) == &index) {
-    index.replace(place, change.previous);
-    return;
-  }
-  index.erase(place);
-  if (!change.previous) return;
-  KeyIndex& former = index_of(*change.previous);
-  former.insert(former.locate(key), change.previous);
+  const VersionPtr undone = exchange_newest(change.current.get(), change.previous);
+  PAWL_CHECK(undone == change.current);
 }
 
 Change Space::drop_oldest() {
@@ -223,10 +208,7 @@ Change Space::drop_oldest() {
   PAWL_CHECK(history_.empty() == (history_bytes_ == 0));
   if (change.previous) all_evictable_ -= evictable_bytes(head_.name, *change.previous);
   const Version& dropped = *change.current;
-  if (dropped.count == 0) {
-    const KeyIndex::Place place = deleted_.locate(dropped.key);
-    if (deleted_.find(place, dropped.key) == &dropped) deleted_.erase(place);
-  }
+  if (dropped.count == 0 && deleted_.find(dropped.key) == &dropped) deleted_.erase(dropped.key);
   head_.dropped_revision = dropped.position.revision;
   head_.dropped_ordinal = dropped.position.ordinal;
   head_.dropped_timestamp = dropped.timestamp;

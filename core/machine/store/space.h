@@ -42,6 +42,7 @@ class Space {
 
   /// It may be a deletion. Null if there is none.
   const Version* newest(std::string_view key) const;
+  const KeyIndex& live_keys() const { return live_; }
   /// The for_each functions visit newest versions in key order, until `visit` returns false.
   using Visitor = std::function<bool(const VersionPtr&)>;
   /// Includes deletions.
@@ -72,6 +73,8 @@ class Space {
 
  private:
   Change index(Version version, bool is_stored);
+  /// Either may be null. Returns `former`.
+  VersionPtr exchange_newest(const Version* former, VersionPtr next);
   KeyIndex& index_of(const Version& version) { return version.count != 0 ? live_ : deleted_; }
   void account(const Version* added, const Version* removed);
 

@@ -84,6 +84,8 @@ std::string accessor(const Field& field) {
 /// The parts of one message's generated code.
 struct Code {
   std::string members, hash, size, check, stamp, payloads, write, read;
+  /// By field number, which is their order in the bytes.
+  std::map<int, std::string> write_directly, read_directly;
 };
 
 class Generator {
@@ -122,6 +124,8 @@ class Generator {
                fill(kFile, {kOnce, types + ".h", "core/wire/" + name_ + ".pb.h", "wire", wire_header_}));
     write_file(directory + "/" + wire + ".cc",
                fill(kFile, {"", wire + ".h", "core/wire/embedded.h", "wire", wire_source_}));
+    write_file(directory + "/core/wire/" + name_ + "_direct.h",
+               fill(kFile, {kOnce, types + ".h", "core/wire/direct_fields.h", "wire", direct_header_}));
   }
 
  private:
@@ -170,9 +174,17 @@ class Generator {
       code.write += when + fill("return to_proto(*it, *p.mutable_$0());\n", {accessor(field)});
       code.read += fill("  if (p.has_$0()) return from_proto(*p.mutable_$0(), m.value.emplace<$1>());\n",
                         {accessor(field), type});
+      const std::string number = std::to_string(field.number());
+      code.write_directly[field.number()] =
+          when + fill("{\n    w.message($0, [&] { ok = write_fields(*it, w); });\n  }\n", {number});
+      code.read_directly[field.number()] = fill(
+          "  if (const auto it = r.message($0)) return r.rest().empty() && read_fields(*it, "
+          "m.value.emplace<$1>());\n",
+          {number, type});
     }
     code.members = "  std::variant<" + types + "> value;\n";
     code.read += "  ok = false;\n";
+    code.read_directly[Field::kMaxNumber] = "  ok = false;\n";
   }
 
   std::string element_type(const Field& field) {
@@ -208,6 +220,21 @@ class Generator {
     if (is_own_message || type == "Bytes" || type == "machine::Outcome")
       code.payloads += fill("  fields::payloads(m.$0, visit);\n", {name});
     add_conversions(field, type, code);
+    add_direct_conversions(field, is_own_message, code);
+  }
+
+  static void add_direct_conversions(const Field& field, bool is_own_message, Code& code) {
+    const std::set<Field::Type> scalars{Field::TYPE_UINT64, Field::TYPE_UINT32, Field::TYPE_BOOL};
+    const bool is_covered = is_own_message || field.cpp_type() == Field::CPPTYPE_STRING ||
+                            (scalars.contains(field.type()) && !field.is_repeated());
+    const std::string number = std::to_string(field.number());
+    code.write_directly[field.number()] = fill(
+        is_covered ? "  ok = ok && direct::write(w, $0, m.$1);\n" : "  ok = ok && direct::is_absent(m.$1);\n",
+        {number, field.name()});
+    if (is_covered)
+      code.read_directly[field.number()] =
+          fill("  ok = ok && direct::read(r, $0, m.$1, $2);\n",
+               {number, field.name(), field.type() == Field::TYPE_STRING ? "true" : "false"});
   }
 
   static void add_conversions(const Field& field, const std::string& type, Code& code) {
@@ -260,6 +287,16 @@ class Generator {
     define(false, "void replace_payloads($2 $0& m, $2 const PayloadReplacer& visit)", code.payloads);
     define(true, "void to_proto($2 const $0& m, $2 $1& p)", code.write);
     define(true, "bool from_proto($2 $1& p, $2 $0& m)", "  bool ok = true;\n" + code.read + "  return ok;\n");
+    const auto joined = [](const std::map<int, std::string>& lines) {
+      std::string text = "  bool ok = true;\n";
+      for (const auto& [number, line] : lines) text += line;
+      return text;
+    };
+    direct_header_ += fill(
+        "template <>\ninline bool write_fields($1 const $0& m, $1 FieldWriter& w) {\n$2  return ok;\n}\n"
+        "template <>\ninline bool read_fields(std::string_view bytes, $1 $0& m) {\n  FieldReader r(bytes);\n"
+        "$3  return ok && r.rest().empty();\n}\n",
+        {name_ + "::" + type, "[[maybe_unused]]", joined(code.write_directly), joined(code.read_directly)});
   }
 
   const pb::FileDescriptor& file_;
@@ -267,7 +304,7 @@ class Generator {
   /// By request type.
   std::map<std::string, const pb::MethodDescriptor*> methods_;
   std::set<std::string> done_;
-  std::string header_, source_, wire_header_, wire_source_;
+  std::string header_, source_, wire_header_, wire_source_, direct_header_;
 };
 
 void generate_types(const std::string& descriptors, std::span<const std::string> arguments) {
