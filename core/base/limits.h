@@ -12,6 +12,8 @@ inline constexpr std::uint64_t kKeyBytesMax = 1024;
 /// How long a lock may be held without a renewal.
 inline constexpr Duration kLeaseMin = milliseconds(100);
 inline constexpr Duration kLeaseMax = seconds(24 * 3600);
+/// The longest lease of an ephemeral lock. A new leader waits this long before it grants one.
+inline constexpr Duration kEphemeralLeaseMax = seconds(10);
 /// Who may hold one lock together.
 inline constexpr std::uint64_t kLockHoldersMax = 1000;
 /// Values that one reserve may ask for: whether there are so many is the sequence's to say.

@@ -11,7 +11,8 @@ namespace {
 constexpr Duration kShortestCall = milliseconds(10);
 }  // namespace
 
-HeldLock::HeldLock(machine::Lock lock, Instant asked) : lock_(std::move(lock)), until_(asked + lock_.lease) {
+HeldLock::HeldLock(machine::Lock lock, Instant asked, bool in_memory)
+    : lock_(std::move(lock)), in_memory_(in_memory), until_(asked + lock_.lease) {
   PAWL_CHECK(lock_.lease > Duration{});
 }
 
@@ -22,7 +23,8 @@ Instant HeldLock::renew_at() const {
 Call HeldLock::renewal(Instant now) {
   PAWL_CHECK(asked_ == kNever);
   asked_ = now;
-  machine::LockRenew renew{.name = lock_.name, .token = lock_.token, .lease = lock_.lease};
+  machine::LockRenew renew{
+      .name = lock_.name, .token = lock_.token, .lease = lock_.lease, .in_memory = in_memory_};
   return {.content = machine::Request{.key = {}, .operation = std::move(renew)},
           .deadline = std::max(until_ - now, kShortestCall)};
 }

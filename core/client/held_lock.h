@@ -12,7 +12,7 @@ namespace pawl::client {
 class HeldLock {
  public:
   /// `lock` was granted or renewed by a call that began at `asked`. Its lease is more than zero.
-  HeldLock(machine::Lock lock, Instant asked);
+  HeldLock(machine::Lock lock, Instant asked, bool in_memory = false);
 
   const machine::Lock& lock() const { return lock_; }
   /// It is surely held until then, and for longer if it is renewed.
@@ -27,6 +27,7 @@ class HeldLock {
 
  private:
   machine::Lock lock_;
+  bool in_memory_;
   Instant until_;
   /// When the call began that is under way; kNever: none is.
   Instant asked_ = kNever;

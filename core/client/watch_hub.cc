@@ -29,6 +29,13 @@ std::uint64_t event_bytes(const store::Event& event, bool with_previous) {
   return bytes_of(*event.entry) + (with_previous && event.previous ? bytes_of(*event.previous) : 0);
 }
 
+EventSource source_of(const store::ReadEventsRequest& poll) { return client::source_of(poll, {poll.group}); }
+
+/// A loss concerns every key.
+bool is_selected(const WatchSpec& spec, const store::Event& event) {
+  return event.lost || selects(spec, event.entry->key);
+}
+
 bool is_transient(ErrorCode code) {
   return code == ErrorCode::NotLeader || code == ErrorCode::Overloaded ||
          certainty(code) == Certainty::MayHaveHappened;
@@ -107,7 +114,7 @@ void WatchHub::add(WatchId id, WatchSpec spec, Instant now) {
       store::is_ranged(watcher.spec.space) && watcher.lanes.front().position.revision == 0;
   if (needs_start) start_poll({Poll::Kind::Start, id, read_selected(watcher.spec, {}, {}), now});
   for (Lane& lane : watcher.lanes) {
-    const auto [feed, is_new] = feeds_.try_emplace({watcher.spec.space, lane.group});
+    const auto [feed, is_new] = feeds_.try_emplace(source_of(watcher.spec, lane.group));
     lane.feed = &feed->second;
     lane.feed->watchers.insert(id);
     lane.feed->index.add(id, watcher.spec);
@@ -129,7 +136,7 @@ void WatchHub::remove(WatchId id) {
   for (const Lane& lane : watcher->lanes) {
     lane.feed->index.remove(id, watcher->spec);
     lane.feed->watchers.erase(id);
-    if (lane.feed->watchers.empty()) feeds_.erase({watcher->spec.space, lane.group});
+    if (lane.feed->watchers.empty()) feeds_.erase(source_of(watcher->spec, lane.group));
   }
   lane_count_ -= watcher->lanes.size();
   held_bytes_ -= watcher->buffer_bytes + watcher->sealed_bytes + watcher->sent_bytes.value_or(0);
@@ -162,15 +169,15 @@ void WatchHub::end_all(const Error& error) {
 void WatchHub::start_poll(Poll poll) {
   last_poll_ = last_poll_.next();
   if (poll.kind == Poll::Kind::CatchUp) ++catch_up_polls_;
-  if (poll.kind == Poll::Kind::Feed) feeds_.at({poll.request.space, {poll.request.group}}).poll = last_poll_;
+  if (poll.kind == Poll::Kind::Feed) feeds_.at(source_of(poll.request)).poll = last_poll_;
   const bool is_scan = poll.kind == Poll::Kind::Start;
   output_.polls.push_back({last_poll_, is_scan ? store::operation({scan_for_revision(poll.request)})
                                                : store::operation({poll.request})});
   polls_.emplace(last_poll_, std::move(poll));
 }
 
-void WatchHub::poll_feed(const FeedKey& key, Feed& feed, Instant now) {
-  store::ReadEventsRequest request = read_from(key.first, key.second, feed.position);
+void WatchHub::poll_feed(const EventSource& key, Feed& feed, Instant now) {
+  store::ReadEventsRequest request = read_from(key, feed.position);
   request.with_previous = true;
   request.wait = feed.position.revision != 0;
   feed.answered_at = now;
@@ -179,7 +186,7 @@ void WatchHub::poll_feed(const FeedKey& key, Feed& feed, Instant now) {
 
 bool WatchHub::is_wanted(PollId id, const Poll& poll) {
   if (poll.kind != Poll::Kind::Feed) return watchers_.contains(poll.watcher);
-  const auto feed = feeds_.find({poll.request.space, {poll.request.group}});
+  const auto feed = feeds_.find(source_of(poll.request));
   return feed != feeds_.end() && feed->second.poll == id;
 }
 
@@ -205,17 +212,17 @@ void WatchHub::polled(PollId id, const machine::Outcome& outcome, Instant now) {
 }
 
 void WatchHub::feed_polled(const Poll& poll, const std::expected<Page, Error>& page, Instant now) {
-  const FeedKey key{poll.request.space, {poll.request.group}};
+  const EventSource key = source_of(poll.request);
   Feed& feed = feeds_.at(key);
   changed_.merge(std::exchange(blocked_, {}));
   if (page && feed.position.revision == 0) {
     feed.position = feed.tail_start = page->end;
     changed_.insert(feed.watchers.begin(), feed.watchers.end());
   } else if (page && !page->moved_from) {
-    fan_out(key.second, feed, *page);
+    fan_out(key.group, feed, *page);
   } else if (page || page.error().code == ErrorCode::Compacted) {
     // Each watcher finds out for itself whether it must wait for another lane, or has lost events.
-    for (const WatchId id : feed.watchers) detach(watchers_.at(id), watchers_.at(id).lane(key.second));
+    for (const WatchId id : feed.watchers) detach(watchers_.at(id), watchers_.at(id).lane(key.group));
     feed.position = feed.tail_start = page ? page->end : EventPosition{};
     feed.tail.clear();
     feed.tail_bytes = 0;
@@ -230,10 +237,11 @@ void WatchHub::feed_polled(const Poll& poll, const std::expected<Page, Error>& p
 void WatchHub::fan_out(GroupId group, Feed& feed, const Page& page) {
   std::map<WatchId, Matches> matches;
   for (const store::Event& event : page.events) {
-    for (const WatchId id : feed.index.candidates(event.entry->key)) {
+    for (const WatchId id : event.lost ? std::vector(feed.watchers.begin(), feed.watchers.end())
+                                       : feed.index.candidates(event.entry->key)) {
       Watcher& watcher = watchers_.at(id);
       const Lane& lane = watcher.lane(group);
-      if (lane.is_attached && position_of(event) >= lane.position && selects(watcher.spec, event.entry->key))
+      if (lane.is_attached && position_of(event) >= lane.position && is_selected(watcher.spec, event))
         matches[id].push_back(&event);
     }
     feed.tail.push_back(event);
@@ -327,8 +335,7 @@ bool WatchHub::try_attach(Watcher& watcher, Lane& lane) {
   if (feed.position.revision == 0 || lane.position < feed.tail_start) return false;
   Matches events;
   for (const store::Event& event : feed.tail)
-    if (position_of(event) >= lane.position && selects(watcher.spec, event.entry->key))
-      events.push_back(&event);
+    if (position_of(event) >= lane.position && is_selected(watcher.spec, event)) events.push_back(&event);
   if (!has_room(watcher, events)) return false;
   buffer(watcher, events);
   lane.is_attached = true;
@@ -386,7 +393,7 @@ void WatchHub::sweep(Instant now) {
     if (is_wanted(id, poll)) start_poll(std::move(poll));
   for (auto& [key, feed] : feeds_) {
     if (now - feed.answered_at < options_.unavailable_timeout) continue;
-    for (const WatchId id : feed.watchers) fail(watchers_.at(id), group_unavailable(key.second));
+    for (const WatchId id : feed.watchers) fail(watchers_.at(id), group_unavailable(key.group));
   }
   // Stalled watchers must not keep the budget from the others for long.
   const Duration unread_timeout = held_bytes_ < options_.total_bytes

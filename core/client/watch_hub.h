@@ -99,7 +99,6 @@ class WatchHub {
   std::uint64_t held_bytes() const { return held_bytes_; }
 
  private:
-  using FeedKey = std::pair<std::string, GroupId>;
   using Matches = std::vector<const store::Event*>;
 
   struct Feed {
@@ -172,7 +171,7 @@ class WatchHub {
 
   void start_poll(Poll poll);
   void retry_later(PollId id, Poll poll, Instant now);
-  void poll_feed(const FeedKey& key, Feed& feed, Instant now);
+  void poll_feed(const EventSource& key, Feed& feed, Instant now);
   bool is_wanted(PollId id, const Poll& poll);
   void feed_polled(const Poll& poll, const std::expected<Page, Error>& page, Instant now);
   void watcher_polled(Watcher& watcher, const Poll& poll, const Page& page);
@@ -191,7 +190,7 @@ class WatchHub {
   std::uint64_t groups_;
   WatchOptions options_;
   std::map<WatchId, Watcher> watchers_;
-  std::map<FeedKey, Feed> feeds_;
+  std::map<EventSource, Feed> feeds_;
   std::map<PollId, Poll> polls_;
   PollId last_poll_;
   /// Failed polls, which the next sweep repeats.

@@ -7,17 +7,18 @@
 
 namespace pawl::client {
 
-inline store::ReadEventsRequest read_from(const std::string& space, GroupId group, EventPosition position) {
+inline store::ReadEventsRequest read_from(const EventSource& source, EventPosition position) {
   store::ReadEventsRequest request;
-  request.space = space;
-  request.group = static_cast<std::uint32_t>(group.value);
+  request.space = source.space;
+  request.group = static_cast<std::uint32_t>(source.group.value);
+  request.ephemeral = source.ephemeral;
   request.revision = position.revision;
   request.ordinal = position.ordinal;
   return request;
 }
 
 inline store::ReadEventsRequest read_selected(const WatchSpec& spec, GroupId group, EventPosition position) {
-  store::ReadEventsRequest request = read_from(spec.space, group, position);
+  store::ReadEventsRequest request = read_from(source_of(spec, group), position);
   request.prefix = spec.prefix;
   request.start = spec.key.empty() ? spec.start : spec.key;
   request.end = spec.key.empty() ? spec.end : spec.key + '\0';
@@ -30,7 +31,7 @@ inline store::ReadEventsRequest read_selected(const WatchSpec& spec, GroupId gro
 inline store::ReadEventsRequest read_to_confirm(const WatchSpec& spec, GroupId group,
                                                 EventPosition position) {
   if (store::is_ranged(spec.space)) return read_selected(spec, group, position);
-  store::ReadEventsRequest request = read_from(spec.space, group, position);
+  store::ReadEventsRequest request = read_from(source_of(spec, group), position);
   request.end = std::string(1, '\0');
   return request;
 }

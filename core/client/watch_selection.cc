@@ -35,6 +35,7 @@ std::vector<GroupId> watched_groups(const WatchSpec& spec, std::uint64_t groups)
 std::uint64_t cursor_scope(const WatchSpec& spec, std::uint64_t groups) {
   Hasher hasher;
   hasher.add(groups).add(spec.space).add(spec.key).add(spec.prefix).add(spec.start).add(spec.end);
+  if (spec.ephemeral) hasher.add(std::uint64_t{1});
   return hasher.finish().low;
 }
 

@@ -26,7 +26,19 @@ struct WatchSpec {
   /// Takes precedence over `from_revision`.
   std::string cursor{};
   bool with_previous = false;
+  bool ephemeral = false;
 };
+
+/// One history of changes.
+struct EventSource {
+  std::string space;
+  GroupId group;
+  bool ephemeral = false;
+  auto operator<=>(const EventSource&) const = default;
+};
+
+/// Of a WatchSpec or a ReadEventsRequest.
+EventSource source_of(const auto& keys, GroupId group) { return {keys.space, group, keys.ephemeral}; }
 
 bool selects(const WatchSpec& spec, std::string_view key);
 

@@ -30,6 +30,7 @@ std::optional<std::uint64_t> StateMachine::take_number(const Change& change, App
   const std::uint64_t revision = is_there ? sequences_[change.place].revision : 0;
   if (applying.context.edition != Edition::Current) return take_former_number(change.what, revision);
   const std::string_view root = root_of(change.name);
+  if (keys_->is_ephemeral()) return change.what == What::Claim ? take_ephemeral_token(root) : 0;
   const bool is_own =
       root.size() == change.name.size() && change.what != What::Claim && change.what != What::Lock;
   std::uint64_t number = applying.numbers == nullptr ? 0 : (*applying.numbers)[root];
@@ -55,6 +56,15 @@ std::optional<std::uint64_t> StateMachine::take_number(const Change& change, App
   standing->counter = number;
   roots_.put(root, *standing);
   return number;
+}
+
+/// A token takes the place of a revision, because only the log's reservations of those outlive the leader.
+std::uint64_t StateMachine::take_ephemeral_token(std::string_view root) {
+  RootTable::Standing standing = roots_.find(root).value_or(RootTable::Standing{});
+  standing.counter = keys_->clock() + 1;
+  keys_->advance_clock(standing.counter);
+  roots_.put(root, standing);
+  return standing.counter;
 }
 
 /// As Edition::Second has it.

@@ -140,6 +140,8 @@ struct RequestLimits {
   std::uint64_t lock_holders_max = kLockHoldersMax;
   Duration lease_min = kLeaseMin;
   Duration lease_max = kLeaseMax;
+  /// The same on all members.
+  Duration ephemeral_lease_max = kEphemeralLeaseMax;
 };
 
 /// Whether the request is well formed: names, keys, counts and parameters within the limits. A request that

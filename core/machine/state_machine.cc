@@ -123,6 +123,7 @@ void StateMachine::foresee(std::span<const Request> requests) const {
   for (std::size_t at = 0; at < hashes.size(); ++at)
     hashes[at] = NameIndex::hash_of(sequence_name(requests[at].operation));
   sequences_.foresee(hashes);
+  prefetch_keys(requests);
 }
 
 Outcome StateMachine::apply_one(const ApplyContext& context, const Request& request) {

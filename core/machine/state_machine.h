@@ -84,7 +84,8 @@ class StateMachine {
   bool has_timers() const;
   std::optional<ClusterTime> next_expiry() const;
 
-  /// For a leader's second machine, which holds the ephemeral keys: revisions continue above this one.
+  /// For a leader's second machine, which holds the ephemeral data: revisions and tokens continue above this
+  /// one.
   void count_ephemeral_revisions_after(std::uint64_t revision);
 
   /// An upper bound on the numbers that this partition key has used. New numbers are always higher.
@@ -152,6 +153,7 @@ class StateMachine {
     std::uint32_t failed_step = 0;
   };
   // store/applying.cc
+  void prefetch_keys(std::span<const Request> requests) const;
   store::Writer writer(Applying& applying);
   Outcome change(const StoreOperation& operation, Applying& applying);
   bool holds(const StoreCondition& condition) const;
@@ -177,6 +179,7 @@ class StateMachine {
   /// Counts the change, which must then be made; none: the root has no more numbers.
   std::optional<std::uint64_t> take_number(const Change& change, Applying& applying);
   std::optional<std::uint64_t> take_former_number(What what, std::uint64_t revision);
+  std::uint64_t take_ephemeral_token(std::string_view root);
   SequenceTable::Place own_sequence(std::string_view root) const;
   enum class Member : std::uint8_t { Sequence, Claim };
   std::optional<RootTable::Standing> root_with(Member member, std::string_view name, int more) const;

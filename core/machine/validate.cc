@@ -180,6 +180,8 @@ Valid validate(const Request& request, const RequestLimits& limits) {
       return invalid("acquire is the only lock operation that takes a guard: omit the guard");
   }
   const auto* acquire = std::get_if<LockAcquire>(&request.operation);
+  if (request.guard && acquire != nullptr && acquire->in_memory)
+    return invalid("an in-memory lock cannot have a session: omit the guard");
   const bool lasts_with_session = request.guard && acquire != nullptr && acquire->lease == Duration{};
   if (acquire != nullptr && !lasts_with_session) {
     if (auto valid = validate_lease(acquire->lease, limits); !valid) return valid;

@@ -166,9 +166,9 @@ bool Node::hand_over(GroupId id, const Steward& steward, Instant now) {
   return true;
 }
 
-/// Priorities come first, then ephemeral keys, then the workload, then equal shares.
+/// Priorities come first, then ephemeral data, then the workload, then equal shares.
 NodeId Node::successor_of(GroupId id, const Steward& steward, Instant now) const {
-  if (group(id).ephemeral_keys().usage().keys > 0 && steward.stays(id) &&
+  if (group(id).ephemeral_keys().is_in_use(now) && steward.stays(id) &&
       steward.may_lead(id, options_.raft.self))
     return kNobody;
   const Workload& workload = places_[id.value].workload;

@@ -25,10 +25,8 @@ constexpr std::string_view kFailureRecord = "-";
 bool is_conflict(const auto& outcome) { return !outcome && outcome.error().code == ErrorCode::Conflict; }
 
 std::string first_name_in(const machine::Transaction& transaction) {
-  const auto name = [](const auto& it) { return it.name; };
-  if (!transaction.steps.empty()) return std::visit(name, transaction.steps.front());
-  return transaction.conditions.empty() ? kDefaultReceiptKey
-                                        : std::visit(name, transaction.conditions.front());
+  if (!transaction.steps.empty()) return name_of(transaction.steps.front()).key;
+  return transaction.conditions.empty() ? kDefaultReceiptKey : name_of(transaction.conditions.front()).key;
 }
 
 class Reruns {
@@ -69,6 +67,7 @@ class Reruns {
 
   Draft run_script() {
     Draft draft = job_.run();
+    draft.transaction = job_.scope.outgoing(std::move(draft.transaction));
     // An error may come from values that never existed together, so its reads are still validated.
     if (!draft.reply) draft.transaction.steps.clear();
     // An endless script on a busy key would never pass validation, so it gets one more run only.
@@ -103,7 +102,8 @@ class Reruns {
   machine::Request commit_request(Draft& draft) const {
     machine::Transaction transaction = std::move(draft.transaction);
     transaction.conditions.insert(transaction.conditions.end(), job_.watched.begin(), job_.watched.end());
-    store::Receipt receipt{.pin_owner = ticket_.owner};
+    store::Receipt receipt{
+        .space = job_.scope.space, .pin_owner = ticket_.owner, .ephemeral = job_.scope.ephemeral};
     if (job_.idempotency_key) {
       receipt.key = job_.first_key.empty() ? kDefaultReceiptKey : job_.first_key;
       receipt.fingerprint = job_.fingerprint;

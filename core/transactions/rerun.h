@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/transactions/scope.h"
 #include "core/transactions/ticket.h"
 
 namespace pawl::transactions {
@@ -47,6 +48,7 @@ struct Rerun {
   WallTime began{};
   /// Random.
   std::uint64_t id = 0;
+  Scope scope{};
 };
 
 struct Committed {

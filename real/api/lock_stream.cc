@@ -86,23 +86,31 @@ void Campaign::go_on() {
   const Instant now = read_monotonic();
   if (stage_ == Stage::IsTurn) {
     // Its lease began when its turn came, which may have been a while ago.
-    return ask(machine::Request{
-        .key = {},
-        .operation = machine::LockRenew{.name = wanted_.name, .token = token_, .lease = wanted_.lease}});
+    return renew(wanted_.lease);
   }
   if (now + nanoseconds(kPlace.ns / 2) < place_until_)
-    return ask(machine::Query{machine::LockAwait{.name = wanted_.name, .token = token_}});
+    return ask(machine::Query{machine::LockAwait{wanted_.name, token_, wanted_.in_memory}});
   renewed_at_ = now;
+  renew(kPlace);
+}
+
+void Campaign::renew(Duration lease) {
   ask(machine::Request{
-      .key = {}, .operation = machine::LockRenew{.name = wanted_.name, .token = token_, .lease = kPlace}});
+      .key = {},
+      .operation = machine::LockRenew{
+          .name = wanted_.name, .token = token_, .lease = lease, .in_memory = wanted_.in_memory}});
+}
+
+machine::LockRelease Campaign::release(bool only_in_line) const {
+  return {
+      .name = wanted_.name, .token = token_, .only_in_line = only_in_line, .in_memory = wanted_.in_memory};
 }
 
 void Campaign::answered(const Answered& told) {
   if (stage_ == Stage::Leaves) return end();
   if (token_ != 0) {
     if (auto denial = check_rights(request_))
-      return release_and_fail({.name = wanted_.name, .token = token_, .only_in_line = !has_waited_},
-                              *std::move(denial));
+      return release_and_fail(release(!has_waited_), *std::move(denial));
   }
   const std::optional<Instant> renewed_at = std::exchange(renewed_at_, std::nullopt);
   if (!told.outcome && told.outcome.error().code == ErrorCode::AlreadyDone) {
@@ -141,13 +149,14 @@ void Campaign::answered(const Answered& told) {
 void Campaign::leave() {
   if (request_.key) return end();
   stage_ = Stage::Leaves;
-  ask(machine::Request{.key = {}, .operation = machine::LockRelease{.name = wanted_.name, .token = token_}});
+  ask(machine::Request{.key = {}, .operation = release(false)});
 }
 
 Cancel Observation::start(Gateway& gateway, const CallContext& context, const Message& request,
                           std::shared_ptr<ReplySink> sink) {
-  const std::shared_ptr<Observation> observation(new Observation(
-      gateway, context, std::move(sink), static_cast<const v1::GetLockRequest&>(request).name()));
+  const auto& get = static_cast<const v1::GetLockRequest&>(request);
+  const std::shared_ptr<Observation> observation(
+      new Observation(gateway, context, std::move(sink), {.name = get.name(), .in_memory = get.in_memory()}));
   observation->go_on();
   return observation->canceller();
 }

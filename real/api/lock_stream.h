@@ -66,6 +66,8 @@ class Campaign final : public LockStream {
            machine::Request request);
   void go_on() override;
   void answered(const Answered& answered) override;
+  void renew(Duration lease);
+  machine::LockRelease release(bool only_in_line) const;
   void leave();
 
   machine::Request request_;
@@ -87,8 +89,9 @@ class Observation final : public LockStream {
                       std::shared_ptr<ReplySink> sink);
 
  private:
-  Observation(Gateway& gateway, const CallContext& context, std::shared_ptr<ReplySink> sink, std::string lock)
-      : LockStream(gateway, context, std::move(sink)), look_{std::move(lock)} {}
+  Observation(Gateway& gateway, const CallContext& context, std::shared_ptr<ReplySink> sink,
+              machine::LockGet look)
+      : LockStream(gateway, context, std::move(sink)), look_(std::move(look)) {}
   void go_on() override;
   void answered(const Answered& answered) override;
 

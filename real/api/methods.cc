@@ -165,7 +165,8 @@ Cancel serve_watch(Gateway& gateway, const CallContext& context, const Message& 
                         .end = request.end(),
                         .from_revision = request.from_revision(),
                         .cursor = request.cursor(),
-                        .with_previous = request.with_previous()},
+                        .with_previous = request.with_previous(),
+                        .ephemeral = request.ephemeral()},
                        std::move(sink));
 }
 

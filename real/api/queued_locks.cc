@@ -15,6 +15,7 @@ constexpr Duration kReleaseRetry = milliseconds(200);
 /// What a request does to a claim on a lock.
 struct ClaimChange {
   std::string lock;
+  bool in_memory = false;
   /// 0 for a new claim.
   std::uint64_t token = 0;
   Duration wait{};
@@ -25,11 +26,11 @@ std::optional<ClaimChange> claim_change_of(const node::Ask& ask) {
   if (request == nullptr) return std::nullopt;
   if (const auto* it = std::get_if<machine::LockAcquire>(&request->operation);
       it != nullptr && it->wait.ns > 0)
-    return ClaimChange{it->name, 0, it->wait};
+    return ClaimChange{it->name, it->in_memory, 0, it->wait};
   if (const auto* it = std::get_if<machine::LockRenew>(&request->operation))
-    return ClaimChange{it->name, it->token, it->lease};
+    return ClaimChange{it->name, it->in_memory, it->token, it->lease};
   if (const auto* it = std::get_if<machine::LockRelease>(&request->operation))
-    return ClaimChange{it->name, it->token};
+    return ClaimChange{it->name, it->in_memory, it->token};
   return std::nullopt;
 }
 
@@ -41,13 +42,13 @@ std::function<void(Answered)> QueuedLocks::observe(const auth::LoginPtr& login, 
   if (!change) return done;
   return [this, login, change = *std::move(change), done = std::move(done)](Answered answered) {
     if (const auto* queued = answered.outcome ? std::get_if<machine::InLine>(&*answered.outcome) : nullptr) {
-      const Claim claim{change.lock, queued->token};
+      const Claim claim{change.lock, queued->token, change.in_memory};
       const Place place{login, read_monotonic() + machine::with_drift(change.wait)};
       remember(claim, place);
       // The right may have been revoked while the request ran.
       release_if_revoked(claim, place);
     } else if (answered.outcome) {
-      forget({change.lock, change.token});
+      forget({change.lock, change.token, change.in_memory});
     }
     done(std::move(answered));
   };
@@ -82,7 +83,9 @@ void QueuedLocks::recheck() {
 void QueuedLocks::release_if_revoked(const Claim& claim, const Place& place) {
   if (gateway_.access().is_open() || place.ends < read_monotonic()) return;
   const node::Ask release = machine::Request{
-      {}, machine::LockRelease{.name = claim.first, .token = claim.second, .only_in_line = true}};
+      {},
+      machine::LockRelease{
+          .name = claim.lock, .token = claim.token, .only_in_line = true, .in_memory = claim.in_memory}};
   const auth::Identity identity = gateway_.access().recall(*place.login);
   const auth::Denial denial = identity ? auth::decide(identity->get(), release) : identity.error();
   // NotLeader means that the policy is in doubt. Its confirmation causes another check.

@@ -24,8 +24,12 @@ class QueuedLocks {
   void recheck();
 
  private:
-  /// A lock and a token.
-  using Claim = std::pair<std::string, std::uint64_t>;
+  struct Claim {
+    std::string lock;
+    std::uint64_t token = 0;
+    bool in_memory = false;
+    auto operator<=>(const Claim&) const = default;
+  };
   struct Place {
     auth::LoginPtr login;
     Instant ends;

@@ -4,6 +4,7 @@
 #include <future>
 #include <utility>
 
+#include "core/machine/store/validate.h"
 #include "core/wire/transactions.pb.h"
 #include "core/wire/utf8.h"
 #include "real/base/clock.h"
@@ -78,6 +79,9 @@ void serve_script(Gateway& gateway, const CallContext& context, MessagePtr messa
   scripts::Job job = scripts::job_for({.source = Bytes(request.source()),
                                        .keys = {request.keys().begin(), request.keys().end()},
                                        .arguments = {request.args().begin(), request.args().end()}});
+  if (auto valid = machine::validate_space(request.space()); !valid)
+    return respond(std::unexpected(wire::ApiError{valid.error(), {}}));
+  job.scope = {request.space(), request.ephemeral()};
   if (request.has_idempotency_key()) job.idempotency_key = request.idempotency_key();
   if (request.options().has_guard())
     job.guard = machine::Guard{request.options().guard().lock(), request.options().guard().token()};

@@ -53,6 +53,7 @@ struct Arguments {
   std::optional<bool> cycle;
   bool clock = false;
   bool create = false;
+  bool in_memory = false;
   /// What stands behind --.
   std::vector<std::string> program;
 };
@@ -93,6 +94,10 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
       continue;
     }
     if (word == "--ephemeral" && usage.word.contains("lock")) continue;
+    if (word == "--in-memory" && usage.arguments.contains(word)) {
+      sorted.in_memory = true;
+      continue;
+    }
     const bool locks = usage.verb == Verb::Lock && usage.word != kElect;
     if ((word == "--shared" || word == "--slots") && locks && sorted.slots)
       return wrong("the holder limit is given twice: use either --slots N or --shared");
@@ -293,6 +298,9 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
     if (command.key && (command.lock.wait || !command.lock.program.empty()))
       return wrong("--idempotency-key cannot be used with --wait or a command, which send several requests");
   }
+  command.lock.in_memory = arguments->in_memory;
+  if (arguments->in_memory && usage->verb == Verb::Lock && plain.size() == 1)
+    command.lock.lease = kEphemeralLeaseMax;
   if (arguments->guard) {
     auto guard = read_guard(*arguments->guard);
     if (!guard) return std::unexpected(guard.error());

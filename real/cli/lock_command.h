@@ -27,6 +27,7 @@ struct LockCommand {
   std::vector<std::string> program;
   /// Watch: how many answers are printed; 0: no end.
   std::uint64_t times = 0;
+  bool in_memory = false;
 };
 
 /// Reads the words behind the name (the lease in milliseconds, or nothing) and the values of --wait, --slots

@@ -48,17 +48,19 @@ Duration attempt_of(Duration lease) {
 machine::Operation lock_operation(const Command& command) {
   const LockCommand& lock = command.lock;
   if (command.verb == Verb::Lock)
-    return machine::LockAcquire{command.name, lock.owner.value_or(""), lock.lease, {}, lock.slots};
+    return machine::LockAcquire{command.name, lock.owner.value_or(""), lock.lease, {},
+                                lock.slots,   lock.in_memory};
   if (command.verb == Verb::ExtendLock)
-    return machine::LockRenew{command.name, *lock.token, lock.lease, lock.owner};
-  return machine::LockRelease{command.name, *lock.token};
+    return machine::LockRenew{command.name, *lock.token, lock.lease, lock.owner, false, lock.in_memory};
+  return machine::LockRelease{.name = command.name, .token = *lock.token, .in_memory = lock.in_memory};
 }
 
 /// What the command asks of the sequencer. A key is made where the person gave none: a repetition by the
 /// client can then never have a second effect.
 client::Content content_of(const Command& command, api::Session& session) {
   if (command.verb == Verb::Get) return machine::Query{machine::SequenceGet{command.name}};
-  if (command.verb == Verb::GetLock) return machine::Query{machine::LockGet{command.name}};
+  if (command.verb == Verb::GetLock)
+    return machine::Query{machine::LockGet{command.name, {}, command.lock.in_memory}};
   return machine::Request{.key = command.key ? *command.key : session.make_key(),
                           .operation = operation_of(command),
                           .guard = command.guard};
@@ -237,12 +239,12 @@ int Runner::run_lock(Command command) {
       api::Session keeper({.endpoints = flags_.endpoints, .attempt_timeout = attempt_of(held->lock.lease)});
       return run_under(keeper, *held, command.lock.program);
     }
-    tokens_[command.name].push_back(held->lock.token);
+    tokens_[{command.name, command.lock.in_memory}].push_back(held->lock.token);
     return print(command, machine::Locked{held->lock});
   }
   std::optional<std::uint64_t>& token = command.lock.token;
   if (command.verb != Verb::Lock && !token) {
-    const auto known = tokens_.find(command.name);
+    const auto known = tokens_.find({command.name, command.lock.in_memory});
     if (known == tokens_.end() || known->second.empty()) {
       write_error(fmt::format("pawl: this shell did not acquire the lock {}: pass its token with --token N\n",
                               command.name));
@@ -257,7 +259,7 @@ int Runner::run_lock(Command command) {
   const machine::Outcome outcome =
       api::call_and_wait(session_, {.content = std::move(request), .deadline = flags_.timeout});
   const auto* locked = outcome ? std::get_if<machine::Locked>(&*outcome) : nullptr;
-  std::vector<std::uint64_t>& tokens = tokens_[command.name];
+  std::vector<std::uint64_t>& tokens = tokens_[{command.name, command.lock.in_memory}];
   if (locked != nullptr && command.verb == Verb::Lock) tokens.push_back(locked->lock.token);
   if (outcome && command.verb == Verb::Unlock) std::erase(tokens, *token);
   return print(command, outcome);
@@ -279,7 +281,7 @@ int Runner::run_watch(const Command& command) {
   // Ctrl-C ends this, and not the shell around it.
   const EndNoted end;
   constexpr Duration kPause = milliseconds(200);
-  machine::LockGet get{command.name};
+  machine::LockGet get{command.name, {}, command.lock.in_memory};
   bool is_silent = false;
   for (std::uint64_t told = 0; command.lock.times == 0 || told < command.lock.times;) {
     const machine::Outcome outcome =
@@ -316,7 +318,7 @@ int Runner::run_watch(const Command& command) {
 }
 
 int Runner::run_list_locks(const Command& command) {
-  machine::LockList list{.prefix = command.name, .limit = 1000};
+  machine::LockList list{.prefix = command.name, .limit = 1000, .in_memory = command.lock.in_memory};
   while (true) {
     const machine::Outcome outcome =
         api::call_and_wait(session_, {.content = machine::Query{list}, .deadline = flags_.timeout});

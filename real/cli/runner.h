@@ -51,8 +51,8 @@ class Runner {
   Flags flags_;
   api::Session session_;
   std::optional<ShellTransaction> transaction_;
-  /// Of the locks that were taken here, by their names.
-  std::map<std::string, std::vector<std::uint64_t>> tokens_;
+  /// Of the locks that were taken here, by name and by whether they are in memory.
+  std::map<std::pair<std::string, bool>, std::vector<std::uint64_t>> tokens_;
 };
 
 }  // namespace pawl::real::cli

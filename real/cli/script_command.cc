@@ -49,6 +49,11 @@ std::expected<void, std::string> set_run_option(const std::string& name, const s
     return {};
   }
   if (auto valid = require_utf8(value); !valid) return valid;
+  if (name == "--space") {
+    if (!request.space().empty()) return std::unexpected(name + " is given twice");
+    request.set_space(value);
+    return {};
+  }
   if (name == "--guard" ? request.has_options() : request.has_idempotency_key())
     return std::unexpected(name + " is given twice");
   if (name == "--idempotency-key") {
@@ -117,8 +122,13 @@ std::expected<Command, std::string> parse_run_command(std::span<const std::strin
       plain.push_back(*word);
       continue;
     }
+    if (*word == "--ephemeral") {
+      script->request.set_ephemeral(true);
+      continue;
+    }
     const std::string name = word->substr(0, word->find('='));
-    if (name != "--script-key" && name != "--key" && name != "--idempotency-key" && name != "--guard")
+    if (name != "--script-key" && name != "--key" && name != "--idempotency-key" && name != "--guard" &&
+        name != "--space")
       return std::unexpected(fmt::format("run has no option {}; put -- before such an argument", name));
     if (name == *word && word + 1 == words.end()) return std::unexpected(name + " needs a value");
     const std::string value = name == *word ? *++word : word->substr(name.size() + 1);

@@ -216,6 +216,7 @@ std::string render_record(Format format, const v1::StreamRecord& record) {
 }
 
 std::string render_event(Format format, const v1::Event& event, const std::string& cursor) {
+  if (format == Format::Text && event.lost()) return fmt::format("{} lost\n", event.entry().revision());
   if (format == Format::Text)
     return fmt::format("{} {} {}{}", event.entry().revision(), event.deleted() ? "delete" : "set",
                        entry_text(event.entry()),

@@ -51,12 +51,13 @@ std::expected<client::LockGrant, Error> take_lock(api::Session& session, const C
                             error ? error->detail : "no response", session.troubles()));
   };
   const LockCommand& wanted = command.lock;
-  const machine::LockAcquire request{command.name, wanted.owner.value_or(""), wanted.lease,
-                                     std::clamp(patience, kLeaseMin, client::kQueueLease), wanted.slots};
+  const machine::LockAcquire request{command.name, wanted.owner.value_or(""),
+                                     wanted.lease, std::clamp(patience, kLeaseMin, client::kQueueLease),
+                                     wanted.slots, wanted.in_memory};
   auto grant = client::acquire_lock(transport, {request, patience, command.guard}, policy);
   if (grant && !is_given_up()) return *std::move(grant);
   if (grant) {
-    client::abandon_lock(transport, {command.name, grant->lock.token}, wanted.lease);
+    client::abandon_lock(transport, grant->release(), wanted.lease);
     return std::unexpected(client::error_of(client::cancelled().error()));
   }
   // A place in the queue that could not be given up expires within seconds.

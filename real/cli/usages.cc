@@ -43,7 +43,9 @@ constexpr std::array<Usage, 38> kUsages{{
     {Verb::Commit, "commit", "[--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "apply the transaction's writes, unless something that it read has changed"},
     {Verb::Rollback, "rollback", "", "discard the transaction"},
-    {Verb::Run, "run", "FILE [--script-key KEY]... [ARG]... [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
+    {Verb::Run, "run",
+     "FILE [--script-key KEY]... [ARG]... [--space SPACE] [--ephemeral] [--guard LOCK:TOKEN] "
+     "[--idempotency-key TEXT]",
      "run a Lua script as one transaction; each --script-key adds to its KEYS, and each ARG to its ARGV"},
     {Verb::Timestamp, "timestamp", "[NAME] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "allocate a strictly increasing timestamp, in microseconds since 1970; NAME defaults to 'timestamps'"},
@@ -58,20 +60,23 @@ constexpr std::array<Usage, 38> kUsages{{
     {Verb::Lock, "lock",
      "NAME [LEASE] [--wait DURATION] [--slots N] [--shared] [--owner OWNER] [--guard LOCK:TOKEN] "
      "[--idempotency-key TEXT] "
-     "[--ephemeral] [-- COMMAND...]",
+     "[--in-memory] [--ephemeral] [-- COMMAND...]",
      "acquire a lock (default lease 30s); --wait queues for it; --slots allows N holders; --shared "
      "shares it with other --shared holders; --guard attaches it to a session lock, and without LEASE it "
      "lasts as long as that lock; with COMMAND, hold the lock while COMMAND runs, then release it; "
-     "--ephemeral changes nothing, because locks are always replicated"},
-    {Verb::Lock, kElect, "NAME [LEASE] [--owner OWNER] -- COMMAND...",
+     "--in-memory takes an ephemeral lock (lease at most 10s), which a leader change ends; --ephemeral is an "
+     "alias of a persistent lock"},
+    {Verb::Lock, kElect, "NAME [LEASE] [--owner OWNER] [--in-memory] -- COMMAND...",
      "wait without a timeout to win the election NAME, then run COMMAND; watch-lock shows the winner"},
-    {Verb::ExtendLock, "extend-lock", "NAME LEASE [--token N] [--owner OWNER] [--idempotency-key TEXT]",
+    {Verb::ExtendLock, "extend-lock",
+     "NAME LEASE [--token N] [--owner OWNER] [--in-memory] [--idempotency-key TEXT]",
      "renew a lock's lease, starting now; --owner changes the owner name"},
-    {Verb::Unlock, "unlock", "NAME [--token N] [--idempotency-key TEXT]", "release a lock"},
-    {Verb::GetLock, "get-lock", "NAME", "show the first holder of a lock; list-locks shows all holders"},
-    {Verb::WatchLock, "watch-lock", "NAME [--times N]",
+    {Verb::Unlock, "unlock", "NAME [--token N] [--in-memory] [--idempotency-key TEXT]", "release a lock"},
+    {Verb::GetLock, "get-lock", "NAME [--in-memory]",
+     "show the first holder of a lock; list-locks shows all holders"},
+    {Verb::WatchLock, "watch-lock", "NAME [--times N] [--in-memory]",
      "show the holder of a lock, then every change of holder or owner name"},
-    {Verb::ListLocks, "list-locks", "[PREFIX]",
+    {Verb::ListLocks, "list-locks", "[PREFIX] [--in-memory]",
      "list lock holders and waiters; `unlock NAME --token N` removes one"},
     {Verb::Status, "status", "", "show the status of each node"},
     {Verb::Access, "user",

@@ -1,6 +1,7 @@
 #include "real/scripts/attempt.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "real/base/clock.h"
@@ -52,8 +53,7 @@ std::expected<std::vector<machine::StepAnswer>, Error> Attempt::execute(
   std::vector<machine::StepAnswer> answers;
   std::size_t bytes = 0;
   for (const machine::Step& step : steps) {
-    auto answer =
-        optimistic_.run(step, read_wall(), [this](machine::Query query) { return read(std::move(query)); });
+    auto answer = job_.scope.run(optimistic_, step, read_wall(), std::bind_front(&Attempt::read, this));
     if (!answer && answer.error().code == ErrorCode::Conflict) budget_.stop(answer.error());
     if (!budget_.charge_instructions(1)) return std::unexpected(*budget_.stop_reason());
     if (!answer) {
@@ -117,6 +117,8 @@ void Attempt::call_on_keys(const resp::Command& command, const resp::CommandFact
 }
 
 void Attempt::call_on_sequences(const resp::Command& command, std::string& out) {
+  if (!job_.scope.is_default())
+    return resp::add_error(out, std::string("ERR ") + transactions::kScopeHasNoSequences);
   auto plan = resp::read_sequence_command(command, job_.on_missing);
   if (!plan) return resp::add_error(out, plan.error());
   plan->more.insert(plan->more.begin(), std::move(plan->content));

@@ -49,7 +49,8 @@ JobResult run_job(const Job& job, Backend& backend, Controls& controls) {
                                             .first_key = job.first_key,
                                             .fingerprint = job.fingerprint.finish().low,
                                             .began = read_wall(),
-                                            .id = RandomChoices::fresh()},
+                                            .id = RandomChoices::fresh(),
+                                            .scope = job.scope},
                                            backend);
 }
 

@@ -27,6 +27,7 @@ struct Job {
   /// For INCR.
   machine::OnMissing on_missing = machine::OnMissing::CreateOrAddToKey;
   bool incr_creates_key = false;
+  transactions::Scope scope{};
   /// If one does not hold, the job ends with Conflict.
   std::vector<machine::Condition> watched{};
   std::optional<machine::Guard> guard{};

@@ -11,7 +11,7 @@ pawl_library(pawl_under_test
   oracle/log_book.cc oracle/oracles.cc oracle/promises.cc oracle/quotas.cc oracle/rules.cc oracle/service.cc
   oracle/disk_growth.cc oracle/lease_grace.cc oracle/lease_promises.cc oracle/member_changes.cc oracle/pipeline_order.cc
   oracle/farewell.cc oracle/precedence.cc oracle/repose.cc oracle/routing.cc oracle/vigil.cc
-  store/ephemeral_model.cc store/ephemeral_oracle.cc store/workloads_ephemeral.cc
+  store/ephemeral_locks.cc store/ephemeral_model.cc store/ephemeral_oracle.cc store/workloads_ephemeral.cc
   store/cluster_state.cc store/execution.cc store/key_history.cc store/key_writes.cc
   store/oracle.cc store/read_checks.cc store/replay.cc store/serial_order.cc store/stored_state.cc store/write_checks.cc
   store/generator.cc store/watcher.cc store/workloads.cc

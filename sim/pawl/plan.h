@@ -13,40 +13,42 @@ namespace pawl::sim {
 
 /// A script that a client runs; sim/pawl/client/scripts.cc tells each as a story.
 enum class Script : std::uint8_t {
-  Next,             ///< next and reserve with idempotency keys
-  Raw,              ///< next without keys
-  Reader,           ///< reads, and lists
-  Lifecycle,        ///< create, use, delete
-  Bounded,          ///< a sequence with an end, up to exhaustion and beyond
-  Cycling,          ///< a sequence that begins again
-  LateRetry,        ///< old keys again: the identical answer, or expired
-  Misuse,           ///< requests that must be refused
-  Lister,           ///< names come and go, and listings are walked through page by page
-  FreeKeys,         ///< keys without a time inside, until there is no room for them
-  OddKeys,          ///< keys whose time lies ahead or far behind, or that are no UUIDv7 at all
-  Malformed,        ///< what core/client would not send, and what is just within the limits
-  Flood,            ///< next, at its own pace: whether or not earlier ones were answered
-  Transactions,     ///< several changes as one, and sequences that get other parameters
-  Locks,            ///< locks taken, held too long, renewed, given back and left behind
-  Hoarder,          ///< many locks at once
-  Keeper,           ///< renews and force-releases locks that others took
-  Renewer,          ///< renews around the expiry and during elections
-  Pipeline,         ///< a series of writes to one node, without waiting for the responses
-  KeyWriter,        ///< single writes to keys and sequences
-  KeyReader,        ///< gets and scans, current and historical
-  KeyTransactions,  ///< transactions on keys and sequences of any groups
-  Optimistic,       ///< reads, then commits if nothing that it read has changed
-  Sessions,         ///< holds the locks that the other store clients use as guards and sessions
-  Watcher,          ///< watches keys, and resumes on other nodes
-  Contender,        ///< interactive transactions and scripts on the same few keys
-  Hog,              ///< abandons retries, writes the contenders' keys, and sends requests with many ranges
-  Bystander,        ///< uses only its own partition keys and space, and renews a lock
-  Ephemeral = 220,  ///< reads, writes and transactions on ephemeral keys
-  Streams = 230,    ///< appends, reads and consumer transactions
-  SequentialKeys,   ///< sequential keys, alone and in transactions
-  Ranges = 240,     ///< splits, merges and moves ranges
-  Restores = 80,    ///< takes backups, and restores them later
-  Recovers,         ///< recovers from some of the nodes' disks
+  Next,              ///< next and reserve with idempotency keys
+  Raw,               ///< next without keys
+  Reader,            ///< reads, and lists
+  Lifecycle,         ///< create, use, delete
+  Bounded,           ///< a sequence with an end, up to exhaustion and beyond
+  Cycling,           ///< a sequence that begins again
+  LateRetry,         ///< old keys again: the identical answer, or expired
+  Misuse,            ///< requests that must be refused
+  Lister,            ///< names come and go, and listings are walked through page by page
+  FreeKeys,          ///< keys without a time inside, until there is no room for them
+  OddKeys,           ///< keys whose time lies ahead or far behind, or that are no UUIDv7 at all
+  Malformed,         ///< what core/client would not send, and what is just within the limits
+  Flood,             ///< next, at its own pace: whether or not earlier ones were answered
+  Transactions,      ///< several changes as one, and sequences that get other parameters
+  Locks,             ///< locks taken, held too long, renewed, given back and left behind
+  Hoarder,           ///< many locks at once
+  Keeper,            ///< renews and force-releases locks that others took
+  Renewer,           ///< renews around the expiry and during elections
+  Pipeline,          ///< a series of writes to one node, without waiting for the responses
+  KeyWriter,         ///< single writes to keys and sequences
+  KeyReader,         ///< gets and scans, current and historical
+  KeyTransactions,   ///< transactions on keys and sequences of any groups
+  Optimistic,        ///< reads, then commits if nothing that it read has changed
+  Sessions,          ///< holds the locks that the other store clients use as guards and sessions
+  Watcher,           ///< watches keys, and resumes on other nodes
+  Contender,         ///< interactive transactions and scripts on the same few keys
+  Hog,               ///< abandons retries, writes the contenders' keys, and sends requests with many ranges
+  Bystander,         ///< uses only its own partition keys and space, and renews a lock
+  Ephemeral = 220,   ///< reads, writes and transactions on ephemeral keys
+  EphemeralLocks,    ///< in-memory locks
+  EphemeralWatcher,  ///< watches ephemeral keys
+  Streams = 230,     ///< appends, reads and consumer transactions
+  SequentialKeys,    ///< sequential keys, alone and in transactions
+  Ranges = 240,      ///< splits, merges and moves ranges
+  Restores = 80,     ///< takes backups, and restores them later
+  Recovers,          ///< recovers from some of the nodes' disks
 };
 
 constexpr bool is_store_script(Script script) { return script >= Script::KeyWriter; }

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "core/base/overloaded.h"
+#include "core/machine/store/ephemeral.h"
 #include "core/node/command.h"
 #include "sim/pawl/render_store.h"
 
@@ -304,7 +305,8 @@ std::string to_text(const node::Ask& ask) {
                                  [](const machine::LockList& q) { return "list locks " + q.prefix; }},
                       query);
   };
-  return std::visit(Overloaded{request_text, query_text}, ask);
+  const bool is_ephemeral = std::visit([](const auto& it) { return store::is_ephemeral(it); }, ask);
+  return (is_ephemeral ? "in memory: " : "") + std::visit(Overloaded{request_text, query_text}, ask);
 }
 
 std::string to_text(const machine::Outcome& outcome) {

@@ -101,8 +101,23 @@ class Keys(Case):
         self.assert_fails(self.client.start("script", source=failing, keys=[key], args=[]), "SCRIPT_FAILED")
         self.assertEqual(self.client.number("get", key=key), 0)
 
+    def test_script_uses_the_keys_of_its_scope(self):
+        key = self.counter("a")
+        add = {"source": "return redis.call('incrby', KEYS[1], 5)", "keys": [key], "args": []}
+        for scope in {"space": "scripted"}, {"ephemeral": True}, {"space": "scripted", "ephemeral": True}:
+            self.assertEqual([self.client("script", **add, **scope)["value"] for _ in range(2)], ["5", "10"])
+        self.assertEqual(self.client.number("get", key=key), 0)
+
 
 class Watches(Case):
+    def test_ephemeral_watch_reports_the_loss_of_earlier_keys(self):
+        key = "{" + self.name + "}k"
+        watch = self.client.start("watch", prefix=key, after="0", ephemeral=True, timeout_ms=None)
+        self.client("set", key=key, value="persistent")
+        self.client("script", source="redis.call('set', KEYS[1], 'v')", keys=[key], args=[], ephemeral=True)
+        wait_for(lambda: len(watch.events) >= 2 or watch.done() and watch.result(), "missing event")
+        self.assertEqual([watch.events[0], watch.events[1]["value"]], [{"lost": True}, "v"])
+
     def check_resumption(self, fault):
         proxy, client = self.proxied(attempt_timeout_ms=1000)
         watch = client.watch(self.name, self.client("set", key=self.name, value="before")["revision"])

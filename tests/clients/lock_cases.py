@@ -32,6 +32,14 @@ class Locks(Case):
         self.client.unlock(lock)
         self.assertGreater(token_of(self.client.lock(self.name)), token_of(lock))
 
+    def test_in_memory_lock_is_separate_and_renews_itself(self):
+        lock = self.held(self.client, lease_ms=LEASE_MS, in_memory=True)
+        self.held(self.client, wait_ms=0)
+        self.assert_fails(self.client.lock(self.name, LEASE_MS, wait_ms=2 * LEASE_MS, in_memory=True), "LOCK_HELD")
+        self.assertEqual(lock.events, [])
+        self.client.unlock(lock)
+        self.assertGreater(token_of(self.client.lock(self.name, LEASE_MS, wait_ms=0, in_memory=True)), token_of(lock))
+
     def test_loss_is_signalled_before_the_next_grant(self):
         proxy, client = self.proxied(attempt_timeout_ms=TIMEOUT_MS)
         lock = self.held(client, lease_ms=LEASE_MS)

@@ -69,7 +69,17 @@ FeatureLevel level_of_step(const auto& step) {
   if (offset != nullptr && offset->if_stream_id != 0) return kIsolationLevel;
   const auto* compact = store::request_as<store::CompactRequest>(step);
   if (compact != nullptr && compact->skip_to != 0) return kIsolationLevel;
+  const auto* receipt = store::request_as<store::Receipt>(step);
+  if (receipt != nullptr && receipt->ephemeral) return kIsolationLevel;
   return std::holds_alternative<machine::StoreOperation>(step) ? kStoreLevel : kBaseLevel;
+}
+
+bool is_in_memory_lock(const auto& any) {
+  const auto flag = [](const auto& it) {
+    if constexpr (requires { it.in_memory; }) return it.in_memory;
+    return false;
+  };
+  return std::visit(flag, any);
 }
 
 FeatureLevel level_of_transaction(const machine::Transaction& transaction) {
@@ -156,12 +166,15 @@ FeatureLevel required_level(const machine::Request& request) {
   if (const auto* prepare = request_as<Prepare>(request); prepare != nullptr && prepare->part)
     return std::max(kStoreLevel, level_of_transaction(*prepare->part));
   if (std::holds_alternative<machine::CommitOperation>(request.operation)) return kStoreLevel;
+  if (is_in_memory_lock(request.operation)) return kIsolationLevel;
   const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
   return transaction != nullptr ? level_of_transaction(*transaction) : level_of_step(request.operation);
 }
 
 FeatureLevel required_level(const machine::Query& query) {
-  if (store::as_catalog_scan(query) != nullptr) return kIsolationLevel;
+  if (store::as_catalog_scan(query) != nullptr || is_in_memory_lock(query)) return kIsolationLevel;
+  const auto* poll = store::request_as<store::ReadEventsRequest>(query);
+  if (poll != nullptr && poll->ephemeral) return kIsolationLevel;
   return std::holds_alternative<machine::StoreOperation>(query) ? kStoreLevel : kBaseLevel;
 }
 

@@ -66,6 +66,8 @@ struct LockAcquire {
   Duration wait{};
   /// How many may hold it together, itself included.
   std::uint64_t holders_max = 1;
+  /// In every operation: selects the separate, ephemeral locks in the leader's memory.
+  bool in_memory = false;
   bool operator==(const LockAcquire&) const = default;
 };
 
@@ -80,6 +82,7 @@ struct LockRenew {
   /// The log lets a holding go on for twice as long as its holder is told, says the leader who will end it in
   /// time. No client says so.
   bool is_generous = false;
+  bool in_memory = false;
   bool operator==(const LockRenew&) const = default;
 };
 
@@ -91,6 +94,7 @@ struct LockRelease {
   bool is_over = false;
   /// Only if it still stands in line: a holding goes on.
   bool only_in_line = false;
+  bool in_memory = false;
   bool operator==(const LockRelease&) const = default;
 };
 
@@ -112,6 +116,7 @@ struct LockGet {
   /// Known already: as long as nothing else can be told, a node keeps the question for a while
   /// (core/node/group/awaiting.h).
   std::optional<HolderSeen> seen{};
+  bool in_memory = false;
   bool operator==(const LockGet&) const = default;
 };
 
@@ -120,6 +125,7 @@ struct LockGet {
 struct LockAwait {
   std::string name;
   std::uint64_t token = 0;
+  bool in_memory = false;
   bool operator==(const LockAwait&) const = default;
 };
 
@@ -130,6 +136,7 @@ struct LockList {
   std::string after{};
   std::uint64_t after_token = 0;
   std::uint64_t limit = 100;
+  bool in_memory = false;
   bool operator==(const LockList&) const = default;
 };
 

@@ -11,7 +11,19 @@ Valid validate_lease(Duration lease, const RequestLimits& limits, std::string_vi
                  std::to_string(limits.lease_max.ns / milliseconds(1).ns));
 }
 
+namespace {
+
+Valid validate_ephemeral_lease(const auto& request, const RequestLimits& limits) {
+  if (!request.in_memory) return {};
+  return validate_lease(request.lease,
+                        {.lease_min = limits.lease_min, .lease_max = limits.ephemeral_lease_max},
+                        "the lease of an in-memory lock");
+}
+
+}  // namespace
+
 Valid validate_operation(const LockAcquire& acquire, const RequestLimits& limits) {
+  if (auto valid = validate_ephemeral_lease(acquire, limits); !valid) return valid;
   if (auto valid = validate_name(acquire.name, limits); !valid) return valid;
   if (auto valid = validate_text("the owner", acquire.owner, limits.name_bytes_max); !valid) return valid;
   if (acquire.holders_max < 1 || acquire.holders_max > limits.lock_holders_max)
@@ -21,6 +33,7 @@ Valid validate_operation(const LockAcquire& acquire, const RequestLimits& limits
 }
 
 Valid validate_operation(const LockRenew& renew, const RequestLimits& limits) {
+  if (auto valid = validate_ephemeral_lease(renew, limits); !valid) return valid;
   if (auto valid = validate_name(renew.name, limits); !valid) return valid;
   if (auto valid = validate_text("the owner", renew.owner.value_or(""), limits.name_bytes_max); !valid)
     return valid;

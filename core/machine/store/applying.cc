@@ -1,6 +1,7 @@
 // Connects the store to the state machine's sequences, locks and holds.
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "core/machine/commit/ledger.h"
@@ -49,6 +50,16 @@ Outcome StateMachine::change(const StoreOperation& operation, Applying& applying
   if (applying.numbers != nullptr) applying.numbers->try_emplace(root_of(operation.name));
   std::ignore = change(SequenceDelete{operation.name}, applying);
   return outcome;
+}
+
+void StateMachine::prefetch_keys(std::span<const Request> requests) const {
+  std::array<std::pair<const store::KeyIndex*, std::uint32_t>, kForeseen> lookups{};
+  std::size_t count = 0;
+  for (const Request& request : requests.first(std::min(kForeseen, requests.size())))
+    if (const auto* set = store::request_as<store::SetKeyRequest>(request.operation))
+      lookups[count++] = {&keys_->space(set->space).live_keys(), NameIndex::hash_of(set->key)};
+  for (int step = 0; step < store::KeyIndex::kLookupSteps; ++step)
+    for (const auto& [index, hash] : std::span(lookups).first(count)) index->prefetch(hash, step);
 }
 
 void StateMachine::count_ephemeral_revisions_after(std::uint64_t revision) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/machine/roots.h"
 #include "core/machine/store/operations.h"
 
@@ -9,8 +10,12 @@ namespace pawl::store {
 namespace {
 
 bool holds_ephemeral(const auto& any) {
-  const auto* operation = std::get_if<machine::StoreOperation>(&any);
-  return operation != nullptr && is_ephemeral(*operation);
+  const auto flag = []<class T>(const T& it) {
+    if constexpr (std::is_same_v<T, machine::StoreOperation>) return is_ephemeral(it);
+    if constexpr (requires { it.in_memory; }) return it.in_memory;
+    return false;
+  };
+  return std::visit(flag, any);
 }
 
 bool holds_ephemeral(const machine::Condition& condition) {
@@ -28,7 +33,7 @@ bool has_part(const machine::Transaction& transaction, bool ephemeral) {
 machine::Valid validate_ephemeral_fields(const auto& request) {
   if constexpr (requires { request.as_of + request.revision; })
     if (request.as_of != 0 || request.revision != 0)
-      return machine::invalid("ephemeral keys have no history: omit revision and as_of");
+      return machine::invalid("ephemeral keys have no historical reads: omit revision and as_of");
   if constexpr (requires { request.session; })
     if (request.session)
       return machine::invalid("an ephemeral key cannot have a session: use a time to live");
@@ -56,6 +61,30 @@ bool is_ephemeral(const machine::Query& query) { return holds_ephemeral(query); 
 bool is_ephemeral(const machine::Request& request) {
   const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
   return transaction != nullptr ? has_part(*transaction, true) : holds_ephemeral(request.operation);
+}
+
+machine::StoreOperation as_ephemeral(const machine::StoreOperation& operation) {
+  const auto mark = [](auto request) {
+    if constexpr (requires { request.ephemeral; }) request.ephemeral = true;
+    if constexpr (requires { request.include_sequence; }) request.include_sequence = false;
+    return store::operation({std::move(request)});
+  };
+  return std::visit(mark, operation.step->value);
+}
+
+machine::Transaction as_ephemeral(const machine::Transaction& transaction) {
+  PAWL_CHECK(!transaction.else_steps);
+  machine::Transaction result;
+  for (const machine::Condition& any : transaction.conditions) {
+    const auto* on_keys = std::get_if<machine::StoreCondition>(&any);
+    if (on_keys == nullptr) continue;
+    KeyCompare compare = *on_keys->compare;
+    compare.ephemeral = true;
+    result.conditions.emplace_back(condition(std::move(compare)));
+  }
+  for (const machine::Step& step : transaction.steps)
+    result.steps.emplace_back(as_ephemeral(std::get<machine::StoreOperation>(step)));
+  return result;
 }
 
 machine::Valid validate_durability(const machine::StoreOperation& operation) {

@@ -1,6 +1,6 @@
 #pragma once
-// Which requests address ephemeral keys, and what those requests may contain. The leader executes them
-// without the log (core/node/group/ephemeral_keys.h).
+// Which requests address ephemeral keys or locks, and what those requests may contain. The leader executes
+// them without the log (core/node/group/ephemeral_keys.h).
 
 #include "core/machine/operation.h"
 #include "core/machine/validate.h"
@@ -12,6 +12,10 @@ bool is_ephemeral(const machine::Step& step);
 bool is_ephemeral(const machine::Query& query);
 /// Whether any step or condition is ephemeral. In a valid request, all or none are.
 bool is_ephemeral(const machine::Request& request);
+
+/// The same read or transaction on the ephemeral keys. Sequences are never ephemeral, so it ignores them.
+machine::StoreOperation as_ephemeral(const machine::StoreOperation& operation);
+machine::Transaction as_ephemeral(const machine::Transaction& transaction);
 
 /// Both accept everything that is persistent.
 machine::Valid validate_durability(const machine::StoreOperation& operation);

@@ -72,8 +72,11 @@ void KeyTable::advance_clock(std::uint64_t timestamp) { clock_ = std::max(clock_
 Space& KeyTable::modify(const std::string& name) {
   modified_.insert(name);
   auto found = spaces_.find(name);
-  if (found == spaces_.end())
-    found = spaces_.emplace(name, Tracked{Space({.name = name, .revision = kFirstRevision})}).first;
+  if (found == spaces_.end()) {
+    commit::SpaceHead head = empty_.head();
+    head.name = name;
+    found = spaces_.emplace(name, Tracked{Space(std::move(head))}).first;
+  }
   return found->second.space;
 }
 
@@ -138,8 +141,10 @@ void KeyTable::end(bool keep) {
 void KeyTable::recount(Tracked& tracked) {
   const Space& it = tracked.space;
   const commit::SpaceHead& head = it.head();
-  machine::StoreUsage now{.keys = head.name.contains('#') ? 0 : it.key_count(),
-                          .bytes = it.key_bytes() + (head.name.empty() ? 0 : kSpaceBytes)};
+  machine::StoreUsage now{.keys = head.name.contains('#') ? 0 : it.key_count(), .bytes = it.key_bytes()};
+  // Only its history keeps an ephemeral space without keys.
+  if (!head.name.empty())
+    (is_ephemeral_ && it.key_count() == 0 ? now.history_bytes : now.bytes) += kSpaceBytes;
   (head.manual ? now.bytes : now.history_bytes) += it.history_bytes();
   usage_.keys += now.keys - tracked.counted.keys;
   usage_.bytes += now.bytes - tracked.counted.bytes;
@@ -181,7 +186,9 @@ void KeyTable::settle(const machine::ApplyContext& context, std::uint64_t fronti
 void KeyTable::drop_if_empty(const std::string& name) {
   const Tracked& tracked = spaces_.at(name);
   if (tracked.space.key_count() != 0 || !tracked.space.history().empty()) return;
-  usage_.bytes -= tracked.counted.bytes;
+  usage_.history_bytes -= tracked.counted.history_bytes;
+  // A watch on any unknown space may have missed these changes.
+  empty_.head().first_event = std::max(empty_.head().first_event, tracked.space.head().first_event);
   spaces_.erase(name);
 }
 
@@ -192,7 +199,8 @@ void KeyTable::trim(const machine::ApplyContext& context, std::uint64_t frontier
     auto oldest = oldest_.begin();
     while (oldest != oldest_.end() && spans_groups(oldest->second) && oldest->first >= frontier) ++oldest;
     if (oldest == oldest_.end()) return;
-    const bool is_too_old = oldest->first == 0 || oldest->first + age_max < now;
+    // Ephemeral timestamps are not times.
+    const bool is_too_old = oldest->first == 0 || (!is_ephemeral_ && oldest->first + age_max < now);
     if (!is_too_old && usage_.history_bytes <= context.retention.history_bytes) return;
     PAWL_SOMETIMES("store.history-is-trimmed");
     drop_oldest(modify(oldest->second));

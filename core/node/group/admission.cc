@@ -68,7 +68,7 @@ void Admission::admit(const Dependencies& deps, StepContext& ctx) {
     }
   } else if (status.role == raft::Role::Leader) {
     const Proposer::Backlog backlog{
-        .count = deps.queries.count() + held_count() + ctx.queued.count() + ctx.loader.count(),
+        .count = deps.parked_count() + held_count() + ctx.queued.count() + ctx.loader.count(),
         .bytes = held_bytes()};
     Proposer(deps.pending, deps.leases, deps.disk, backlog).admit(ctx);
     turns_.start_turns(ctx);
@@ -83,7 +83,7 @@ void Admission::requeue(std::vector<Arrival> retries) {
 }
 
 bool Admission::has_room_to_delay(const Dependencies& deps, const StepContext& ctx) const {
-  const std::uint64_t count = deps.pending.count() + deps.queries.count() + ctx.queued.count() +
+  const std::uint64_t count = deps.pending.count() + deps.parked_count() + ctx.queued.count() +
                               ctx.loader.count() + turns_.count() + ctx.arrivals.size();
   return count <= ctx.options.waiting_count_max / 2 &&
          deps.pending.bytes() + turns_.bytes() <= ctx.options.waiting_bytes_max / 4;
@@ -140,7 +140,7 @@ void Admission::hold(const raft::Status& status, const Dependencies& deps, StepC
     }
     const std::uint64_t bytes = bytes_of(arrival.content);
     if (!has_place ||
-        deps.pending.count() + deps.queries.count() + held_.size() >= ctx.options.waiting_count_max ||
+        deps.pending.count() + deps.parked_count() + held_.size() >= ctx.options.waiting_count_max ||
         deps.pending.bytes() + held_bytes_ + bytes > ctx.options.waiting_bytes_max) {
       ++ctx.refused;
       ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");

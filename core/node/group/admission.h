@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/node/group/ephemeral_keys.h"
 #include "core/node/group/forwarder.h"
 #include "core/node/group/leader_tracker.h"
 #include "core/node/group/leadership_transfer.h"
@@ -22,9 +23,12 @@ class Admission {
     Leases& leases;
     Forwarder& forwarder;
     const QueryResponder& queries;
+    const EphemeralKeys& ephemeral;
     const LeaderTracker& leader;
     const LeadershipTransfer& transfer;
     const DiskWatch& disk;
+
+    std::uint64_t parked_count() const { return queries.count() + ephemeral.parked_count(); }
   };
 
   /// Adds a local client's request to the step's arrivals.

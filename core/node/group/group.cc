@@ -267,7 +267,7 @@ Instant Group::wake_at(Instant raft_timer, const StepContext& ctx) {
 }
 
 Admission::Dependencies Group::admission_dependencies() {
-  return {pending_, leases_, forwarder_, queries_, leader_, transfer_, disk()};
+  return {pending_, leases_, forwarder_, queries_, ephemeral_, leader_, transfer_, disk()};
 }
 
 void Group::set_limits(const Resources& limits) {
@@ -284,7 +284,7 @@ Resources Group::usage() const {
           .log_entries = raft_.last_index().value - raft_.log().base().index.value,
           .log_bytes = raft_.log().bytes(),
           .history_bytes = state_.machine().store_usage().history_bytes,
-          .ephemeral_bytes = ephemeral_.usage().bytes};
+          .ephemeral_bytes = ephemeral_.bytes()};
 }
 
 Status Group::status() const {

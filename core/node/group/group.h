@@ -74,7 +74,7 @@ class Group {
   /// Status::waiting_requests.
   std::uint64_t count_waiting() const {
     return pending_.count() + queries_.count() + queued_.count() + admission_.held_count() +
-           forwarder_.outgoing().waiting_count() + loader_.count();
+           forwarder_.outgoing().waiting_count() + loader_.count() + ephemeral_.parked_count();
   }
   /// Of the requests that wait here, as Resources::waiting_bytes.
   std::uint64_t waiting_bytes() const {

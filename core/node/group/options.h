@@ -17,6 +17,11 @@ namespace pawl::node {
 /// What an entry without content counts for.
 inline constexpr std::uint64_t kEntryBytesLeast = 64;
 
+/// The most that one ephemeral request uses: a revision for the keys that expire, a token for the previous
+/// leader's holder, and one for itself. One more stays unused, so that the position of a watch is in the
+/// block.
+inline constexpr std::uint64_t kEphemeralBlockMin = 4;
+
 /// Each limit holds for one group, except as `group_minimum` says.
 struct Options {
   raft::Options raft;
@@ -84,9 +89,9 @@ struct Options {
   /// While a lease runs, the leader logs the cluster time at least this often. A restarted node continues
   /// from the last logged time, so this bounds how much a restart extends a lease. Zero: never.
   Duration lease_checkpoint_interval{};
-  /// The memory of a leader's ephemeral keys; writes beyond it are refused as QuotaExceeded.
+  /// The memory of a leader's ephemeral keys and locks; writes beyond it are refused as QuotaExceeded.
   std::uint64_t ephemeral_bytes_max = 128U << 20U;
-  /// Revisions of ephemeral keys that one log entry reserves; at least 2.
+  /// Revisions and tokens of ephemeral data that one log entry reserves; at least kEphemeralBlockMin.
   std::uint64_t ephemeral_block = 1'000'000;
   /// Keys that one request may visit. The reads of one step, and the requests of one entry, share as many.
   std::uint64_t visits_max = kVisitsMax;

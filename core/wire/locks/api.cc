@@ -35,24 +35,27 @@ ApiAsk read_call(v1::AcquireRequest&& request) {
                                               .owner = std::move(*request.mutable_owner()),
                                               .lease = read_lease(request.lease_ms()),
                                               .wait = read_lease(request.wait_ms()),
-                                              .holders_max = std::max(request.holders_max(), 1U)});
+                                              .holders_max = std::max(request.holders_max(), 1U),
+                                              .in_memory = request.in_memory()});
 }
 
 ApiAsk read_call(v1::RenewRequest&& request) {
   machine::LockRenew renew{.name = std::move(*request.mutable_name()),
                            .token = request.token(),
-                           .lease = read_lease(request.lease_ms())};
+                           .lease = read_lease(request.lease_ms()),
+                           .in_memory = request.in_memory()};
   if (request.has_owner()) renew.owner = std::move(*request.mutable_owner());
   return ask_of(request, std::move(renew));
 }
 
 ApiAsk read_call(v1::ReleaseRequest&& request) {
-  return ask_of(request,
-                machine::LockRelease{.name = std::move(*request.mutable_name()), .token = request.token()});
+  return ask_of(request, machine::LockRelease{.name = std::move(*request.mutable_name()),
+                                              .token = request.token(),
+                                              .in_memory = request.in_memory()});
 }
 
 ApiAsk read_call(v1::GetLockRequest&& request) {
-  machine::LockGet get{std::move(*request.mutable_name())};
+  machine::LockGet get{.name = std::move(*request.mutable_name()), .in_memory = request.in_memory()};
   if (request.has_seen())
     get.seen = {.token = request.seen().token(),
                 .owner = std::move(*request.mutable_seen()->mutable_owner())};
@@ -60,18 +63,21 @@ ApiAsk read_call(v1::GetLockRequest&& request) {
 }
 
 ApiAsk read_call(v1::AwaitRequest&& request) {
-  return query_of(request, machine::LockAwait{std::move(*request.mutable_name()), request.token()});
+  return query_of(
+      request, machine::LockAwait{std::move(*request.mutable_name()), request.token(), request.in_memory()});
 }
 
 ApiAsk read_call(v1::ListLocksRequest&& request) {
   machine::LockList list{.prefix = std::move(*request.mutable_prefix()),
                          .after = std::move(*request.mutable_after()),
-                         .after_token = request.after_token()};
+                         .after_token = request.after_token(),
+                         .in_memory = request.in_memory()};
   if (request.limit() != 0) list.limit = request.limit();
   return query_of(request, std::move(list));
 }
 
 void write_request(const machine::LockAcquire& from, v1::AcquireRequest& to) {
+  to.set_in_memory(from.in_memory);
   to.set_name(from.name);
   to.set_owner(from.owner);
   to.set_lease_ms(lease_ms(from.lease));
@@ -80,6 +86,7 @@ void write_request(const machine::LockAcquire& from, v1::AcquireRequest& to) {
 }
 
 void write_request(const machine::LockRenew& from, v1::RenewRequest& to) {
+  to.set_in_memory(from.in_memory);
   to.set_name(from.name);
   to.set_token(from.token);
   to.set_lease_ms(lease_ms(from.lease));
@@ -87,11 +94,13 @@ void write_request(const machine::LockRenew& from, v1::RenewRequest& to) {
 }
 
 void write_request(const machine::LockRelease& from, v1::ReleaseRequest& to) {
+  to.set_in_memory(from.in_memory);
   to.set_name(from.name);
   to.set_token(from.token);
 }
 
 void write_request(const machine::LockGet& from, v1::GetLockRequest& to) {
+  to.set_in_memory(from.in_memory);
   to.set_name(from.name);
   if (!from.seen) return;
   to.mutable_seen()->set_token(from.seen->token);
@@ -99,11 +108,13 @@ void write_request(const machine::LockGet& from, v1::GetLockRequest& to) {
 }
 
 void write_request(const machine::LockAwait& from, v1::AwaitRequest& to) {
+  to.set_in_memory(from.in_memory);
   to.set_name(from.name);
   to.set_token(from.token);
 }
 
 void write_request(const machine::LockList& from, v1::ListLocksRequest& to) {
+  to.set_in_memory(from.in_memory);
   to.set_prefix(from.prefix);
   to.set_after(from.after);
   to.set_after_token(from.after_token);

@@ -12,6 +12,7 @@ std::uint64_t read_holders(std::uint64_t most) { return most == 0 ? 1 : most; }
 }  // namespace
 
 void write_lock_operation(const machine::LockAcquire& from, proto::LockOperation& to) {
+  to.set_in_memory(from.in_memory);
   to.mutable_acquire()->set_owner(from.owner);
   to.mutable_acquire()->set_lease_ns(from.lease.ns);
   to.mutable_acquire()->set_wait_ns(from.wait.ns);
@@ -19,6 +20,7 @@ void write_lock_operation(const machine::LockAcquire& from, proto::LockOperation
 }
 
 void write_lock_operation(const machine::LockRenew& from, proto::LockOperation& to) {
+  to.set_in_memory(from.in_memory);
   to.mutable_renew()->set_token(from.token);
   to.mutable_renew()->set_lease_ns(from.lease.ns);
   if (from.owner) to.mutable_renew()->set_owner(*from.owner);
@@ -26,6 +28,7 @@ void write_lock_operation(const machine::LockRenew& from, proto::LockOperation& 
 }
 
 void write_lock_operation(const machine::LockRelease& from, proto::LockOperation& to) {
+  to.set_in_memory(from.in_memory);
   to.mutable_release()->set_token(from.token);
   to.mutable_release()->set_is_over(from.is_over);
   to.mutable_release()->set_only_in_line(from.only_in_line);
@@ -39,19 +42,22 @@ std::expected<machine::Operation, WireError> read_lock_operation(proto::LockOper
                                   .owner = std::move(*from.mutable_acquire()->mutable_owner()),
                                   .lease = {from.acquire().lease_ns()},
                                   .wait = {from.acquire().wait_ns()},
-                                  .holders_max = read_holders(from.acquire().holders_max())};
+                                  .holders_max = read_holders(from.acquire().holders_max()),
+                                  .in_memory = from.in_memory()};
     case proto::LockOperation::kRenew: {
       machine::LockRenew renew{
           .name = std::move(name), .token = from.renew().token(), .lease = {from.renew().lease_ns()}};
       if (from.renew().has_owner()) renew.owner = std::move(*from.mutable_renew()->mutable_owner());
       renew.is_generous = from.renew().is_generous();
+      renew.in_memory = from.in_memory();
       return renew;
     }
     case proto::LockOperation::kRelease:
       return machine::LockRelease{.name = std::move(name),
                                   .token = from.release().token(),
                                   .is_over = from.release().is_over(),
-                                  .only_in_line = from.release().only_in_line()};
+                                  .only_in_line = from.release().only_in_line(),
+                                  .in_memory = from.in_memory()};
     case proto::LockOperation::OPERATION_NOT_SET: break;
   }
   return wrong("LockOperation.operation is missing or from a newer version");
@@ -88,6 +94,7 @@ machine::Guard read_guard(proto::Guard& from) {
 }
 
 void write_query(const machine::LockGet& from, proto::LockGet& to) {
+  to.set_in_memory(from.in_memory);
   to.set_name(from.name);
   if (!from.seen) return;
   to.mutable_seen()->set_token(from.seen->token);
@@ -95,22 +102,24 @@ void write_query(const machine::LockGet& from, proto::LockGet& to) {
 }
 
 machine::LockGet read_query(proto::LockGet& from) {
-  machine::LockGet get{std::move(*from.mutable_name())};
+  machine::LockGet get{.name = std::move(*from.mutable_name()), .in_memory = from.in_memory()};
   if (from.has_seen())
     get.seen = {.token = from.seen().token(), .owner = std::move(*from.mutable_seen()->mutable_owner())};
   return get;
 }
 
 void write_query(const machine::LockAwait& from, proto::LockAwait& to) {
+  to.set_in_memory(from.in_memory);
   to.set_name(from.name);
   to.set_token(from.token);
 }
 
 machine::LockAwait read_query(proto::LockAwait& from) {
-  return {std::move(*from.mutable_name()), from.token()};
+  return {std::move(*from.mutable_name()), from.token(), from.in_memory()};
 }
 
 void write_query(const machine::LockList& from, proto::LockList& to) {
+  to.set_in_memory(from.in_memory);
   to.set_prefix(from.prefix);
   to.set_after(from.after);
   to.set_after_token(from.after_token);
@@ -121,7 +130,8 @@ machine::LockList read_query(proto::LockList& from) {
   return {.prefix = std::move(*from.mutable_prefix()),
           .after = std::move(*from.mutable_after()),
           .after_token = from.after_token(),
-          .limit = from.limit()};
+          .limit = from.limit(),
+          .in_memory = from.in_memory()};
 }
 
 void write_answer(const machine::Locked& from, proto::Locked& to) {

@@ -24,13 +24,18 @@ ScopedLock::~ScopedLock() {
   if (holding_ && holding_->process != ::getpid()) std::ignore = holding_.release();
 }
 
-std::uint64_t ScopedLock::token() const { return holding_->guard().token; }
-machine::Guard ScopedLock::guard() const { return holding_->guard(); }
+std::uint64_t ScopedLock::token() const { return holding_->grant().lock.token; }
+machine::Guard ScopedLock::guard() const { return {holding_->grant().lock.name, token()}; }
 std::stop_token ScopedLock::lost() const { return holding_->lost(); }
 bool ScopedLock::is_held() const { return holding_ && holding_->is_held(); }
 
 ClientResult<void> ScopedLock::proclaim(std::string owner, const CallOptions& options) const {
-  const machine::LockRenew renewal{holding_->guard().lock, token(), holding_->lease(), std::move(owner)};
+  const client::LockGrant& grant = holding_->grant();
+  const machine::LockRenew renewal{.name = grant.lock.name,
+                                   .token = token(),
+                                   .lease = grant.lock.lease,
+                                   .owner = std::move(owner),
+                                   .in_memory = grant.in_memory};
   client::Transport& transport = holding_->transport();
   const auto answer =
       transport.write({options.idempotency_key, renewal, options.guard}, transport.policy(options));
@@ -50,8 +55,12 @@ ClientResult<ScopedLock> Client::lock(std::string name, const LockOptions& setti
   if (options.idempotency_key || options.guard)
     return client::invalid("lock() takes no idempotency key or guard");
   const Duration wait = client::duration_of(settings.wait);
-  machine::LockAcquire request{std::move(name), settings.owner, client::duration_of(settings.lease),
-                               wait > Duration{} ? client::kQueueLease : Duration{}, settings.holders_max};
+  machine::LockAcquire request{std::move(name),
+                               settings.owner,
+                               client::duration_of(settings.lease),
+                               wait > Duration{} ? client::kQueueLease : Duration{},
+                               settings.holders_max,
+                               settings.in_memory};
   client::RetryPolicy policy = transport_->policy(options);
   if (!options.timeout) policy.deadline = policy.deadline + wait;
   const auto grant = client::acquire_lock(*transport_, {std::move(request), wait}, policy);

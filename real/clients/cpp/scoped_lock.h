@@ -20,6 +20,8 @@ struct LockOptions {
   std::string owner{};
   /// More than one makes the lock a semaphore.
   std::uint64_t holders_max = 1;
+  /// Selects the separate ephemeral locks, which are lost when the leader changes and cannot be guards.
+  bool in_memory = false;
 };
 
 /// Made by Client::lock(). Thread-safe.

@@ -26,6 +26,8 @@ ScriptValue script_value_of(const v1::ScriptValue& value) {
 ClientResult<ScriptValue> Client::run_script(const Script& script, const CallOptions& options) const {
   v1::RunScriptRequest request;
   request.set_source(script.source);
+  request.set_space(script.space);
+  request.set_ephemeral(script.ephemeral);
   for (const std::string& key : script.keys) request.add_keys(key);
   for (const std::string& argument : script.args) request.add_args(argument);
   client::RetryPolicy policy = transport_->policy(options);

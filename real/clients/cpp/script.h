@@ -12,6 +12,9 @@ struct Script {
   std::string source;
   std::vector<std::string> keys{};
   std::vector<std::string> args{};
+  /// The keys that its commands use: those of a named space, and the ephemeral ones.
+  std::string space{};
+  bool ephemeral = false;
 };
 
 struct ScriptValue {

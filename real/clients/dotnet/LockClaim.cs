@@ -73,8 +73,8 @@ internal sealed class LockClaim(PawlClient client, string name, TimeSpan expiry,
         var leaseMs = expiry == TimeSpan.Zero ? LongPoll : expiry;
         try
         {
-            await client.Call<LockReply>(RenewRoute, new { name, Token, leaseMs, owner }, call, cancel)
-                .ConfigureAwait(false);
+            await client.Call<LockReply>(RenewRoute, new { name, Token, leaseMs, owner, options.InMemory },
+                call, cancel).ConfigureAwait(false);
         }
         catch (PawlException error) when (error.Code == PawlErrorCode.AlreadyDone)
         {
@@ -86,8 +86,8 @@ internal sealed class LockClaim(PawlClient client, string name, TimeSpan expiry,
     public Task Release()
     {
         var timeout = Deadline.Min(new Deadline(client.Options.Timeout).Left, Deadline.Max(expiry, PositionLease));
-        return client.Call<JsonElement>(new("POST", "locks/{name}:release", "Locks/Release"), new { name, Token },
-            new() { Timeout = timeout }, CancellationToken.None);
+        return client.Call<JsonElement>(new("POST", "locks/{name}:release", "Locks/Release"),
+            new { name, Token, options.InMemory }, new() { Timeout = timeout }, CancellationToken.None);
     }
 
     /// <summary>Ends a tenth early, so that the holder learns of a loss while it still has the lock.</summary>
@@ -100,7 +100,7 @@ internal sealed class LockClaim(PawlClient client, string name, TimeSpan expiry,
         try
         {
             var reply = await client.Call<LockReply>(new("POST", "locks/{name}:acquire", "Locks/Acquire"),
-                new { name, options.Owner, leaseMs = expiry, waitMs, holdersMax = options.MaxHolders },
+                new { name, options.Owner, leaseMs = expiry, waitMs, holdersMax = options.MaxHolders, options.InMemory },
                 new() { Timeout = timeout, SharedKey = key, Guard = options.Session },
                 cancel).ConfigureAwait(false);
             Token = reply.Lock.Token;
@@ -123,7 +123,7 @@ internal sealed class LockClaim(PawlClient client, string name, TimeSpan expiry,
             try
             {
                 var reply = await client.Call<LockReply>(new("GET", "locks/{name}:await", "Locks/Await"),
-                    new { name, Token },
+                    new { name, Token, options.InMemory },
                     new() { Timeout = deadline.Left, AttemptTimeout = client.Options.AttemptTimeout + LongPoll },
                     poll.Token).ConfigureAwait(false);
                 if (!reply.InLine) return true;
@@ -145,7 +145,8 @@ internal sealed class LockClaim(PawlClient client, string name, TimeSpan expiry,
         // A silent node must leave time to try others.
         var attemptTimeout = Deadline.Min(client.Options.AttemptTimeout, Deadline.Max(lease / 6, ShortestAttempt));
         return client.Call<LockReply>(RenewRoute with { Writes = false },
-            new { name, Token, leaseMs = lease }, new() { Timeout = timeout, AttemptTimeout = attemptTimeout }, cancel);
+            new { name, Token, leaseMs = lease, options.InMemory },
+            new() { Timeout = timeout, AttemptTimeout = attemptTimeout }, cancel);
     }
 
     /// <summary>If the acquire's response was lost, repeating it is the only way to learn the token.</summary>

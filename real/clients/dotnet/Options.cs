@@ -82,6 +82,9 @@ public readonly record struct PawlLockOptions
     /// <summary>How many holders this one tolerates, itself included: 1 (the default) to 1000.</summary>
     public int MaxHolders { get; init; }
 
+    /// <summary>Selects the ephemeral locks, which a leader change ends. The expiry is at most 10 s.</summary>
+    public bool InMemory { get; init; }
+
     /// <summary>A lock with which this one ends. With an expiry of zero, only the session is renewed.</summary>
     public PawlLock? Session { get; init; }
 

@@ -64,11 +64,17 @@ public sealed partial class PawlClient
         }, options, cancellationToken);
 
     /// <summary>Runs a Lua script as one transaction, with the given KEYS and ARGV.</summary>
-    public async Task<PawlScriptValue> RunScript(string source, IEnumerable<PawlBytes>? keys = null,
+    public Task<PawlScriptValue> RunScript(string source, IEnumerable<PawlBytes>? keys = null,
         IEnumerable<PawlBytes>? args = null,
+        PawlCallOptions options = default, CancellationToken cancellationToken = default) =>
+        RunScriptIn(null, false, source, keys, args, options, cancellationToken);
+
+    /// <summary>Runs a Lua script whose commands use the keys of a named space, or the ephemeral keys.</summary>
+    public async Task<PawlScriptValue> RunScriptIn(string? space, bool ephemeral, string source,
+        IEnumerable<PawlBytes>? keys = null, IEnumerable<PawlBytes>? args = null,
         PawlCallOptions options = default, CancellationToken cancellationToken = default)
     {
-        var message = new { source, keys = keys?.ToArray(), args = args?.ToArray() };
+        var message = new { source, keys = keys?.ToArray(), args = args?.ToArray(), space, ephemeral };
         var reply = await Call<ScriptReply>(ScriptRoute, message, options, cancellationToken).ConfigureAwait(false);
         return reply.Value ?? new(null, null, null, null, null);
     }

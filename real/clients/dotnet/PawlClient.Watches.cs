@@ -28,6 +28,9 @@ public sealed record WatchKeys
 
     /// <summary>Includes each key's previous entry.</summary>
     public bool WithPrevious { get; init; }
+
+    /// <summary>Watches the ephemeral keys. See <see cref="PawlEvent.Lost"/>.</summary>
+    public bool Ephemeral { get; init; }
 }
 
 public sealed partial class PawlClient

@@ -62,7 +62,11 @@ public sealed record PawlScanPage(IReadOnlyList<PawlEntry> Entries, PawlBytes Ne
 public sealed record PawlDeleteRangeResult(long Deleted, ulong Revision, IReadOnlyList<PawlEntry> Previous);
 
 /// <summary>A change of a key. After a deletion, Entry has only the key, revision and timestamp.</summary>
-public sealed record PawlEvent(bool Deleted, PawlEntry Entry, PawlEntry? Previous);
+public sealed record PawlEvent(bool Deleted, PawlEntry Entry, PawlEntry? Previous)
+{
+    /// <summary>Instead of a change: all ephemeral keys of one group are gone.</summary>
+    public bool Lost { get; init; }
+}
 
 /// <summary>Changes, possibly none, and the cursor that resumes the watch after them.</summary>
 public sealed record PawlWatchBatch(IReadOnlyList<PawlEvent> Events, string Cursor);

@@ -22,6 +22,7 @@ type LockOp struct {
 	Owner      string        // Visible to other clients. In an election, the leader's announcement.
 	MaxHolders int           // More than 1 makes a semaphore. Use 1000 for the readers of a read/write lock.
 	Session    *Lock         // A lock with the same partition key, with which this one ends.
+	InMemory   bool          // Selects the ephemeral locks, which a leader change ends. Lease is at most, and by default, 10 s.
 }
 
 // Lock waits in the lock's queue until it is granted or ctx ends; the default timeout applies only to joining the
@@ -36,7 +37,9 @@ func (c *Client) TryLock(ctx context.Context, op LockOp) (*Lock, error) {
 }
 
 func (c *Client) lock(ctx context.Context, op LockOp, waits bool) (*Lock, error) {
-	if op.Lease == 0 && op.Session == nil {
+	if op.Lease == 0 && op.InMemory {
+		op.Lease = 10 * time.Second
+	} else if op.Lease == 0 && op.Session == nil {
 		op.Lease = 30 * time.Second
 	}
 	if !c.addClaim() {
@@ -108,7 +111,7 @@ func (c *claim) acquire(joining, waiting context.Context) (time.Time, error) {
 func (c *claim) join(ctx context.Context) (mayBeQueued bool, err error) {
 	message := wire.Message{
 		"name": c.op.Name, "owner": c.op.Owner, "holders_max": c.op.MaxHolders,
-		"lease_ms": c.op.Lease, "wait_ms": c.position,
+		"lease_ms": c.op.Lease, "wait_ms": c.position, "in_memory": c.op.InMemory,
 	}
 	var reply lockReply
 	err = c.client.retry(ctx, call{route: "POST locks/{name}:acquire", message: message, write: c.write, reply: &reply})
@@ -142,7 +145,9 @@ func (c *claim) await(ctx context.Context) error {
 	}
 }
 
-func (c *claim) message() wire.Message { return wire.Message{"name": c.op.Name, "token": c.token} }
+func (c *claim) message() wire.Message {
+	return wire.Message{"name": c.op.Name, "token": c.token, "in_memory": c.op.InMemory}
+}
 
 // renew sends no idempotency key: a repeated renewal is harmless, and most then need no log write.
 func (c *claim) renew(ctx context.Context, lease time.Duration) error {

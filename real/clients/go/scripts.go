@@ -8,6 +8,8 @@ const scriptRoute = "POST scripts:run"
 type ScriptOp struct {
 	Source     string
 	Keys, Args []string `wire:",bytes"` // The script's KEYS and ARGV.
+	Space      string   // The space of the keys that its commands use.
+	Ephemeral  bool
 }
 
 // ScriptStatus is a script's {ok = ...}.

@@ -17,6 +17,7 @@ type WatchOp struct {
 	FromRevision       uint64 // Begins with the changes at this revision; 0 means from now.
 	Position           string `wire:"cursor"` // Resumes at a Watcher's Position. Overrides FromRevision.
 	WithPrevious       bool
+	Ephemeral          bool
 }
 
 // Event is one change of a key.
@@ -24,6 +25,7 @@ type Event struct {
 	Deleted  bool
 	Entry    Entry  // A deletion has only the key, revision and timestamp.
 	Previous *Entry // With WithPrevious, if the key existed.
+	Lost     bool   // Instead of a change: all ephemeral keys of one group are gone.
 }
 
 type watchReply struct {

@@ -281,6 +281,8 @@ PawlSession::Body script_of(Script script) {
     case Script::Sessions: return sessions_script;
     case Script::Watcher: return watcher_script;
     case Script::Ranges: return ranges_script;
+    case Script::EphemeralLocks: return ephemeral_locks_script;
+    case Script::EphemeralWatcher: return watcher_script;
     case Script::Restores: return restores_script;
     case Script::Recovers: return recovers_script;
   }

@@ -11,6 +11,7 @@
 
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/machine/store/ephemeral.h"
 #include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
 
@@ -48,6 +49,7 @@ Seen read(const Chronicle& chronicle) {
   Seen seen;
   std::set<std::string_view> keys;
   for (const CallRecord& call : chronicle.calls()) {
+    if (std::visit([](const auto& it) { return store::is_ephemeral(it); }, call.ask)) continue;
     const machine::Request* request = call.request();
     const std::string* lock = lock_of(call);
     const bool creates =

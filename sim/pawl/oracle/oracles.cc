@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "core/machine/store/ephemeral.h"
+
 #include <utility>
 
 #include "core/base/member_id.h"
@@ -40,6 +42,7 @@ Term Oracles::newest_term() const {
 
 void Oracles::asked(NodeId node, const node::FromClient& input) {
   if (checks_answers_) answers_.asked(node, input, logs_);
+  if (std::visit([](const auto& it) { return store::is_ephemeral(it); }, input.content)) return;
   leases_.asked(input);
   if (pipelines_) pipelines_->asked(node, input);
 }

@@ -107,7 +107,8 @@ void draw_node(const proto::Cluster& cluster, Stream& choices, node::Options& op
                    options.ephemeral_bytes_max);
   knobs.draw_limit("ephemeral_block", cluster.has_ephemeral_block(), cluster.ephemeral_block(),
                    options.ephemeral_block);
-  options.ephemeral_block = std::clamp<std::uint64_t>(options.ephemeral_block, 2, UINT32_MAX);
+  options.ephemeral_block =
+      std::clamp<std::uint64_t>(options.ephemeral_block, node::kEphemeralBlockMin, UINT32_MAX);
   knobs.draw_limit("visits", cluster.has_visits_max(), cluster.visits_max(), options.visits_max);
   options.visits_max = std::clamp<std::uint64_t>(options.visits_max, 1, UINT32_MAX);
   knobs.draw_limit("cache_bytes", cluster.has_cache_bytes(), cluster.cache_bytes(), options.cache_bytes);
@@ -303,6 +304,11 @@ void enable_store(const proto::Scenario& scenario, Stream& choices, Plan& plan) 
                   scenario.cluster().disk_quota_bytes(), plan.disk_quota_bytes);
   // The store scripts send only requests that are valid under the default limits.
   plan.options.request_limits = {};
+  Duration& ephemeral_lease = plan.options.request_limits.ephemeral_lease_max;
+  Knobs(scenario.cluster(), choices)
+      .draw_time("ephemeral_lease", scenario.cluster().has_ephemeral_lease_ms(),
+                 scenario.cluster().ephemeral_lease_ms(), ephemeral_lease);
+  ephemeral_lease = std::clamp(ephemeral_lease, kLeaseMin, kEphemeralLeaseMax);
   plan.expect.floors.push_back({"cross-group commits", expect.cross_group_commits_min()});
   plan.expect.floors.push_back({"watch events", expect.watch_events_min()});
   if (expect.has_restores_min()) plan.expect.floors.push_back({"restores", expect.restores_min()});

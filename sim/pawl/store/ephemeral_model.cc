@@ -7,25 +7,53 @@
 #include "core/base/marks.h"
 
 namespace pawl::sim {
+namespace {
+
+/// A repetition of a script's commit returns only its receipt.
+bool is_receipt_of(const machine::Answer& first, const machine::Outcome& repeated) {
+  const auto* done = std::get_if<machine::Transacted>(&first);
+  return done != nullptr && store::reply_as<store::ReceiptReply>(done->answers.front()) != nullptr &&
+         repeated == machine::Outcome(machine::Transacted{{done->answers.front()}});
+}
+
+}  // namespace
+
+std::size_t EphemeralModel::erase_if(const auto& is_selected, std::uint64_t revision) {
+  return std::erase_if(keys_, [&](const auto& it) {
+    if (!is_selected(it.first, it.second)) return false;
+    changes_.push_back({it.first, revision, std::nullopt});
+    return true;
+  });
+}
 
 std::string EphemeralModel::execute(const node::Ask& ask, const machine::Outcome& actual, Instant now) {
   now_ = now;
   has_written_ = false;
-  std::erase_if(keys_, [&](const auto& it) { return it.second.expires <= now; });
+  erase_if([&](const Name&, const Entry& it) { return it.expires <= now; }, 0);
   const auto failed_with = [&](ErrorCode code) { return !actual && actual.error().code == code; };
   const auto* request = std::get_if<machine::Request>(&ask);
   if (request != nullptr && remembers(*request)) {
     PAWL_SOMETIMES("oracle.ephemeral-write-is-repeated");
     const machine::Outcome& first = responses_.at(*request->key);
     const bool is_same =
-        first ? first == actual || failed_with(ErrorCode::AlreadyDone) : failed_with(first.error().code);
+        first ? first == actual || is_receipt_of(*first, actual) || failed_with(ErrorCode::AlreadyDone)
+              : failed_with(first.error().code);
     return is_same ? "" : "an earlier attempt in this term had another result";
   }
+  const bool is_lock = request != nullptr
+                           ? is_lock_request(*request)
+                           : !std::holds_alternative<machine::StoreOperation>(std::get<machine::Query>(ask));
   // The oracle judges the first two. The third depends on the wall clocks.
-  if (request != nullptr && (failed_with(ErrorCode::QuotaExceeded) || failed_with(ErrorCode::Fenced) ||
-                             failed_with(ErrorCode::KeyFromFuture)))
+  if (request != nullptr &&
+      (failed_with(ErrorCode::QuotaExceeded) || (failed_with(ErrorCode::Fenced) && !is_lock) ||
+       failed_with(ErrorCode::KeyFromFuture)))
     return {};
-  if (request != nullptr && request->key) responses_.emplace(*request->key, actual);
+  if (request != nullptr && request->key &&
+      !(failed_with(ErrorCode::Conflict) && store::receipt_of(request->operation) != nullptr))
+    responses_.emplace(*request->key, actual);
+  if (is_lock)
+    return request == nullptr || takes_token(*request, actual) ? "" : "its token is not the highest";
+  if (failed_with(ErrorCode::Compacted)) return changes_.empty() ? "there is no history to compact" : "";
 
   const auto* single = request != nullptr ? std::get_if<machine::StoreOperation>(&request->operation)
                                           : &std::get<machine::StoreOperation>(std::get<machine::Query>(ask));
@@ -94,6 +122,8 @@ bool EphemeralModel::run(const store::ScanKeysRequest& scan, const store::ScanKe
 
 bool EphemeralModel::run(const store::SetKeyRequest& set, const store::WriteReply& actual) {
   const std::uint64_t revision = find({set.space, set.key}).revision;
+  // A script names the revision that it read.
+  if (set.value.view().starts_with('@') && set.value.view() != "@" + std::to_string(revision)) return false;
   if ((set.if_absent && revision != 0) || set.if_revision.value_or(revision) != revision)
     return !actual.applied;
   return put({set.space, set.key},
@@ -101,7 +131,8 @@ bool EphemeralModel::run(const store::SetKeyRequest& set, const store::WriteRepl
 }
 
 bool EphemeralModel::run(const store::DeleteKeyRequest& remove, const store::WriteReply& actual) {
-  if (keys_.erase({remove.space, remove.key}) == 0) return !actual.applied;
+  const auto is_named = [&](const Name& it, const Entry&) { return it == Name{remove.space, remove.key}; };
+  if (erase_if(is_named, actual.revision) == 0) return !actual.applied;
   return actual.applied && takes_revision(actual.revision);
 }
 
@@ -118,16 +149,56 @@ bool EphemeralModel::run(const store::IncrementKeyRequest& increment, const stor
 }
 
 bool EphemeralModel::run(const store::DeleteRangeRequest& range, const store::DeleteRangeReply& actual) {
-  const std::size_t count = std::erase_if(keys_, [&](const auto& it) {
-    return it.first.first == range.space && it.first.second.starts_with(range.prefix);
-  });
+  const std::size_t count =
+      erase_if([&](const Name& it,
+                   const Entry&) { return it.first == range.space && it.second.starts_with(range.prefix); },
+               actual.revision);
   return actual.deleted == count && (count == 0 || takes_revision(actual.revision));
+}
+
+bool EphemeralModel::run(const store::Receipt& receipt, const store::ReceiptReply& actual) {
+  return actual.response == receipt.response;
+}
+
+bool EphemeralModel::run(const store::ReadEventsRequest& poll, const store::ReadEventsReply& actual) const {
+  if (!actual.more && actual.revision <= last_revision_)
+    return poll.revision != 0 && actual.events.size() == 1 && actual.events.front().lost &&
+           actual.revision <= first_revision_;
+  if (poll.revision == 0) return actual.events.empty();
+  if (!actual.events.empty() && actual.events.front().lost)
+    return first_revision_ == 0 || actual.revision <= first_revision_;
+  const store::KeyRange range = store::range_of(poll);
+  const auto has_expired = [&](const store::Event& event) {
+    return event.deleted && std::ranges::any_of(changes_, [&](const Change& it) {
+             return it.revision == 0 && it.name == Name{poll.space, event.entry->key};
+           });
+  };
+  auto given = actual.events.begin();
+  for (const Change& it : changes_) {
+    if (it.name.first != poll.space || !range.contains(it.name.second)) continue;
+    if (it.revision < poll.revision || it.revision >= actual.revision) continue;
+    while (given != actual.events.end() && given->entry->revision < it.revision && has_expired(*given))
+      ++given;
+    if (given == actual.events.end() || given->entry->key != it.name.second ||
+        given->entry->revision != it.revision || given->deleted == it.value.has_value() ||
+        given->entry->value.view() != it.value.value_or(""))
+      return false;
+    ++given;
+  }
+  return std::all_of(given, actual.events.end(), has_expired);
+}
+
+bool EphemeralModel::takes_token(const machine::Request& request, const machine::Outcome& actual) {
+  if (!actual || !std::holds_alternative<machine::LockAcquire>(request.operation)) return true;
+  const auto* queued = std::get_if<machine::InLine>(&*actual);
+  return takes_revision(queued != nullptr ? queued->token : std::get<machine::Locked>(*actual).lock.token);
 }
 
 bool EphemeralModel::put(const Name& name, Entry entry, const store::WriteReply& actual) {
   if (!actual.applied || actual.existed != keys_.contains(name) || !takes_revision(actual.revision))
     return false;
   entry.revision = actual.revision;
+  changes_.push_back({name, entry.revision, entry.value});
   keys_[name] = std::move(entry);
   return true;
 }

@@ -1,15 +1,20 @@
 #pragma once
 // The ephemeral keys of one group in one term, written without the core's state machine. It covers the
-// requests of ephemeral_script().
+// requests of ephemeral_script() and of watches. Of locks it checks only that tokens rise.
 
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/machine/store/operations.h"
 #include "core/node/ask.h"
 
 namespace pawl::sim {
+
+inline bool is_lock_request(const machine::Request& request) {
+  return std::visit([]<class T>(const T&) { return machine::kChangesLocks<T>; }, request.operation);
+}
 
 class EphemeralModel {
  public:
@@ -34,6 +39,14 @@ class EphemeralModel {
     Instant expires = kNever;
   };
 
+  /// What a watch must report. The revision of an expiry is not known, and is 0.
+  struct Change {
+    Name name;
+    std::uint64_t revision = 0;
+    /// None for a deletion.
+    std::optional<std::string> value;
+  };
+
   // Each executes one part of a request, and tells whether the given result is right.
   bool run(const machine::Transaction& transaction, const machine::Outcome& actual);
   bool run_step(const machine::StoreOperation& operation, const machine::StoreResult& actual);
@@ -44,6 +57,10 @@ class EphemeralModel {
   bool run(const store::ExtendKeyRequest& extend, const store::WriteReply& actual);
   bool run(const store::IncrementKeyRequest& increment, const store::WriteReply& actual);
   bool run(const store::DeleteRangeRequest& range, const store::DeleteRangeReply& actual);
+  static bool run(const store::Receipt& receipt, const store::ReceiptReply& actual);
+  bool run(const store::ReadEventsRequest& poll, const store::ReadEventsReply& actual) const;
+  bool takes_token(const machine::Request& request, const machine::Outcome& actual);
+  std::size_t erase_if(const auto& is_selected, std::uint64_t revision);
   bool put(const Name& name, Entry entry, const store::WriteReply& actual);
   bool takes_revision(std::uint64_t revision);
   /// A missing key has revision 0.
@@ -51,6 +68,7 @@ class EphemeralModel {
   Instant expiry_after(std::uint64_t ttl_ms) const;
 
   std::map<Name, Entry> keys_;
+  std::vector<Change> changes_;
   std::map<std::string, machine::Outcome> responses_;
   std::uint64_t first_revision_ = 0;
   std::uint64_t last_revision_ = 0;

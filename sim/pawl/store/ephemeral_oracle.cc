@@ -16,7 +16,12 @@ bool EphemeralOracle::asked(ClientRef client, const node::Ask& ask) {
   if (!std::visit([](const auto& it) { return store::is_ephemeral(it); }, ask)) return false;
   Attempts& attempts = attempts_[to_text(ask)];
   ++attempts.count;
-  Call call{ask, &attempts, attempts.executions.size()};
+  attempts.first_asked = std::min(attempts.first_asked, findings_->now());
+  const auto* request = std::get_if<machine::Request>(&ask);
+  if (request != nullptr) locks_.asked(*request);
+  const bool may_be_replayed = request != nullptr && request->key;
+  Call call{ask, &attempts, attempts.executions.size(),
+            may_be_replayed ? attempts.first_asked : findings_->now()};
   for (const auto& terms : terms_)
     call.newest_terms.push_back(terms.empty() ? Term{} : terms.rbegin()->first);
   calls_.insert_or_assign(client, std::move(call));
@@ -24,13 +29,17 @@ bool EphemeralOracle::asked(ClientRef client, const node::Ask& ask) {
 }
 
 void EphemeralOracle::stepped(GroupId id, const node::Group& group, Instant now) {
+  if (!group.raft().is_leader()) return;
+  const Term term = group.raft().term();
+  const Instant elected = elected_.try_emplace({id, term}, now).first->second;
   for (const auto& [ask, outcome] : group.ephemeral_keys().trace()) {
-    const Term term = group.raft().term();
     EphemeralModel& model = terms_[id.value][term];
     const auto* request = std::get_if<machine::Request>(&ask);
     const bool is_new_write = request != nullptr && !model.remembers(*request);
     std::string fault = model.execute(ask, outcome, now);
     if (fault.empty() && is_new_write) fault = check_admission(*request, outcome, model, group);
+    if (fault.empty() && is_new_write) fault = check_wait(outcome, now - elected);
+    if (fault.empty()) fault = check_loss(id, term, ask, outcome);
     if (!fault.empty())
       return findings_->violated(oracle::kSerializable,
                                  fmt::format("the leader of term {} executed {} with the result {}; {}",
@@ -55,10 +64,32 @@ std::string EphemeralOracle::check_admission(const machine::Request& request, co
     return guard && !group.machine().locks().is_holder({guard->lock, guard->token}) ? "its guard has ended"
                                                                                     : "";
   }
-  if (outcome.error().code == ErrorCode::Fenced && !request.guard) return "it has no guard";
-  const bool may_be_full = 2 * model.bytes() + kSpacesBytes + kRequestBytes > group.limits().ephemeral_bytes;
+  if (outcome.error().code == ErrorCode::Fenced && !request.guard && !is_lock_request(request))
+    return "it has no guard";
+  const std::uint64_t lock_bytes = group.ephemeral_keys().bytes() - group.ephemeral_keys().usage().bytes;
+  const bool may_be_full =
+      2 * model.bytes() + lock_bytes + kSpacesBytes + kRequestBytes > group.limits().ephemeral_bytes;
   return outcome.error().code == ErrorCode::QuotaExceeded && !may_be_full ? "the limit allows this request"
                                                                           : "";
+}
+
+std::string EphemeralOracle::check_wait(const machine::Outcome& outcome, Duration since_election) const {
+  const bool waits = !outcome && outcome.error().detail.contains("previous leader");
+  const Duration longest = machine::with_drift(options_->request_limits.ephemeral_lease_max + kLeaseMin);
+  return waits && since_election > longest + milliseconds(1) ? "every earlier lease has ended" : "";
+}
+
+std::string EphemeralOracle::check_loss(GroupId id, Term term, const node::Ask& ask,
+                                        const machine::Outcome& outcome) const {
+  const auto* query = std::get_if<machine::Query>(&ask);
+  const auto* poll = query == nullptr ? nullptr : store::request_as<store::ReadEventsRequest>(*query);
+  if (poll == nullptr || poll->revision == 0) return {};
+  const auto* page = outcome ? store::reply_as<store::ReadEventsReply>(*outcome) : nullptr;
+  if (page != nullptr && !page->events.empty() && page->events.front().lost) return {};
+  for (const auto& [earlier, model] : terms_[id.value])
+    if (earlier < term && model.last_revision() != 0 && poll->revision <= model.last_revision() + 1)
+      return fmt::format("it does not report the loss of the keys of term {}", earlier.value);
+  return {};
 }
 
 void EphemeralOracle::check_revisions(GroupId id) const {
@@ -97,6 +128,8 @@ bool EphemeralOracle::answered(const node::ClientReply& reply) {
       return true;
     }
   }
+  if (const auto* request = std::get_if<machine::Request>(&call.ask))
+    locks_.answered(*request, call.lease_start, reply.outcome);
   if (!explains(call, reply.outcome))
     findings_->violated(
         oracle::kSerializable,
@@ -113,7 +146,8 @@ bool EphemeralOracle::explains(const Call& call, const machine::Outcome& respons
         [&](const Execution& it) { return it.term >= call.newest_terms[it.group.value] && matches(it); });
   };
   const auto* query = std::get_if<machine::Query>(&call.ask);
-  if (!response || query == nullptr || !std::get<machine::StoreOperation>(*query).name.empty())
+  if (!response || query == nullptr || store::request_as<store::ScanKeysRequest>(*query) == nullptr ||
+      !std::get<machine::StoreOperation>(*query).name.empty())
     return has_execution([&](const Execution& it) { return it.outcome == response; });
   PAWL_SOMETIMES("oracle.ephemeral-scan-spans-groups", terms_.size() > 1);
   for (GroupId group; group.value < terms_.size(); group = group.next()) {

@@ -1,7 +1,8 @@
 #pragma once
-// Checks ephemeral keys. Each term of each group must behave like a map that starts empty; a response must
-// come from an execution after the request arrived, in no term that had been superseded by then; an attempt
-// runs at most once; and revisions rise from term to term.
+// Checks ephemeral keys and locks. Each term of each group must behave like a map that starts empty; a
+// response must come from an execution after the request arrived, in no term that had been superseded by
+// then; an attempt runs at most once; revisions and tokens rise from term to term; and a watch learns of each
+// loss.
 
 #include <map>
 #include <string>
@@ -9,6 +10,7 @@
 
 #include "sim/oracle/findings.h"
 #include "sim/pawl/oracle/step_seen.h"
+#include "sim/pawl/store/ephemeral_locks.h"
 #include "sim/pawl/store/ephemeral_model.h"
 
 namespace pawl::sim {
@@ -16,7 +18,7 @@ namespace pawl::sim {
 class EphemeralOracle {
  public:
   EphemeralOracle(const node::Options& options, Findings& findings)
-      : options_(&options), findings_(&findings), terms_(options.groups) {}
+      : options_(&options), findings_(&findings), locks_(findings), terms_(options.groups) {}
 
   /// Both return false if the request is not ephemeral.
   bool asked(ClientRef client, const node::Ask& ask);
@@ -34,23 +36,30 @@ class EphemeralOracle {
     /// Without those that were definitely refused.
     std::size_t count = 0;
     std::vector<Execution> executions;
+    SimTime first_asked = kSimNever;
   };
   struct Call {
     node::Ask ask;
     Attempts* attempts;
     // At the arrival.
     std::size_t earlier_executions;
+    SimTime lease_start;
     std::vector<Term> newest_terms{};
   };
 
   std::string check_admission(const machine::Request& request, const machine::Outcome& outcome,
                               const EphemeralModel& model, const node::Group& group) const;
+  std::string check_wait(const machine::Outcome& outcome, Duration since_election) const;
+  std::string check_loss(GroupId id, Term term, const node::Ask& ask, const machine::Outcome& outcome) const;
   void check_revisions(GroupId id) const;
   void check_count(const node::Ask& ask, const Attempts& attempts) const;
   bool explains(const Call& call, const machine::Outcome& response) const;
 
   const node::Options* options_;
   Findings* findings_;
+  EphemeralLockOracle locks_;
+  /// When each leader took its first step.
+  std::map<std::pair<GroupId, Term>, Instant> elected_;
   /// By group.
   std::vector<std::map<Term, EphemeralModel>> terms_;
   std::map<std::string, Attempts> attempts_;

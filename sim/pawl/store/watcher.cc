@@ -1,5 +1,6 @@
 // Runs the production WatchHub against one node after another, and checks each batch: its events are exactly
-// the model's changes between the previous cursor and its own.
+// the model's changes between the previous cursor and its own. On ephemeral keys, whose reads the oracle
+// checks, each event must follow the key's previous one, or a loss.
 
 #include <algorithm>
 
@@ -60,11 +61,24 @@ class WatchClient {
     bool is_slow = false;
     /// Of each key's latest event.
     std::map<std::string, std::uint64_t> revisions{};
+    /// Ephemeral keys only: a key that `revisions` lacks does not exist.
+    bool knows_all_keys = false;
   };
 
   Instant now() const { return {me_.now().ns + 1}; }
 
+  Watch new_ephemeral_watch() {
+    client::WatchSpec spec{.with_previous = true, .ephemeral = true};
+    if (draw_.chance("watch.named", 25))
+      spec.space = draw_.space();
+    else if (draw_.chance("watch.tagged", 70))
+      spec.prefix = "{" + draw_.root() + "}";
+    if (draw_.chance("watch.from_revision", 50)) spec.from_revision = 1;
+    return {spec, client::watched_groups(spec, groups_), {}, draw_.chance("watch.slow", 30)};
+  }
+
   Watch new_watch() {
+    if (me_.plan().script == Script::EphemeralWatcher) return new_ephemeral_watch();
     const model::KeySet keys = draw_.chance("watch.key", 25) ? draw_.key() : draw_.range();
     Watch watch{request_for<client::WatchSpec>(keys), {}, {}, draw_.chance("watch.slow", 30)};
     watch.spec.with_previous = draw_.chance("store.previous", 50);
@@ -136,7 +150,24 @@ class WatchClient {
     });
   }
 
+  void check_ephemeral(Watch& watch, const client::WatchBatch& batch) {
+    watch.spec.cursor = batch.cursor;
+    for (const store::Event& event : batch.events) {
+      if (event.lost) {
+        PAWL_SOMETIMES("client.watch-reports-lost-keys", !watch.revisions.empty());
+        watch.revisions.clear();
+        watch.knows_all_keys = watch.groups.size() == 1;
+        continue;
+      }
+      const auto [known, is_first] = watch.revisions.try_emplace(event.entry->key, 0);
+      const std::uint64_t before = std::exchange(known->second, event.deleted ? 0 : event.entry->revision);
+      if ((!is_first || watch.knows_all_keys) && before != (event.previous ? event.previous->revision : 0))
+        me_.blame("a watch on ephemeral keys missed or repeated a change or a loss");
+    }
+  }
+
   void check(Watch& watch, const client::WatchBatch& batch) {
+    if (watch.spec.ephemeral) return check_ephemeral(watch, batch);
     const auto ends =
         client::decode_cursor(client::cursor_scope(watch.spec, groups_), watch.groups.size(), batch.cursor);
     if (!ends) return me_.blame("a watch returned an invalid cursor");
@@ -162,6 +193,7 @@ class WatchClient {
 
   void check_compacted(const Watch& watch) {
     PAWL_SOMETIMES("client.watch-is-compacted");
+    if (watch.spec.ephemeral) return;
     for (std::size_t lane = 0; lane < watch.groups.size(); ++lane)
       if (watch.positions[lane].revision < state_.horizon(keys_in(watch, lane)).first_event) return;
     me_.blame("a watch ended as compacted although its events are available");

@@ -81,8 +81,8 @@ void run_with_receipt(PawlSession& me, StoreGenerator& draw, std::uint64_t id) {
     return all;
   };
   const Duration computing = me.choices().millis("store.computes", {1, 40}, Quiet::Least);
-  run_script(me, steps, computing, idempotency_key, id);
-  if (draw.chance("store.repeats", 20)) run_script(me, steps, computing, idempotency_key, id);
+  run_script(me, {each_of(steps), computing, idempotency_key, id});
+  if (draw.chance("store.repeats", 20)) run_script(me, {each_of(steps), computing, idempotency_key, id});
 }
 
 }  // namespace
@@ -96,7 +96,8 @@ void key_writer_script(PawlSession& me) {
   const auto alone = Overloaded{[](const machine::SequenceGet&) -> machine::Operation { std::unreachable(); },
                                 [](const auto& step) -> machine::Operation { return step; }};
   if (me.run().options.raft.members.level >= kIsolationLevel && draw.chance("store.skips_revisions", 20))
-    submit(me, draw, store::operation({store::CompactRequest{.space = draw.space(), .skip_to = 1000}}));
+    submit(me, draw,
+           store::operation({store::CompactRequest{.space = draw.space(), .skip_to = 1000 + me.number()}}));
   while (me.goes_on()) {
     me.think();
     if (!draw.chance("store.compacts", 4)) {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/machine/operation.h"
+#include "core/transactions/scope.h"
 
 namespace pawl::sim {
 
@@ -15,14 +15,29 @@ class StoreGenerator;
 /// For the scripts in other files.
 void submit_store_write(PawlSession& me, StoreGenerator& draw, machine::Operation operation);
 
-/// Runs the steps as a script does, computes for a while, and commits. `id` identifies the script.
-void run_script(PawlSession& me, const std::function<std::vector<machine::Step>()>& steps, Duration computing,
-                const std::string& idempotency_key, std::uint64_t id);
+struct SimulatedScript {
+  using RunStep = std::function<std::expected<machine::StepAnswer, Error>(const machine::Step&)>;
+  using Body = std::function<std::expected<void, Error>(const RunStep&)>;
+
+  Body body;
+  /// Between its last step and the commit.
+  Duration computing;
+  std::optional<std::string> idempotency_key;
+  /// Identifies the script.
+  std::uint64_t id = 0;
+  std::string first_key = "{a}script";
+  transactions::Scope scope{};
+};
+
+/// A body that draws its steps for each run.
+SimulatedScript::Body each_of(std::function<std::vector<machine::Step>()> steps);
+void run_script(PawlSession& me, const SimulatedScript& script);
 
 void key_writer_script(PawlSession& me);
 void key_reader_script(PawlSession& me);
 void key_transactions_script(PawlSession& me);
 void ephemeral_script(PawlSession& me);
+void ephemeral_locks_script(PawlSession& me);
 void optimistic_script(PawlSession& me);
 void streams_script(PawlSession& me);
 void sequential_keys_script(PawlSession& me);

@@ -291,27 +291,35 @@ class Bystander {
 
 }  // namespace
 
-void run_script(PawlSession& me, const std::function<Steps()>& steps, Duration computing,
-                const std::string& idempotency_key, std::uint64_t id) {
+SimulatedScript::Body each_of(std::function<Steps()> steps) {
+  return [steps = std::move(steps)](const SimulatedScript::RunStep& run) -> std::expected<void, Error> {
+    for (const machine::Step& step : steps())
+      if (const auto answer = run(step); !answer) return std::unexpected(answer.error());
+    return {};
+  };
+}
+
+void run_script(PawlSession& me, const SimulatedScript& script) {
   SimulatedPort port(me);
   const auto run = [&]() -> transactions::Draft {
     if (!me.goes_on()) return {std::unexpected(Error{ErrorCode::ShuttingDown, "the run is over"})};
     transactions::Optimistic work;
     const auto read = [&](machine::Query query) { return port.submit(std::move(query)); };
-    for (const machine::Step& step : steps())
-      if (const auto answer = work.run(step, wall_of(me), read); !answer)
-        return {std::unexpected(answer.error()), work.state().work};
-    me.sleep(computing);
+    const auto status = script.body(
+        [&](const machine::Step& step) { return script.scope.run(work, step, wall_of(me), read); });
+    if (!status) return {std::unexpected(status.error()), work.state().work};
+    me.sleep(script.computing);
     port.attempt_ends();
     return {
         .reply = fmt::format("{}", me.now().ns), .transaction = work.state().work, .has_several_reads = true};
   };
   std::ignore = transactions::run_until_committed({.run = run,
-                                                   .idempotency_key = idempotency_key,
-                                                   .first_key = "{a}script",
-                                                   .fingerprint = id,
+                                                   .idempotency_key = script.idempotency_key,
+                                                   .first_key = script.first_key,
+                                                   .fingerprint = script.id,
                                                    .began = wall_of(me),
-                                                   .id = port.fresh_id()},
+                                                   .id = port.fresh_id(),
+                                                   .scope = script.scope},
                                                   port);
 }
 
@@ -332,7 +340,7 @@ void contender_script(PawlSession& me) {
       default: {
         const Steps steps = transfer(draw);
         if (draw.chance("contention.script", 40))
-          run_script(me, [&] { return steps; }, thinking, me.fresh_key(), ++id);
+          run_script(me, {each_of([&] { return steps; }), thinking, me.fresh_key(), ++id});
         else
           std::ignore = run_interactively(me, [&] { return steps; }, thinking, std::nullopt);
       }

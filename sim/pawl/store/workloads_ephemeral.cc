@@ -1,5 +1,7 @@
-// The client of ephemeral keys. It uses the names of the persistent clients, which must not notice.
+// The clients of ephemeral keys and locks. They use the names of the persistent clients, which must not
+// notice.
 
+#include "core/base/marks.h"
 #include "core/machine/requests/request_key.h"
 #include "core/machine/store/operations.h"
 #include "sim/pawl/store/generator.h"
@@ -16,11 +18,12 @@ class EphemeralClient {
     space_ = draw_.chance("ephemeral.named", 25) ? draw_.space() : "";
     root_ = space_.empty() ? draw_.root() : space_;
     prefix_ = space_.empty() ? "{" + root_ + "}k" : "k";
-    switch (draw_.below("ephemeral.action", 8)) {
+    switch (draw_.below("ephemeral.action", 9)) {
       case 0: return (void)read_revision(key());
       case 1: return scan();
       case 2: return compare_and_set();
       case 3: return transact();
+      case 4: return script();
       default: return send(write());
     }
   }
@@ -90,6 +93,25 @@ class EphemeralClient {
     send(transaction);
   }
 
+  /// Counts its runs in one key, and writes another one after reading it.
+  void script() {
+    const std::string name = prefix_ + "s";
+    const auto body = [&](const SimulatedScript::RunStep& run) -> std::expected<void, Error> {
+      const auto read = run(store::operation({store::GetKeyRequest{.key = name, .include_sequence = true}}));
+      if (!read) return std::unexpected(read.error());
+      const auto& entry = store::reply_as<store::GetKeyReply>(*read)->entry;
+      const Bytes seen("@" + std::to_string(entry ? entry->revision : 0));
+      return each_of([&]() -> std::vector<machine::Step> {
+        return {machine::SequenceReserve{prefix_ + "n", 1},
+                store::operation({store::SetKeyRequest{.key = name, .value = seen}})};
+      })(run);
+    };
+    const Duration computing = me_.choices().millis("store.computes", {1, 40}, Quiet::Least);
+    const SimulatedScript script{body, computing, me_.fresh_key(), ++last_value_, name, {space_, true}};
+    run_script(me_, script);
+    if (draw_.chance("ephemeral.repeats", 25)) run_script(me_, script);
+  }
+
   void send(machine::Operation change) {
     machine::Request request{std::nullopt, std::move(change)};
     if (draw_.chance("ephemeral.guarded", 30)) request.guard = draw_.guard();
@@ -108,7 +130,63 @@ class EphemeralClient {
   std::string prefix_;
 };
 
+class EphemeralLockClient {
+ public:
+  explicit EphemeralLockClient(PawlSession& me) : me_(me), draw_(me) {}
+
+  void act() {
+    name_ = draw_.root() + "/lock";
+    if (draw_.chance("ephemeral.observes", 10)) return observe();
+    machine::LockAcquire acquire{
+        .name = name_, .owner = std::to_string(me_.number()), .lease = lease(), .in_memory = true};
+    if (draw_.chance("ephemeral.queues", 50)) acquire.wait = seconds(1);
+    if (draw_.chance("ephemeral.shares", 25)) acquire.holders_max = 2;
+    const machine::Outcome outcome = ask(machine::Request{me_.fresh_key(), acquire});
+    if (!outcome) return;
+    const auto* queued = std::get_if<machine::InLine>(&*outcome);
+    const std::uint64_t token =
+        queued != nullptr ? queued->token : std::get<machine::Locked>(*outcome).lock.token;
+    if (queued != nullptr && !(await(token) && renew(token))) return;
+    PAWL_SOMETIMES("client.holds-an-ephemeral-lock");
+    for (me_.think(); me_.goes_on() && draw_.chance("ephemeral.renews", 60); me_.think())
+      if (!renew(token)) return;
+    if (draw_.chance("ephemeral.releases", 70))
+      (void)ask(machine::Request{std::nullopt,
+                                 machine::LockRelease{.name = name_, .token = token, .in_memory = true}});
+  }
+
+ private:
+  machine::Outcome ask(const node::Ask& content) {
+    return draw_.chance("ephemeral.direct", 50) ? me_.ask_directly(content, seconds(1))
+                                                : me_.ask(content, seconds(1));
+  }
+  Duration lease() {
+    return draw_.chance("ephemeral.short_lease", 25) ? kLeaseMin
+                                                     : me_.run().options.request_limits.ephemeral_lease_max;
+  }
+  bool renew(std::uint64_t token) {
+    const machine::LockRenew renew{.name = name_, .token = token, .lease = lease(), .in_memory = true};
+    return ask(machine::Request{std::nullopt, renew}).has_value();
+  }
+  bool await(std::uint64_t token) {
+    while (me_.goes_on()) {
+      const machine::Outcome outcome = ask(machine::Query(machine::LockAwait{name_, token, true}));
+      if (!outcome || std::holds_alternative<machine::Locked>(*outcome)) return outcome.has_value();
+    }
+    return false;
+  }
+  void observe() { (void)ask(machine::Query(machine::LockGet{name_, machine::HolderSeen{}, true})); }
+
+  PawlSession& me_;
+  StoreGenerator draw_;
+  std::string name_;
+};
+
 }  // namespace
+
+void ephemeral_locks_script(PawlSession& me) {
+  for (EphemeralLockClient client(me); me.goes_on(); client.act()) me.think();
+}
 
 void ephemeral_script(PawlSession& me) {
   for (EphemeralClient client(me); me.goes_on(); client.act()) me.think();

@@ -275,14 +275,16 @@ class Handler {
   }
 
   Json script() {
-    return {
-        {"value",
-         json_of(client_.run_script({in_.at("source"), in_.at("keys"), in_.at("args")}, options_).value())}};
+    return {{"value", json_of(client_
+                                  .run_script({in_.at("source"), in_.at("keys"), in_.at("args"),
+                                               in_.value("space", ""), in_.value("ephemeral", false)},
+                                              options_)
+                                  .value())}};
   }
 
   Json lock() {
     const LockOptions settings{Millis(in_.value("lease_ms", 0)), Millis(in_.value("wait_ms", 0)),
-                               in_.value("owner", "")};
+                               in_.value("owner", ""), 1, in_.value("in_memory", false)};
     const auto held =
         connected_.locks.add(in_.at("handle"), client_.lock(name_, settings, options_).value(), in_.at("id"));
     return {{"token", to_string(held->lock.token())}};
@@ -295,14 +297,19 @@ class Handler {
 
   Json watch() {
     const auto from = static_cast<std::uint64_t>(number_in(in_.at("after")) + 1);
-    auto watcher = client_.watch({.prefix = in_.at("prefix"), .from_revision = from}, options_).value();
+    auto watcher = client_
+                       .watch({.prefix = in_.at("prefix"),
+                               .from_revision = from,
+                               .ephemeral = in_.value("ephemeral", false)},
+                              options_)
+                       .value();
     while (true) {
       const auto events = watcher.next({.stop = options_.stop}).value();
       for (const store::Event& event : events) {
         const Json change{{"key", event.entry->key},
                           {"value", event.deleted ? Json() : Json(event.entry->value.view())},
                           {"revision", to_string(event.entry->revision)}};
-        emit({{"id", in_.at("id")}, {"event", change}});
+        emit({{"id", in_.at("id")}, {"event", event.lost ? Json{{"lost", true}} : change}});
       }
     }
   }

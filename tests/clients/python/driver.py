@@ -133,11 +133,13 @@ async def report_loss(lock, request):
 
 
 async def watch(client, request):
-    changes = client.watch(prefix=request["prefix"], from_revision=int(request["after"]) + 1)
+    changes = client.watch(prefix=request["prefix"], from_revision=int(request["after"]) + 1,
+                           ephemeral=request.get("ephemeral", False))
     try:
         async for event in each(changes):
-            send(request, event={"key": text(event.entry.key), "revision": text(event.entry.revision),
-                                 "value": None if event.deleted else text(event.entry.value)})
+            change = {"key": text(event.entry.key), "revision": text(event.entry.revision),
+                      "value": None if event.deleted else text(event.entry.value)}
+            send(request, event={"lost": True} if event.lost else change)
     finally:
         await call(changes.close)
 
@@ -191,10 +193,11 @@ async def perform(request, cancel):
         case "steps":
             return await run_steps(client, request)
         case "script":
-            return {"value": text(await call(client.run_script, request["source"], request["keys"], request["args"]))}
+            return {"value": text(await call(client.run_script, request["source"], request["keys"], request["args"],
+                                             space=request.get("space", ""), ephemeral=request.get("ephemeral", False)))}
         case "lock":
             lock = client.lock(name, lease=request["lease_ms"] / 1000, wait=request["wait_ms"] / 1000,
-                               owner=request.get("owner", ""))
+                               owner=request.get("owner", ""), in_memory=request.get("in_memory", False))
             locks[request["handle"]] = await call(lock.acquire)
             spawn(report_loss(lock, request))
             return {"token": text(lock.token)}

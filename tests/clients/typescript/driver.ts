@@ -11,6 +11,7 @@ type Request =
   & Partial<Record<"timeout_ms" | "attempt_timeout_ms" | "pause_ms", number>>
   & Partial<Record<"ca" | "cert" | "cert_key" | "user" | "token" | "idempotency_key" | "guard" | "session", string>>
   & Partial<Record<"initial" | "increment" | "max" | "password_file" | "token_file" | "proxy" | "owner", string>>
+  & Partial<Record<"in_memory" | "ephemeral", boolean> & Record<"space", string>>
   & Partial<Record<"ordered" | "batch", boolean>>
   & { steps: { key: string; value?: string }[] };
 
@@ -138,13 +139,13 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
     }
     return { values };
   }, options),
-  async script(pawl, { source, keys, args }, options) {
-    return { value: await pawl.runScript(source, { ...options, keys, args }) };
+  async script(pawl, { source, keys, args, space, ephemeral }, options) {
+    return { value: await pawl.runScript(source, { ...options, keys, args, space, ephemeral }) };
   },
-  async lock(pawl, { id, handle, name, lease_ms: leaseMs, wait_ms, owner }, options) {
+  async lock(pawl, { id, handle, name, lease_ms: leaseMs, wait_ms, owner, in_memory: inMemory }, options) {
     const lock = wait_ms
-      ? await pawl.locks.acquire(name, { ...options, leaseMs, owner, timeoutMs: wait_ms })
-      : await pawl.locks.tryAcquire(name, { ...options, leaseMs, owner });
+      ? await pawl.locks.acquire(name, { ...options, leaseMs, owner, inMemory, timeoutMs: wait_ms })
+      : await pawl.locks.tryAcquire(name, { ...options, leaseMs, owner, inMemory });
     if (!lock) throw new PawlError("LOCK_HELD", "tryAcquire returned nothing");
     locks.set(handle, lock);
     lock.signal.addEventListener("abort", () => {
@@ -159,10 +160,11 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
       write({ id, event: { owner: leader?.owner ?? null, token: leader?.token ?? null } });
     }
   },
-  async watch(pawl, { id, prefix, after }, options) {
-    const watch = await pawl.keys.watch({ ...options, prefix, fromRevision: BigInt(after) + 1n });
-    for await (const { entry, deleted } of watch) {
-      write({ id, event: { key: entry?.key, value: deleted ? null : entry?.value, revision: entry?.revision } });
+  async watch(pawl, { id, prefix, after, ephemeral }, options) {
+    const watch = await pawl.keys.watch({ ...options, prefix, ephemeral, fromRevision: BigInt(after) + 1n });
+    for await (const { entry, deleted, lost } of watch) {
+      const change = { key: entry?.key, value: deleted ? null : entry?.value, revision: entry?.revision };
+      write({ id, event: lost ? { lost } : change });
     }
   },
 };

@@ -1,11 +1,13 @@
 """Ephemeral keys and locks on real nodes, through REST, gRPC and the CLI."""
 
 import http.client
+import concurrent.futures
 import json
+import time
 import unittest
 import uuid
 
-from api_fixture import ApiTest, b64, request
+from api_fixture import ApiTest, b64, next_event, request
 from fixture import nodes, wait_for
 
 EPHEMERAL = {"ephemeral": "true"}
@@ -46,8 +48,11 @@ class OneNode(EphemeralTest):
         self.put("quiet")
         before = self.metrics(*counters)
         [writes] = self.metrics("pawl_log_write_seconds_count")
-        for _ in range(50):
+        for _ in range(20):
             self.put("quiet", idempotency_key=str(uuid.uuid4()))
+            token = json.loads(self.pawl("lock quiet --in-memory"))["token"]
+            self.pawl(f"extend-lock quiet 5s --token {token} --in-memory")
+            self.pawl(f"unlock quiet --token {token} --in-memory")
         self.put("quiet", ttl_ms=20)
         wait_for(lambda: not self.exists("quiet"), "the key did not expire")
         self.assertEqual(self.metrics(*counters), before)
@@ -83,6 +88,23 @@ class OneNode(EphemeralTest):
             self.pawl(f"delete-range page{{{tag}}} --ephemeral")
         self.assertEqual(self.pawl("scan page --ephemeral"), "")
 
+    def test_concurrent_scripts_limit_a_rate(self):
+        source = """local count = tonumber(redis.call('get', KEYS[1]) or 0)
+                    if count >= 30 then return 0 end
+                    if redis.call('incr', KEYS[1]) == 1 then redis.call('expire', KEYS[1], 600) end
+                    return 1"""
+        for space in "", "limits":
+            def attempt(_):
+                body = {"source": source, "keys": [b64(b"rate")], "space": space, "ephemeral": True}
+                return int(self.rest("POST /v1/scripts:run", body)["value"]["integer"])
+
+            with concurrent.futures.ThreadPoolExecutor(8) as pool:
+                self.assertEqual(sum(pool.map(attempt, range(50))), 30)
+            entry = self.rpc("Store/Get", key=b"rate", space=space, ephemeral=True).result().entry
+            self.assertEqual((entry.value, entry.ttl_ms > 0), (b"30", True))
+            self.assertFalse(self.rpc("Store/Exists", key=b"rate", space=space).result().exists)
+        self.assertEqual(self.rpc("Store/Delete", key=b"rate", ephemeral=True).result().applied, True)
+
     def test_failed_transaction_changes_nothing(self):
         self.pawl("transact set t x --space s --ephemeral and increment t 1 --space s --ephemeral", 1)
         once = "transact if key t missing --space s --ephemeral then set t 1 --space s --ephemeral"
@@ -99,17 +121,18 @@ class OneNode(EphemeralTest):
         wait_for(lambda: self.metrics(used) == before, "the key and its space were not freed")
 
     def test_unsupported_requests_are_refused(self):
-        for command, reason in {"get no --revision 2": "no history", "scan --as-of 2": "no history",
+        for command, reason in {"get no --revision 2": "historical", "scan --as-of 2": "historical",
                                 "set no v --session no/lock": "session", "delete-range no": "one partition key",
                                 "set no v --guard other:1": "one partition key",
                                 "transact set no v and set no v": "cannot mix",
                                 "transact if key no missing then set no v": "cannot mix",
                                 "transact set no v --ephemeral and set other v": "one partition key",
-                                "watch no": "no option", "next-sequence no": "no option"}.items():
+                                "next-sequence no": "no option"}.items():
             done = self.cluster.ask(*command.split(), "--ephemeral")
             self.assertNotEqual(done.returncode, 0, command)
             self.assertIn(reason, done.stdout + done.stderr, command)
-        self.rest("GET /v1/watch", key="no", status=400, **EPHEMERAL)
+        self.assertIn("100 to 10000", self.pawl("lock no 11s --in-memory", 1))
+        self.assertIn("session", self.pawl("lock no/a 1s --in-memory --guard no/b:1", 1))
         body = {"transaction": self.rest("POST /v1/transactions:begin", {})["transaction"],
                 "steps": [{"set": {"key": b64(b"no"), "ephemeral": True}}]}
         self.assertIn(b"interactive", self.rest("POST /v1/transactions:execute", body, status=400).body)
@@ -134,6 +157,33 @@ class Failover(EphemeralTest):
         self.pawl(f"unlock job --token {token} --ephemeral")
         self.assertIn("not held", self.pawl(create, 1))
         self.assertGreater(json.loads(self.pawl("lock job --ephemeral"))["token"], token)
+
+
+class LeaderLoss(EphemeralTest):
+    flags = ["--groups", "1"]
+
+    def test_watch_reports_the_loss_and_lock_waits_for_its_holder(self):
+        leader = self.cluster.leader_of("k", 60)
+        follower = next(it for it in self.cluster.nodes if it is not leader)
+        watch = self.stream("GET /v1/watch", node=follower, key="k", **EPHEMERAL)
+
+        def next_change():
+            while not (events := next_event(watch)["data"].get("events")):
+                pass
+            return events[0]
+
+        next_event(watch)
+        self.put("k")
+        self.assertEqual(next_change()["entry"]["value"], b64(b"v"))
+        asked = time.monotonic()
+        first = json.loads(self.pawl("lock job --in-memory"))["token"]
+        self.pawl("get-lock job", 1)
+        leader.kill()
+        self.assertTrue(next_change()["lost"])
+        self.pawl(f"extend-lock job 5s --token {first} --in-memory", 1)
+        second = json.loads(self.pawl("lock job --in-memory --wait 60s"))["token"]
+        self.assertGreater(second, first)
+        self.assertGreater(time.monotonic() - asked, 10)
 
 
 class Balancing(EphemeralTest):

@@ -28,12 +28,13 @@ struct ClaimAttempt {
     if (token == 0) {
       if (const auto answer = send(transport, policy); !answer) return !is_transient(answer.error().code);
     }
-    const auto released = release_lock(transport, {name, token}, policy);
+    const auto& wanted = std::get<machine::LockAcquire>(request.operation);
+    const auto released =
+        release_lock(transport, {.name = wanted.name, .token = token, .in_memory = wanted.in_memory}, policy);
     is_released = released || released.error().code == ErrorCode::Fenced;
     return released || !is_transient(released.error().code);
   }
 
-  std::string name;
   machine::Request request;
   std::uint64_t token = 0;
   std::atomic<bool> is_released = false;
@@ -47,7 +48,6 @@ class Acquisition {
         policy_(std::move(policy)),
         wait_end_(now() + claim.wait),
         attempt_(std::make_shared<ClaimAttempt>()) {
-    attempt_->name = wanted_.name;
     attempt_->request = {std::string(), wanted_, std::move(claim.guard)};
   }
 
@@ -78,12 +78,16 @@ class Acquisition {
     if (!answer) return Failure(answer.error());
     auto* locked = std::get_if<machine::Locked>(&*answer);
     if (locked == nullptr) return failure({ErrorCode::Unsupported, "the node's response is not a lock"});
-    return LockGrant{std::move(locked->lock), sent};
+    return LockGrant{std::move(locked->lock), sent, wanted_.in_memory};
   }
 
   ClientResult<machine::Answer> renew(Duration lease, const RetryPolicy& policy) {
     return transport_.exchange(
-        machine::Request{std::nullopt, machine::LockRenew{wanted_.name, attempt_->token, lease}}, policy);
+        machine::Request{std::nullopt, machine::LockRenew{.name = wanted_.name,
+                                                          .token = attempt_->token,
+                                                          .lease = lease,
+                                                          .in_memory = wanted_.in_memory}},
+        policy);
   }
 
   ClientResult<machine::Answer> await_turn(Instant renewed) {
@@ -94,8 +98,10 @@ class Acquisition {
     while (true) {
       const bool is_due = (now() - renewed) * 3 > place;
       if (is_due) renewed = now();
-      auto answer = is_due ? renew(place, policy)
-                           : transport_.exchange(machine::LockAwait{wanted_.name, attempt_->token}, policy);
+      auto answer = is_due
+                        ? renew(place, policy)
+                        : transport_.exchange(
+                              machine::LockAwait{wanted_.name, attempt_->token, wanted_.in_memory}, policy);
       if (answer && std::holds_alternative<machine::Locked>(*answer)) return answer;
       if (answer) continue;
       if (answer.error().cancelled || now() < wait_end_) return answer;
@@ -125,14 +131,14 @@ ClientResult<LockGrant> acquire_lock(Transport& transport, LockClaim claim, cons
   return Acquisition(transport, std::move(claim), policy).run();
 }
 
-ClientResult<void> release_lock(Transport& transport, const machine::Guard& claim,
+ClientResult<void> release_lock(Transport& transport, const machine::LockRelease& claim,
                                 const RetryPolicy& policy) {
-  const auto answer = transport.write({std::nullopt, machine::LockRelease{claim.lock, claim.token}}, policy);
+  const auto answer = transport.write({std::nullopt, claim}, policy);
   if (!answer && answer.error().code != ErrorCode::AlreadyDone) return Failure(answer.error());
   return {};
 }
 
-void abandon_lock(Transport& transport, const machine::Guard& claim, Duration lease) {
+void abandon_lock(Transport& transport, const machine::LockRelease& claim, Duration lease) {
   transport.clean_up(
       [claim](Transport& through, const RetryPolicy& policy) {
         const auto released = release_lock(through, claim, policy);

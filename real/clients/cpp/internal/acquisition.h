@@ -23,14 +23,20 @@ struct LockGrant {
   machine::Lock lock;
   /// The lease counts from this time at the earliest.
   Instant asked;
+  bool in_memory = false;
+
+  machine::LockRelease release() const {
+    return {.name = lock.name, .token = lock.token, .in_memory = in_memory};
+  }
 };
 
 /// The policy's deadline includes the wait. Leaves the queue on failure.
 ClientResult<LockGrant> acquire_lock(Transport& transport, LockClaim claim, const RetryPolicy& policy);
 
-ClientResult<void> release_lock(Transport& transport, const machine::Guard& claim, const RetryPolicy& policy);
+ClientResult<void> release_lock(Transport& transport, const machine::LockRelease& claim,
+                                const RetryPolicy& policy);
 
 /// A release without a result, by Transport::clean_up().
-void abandon_lock(Transport& transport, const machine::Guard& claim, Duration lease);
+void abandon_lock(Transport& transport, const machine::LockRelease& claim, Duration lease);
 
 }  // namespace pawl::client

@@ -8,17 +8,18 @@ namespace pawl::client {
 
 LockKeeper::LockKeeper(std::shared_ptr<Transport> transport, const LockGrant& grant, Loss loss)
     : transport_(std::move(transport)),
-      guard_{grant.lock.name, grant.lock.token},
-      lease_(grant.lock.lease),
+      grant_(grant),
       loss_(loss),
-      margin_(loss == Loss::Early ? nanoseconds(lease_.ns / 6) : Duration{}),
-      held_until_(grant.asked + lease_ - margin_),
-      renewer_([this, grant](const std::stop_token& stop) { renew({grant.lock, grant.asked}, stop); }) {}
+      margin_(loss == Loss::Early ? nanoseconds(grant_.lock.lease.ns / 6) : Duration{}),
+      held_until_(grant.asked + grant_.lock.lease - margin_),
+      renewer_([this](const std::stop_token& stop) {
+        renew({grant_.lock, grant_.asked, grant_.in_memory}, stop);
+      }) {}
 
 LockKeeper::~LockKeeper() {
   renewer_.request_stop();
   renewer_.join();
-  if (!is_released_) abandon_lock(*transport_, guard_, lease_);
+  if (!is_released_) abandon_lock(*transport_, grant_.release(), grant_.lock.lease);
 }
 
 bool LockKeeper::is_held() const {
@@ -28,7 +29,7 @@ bool LockKeeper::is_held() const {
 ClientResult<void> LockKeeper::release(const RetryPolicy& policy) {
   renewer_.request_stop();
   if (is_released_) return {};
-  auto status = release_lock(*transport_, guard_, policy);
+  auto status = release_lock(*transport_, grant_.release(), policy);
   if (status) is_released_ = true;
   return status;
 }
@@ -37,7 +38,7 @@ void LockKeeper::renew(HeldLock held, const std::stop_token& stop) {
   constexpr Duration kPauseAfterRefusal = milliseconds(20);
   RetryPolicy policy = transport_->policy({.stop = stop});
   // Leaves time to try other nodes.
-  policy.attempt_timeout = std::min(policy.attempt_timeout, nanoseconds(lease_.ns / 6));
+  policy.attempt_timeout = std::min(policy.attempt_timeout, nanoseconds(grant_.lock.lease.ns / 6));
   while (true) {
     transport_->pause(held.renew_at(), stop);
     policy.deadline = held_until();
@@ -57,7 +58,8 @@ void LockKeeper::renew(HeldLock held, const std::stop_token& stop) {
   held_until_ = Instant{};
   lost_.request_stop();
   transport_->endpoints()->reporter().log(
-      ClientLogLevel::Warning, "lock lost name=" + guard_.lock + " token=" + std::to_string(guard_.token));
+      ClientLogLevel::Warning,
+      "lock lost name=" + grant_.lock.name + " token=" + std::to_string(grant_.lock.token));
 }
 
 }  // namespace pawl::client

@@ -28,8 +28,7 @@ class LockKeeper {
   ~LockKeeper();
 
   Transport& transport() const { return *transport_; }
-  const machine::Guard& guard() const { return guard_; }
-  Duration lease() const { return lease_; }
+  const LockGrant& grant() const { return grant_; }
 
   /// When the lock counts as lost unless it is renewed. In the past once it is lost.
   Instant held_until() const { return held_until_; }
@@ -45,8 +44,7 @@ class LockKeeper {
   void renew(HeldLock held, const std::stop_token& stop);
 
   std::shared_ptr<Transport> transport_;
-  machine::Guard guard_;
-  Duration lease_;
+  LockGrant grant_;
   Loss loss_;
   Duration margin_;
   std::atomic<Instant> held_until_;

@@ -76,15 +76,16 @@ class AsyncClient(_Options, AsyncCalls):
             start, revision = page.next, revision or page.revision
 
     def watch(self, key: Data | None = None, *, prefix: Data = b"", start: Data = b"", end: Data = b"", space: str = "",
-              from_revision: int = 0, cursor: str = "", with_previous: bool = False) -> AsyncWatch:
+              from_revision: int = 0, cursor: str = "", with_previous: bool = False,
+              ephemeral: bool = False) -> AsyncWatch:
         """Follows a key, prefix or range, by default from now. Use the result in `async with`."""
         return AsyncWatch(self._caller, key=key, prefix=prefix, start=start, end=end, space=space,
-                          from_revision=from_revision, cursor=cursor, with_previous=with_previous)
+                          from_revision=from_revision, cursor=cursor, with_previous=with_previous, ephemeral=ephemeral)
 
     def lock(self, name: str, *, lease: float = 10, wait: float | None = None, owner: str = "",
-             slots: int = 1) -> AsyncLock:
+             slots: int = 1, in_memory: bool = False) -> AsyncLock:
         """A lock for up to `slots` holders. `async with` waits for it: without limit, or for `wait` seconds."""
-        return AsyncLock(Claim(self._caller, name, lease, wait, owner, slots))
+        return AsyncLock(Claim(self._caller, name, lease, wait, owner, slots, in_memory))
 
     async def observe(self, name: str) -> AsyncIterator[Holder | None]:
         """Yields the holder of a lock, or None, and then each change. The timeout applies only to the first."""
@@ -143,14 +144,16 @@ class Client(_Options, Calls):
             start, revision = page.next, revision or page.revision
 
     def watch(self, key: Data | None = None, *, prefix: Data = b"", start: Data = b"", end: Data = b"", space: str = "",
-              from_revision: int = 0, cursor: str = "", with_previous: bool = False) -> Watch:
+              from_revision: int = 0, cursor: str = "", with_previous: bool = False, ephemeral: bool = False) -> Watch:
         """Follows a key, prefix or range, by default from now. Use the result in `with`."""
         return Watch(AsyncWatch(self._caller, key=key, prefix=prefix, start=start, end=end, space=space,
-                                from_revision=from_revision, cursor=cursor, with_previous=with_previous), self._run)
+                                from_revision=from_revision, cursor=cursor, with_previous=with_previous,
+                                ephemeral=ephemeral), self._run)
 
-    def lock(self, name: str, *, lease: float = 10, wait: float | None = None, owner: str = "", slots: int = 1) -> Lock:
+    def lock(self, name: str, *, lease: float = 10, wait: float | None = None, owner: str = "", slots: int = 1,
+             in_memory: bool = False) -> Lock:
         """A lock for up to `slots` holders. `with` waits for it: without limit, or for `wait` seconds."""
-        return Lock(Claim(self._caller, name, lease, wait, owner, slots), self._run)
+        return Lock(Claim(self._caller, name, lease, wait, owner, slots, in_memory), self._run)
 
     def observe(self, name: str) -> Iterator[Holder | None]:
         """Yields the holder of a lock, or None, and then each change. The timeout applies only to the first."""

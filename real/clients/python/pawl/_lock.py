@@ -6,12 +6,12 @@ import math
 import threading
 from collections.abc import Callable
 from dataclasses import replace
-from typing import Self
+from typing import Any, Self
 
 from ._blocking import Runner
 from ._caller import Caller
 from ._deadline import CancelToken, Deadline, now
-from ._operation import milliseconds, raw
+from ._operation import Operation, milliseconds, raw
 from ._runtime import runtime
 from ._state import log
 from .errors import AlreadyDoneError, FencedError, LockHeldError, NotAppliedError, OutcomeUnknownError, PawlError
@@ -28,21 +28,26 @@ _TRUSTED_PART = 0.8
 class Claim:
     """One task takes the claim from the wait queue to its release, so no cancellation can leave it behind."""
 
-    def __init__(self, caller: Caller, name: str, lease: float, wait: float | None, owner: str, slots: int) -> None:
+    def __init__(self, caller: Caller, name: str, lease: float, wait: float | None, owner: str, slots: int,
+                 in_memory: bool) -> None:
         if wait is not None and not wait >= 0:
             raise ValueError(f"wait must be None or at least 0, not {wait}")
         self.name = name
         self.token = 0
         self.held_until = -math.inf
         self._caller = caller
+        self._in_memory = in_memory
         self._lease = lease
         self._lease_ms = milliseconds("lease", lease)
         self._wait = math.inf if wait is None else wait
         self._acquire = raw("Locks/Acquire", name=name, owner=owner, lease_ms=self._lease_ms, holders_max=slots,
-                            wait_ms=math.ceil(min(self._wait, _POSITION_SECONDS) * 1000))
+                            wait_ms=math.ceil(min(self._wait, _POSITION_SECONDS) * 1000), in_memory=in_memory)
         self._unanswered: Caller | None = None
         self._stop = CancelToken()
         self._task: asyncio.Task[None] | None = None
+
+    def _request(self, method: str, **fields: Any) -> Operation[Any]:
+        return raw("Locks/" + method, name=self.name, token=self.token, in_memory=self._in_memory, **fields)
 
     async def acquire(self, signal_loss: Callable[[], None]) -> None:
         if self._task:
@@ -70,7 +75,7 @@ class Claim:
             raise FencedError("FENCED", f"{self.name} is no longer held")
         with contextlib.suppress(AlreadyDoneError):
             await replace(self._caller, idempotency_key=None, guard=None).call(
-                raw("Locks/Renew", name=self.name, token=self.token, lease_ms=self._lease_ms, owner=owner))
+                self._request("Renew", lease_ms=self._lease_ms, owner=owner))
 
     async def _live(self, outcome: asyncio.Future[Exception | None], signal_loss: Callable[[], None]) -> None:
         try:
@@ -143,7 +148,7 @@ class Claim:
         poller = replace(self._caller, attempt_timeout=self._caller.attempt_timeout + POLL_SECONDS)
         position = self._caller.spawn(self._keep_position(wait))
         try:
-            while (await poller.call(raw("Locks/Await", name=self.name, token=self.token), wait)).in_line:
+            while (await poller.call(self._request("Await"), wait)).in_line:
                 pass
         except NotAppliedError as error:
             if error.code == "TIMED_OUT":
@@ -165,7 +170,7 @@ class Claim:
         """A renewal is safe to repeat, and without a key it rarely needs a log write."""
         sent = now()
         caller = replace(self._caller, attempt_timeout=min(self._caller.attempt_timeout, lease / 5))
-        await caller.call(raw("Locks/Renew", name=self.name, token=self.token, lease_ms=milliseconds("lease", lease)),
+        await caller.call(self._request("Renew", lease_ms=milliseconds("lease", lease)),
                           deadline, keyed=False)
         return sent
 
@@ -186,7 +191,7 @@ class Claim:
             await self._join(replace(self._unanswered, attempt_timeout=attempt_timeout), deadline)
         if self.token:
             caller = replace(self._caller, idempotency_key=None, guard=None, attempt_timeout=attempt_timeout)
-            await caller.call(raw("Locks/Release", name=self.name, token=self.token), deadline)
+            await caller.call(self._request("Release"), deadline)
 
 
 class _LockState:

@@ -175,10 +175,11 @@ def txn(*, when: Iterable[Condition] = (), then: Iterable[Operation[object]] = (
                      else_branch=None if otherwise is None else _wire.message_class("TxnBranch")(steps=else_steps))
 
 
-def run_script(source: str, keys: Iterable[Data] = (), args: Iterable[Data] = ()) -> Operation[ScriptValue]:
+def run_script(source: str, keys: Iterable[Data] = (), args: Iterable[Data] = (), *, space: str = "",
+               ephemeral: bool = False) -> Operation[ScriptValue]:
     """Runs a Lua script as one transaction. Lua strings return as bytes, and {ok = ...} as str."""
     return Operation("Scripts/Run", lambda reply: _script_value(reply.value), source=source, keys=_encode_all(keys),
-                     args=_encode_all(args))
+                     args=_encode_all(args), space=space, ephemeral=ephemeral)
 
 
 def _encode_all(items: Iterable[Data]) -> list[bytes]:

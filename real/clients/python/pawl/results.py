@@ -108,11 +108,12 @@ class Space:
 
 @dataclass(frozen=True)
 class Event:
-    """A change of a key."""
+    """A change of a key, or with `lost` the loss of one group's ephemeral keys."""
 
     deleted: bool
     entry: Entry
     previous: Optional[Entry]
+    lost: bool = False
 
 
 @dataclass(frozen=True)

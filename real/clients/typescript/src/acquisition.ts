@@ -30,10 +30,10 @@ export class Acquisition {
 
   /** Waits for the grant. Fails with `FENCED` if the queue position or the lease has ended meanwhile. */
   async run(signal: AbortSignal): Promise<Lock> {
-    const { name, leaseMs } = this.request;
+    const { name, leaseMs, inMemory } = this.request;
     let sentAt = performance.now();
     const { token, granted } = await this.#join(signal);
-    const claim = { name, token, leaseMs };
+    const claim = { name, token, leaseMs, inMemory };
     const position = { ...claim, leaseMs: positionMs(leaseMs) };
     let queued = !granted;
     try {
@@ -61,7 +61,8 @@ export class Acquisition {
     try {
       if (this.#unknown) await this.#join(scope.signal);
       if (this.#token === undefined) return;
-      const request = { name: this.request.name, token: this.#token, signal: scope.signal };
+      const { name, inMemory } = this.request;
+      const request = { name, inMemory, token: this.#token, signal: scope.signal };
       await this.transport.call(method.release, request, { repeatable: true });
     } catch (error) {
       if (!(error instanceof PawlError)) throw error;
@@ -83,11 +84,11 @@ export class Acquisition {
   }
 
   /** Returns false when the lock is granted, or true after `durationMs`. */
-  async #poll({ name, token }: Claim, durationMs: number, signal: AbortSignal): Promise<boolean> {
+  async #poll({ name, token, inMemory }: Claim, durationMs: number, signal: AbortSignal): Promise<boolean> {
     if (durationMs <= 0) return true;
     // A cancellation, unlike a timeout, does not count as a failure of the node.
     using scope = new Scope(Infinity, signal, AbortSignal.timeout(Math.ceil(durationMs)));
-    const request = { name, token, signal: scope.signal, timeoutMs: Infinity };
+    const request = { name, token, inMemory, signal: scope.signal, timeoutMs: Infinity };
     const policy = { attemptTimeoutMs: LONG_POLL_MS + this.transport.attemptTimeoutMs };
     for (;;) {
       const response = await ignoring(this.transport.call(method.await, request, policy), "CANCELLED");

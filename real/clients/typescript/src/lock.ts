@@ -14,6 +14,7 @@ export interface Claim {
   name: string;
   token: bigint;
   leaseMs: number;
+  inMemory?: boolean;
 }
 
 /** Renews a claim until `signal` aborts, with attempts short enough to try several nodes within one lease. */
@@ -72,7 +73,7 @@ export class Lock implements AsyncDisposable {
 
   async #release(options?: CallOptions): Promise<void> {
     this.#end(new PawlError("CANCELLED", `lock ${this.name} was released`));
-    const request = { ...options, name: this.name, token: this.token };
+    const request = { ...options, name: this.name, token: this.token, inMemory: this.claim.inMemory };
     await ignoring(this.transport.call(wire.Locks.method.release, request, { repeatable: true }), "FENCED");
   }
 

@@ -21,6 +21,8 @@ export interface LockOptions extends CallOptions {
   owner?: string;
   /** The most holders at once, this one included: above 1 for a semaphore, 1000 for a reader. Default: 1. */
   holdersMax?: number;
+  /** Selects the separate ephemeral locks, which are lost when the leader changes. Leases last at most 10 s. */
+  inMemory?: boolean;
 }
 
 /** Locks with leases and fencing tokens. */

@@ -102,11 +102,13 @@ internal sealed class Command(JsonNode request)
             case "steps":
                 return await Client.RunTransaction(Steps, Options, cancel);
             case "script":
-                var result = await Client.RunScript(Text("source"), Bytes("keys"), Bytes("args"), Options, cancel);
+                var result = await Client.RunScriptIn(Optional("space"), Flag("ephemeral"), Text("source"),
+                    Bytes("keys"), Bytes("args"), Options, cancel);
                 return new { value = Plain(result) };
             case "lock":
                 var held = Locks[Text("handle")] = await Client.AcquireLock(Text("name"), Time("lease_ms")!.Value,
-                    Time("wait_ms") ?? default, new() { Timeout = Options.Timeout, Owner = Optional("owner") }, cancel);
+                    Time("wait_ms") ?? default,
+                    new() { Timeout = Options.Timeout, Owner = Optional("owner"), InMemory = Flag("in_memory") }, cancel);
                 held.Lost.Register(() => Event(new { lost = true }));
                 return new { token = $"{held.FencingToken}" };
             case "unlock":
@@ -121,8 +123,12 @@ internal sealed class Command(JsonNode request)
                 break;
             case "watch":
                 var watch = new WatchKeys { Prefix = Text("prefix"), FromRevision = (ulong)Number("after") + 1 };
-                await foreach (var (deleted, (key, value, revision, _), _) in Client.Watch(watch, Options, cancel))
-                    Event(new { key = $"{key}", value = deleted ? null : $"{value}", revision = $"{revision}" });
+                await foreach (var change in Client.Watch(watch with { Ephemeral = Flag("ephemeral") }, Options, cancel))
+                {
+                    var (deleted, (key, value, revision, _), _) = change;
+                    if (change.Lost) Event(new { lost = true });
+                    else Event(new { key = $"{key}", value = deleted ? null : $"{value}", revision = $"{revision}" });
+                }
                 break;
             default:
                 throw new NotSupportedException(Text("op"));

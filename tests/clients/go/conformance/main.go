@@ -44,6 +44,9 @@ type request struct {
 	Lease                     milliseconds `json:"lease_ms"`
 	Wait                      milliseconds `json:"wait_ms"`
 	Pause                     milliseconds `json:"pause_ms"`
+	InMemory                  bool         `json:"in_memory"`
+	Ephemeral                 bool
+	Space                     string
 }
 
 type step struct {

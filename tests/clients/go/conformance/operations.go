@@ -80,7 +80,8 @@ func (r *request) perform(ctx context.Context, c *pawl.Client) (object, error) {
 		}, options...)
 		return object{"values": text(values)}, err
 	case "script":
-		return value(c.RunScript(ctx, pawl.ScriptOp{Source: r.Source, Keys: r.Keys, Args: r.Args}, options...))
+		script := pawl.ScriptOp{Source: r.Source, Keys: r.Keys, Args: r.Args, Space: r.Space, Ephemeral: r.Ephemeral}
+		return value(c.RunScript(ctx, script, options...))
 	case "lock":
 		return r.lock(ctx, c)
 	case "unlock":
@@ -210,7 +211,7 @@ func (r *request) lock(ctx context.Context, c *pawl.Client) (object, error) {
 		defer cancel()
 		ctx, acquire = waiting, c.Lock
 	}
-	lock, err := acquire(ctx, pawl.LockOp{Name: r.Name, Lease: r.Lease.duration(), Owner: r.Owner})
+	lock, err := acquire(ctx, pawl.LockOp{Name: r.Name, Lease: r.Lease.duration(), Owner: r.Owner, InMemory: r.InMemory})
 	if err != nil {
 		return nil, err
 	}
@@ -225,7 +226,7 @@ func (r *request) lock(ctx context.Context, c *pawl.Client) (object, error) {
 }
 
 func (r *request) watch(ctx context.Context, c *pawl.Client) error {
-	watcher, err := c.Watch(ctx, pawl.WatchOp{Prefix: r.Prefix, FromRevision: r.After + 1})
+	watcher, err := c.Watch(ctx, pawl.WatchOp{Prefix: r.Prefix, FromRevision: r.After + 1, Ephemeral: r.Ephemeral})
 	if err != nil {
 		return err
 	}
@@ -235,6 +236,8 @@ func (r *request) watch(ctx context.Context, c *pawl.Client) error {
 		event := object{"key": entry.Key, "value": string(entry.Value), "revision": text(entry.Revision)}
 		if watcher.Value().Deleted {
 			event["value"] = nil
+		} else if watcher.Value().Lost {
+			event = object{"lost": true}
 		}
 		r.send("event", event)
 	}
