@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What applications with the usual client libraries see while nodes are killed, as a table (docs/performance.md).
+"""What applications with the usual client libraries see while nodes are killed, as a table (docs/reference/redis-clients.md).
 
 Each application is a process with one task that takes numbers by INCR, all with the library's own defaults: plain at one
 node that does not lead, cluster and sentinel at all three. Each round kills the leader under all of them, and then, under

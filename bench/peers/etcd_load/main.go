@@ -1,4 +1,4 @@
-// Load for bench/etcd, through etcd's Go client. Prints one JSON object, and exits with 1 on a wrong result.
+// Load for bench/etcd and bench/report, through etcd's Go client. Prints one JSON object, and exits with 1 on a wrong result.
 package main
 
 import (
@@ -138,17 +138,62 @@ func pause(kv clientv3.KV, leader int) map[string]float64 {
 	return map[string]float64{"pause_ms": milliseconds(longest)}
 }
 
+const storedPrefix = "/stored/"
+
+// fill writes the keys that list reads, with 32-byte values.
+func fill(kv clientv3.KV, keys int) map[string]float64 {
+	const writers, batch = 8, 100
+	start := time.Now()
+	inParallel(writers, func(writer int) {
+		for first := writer * batch; first < keys; first += writers * batch {
+			var puts []clientv3.Op
+			for i := first; i < first+batch && i < keys; i++ {
+				puts = append(puts, clientv3.OpPut(fmt.Sprintf("%s%08d", storedPrefix, i), value[:32]))
+			}
+			_, err := kv.Txn(context.Background()).Then(puts...).Commit()
+			check(err)
+		}
+	})
+	return map[string]float64{"seconds": time.Since(start).Seconds()}
+}
+
+// list reads them from one revision, in pages of 10,000.
+func list(kv clientv3.KV, keys int) map[string]float64 {
+	start, end := time.Now(), clientv3.WithRange(clientv3.GetPrefixRangeEnd(storedPrefix))
+	count := 0
+	for from, revision, more := storedPrefix, int64(0), true; more; {
+		page, err := kv.Get(context.Background(), from, end, clientv3.WithLimit(10000), clientv3.WithRev(revision))
+		check(err)
+		if revision == 0 {
+			revision = page.Header.Revision
+		}
+		count += len(page.Kvs)
+		if more = page.More; more {
+			from = string(page.Kvs[len(page.Kvs)-1].Key) + "\x00"
+		}
+	}
+	if count != keys {
+		log.Fatalf("listed %d keys instead of %d", count, keys)
+	}
+	return map[string]float64{"seconds": time.Since(start).Seconds()}
+}
+
 func main() {
 	endpoints := flag.String("endpoints", "", "comma-separated HOST:PORT")
-	workload := flag.String("workload", "", "put, range, cas or pause")
+	workload := flag.String("workload", "", "put, range, cas, pause, fill or list")
+	keys := flag.Int("keys", 100000, "number of keys for fill and list")
 	clients := flag.Int("clients", 64, "requests in flight")
 	length := flag.Duration("length", 2*time.Second, "length of the measurement")
 	leader := flag.Int("kill", 0, "process ID of the leader, which the pause workload kills")
 	flag.Parse()
 	run, closedLoop := map[string]operation{"put": put, "range": get, "cas": compareAndSwap}[*workload]
-	if *endpoints == "" || *clients < 1 || *length <= 0 || !(closedLoop || *workload == "pause" && *leader > 1) {
+	overAllKeys, isBulk := map[string]func(clientv3.KV, int) map[string]float64{"fill": fill, "list": list}[*workload]
+	if *endpoints == "" || *clients < 1 || *length <= 0 || !(closedLoop || isBulk || *workload == "pause" && *leader > 1) {
 		flag.Usage()
 		os.Exit(2)
+	}
+	if isBulk {
+		*length = 10 * time.Minute
 	}
 	time.AfterFunc(*length+30*time.Second, func() { log.Fatal("the cluster does not respond") })
 	client, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(*endpoints, ",")})
@@ -156,6 +201,8 @@ func main() {
 	output := json.NewEncoder(os.Stdout)
 	if closedLoop {
 		check(output.Encode(throughput(client, run, *clients, *length)))
+	} else if isBulk {
+		check(output.Encode(overAllKeys(client, *keys)))
 	} else {
 		check(output.Encode(pause(client, *leader)))
 	}

@@ -194,7 +194,8 @@ async def perform(request, cancel):
             return await run_steps(client, request)
         case "script":
             return {"value": text(await call(client.run_script, request["source"], request["keys"], request["args"],
-                                             space=request.get("space", ""), ephemeral=request.get("ephemeral", False)))}
+                                             space=request.get("space", ""),
+                                             ephemeral=request.get("ephemeral", False)))}
         case "lock":
             lock = client.lock(name, lease=request["lease_ms"] / 1000, wait=request["wait_ms"] / 1000,
                                owner=request.get("owner", ""), in_memory=request.get("in_memory", False))

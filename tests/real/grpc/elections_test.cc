@@ -121,7 +121,7 @@ TEST_F(Elections, AKeptLockRenewsItselfAndTellsWhenItIsLost) {
                                 client::LockKeeper::Loss::Final);
   const std::stop_callback on_loss(kept.lost(), [&] { lost.set_value(); });
   while (kept.held_until() == asked + seconds(3)) std::this_thread::sleep_for(std::chrono::milliseconds(10));
-  EXPECT_TRUE(resign(kept.guard().token)) << "by force";
+  EXPECT_TRUE(resign(kept.grant().lock.token)) << "by force";
   lost.get_future().wait();
   EXPECT_FALSE(kept.is_held());
 }
