@@ -18,8 +18,8 @@ internal sealed class LockClaim(PawlClient client, string name, TimeSpan expiry,
 
     private readonly WriteKey key = client.KeyOf(null);
     // Only the guard: a session that nothing else refers to must remain collectable.
-    private readonly (string? Owner, int MaxHolders, PawlGuard? Session) options =
-        (settings.Owner, settings.MaxHolders, settings.Session?.Guard);
+    private readonly (string? Owner, int MaxHolders, PawlGuard? Session, bool InMemory) options =
+        (settings.Owner, settings.MaxHolders, settings.Session?.Guard, settings.InMemory);
 
     public string Name => name;
 
