@@ -64,7 +64,12 @@ class StoreTest(ClusterTest):
         results = []
 
         def is_final():
-            results[:] = self.exchange(node, [self.step(operation, **fields)])
+            try:
+                results[:] = self.exchange(node, [self.step(operation, **fields)])
+            except grpc.RpcError as error:
+                if "still starting" not in error.details():
+                    raise
+                return False
             return not isinstance(results[0], str) or results[0] not in RETRYABLE
 
         wait_for(is_final, f"{operation} got no final result")
