@@ -159,7 +159,7 @@ Result<Recovered> restore(std::vector<GroupState> states, FeatureLevel level, co
   recovered.level = level;
   for (std::size_t group = 0; group < recovered.states.size(); ++group) recovered.stale.insert(group);
   recovered.lease_ms = longest_lease_ms(recovered.states);
-  auto holds = settle_holds(recovered.states, values);
+  auto holds = settle_holds(recovered.states, {}, values);
   if (!holds) return std::unexpected(holds.error());
   recovered.holds = *std::move(holds);
   Result<> done = add_suspensions(recovered, values);
@@ -179,7 +179,7 @@ Result<Recovered> recover(std::vector<Survivor> survivors, const RebuildOptions&
     if (const auto added = add_next_group(recovered, survivors, is_stale, values); !added)
       return std::unexpected(added.error());
   survivors.clear();
-  auto holds = settle_holds(recovered.states, values);
+  auto holds = settle_holds(recovered.states, recovered.stale, values);
   if (!holds) return std::unexpected(holds.error());
   recovered.holds = *std::move(holds);
   add_groups_with_dropped_parts(recovered);

@@ -35,6 +35,13 @@ bool may_write(const commit::Hold& hold) {
                      std::ranges::any_of(commit::spans_of(*hold.prepare), &commit::Span::writes));
 }
 
+/// A move prepares twice, and only the second Prepare has the keys and the true end of the range.
+bool may_lack_second_prepare(const commit::Hold& hold) {
+  const auto& transfer = hold.prepare->transfer;
+  if (!transfer) return false;
+  return transfer->receiver == transfer->source ? !hold.prepare->part->steps.empty() : transfer->keys.empty();
+}
+
 void restart_history_at(std::vector<machine::Row>& rows, std::uint64_t revision) {
   std::map<std::string, commit::SpaceHead> spaces{{"", {.revision = 1}}};
   // Versions come in the order of their revisions.
@@ -75,7 +82,8 @@ Result<std::vector<machine::Outcome>> apply_offline(GroupState& state,
   return outcomes;
 }
 
-Result<SettledHolds> settle_holds(std::span<GroupState> states, ValueStore& values) {
+Result<SettledHolds> settle_holds(std::span<GroupState> states, const std::set<std::size_t>& truncated,
+                                  ValueStore& values) {
   std::map<commit::Ledger::HoldKey, commit::Finish> decisions;
   for (const GroupState& state : states)
     for (const machine::Row& row : state.rows)
@@ -90,7 +98,9 @@ Result<SettledHolds> settle_holds(std::span<GroupState> states, ValueStore& valu
       ++settled.count;
       const auto decided = decisions.find({group.value, hold->number});
       PAWL_SOMETIMES("restore.prepared-part-is-committed", decided != decisions.end());
-      if (decided != decisions.end())
+      // reconcile_ranges() then completes the move from the other group's data.
+      const bool is_unusable = truncated.contains(group.value) && may_lack_second_prepare(*hold);
+      if (decided != decisions.end() && !is_unusable)
         finishes.push_back(commit::request(group, {decided->second}));
       else if (may_write(*hold))
         settled.undecided.emplace(group.value, hold->prepare->home);

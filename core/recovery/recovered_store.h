@@ -25,8 +25,10 @@ struct SettledHolds {
 };
 
 /// Commits each prepared part whose decision is on record, aborts the others, and drops the requests that
-/// waited for them, none of which was acknowledged. `states` has every group.
-Result<SettledHolds> settle_holds(std::span<GroupState> states, ValueStore& values);
+/// waited for them, none of which was acknowledged. `states` has every group, and those in `truncated` may
+/// lack the last entries of their logs.
+Result<SettledHolds> settle_holds(std::span<GroupState> states, const std::set<std::size_t>& truncated,
+                                  ValueStore& values);
 
 /// Discards the history of all spaces, which may lack events, and continues their revisions above `base`.
 /// Needs feature level 2 and settled holds.
