@@ -10,7 +10,7 @@ pawl_library(pawl_version base/version.cc)
 pawl_knows_version(base/version.cc)
 
 # Who enrols and counts marks. What links it holds them.
-pawl_library(pawl_marks base/marks.cc LIBS pawl_base)
+pawl_library(pawl_marks base/marks.cc base/tunable.cc LIBS pawl_base)
 if(PAWL_MARKS)
   target_compile_definitions(pawl_marks INTERFACE PAWL_MARKS)
 endif()

@@ -26,7 +26,7 @@ pawl_library(pawl_sim
   run/campaign.cc run/floors.cc run/marks.cc run/report.cc run/results.cc run/run.cc run/story.cc run/strikes.cc run/trace.cc
   search/cause.cc search/cause_text.cc search/failure.cc search/hush.cc search/minimize.cc search/reduce.cc search/smallest.cc search/trials.cc
   workload/history.cc workload/operation.cc
-  world/event_queue.cc world/links.cc world/nemesis.cc
+  world/event_queue.cc world/links.cc world/nemesis.cc world/traps.cc
   LIBS pawl_search pawl_base pawl_marks pawl_checker pawl_checker_page Boost::context fmt::fmt Threads::Threads)
 
 # What every event passes through is one file to the compiler, which then can join it.

@@ -6,6 +6,8 @@
 // pawld never does. Without PAWL_MARKS the macro is empty. A mark decides nothing: a run has the same trace
 // with marks and without (ci/determinism).
 //
+// PAWL_FAULT_POINT is a mark that stays in every build, because a scenario aims faults at it (`at`).
+//
 // Headers of the core hold no marks, because files compiled without PAWL_MARKS include them too.
 
 #include <cstddef>
@@ -73,12 +75,13 @@ struct Site {
 
 // PAWL_SOMETIMES(name) is hit when it is come to, PAWL_SOMETIMES(name, condition) when the condition also
 // holds.
-#ifdef PAWL_MARKS
-#define PAWL_SOMETIMES(name, ...)                                                    \
+#define PAWL_FAULT_POINT(name, ...)                                                  \
   do {                                                                               \
     if (::pawl::marks::t_counts != nullptr __VA_OPT__(&&(__VA_ARGS__))) [[unlikely]] \
       ::pawl::marks::hit(::pawl::marks::Site<name>::id);                             \
   } while (false)
+#ifdef PAWL_MARKS
+#define PAWL_SOMETIMES(name, ...) PAWL_FAULT_POINT(name __VA_OPT__(, ) __VA_ARGS__)
 #else
 #define PAWL_SOMETIMES(name, ...) static_cast<void>(sizeof(true __VA_OPT__(&&(__VA_ARGS__))))
 #endif

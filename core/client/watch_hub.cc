@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/tunable.h"
 #include "core/client/watch_requests.h"
 
 namespace pawl::client {
@@ -13,7 +14,7 @@ namespace {
 /// Budget set aside for the response to each catch-up poll.
 constexpr std::uint64_t kCatchUpBytes = 2U << 20U;
 /// The responses may all come over one peer link, which drops what exceeds its queue.
-constexpr std::uint64_t kCatchUpPollsMax = 8;
+const tunable::Limit kCatchUpPollsMax({"limit.catch-up-polls", 8, 1, 2});
 /// What a watcher may buffer even when the node's budget is used up.
 constexpr std::uint64_t kSmallBatchBytes = 8U << 10U;
 constexpr Duration kSweepInterval = seconds(1);
@@ -377,7 +378,7 @@ void WatchHub::serve(Watcher& watcher, Instant now) {
 }
 
 void WatchHub::start_catch_ups(Instant now) {
-  while (!catch_up_queue_.empty() && catch_up_polls_ < kCatchUpPollsMax &&
+  while (!catch_up_queue_.empty() && !kCatchUpPollsMax.is_reached_by(catch_up_polls_) &&
          held_bytes_ + catch_up_polls_ * kCatchUpBytes < options_.total_bytes) {
     const auto [id, group] = catch_up_queue_.front();
     catch_up_queue_.pop_front();

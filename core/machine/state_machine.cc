@@ -9,6 +9,7 @@
 #include "core/base/limits.h"
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/base/tunable.h"
 #include "core/machine/commit/participant.h"
 #include "core/machine/refuse.h"
 #include "core/machine/responses.h"
@@ -20,7 +21,7 @@ namespace pawl::machine {
 namespace {
 
 /// Each small append adds a whole value to the history, so one entry can add gigabytes.
-constexpr std::size_t kRequestsPerTrim = 64;
+const tunable::Limit kRequestsPerTrim({"limit.requests-per-trim", 64, 1, 3});
 /// A restore tolerates a clock that is less far behind the calendar.
 constexpr Duration kRecordedClockLag = seconds(30);
 
@@ -92,7 +93,8 @@ void StateMachine::apply(const ApplyContext& said, std::span<const Request> requ
   if (observe) observe();
   for (std::size_t at = 0; at < requests.size(); ++at) {
     if (at % kForeseen == 0) foresee(requests.subspan(at));
-    if (at != 0 && at % kRequestsPerTrim == 0) keys_->settle(context, ledger_->frontier());
+    if (kRequestsPerTrim.is_reached_by(at) && at % kRequestsPerTrim.value() == 0)
+      keys_->settle(context, ledger_->frontier());
     outcomes.push_back(participant.apply(requests[at]));
     if (observe) observe();
   }

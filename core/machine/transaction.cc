@@ -15,6 +15,7 @@
 
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/base/tunable.h"
 #include "core/machine/name_kinds.h"
 #include "core/machine/responses.h"
 #include "core/machine/state_machine.h"
@@ -85,19 +86,21 @@ void account_for(Outcome& outcome, std::int64_t& last_number, std::size_t& respo
   if (const auto* reserved = std::get_if<Reserved>(&*outcome)) last_number = reserved->first;
   if (const auto* result = std::get_if<StoreResult>(&*outcome))
     response_bytes += encoded_size(*result->result);
-  if (response_bytes > store::kResponseBytesMax) outcome = std::unexpected(store::response_too_large());
+  if (store::kResponseBytes.is_exceeded_by(response_bytes))
+    outcome = std::unexpected(store::response_too_large());
 }
+
+const tunable::Limit kWrittenBytesMax({"limit.bytes-written-by-a-transaction", 8U << 20U, 200, 1000});
 
 /// A step of a few bytes can write a new version of a large value, and all versions stay until the commit.
 void limit_writes(const Step& step, const store::KeyTable& keys, Outcome& outcome,
                   std::size_t& written_bytes) {
-  constexpr std::size_t kWrittenBytesMax = 8U << 20U;
   const auto* write = outcome ? store::reply_as<store::WriteReply>(*outcome) : nullptr;
   if (write == nullptr || !write->applied) return;
   const store::Selection target = store::selection_of(*std::get<StoreOperation>(step).step);
   if (const store::Version* version = keys.find(target.space, write->key.empty() ? target.key : write->key))
     written_bytes += version->value.size();
-  if (written_bytes > kWrittenBytesMax)
+  if (kWrittenBytesMax.is_exceeded_by(written_bytes))
     outcome = std::unexpected(
         Error{ErrorCode::Exhausted, "the transaction would write more than 8 MiB of values in one group"});
 }

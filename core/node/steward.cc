@@ -43,7 +43,7 @@ std::optional<raft::Configuration> Steward::next_members(GroupId id, const raft:
   PAWL_SOMETIMES("node.leader-knows-less-of-the-members-than-its-group", known < now.as_of);
   if (known < now.as_of || now.is_joint()) return std::nullopt;
   if (now.level < wanted_.level) {
-    PAWL_SOMETIMES("node.group-follows-the-feature-level");
+    PAWL_FAULT_POINT("node.group-follows-the-feature-level");
     raft::Configuration raised = now;
     raised.level = wanted_.level;
     return raised;

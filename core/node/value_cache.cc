@@ -4,9 +4,15 @@
 #include <utility>
 
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/store/cold_value.h"
 
 namespace pawl::node {
+namespace {
+
+const tunable::Limit kEvictionWorkMin({"limit.eviction-work", 512U << 10U, 1, 512});
+
+}  // namespace
 
 void ValueCache::add(CachedValue value) {
   bytes_ += value.size;
@@ -15,10 +21,9 @@ void ValueCache::add(CachedValue value) {
 
 bool ValueCache::trim() {
   // Work is measured in bytes, because eviction hashes the value.
-  constexpr std::uint64_t kWorkMin = 512U << 10U;
   constexpr std::uint64_t kWorkPerVisit = 128;
   if (bytes_ <= capacity_) return false;
-  const std::uint64_t work_max = std::max(kWorkMin, (bytes_ - capacity_) / 8);
+  const std::uint64_t work_max = std::max(kEvictionWorkMin.value(), (bytes_ - capacity_) / 8);
   for (std::uint64_t work = 0; bytes_ > capacity_ && work < work_max; work += kWorkPerVisit) {
     CachedValue oldest = std::move(values_.front());
     values_.pop_front();
@@ -31,6 +36,7 @@ bool ValueCache::trim() {
     } else {
       PAWL_SOMETIMES("cache.value-is-evicted");
       work += oldest.size;
+      kEvictionWorkMin.note_use(work);
       store::evict(version, std::move(oldest.row));
     }
   }

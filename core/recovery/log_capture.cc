@@ -1,10 +1,12 @@
 #include "core/recovery/log_capture.h"
 
+#include "core/base/tunable.h"
+
 namespace pawl::recovery {
 namespace {
 
 /// Entries and requests that one turn looks at.
-constexpr std::uint64_t kWorkPerTurn = 16384;
+const tunable::Limit kWorkPerTurn({"limit.backup-work-per-turn", 16384, 1, 4});
 /// How much the logs may grow while the barriers run.
 constexpr std::uint64_t kLogGrowthMax = 256U << 20U;
 
@@ -30,7 +32,7 @@ std::expected<LogCapture::Progress, Error> LogCapture::advance(const FindGroup& 
     const LogIndex applied = group.status().applied;
     for (LogIndex index = captured.checkpoint.index.plus(captured.entries.size() + 1); index <= applied;
          index = index.next()) {
-      if (++work > kWorkPerTurn) return Progress::HasBacklog;
+      if (kWorkPerTurn.is_exceeded_by(++work)) return Progress::HasBacklog;
       const raft::Entry* entry = group.raft().view().log->at(index);
       if (entry == nullptr) return lost_log(captured.id);
       bytes_ += entry->bytes;

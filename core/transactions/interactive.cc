@@ -4,13 +4,14 @@
 #include <utility>
 
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/name_kinds.h"
 
 namespace pawl::transactions {
 namespace {
 
 /// Steps that run before other calls get a turn.
-constexpr int kStepsPerTask = 64;
+const tunable::Limit kStepsPerTask({"limit.steps-per-task", 64, 1, 2});
 
 std::unexpected<Error> call_error(ErrorCode code, std::string detail) {
   return std::unexpected(Error{code, std::move(detail)});
@@ -106,7 +107,7 @@ void InteractiveCall::run_steps() {
   if (port_->is_past_deadline())
     return finish(
         call_error(ErrorCode::Overloaded, "the deadline passed while the steps ran; send fewer at once"));
-  for (int i = 0; i < kStepsPerTask; ++i) {
+  for (std::uint64_t i = 0; !kStepsPerTask.is_reached_by(i); ++i) {
     const std::size_t at = results_.answers.size();
     if (result_bytes_ > kResultBytesMax)
       return finish(call_error(ErrorCode::Exhausted, "the results would exceed 4 MiB: read less at once"));

@@ -7,7 +7,7 @@ namespace pawl::transactions {
 
 MergedScan::MergedScan(store::ScanKeysRequest request, Overlay overlay)
     : request_(std::move(request)), overlay_(std::move(overlay)) {
-  if (request_.limit == 0) request_.limit = store::kDefaultPageKeys;
+  if (request_.limit == 0) request_.limit = static_cast<std::uint32_t>(store::kPageKeys.value());
 }
 
 store::ScanKeysRequest MergedScan::next_request() const {
@@ -48,7 +48,7 @@ void MergedScan::add_entry(store::KeyValue entry) {
   entry.ttl_ms = 0;
   if (request_.omit_values) entry.value = {};
   bytes_ += encoded_size(entry);
-  if (reply_.entries.size() == request_.limit || bytes_ > store::kPageBytesMax)
+  if (store::is_page_full(request_, reply_.entries.size(), bytes_))
     reply_.next = entry.key;
   else
     reply_.entries.push_back(std::move(entry));

@@ -12,11 +12,11 @@ pawl_library(pawl_under_test
   oracle/disk_growth.cc oracle/lease_grace.cc oracle/lease_promises.cc oracle/member_changes.cc oracle/pipeline_order.cc
   oracle/farewell.cc oracle/precedence.cc oracle/repose.cc oracle/routing.cc oracle/vigil.cc
   store/ephemeral_locks.cc store/ephemeral_model.cc store/ephemeral_oracle.cc store/workloads_ephemeral.cc
-  store/cluster_state.cc store/execution.cc store/key_history.cc store/key_writes.cc
+  store/cluster_state.cc store/execution.cc store/key_history.cc store/key_writes.cc store/listing_checks.cc store/lock_state.cc store/refusals.cc
   store/oracle.cc store/read_checks.cc store/replay.cc store/serial_order.cc store/stored_state.cc store/write_checks.cc
   store/generator.cc store/watcher.cc store/workloads.cc
   store/stored_streams.cc store/stream_model.cc store/stream_workloads.cc
-  scenario/draw.cc scenario/scenario.cc scenario/validate.cc
+  scenario/draw.cc scenario/draw_store.cc scenario/scenario.cc scenario/validate.cc
   restore/contents_check.cc restore/disasters.cc restore/old_cluster.cc restore/restored_node.cc restore/service_check.cc
   store/range_moves.cc store/workloads_ranges.cc
   store/progress.cc store/workloads_contention.cc

@@ -32,9 +32,10 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
     take(now.monotonic, std::move(input), taken);
   }
   if (now.monotonic < guests_until_) tell_of_guests(now.monotonic, taken);
-  if (bytes_ || is_left_alone_at_last() || ill_timed_orders_ppm_ != 0)
+  if (bytes_ || is_left_alone_at_last() || ill_timed_orders_ppm_ != 0 || upgrades_)
     for (const node::Input& input : taken) note(now.monotonic, input);
   if (steps_per_change_ != 0 && first().is_leader()) change_members(now.monotonic, taken, choices);
+  if (upgrades_ && first().is_leader() && now.monotonic < operator_until_) upgrade(taken, choices);
   if (ill_timed_orders_ppm_ != 0 && now.monotonic < operator_until_)
     give_ill_timed_orders(first(), now.monotonic, ill_timed_orders_ppm_, demotes_ ? voters_min_ : UINT64_MAX,
                           taken, choices);
@@ -216,6 +217,15 @@ void PawlNode::change_members(Instant at, std::vector<node::Input>& inputs, Choi
     default:
       if (demotes_) demote(now, inputs, choices);
   }
+}
+
+/// The last step of `pawl upgrade finalize`. The site scenarios cover those before it.
+void PawlNode::upgrade(std::vector<node::Input>& inputs, Choices& choices) const {
+  raft::Configuration members = first().members();
+  if (members.level == kSupportedLevel || members.is_joint() || !choices.chance("members.upgrade", 3'000))
+    return;
+  members.level = kSupportedLevel;
+  inputs.emplace_back(node::ChangeMembers{std::move(members)});
 }
 
 void PawlNode::place_groups(std::vector<node::Input>& inputs, Choices& choices) {

@@ -65,6 +65,7 @@ class PawlNode {
         lies_ppm_(plan.lies_ppm),
         lost_view_ppm_(plan.lost_view_ppm),
         ill_timed_orders_ppm_(plan.ill_timed_orders_ppm),
+        upgrades_(plan.upgrades),
         has_ordered_links_(plan.has_ordered_links),
         disk_quota_bytes_(plan.disk_quota_bytes),
         steps_(node_) {}
@@ -96,6 +97,7 @@ class PawlNode {
   void lose_view(node::RowsRead& read, Choices& choices) const;
   void tell_of_guests(Instant now, std::vector<node::Input>& inputs) const;
   void change_members(Instant at, std::vector<node::Input>& inputs, Choices& choices);
+  void upgrade(std::vector<node::Input>& inputs, Choices& choices) const;
   void place_groups(std::vector<node::Input>& inputs, Choices& choices);
   void set_priority(std::vector<node::Input>& inputs, Choices& choices) const;
   bool is_left_alone_at_last() const { return node_.group_count() > 1 || sets_priorities_; }
@@ -127,6 +129,7 @@ class PawlNode {
   std::uint64_t lies_ppm_ = 0;
   std::uint64_t lost_view_ppm_ = 0;
   std::uint64_t ill_timed_orders_ppm_ = 0;
+  bool upgrades_ = false;
   bool has_ordered_links_ = false;
   std::uint64_t disk_quota_bytes_ = 0;
   std::uint64_t sent_ = 0;

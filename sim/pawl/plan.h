@@ -1,6 +1,7 @@
 #pragma once
 // What a run of pawl is, beside what every run is: the nodes' options, and clients with their scripts.
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -10,6 +11,8 @@
 #include "sim/scenario/plan.h"
 
 namespace pawl::sim {
+
+class PawlSession;
 
 /// A script that a client runs; sim/pawl/client/scripts.cc tells each as a story.
 enum class Script : std::uint8_t {
@@ -75,6 +78,8 @@ struct ClientPlan : ClientPlanBase {
   bool is_never_too_old = false;
   /// Calls during which the client dies, to come back as another that knows nothing of them.
   std::uint64_t death_ppm = 0;
+  /// If set, it runs in place of the script: for clients outside sim/, which the store's oracle checks too.
+  void (*body)(PawlSession&) = nullptr;
 };
 
 /// As Expect of scenario.proto says them; 0: not judged.
@@ -95,8 +100,12 @@ struct ServiceLevels {
 struct Plan : RunPlan {
   /// `self` and `life` are set for each host and life.
   node::Options options;
-  /// Its clients run the store scripts.
-  bool uses_store() const { return !clients.empty() && is_store_script(clients.front().script); }
+  /// Some of its clients run the store scripts.
+  bool uses_store() const { return std::ranges::any_of(clients, is_store_script, &ClientPlan::script); }
+  bool has_clients(Script script) const {
+    return std::ranges::any_of(clients,
+                               [&](const ClientPlan& it) { return it.script == script && it.count > 0; });
+  }
   /// Everything that nodes say and write goes through its bytes, as in a real host, which remembers so many
   /// bytes of entries.
   bool goes_through_bytes = false;
@@ -135,6 +144,9 @@ struct Plan : RunPlan {
   /// Most requests of the store scripts go to a ranged space.
   bool uses_ranges = false;
   bool has_bystanders = false;
+  /// An operator raises the feature level during the run.
+  bool upgrades = false;
+  bool draws_boundaries = false;
 };
 
 }  // namespace pawl::sim

@@ -312,7 +312,9 @@ Pawl::Message Pawl::over_the_wire(HostId, HostId, const Message& message) {
   return read;
 }
 
-std::function<void(PawlSession&)> Pawl::script(const ClientPlan& plan) { return script_of(plan.script); }
+std::function<void(PawlSession&)> Pawl::script(const ClientPlan& plan) {
+  return plan.body != nullptr ? plan.body : script_of(plan.script);
+}
 
 Pawl::ClientPlan Pawl::prober() {
   ClientPlan plan;

@@ -220,6 +220,9 @@ void PawlOracles::answered(HostId, const Answer<Pawl>& answer) {
     case ErrorCode::WrongType: PAWL_SOMETIMES("answer.wrong-type"); break;
     case ErrorCode::QuotaExceeded: PAWL_SOMETIMES("answer.quota-exceeded"); break;
     case ErrorCode::Unsupported:
+      // StoreOracle knows the request.
+      if (store_) break;
+      [[fallthrough]];
     case ErrorCode::Unauthenticated:
     case ErrorCode::PermissionDenied:
     case ErrorCode::ScriptFailed:

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/base/tunable.h"
 #include "sim/client/clients.h"
 #include "sim/oracle/builtin.h"
 #include "sim/oracle/history_check.h"
@@ -144,6 +145,7 @@ RunResult World<S>::run() {
   result.marks.resize(marks::names().size());
   const marks::Counting counting(result.marks);
   const Strikes strikes(result.strikes);
+  const tunable::Override limits(plan_.limits);
   try {
     if (settings_.stop_before_event != 0U) go_on();
   } catch (...) {

@@ -1,6 +1,9 @@
 #include "sim/scenario/aims.h"
 
+#include <algorithm>
 #include <optional>
+
+#include "core/base/marks.h"
 
 namespace pawl::sim {
 namespace {
@@ -43,6 +46,12 @@ std::vector<Aim> aims_of(const proto::Fault& fault, std::span<const std::string_
   if (aims.empty())
     for (Aim aim = 0; aim < kAimFirst + names.size(); ++aim) aims.push_back(aim);
   return aims;
+}
+
+std::optional<std::uint32_t> point_called(std::string_view name) {
+  const auto found = std::ranges::find(marks::names(), name);
+  if (found == marks::names().end()) return std::nullopt;
+  return static_cast<std::uint32_t>(found - marks::names().begin());
 }
 
 }  // namespace pawl::sim

@@ -2,6 +2,7 @@
 // What crashes aim at, by the words of a scenario: those of sim/scenario.proto's Aim, and the system's own
 // names.
 
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -27,5 +28,8 @@ std::string first_unknown_aim(const proto::Fault& fault, std::span<const std::st
 /// The fault's aims as numbers, those that the system does not know left out; all that there are, if the
 /// fault names none.
 std::vector<Aim> aims_of(const proto::Fault& fault, std::span<const std::string_view> names);
+
+/// None if no coverage point of this program has that name.
+std::optional<std::uint32_t> point_called(std::string_view name);
 
 }  // namespace pawl::sim

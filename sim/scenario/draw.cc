@@ -21,6 +21,7 @@ FaultPlan draw_fault(const proto::Fault& fault, std::uint32_t place, std::span<c
   plan.loss_ppm = ppm_one_of("fault_loss", fault.loss_permille(), choices, 300);
   plan.leader_ppm = std::uint64_t{fault.leader_percent()} * 10'000;
   plan.aims = aims_of(fault, aims);
+  for (const std::string& name : fault.at()) plan.points.push_back(point_called(name).value());
   return plan;
 }
 

@@ -108,6 +108,8 @@ struct FaultPlan {
   std::uint64_t loss_ppm = 300'000;
   /// How often it takes the leader, where it would take any host.
   std::uint64_t leader_ppm = 0;
+  /// The numbers of the coverage points that it waits for; empty: it strikes by time alone.
+  std::vector<std::uint32_t> points{};
 };
 
 struct SpanPlan {
@@ -154,6 +156,8 @@ struct RunPlan {
   std::vector<FaultPlan> faults;
   SpanPlan span;
   ExpectPlan expect;
+  /// For tunable::Override.
+  std::vector<std::uint64_t> limits{};
 };
 
 }  // namespace pawl::sim

@@ -43,6 +43,22 @@ std::int64_t smallest(const pb::FieldDescriptor& field, std::span<const std::str
   return is_from_1 ? 1 : 0;
 }
 
+/// Empty if nothing is wrong.
+std::string check_points(const proto::Fault& fault) {
+  using proto::Fault;
+  constexpr std::array kAimable{Fault::CRASH,     Fault::PAUSE,     Fault::ISOLATE_LEADER, Fault::ONE_WAY,
+                                Fault::SLOW_DISK, Fault::HUNG_DISK, Fault::CLOCK_JUMP};
+  if (fault.at().empty()) return {};
+  if (std::ranges::find(kAimable, fault.kind()) == kAimable.end())
+    return "`at` requires CRASH, PAUSE, ISOLATE_LEADER, ONE_WAY, SLOW_DISK, HUNG_DISK or CLOCK_JUMP";
+  if (!fault.aim().empty() || !fault.aim_at().empty() || fault.has_leader_percent())
+    return "`at` cannot be combined with aim, aim_at or leader_percent";
+  for (const std::string& name : fault.at())
+    if (!point_called(name))
+      return fmt::format("there is no coverage point {:?}; `run --marks` lists them", name);
+  return {};
+}
+
 class Numbers {
  public:
   explicit Numbers(std::span<const std::string_view> from_1) : from_1_(from_1) {}
@@ -141,6 +157,8 @@ Complaint check_faults(const Spot& top, const pb::RepeatedPtrField<proto::Fault>
     const proto::Fault& fault = faults.Get(i);
     if (fault.kind() == proto::Fault::CLOCK_JUMP && fault.jump_ms().empty())
       return complaint_at(top, "fault", i, "fault: CLOCK_JUMP needs jump_ms { min: .. max: .. }");
+    if (const std::string error = check_points(fault); !error.empty())
+      return complaint_at(top, "fault", i, "fault: " + error);
     if (const std::string word = first_unknown_aim(fault, aims); !word.empty())
       return complaint_at(top, "fault", i,
                           fmt::format("fault: the system has no aim '{}'; it has now, any_step{}{}", word,

@@ -270,7 +270,9 @@ void Hosts<S>::turn(Host& host) {
   if (host.inbox.empty()) return;
   PAWL_SOMETIMES("host.many-inputs-are-one-step", host.inbox.size() > 1);
   const Now shown = host.clock.read(now);
+  if (step_observer() != nullptr) step_observer()->before_step();
   Effects<S> effects = host.node->step(shown, std::move(host.inbox), *host.node_choices);
+  if (step_observer() != nullptr) step_observer()->after_step(host.id);
   host.inbox.clear();
   ++counts_.steps;
   host.standing = S::standing(*host.node);

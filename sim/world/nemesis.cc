@@ -18,13 +18,19 @@ std::string_view name_of(FaultKind kind) {
   return kNames[static_cast<std::size_t>(kind)];
 }
 
-Nemesis::Nemesis(const Parts& parts) : parts_(parts) {
+Nemesis::Nemesis(const Parts& parts)
+    : parts_(parts), traps_(parts.queue, [this](std::uint32_t fault, HostId host) {
+        actors_[fault].trapped = host;
+        strike(fault);
+        actors_[fault].trapped = kNoHost;
+      }) {
   for (const FaultPlan& plan : parts.faults) {
     // A stream for each fault of the file, whether or not this run has those before it.
     Stream& choices = parts.book.stream(fmt::format("fault.{}.{}", name_of(plan.kind), plan.place));
     Actor& actor = actors_.emplace_back();
     actor.plan = &plan;
     actor.choices = &choices;
+    if (!plan.points.empty()) parts.hosts.observe_steps(traps_);
   }
 }
 
@@ -42,7 +48,9 @@ void Nemesis::plan_next(std::uint32_t index, Duration after) {
 void Nemesis::happens(const Event& event) {
   if (is_over_) return;
   Actor& actor = actors_[event.slot];
-  if (event.kind == EventKind::FaultBegins) return strike(event.slot);
+  if (event.kind == EventKind::FaultBegins)
+    return actor.plan->points.empty() ? strike(event.slot)
+                                      : traps_.set(event.slot, *actor.plan, *actor.choices);
   heal(actor);
   plan_next(event.slot, actor.choices->millis("fault.every", actor.plan->every_ms, Quiet::Most));
 }
@@ -173,6 +181,7 @@ void Nemesis::end_leaving(const Actor& actor) {
 
 void Nemesis::end(const std::vector<HostId>& away, Absence how) {
   is_over_ = true;
+  traps_.clear();
   away_ = away;
   how_away_ = how;
   for (Actor& actor : actors_) heal(actor);
@@ -246,6 +255,7 @@ void Nemesis::cut(Actor& actor, HostId from, HostId to, Cut why) {
 }
 
 HostId Nemesis::any_host(Actor& actor) {
+  if (actor.trapped != kNoHost) return actor.trapped;
   const HostId leader = parts_.hosts.leader();
   if (leader != kNoHost && actor.choices->chance("fault.takes_leader", actor.plan->leader_ppm)) return leader;
   return HostId{1 + actor.choices->choose("fault.node", parts_.hosts.size())};
@@ -283,7 +293,7 @@ bool Nemesis::cut_one_way(Actor& actor) {
 }
 
 bool Nemesis::isolate_leader(Actor& actor) {
-  const HostId leader = parts_.hosts.leader();
+  const HostId leader = actor.trapped != kNoHost ? actor.trapped : parts_.hosts.leader();
   if (leader == kNoHost || parts_.hosts.size() < 2) return false;
   actor.host = leader;
   const std::uint64_t way = actor.choices->choose("fault.way", 3);
@@ -301,7 +311,8 @@ bool Nemesis::crash(Actor& actor, HostId host, Duration down) {
   const Aim aim = actor.plan->aims[actor.choices->choose("fault.aim", actor.plan->aims.size())];
   const Duration patience =
       milliseconds(1 + static_cast<std::int64_t>(actor.choices->choose("fault.patience", 2000)));
-  parts_.hosts.doom(host, {aim, down, parts_.queue.now() + patience});
+  parts_.hosts.doom(host,
+                    {actor.trapped != kNoHost ? kAimAnyStep : aim, down, parts_.queue.now() + patience});
   return true;
 }
 

@@ -12,6 +12,7 @@
 #include "sim/scenario/plan.h"
 #include "sim/world/links.h"
 #include "sim/world/occurrence.h"
+#include "sim/world/traps.h"
 #include "sim/world/victims.h"
 
 namespace pawl::sim {
@@ -40,6 +41,8 @@ class Nemesis {
     Trace& trace;
   };
   explicit Nemesis(const Parts& parts);
+  Nemesis(const Nemesis&) = delete;
+  Nemesis& operator=(const Nemesis&) = delete;
 
   /// From now on faults come.
   void begin();
@@ -66,6 +69,8 @@ class Nemesis {
     std::uint64_t occurrences = 0;
     bool stands = false;
     HostId host;
+    /// While it strikes the host that has reached its coverage point.
+    HostId trapped;
     /// Of one that leaves: the life that ends with it, and whether it led.
     std::uint64_t life = 0;
     bool did_lead = false;
@@ -109,6 +114,7 @@ class Nemesis {
 
   Parts parts_;
   std::vector<Actor> actors_;
+  Traps traps_;
   std::vector<Occurrence> story_;
   std::array<std::uint32_t, kHostsMax + 1> hidden_{};
   bool is_over_ = false;

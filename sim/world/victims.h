@@ -26,9 +26,19 @@ struct Doom {
   SimTime until;
 };
 
+class StepObserver {
+ public:
+  virtual ~StepObserver() = default;
+  virtual void before_step() = 0;
+  /// The effects of the step have not been performed yet.
+  virtual void after_step(HostId host) = 0;
+};
+
 class Victims {
  public:
   virtual ~Victims() = default;
+
+  void observe_steps(StepObserver& observer) { step_observer_ = &observer; }
 
   virtual std::uint32_t size() const = 0;
   virtual bool is_up(HostId host) const = 0;
@@ -71,6 +81,13 @@ class Victims {
   /// Both are up, die, and start after `down` with each other's folder. False: one is spare, or has
   /// not got its own folder back yet.
   virtual bool swap_folders(HostId one, HostId other, Duration down) = 0;
+
+ protected:
+  /// Null if there is none.
+  StepObserver* step_observer() const { return step_observer_; }
+
+ private:
+  StepObserver* step_observer_ = nullptr;
 };
 
 }  // namespace pawl::sim

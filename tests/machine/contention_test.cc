@@ -293,8 +293,8 @@ TEST(Expiry, PassesABoundedNumberOfHeldKeys) {
   EXPECT_EQ(lifetimes.next_expiry({0}, is_held), ClusterTime{1});
   EXPECT_EQ(looks, 0U);
   EXPECT_EQ(lifetimes.next_expiry({5000}, is_held), ClusterTime{5001});
-  EXPECT_EQ(lifetimes.expired({10'000}, 100, store::Lifetimes::kHeldMax, is_held).at(0).key, "free");
-  EXPECT_LT(looks, 5 * store::Lifetimes::kHeldMax);
+  EXPECT_EQ(lifetimes.expired({10'000}, 100, store::kHeldExpiriesMax.value(), is_held).at(0).key, "free");
+  EXPECT_LT(looks, 5 * store::kHeldExpiriesMax.value());
 }
 
 TEST(Expiry, LeavesNoGapInAStreamBehindHeldKeys) {
@@ -309,7 +309,7 @@ TEST(Expiry, LeavesNoGapInAStreamBehindHeldKeys) {
   add(store::kStreamSpace, 1002);
   add(store::kStreamSpace, 1003);
   const auto is_held = [](const store::KeyName& it) { return it.space == "held"; };
-  EXPECT_EQ(lifetimes.expired({2000}, 1, store::Lifetimes::kHeldMax, is_held).at(0).key, "1001");
+  EXPECT_EQ(lifetimes.expired({2000}, 1, store::kHeldExpiriesMax.value(), is_held).at(0).key, "1001");
 }
 
 TEST_F(Contention, OnlyConditionsThatCannotHoldAgainAreDoomed) {

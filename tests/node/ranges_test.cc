@@ -55,6 +55,10 @@ TEST(RangeBalancer, MeasuresAgainAfterWritesThatLeaveTheTotalUnchanged) {
   keys.erase(ranged_space(), "a", ++timestamp);
   put("z");
   EXPECT_EQ(measurements_in(1000), 1);
+
+  balancer.on_finished(ranged_space(), std::unexpected(Error{ErrorCode::QuotaExceeded, ""}));
+  EXPECT_EQ(measurements_in(10), 0);
+  EXPECT_EQ(measurements_in(1000), 1) << "a refused split is tried again without another write";
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ RunResult run(const Scenario& scenario, const RunSettings& settings) {
 }
 
 TEST(Runs, EqualSeedsAreEqualAndOthersAreNot) {
-  const Scenario scenario = shipped("everything");
+  const Scenario scenario = shipped("sequences_and_locks");
   RunSettings settings;
   settings.seed = 11;
   const RunResult first = run(scenario, settings);
@@ -141,7 +141,7 @@ TEST(Runs, AnEditedListRuns) {
 }
 
 TEST(Runs, ARunThatLeavesItsPathGoesAnotherWay) {
-  const Scenario scenario = shipped("everything");
+  const Scenario scenario = shipped("sequences_and_locks");
   RunSettings settings;
   settings.seed = 11;
   const RunResult straight = run(scenario, settings);

@@ -9,6 +9,9 @@
 #include <set>
 #include <vector>
 
+#include "core/base/tunable.h"
+#include "sim/pawl/scenario.pb.h"
+
 namespace pawl::sim {
 namespace {
 
@@ -17,6 +20,11 @@ constexpr const char* kSmallestScenario = "title: \"t\"\nclients { script: NEXT 
 std::string error_in(const std::string& text) {
   const auto scenario = Scenario::parse("f.textproto", text);
   return scenario ? "none" : scenario.error();
+}
+
+Plan drawn(const Scenario& scenario, std::uint64_t seed) {
+  Stream choices(seed, "knobs");
+  return scenario.draw(choices);
 }
 
 TEST(Scenario, TheSmallestHasDefaults) {
@@ -33,8 +41,49 @@ TEST(Scenario, TheSmallestHasDefaults) {
 TEST(Scenario, StoreScriptsRefuseWhatTheirModelLacks) {
   const std::string store = "title: \"t\"\nclients { script: KEY_WRITER }\n";
   EXPECT_EQ(error_in(store + "clients { script: WATCHER }"), "none");
-  EXPECT_TRUE(error_in(store + "clients { script: NEXT }").contains("cannot be mixed"));
+  EXPECT_EQ(error_in(store + "clients { script: NEXT }"), "none");
+  EXPECT_TRUE(error_in(store + "clients { script: FREE_KEYS }").contains("cannot be mixed"));
+  EXPECT_EQ(error_in(store + "clients { script: FREE_KEYS } cluster { store_percent: 50 }"), "none");
   EXPECT_TRUE(error_in(store + "cluster { begins_late_percent: 5 }").contains("do not support"));
+}
+
+TEST(Scenario, AFaultIsAimedAtKnownCoveragePoints) {
+  const auto with = [](const std::string& fault) {
+    return error_in(std::string(kSmallestScenario) + "fault { " + fault + " }");
+  };
+  EXPECT_EQ(with("kind: PAUSE at: 'commit.part-is-prepared'"), "none");
+  EXPECT_TRUE(with("kind: PAUSE at: 'commit.nothing'").contains("no coverage point \"commit.nothing\""));
+  EXPECT_TRUE(with("kind: PARTITION at: 'commit.part-is-prepared'").contains("requires CRASH"));
+  EXPECT_TRUE(with("kind: CRASH aim: VOTE at: 'commit.part-is-prepared'").contains("cannot be combined"));
+}
+
+TEST(Scenario, ABaseSuppliesFaultsAndASavedRunDoesNotNeedIt) {
+  const std::string text = std::string(kSmallestScenario) + "base: 'partitions.textproto'";
+  const auto scenario = Scenario::parse(PAWL_SOURCE_DIR "/scenarios/derived", text);
+  ASSERT_TRUE(scenario.has_value()) << scenario.error();
+  const auto saved = Scenario::parse("/elsewhere/saved", scenario->text_with({}));
+  ASSERT_TRUE(saved.has_value()) << saved.error();
+  EXPECT_EQ(drawn(*saved, 1).faults.at(0).kind, FaultKind::Partition);
+  EXPECT_TRUE(error_in(text).contains("base: partitions.textproto: cannot be read"));
+}
+
+TEST(Scenario, TheSwarmDrawsEveryScriptFaultAndLimit) {
+  const auto scenario = Scenario::read(PAWL_SOURCE_DIR "/scenarios/everything.textproto");
+  ASSERT_TRUE(scenario.has_value()) << scenario.error();
+  std::set<Script> scripts;
+  std::set<FaultKind> faults;
+  std::set<std::size_t> shrunk;
+  for (std::uint64_t seed = 1; seed <= 500; ++seed) {
+    const Plan plan = drawn(*scenario, seed);
+    for (const ClientPlan& it : plan.clients)
+      if (it.count > 0) scripts.insert(it.script);
+    for (const FaultPlan& it : plan.faults) faults.insert(it.kind);
+    for (std::size_t at = 0; at < plan.limits.size(); ++at)
+      if (plan.limits[at] != tunable::definitions()[at].usual) shrunk.insert(at);
+  }
+  EXPECT_EQ(std::ssize(scripts), proto::Script_descriptor()->value_count());
+  EXPECT_EQ(std::ssize(faults), kFaultKindCount - 2) << "only site scenarios clone and swap directories";
+  EXPECT_EQ(shrunk.size(), tunable::definitions().size());
 }
 
 TEST(Scenario, RangesAreDrawnWithinTheirBounds) {
@@ -51,11 +100,6 @@ TEST(Scenario, RangesAreDrawnWithinTheirBounds) {
     is_most = is_most || keep == 9;
   }
   EXPECT_TRUE(is_least && is_most);
-}
-
-Plan drawn(const Scenario& scenario, std::uint64_t seed) {
-  Stream choices(seed, "knobs");
-  return scenario.draw(choices);
 }
 
 /// The run in which nothing special happens.
@@ -112,7 +156,7 @@ TEST(Scenario, OneOfTheListedValuesIsDrawnAndTheFirstIsThePlainOne) {
 }
 
 TEST(Scenario, EverythingIsNeverEverythingInOneRun) {
-  const auto scenario = Scenario::read(PAWL_SOURCE_DIR "/scenarios/everything.textproto");
+  const auto scenario = Scenario::read(PAWL_SOURCE_DIR "/scenarios/sequences_and_locks.textproto");
   ASSERT_TRUE(scenario.has_value()) << scenario.error();
   constexpr std::uint64_t kRuns = 2000;
   std::uint64_t few_faults = 0;

@@ -4,16 +4,17 @@
 
 #include "core/base/check.h"
 #include "core/base/overloaded.h"
+#include "core/base/tunable.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/store/operations.h"
 
 namespace pawl::commit {
 namespace {
 
-constexpr std::size_t kQueuedMax = 16384;
-constexpr std::uint64_t kQueuedBytesMax = 32U << 20U;
+const tunable::Limit kQueuedMax({"limit.queued-requests", 16384, 1, 6});
+const tunable::Limit kQueuedBytesMax({"limit.queued-bytes", 32U << 20U, 100, 2000});
 /// An entry that releases a hold may look at all of them.
-constexpr std::uint64_t kQueuedSpansMax = 65536;
+const tunable::Limit kQueuedSpansMax({"limit.queued-spans", 65536, 2, 20});
 
 bool is_valid_hold(const Hold& hold) {
   const auto is_counter = [](const RootCounter& it) {
@@ -62,8 +63,8 @@ std::uint64_t Ledger::writer_of(const Spans& spans, std::uint64_t timestamp) con
 }
 
 bool Ledger::is_queue_full() const {
-  return queue_.size() >= kQueuedMax || queued_bytes_ >= kQueuedBytesMax ||
-         (is_isolated() && queued_spans_ >= kQueuedSpansMax);
+  return kQueuedMax.is_reached_by(queue_.size()) || kQueuedBytesMax.is_reached_by(queued_bytes_) ||
+         (is_isolated() && kQueuedSpansMax.is_reached_by(queued_spans_));
 }
 
 void Ledger::set_backlog(bool has_backlog) {

@@ -254,15 +254,22 @@ Outcome Participant::execute(const Prepare& prepare) {
   if (!ranges::owns_all(*machine_.keys_, *prepare.part)) return std::unexpected(ranges::moved());
   if (auto refusal = prepare.may_refuse ? refuse_if_doomed(machine_, *prepare.part) : std::nullopt)
     return *std::move(refusal);
+  const bool had_no_writes = prepare.replaces != 0 &&
+                             std::ranges::none_of(ledger_.holds().at(prepare.replaces).spans, &Span::writes);
   Hold hold =
       prepare.replaces == 0 ? new_hold(prepare) : std::get<Hold>(release(prepare.replaces).row.record->value);
   if (prepare.replaces != 0) {
     if (ledger_.conflicts(ledger_.footprint(prepare))) return aborted();
+    // While the hold only read, watches and the history's retention have moved past its timestamp.
+    if (ledger_.is_isolated() && had_no_writes)
+      hold.timestamp = machine_.keys_->next_timestamp(context_.wall);
     hold.prepare = prepare;
     hold.is_isolated = ledger_.is_isolated();
   }
   Vote vote = vote_on(hold);
   if (machine_.keys_->work().is_exhausted()) return std::unexpected(store::too_much_work());
+  PAWL_FAULT_POINT("commit.part-is-prepared", prepare.replaces == 0);
+  PAWL_FAULT_POINT("commit.part-is-prepared-again", prepare.replaces != 0);
   ledger_.add(std::move(hold));
   return reply({std::move(vote)});
 }
@@ -330,6 +337,8 @@ Outcome Participant::execute(const Decide& decide) {
     for (const HoldId& other : decide.others)
       ledger_.record({other.group, other.number, timestamp, decide.took_else});
   if (asked && decide.record) machine_.answered_.remember(context_, *asked, *decide.record);
+  PAWL_FAULT_POINT("commit.then-branch-is-decided", timestamp != 0 && !decide.took_else);
+  PAWL_FAULT_POINT("commit.else-branch-is-decided", timestamp != 0 && decide.took_else);
   return reply({Decided{}});
 }
 
@@ -362,7 +371,7 @@ bool Participant::apply_part(const Hold& hold, const Finish& finish) {
 Outcome Participant::execute(const Resolve& resolve) {
   const Ledger::HoldKey hold{resolve.group, resolve.number};
   const auto decision = ledger_.decisions().find(hold);
-  PAWL_SOMETIMES("commit.recovery-finds-a-decision", decision != ledger_.decisions().end());
+  PAWL_FAULT_POINT("commit.recovery-finds-a-decision", decision != ledger_.decisions().end());
   if (decision != ledger_.decisions().end()) return reply({decision->second});
   ledger_.fence(hold);
   return reply({Finish{.group = resolve.group, .number = resolve.number}});

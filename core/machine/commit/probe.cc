@@ -69,12 +69,14 @@ bool may_become_sequence(const StateMachine& machine, const store::Selection& ke
   return keys.space.empty() && !keys.key.empty() && machine.keys().find("", keys.key) == nullptr;
 }
 
-/// Counters only rise, so an equal sum means that no sequence has changed, not even back.
+/// Counters only rise, so an equal sum means that no sequence or revision has changed, not even back.
 std::uint64_t sum_of_counters(const StateMachine& machine, const machine::Transaction& part) {
   std::uint64_t sum = 0;
   for_each_read(part, [&](const store::Selection& keys, bool has_sequence) {
     if ((has_sequence && keys.space.empty()) || may_become_sequence(machine, keys))
       sum += machine.counter_of(machine::root_of(keys.key));
+    // A compaction can raise a named space's revision without a write.
+    if (!store::spans_groups(keys.space)) sum += machine.keys().revision(keys.space);
   });
   return sum;
 }
@@ -115,7 +117,7 @@ Trial read_branch(const StateMachine& machine, const machine::Transaction& part,
     Outcome outcome = read_step(machine, step, now);
     if (const auto* result = outcome ? std::get_if<machine::StoreResult>(&*outcome) : nullptr)
       bytes += encoded_size(*result->result);
-    if (bytes > store::kResponseBytesMax) outcome = std::unexpected(store::response_too_large());
+    if (store::kResponseBytes.is_exceeded_by(bytes)) outcome = std::unexpected(store::response_too_large());
     if (machine.keys().work().is_exhausted()) outcome = std::unexpected(store::too_much_work());
     if (outcome)
       machine::add_step_answer(*std::move(outcome), done.answers);

@@ -34,10 +34,13 @@ RangeChangeReply count_ranges(const ranges::RangeEditor& editor) {
   return reply;
 }
 
+/// A move that is interrupted leaves an extra range.
+const tunable::Limit kRangesWithInterruptedMovesMax({"limit.ranges-with-interrupted-moves", 320, 6, 8});
+
 std::unexpected<Error> too_many_ranges() {
-  return std::unexpected(
-      Error{ErrorCode::Exhausted,
-            "a space has at most " + std::to_string(ranges::kRangesMax) + " ranges; merge some first"});
+  return std::unexpected(Error{
+      ErrorCode::Exhausted,
+      "a space has at most " + std::to_string(ranges::kRangesMax.value()) + " ranges; merge some first"});
 }
 
 }  // namespace
@@ -62,7 +65,8 @@ Result<ListRangesReply> execute(const Reader& reader, const ListRangesRequest& l
 Result<RangeChangeReply> execute(Writer& writer, const SplitRangeRequest& split) {
   const ranges::RangeEditor editor{writer.keys, split.space, writer.timestamp};
   auto lower = editor.ending_at(split.key);
-  if (count_ranges(editor).ranges + (lower ? 0 : 1) > ranges::kRangesMax) return too_many_ranges();
+  if (ranges::kRangesMax.is_exceeded_by(count_ranges(editor).ranges + (lower ? 0 : 1)))
+    return too_many_ranges();
   PAWL_SOMETIMES("ranges.range-is-split");
   editor.cut(split.key, false);
   if (lower && std::exchange(lower->has_temporary_end, false)) editor.put(*lower);
@@ -82,9 +86,7 @@ Result<RangeChangeReply> execute(Writer& writer, const MergeRangesRequest& merge
 Result<RangeChangeReply> execute(Writer& writer, const MoveRangeRequest& move) {
   const ranges::RangeEditor editor{writer.keys, move.space, writer.timestamp};
   ranges::Range range = editor.containing(move.key);
-  // A move that is interrupted leaves an extra range.
-  constexpr std::size_t kExtraRanges = 64;
-  if (move.group && count_ranges(editor).ranges >= ranges::kRangesMax + kExtraRanges)
+  if (move.group && kRangesWithInterruptedMovesMax.is_reached_by(count_ranges(editor).ranges))
     return too_many_ranges();
   range.moving_to = move.group == range.owner ? std::nullopt : move.group;
   editor.put(range);

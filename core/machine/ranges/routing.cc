@@ -37,6 +37,8 @@ machine::Valid validate_ranged(const auto& /*request*/) { return {}; }
 
 }  // namespace
 
+const tunable::Limit kRangesMax({"limit.ranges", 256, 2, 5});
+
 std::set<std::string> spaces_of(const machine::Request& request) {
   std::set<std::string> spaces;
   const auto add = [&](const auto& use) { spaces.emplace(store::selection_of(use).space); };

@@ -5,13 +5,14 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/tunable.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/validate.h"
 
 namespace pawl::ranges {
 
 /// Keeps a directory of the longest keys within one response.
-inline constexpr std::size_t kRangesMax = 256;
+extern const tunable::Limit kRangesMax;
 
 /// The ranged spaces whose keys the request reads or writes.
 std::set<std::string> spaces_of(const machine::Request& request);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.h"
 #include "core/base/marks.h"
 #include "core/machine/ranges/range_table.h"
 #include "core/machine/ranges/routing.h"
@@ -108,7 +109,10 @@ std::vector<commit::RemainingTime> lifetimes_of(const store::Reader& reader, con
 void apply_transfer(store::KeyTable& keys, const commit::RangeTransfer& transfer, std::uint64_t timestamp,
                     ClusterTime now) {
   const RangeEditor editor{keys, transfer.space, timestamp};
+  PAWL_FAULT_POINT("ranges.transfer-is-applied");
   record_owner(editor, transfer);
+  PAWL_CHECK(editor.table().owns({transfer.start, transfer.end}) ==
+             (transfer.receiver == transfer.destination));
   if (transfer.receiver == transfer.source) remove_moved_keys(editor, transfer);
   for (const commit::MovedKey& key : transfer.keys) add_moved_key(editor, key, now);
 }

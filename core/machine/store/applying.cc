@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "core/base/tunable.h"
 #include "core/machine/commit/ledger.h"
 #include "core/machine/state_machine.h"
 #include "core/machine/store/writer.h"
@@ -12,7 +13,7 @@ namespace pawl::machine {
 namespace {
 
 /// Bounds the work of one entry; the leader adds entries until nothing is overdue.
-constexpr std::uint64_t kKeyExpiriesPerEntry = 1024;
+const tunable::Limit kKeyExpiriesPerEntry({"limit.key-expiries-per-entry", 1024, 1, 2});
 
 store::Lifetimes::IsHeld held_keys(const commit::Ledger& ledger) {
   return [&ledger](const store::KeyName& it) {
@@ -79,10 +80,11 @@ void StateMachine::expire(const ApplyContext& context, std::uint64_t request_cou
   locks_.end_due(context.now, 16 + 2 * request_count, held_locks(*ledger_));
   clean_up(context);
   if (keys_->lifetimes().expiring_count() == 0) return;
-  const std::size_t held_max = ledger_->is_isolated() ? store::Lifetimes::kHeldMax : SIZE_MAX;
-  remove_keys(keys_->lifetimes().expired(context.now, kKeyExpiriesPerEntry + 2 * request_count, held_max,
-                                         held_keys(*ledger_)),
-              context);
+  const std::size_t held_max = ledger_->is_isolated() ? store::kHeldExpiriesMax.value() : SIZE_MAX;
+  const std::vector<store::KeyName> names = keys_->lifetimes().expired(
+      context.now, kKeyExpiriesPerEntry.value() + 2 * request_count, held_max, held_keys(*ledger_));
+  kKeyExpiriesPerEntry.note_use(names.size());
+  remove_keys(names, context);
 }
 
 void StateMachine::clean_up(const ApplyContext& context) {

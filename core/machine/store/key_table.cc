@@ -4,6 +4,7 @@
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/sequences/sequence.h"
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/validate.h"
@@ -13,7 +14,7 @@ namespace {
 
 constexpr std::uint64_t kSpaceBytes = 1024;
 /// An entry drops at most this many changes more than twice those that it adds, so that it stays short.
-constexpr std::uint64_t kExtraDrops = 4096;
+const tunable::Limit kExtraDrops({"limit.versions-dropped-per-entry", 4096, 1, 4});
 
 std::uint64_t timestamp_of(WallTime wall) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(machine::microsecond_of(wall), 0));
@@ -195,17 +196,18 @@ void KeyTable::drop_if_empty(const std::string& name) {
 void KeyTable::trim(const machine::ApplyContext& context, std::uint64_t frontier) {
   const std::uint64_t now = timestamp_of(context.wall);
   const std::uint64_t age_max = timestamp_of({context.retention.history_time.ns});
-  for (std::uint64_t drops = kExtraDrops + 2 * std::exchange(write_count_, 0); drops > 0; --drops) {
+  for (std::uint64_t drops = kExtraDrops.value() + 2 * std::exchange(write_count_, 0); drops > 0; --drops) {
     auto oldest = oldest_.begin();
     while (oldest != oldest_.end() && spans_groups(oldest->second) && oldest->first >= frontier) ++oldest;
     if (oldest == oldest_.end()) return;
     // Ephemeral timestamps are not times.
     const bool is_too_old = oldest->first == 0 || (!is_ephemeral_ && oldest->first + age_max < now);
     if (!is_too_old && usage_.history_bytes <= context.retention.history_bytes) return;
-    PAWL_SOMETIMES("store.history-is-trimmed");
+    PAWL_FAULT_POINT("store.history-is-trimmed");
     drop_oldest(modify(oldest->second));
     recount(spaces_.at(oldest->second));
   }
+  kExtraDrops.note_use(kExtraDrops.value());
 }
 
 void KeyTable::drop_oldest(Space& space) {

@@ -1,9 +1,12 @@
 #include "core/machine/store/lifetimes.h"
 
 #include "core/base/check.h"
+#include "core/base/marks.h"
 #include "core/machine/requests/request_key.h"
 
 namespace pawl::store {
+
+const tunable::Limit kHeldExpiriesMax({"limit.held-expiries", 256, 1, 2});
 
 void Lifetimes::update(const std::string& space, const Version* added, const Version* removed) {
   if (removed != nullptr && removed->lifetime) {
@@ -38,7 +41,7 @@ std::optional<ClusterTime> Lifetimes::next_expiry(ClusterTime now, const IsHeld&
   if (by_expiry_.empty()) return std::nullopt;
   const auto& [first, name] = *by_expiry_.begin();
   if (first > now || !is_held(name)) return first;
-  if (!expired(now, 1, kHeldMax, is_held).empty()) return now;
+  if (!expired(now, 1, kHeldExpiriesMax.value(), is_held).empty()) return now;
   const auto later = by_expiry_.lower_bound({ClusterTime{now.ns + 1}, {}});
   return later == by_expiry_.end() ? std::nullopt : std::optional(later->first);
 }
@@ -53,7 +56,7 @@ std::vector<KeyName> Lifetimes::expired(ClusterTime now, std::size_t count_max, 
       const KeyName& name = (is_forward ? oldest++ : --end)->second;
       // A stream must lose its oldest batch first, or a read would find a gap.
       if (is_held(name) || (!is_forward && name.space == kStreamSpace))
-        ++held;
+        kHeldExpiriesMax.note_use(++held);
       else
         names.push_back(name);
     }
@@ -78,6 +81,7 @@ std::vector<KeyName> Lifetimes::orphans(const machine::LockTable& locks, const I
         names.push_back(name);
     }
   }
+  PAWL_FAULT_POINT("store.keys-of-an-ended-lease-are-deleted", !names.empty());
   return names;
 }
 

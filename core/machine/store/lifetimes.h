@@ -15,6 +15,9 @@
 
 namespace pawl::store {
 
+/// The held keys that a search for expired ones passes.
+extern const tunable::Limit kHeldExpiriesMax;
+
 struct KeyName {
   std::string space;
   std::string key;
@@ -38,7 +41,6 @@ class Lifetimes {
   /// a long hold on many overdue keys neither costs every entry a walk nor delays the keys that come due.
   std::vector<KeyName> expired(ClusterTime now, std::size_t count_max, std::size_t held_max,
                                const IsHeld& is_held) const;
-  static constexpr std::size_t kHeldMax = 256;
 
   bool may_have_orphans() const { return !unchecked_.empty(); }
   /// The keys whose session has ended.

@@ -25,14 +25,13 @@ void merge_pages(const ScanKeysRequest& scan, ScanKeysReply& total, const ScanKe
   total.count += part.count;
   total.revision = std::max(total.revision, part.revision);
   if (!part.next.empty() && (total.next.empty() || part.next < total.next)) total.next = part.next;
-  const std::size_t limit = scan.limit == 0 ? kDefaultPageKeys : scan.limit;
   std::size_t kept = 0;
   for (std::size_t bytes = 0; kept < total.entries.size(); ++kept) {
     const KeyValue& entry = total.entries[kept];
     // Some group has keys before this one that it did not return.
     if (!total.next.empty() && entry.key >= total.next) break;
     bytes += encoded_size(entry);
-    if (kept == limit || bytes > kPageBytesMax) {
+    if (is_page_full(scan, kept, bytes)) {
       total.next = entry.key;
       break;
     }
@@ -55,6 +54,15 @@ void merge_spaces(SpaceReply& total, const SpaceReply& part) {
 }
 
 }  // namespace
+
+const tunable::Limit kPageBytes({"limit.page-bytes", kPageBytesMax, 100, 1500});
+const tunable::Limit kResponseBytes({"limit.response-bytes", kResponseBytesMax, 400, 3000});
+const tunable::Limit kPageKeys({"limit.default-page-keys", kDefaultPageKeys, 1, 6});
+
+bool is_page_full(const ScanKeysRequest& scan, std::size_t entries, std::size_t bytes) {
+  if (scan.limit == 0 ? kPageKeys.is_reached_by(entries) : entries == scan.limit) return true;
+  return entries > 0 && kPageBytes.is_exceeded_by(bytes);
+}
 
 KeyRange range_of(std::string_view prefix, std::string_view start, std::string_view end) {
   KeyRange range{std::string(std::max(prefix, start)), std::string(prefix)};

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <variant>
 
+#include "core/base/tunable.h"
 #include "core/machine/operation.h"
 #include "core/machine/store/messages.h"
 #include "core/machine/streams/requests.h"
@@ -19,6 +20,10 @@ inline constexpr std::size_t kPageBytesMax = 2U << 20U;
 /// Below gRPC's default message limit.
 inline constexpr std::size_t kResponseBytesMax = 3U << 20U;
 inline constexpr std::uint32_t kDefaultPageKeys = 100;
+// These three as the simulator shrinks them.
+extern const tunable::Limit kPageBytes;
+extern const tunable::Limit kResponseBytes;
+extern const tunable::Limit kPageKeys;
 /// No timestamp or revision is larger.
 inline constexpr std::uint64_t kTimestampMax = std::uint64_t{1} << 62U;
 /// Stands for the commit timestamp in the results of a prepared transaction.
@@ -121,5 +126,8 @@ std::uint64_t read_timestamp(const machine::StoreOperation& operation);
 std::string numbered_key(const SetKeyRequest& set, std::int64_t number);
 /// Combines the results that two groups gave to an operation on all groups. Both have its reply type.
 void merge(const machine::StoreOperation& operation, StepResult& total, const StepResult& part);
+
+/// Whether a page with `entries` keys ends before the next one, which would bring its size to `bytes`.
+bool is_page_full(const ScanKeysRequest& scan, std::size_t entries, std::size_t bytes);
 
 }  // namespace pawl::store

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/name_kinds.h"
 #include "core/machine/ranges/directory.h"
 #include "core/machine/ranges/range_table.h"
@@ -17,9 +18,9 @@
 namespace pawl::store {
 namespace {
 
-constexpr std::size_t kEventsPerPage = 2048;
+const tunable::Limit kEventsPerPage({"limit.events-per-page", 2048, 1, 4});
 /// Bounds the work of a poll whose range matches few changes.
-constexpr std::size_t kChangesPerPage = 16384;
+const tunable::Limit kChangesPerPage({"limit.changes-per-page", 16384, 1, 8});
 
 /// Without a time to live, which would make a historical read unrepeatable.
 KeyValue past_entry(const Version& version, bool with_value = true) {
@@ -88,7 +89,6 @@ Result<KeyExistsReply> execute(const Reader& reader, const KeyExistsRequest& req
 Result<ScanKeysReply> execute(const Reader& reader, const ScanKeysRequest& scan) {
   const auto revision = revision_to_read(reader.keys, scan.space, scan.revision, scan.as_of);
   if (!revision) return std::unexpected(revision.error());
-  const std::size_t limit = scan.limit == 0 ? kDefaultPageKeys : scan.limit;
   ScanKeysReply page{.revision = scan.ephemeral ? 0 : *revision};
   std::size_t bytes = 0;
   const Space& space = reader.keys.space(scan.space);
@@ -106,7 +106,7 @@ Result<ScanKeysReply> execute(const Reader& reader, const ScanKeysRequest& scan)
     if (version == nullptr) return true;
     KeyValue entry = past_entry(*version, !scan.omit_values);
     bytes += encoded_size(entry);
-    if (page.entries.size() == limit || bytes > kPageBytesMax)
+    if (is_page_full(scan, page.entries.size(), bytes))
       page.next = version->key;
     else
       page.entries.push_back(std::move(entry));
@@ -145,8 +145,8 @@ Result<ReadEventsReply> read_events(const Reader& reader, const ReadEventsReques
     std::optional<Event> event;
     if (range.contains(it->current->key) && it->current->moved_revision == 0)
       bytes += encoded_size(event.emplace(event_of(*it, poll.with_previous)));
-    page.more = ++seen > kChangesPerPage || page.events.size() == kEventsPerPage ||
-                (bytes > kPageBytesMax && !page.events.empty());
+    page.more = kChangesPerPage.is_exceeded_by(++seen) || kEventsPerPage.is_reached_by(page.events.size()) ||
+                (kPageBytes.is_exceeded_by(bytes) && !page.events.empty());
     if (page.more) {
       next = it->current->position;
       break;

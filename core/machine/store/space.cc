@@ -8,6 +8,7 @@
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/store/cold_value.h"
 
 namespace pawl::store {
@@ -18,7 +19,7 @@ constexpr std::uint64_t kVersionBytes = 208;
 constexpr std::uint64_t kLifetimeBytes = 192;
 constexpr std::uint64_t kChangeBytes = 32;
 /// Every page of a historical scan may read this much of the history to find deleted keys.
-constexpr std::size_t kChangesPerScanMax = 16384;
+const tunable::Limit kChangesPerScanMax({"limit.changes-per-scan", 16384, 0, 3});
 
 std::uint64_t memory_of(const Version& version) {
   return kVersionBytes + version.key.size() + version.value.size() +
@@ -65,7 +66,8 @@ void Space::for_each_at(const KeyRange& range, std::uint64_t revision, Work& wor
                         const Visitor& visit) const {
   const std::ranges::subrange later(history_from({revision + 1, 0}), history_.end());
   if (later.empty()) return for_each_live(range, visit);
-  if (later.size() > kChangesPerScanMax || later.size() >= deleted_.count(range.start, range.end))
+  if (kChangesPerScanMax.is_exceeded_by(later.size()) ||
+      later.size() >= deleted_.count(range.start, range.end))
     return for_each(range, visit);
   work.charge(later.size());
   std::vector<const VersionPtr*> deletions;

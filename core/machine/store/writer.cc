@@ -5,6 +5,7 @@
 
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/base/tunable.h"
 #include "core/machine/name_kinds.h"
 #include "core/machine/ranges/directory.h"
 #include "core/machine/store/decimal.h"
@@ -14,7 +15,7 @@
 namespace pawl::store {
 namespace {
 
-constexpr std::size_t kRangeDeletionsMax = 100'000;
+const tunable::Limit kRangeDeletionsMax({"limit.deletions-per-range", 100'000, 1, 4});
 constexpr std::uint64_t kTtlMsMax = 3'155'760'000'000;
 
 std::unexpected<Error> failure(ErrorCode code, std::string detail) {
@@ -213,7 +214,7 @@ Result<DeleteRangeReply> execute(Writer& writer, const DeleteRangeRequest& reque
   const KeyRange range = range_of(request);
   Work& work = writer.keys.work();
   const std::uint64_t count = space.count_at(range, kPendingTimestamp, work);
-  if (count > kRangeDeletionsMax) return std::unexpected(too_many_deletions());
+  if (kRangeDeletionsMax.is_exceeded_by(count)) return std::unexpected(too_many_deletions());
   if (!work.can_afford(count * kVisitsPerWrite)) return std::unexpected(too_much_work());
   space.for_each_live(range, [&](const VersionPtr& it) {
     found.push_back(it.get());
@@ -222,7 +223,7 @@ Result<DeleteRangeReply> execute(Writer& writer, const DeleteRangeRequest& reque
   DeleteRangeReply reply{.deleted = found.size(), .revision = writer.keys.revision(request.space)};
   if (request.return_previous)
     for (const Version* version : found) reply.previous.push_back(writer.reader.entry_of(*version));
-  if (encoded_size(reply) > kResponseBytesMax) {
+  if (kResponseBytes.is_exceeded_by(encoded_size(reply))) {
     work.charge(count);
     return std::unexpected(response_too_large());
   }

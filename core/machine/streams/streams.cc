@@ -13,7 +13,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/check.h"
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/store/numbers.h"
 #include "core/machine/streams/batch.h"
 
@@ -22,8 +24,8 @@ namespace {
 
 /// Bounds the work of one request.
 constexpr std::size_t kBatchDeletionsMax = 100'000;
-constexpr std::size_t kStreamsPerPage = 1000;
-constexpr std::uint32_t kDefaultPageRecords = 1000;
+const tunable::Limit kStreamsPerPage({"limit.streams-per-page", 1000, 1, 1});
+const tunable::Limit kDefaultPageRecords({"limit.default-page-records", 1000, 1, 4});
 
 /// Visits the keys of the range until `visit` returns false.
 void for_each_stream_key(const KeyTable& keys, const KeyRange& range, const auto& visit) {
@@ -40,7 +42,10 @@ void put_numbers(Writer& writer, std::string key, std::initializer_list<std::uin
 }
 
 void erase_stream_keys(Writer& writer, const std::vector<const Version*>& versions) {
-  for (const Version* version : versions) writer.keys.erase(kStreamSpace, version->key, writer.timestamp);
+  for (const Version* version : versions) {
+    PAWL_CHECK(version->count != 0);
+    writer.keys.erase(kStreamSpace, version->key, writer.timestamp);
+  }
 }
 
 StreamSettings settings_in(const Version& version) {
@@ -61,7 +66,9 @@ Result<StreamSettings> find_stream(const KeyTable& keys, const std::string& stre
 
 /// The stream exists. Its settings are written once, with the same timestamp in every group.
 std::uint64_t stream_id(const KeyTable& keys, const std::string& stream) {
-  return keys.find(kStreamSpace, stream)->timestamp;
+  const Version* settings = keys.find(kStreamSpace, stream);
+  PAWL_CHECK(settings != nullptr);
+  return settings->timestamp;
 }
 
 std::unexpected<Error> beyond_end(std::uint64_t end) {
@@ -238,7 +245,7 @@ Result<ListStreamsReply> execute(const Reader& reader, const ListStreamsRequest&
   ListStreamsReply page;
   // Stream names sort before the tags.
   for_each_stream_key(reader.keys, range_of(list.prefix, list.start, "{"), [&](const Version& it) {
-    if (page.streams.size() == kStreamsPerPage)
+    if (kStreamsPerPage.is_reached_by(page.streams.size()))
       page.next = it.key;
     else
       page.streams.push_back(settings_in(it));
@@ -274,7 +281,8 @@ Result<ReadStreamReply> execute(const Reader& reader, const ReadStreamRequest& r
                   " has been trimmed; the first available offset is " + std::to_string(state.first_offset),
               state.first_offset});
   }
-  const std::uint64_t until = from + (read.limit == 0 ? kDefaultPageRecords : read.limit);
+  const std::uint64_t until =
+      from + (read.limit == 0 ? kDefaultPageRecords.cap(state.end_offset - from) : read.limit);
   ReadStreamReply page{.next_offset = from, .state = state, .stream_id = stream_id(reader.keys, read.stream)};
   std::size_t bytes = 0;
   partition.for_each_batch(from, [&](const StreamPartition::Batch& it) {

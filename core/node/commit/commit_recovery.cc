@@ -36,7 +36,7 @@ std::vector<Delivery> CommitRecovery::inspect(const View& view) {
   }
   for (const auto& [hold, finish] : view.ledger.decisions())
     if (is_due(hold, timeout, false)) deliveries.push_back({{finish.group}, {finish}, view.group});
-  PAWL_SOMETIMES("commit.leader-recovers-a-transaction", !deliveries.empty());
+  PAWL_FAULT_POINT("commit.leader-recovers-a-transaction", !deliveries.empty());
   return deliveries;
 }
 

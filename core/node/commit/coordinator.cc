@@ -1,6 +1,7 @@
 #include "core/node/commit/coordinator.h"
 
 #include "core/base/overloaded.h"
+#include "core/base/tunable.h"
 #include "core/machine/ranges/routing.h"
 #include "core/machine/store/ephemeral.h"
 
@@ -8,11 +9,13 @@ namespace pawl::node {
 namespace {
 
 /// After that, recovery takes over.
-constexpr int kDeliveryAttempts = 4;
+const tunable::Limit kDeliveryAttempts({"limit.delivery-attempts", 4, 1, 2});
 /// After a doomed transaction, so many others check their conditions before they take holds.
 constexpr int kChecksAfterRefusal = 16;
 
 }  // namespace
+
+const tunable::Limit kRangeLookupsMax({"limit.range-lookups", 8, 1, 2});
 
 bool Coordinator::is_historical(const Ask& content) {
   const auto* operation = std::get_if<machine::StoreOperation>(std::get_if<machine::Query>(&content));
@@ -107,7 +110,7 @@ void Coordinator::conclude(Task task, machine::Outcome response, const Options& 
                    options);
     }
     const auto spaces = ranges::spaces_of(driver->request());
-    if (ranges::is_moved(response) && !spaces.empty() && ++caller.lookups <= kRangeLookupsMax) {
+    if (ranges::is_moved(response) && !spaces.empty() && !kRangeLookupsMax.is_exceeded_by(++caller.lookups)) {
       caller.retry = driver->request();
       caller.owner += kOwnerStride;
       return start(caller, DirectoryLookup(spaces, options.groups), options);
@@ -140,7 +143,7 @@ void Coordinator::deliver(Delivery delivery) {
 
 void Coordinator::on_delivered(Delivery delivery, const machine::Outcome& outcome) {
   if (!outcome) {
-    if (++delivery.attempts < kDeliveryAttempts) retries_.push_back(std::move(delivery));
+    if (!kDeliveryAttempts.is_reached_by(++delivery.attempts)) retries_.push_back(std::move(delivery));
     return;
   }
   if (const auto* resolved = commit::reply_as<commit::Finish>(*outcome))

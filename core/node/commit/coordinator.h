@@ -56,7 +56,7 @@ class Coordinator {
     std::uint64_t owner = 0;
     /// The write to try again after a DirectoryLookup.
     std::optional<machine::Request> retry{};
-    int lookups = 0;
+    std::uint32_t lookups = 0;
     TransactionPlan::Settings settings{};
   };
   using Work =

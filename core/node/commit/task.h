@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/tunable.h"
 #include "core/machine/commit/operations.h"
 #include "core/node/ask.h"
 #include "core/node/ranges/range_cache.h"
@@ -12,7 +13,7 @@
 namespace pawl::node {
 
 /// How often a request follows a range that keeps moving, before its client must retry.
-inline constexpr int kRangeLookupsMax = 8;
+extern const tunable::Limit kRangeLookupsMax;
 /// Each further attempt adds this to the transaction's owner ID, so that a late Abandon cannot reach it.
 inline constexpr std::uint64_t kOwnerStride = std::uint64_t{1} << 48U;
 
@@ -22,7 +23,7 @@ struct Delivery {
   commit::CommitRequest message;
   /// For a Finish: where its decision is recorded.
   GroupId home{};
-  int attempts = 0;
+  std::uint32_t attempts = 0;
 };
 
 /// What a task wants done after an event.

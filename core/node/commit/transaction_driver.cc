@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/commit/footprint.h"
 #include "core/machine/ranges/routing.h"
 #include "core/machine/refuse.h"
@@ -21,7 +22,7 @@ namespace {
 using ElseBranch = TransactionPlan::ElseBranch;
 
 /// How often a transaction reads without holds before it takes them, which makes writers wait.
-constexpr int kReadAttemptsMax = 4;
+const tunable::Limit kReadAttemptsMax({"limit.reads-without-holds", 4, 0, 1});
 
 bool has_turn(const machine::Request& request) {
   const store::Receipt* receipt = store::receipt_of(request.operation);
@@ -117,7 +118,8 @@ void TransactionDriver::probe(Phase phase, TaskOutput& out) {
 void TransactionDriver::on_probes(TaskOutput& out) {
   if (std::exchange(busy_, std::nullopt) || phase_ == Phase::Checking) {
     votes_.clear();
-    if (phase_ == Phase::Rereading && read_attempts_++ < kReadAttemptsMax) return probe(Phase::Reading, out);
+    if (phase_ == Phase::Rereading && !kReadAttemptsMax.is_reached_by(read_attempts_++))
+      return probe(Phase::Reading, out);
     if (settings_.else_branch == ElseBranch::Certain) {
       TransactionPlan::Settings settings = settings_;
       settings.else_branch = ElseBranch::NeedsHolds;
@@ -272,6 +274,7 @@ void TransactionDriver::decide(machine::Outcome outcome, bool may_record, TaskOu
     if (message.record && machine::RequestTable::bytes_of(*message.record) > record_bytes_max_)
       message.record = machine::shortened(outcome, machine::key_revision_in(outcome).value_or(revision));
   }
+  PAWL_FAULT_POINT("commit.votes-are-collected", !votes_.empty());
   proposed_ = std::move(outcome);
   out.requests.emplace_back(home_, commit::request(home_, {std::move(message)}));
 }
@@ -294,7 +297,7 @@ void TransactionDriver::on_decision(machine::Outcome outcome, TaskOutput& out) {
                    out);
   }
   if (!proposed_->has_value() || votes_.empty()) return abandon(*std::move(proposed_), out);
-  PAWL_SOMETIMES("commit.transaction-commits");
+  PAWL_FAULT_POINT("commit.transaction-commits");
   PAWL_CHECK(votes_.size() == plan_.parts().size());
   const std::uint64_t timestamp = commit_timestamp();
   for (const auto& [group, vote] : votes_)

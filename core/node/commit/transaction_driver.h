@@ -61,7 +61,7 @@ class TransactionDriver {
   std::set<GroupId> engaged_;
   std::optional<TransactionPlan::Settings> next_attempt_;
   bool is_doomed_ = false;
-  int read_attempts_ = 1;
+  std::uint32_t read_attempts_ = 1;
   /// The highest clock that the Probes have seen.
   std::uint64_t read_timestamp_ = 0;
   TransactionPlan::Votes votes_;

@@ -250,7 +250,7 @@ machine::Outcome TransactionPlan::outcome(const Votes& votes, std::uint64_t time
     bytes += encoded_size(result);
     answers[at] = store::result(std::move(result));
   }
-  if (bytes > store::kResponseBytesMax) return std::unexpected(store::response_too_large());
+  if (store::kResponseBytes.is_exceeded_by(bytes)) return std::unexpected(store::response_too_large());
   if (!is_single_) return combined;
   return std::visit(Overloaded{[](const machine::Missing&) {
                                  return machine::refuse(ErrorCode::NotFound,

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/commit/footprint.h"
 #include "core/machine/ranges/routing.h"
 #include "core/node/group/proposer.h"
@@ -20,7 +21,12 @@ namespace pawl::node {
 namespace {
 
 /// Every step scans the held requests, so their number is limited.
-constexpr std::size_t kHeldMax = 10'000;
+const tunable::Limit kHeldMax({"limit.requests-held-for-an-election", 10'000, 1, 4});
+
+/// The requests that wait for a change, a transaction or a value.
+std::uint64_t count_parked(const Admission::Dependencies& deps, const StepContext& ctx) {
+  return deps.parked_count() + ctx.queued.count() + ctx.loader.count();
+}
 
 }  // namespace
 
@@ -67,9 +73,7 @@ void Admission::admit(const Dependencies& deps, StepContext& ctx) {
       ctx.refuse(arrival.waiter, ErrorCode::ShuttingDown, "this node is shutting down; try another node");
     }
   } else if (status.role == raft::Role::Leader) {
-    const Proposer::Backlog backlog{
-        .count = deps.parked_count() + held_count() + ctx.queued.count() + ctx.loader.count(),
-        .bytes = held_bytes()};
+    const Proposer::Backlog backlog{.count = held_count() + count_parked(deps, ctx), .bytes = held_bytes()};
     Proposer(deps.pending, deps.leases, deps.disk, backlog).admit(ctx);
     turns_.start_turns(ctx);
   } else {
@@ -130,7 +134,7 @@ void Admission::hold(const raft::Status& status, const Dependencies& deps, StepC
     const auto* request = std::get_if<machine::Request>(&arrival.content);
     const bool is_answered =
         request == nullptr && status.role == raft::Role::Leader && !deps.transfer.is_planned();
-    const bool has_place = holds_all || held_.size() < kHeldMax;
+    const bool has_place = holds_all || !kHeldMax.is_reached_by(held_.size());
     // A request that does not fit in the queue must not overtake a retry either.
     const bool waits = holds_all || (arrival.when_not_leader != WhenNotLeader::Refuse &&
                                      (has_place || deps.forwarder.may_retry(status, ctx)));
@@ -140,7 +144,7 @@ void Admission::hold(const raft::Status& status, const Dependencies& deps, StepC
     }
     const std::uint64_t bytes = bytes_of(arrival.content);
     if (!has_place ||
-        deps.pending.count() + deps.parked_count() + held_.size() >= ctx.options.waiting_count_max ||
+        deps.pending.count() + held_count() + count_parked(deps, ctx) >= ctx.options.waiting_count_max ||
         deps.pending.bytes() + held_bytes_ + bytes > ctx.options.waiting_bytes_max) {
       ++ctx.refused;
       ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");

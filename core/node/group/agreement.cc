@@ -3,12 +3,13 @@
 #include <algorithm>
 
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 
 namespace pawl::node {
 namespace {
 
 /// A member that lags further behind is compared again when it is nearer.
-constexpr std::size_t kIndicesMax = 64;
+const tunable::Limit kIndicesMax({"limit.digests-per-member", 64, 1, 3});
 
 }  // namespace
 
@@ -16,7 +17,7 @@ std::optional<StateDiffers> Agreement::takes(NodeId node, const StateDigest& sta
                                              std::span<const NodeId> voters) {
   std::vector<StateDigest>& said = said_[node];
   if (!digest_at(node, state.index)) said.push_back(state);
-  if (said.size() > kIndicesMax) said.erase(said.begin());
+  if (kIndicesMax.is_exceeded_by(said.size())) said.erase(said.begin());
   std::erase_if(said_, [&](const auto& each) {
     return each.first != self_ && std::ranges::find(voters, each.first) == voters.end();
   });

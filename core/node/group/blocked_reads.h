@@ -18,7 +18,7 @@ class BlockedReads {
     WaitingQuery query;
     Instant deadline;
     /// How many holds it has waited for.
-    int holds = 0;
+    std::uint32_t holds = 0;
   };
 
   void wait_for_hold(std::uint64_t hold, Read read);

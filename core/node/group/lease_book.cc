@@ -3,8 +3,14 @@
 #include <algorithm>
 
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 
 namespace pawl::node {
+namespace {
+
+const tunable::Limit kStaleLeasesMax({"limit.stale-leases", 1000, 0, 2});
+
+}  // namespace
 
 void LeaseBook::lead(Term term, LogIndex applied, LogIndex last) {
   if (term != term_) {
@@ -95,8 +101,8 @@ void LeaseBook::end(const std::vector<machine::LockRelease>& claims, LogIndex in
 bool LeaseBook::is_ending(const Claim& claim) const { return ending_claims_.contains(claim); }
 
 void LeaseBook::tidy(const machine::LockTable& locks) {
-  constexpr std::uint64_t kFew = 1000;
-  if (told_.size() <= 2 * locks.count() + kFew) return;
+  if (told_.size() <= 2 * locks.count() || !kStaleLeasesMax.is_exceeded_by(told_.size() - 2 * locks.count()))
+    return;
   // Whatever is about to end is looked at no more, and goes with its entry.
   std::erase_if(looks_, [&](const auto& look) {
     if (locks.find(look.second) != nullptr) return false;

@@ -11,6 +11,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/commit/ledger.h"
 #include "core/node/group/timekeeper.h"
 
@@ -18,7 +19,7 @@ namespace pawl::node {
 
 namespace {
 
-constexpr std::uint64_t kExpiriesPerEntry = 16;
+const tunable::Limit kExpiriesPerEntry({"limit.lease-expiries-per-entry", 16, 1, 2});
 
 }  // namespace
 
@@ -37,15 +38,17 @@ void Leases::expire(const DiskWatch& disk, StepContext& ctx) {
   // During a transfer, expiry is left to the next leader.
   if (next_expiry(disk, ctx) > now || ctx.raft.status().is_handing_over) return;
   Command ending = ctx.time.begin_command(ctx);
-  const std::vector<machine::LockRelease> over = book_.take_over(
-      ending.now, ctx.state.machine().locks(), std::min(kExpiriesPerEntry, ctx.options.entry_requests_max));
+  const std::vector<machine::LockRelease> over =
+      book_.take_over(ending.now, ctx.state.machine().locks(),
+                      std::min(kExpiriesPerEntry.value(), ctx.options.entry_requests_max));
+  kExpiriesPerEntry.note_use(over.size());
   const std::optional<ClusterTime> next = next_end_in_log(ctx);
   const bool is_over_in_log = next && *next <= ending.now;
   const std::optional<ClusterTime> checkpoint = next_checkpoint(ctx);
   const bool is_checkpoint_due = checkpoint && *checkpoint <= ending.now;
   if (over.empty() && !is_over_in_log && !is_checkpoint_due) return;
   PAWL_SOMETIMES("node.lease-ends-though-nobody-asks", is_over_in_log);
-  PAWL_SOMETIMES("node.lease-ends-before-the-log-would-end-it", !over.empty());
+  PAWL_FAULT_POINT("node.lease-ends-before-the-log-would-end-it", !over.empty());
   std::uint64_t bytes = kEntryBytesLeast;
   for (const machine::LockRelease& claim : over) {
     ending.requests.push_back({.key = {}, .operation = claim});

@@ -10,6 +10,7 @@
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/commit/probe.h"
 #include "core/machine/store/ephemeral.h"
@@ -20,7 +21,9 @@ namespace pawl::node {
 namespace {
 
 /// By how much the writes in flight may exceed the disk quota.
-constexpr std::uint64_t kQuotaOvershootBytes = 16U << 20U;
+const tunable::Limit kQuotaOvershootBytes({"limit.disk-quota-overshoot", 16U << 20U, 0, 500});
+const tunable::Limit kNeededBytesPerEntry({"limit.value-bytes-per-entry", store::NeededValues::kEntryBytes, 1,
+                                           600});
 
 std::vector<Origin> origins_of(const std::vector<Waiter>& waiters) {
   std::vector<Origin> origins;
@@ -160,7 +163,7 @@ bool Proposer::reserve_values(const Arrival& arrival, StepContext& ctx) {
                "group; split it");
     return false;
   }
-  if (draft_.needed.bytes() >= store::NeededValues::kEntryBytes) propose(ctx);
+  if (kNeededBytesPerEntry.is_reached_by(draft_.needed.bytes())) propose(ctx);
   draft_.needed.merge(needed);
   return true;
 }
@@ -216,7 +219,7 @@ bool Proposer::refuse_for_disk_quota(const Arrival& arrival, StepContext& ctx) c
   }
   const std::uint64_t room = ctx.disk_allowance.room_bytes;
   const std::uint64_t pending = ctx.disk_allowance.pending_bytes + pending_.bytes() + draft_.bytes;
-  if (room > 0 && pending < room + kQuotaOvershootBytes) return false;
+  if (room > 0 && (pending < room || !kQuotaOvershootBytes.is_reached_by(pending - room))) return false;
   // Only what adds nothing to keys, or has already been answered, fits an empty quota.
   const bool adds_nothing = ctx.state.machine().has_room_for_keys(request, {.sequence_bytes = 0});
   PAWL_SOMETIMES("node.write-passes-a-full-disk-quota", adds_nothing);

@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/commit/ledger.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/commit/probe.h"
@@ -20,7 +21,7 @@ namespace {
 
 /// Transactions can follow each other on the keys of a range without a gap. The log then gives the read a
 /// turn.
-constexpr int kHoldsPerRead = 3;
+const tunable::Limit kHoldsPerRead({"limit.holds-per-read", 3, 0, 1});
 
 const commit::Probe* probe_in(const WaitingQuery& query) {
   return query.message ? std::get_if<commit::Probe>(&query.message->value) : nullptr;
@@ -71,7 +72,7 @@ std::optional<machine::Outcome> QueryResponder::evaluate(BlockedReads::Read& rea
   const machine::StateMachine& state = ctx.state.machine();
   WaitingQuery& query = read.query;
   const std::uint64_t hold = hold_before(query, state);
-  const bool gives_up = hold != 0 && ++read.holds > kHoldsPerRead;
+  const bool gives_up = hold != 0 && kHoldsPerRead.is_exceeded_by(++read.holds);
   if (query.message && gives_up) return commit::reply({commit::Vote{.busy = true}});
   if (!query.message && (gives_up || state.is_ahead_of_clock(query.query))) {
     send_through_log(std::move(query), ctx);

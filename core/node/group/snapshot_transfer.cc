@@ -19,6 +19,7 @@ void SnapshotTransfer::on_rows_read(RowsRead& input, StepContext& ctx) {
                        .last = input.applied,
                        .is_final = input.is_final,
                        .content = std::move(content)};
+  PAWL_FAULT_POINT("node.sends-part-of-a-snapshot");
   // A read for an abandoned transfer can complete at any time.
   if (ctx.raft.state_read(ctx.now.monotonic, std::move(read))) sent_checksums_[input.reader] = sum;
   // A new replica needs a checkpoint taken after it joined, and an idle group would not write one.
@@ -40,6 +41,7 @@ void SnapshotTransfer::receive(NodeId from, const Dependencies& deps, StepContex
     }
     if (!ctx.snapshot) ctx.snapshot.emplace();
     ctx.snapshot->parts.push_back(part.content);
+    PAWL_FAULT_POINT("node.has-part-of-a-snapshot", !part.is_final);
     if (!part.is_final) continue;
     install(part, deps, ctx);
     discard_incoming(ctx);
@@ -87,7 +89,7 @@ std::string_view SnapshotTransfer::add_chunk(const raft::SnapshotRequest& part, 
 
 void SnapshotTransfer::install(const raft::SnapshotRequest& part, const Dependencies& deps,
                                StepContext& ctx) {
-  PAWL_SOMETIMES("node.installs-a-state");
+  PAWL_FAULT_POINT("node.installs-a-state");
   PAWL_SOMETIMES("node.installs-a-state-with-remembered-keys", incoming_->machine.remembered_count() > 0);
   ctx.raft.install(part);
   ctx.has_installed_snapshot = true;

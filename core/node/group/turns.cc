@@ -5,6 +5,7 @@
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/commit/ledger.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/store/key_table.h"
@@ -14,10 +15,10 @@ namespace pawl::node {
 namespace {
 
 /// Every change looks at all of them.
-constexpr std::size_t kTurnsMax = 1024;
-constexpr std::size_t kSpansPerTurnMax = 256;
+const tunable::Limit kTurnsMax({"limit.turns", 1024, 1, 4});
+const tunable::Limit kSpansPerTurnMax({"limit.spans-per-turn", 256, 1, 2});
 /// For finding out which of a Pin's conditions are out of date.
-constexpr std::uint64_t kPinVisitsMax = 4096;
+const tunable::Limit kPinVisitsMax({"limit.visits-per-pin", 4096, 1, 8});
 
 /// A delayed write must still be answered before a follower that forwarded it gives up.
 Duration longest_turn(const Options& options) {
@@ -77,7 +78,7 @@ void Turns::order(bool may_delay, StepContext& ctx) {
     } else if (const auto* abandon = commit::request_as<commit::Abandon>(request)) {
       end_turn(abandon->owner, ctx);
       ctx.respond(arrival.waiter, commit::reply({commit::Done{}}));
-    } else if (may_delay && line_.size() + turns_.size() < kTurnsMax) {
+    } else if (may_delay && !kTurnsMax.is_reached_by(line_.size() + turns_.size())) {
       join_line(*commit::request_as<commit::Pin>(request), arrival.waiter, ctx);
     } else {
       ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many transactions are waiting for a turn");
@@ -90,7 +91,7 @@ void Turns::join_line(const commit::Pin& pin, const Waiter& waiter, StepContext&
   // A repeated Pin replaces the first.
   end_turn(pin.owner, ctx);
   const machine::StateMachine& state = ctx.state.machine();
-  const store::Work::Budget budget(state.keys().work(), std::min(kPinVisitsMax, ctx.options.visits_max));
+  const store::Work::Budget budget(state.keys().work(), kPinVisitsMax.cap(ctx.options.visits_max));
   Turn turn{.rank = {pin.age, pin.owner},
             .spans = {},
             .length = std::min(milliseconds(pin.duration_ms), longest_turn(ctx.options)),
@@ -100,7 +101,7 @@ void Turns::join_line(const commit::Pin& pin, const Waiter& waiter, StepContext&
   // Release 0.1 sends claims instead, and gets no turn.
   for (const machine::Condition& condition :
        pin.reads ? std::span(pin.reads->conditions) : std::span<const machine::Condition>()) {
-    if (turn.spans.size() == kSpansPerTurnMax) break;
+    if (kSpansPerTurnMax.is_reached_by(turn.spans.size())) break;
     const commit::Spans spans = commit::key_spans_of(condition);
     if (pin.covers_all || reserved_.overlaps(spans) || state.ledger().conflicts(spans) ||
         !is_known_to_hold(condition, state))

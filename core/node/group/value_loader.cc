@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/base/tunable.h"
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/fields.h"
 #include "core/machine/store/needed_values.h"
@@ -14,8 +15,8 @@ namespace pawl::node {
 namespace {
 
 /// A read takes on no further response or entry beyond this size.
-constexpr std::uint64_t kValueReadBytes = 1U << 20U;
-constexpr std::size_t kPrefetchedEntries = 256;
+const tunable::Limit kValueReadBytes({"limit.bytes-per-value-read", 1U << 20U, 1, 600});
+const tunable::Limit kPrefetchedEntries({"limit.prefetched-entries", 256, 1, 3});
 
 void add_needs(const raft::Entry& entry, const StepContext& ctx, store::NeededValues& needed) {
   if (entry.command == nullptr) return;
@@ -60,8 +61,8 @@ bool ValueLoader::defer(std::span<const raft::Entry> entries, const StepContext&
     return false;
   }
   PAWL_SOMETIMES("cache.entry-waits-for-values");
-  const std::size_t end = std::min(entries.size(), kPrefetchedEntries);
-  for (std::size_t at = 1; at < end && needed.bytes() < kValueReadBytes; ++at)
+  const std::size_t end = kPrefetchedEntries.cap(entries.size());
+  for (std::size_t at = 1; at < end && !kValueReadBytes.is_reached_by(needed.bytes()); ++at)
     add_needs(entries[at], ctx, needed);
   for (const auto& [row, value] : needed.values())
     if (value.is_cold()) missing_.emplace(row, Load{value});
@@ -108,7 +109,8 @@ void ValueLoader::finish(StepContext& ctx) {
 void ValueLoader::start_read(StepContext& ctx) {
   reading_ = missing_;
   std::uint64_t bytes = 0;
-  for (auto it = parked_.begin(); it != parked_.end() && bytes < kValueReadBytes; ++it, ++served_by_read_) {
+  for (auto it = parked_.begin(); it != parked_.end() && !kValueReadBytes.is_reached_by(bytes);
+       ++it, ++served_by_read_) {
     visit_payloads(it->outcome, [&](const Bytes& value) {
       if (value.is_cold() && reading_.emplace(store::cold_part(value).row, Load{value}).second)
         bytes += value.size();

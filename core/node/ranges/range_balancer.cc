@@ -82,9 +82,11 @@ void RangeBalancer::on_finished(const std::string& space, const machine::Outcome
   progress.is_busy = false;
   if (!outcome) {
     ++progress.failures;
-    if (outcome.error().code != ErrorCode::QuotaExceeded) progress.measured_bytes = 0;
+    // A quota lasts, so the next attempt waits for the interval. It can end without a write to this group.
+    (outcome.error().code == ErrorCode::QuotaExceeded ? progress.measured_clock : progress.measured_bytes) =
+        0;
   } else if (const auto* listing = store::reply_as<store::ListRangesReply>(*outcome)) {
-    if (!listing->middle.empty() && listing->ranges.size() < ranges::kRangesMax)
+    if (!listing->middle.empty() && !ranges::kRangesMax.is_reached_by(listing->ranges.size()))
       progress.oversized = *listing;
   } else if (store::reply_as<store::RangeChangeReply>(*outcome) != nullptr) {
     progress.measured_bytes = 0;

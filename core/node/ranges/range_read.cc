@@ -33,7 +33,7 @@ void RangeRead::on_outcome(GroupId group, machine::Outcome outcome, TaskOutput& 
   current_->on_outcome(group, std::move(outcome), out);
   if (!out.response) return;
   const machine::Outcome result = *std::exchange(out.response, std::nullopt);
-  if (ranges::is_moved(result) && ++lookups_ <= kRangeLookupsMax) {
+  if (ranges::is_moved(result) && !kRangeLookupsMax.is_exceeded_by(++lookups_)) {
     PAWL_SOMETIMES("ranges.historical-read-needs-another-owner", is_historical_);
     ask(Phase::Lookup, directory_request(space_, store::read_timestamp(operation_)),
         home_of_space(space_, groups_), out);

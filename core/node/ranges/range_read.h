@@ -33,7 +33,7 @@ class RangeRead {
   Pieces<machine::StoreOperation> pieces_;
   std::size_t pieces_read_ = 0;
   store::StepResult merged_;
-  int lookups_ = 0;
+  std::uint32_t lookups_ = 0;
   Phase phase_ = Phase::Reading;
   std::optional<SnapshotRead> current_;
 };

@@ -59,6 +59,9 @@ bool change_under(PawlSession& me, const Holding& holding) {
 
 std::string any_lock(PawlSession& me) {
   const std::uint64_t number = me.choices().choose("client.name", me.plan().sequences);
+  // The store scripts attach keys to these.
+  if (me.run().uses_store())
+    return fmt::format("{:c}/{}", 'a' + number / 2 % 26, number % 2 == 0 ? "lock" : "1");
   return number % 2 == 0 ? fmt::format("lock{}", number / 2) : fmt::format("lock{}/1", number / 2);
 }
 

@@ -192,6 +192,7 @@ void PawlSession::send_unawaited(std::size_t record, HostId host, PawlRequest&& 
 }
 
 void PawlSession::await_all() {
+  plan_timer();
   while (!unawaited_.empty()) wait();
 }
 

@@ -74,10 +74,10 @@ bool Locks::is_valid(const machine::Query& query, const machine::RequestLimits& 
   return is_name(std::get<machine::LockAwait>(query).name, most);
 }
 
-void Locks::give_grace(const Moment& moment) {
+void Locks::give_grace(const Moment& moment, const std::function<bool(const std::string&)>& is_in_group) {
   std::vector<std::pair<std::string, Line>> lines;
   names_.each(moment.index, [&](const std::string& name, const Line& line) {
-    lines.emplace_back(name, line);
+    if (is_in_group(name)) lines.emplace_back(name, line);
     return true;
   });
   for (auto& [name, line] : lines) {
@@ -89,7 +89,7 @@ void Locks::give_grace(const Moment& moment) {
 
 void Locks::begin_entry(const Moment& moment, std::size_t requests) {
   holder_changes_.clear();
-  if (moment.outage.ns != 0) give_grace(moment);
+  if (moment.outage.ns != 0) give_grace(moment, [](const std::string&) { return true; });
   using Due = std::tuple<ClusterTime, std::string, std::uint64_t>;
   for (std::size_t ended = 0; ended < 16 + 2 * requests;) {
     std::optional<Due> first;
@@ -136,7 +136,8 @@ void Locks::end_alone(const Moment& moment, const machine::Guard& claim) {
 }
 
 Outcome Locks::apply(const Moment& moment, const machine::Operation& operation,
-                     const std::optional<machine::Guard>& guard, Counters& counters) {
+                     const std::optional<machine::Guard>& guard, Counters& counters,
+                     bool is_held_by_transaction) {
   const std::string name = std::visit(
       [](const auto& it) {
         if constexpr (requires { it.name; }) return it.name;
@@ -148,7 +149,8 @@ Outcome Locks::apply(const Moment& moment, const machine::Operation& operation,
       if (claim.token == guard->token && claim.session) return refusal(ErrorCode::Exhausted);
     if (under(*guard, moment.index).size() >= under_one_max_) return refusal(ErrorCode::Exhausted);
   }
-  Line line = line_at(moment, name);
+  const Line* untouched = is_held_by_transaction ? names_.newest(name) : nullptr;
+  Line line = untouched != nullptr ? *untouched : line_at(moment, name);
   if (const auto* acquire = std::get_if<machine::LockAcquire>(&operation)) {
     line.push_back({acquire->owner, 0, acquire->lease, {}, acquire->holders_max, guard});
     const bool waits = holders(line) < line.size();

@@ -3,6 +3,7 @@
 // lock as each of them allows. It shares no code with core/machine.
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -39,9 +40,13 @@ class Locks {
   /// An entry of so many requests begins: holders get their grace after an outage. Then what is over ends, at
   /// most 16 + 2 * requests of it, the oldest first.
   void begin_entry(const Moment& moment, std::size_t requests);
-  /// The guard holds.
+  /// The guard holds. While a transaction holds the partition key, overdue holders stay.
   machine::Outcome apply(const Moment& moment, const machine::Operation& operation,
-                         const std::optional<machine::Guard>& guard, Counters& counters);
+                         const std::optional<machine::Guard>& guard, Counters& counters,
+                         bool is_held_by_transaction = false);
+  void give_grace(const Moment& moment, const std::function<bool(const std::string&)>& is_in_group);
+  /// The claim leaves its line, and before it all whose session it was; returns how many these are together.
+  std::size_t end(const Moment& moment, const machine::Guard& claim);
   /// Whether the lock is held under that token.
   bool holds(const Moment& moment, const machine::Guard& guard);
   /// Whether it is, or stands in line.
@@ -51,6 +56,7 @@ class Locks {
   auto& names() { return names_; }
   /// Since begin_entry(), in order.
   const std::vector<HolderChange>& holder_changes() const { return holder_changes_; }
+  std::vector<HolderChange> take_holder_changes() { return std::exchange(holder_changes_, {}); }
 
  private:
   struct Claim {
@@ -65,15 +71,12 @@ class Locks {
   };
   using Line = std::vector<Claim>;
 
-  void give_grace(const Moment& moment);
   machine::Outcome list(const machine::LockList& list, LogIndex at) const;
   /// How many of the line hold the lock.
   static std::size_t holders(const Line& line);
   /// The line before the lock, after those have left who held it for longer than they may.
   Line line_at(const Moment& moment, const std::string& name);
   void write(const Moment& moment, const std::string& name, Line line);
-  /// The claim leaves its line, and before it all whose session it was; returns how many these are together.
-  std::size_t end(const Moment& moment, const machine::Guard& claim);
   void end_alone(const Moment& moment, const machine::Guard& claim);
   /// The claims that end with this one.
   std::vector<machine::Guard> under(const machine::Guard& session, LogIndex at) const;

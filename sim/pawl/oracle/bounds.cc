@@ -106,7 +106,10 @@ void Bounds::check_entries(const NodeStep& step) const {
                           fmt::format("node {} accepted a write although its disk is full", step.node.value));
     const std::vector<machine::Request>& requests = entry.command->requests;
     at_most(step, "requests in one entry", requests.size(), options_.entry_requests_max);
-    if (requests.size() == 1) continue;
+    // Expiries are bounded by their number.
+    const auto* release =
+        requests.empty() ? nullptr : std::get_if<machine::LockRelease>(&requests[0].operation);
+    if (requests.size() == 1 || (release != nullptr && release->is_over)) continue;
     std::uint64_t bytes = 0;
     for (const machine::Request& request : requests) bytes += bytes_of(request);
     at_most(step, "bytes in one entry", bytes, options_.entry_bytes_max);

@@ -132,23 +132,39 @@ class ContentsCheck {
              [&](std::uint64_t serial) { return matches_sequence(name, found, serial); });
   }
 
-  bool matches_lock(const std::string& name, const machine::Lock* found, std::uint64_t serial) const {
-    const machine::Lock* was = old_.objects[serial].holder({name});
+  /// `found`: the claims on the lock, in the order of their tokens.
+  bool matches_lock(const std::string& name, const std::vector<const machine::Lock*>& found,
+                    std::uint64_t serial) const {
     const GroupId group = rebuilt_.group_of(name);
-    if (was == nullptr || (rebuilt_.lacks_writes(group) && name.starts_with(kEtcdLeasePrefix)))
-      return found == nullptr;
-    if (found == nullptr) return was->ends <= time_of(group);
-    if (!rebuilt_.lacks_writes(group)) return found->token == was->token;
-    return found->owner == "pawld-recover" && found->ends >= time_of(group) + was->lease;
+    std::vector<machine::Lock> was;
+    for (const machine::ListedClaim& it : old_.objects[serial].locks.claims())
+      if (it.lock.name == name) was.push_back(it.lock);
+    if (was.empty() || (rebuilt_.lacks_writes(group) && name.starts_with(kEtcdLeasePrefix)))
+      return found.empty();
+    const auto may_have_ended = [&](const machine::Lock& it) {
+      const machine::Lock* session = it.session ? old_.objects[serial].holder(*it.session) : nullptr;
+      return it.ends <= time_of(group) || (session != nullptr && session->ends <= time_of(group));
+    };
+    const auto is_kept = [&](const machine::Lock& it) {
+      if (may_have_ended(it)) return true;
+      if (!rebuilt_.lacks_writes(group))
+        return std::ranges::count(found, it.token, &machine::Lock::token) == 1;
+      return found.size() == 1 && found.front()->ends >= time_of(group) + it.lease;
+    };
+    const auto is_explained = [&](const machine::Lock* it) {
+      return rebuilt_.lacks_writes(group) ? it->owner == "pawld-recover"
+                                          : std::ranges::count(was, it->token, &machine::Lock::token) == 1;
+    };
+    return std::ranges::all_of(was, is_kept) && std::ranges::all_of(found, is_explained);
   }
 
   void check_locks() {
-    std::map<std::string, const machine::Lock*> locks;
+    std::map<std::string, std::vector<const machine::Lock*>> locks;
     for (std::uint64_t serial = std::ranges::min(window_.first); serial <= window_.last; ++serial)
-      for (const auto& [name, lock] : old_.objects[serial].locks) locks[name] = nullptr;
+      for (const machine::ListedClaim& it : old_.objects[serial].locks.claims()) locks[it.lock.name];
     for (const recovery::GroupState& state : rebuilt_.result.states)
       for (const machine::Row& row : state.rows)
-        if (const auto* lock = std::get_if<machine::Lock>(&row)) locks[lock->name] = lock;
+        if (const auto* lock = std::get_if<machine::Lock>(&row)) locks[lock->name].push_back(lock);
     for (const auto& [name, found] : locks)
       expect("lock", name, window_.first[rebuilt_.group_of(name).value],
              [&](std::uint64_t serial) { return matches_lock(name, found, serial); });

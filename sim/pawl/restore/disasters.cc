@@ -117,7 +117,9 @@ class Disasters {
     return me_.choices().chance(label, percent * 10'000);
   }
   std::uint64_t group_count() const { return me_.run().options.groups; }
-  FeatureLevel level() const { return me_.run().options.raft.members.level; }
+  FeatureLevel level() const {
+    return me_.run().upgrades ? kSupportedLevel : me_.run().options.raft.members.level;
+  }
   const LogBook& logs(std::size_t group) const { return me_.oracles().groups()[group].logs(); }
   void report(const std::string& fault) const {
     if (!fault.empty()) me_.store_oracle().report(oracle::kRestore, fault);

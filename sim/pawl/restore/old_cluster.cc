@@ -11,9 +11,7 @@
 namespace pawl::sim {
 
 bool OldCluster::is_needed_by(const Plan& plan) {
-  return std::ranges::any_of(plan.clients, [](const ClientPlan& it) {
-    return it.script == Script::Restores || it.script == Script::Recovers;
-  });
+  return plan.has_clients(Script::Restores) || plan.has_clients(Script::Recovers);
 }
 
 void OldCluster::died(HostId host) {

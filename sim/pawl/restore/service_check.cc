@@ -13,6 +13,7 @@
 #include "core/machine/store/ephemeral.h"
 #include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
+#include "core/machine/validate.h"
 #include "core/recovery/resume.h"
 #include "core/recovery/suspension.h"
 #include "sim/pawl/model/roots.h"
@@ -71,7 +72,9 @@ class ServiceCheck {
     check_grants();
     disturb();
     for (const CallRecord* call : latest_) check_retry(*call);
-    for (const machine::Sequence& it : sequences_in(old_)) check_sequence(it);
+    // The checks of contents cover the other kinds.
+    for (const machine::Sequence& it : sequences_in(old_))
+      if (it.parameters.increment == 1 && !it.parameters.cycle) check_sequence(it);
     send_latest_writes();
     if (is_suspended_) {
       for (const char* it : recovery::kSuspensions) resume(it);
@@ -162,12 +165,17 @@ class ServiceCheck {
           if (!it->lifetime) stored.insert(it->key);
           return true;
         });
-      const machine::Query scan = store::operation({store::ScanKeysRequest{.space = space, .limit = 10'000}});
-      const machine::Outcome outcome = node_.ask(scan);
-      if (outcome)
-        for (const store::KeyValue& it : store::reply_as<store::ScanKeysReply>(*outcome)->entries)
-          stored.erase(it.key);
-      if (!outcome || !stored.empty()) fail("a scan misses a key", scan, outcome);
+      for (store::ScanKeysRequest scan{.space = space, .limit = 10'000};;) {
+        const machine::Query query = store::operation({scan});
+        const machine::Outcome outcome = node_.ask(query);
+        if (!outcome) return fail("a scan fails", query, outcome);
+        const auto& page = *store::reply_as<store::ScanKeysReply>(*outcome);
+        for (const store::KeyValue& it : page.entries) stored.erase(it.key);
+        scan.start = page.next;
+        if (!page.next.empty()) continue;
+        if (!stored.empty()) fail("a scan misses a key", query, outcome);
+        break;
+      }
     }
   }
 
@@ -183,10 +191,11 @@ class ServiceCheck {
   }
 
   void check_old_holders() {
-    for (const auto& [name, lock] : old_.locks) {
-      if (!rebuilt_.lacks_writes(rebuilt_.group_of(name))) continue;
+    for (const auto& [lock, holds] : old_.locks.claims()) {
+      if (!rebuilt_.lacks_writes(rebuilt_.group_of(lock.name))) continue;
       PAWL_SOMETIMES("restore.old-holder-renews");
-      const machine::Request renew{std::nullopt, machine::LockRenew{name, lock.token, lock.lease}};
+      const machine::Request renew{
+          std::nullopt, machine::LockRenew{lock.name, lock.token, std::max(lock.lease, kLeaseMin)}};
       if (const machine::Outcome outcome = send(renew); outcome)
         fail("an old holder is not fenced", renew, outcome);
     }
@@ -199,7 +208,9 @@ class ServiceCheck {
     const bool resumes = rebuilt_.is_from_backup && chance("restore.resumes_locks", 40);
     if (resumes) resume(recovery::kLockGrants);
     std::map<std::string, Duration> waiting = fenced_leases_;
-    for (const auto& [root, number] : old_.numbers) waiting.try_emplace(root + "/lock");
+    for (const auto& [root, number] : old_.numbers)
+      if (const std::string name = root + "/lock"; machine::validate_name(name, {}))
+        waiting.try_emplace(name);
     for (; !waiting.empty() && fault_.empty(); node_.wait(milliseconds(70)))
       std::erase_if(waiting, [&](const auto& it) {
         return try_lock(it.first, rebuilt_.is_from_backup && !resumes ? longest : it.second);
@@ -266,6 +277,7 @@ class ServiceCheck {
   /// As `pawl resume` does. The operator knows what the clients have seen.
   void resume_sequence(const machine::Sequence& was, std::optional<std::int64_t> known) {
     const machine::Outcome found = node_.ask(machine::Query(machine::SequenceGet{was.name}));
+    if (was.current < 0 || was.current == INT64_MAX) return;
     std::int64_t next = was.current + 1;
     if (has_failed_with(found, ErrorCode::NotFound))
       return expect_next(recovery::create_at(was.name, next), was.name, next);

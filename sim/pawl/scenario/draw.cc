@@ -5,9 +5,12 @@
 #include <cstdint>
 
 #include "core/base/limits.h"
+#include "core/base/tunable.h"
 #include "core/node/placement.h"
 #include "sim/pawl/client/scripts.h"
 #include "sim/pawl/scenario.pb.h"
+#include "sim/pawl/scenario/draw_store.h"
+#include "sim/pawl/scenario/knobs.h"
 #include "sim/pawl/scenario/scenario.h"
 #include "sim/pawl/system.h"
 #include "sim/scenario/aims.h"
@@ -15,41 +18,6 @@
 
 namespace pawl::sim {
 namespace {
-
-/// Draws what a cluster's ranges say, each anew.
-class Knobs {
- public:
-  Knobs(const proto::Cluster& cluster, Stream& choices) : cluster_(cluster), choices_(choices) {}
-
-  void draw_time(const char* label, bool is_given, const proto::Range& range, Duration& time) {
-    if (is_given) time = milliseconds(choices_.extreme(label, range_of(range), Quiet::Most));
-  }
-  /// Limits are small in a share of the runs.
-  template <class Number>
-  void draw_limit(const char* label, bool is_given, const proto::Range& range, Number& limit) {
-    if (is_given) limit = static_cast<Number>(draw_limit(label, range));
-  }
-  void draw_limit(const char* label, bool is_given, const proto::Range& range, Duration& limit) {
-    if (is_given) limit = milliseconds(draw_limit(label, range));
-  }
-  /// Of a lower limit the least is the widest.
-  void draw_floor(const char* label, bool is_given, const proto::Range& range, Duration& floor) {
-    if (is_given)
-      floor = milliseconds(is_drawn() ? choices_.extreme(label, range_of(range), Quiet::Least) : range.min());
-  }
-
- private:
-  bool is_drawn() {
-    const std::uint32_t percent = cluster_.limits_percent();
-    return percent >= 100 || has("has_limit", percent, choices_);
-  }
-  std::int64_t draw_limit(const char* label, const proto::Range& range) {
-    return is_drawn() ? choices_.extreme(label, range_of(range), Quiet::Most) : range.max();
-  }
-
-  const proto::Cluster& cluster_;
-  Stream& choices_;
-};
 
 void draw_node(const proto::Cluster& cluster, Stream& choices, node::Options& options) {
   Knobs knobs(cluster, choices);
@@ -277,41 +245,21 @@ Beginning draw_beginning(const Plan& plan, Stream& choices) {
   return beginning;
 }
 
-void enable_ranges(const proto::Cluster& cluster, Stream& choices, Plan& plan) {
-  // finish_ranges() writes values of this size, and the oracle assumes small ones.
-  constexpr std::uint64_t kRangeBytesMax = 400;
-  const auto draw = [&](const char* label, bool is_given, const auto& range, std::uint64_t most) {
-    if (!is_given) return most;
-    const std::uint64_t above =
-        choices.choose(label, static_cast<std::uint64_t>(range.max() - range.min()) + 1);
-    return std::clamp<std::uint64_t>(static_cast<std::uint64_t>(range.min()) + above, 1, most);
-  };
-  node::Options& options = plan.options;
-  plan.uses_ranges = true;
-  options.range_bytes = draw("range_bytes", cluster.has_range_bytes(), cluster.range_bytes(), kRangeBytesMax);
-  options.range_page_keys = static_cast<std::uint32_t>(draw(
-      "range_page_keys", cluster.has_range_page_keys(), cluster.range_page_keys(), options.range_page_keys));
-}
-
-void enable_store(const proto::Scenario& scenario, Stream& choices, Plan& plan) {
-  const proto::Expect& expect = scenario.expect();
-  const bool is_old = has("level_2", scenario.cluster().level_2_percent(), choices);
-  plan.options.raft.members.level = is_old ? kStoreLevel : kSupportedLevel;
-  plan.has_bystanders = std::ranges::count(plan.clients, Script::Bystander, &ClientPlan::script) > 0;
-  plan.options.traces_ephemeral_keys = true;
-  Knobs(scenario.cluster(), choices)
-      .draw_limit("disk_quota", scenario.cluster().has_disk_quota_bytes(),
-                  scenario.cluster().disk_quota_bytes(), plan.disk_quota_bytes);
-  // The store scripts send only requests that are valid under the default limits.
-  plan.options.request_limits = {};
-  Duration& ephemeral_lease = plan.options.request_limits.ephemeral_lease_max;
-  Knobs(scenario.cluster(), choices)
-      .draw_time("ephemeral_lease", scenario.cluster().has_ephemeral_lease_ms(),
-                 scenario.cluster().ephemeral_lease_ms(), ephemeral_lease);
-  ephemeral_lease = std::clamp(ephemeral_lease, kLeaseMin, kEphemeralLeaseMax);
-  plan.expect.floors.push_back({"cross-group commits", expect.cross_group_commits_min()});
-  plan.expect.floors.push_back({"watch events", expect.watch_events_min()});
-  if (expect.has_restores_min()) plan.expect.floors.push_back({"restores", expect.restores_min()});
+/// In the order of their names, which unlike that of their definitions is the same in every build.
+std::vector<std::uint64_t> draw_constant_limits(const proto::Cluster& cluster, Stream& choices) {
+  const std::uint32_t percent = one_of("shrunk_limits", cluster.shrunk_limits_percent(), 0U, choices);
+  if (percent == 0) return {};
+  std::vector<tunable::Definition> limits = tunable::definitions();
+  std::ranges::sort(limits, {}, [](const tunable::Definition& it) { return std::string_view(it.name); });
+  std::vector<std::uint64_t> values(limits.size());
+  for (const tunable::Definition& it : limits) {
+    const Range shrunk{static_cast<std::int64_t>(it.shrunk_min), static_cast<std::int64_t>(it.shrunk_max)};
+    values[tunable::index_of(it.name)] =
+        has(it.name, percent, choices)
+            ? static_cast<std::uint64_t>(choices.extreme(it.name, shrunk, Quiet::Most))
+            : it.usual;
+  }
+  return values;
 }
 
 }  // namespace
@@ -379,10 +327,17 @@ Plan Scenario::draw(Stream& choices) const {
   plan.service = service_of(scenario.expect());
   if (cluster.has_level_3_percent() && has("level_3", cluster.level_3_percent(), choices))
     plan.options.raft.members.level = kIsolationLevel;
-  if (is_store_script(plan.clients.front().script)) enable_store(scenario, choices, plan);
-  const auto moves_ranges = [](const ClientPlan& it) { return it.script == Script::Ranges && it.count > 0; };
-  if (plan.options.groups > 1 && std::ranges::any_of(plan.clients, moves_ranges))
-    enable_ranges(scenario.cluster(), choices, plan);
+  draw_store(scenario, choices, plan);
+  if (extra_client_ != nullptr && plan.uses_store()) {
+    ClientPlan& extra = plan.clients.emplace_back();
+    extra.script = Script::KeyWriter;
+    extra.body = extra_client_;
+  }
+  plan.limits = draw_constant_limits(cluster, choices);
+  // A range moves in responses, which must have room for any key and value.
+  if (const std::size_t at = tunable::index_of("limit.response-bytes");
+      plan.uses_ranges && !plan.limits.empty())
+    plan.limits[at] = tunable::definitions()[at].usual;
   return plan;
 }
 

@@ -23,6 +23,9 @@ class Scenario {
   static std::expected<Scenario, std::string> read(const std::string& path);
   static std::expected<Scenario, std::string> parse(const std::string& file_name, const std::string& text);
 
+  /// Adds a client to the runs that use the store.
+  void add_store_client(void (*body)(PawlSession&)) { extra_client_ = body; }
+
   /// The run that this scenario makes of the choices.
   Plan draw(Stream& choices) const;
   RunResult run(const RunSettings& settings, const StackPool& stacks) const;
@@ -42,12 +45,14 @@ class Scenario {
   std::string text_;
   std::shared_ptr<const proto::Scenario> message_;
   std::shared_ptr<const ChoiceList> choices_;
+  void (*extra_client_)(PawlSession&) = nullptr;
 };
 
 /// The runs of a scenario.
 RunnerSource runs_of(const Scenario& scenario);
 
 /// The same for the command line.
-std::expected<ScenarioFile, std::string> read_scenario(const std::string& path);
+std::expected<ScenarioFile, std::string> read_scenario(const std::string& path,
+                                                       void (*store_client)(PawlSession&) = nullptr);
 
 }  // namespace pawl::sim

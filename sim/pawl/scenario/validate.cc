@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <array>
 #include <string_view>
 
@@ -73,23 +74,30 @@ Complaint check_clients(const proto::Scenario& scenario, const Spot& top) {
 }
 
 Complaint check_store(const proto::Scenario& scenario, const Spot& top) {
-  const auto uses_store = [&](int i) {
-    return is_store_script(static_cast<Script>(scenario.clients(i).script()));
-  };
-  for (int i = 1; i < scenario.clients_size(); ++i)
-    if (uses_store(i) != uses_store(0))
-      return complaint_at(top, "clients", i, "clients: store scripts cannot be mixed with other scripts");
+  const bool uses_store = std::ranges::any_of(scenario.clients(), [](const proto::Clients& it) {
+    return is_store_script(static_cast<Script>(it.script()));
+  });
   const proto::Cluster& cluster = scenario.cluster();
-  if (uses_store(0) &&
-      (cluster.begins_late_percent() != 0 || cluster.has_retention_ms() || cluster.lies_permille() != 0))
-    return complaint_at(
-        top, "cluster", -1,
-        "cluster: store scripts do not support begins_late_percent, retention_ms or lies_permille");
-  if (!uses_store(0) && cluster.has_disk_quota_bytes())
-    return complaint_at(top, "cluster", -1, "cluster: disk_quota_bytes requires store scripts");
-  if (cluster.has_level_3_percent() && (uses_store(0) || cluster.groups().max() > 1))
-    return complaint_at(top, "cluster", -1,
-                        "cluster: level_3_percent requires one group and scripts other than the store's");
+  const auto refuse = [&](std::string_view text) { return complaint_at(top, "cluster", -1, text); };
+  if (uses_store && cluster.lies_permille() != 0)
+    return refuse("cluster: store scripts do not support lies_permille");
+  if (uses_store && cluster.store_percent() == 100) {
+    if (cluster.begins_late_percent() != 0 || cluster.has_retention_ms())
+      return refuse("cluster: store scripts do not support begins_late_percent or retention_ms");
+    for (int i = 0; i < scenario.clients_size(); ++i)
+      if (const auto script = scenario.clients(i).script();
+          script == proto::FREE_KEYS || script == proto::ODD_KEYS)
+        return complaint_at(top, "clients", i,
+                            "clients: FREE_KEYS and ODD_KEYS cannot be mixed with store scripts");
+  }
+  if (!uses_store && cluster.has_disk_quota_bytes())
+    return refuse("cluster: disk_quota_bytes requires store scripts");
+  if (!uses_store && (cluster.has_store_percent() || cluster.has_boundaries_percent()))
+    return refuse("cluster: store_percent and boundaries_percent require store scripts");
+  if (cluster.has_upgrade_percent() && cluster.level_2_percent() == 0)
+    return refuse("cluster: upgrade_percent requires level_2_percent");
+  if (cluster.has_level_3_percent() && (uses_store || cluster.groups().max() > 1))
+    return refuse("cluster: level_3_percent requires one group and scripts other than the store's");
   return std::nullopt;
 }
 

@@ -52,8 +52,9 @@ machine::Outcome read_keys(const StateView& view, const store::ScanKeysRequest& 
   if (!at) return failure(at.error());
   const auto found = view.state.keys.live(keys_of(scan), at->point);
   store::ScanKeysReply page{.revision = at->revision, .count = scan.count ? found.size() : 0};
+  const std::uint64_t limit = scan.limit == 0 ? tunable::value_of("limit.default-page-keys") : scan.limit;
   for (const KeyWrite* write : found) {
-    if (page.entries.size() == (scan.limit == 0 ? 100 : scan.limit)) {
+    if (page.entries.size() == limit) {
       page.next = write->entry.key;
       break;
     }
@@ -75,6 +76,17 @@ machine::Outcome read_keys(const StateView& view, const store::GetSpaceRequest& 
 
 machine::Outcome read_keys(const StateView&, const auto&) { return failure(ErrorCode::InvalidArgument); }
 
+/// The sizes of a prepared part count its timestamps at their longest, so they cannot be predicted exactly.
+void allow_full_page(store::ScanKeysReply& wanted, const store::ScanKeysReply& given) {
+  constexpr std::size_t kUncertainBytes = 12;
+  if (given.entries.empty() || given.entries.size() >= wanted.entries.size()) return;
+  std::size_t bytes = 0;
+  for (const store::KeyValue& entry : std::span(wanted.entries).first(given.entries.size() + 1))
+    bytes += encoded_size(entry) + kUncertainBytes;
+  if (bytes > tunable::value_of("limit.page-bytes"))
+    end_page_at(wanted.entries[given.entries.size()].key, wanted);
+}
+
 bool matches_result(const machine::StoreResult& expected, const machine::StoreResult& actual) {
   const auto is_equal = [&]<class Reply>(Reply wanted) {
     const Reply* given = store::reply_as<Reply>(actual);
@@ -88,6 +100,7 @@ bool matches_result(const machine::StoreResult& expected, const machine::StoreRe
       wanted.bytes = given->bytes;
       wanted.history_bytes = given->history_bytes;
     }
+    if constexpr (std::is_same_v<Reply, store::ScanKeysReply>) allow_full_page(wanted, *given);
     if constexpr (std::is_same_v<Reply, store::ReadStreamReply>) return wanted == store::unpacked(*given);
     return wanted == *given;
   };
@@ -149,12 +162,6 @@ std::optional<machine::Sequence> Objects::sequence(const KeyName& name) const {
   return found ? std::optional(std::get<machine::Found>(*found).sequence) : std::nullopt;
 }
 
-const machine::Lock* Objects::holder(const machine::Guard& guard) const {
-  const auto found = locks.find(guard.lock);
-  return found != locks.end() && (guard.token == 0 || guard.token == found->second.token) ? &found->second
-                                                                                          : nullptr;
-}
-
 store::CompactRequest Objects::compaction(const std::string& space) const {
   return compactions.contains(space) ? compactions.at(space) : store::CompactRequest{};
 }
@@ -178,10 +185,9 @@ machine::Outcome StateView::read(const machine::Query& query) const {
       return machine::Found{*sequence};
     return failure(entry({"", get->name}) ? ErrorCode::WrongType : ErrorCode::NotFound);
   }
-  if (const auto* await = std::get_if<machine::LockAwait>(&query)) {
-    const machine::Lock* lock = state.objects[serial].holder({await->name, await->token});
-    return lock == nullptr ? failure(ErrorCode::Fenced) : machine::Locked{*lock};
-  }
+  if (Locks::is_one(query)) return state.objects[serial].locks.query(query);
+  if (std::holds_alternative<machine::SequenceList>(query))
+    return state.objects[serial].sequences.query(query, {});
   if (const store::Step& step = *std::get<machine::StoreOperation>(query).step; store::is_stream_step(step))
     return state.objects[serial].streams.read(step);
   return std::visit([&](const auto& it) { return read_keys(*this, it); },
@@ -240,6 +246,12 @@ Expiry StateView::expiry(const KeyName& name) const {
 
 std::uint64_t StateView::revision(const std::string& space) const {
   return has_timestamp_revisions(space) ? kAnyRevision : state.keys.revision(space, {serial});
+}
+
+void end_page_at(std::string next, store::ScanKeysReply& page) {
+  if (next.empty() || (!page.next.empty() && page.next <= next)) return;
+  std::erase_if(page.entries, [&](const store::KeyValue& it) { return it.key >= next; });
+  page.next = std::move(next);
 }
 
 bool matches(const machine::Outcome& expected, const machine::Outcome& actual) {

@@ -6,6 +6,7 @@
 
 #include "sim/pawl/model/sequences.h"
 #include "sim/pawl/store/key_history.h"
+#include "sim/pawl/store/lock_state.h"
 #include "sim/pawl/store/stream_model.h"
 
 namespace pawl::sim::model {
@@ -19,8 +20,7 @@ inline machine::Outcome failure(ErrorCode code) { return std::unexpected(Error{c
 struct Objects {
   Sequences sequences{Beginning{}};
   std::map<std::string, Expiry> sequence_expiries{};
-  /// Exclusive locks without waiters.
-  std::map<std::string, machine::Lock> locks{};
+  LockState locks{};
   /// The highest sequence revision or lock token of each partition key.
   std::map<std::string, std::uint64_t> numbers{};
   /// The requested compaction of each named space.
@@ -32,8 +32,7 @@ struct Objects {
   std::map<KeyName, std::uint64_t> key_counters{};
 
   std::optional<machine::Sequence> sequence(const KeyName& name) const;
-  /// Token 0 matches any holder.
-  const machine::Lock* holder(const machine::Guard& guard) const;
+  const machine::Lock* holder(const machine::Guard& guard) const { return locks.holder(guard); }
   store::CompactRequest compaction(const std::string& space) const;
 };
 
@@ -51,6 +50,7 @@ struct ClusterState {
   std::map<std::pair<std::string, GroupId>, Horizon> horizons{};
   /// Below feature level 3, a transaction takes a name of the other kind for missing.
   bool transactions_check_kinds = true;
+  std::uint64_t visits_max = kVisitsMax;
 
   std::uint64_t serial() const { return objects.size() - 1; }
   /// The highest among the groups that can hold the keys.
@@ -77,6 +77,9 @@ struct StateView {
   Expiry expiry(const KeyName& name) const;
   std::uint64_t revision(const std::string& space) const;
 };
+
+/// Makes the page end before `next`, unless it ends earlier.
+void end_page_at(std::string next, store::ScanKeysReply& page);
 
 /// Whether a response is the expected one.
 bool matches(const machine::Outcome& expected, const machine::Outcome& actual);

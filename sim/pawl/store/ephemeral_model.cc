@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/marks.h"
+#include "sim/pawl/store/refusals.h"
 
 namespace pawl::sim {
 namespace {
@@ -32,6 +33,8 @@ std::string EphemeralModel::execute(const node::Ask& ask, const machine::Outcome
   erase_if([&](const Name&, const Entry& it) { return it.expires <= now; }, 0);
   const auto failed_with = [&](ErrorCode code) { return !actual && actual.error().code == code; };
   const auto* request = std::get_if<machine::Request>(&ask);
+  // The sequence scenarios check when a key may be refused for its age.
+  if (request != nullptr && request->key && failed_with(ErrorCode::KeyExpired)) return {};
   if (request != nullptr && remembers(*request)) {
     PAWL_SOMETIMES("oracle.ephemeral-write-is-repeated");
     const machine::Outcome& first = responses_.at(*request->key);
@@ -53,6 +56,7 @@ std::string EphemeralModel::execute(const node::Ask& ask, const machine::Outcome
     responses_.emplace(*request->key, actual);
   if (is_lock)
     return request == nullptr || takes_token(*request, actual) ? "" : "its token is not the highest";
+  if (exceeds_a_shrunk_limit(actual)) return {};
   if (failed_with(ErrorCode::Compacted)) return changes_.empty() ? "there is no history to compact" : "";
 
   const auto* single = request != nullptr ? std::get_if<machine::StoreOperation>(&request->operation)
@@ -112,6 +116,7 @@ bool EphemeralModel::run(const store::ScanKeysRequest& scan, const store::ScanKe
   auto given = actual.entries.begin();
   for (const auto& [name, entry] : keys_) {
     if (name.first != scan.space || !name.second.starts_with(scan.prefix)) continue;
+    if (given == actual.entries.end() && !actual.entries.empty() && name.second == actual.next) return true;
     if (given == actual.entries.end() || given->key != name.second || given->value.view() != entry.value ||
         given->revision != entry.revision)
       return false;
@@ -173,19 +178,25 @@ bool EphemeralModel::run(const store::ReadEventsRequest& poll, const store::Read
              return it.revision == 0 && it.name == Name{poll.space, event.entry->key};
            });
   };
-  auto given = actual.events.begin();
+  // The watcher checks a revision that is split between two pages.
+  const std::uint64_t first = poll.revision + (poll.ordinal == 0 ? 0 : 1);
+  std::vector<store::Event> events = actual.events;
+  std::erase_if(events, [&](const store::Event& it) {
+    return (poll.ordinal != 0 && it.entry->revision == poll.revision) ||
+           (actual.ordinal != 0 && it.entry->revision == actual.revision);
+  });
+  auto given = events.begin();
   for (const Change& it : changes_) {
     if (it.name.first != poll.space || !range.contains(it.name.second)) continue;
-    if (it.revision < poll.revision || it.revision >= actual.revision) continue;
-    while (given != actual.events.end() && given->entry->revision < it.revision && has_expired(*given))
-      ++given;
-    if (given == actual.events.end() || given->entry->key != it.name.second ||
+    if (it.revision < first || it.revision >= actual.revision) continue;
+    while (given != events.end() && given->entry->revision < it.revision && has_expired(*given)) ++given;
+    if (given == events.end() || given->entry->key != it.name.second ||
         given->entry->revision != it.revision || given->deleted == it.value.has_value() ||
         given->entry->value.view() != it.value.value_or(""))
       return false;
     ++given;
   }
-  return std::all_of(given, actual.events.end(), has_expired);
+  return std::all_of(given, events.end(), has_expired);
 }
 
 bool EphemeralModel::takes_token(const machine::Request& request, const machine::Outcome& actual) {

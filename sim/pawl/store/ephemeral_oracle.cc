@@ -9,6 +9,8 @@
 #include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
+#include "sim/pawl/store/cluster_state.h"
+#include "sim/pawl/store/refusals.h"
 
 namespace pawl::sim {
 
@@ -36,7 +38,11 @@ void EphemeralOracle::stepped(GroupId id, const node::Group& group, Instant now)
     EphemeralModel& model = terms_[id.value][term];
     const auto* request = std::get_if<machine::Request>(&ask);
     const bool is_new_write = request != nullptr && !model.remembers(*request);
-    std::string fault = model.execute(ask, outcome, now);
+    // A retry whose record has been evicted meets the quota first.
+    const bool is_forgotten = request != nullptr && !is_new_write && !outcome &&
+                              outcome.error().code == ErrorCode::QuotaExceeded &&
+                              options_->retention.timed_max < machine::Retention().timed_max;
+    std::string fault = is_forgotten ? "" : model.execute(ask, outcome, now);
     if (fault.empty() && is_new_write) fault = check_admission(*request, outcome, model, group);
     if (fault.empty() && is_new_write) fault = check_wait(outcome, now - elected);
     if (fault.empty()) fault = check_loss(id, term, ask, outcome);
@@ -122,7 +128,8 @@ bool EphemeralOracle::answered(const node::ClientReply& reply) {
     using enum ErrorCode;
     const ErrorCode code = reply.outcome.error().code;
     if (code == LeadershipLost || code == TimedOut) return true;
-    if (code == NotLeader || code == Overloaded || code == ShuttingDown) {
+    if (code == NotLeader || code == Overloaded || code == ShuttingDown ||
+        awaits_an_upgrade(call.ask, reply.outcome, *plan_)) {
       --call.attempts->count;
       check_count(call.ask, *call.attempts);
       return true;
@@ -154,7 +161,10 @@ bool EphemeralOracle::explains(const Call& call, const machine::Outcome& respons
     auto part = store::reply_as<store::ScanKeysReply>(*response)->entries;
     std::erase_if(part, [&](const auto& it) { return model::group_of_name(it.key, terms_.size()) != group; });
     const auto has_part = [&](const Execution& it) {
-      return it.group == group && store::reply_as<store::ScanKeysReply>(*it.outcome)->entries == part;
+      if (it.group != group || !it.outcome) return false;
+      store::ScanKeysReply page = *store::reply_as<store::ScanKeysReply>(*it.outcome);
+      model::end_page_at(store::reply_as<store::ScanKeysReply>(*response)->next, page);
+      return page.entries == part;
     };
     if (!has_execution(has_part)) return false;
   }

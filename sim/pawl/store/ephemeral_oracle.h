@@ -10,6 +10,7 @@
 
 #include "sim/oracle/findings.h"
 #include "sim/pawl/oracle/step_seen.h"
+#include "sim/pawl/plan.h"
 #include "sim/pawl/store/ephemeral_locks.h"
 #include "sim/pawl/store/ephemeral_model.h"
 
@@ -17,8 +18,12 @@ namespace pawl::sim {
 
 class EphemeralOracle {
  public:
-  EphemeralOracle(const node::Options& options, Findings& findings)
-      : options_(&options), findings_(&findings), locks_(findings), terms_(options.groups) {}
+  EphemeralOracle(const Plan& plan, Findings& findings)
+      : plan_(&plan),
+        options_(&plan.options),
+        findings_(&findings),
+        locks_(findings),
+        terms_(plan.options.groups) {}
 
   /// Both return false if the request is not ephemeral.
   bool asked(ClientRef client, const node::Ask& ask);
@@ -55,6 +60,7 @@ class EphemeralOracle {
   void check_count(const node::Ask& ask, const Attempts& attempts) const;
   bool explains(const Call& call, const machine::Outcome& response) const;
 
+  const Plan* plan_;
   const node::Options* options_;
   Findings* findings_;
   EphemeralLockOracle locks_;

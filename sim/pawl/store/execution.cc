@@ -68,27 +68,17 @@ const machine::Lock* Execution::holder(const machine::Guard& guard) {
   return lock != nullptr && lock->ends > moment({"", guard.lock}).now ? lock : nullptr;
 }
 
-Outcome Execution::apply(const machine::LockAcquire& acquire) {
-  if (holder({acquire.name}) != nullptr) return failure(ErrorCode::LockHeld);
-  const ClusterTime ends = moment({"", acquire.name}).now + Duration{acquire.lease.ns * 17 / 16};
-  objects_.locks[acquire.name] = {acquire.name, acquire.owner, take_number(acquire.name), acquire.lease,
-                                  ends};
-  return machine::Locked{objects_.locks[acquire.name]};
-}
-
-Outcome Execution::apply(const machine::LockRenew& renew) {
-  if (holder({renew.name, renew.token}) == nullptr) return failure(ErrorCode::Fenced);
-  machine::Lock& lock = objects_.locks.at(renew.name);
-  const Duration logged{renew.lease.ns * 17 / 16 * (renew.is_generous ? 2 : 1)};
-  lock.lease = renew.lease;
-  lock.ends = std::max(lock.ends, moment({"", renew.name}).now + logged);
-  return machine::Locked{lock};
-}
-
-Outcome Execution::apply(const machine::LockRelease& release) {
-  if (holder({release.name, release.token}) == nullptr) return failure(ErrorCode::Fenced);
-  end_lock(release.name);
-  return machine::Released{release.token};
+Outcome Execution::apply_to_locks(const machine::Request& request) {
+  const std::string name(machine::sequence_name(request.operation));
+  Beginning before;
+  if (std::holds_alternative<machine::LockAcquire>(request.operation)) before.floor = take_number(name) - 1;
+  Counters counters(before);
+  Outcome outcome;
+  change_locks([&](Locks& locks) {
+    outcome =
+        locks.apply(moment({"", name}), request.operation, request.guard, counters, choices_.is_lock_held);
+  });
+  return outcome;
 }
 
 Outcome Execution::apply(const machine::Transaction& transaction) {
@@ -116,7 +106,13 @@ Outcome Execution::apply(const machine::Transaction& transaction) {
 
 Outcome Execution::run(const machine::Request& request) {
   if (request.guard && holder(*request.guard) == nullptr) return failure(ErrorCode::Fenced);
-  return std::visit([&](const auto& it) { return apply(it); }, request.operation);
+  const auto dispatch = [&]<class Operation>(const Operation& operation) {
+    if constexpr (machine::kChangesLocks<Operation>)
+      return apply_to_locks(request);
+    else
+      return apply(operation);
+  };
+  return std::visit(dispatch, request.operation);
 }
 
 }  // namespace pawl::sim::model

@@ -17,6 +17,8 @@ struct ClusterChoices {
   bool has_failed_condition = false;
   /// When a node first received the request.
   SimTime received{};
+  /// A prepared transaction holds the partition key of the lock that is renewed.
+  bool is_lock_held = false;
 };
 
 /// The changes are undone on destruction unless commit() was called.
@@ -31,8 +33,10 @@ class Execution {
   const machine::Lock* holder(const machine::Guard& guard);
   /// Deletes a key or a sequence.
   void erase(const KeyName& name);
-  void extend_lock(const std::string& name, ClusterTime ends) { objects_.locks.at(name).ends = ends; }
-  void end_lock(const std::string& name) { objects_.locks.erase(name); }
+  void change_locks(const std::function<void(Locks&)>& edit) {
+    holder_changes_ = objects_.locks.change(edit);
+  }
+  const std::vector<HolderChange>& holder_changes() const { return holder_changes_; }
   /// False if the timestamp contradicts the serial order or an earlier read.
   [[nodiscard]] bool commit();
 
@@ -60,9 +64,7 @@ class Execution {
   // execution.cc
   Outcome apply(const machine::Transaction& transaction);
   Outcome apply(const machine::SequenceGet& get);
-  Outcome apply(const machine::LockAcquire& acquire);
-  Outcome apply(const machine::LockRenew& renew);
-  Outcome apply(const machine::LockRelease& release);
+  Outcome apply_to_locks(const machine::Request& request);
   template <class SequenceChange>
   Outcome apply(const SequenceChange& change);
 
@@ -95,6 +97,7 @@ class Execution {
   ClusterChoices choices_;
   std::vector<KeySet> touched_;
   std::vector<KeyName> written_;
+  std::vector<HolderChange> holder_changes_;
   std::int64_t last_number_ = 0;
   bool is_committed_ = false;
 };

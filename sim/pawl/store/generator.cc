@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "core/machine/store/cold_value.h"
 #include "core/machine/store/operations.h"
 #include "sim/pawl/store/oracle.h"
 #include "sim/world/clock.h"
@@ -19,6 +20,15 @@ std::string StoreGenerator::root() {
   return {static_cast<char>('a' + below("store.root", me_.plan().sequences) % 26)};
 }
 
+std::uint64_t StoreGenerator::or_boundary(std::uint64_t ordinary) {
+  constexpr std::array<std::uint64_t, 9> kEdges{
+      1,         10'000,    1ULL << 31U, 1ULL << 32U, 3'155'760'000'000, 1ULL << 53U, store::kTimestampMax,
+      INT64_MAX, UINT64_MAX};
+  if (!takes_boundary()) return ordinary;
+  const std::uint64_t edge = kEdges.at(below("store.edge", kEdges.size()));
+  return edge + below("store.beside_edge", 3) - 1;
+}
+
 std::string StoreGenerator::space() { return chance("store.space", 30) ? "b" : "a"; }
 
 std::string StoreGenerator::ranged_key() {
@@ -29,8 +39,10 @@ std::string StoreGenerator::ranged_key() {
 model::KeySet StoreGenerator::key() {
   if (me_.run().uses_ranges && chance("ranges.used", 85)) return {model::kRangedSpace, ranged_key()};
   const std::string suffix = chance("store.binary", 30) ? std::string("k\xff\0", 3) : "k";
+  if (takes_boundary()) return {space(), std::string(store::kKeySizeMax + below("store.too_long", 2), 'k')};
   switch (below("store.key", 7)) {
-    case 1: return {"", root()};
+    // The model knows one feature level, and the two differ on a name that is both a key and a sequence.
+    case 1: return {"", me_.run().upgrades ? root() + "/k" : root()};
     case 2: return {space(), suffix};
     case 3: return {space(), "m" + suffix};
     case 4: return {"", root() + "/k"};
@@ -64,6 +76,9 @@ Bytes StoreGenerator::value() {
   const std::uint64_t unique = ++values_ * 100 + me_.number();
   if (me_.run().options.evicts() && chance("store.large", 75))
     return Bytes(fmt::format("{:v>{}}", unique, 250 + below("store.large_size", 100)));
+  if (takes_boundary())
+    return Bytes(
+        fmt::format("{:v>{}}", unique, store::kSmallValueBytesMax + below("store.beside_edge", 3) - 1));
   switch (below("store.value", 12)) {
     case 1: return {};
     case 2: return Bytes(std::to_string(INT64_MAX - 1));
@@ -83,15 +98,15 @@ std::uint64_t StoreGenerator::revision(const std::string& space) {
   const std::uint64_t serial = state_.serial() - std::min(state_.serial(), below("store.age", reach));
   const std::uint64_t exact =
       is_timestamp ? state_.objects[serial].timestamp : state_.keys.revision(space, {serial});
-  return std::max<std::uint64_t>(exact + below("store.beside", 3), 2) - 1;
+  const std::uint64_t near = std::max<std::uint64_t>(exact + below("store.beside", 3), 2) - 1;
+  return std::max<std::uint64_t>(or_boundary(near), 1);
 }
 
 std::optional<machine::Guard> StoreGenerator::guard() {
-  const auto& locks =
-      state_.objects[state_.serial() - std::min(state_.serial(), below("store.age", 3))].locks;
-  if (locks.empty()) return std::nullopt;
-  const machine::Lock& lock =
-      std::next(locks.begin(), static_cast<std::ptrdiff_t>(below("store.guard", locks.size())))->second;
+  const auto claims =
+      state_.objects[state_.serial() - std::min(state_.serial(), below("store.age", 3))].locks.claims();
+  if (claims.empty()) return std::nullopt;
+  const machine::Lock& lock = claims[below("store.guard", claims.size())].lock;
   return machine::Guard{lock.name, lock.token};
 }
 
@@ -104,15 +119,16 @@ void StoreGenerator::add_expiry(auto& request) {
   const std::uint64_t longest_ms = chance("store.short_ttl", 40) ? 50 : 800;
   const std::uint64_t ms = 1 + below("store.ttl", longest_ms);
   if (chance("store.expire_at", 25))
-    request.expire_at_ms = static_cast<std::uint64_t>(kWallBegin.ns + me_.now().ns) / 1'000'000 + ms - 30;
+    request.expire_at_ms =
+        or_boundary(static_cast<std::uint64_t>(kWallBegin.ns + me_.now().ns) / 1'000'000 + ms - 30);
   else
-    request.ttl_ms = ms;
+    request.ttl_ms = or_boundary(ms);
 }
 
 void StoreGenerator::add_precondition(auto& request) {
   const store::KeyValue seen = current(model::keys_of(request));
   switch (below("store.precondition", 12)) {
-    case 1: request.if_revision = seen.revision; break;
+    case 1: request.if_revision = or_boundary(seen.revision); break;
     case 2: request.if_revision = seen.create_revision; break;
     case 3: request.if_value = seen.value; break;
     case 4:
@@ -164,7 +180,7 @@ machine::Step StoreGenerator::sequence_write() {
   switch (below("store.sequence_write", 12)) {
     case 1: return machine::SequenceCreate{sequence(), {.max = 3}};
     case 2: return machine::SequenceAlter{.name = sequence(), .restart = 1};
-    case 3: return machine::SequenceReserve{sequence(), 3, Refuse};
+    case 3: return machine::SequenceReserve{sequence(), static_cast<std::int64_t>(or_boundary(3)), Refuse};
     case 4: return machine::SequenceReserve{"b/time", 1, CreateFollowingClock};
     case 5:
     case 6: return machine::SequenceReserve{root(), 2, CreateOrAddToKey};
@@ -194,13 +210,15 @@ machine::Step StoreGenerator::write() {
     case 4: {
       auto request = request_for<store::IncrementKeyRequest>(key());
       request.delta = std::array{"1", "7", "-3", "-1.5"}[below("store.delta", 4)];
+      if (takes_boundary())
+        request.delta = std::to_string(static_cast<std::int64_t>(kNumberMax + below("store.beside_edge", 2)));
       request.fractional = request.delta.contains('.');
       return store::operation({request});
     }
     case 5: {
       auto request = request_for<store::AppendKeyRequest>(key());
       if (!chance("store.empty", 10)) request.value = Bytes(fmt::format("x{}", me_.number()));
-      if (chance("store.overwrites", 30)) request.offset = below("store.offset", 8);
+      if (chance("store.overwrites", 30)) request.offset = or_boundary(below("store.offset", 8));
       return store::operation({request});
     }
     default: return store::operation({set()});
@@ -216,7 +234,7 @@ store::GetKeyRequest StoreGenerator::get() {
 
 store::ScanKeysRequest StoreGenerator::scan() {
   auto request = request_for<store::ScanKeysRequest>(range());
-  request.limit = static_cast<std::uint32_t>(below("store.limit", 4) * 2);
+  request.limit = static_cast<std::uint32_t>(or_boundary(below("store.limit", 4) * 2));
   request.omit_values = chance("store.omit", 10);
   request.count = chance("store.count", 50);
   return request;
@@ -266,6 +284,7 @@ machine::Condition StoreGenerator::condition() {
     case store::Target::CreateRevision: compare.number = static_cast<std::int64_t>(seen.revision); break;
     default: compare.number = static_cast<std::int64_t>(seen.version);
   }
+  compare.number = static_cast<std::int64_t>(or_boundary(static_cast<std::uint64_t>(compare.number)));
   return store::condition(compare);
 }
 

@@ -34,6 +34,9 @@ class StoreGenerator {
   machine::Transaction read_only_transaction();
 
  private:
+  /// In runs with boundary values, sometimes one of those instead.
+  std::uint64_t or_boundary(std::uint64_t ordinary);
+  bool takes_boundary() { return me_.run().draws_boundaries && chance("store.boundary", 8); }
   std::string sequence();
   store::KeyValue current(const model::KeySet& keys) const;
   void add_expiry(auto& request);

@@ -84,6 +84,7 @@ class KeyHistory {
 
   explicit KeyHistory(std::uint64_t groups) : groups_(groups) {}
 
+  std::uint64_t group_count() const { return groups_; }
   GroupId group_of(const KeyName& name) const;
   /// The one group that can hold the keys, if there is one.
   std::optional<GroupId> only_group(const KeySet& keys) const;

@@ -120,11 +120,13 @@ Execution::Target Execution::target(const KeyName& name, bool returns_previous) 
 std::optional<Expiry> Execution::expiry(const KeyName& name, std::uint64_t ttl_ms,
                                         std::uint64_t expire_at_ms) {
   if (ttl_ms == 0 && expire_at_ms == 0) return Expiry{};
-  const std::int64_t from_ms =
-      ttl_ms != 0 ? 0 : moment(name).clock.value_or(moment(name).wall).ns / 1'000'000;
-  const Duration ttl = milliseconds(static_cast<std::int64_t>(ttl_ms + expire_at_ms) - from_ms);
-  if (ttl.ns <= 0) return std::nullopt;
-  return Expiry{moment(name).now + ttl, choices_.received + Duration{ttl.ns * 16 / 17}};
+  constexpr std::uint64_t kHundredYearsMs = 3'155'760'000'000;
+  const auto now_ms =
+      static_cast<std::uint64_t>(moment(name).clock.value_or(moment(name).wall).ns / 1'000'000);
+  if (ttl_ms == 0 && expire_at_ms <= now_ms) return std::nullopt;
+  const Duration ttl = milliseconds(
+      static_cast<std::int64_t>(ttl_ms != 0 ? ttl_ms : std::min(expire_at_ms - now_ms, kHundredYearsMs)));
+  return Expiry{moment(name).now + ttl, choices_.received + Duration{ttl.ns / 17 * 16}};
 }
 
 Outcome Execution::put(Target& target, const std::optional<Bytes>& value) {

@@ -12,6 +12,7 @@
 #include "core/machine/store/operations.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
+#include "sim/pawl/store/refusals.h"
 
 namespace pawl::sim {
 namespace {
@@ -30,7 +31,9 @@ bool is_unavailable(const machine::Outcome& response) {
 void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask) {
   if (ephemeral_.asked(client, ask)) return;
   Call call{node, ask, findings_->now(), {order_.state().serial()}};
-  if (const auto* request = std::get_if<machine::Request>(&ask)) {
+  if (!is_well_formed(ask, *plan_)) {
+    call.is_valid = false;
+  } else if (const auto* request = std::get_if<machine::Request>(&ask)) {
     call.earlier_results = writes_.received(*request, order_.state().serial());
     if (!commit::group_of(*request, plan_->options.groups)) uncoordinated_[node].push_back(*request);
   } else {
@@ -101,14 +104,23 @@ void StoreOracle::answered(const node::ClientReply& reply) {
   if (const auto* page = reply.outcome ? store::reply_as<store::ReadEventsReply>(*reply.outcome) : nullptr)
     events_checked_ += page->events.size();
   const auto* query = std::get_if<machine::Query>(&call.ask);
-  if (query != nullptr && is_unavailable(reply.outcome)) return;
-  const std::string fault = query != nullptr ? check_read(order_.state(), *query, call.start, reply.outcome)
-                                             : check_write(call, reply.outcome);
+  const std::string fault = check(call, reply.outcome);
   if (fault.empty()) return;
   findings_->violated(oracle::kSerializable,
                       fmt::format("node {} responded to {} with {}; {}", call.node.value, to_text(call.ask),
                                   to_text(reply.outcome), fault),
                       query != nullptr ? "response to a read" : "response to a write");
+}
+
+std::string StoreOracle::check(const Call& call, const machine::Outcome& response) {
+  if (awaits_an_upgrade(call.ask, response, *plan_)) return {};
+  if (!call.is_valid) {
+    const bool is_refused = !response && response.error().code == ErrorCode::InvalidArgument;
+    return is_refused || is_unavailable(response) ? "" : "the request is malformed";
+  }
+  const auto* query = std::get_if<machine::Query>(&call.ask);
+  if (query == nullptr) return check_write(call, response);
+  return is_unavailable(response) ? "" : check_read(order_.state(), *query, call.start, response);
 }
 
 std::string StoreOracle::check_write(const Call& call, const machine::Outcome& response) {
@@ -140,7 +152,7 @@ std::string StoreOracle::check_write(const Call& call, const machine::Outcome& r
     if (!response) writes_.count_end(request);
     return {};
   }
-  if (order_.is_over_budget(request, response, plan_->options.visits_max)) return {};
+  if (exceeds_a_limit(order_.state(), request, response)) return {};
   // A leader may renew a lease without an entry.
   if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
       renew != nullptr && !request.key)

@@ -18,10 +18,12 @@ class StoreOracle {
   StoreOracle(const Plan& plan, Findings& findings)
       : plan_(&plan),
         findings_(&findings),
-        ephemeral_(plan.options, findings),
+        ephemeral_(plan, findings),
         writes_(findings),
         order_(plan.options.groups, writes_, findings),
-        peak_bytes_(plan.options.groups) {}
+        peak_bytes_(plan.options.groups) {
+    order_.state().visits_max = plan.options.visits_max;
+  }
   StoreOracle(const StoreOracle&) = delete;
   StoreOracle& operator=(const StoreOracle&) = delete;
 
@@ -48,8 +50,10 @@ class StoreOracle {
     SimTime received;
     ReadStart start;
     std::size_t earlier_results = 0;
+    bool is_valid = true;
   };
   ReadStart start_of(const machine::Query& query) const;
+  std::string check(const Call& call, const machine::Outcome& response);
   std::string check_write(const Call& call, const machine::Outcome& response);
   bool may_exceed_quota(const machine::Request& request) const;
   void check_latency(const Call& call) const;

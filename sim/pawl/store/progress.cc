@@ -62,8 +62,17 @@ std::uint64_t point_visits(const machine::Request& request) {
   return visits;
 }
 
-/// Completing a transaction takes what its vote took, and a lock takes the keys of its session with it.
+/// Completing a transaction takes what its vote took, and a lock takes the keys of its session with it. A
+/// stream's deletions have their own limit.
 bool is_exempt_from_budget(const machine::Request& request) {
+  const auto deletes_batches = [](const auto& it) {
+    return store::request_as<store::DeleteStreamRequest>(it) != nullptr ||
+           store::request_as<store::TrimStreamRequest>(it) != nullptr;
+  };
+  const machine::Transaction* transaction = transaction_of(request);
+  if (transaction != nullptr ? std::ranges::any_of(transaction->steps, deletes_batches)
+                             : deletes_batches(request.operation))
+    return true;
   const auto* prepare = commit::request_as<commit::Prepare>(request);
   return commit::releases_holds(request) || (prepare != nullptr && prepare->replaces != 0) ||
          std::holds_alternative<machine::LockRelease>(request.operation);
@@ -87,7 +96,7 @@ std::uint64_t produced_bytes(const machine::Outcome& outcome) {
 
 void ProgressChecks::observe(const GroupReplay::Step& step, const machine::Rules& rules) {
   if (step.queued) {
-    if (rules.level >= kIsolationLevel) check_bystander(step.queued->request);
+    if (rules.level >= kIsolationLevel && !step.holds_whole_group) check_bystander(step.queued->request);
     queued_.emplace(step.queued->ticket, step.queued->request);
   }
   if (step.request) check_order(*step.request);
@@ -105,6 +114,14 @@ void ProgressChecks::check_bystander(const machine::Request& queued) const {
     const auto* release = std::get_if<machine::LockRelease>(&it.second.operation);
     return release != nullptr && release->name == name;
   };
+  // A listing of all sequences reads those of bystanders too.
+  const auto lists_sequences = [](const auto& it) {
+    const auto* read = commit::request_as<commit::LoggedRead>(it.second);
+    return read != nullptr && std::holds_alternative<machine::SequenceList>(*read->query);
+  };
+  if (root.starts_with(kBystanderKeys) && std::ranges::any_of(queued_, lists_sequences)) return;
+  const auto is_earlier_attempt = [&](const auto& it) { return queued.key && it.second.key == queued.key; };
+  if (std::ranges::any_of(queued_, is_earlier_attempt)) return;
   const bool is_renewal = std::holds_alternative<machine::LockRenew>(queued.operation);
   if (root.starts_with(kBystanderKeys) || root.starts_with(kBystanderSpace) ||
       (is_renewal && std::ranges::none_of(queued_, is_release)))

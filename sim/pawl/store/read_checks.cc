@@ -5,6 +5,7 @@
 #include "core/base/marks.h"
 #include "core/machine/store/operations.h"
 #include "sim/pawl/render.h"
+#include "sim/pawl/store/listing_checks.h"
 
 namespace pawl::sim {
 namespace {
@@ -20,6 +21,16 @@ void allow_shorter_ttl(machine::Outcome& expected, const machine::Outcome& respo
   expected = store::result({reply});
 }
 
+/// A scan that uses up its visits ends its page early.
+void allow_shorter_page(machine::Outcome& expected, const machine::Outcome& response) {
+  const auto* wanted = expected ? store::reply_as<store::ScanKeysReply>(*expected) : nullptr;
+  const auto* given = response ? store::reply_as<store::ScanKeysReply>(*response) : nullptr;
+  if (wanted == nullptr || given == nullptr) return;
+  store::ScanKeysReply page = *wanted;
+  model::end_page_at(given->next, page);
+  expected = store::result({page});
+}
+
 struct ReadCheck {
   model::ClusterState& state;
   const ReadStart& start;
@@ -27,11 +38,19 @@ struct ReadCheck {
 
   bool failed_with(ErrorCode code) const { return !response && response.error().code == code; }
 
+  /// A scan visits each key and each later change at most once.
+  bool may_use_up_visits() const {
+    std::uint64_t visits = 0;
+    for (const auto& [name, log] : state.keys.logs()) visits += 1 + log.writes.size();
+    return 2 * visits > state.visits_max;
+  }
+
   /// The response must be right at some point of the serial order from `first` on.
   std::string linearizable(const machine::Query& query, std::uint64_t first) const {
     for (std::uint64_t serial = first;; ++serial) {
       machine::Outcome expected = model::StateView{state, serial, start.time}.read(query);
       allow_shorter_ttl(expected, response);
+      if (state.visits_max < kVisitsMax && may_use_up_visits()) allow_shorter_page(expected, response);
       if (model::matches(expected, response)) return {};
       if (serial == state.serial())
         return "that was never true during the request; the model now has " + to_text(expected);
@@ -51,6 +70,7 @@ struct ReadCheck {
                          : read.revision != 0 && read.revision < horizon.first_read)
         return {};
     }
+    if (failed_with(ErrorCode::Exhausted) && keys.key.empty() && may_use_up_visits()) return {};
     if (failed_with(ErrorCode::FutureRevision) && timestamp > state.objects[start.serial].timestamp)
       return {};
     const auto* reply = response ? store::reply_as<typename Read::Reply>(*response) : nullptr;
@@ -165,6 +185,12 @@ std::string check_read(model::ClusterState& state, const machine::Query& query, 
   if (const auto* get = store::request_as<store::GetKeyRequest>(query)) return read.check(*get);
   if (const auto* scan = store::request_as<store::ScanKeysRequest>(query)) return read.check(*scan);
   if (const auto* poll = store::request_as<store::ReadEventsRequest>(query)) return read.check(*poll);
+  if (const auto* list = std::get_if<machine::SequenceList>(&query);
+      list != nullptr && response && state.keys.group_count() > 1)
+    return check_listing(state, *list, start.serial, std::get<machine::Listed>(*response));
+  if (const auto* list = std::get_if<machine::LockList>(&query);
+      list != nullptr && response && state.keys.group_count() > 1)
+    return check_listing(state, *list, start.serial, std::get<machine::LocksListed>(*response));
   // finish_ranges() checks a listing once nothing moves.
   if (response && store::request_as<store::ListRangesRequest>(query) != nullptr) return {};
   const auto* get_space = store::request_as<store::GetSpaceRequest>(query);

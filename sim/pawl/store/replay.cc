@@ -4,10 +4,21 @@
 #include <utility>
 
 #include "core/base/overloaded.h"
+#include "core/machine/commit/ledger.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/store/key_table.h"
 
 namespace pawl::sim {
+namespace {
+
+bool holds_whole_group(const commit::Ledger& ledger) {
+  const auto is_group = [](const auto& it) {
+    return std::ranges::count(it.second.spans, commit::Span::Kind::Group, &commit::Span::kind) > 0;
+  };
+  return std::ranges::any_of(ledger.holds(), is_group) || std::ranges::any_of(ledger.queue(), is_group);
+}
+
+}  // namespace
 
 void GroupReplay::apply(const Command* command, const std::function<void(const Step&)>& observe) {
   context_.index = context_.index.next();
@@ -37,6 +48,7 @@ GroupReplay::Step GroupReplay::collect(std::optional<Executed> request) {
     request->ticket = queued->ticket;
     queued_.emplace(queued->ticket, request->request);
     step.queued = std::move(request);
+    step.holds_whole_group = holds_whole_group(machine_.ledger());
   } else {
     step.request = std::move(request);
   }

@@ -26,6 +26,8 @@ class GroupReplay {
     std::optional<Executed> queued{};
     std::vector<Executed> dequeued{};
     bool begins_entry = false;
+    /// With `queued`: the barrier of a backup holds the group, or waits for it.
+    bool holds_whole_group = false;
     /// Keys that it visited.
     std::uint64_t visits = 0;
     /// New versions of keys, in their order within each space.

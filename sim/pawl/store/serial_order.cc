@@ -9,8 +9,11 @@
 #include "core/machine/commit/operations.h"
 #include "core/machine/ranges/routing.h"
 #include "core/machine/store/key_table.h"
+#include "core/machine/store/operations.h"
+#include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
+#include "sim/pawl/store/refusals.h"
 
 namespace pawl::sim {
 namespace {
@@ -34,9 +37,18 @@ void add_numbers(const machine::Operation& operation, const machine::Outcome& ou
       if constexpr (requires { it.revision; }) choices.numbers[name].push_back(it.revision);
       if constexpr (requires { it.sequence; }) choices.numbers[name].push_back(it.sequence.revision);
       if constexpr (requires { it.lock; }) choices.numbers[name].push_back(it.lock.token);
+      if constexpr (requires { it.token; }) choices.numbers[name].push_back(it.token);
     };
     std::visit(add, answer);
   });
+}
+
+/// Then the group's horizon already shows what the model has yet to execute.
+bool has_compacted(const GroupReplay::Step& step) {
+  const auto is_compaction = [](const GroupReplay::Executed& it) {
+    return it.outcome && store::request_as<store::CompactRequest>(it.request.operation) != nullptr;
+  };
+  return (step.request && is_compaction(*step.request)) || std::ranges::any_of(step.dequeued, is_compaction);
 }
 
 }  // namespace
@@ -44,6 +56,7 @@ void add_numbers(const machine::Operation& operation, const machine::Outcome& ou
 void SerialOrder::apply(GroupId group, const Command* command, const LockObserver& observe) {
   group_ = group;
   observe_locks_ = observe;
+  expired_claims_ = expired_keys_ = 0;
   if (command != nullptr) state_.transactions_check_kinds = command->rules.level >= kIsolationLevel;
   replays_[group.value].apply(command, [&](const GroupReplay::Step& step) {
     for (const machine::StoreRow& row : step.versions)
@@ -51,6 +64,7 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
           row.version);
     progress_[group.value].observe(step, command->rules);
     if (step.begins_entry && command->outage.ns != 0) extend_leases();
+    if (tunable::is_shrunk("limit.requests-per-trim") && !has_compacted(step)) follow_compactions();
     if (step.request) execute(*step.request);
     check_arrivals(step);
     expire_locks();
@@ -68,11 +82,8 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
     }
   });
   if (command == nullptr) return;
-  // A space that has skipped revisions can be compacted before its first write.
-  for (const auto& [space, compaction] : state_.objects.back().compactions)
-    if (replay(group).machine().keys().has_space(space)) state_.horizons.try_emplace({space, group});
-  for (const auto& [place, horizon] : state_.horizons)
-    if (place.second == group) check_compaction(place.first);
+  follow_compactions();
+  check_history_size();
   if (!replay(group).machine().ledger().has_holds()) check_group_without_holds();
 }
 
@@ -86,10 +97,20 @@ model::Moment SerialOrder::moment() const {
           .clock = replay(group_).clock()};
 }
 
+/// A token that is still to come has not ended: the refusal of its request is remembered.
+bool SerialOrder::has_ended(const std::optional<machine::Guard>& guard) const {
+  if (!guard || state_.objects.back().locks.has_claim(*guard)) return false;
+  return guard->token <=
+         replay(state_.keys.group_of({"", guard->lock})).machine().counter_of(model::root_of(guard->lock));
+}
+
 void SerialOrder::execute(const Executed& done) {
   if (!findings_->is_clean()) return;
-  // It has left the queue without running.
-  if (done.ticket != 0 && !done.outcome && done.outcome.error().code == ErrorCode::Overloaded) return;
+  // It has left the queue without running, or has found no room there.
+  const commit::Ledger& ledger = replay(group_).machine().ledger();
+  if (!done.outcome && done.outcome.error().code == ErrorCode::Overloaded &&
+      (done.ticket != 0 || ledger.is_queue_full()))
+    return;
   if (ranges::is_moved(done.outcome) || accept_range_command(done)) return;
   if (!std::holds_alternative<machine::CommitOperation>(done.request.operation))
     return execute_in_group(done);
@@ -123,20 +144,10 @@ std::uint64_t SerialOrder::timestamp_of(const std::string& name, const auto& ans
   return version == nullptr ? 0 : version->timestamp;
 }
 
-bool SerialOrder::is_over_budget(const machine::Request& request, const machine::Outcome& outcome,
-                                 std::uint64_t visits_max) const {
-  if (outcome || outcome.error().code != ErrorCode::Exhausted) return false;
-  std::uint64_t items = 1;
-  if (const auto* it = std::get_if<machine::Transaction>(&request.operation))
-    items = it->conditions.size() + it->steps.size() + steps_of(*it, machine::Branch::Else).size();
-  const bool is_refused = outcome.error().detail.contains(store::too_much_work().detail) &&
-                          items * (state_.keys.logs().size() + items) * kVisitsPerWrite > visits_max;
-  PAWL_SOMETIMES("oracle.request-exceeds-its-budget", is_refused);
-  return is_refused;
-}
-
 void SerialOrder::execute_in_group(const Executed& done) {
   const auto& [request, actual, ticket] = done;
+  // A request ends the overdue holders of the locks that it names.
+  expire_locks();
   const auto* release = std::get_if<machine::LockRelease>(&request.operation);
   if (release == nullptr || !release->is_over) writes_->count_end(request);
   if (writes_->is_replay(request, actual)) return;
@@ -146,7 +157,7 @@ void SerialOrder::execute_in_group(const Executed& done) {
         fmt::format("the retry of {} got another result: {}", to_text(node::Ask(request)), to_text(actual)),
         "retry");
 
-  if (is_over_budget(request, actual, replay(group_).context().rules.visits_max)) {
+  if (exceeds_a_limit(state_, request, actual)) {
     writes_->add_result(request, actual);
     return writes_->remember(request, actual);
   }
@@ -154,12 +165,14 @@ void SerialOrder::execute_in_group(const Executed& done) {
   model::ClusterChoices choices{.moments = {{group_, moment()}},
                                 .has_failed_condition = !actual && actual.error().code == ErrorCode::Conflict,
                                 .received = writes_->first_received(request)};
+  if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation))
+    choices.is_lock_held = replay(group_).machine().ledger().holds_whole_root(model::root_of(renew->name));
   add_numbers(request.operation, actual, choices);
   for_each_change(request.operation, actual, [&](const std::string& name, const auto& answer) {
     choices.timestamp = std::max(choices.timestamp, timestamp_of(name, answer));
   });
   model::Execution execution(state_, std::move(choices));
-  const bool has_lost_guard = request.guard && execution.holder(*request.guard) == nullptr;
+  const bool has_lost_guard = has_ended(request.guard);
   const machine::Outcome expected = execution.run(request);
   if (!model::matches(expected, actual))
     return findings_->violated(
@@ -171,12 +184,7 @@ void SerialOrder::execute_in_group(const Executed& done) {
   if (!has_lost_guard) writes_->remember(request, actual);
   if (!actual) return;
   commit(execution, &request);
-
-  std::vector<model::HolderChange> changes;
-  if (release != nullptr) changes.push_back({{release->name, release->token}});
-  if (const auto* acquire = std::get_if<machine::LockAcquire>(&request.operation))
-    changes.push_back({{acquire->name, std::get<machine::Locked>(*actual).lock.token}, true, acquire->lease});
-  observe_locks_({replay(group_).context().index, {&request, 1}, {&actual, 1}, changes});
+  observe_locks_({replay(group_).context().index, {&request, 1}, {&actual, 1}, execution.holder_changes()});
 }
 
 void SerialOrder::decide(const commit::Decide& decision) {
@@ -189,6 +197,8 @@ void SerialOrder::decide(const commit::Decide& decision) {
   if (writes_->is_remembered(request))
     return findings_->violated(oracle::kSerializable, to_text(node::Ask(request)) + " was decided twice",
                                "decided twice");
+  if (decision.record && exceeds_a_limit(state_, request, *decision.record))
+    return writes_->remember(request, *decision.record);
 
   model::ClusterChoices choices{.timestamp = decision.timestamp,
                                 .received = writes_->first_received(request)};
@@ -203,7 +213,7 @@ void SerialOrder::decide(const commit::Decide& decision) {
   const machine::Outcome expected = execution.run(request);
   if (decision.timestamp == 0 && expected) return;
   writes_->add_result(request, expected);
-  const bool has_lost_guard = request.guard && execution.holder(*request.guard) == nullptr;
+  const bool has_lost_guard = has_ended(request.guard);
   // A refusal for lack of resources has no record.
   if (!has_lost_guard && (expected || decision.record)) writes_->remember(request, expected);
   if (decision.timestamp == 0) return;

@@ -33,9 +33,6 @@ class SerialOrder {
   static AttemptId attempt_of(const auto& message) {
     return {message.boot_id, message.owner % node::kOwnerStride};
   }
-  /// Whether the outcome is a refusal for too much work, which the request can have caused.
-  bool is_over_budget(const machine::Request& request, const machine::Outcome& outcome,
-                      std::uint64_t visits_max) const;
   bool knows(AttemptId attempt) const { return coordinated_.contains(attempt); }
   void coordinates(AttemptId attempt, machine::Request request) {
     coordinated_.emplace(attempt, std::move(request));
@@ -64,6 +61,7 @@ class SerialOrder {
   void decide(const commit::Decide& decision);
   std::uint64_t timestamp_of(const std::string& name, const auto& answer) const;
   void commit(model::Execution& execution, const machine::Request* request);
+  bool has_ended(const std::optional<machine::Guard>& guard) const;
   model::Moment moment() const;
 
   // range_moves.cc
@@ -84,10 +82,13 @@ class SerialOrder {
   void check_not_early(const model::KeyName& name, const model::Expiry& expiry) const;
   void check_version(const model::KeyName& name, const store::VersionPtr& version);
   void check_group_without_holds() const;
+  void check_claims_without_holds() const;
+  void check_history_size() const;
+  void follow_compactions();
   void check_compaction(const std::string& space);
   // stored_streams.cc
   void expire_batches();
-  void check_streams_without_holds() const;
+  void check_streams_without_holds(ClusterTime now) const;
   void mismatch(std::string_view what, const model::KeyName& name) const;
 
   Findings* findings_;
@@ -105,6 +106,9 @@ class SerialOrder {
   // During apply().
   GroupId group_;
   LockObserver observe_locks_;
+  /// In this entry, which expires only so many.
+  std::uint64_t expired_claims_ = 0;
+  std::uint64_t expired_keys_ = 0;
 };
 
 }  // namespace pawl::sim

@@ -16,11 +16,17 @@ namespace {
 /// An upper bound. History is discarded in whole revisions, so it can fall that far below its limit.
 std::uint64_t largest_revision_bytes(const std::map<model::KeyName, std::vector<store::VersionPtr>>& stored) {
   constexpr std::uint64_t kChangeBytesMax = 1000;
-  std::map<std::uint64_t, std::uint64_t> changes;
+  std::map<std::uint64_t, std::uint64_t> bytes;
   std::uint64_t most = 0;
-  for (const auto& [name, versions] : stored)
-    for (const store::VersionPtr& version : versions) most = std::max(most, ++changes[version->timestamp]);
-  return most * kChangeBytesMax;
+  for (const auto& [name, versions] : stored) {
+    std::uint64_t previous_size = 0;
+    for (const store::VersionPtr& version : versions) {
+      const std::uint64_t size = version->key.size() + version->value.size();
+      most = std::max(most, bytes[version->timestamp] += kChangeBytesMax + size + previous_size);
+      previous_size = size;
+    }
+  }
+  return most;
 }
 
 }  // namespace
@@ -45,25 +51,32 @@ bool SerialOrder::is_due(const model::KeyWrite& write) const {
 }
 
 void SerialOrder::extend_leases() {
-  for (const auto& [name, lock] : state_.objects.back().locks) {
-    const ClusterTime ends = model::end_after_grace(lock.ends, lock.lease, moment());
-    if (state_.keys.group_of({"", name}) != group_ || ends == lock.ends) continue;
-    model::Execution execution(state_, {});
-    execution.extend_lock(name, ends);
-    commit(execution, nullptr);
-  }
+  model::Execution execution(state_, {});
+  execution.change_locks([&](model::Locks& locks) {
+    locks.give_grace(moment(),
+                     [&](const std::string& name) { return state_.keys.group_of({"", name}) == group_; });
+  });
+  commit(execution, nullptr);
 }
 
+/// The model ends a claim that is due only when the group does.
 void SerialOrder::expire_locks() {
-  for (const auto& [name, lock] : state_.objects.back().locks) {
-    if (state_.keys.group_of({"", name}) != group_ || lock.ends > moment().now ||
-        replay(group_).machine().locks().find({name, lock.token}) != nullptr)
-      continue;
+  const ClusterTime now = replay(group_).context().now;
+  const auto has_expired = [&](const machine::Lock& it) {
+    return it.ends <= now && state_.keys.group_of({"", it.name}) == group_ &&
+           replay(group_).machine().locks().find({it.name, it.token}) == nullptr;
+  };
+  while (true) {
+    const auto claims = state_.objects.back().locks.claims();
+    const machine::Lock* oldest = nullptr;
+    for (const machine::ListedClaim& it : claims)
+      if (has_expired(it.lock) && (oldest == nullptr || it.lock.ends < oldest->ends)) oldest = &it.lock;
+    if (oldest == nullptr) return;
     model::Execution execution(state_, {});
-    execution.end_lock(name);
+    execution.change_locks(
+        [&](model::Locks& locks) { expired_claims_ += locks.end(moment(), {oldest->name, oldest->token}); });
     commit(execution, nullptr);
-    const model::HolderChange change{{name, lock.token}};
-    observe_locks_({.index = replay(group_).context().index, .holders = {&change, 1}});
+    observe_locks_({.index = replay(group_).context().index, .holders = execution.holder_changes()});
   }
 }
 
@@ -72,6 +85,7 @@ void SerialOrder::expire_keys(const GroupReplay::Step& step) {
   std::map<std::uint64_t, std::set<model::KeyName>> by_timestamp;
   for (const machine::StoreRow& row : step.versions) {
     if (row.version->count != 0) continue;
+    if (row.space == store::kStreamSpace) ++expired_keys_;
     const bool is_sequence = row.space == store::kSequenceExpiries;
     const model::KeyName name{is_sequence ? "" : row.space, row.version->key};
     const model::Expiry expiry = model::StateView{state_, state_.serial(), {}}.expiry(name);
@@ -83,6 +97,7 @@ void SerialOrder::expire_keys(const GroupReplay::Step& step) {
     PAWL_SOMETIMES("oracle.sequence-expires", is_sequence);
     PAWL_SOMETIMES("oracle.key-ends-with-its-session", !expiry.is_due(moment().now));
     check_not_early(name, expiry);
+    ++expired_keys_;
     by_timestamp[is_sequence ? 0 : row.version->timestamp].insert(name);
   }
   for (const auto& [timestamp, names] : by_timestamp) {
@@ -114,24 +129,25 @@ void SerialOrder::check_version(const model::KeyName& name, const store::Version
   write->ordinal = version->position.ordinal;
 }
 
-/// Only a hold lets a group lag behind the model.
+/// Only a hold, or the limit on the expiries of one entry, lets a group lag behind the model.
 void SerialOrder::check_group_without_holds() const {
-  check_streams_without_holds();
+  const bool expires_all =
+      expired_keys_ == 0 || expired_keys_ < tunable::value_of("limit.key-expiries-per-entry");
+  const ClusterTime now = expires_all ? moment().now : ClusterTime{};
+  check_streams_without_holds(now);
   for (const auto& [name, log] : state_.keys.logs()) {
     if (log.group != group_ || log.writes.empty()) continue;
     if (!log.writes.back().ordinal) mismatch("a committed write was not stored", name);
-    if (is_due(log.writes.back())) mismatch("a key outlived its time to live or its session", name);
+    if (expires_all && is_due(log.writes.back()))
+      mismatch("a key outlived its time to live or its session", name);
   }
   check_ranges_without_holds();
+  check_claims_without_holds();
   const model::Objects& objects = state_.objects.back();
   const machine::StateMachine& stored = replay(group_).machine();
   const auto is_here = [&](const std::string& name) { return state_.keys.group_of({"", name}) == group_; };
   for (const auto& [name, expiry] : objects.sequence_expiries)
-    if (is_here(name) && expiry.is_due(moment().now))
-      mismatch("a sequence outlived its time to live", {"", name});
-  for (const auto& [name, lock] : objects.locks)
-    if (is_here(name) && (lock.ends <= moment().now || stored.locks().find({name, lock.token}) == nullptr))
-      mismatch("a lock did not end with its lease", {"", name});
+    if (is_here(name) && expiry.is_due(now)) mismatch("a sequence outlived its time to live", {"", name});
   const machine::Query all = machine::SequenceList{.prefix = {}, .limit = kListPageMax};
   auto expected = std::get<machine::Listed>(*objects.sequences.query(all, {})).sequences;
   std::erase_if(expected, [&](const machine::Sequence& it) { return !is_here(it.name); });
@@ -141,14 +157,44 @@ void SerialOrder::check_group_without_holds() const {
                                     group_.value, replay(group_).context().index.value));
 }
 
+void SerialOrder::check_claims_without_holds() const {
+  constexpr std::uint64_t kExpiriesPerEntryMin = 16;
+  const machine::LockTable& stored = replay(group_).machine().locks();
+  std::uint64_t count = 0;
+  for (const auto& [lock, holds] : state_.objects.back().locks.claims()) {
+    if (state_.keys.group_of({"", lock.name}) != group_) continue;
+    ++count;
+    const machine::Lock* found = stored.find({lock.name, lock.token});
+    if (found == nullptr || (lock.ends <= moment().now && expired_claims_ < kExpiriesPerEntryMin))
+      return mismatch("a lock did not end with its lease", {"", lock.name});
+    if (*found != lock || stored.is_holder({lock.name, lock.token}) != holds)
+      return mismatch("a stored claim differs from the model's", {"", lock.name});
+  }
+  if (count != stored.count()) mismatch("a claim is stored that the model lacks", {});
+}
+
+void SerialOrder::check_history_size() const {
+  const machine::StateMachine& stored = replay(group_).machine();
+  const std::uint64_t limit = replay(group_).context().retention.history_bytes;
+  const std::uint64_t bytes = stored.store_usage().history_bytes;
+  if (bytes > limit && !stored.ledger().has_holds() &&
+      !tunable::is_shrunk("limit.versions-dropped-per-entry"))
+    findings_->violated(oracle::kBounds, fmt::format("group {} keeps {} bytes of history; the limit is {}",
+                                                     group_.value, bytes, limit));
+}
+
+void SerialOrder::follow_compactions() {
+  // A space that has skipped revisions can be compacted before its first write.
+  for (const auto& [space, compaction] : state_.objects.back().compactions)
+    if (replay(group_).machine().keys().has_space(space)) state_.horizons.try_emplace({space, group_});
+  for (const auto& [place, horizon] : state_.horizons)
+    if (place.second == group_) check_compaction(place.first);
+}
+
 void SerialOrder::check_compaction(const std::string& space) {
   const machine::StateMachine& stored = replay(group_).machine();
   const machine::Retention& limits = replay(group_).context().retention;
   const std::uint64_t bytes = stored.store_usage().history_bytes;
-  if (bytes > limits.history_bytes && !stored.ledger().has_holds())
-    findings_->violated(oracle::kBounds, fmt::format("group {} keeps {} bytes of history; the limit is {}",
-                                                     group_.value, bytes, limits.history_bytes));
-
   const commit::SpaceHead& head = stored.keys().space(space).head();
   const model::Horizon before = std::exchange(state_.horizons.at({space, group_}),
                                               {head.first_read, head.first_event, head.dropped_timestamp});
@@ -180,7 +226,7 @@ std::string SerialOrder::unfinished_work() const {
       return fmt::format("key {:?} is still to be stored or to expire", name.second);
   for (const auto& [name, expiry] : state_.objects.back().sequence_expiries)
     if (is_soon(expiry)) return fmt::format("sequence {} has not expired", name);
-  return state_.objects.back().locks.empty() ? "" : "a lock has not expired";
+  return state_.objects.back().locks.claims().empty() ? "" : "a lock has not expired";
 }
 
 }  // namespace pawl::sim

@@ -2,18 +2,19 @@
 
 #include "core/base/marks.h"
 #include "core/machine/store/key_table.h"
+#include "core/machine/store/numbers.h"
 #include "sim/pawl/store/serial_order.h"
 
 namespace pawl::sim {
 namespace {
 
-bool stores_batch(const store::KeyTable& keys, const std::string& partition, ClusterTime expires) {
+bool stores_batch(const store::KeyTable& keys, const std::string& partition, const auto& batch) {
+  const std::string prefix = partition + 'b' + store::encode_numbers({batch.records.back().offset + 1});
   bool is_stored = false;
-  keys.space(store::kStreamSpace)
-      .for_each(store::range_of(partition, "", ""), [&](const store::VersionPtr& it) {
-        is_stored = it->expires() == expires;
-        return !is_stored;
-      });
+  keys.space(store::kStreamSpace).for_each(store::range_of(prefix, "", ""), [&](const store::VersionPtr& it) {
+    is_stored = it->expires() == batch.expires;
+    return !is_stored;
+  });
   return is_stored;
 }
 
@@ -28,33 +29,31 @@ void for_each_partition_in(const model::ClusterState& state, GroupId group, cons
 
 /// As with keys, the model deletes a batch that is due only when the group does.
 void SerialOrder::expire_batches() {
-  for_each_partition_in(state_, group_,
-                        [&](const std::string& stream, std::uint32_t number, const auto& partition) {
-                          store::TrimStreamRequest trim{.stream = stream, .partition = number};
-                          for (const auto& batch : partition.batches) {
-                            if (!model::Expiry{batch->expires}.is_due(moment().now) ||
-                                stores_batch(replay(group_).machine().keys(),
-                                             store::partition_name(stream, number), batch->expires))
-                              break;
-                            trim.offset = batch->records.back().offset + 1;
-                          }
-                          if (trim.offset == 0) return;
-                          PAWL_SOMETIMES("oracle.stream-batch-expires");
-                          model::Execution execution(state_, {});
-                          std::ignore = execution.run({std::nullopt, store::operation({trim})});
-                          commit(execution, nullptr);
-                        });
+  for_each_partition_in(
+      state_, group_, [&](const std::string& stream, std::uint32_t number, const auto& partition) {
+        store::TrimStreamRequest trim{.stream = stream, .partition = number};
+        for (const auto& batch : partition.batches) {
+          if (!model::Expiry{batch->expires}.is_due(moment().now) ||
+              stores_batch(replay(group_).machine().keys(), store::partition_name(stream, number), *batch))
+            break;
+          trim.offset = batch->records.back().offset + 1;
+        }
+        if (trim.offset == 0) return;
+        PAWL_SOMETIMES("oracle.stream-batch-expires");
+        model::Execution execution(state_, {});
+        std::ignore = execution.run({std::nullopt, store::operation({trim})});
+        commit(execution, nullptr);
+      });
 }
 
-void SerialOrder::check_streams_without_holds() const {
+void SerialOrder::check_streams_without_holds(ClusterTime now) const {
   for_each_partition_in(
       state_, group_, [&](const std::string& stream, std::uint32_t number, const auto& partition) {
         const store::Step describe{store::DescribeStreamRequest{stream, number}};
         if (!model::matches(state_.objects.back().streams.read(describe),
                             replay(group_).machine().query(store::operation(describe))))
           mismatch("a stored partition differs from the model's", {store::kStreamSpace, stream});
-        if (!partition.batches.empty() &&
-            model::Expiry{partition.batches.front()->expires}.is_due(moment().now))
+        if (!partition.batches.empty() && model::Expiry{partition.batches.front()->expires}.is_due(now))
           mismatch("a batch outlived its retention time", {store::kStreamSpace, stream});
       });
 }

@@ -49,8 +49,13 @@ Outcome Streams::apply(const store::Step& step, ClusterTime now, std::uint64_t t
 
 Outcome Streams::list(const store::ListStreamsRequest& request) const {
   store::ListStreamsReply reply;
-  for (const auto& [name, stream] : streams_)
-    if (name.starts_with(request.prefix) && name >= request.start) reply.streams.push_back(stream.settings);
+  for (const auto& [name, stream] : streams_) {
+    if (!name.starts_with(request.prefix) || name < request.start || !reply.next.empty()) continue;
+    if (reply.streams.size() == tunable::value_of("limit.streams-per-page"))
+      reply.next = name;
+    else
+      reply.streams.push_back(stream.settings);
+  }
   return store::result({reply});
 }
 
@@ -73,10 +78,11 @@ Outcome Streams::fetch(const store::ReadStreamRequest& request) const {
   if (request.offset) from = *request.offset;
   if (from < page.state->first_offset) return failure(ErrorCode::Compacted);
   if (from > partition->end) return failure(ErrorCode::FutureRevision);
+  const std::uint64_t limit =
+      request.limit == 0 ? tunable::value_of("limit.default-page-records") : request.limit;
   for (const auto& batch : partition->batches)
     for (const store::StreamRecord& record : batch->records)
-      if (record.offset >= from && page.records.size() < (request.limit == 0 ? 1000 : request.limit))
-        page.records.push_back(record);
+      if (record.offset >= from && page.records.size() < limit) page.records.push_back(record);
   page.next_offset = from + page.records.size();
   page.stream_id = streams_.at(request.stream).id;
   return store::result({page});

@@ -79,7 +79,8 @@ class WatchClient {
 
   Watch new_watch() {
     if (me_.plan().script == Script::EphemeralWatcher) return new_ephemeral_watch();
-    const model::KeySet keys = draw_.chance("watch.key", 25) ? draw_.key() : draw_.range();
+    model::KeySet keys = draw_.chance("watch.key", 25) ? draw_.key() : draw_.range();
+    keys.key.resize(std::min(keys.key.size(), store::kKeySizeMax));
     Watch watch{request_for<client::WatchSpec>(keys), {}, {}, draw_.chance("watch.slow", 30)};
     watch.spec.with_previous = draw_.chance("store.previous", 50);
     if (draw_.chance("watch.from_revision", 50)) watch.spec.from_revision = draw_.revision(keys.space);

@@ -73,11 +73,16 @@ class SimulatedPort final : public transactions::Port, public transactions::Back
     // Each older transaction needs two turns at most: one on its contended keys, and one on all.
     std::uint64_t rivals = 0;
     for (const ClientPlan& it : me_.run().clients) rivals += it.script == Script::Bystander ? 0 : it.count;
-    if (attempts_ > 2 * rivals + 2)
+    if (attempts_ > 2 * rivals + 2 && has_turns_for_all())
       me_.store_oracle().report(oracle::kFairness, "a transaction keeps conflicting although it takes turns");
   }
 
  private:
+  bool has_turns_for_all() const {
+    return me_.run().options.raft.members.level >= kIsolationLevel &&
+           std::ranges::none_of(std::array{"limit.turns", "limit.spans-per-turn"}, tunable::is_shrunk);
+  }
+
   PawlSession& me_;
   /// In a row that no fault has disturbed.
   std::uint64_t attempts_ = 0;
@@ -178,7 +183,9 @@ void book_twice(PawlSession& me, Duration thinking) {
     };
     bookings += run_interactively(me, steps, thinking, key) ? 1 : 0;
   }
-  if (bookings > 1) me.blame("an idempotency key let a transaction commit again");
+  // Below feature level 3 the key belongs to the name that is written.
+  if (bookings > 1 && me.run().options.raft.members.level >= kIsolationLevel)
+    me.blame("an idempotency key let a transaction commit again");
 }
 
 /// More ranges than a small budget allows.

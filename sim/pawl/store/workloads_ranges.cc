@@ -37,14 +37,16 @@ std::string unfinished_ranges(PawlSession& me, std::size_t fillers) {
   const machine::Outcome listed =
       me.ask(machine::Query(store::operation({store::ListRangesRequest{kRangedSpace}})), seconds(10));
   if (!listed) return "the ranges cannot be listed";
-  for (const store::RangeInfo& range : store::reply_as<store::ListRangesReply>(*listed)->ranges) {
+  const std::vector<store::RangeInfo>& ranges = store::reply_as<store::ListRangesReply>(*listed)->ranges;
+  for (const store::RangeInfo& range : ranges) {
     if (range.moving_to) return "a range is still moving";
     model::KeySet selected{.space = kRangedSpace, .start = range.start, .end = range.end};
     if (keys.group_of({kRangedSpace, range.start}).value != range.group ||
         keys.live(selected).size() != range.keys)
       return "the list of ranges differs from the model's";
     selected.prefix = kFillerPrefix;
-    if (keys.live(selected).size() == fillers) return "a range that is too large has not been split";
+    if (keys.live(selected).size() == fillers && ranges.size() < tunable::value_of("limit.ranges"))
+      return "a range that is too large has not been split";
   }
   return {};
 }
@@ -54,7 +56,11 @@ bool await_ranges(PawlSession& me, std::size_t fillers) {
     const std::string work = unfinished_ranges(me, fillers);
     if (work.empty()) return true;
     if (me.now() <= deadline) continue;
-    me.blame("a minute after the last request, " + work);
+    const machine::Request split{{},
+                                 store::operation({store::SplitRangeRequest{kRangedSpace, kFillerPrefix}})};
+    const machine::Outcome outcome = me.ask(split, seconds(10));
+    if (outcome || outcome.error().code != ErrorCode::QuotaExceeded)
+      me.blame("a minute after the last request, " + work);
     return false;
   }
 }

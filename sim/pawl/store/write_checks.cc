@@ -9,6 +9,15 @@
 #include "sim/pawl/store/cluster_state.h"
 
 namespace pawl::sim {
+namespace {
+
+/// Without what a leader adds.
+machine::Operation as_sent(machine::Operation operation) {
+  if (auto* renew = std::get_if<machine::LockRenew>(&operation)) renew->is_generous = false;
+  return operation;
+}
+
+}  // namespace
 
 std::string WriteChecks::record_name(const machine::Request& request) {
   const store::Receipt* receipt = store::receipt_of(request.operation);
@@ -63,7 +72,7 @@ void WriteChecks::remember(const machine::Request& request, machine::Outcome out
     if (!outcome && outcome.error().code == ErrorCode::Conflict) return;
     if (outcome) std::get<machine::Transacted>(*outcome).answers.resize(1);
   }
-  records_.try_emplace(record_name(request), request.operation, std::move(outcome));
+  records_.try_emplace(record_name(request), as_sent(request.operation), std::move(outcome));
 }
 
 void WriteChecks::remember_read(const commit::Decide& decision) {
@@ -85,8 +94,10 @@ bool WriteChecks::is_replay(const machine::Request& request, const machine::Outc
   const store::Receipt* first = store::receipt_of(operation);
   const store::Receipt* again = store::receipt_of(request.operation);
   const bool is_same = first != nullptr && again != nullptr ? first->fingerprint == again->fingerprint
-                                                            : operation == request.operation;
+                                                            : operation == as_sent(request.operation);
   if (!is_same) return is(ErrorCode::KeyReused);
+  // The record of a large response keeps only that the request was done.
+  if (response && !outcome && outcome.error().code == ErrorCode::AlreadyDone) return true;
   return model::matches(outcome, response) || (outcome && is(ErrorCode::AlreadyDone));
 }
 
