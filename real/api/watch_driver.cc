@@ -1,7 +1,5 @@
 #include "real/api/watch_driver.h"
 
-#include "real/base/clock.h"
-
 namespace pawl::real::api {
 
 client::WatchHub& WatchDriver::hub() {
@@ -11,14 +9,15 @@ client::WatchHub& WatchDriver::hub() {
 
 void WatchDriver::flush() {
   is_flush_scheduled_ = false;
-  const Instant now = read_monotonic();
+  const Instant now = loop_.monotonic();
   client::WatchOutput output = hub_.take(now);
   for (client::WatchBatch& batch : output.batches) on_batch_(std::move(batch));
   for (const client::WatchEnd& end : output.ends) on_end_(end);
   for (client::WatchPoll& poll : output.polls) {
     const auto done = [this, id = poll.id](Answered answered) {
-      loop_.post(
-          [this, id, outcome = std::move(answered.outcome)] { hub().polled(id, outcome, read_monotonic()); });
+      loop_.post([this, id, outcome = std::move(answered.outcome)] {
+        hub().polled(id, outcome, loop_.monotonic());
+      });
     };
     gateway_.submit_unchecked({std::move(poll.query), node::WhenNotLeader::Forward}, done);
   }

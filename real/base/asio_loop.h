@@ -7,6 +7,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <memory>
 
+#include "real/base/clock.h"
 #include "real/base/task.h"
 
 namespace pawl::real {
@@ -20,6 +21,8 @@ class AsioLoop final : public Loop {
     timer->async_wait([timer, work = std::move(work)](const boost::system::error_code&) { work(); });
   }
   bool is_current_thread() override { return context_.get_executor().running_in_this_thread(); }
+  Instant monotonic() const override { return read_monotonic(); }
+  WallTime wall() const override { return read_wall(); }
 
   /// Returns after stop().
   void run() {

@@ -73,6 +73,8 @@ class Loop {
   virtual void post(std::function<void()> work) = 0;
   virtual void post_after(Duration delay, std::function<void()> work) = 0;
   virtual bool is_current_thread() = 0;
+  virtual Instant monotonic() const = 0;
+  virtual WallTime wall() const = 0;
 };
 
 class Sleep : public std::suspend_always {

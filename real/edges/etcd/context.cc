@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/client/request_key.h"
-#include "real/base/clock.h"
 #include "real/edges/etcd/serializable.h"
 
 namespace pawl::real::etcd {
@@ -34,7 +33,7 @@ Task<machine::Outcome> Context::query(machine::Query query) {
 
 Task<machine::Outcome> Context::write(machine::Operation operation) {
   return submit(
-      machine::Request{client::make_request_key(read_wall(), backend.choices), std::move(operation)});
+      machine::Request{client::make_request_key(backend.loop.wall(), backend.choices), std::move(operation)});
 }
 
 Task<machine::Outcome> Context::write_repeatable(machine::Operation operation) {
@@ -42,7 +41,7 @@ Task<machine::Outcome> Context::write_repeatable(machine::Operation operation) {
 }
 
 Task<machine::Outcome> Context::submit(node::Ask ask) {
-  const Instant start = read_monotonic();
+  const Instant start = backend.loop.monotonic();
   bool is_in_doubt = false;
   bool is_safe_to_repeat = true;
   while (!is_canceled()) {
@@ -67,7 +66,7 @@ Task<machine::Outcome> Context::submit(node::Ask ask) {
       co_return std::move(answered.outcome);
     }
 
-    const Duration elapsed = read_monotonic() - start;
+    const Duration elapsed = backend.loop.monotonic() - start;
     const Duration delay = std::clamp(nanoseconds(elapsed.ns / 16), kRetryDelayMin, kRetryDelayMax);
     const Duration limit = code == ErrorCode::Overloaded && !is_in_doubt ? kOverloadTimeout : timeout;
     if (elapsed + delay * 2 >= limit || code == ErrorCode::QuotaExceeded || backend.is_retired) {

@@ -6,8 +6,8 @@
 
 #include "core/base/address.h"
 #include "core/base/check.h"
+#include "core/base/choices.h"
 #include "real/api/gateway.h"
-#include "real/base/random_choices.h"
 #include "real/disk/reclaim_space.h"
 #include "real/edges/etcd/call.h"
 #include "real/edges/etcd/keys.h"
@@ -24,15 +24,15 @@ namespace pawl::real::etcd {
 struct Backend {
   Loop& loop;
   api::Gateway& gateway;
-  /// The node behind the gateway.
-  Host& host;
+  /// The node behind the gateway, for serializable reads. Null in the simulator.
+  Host* host;
   Budget& budget;
+  Choices& choices;
   Address advertised;
   bool uses_tls = false;
   WatchFeed feed{loop, gateway};
   /// For the watches themselves, and their incomplete revisions.
   Budget watch_budget{budget.total()};
-  RandomChoices choices{};
   /// The fields of a response header other than the revision.
   pb::ResponseHeader header{};
   /// As last read, by their keys in kMetaSpace.

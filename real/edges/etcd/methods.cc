@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 
-#include "real/base/clock.h"
 #include "real/edges/etcd/cluster.h"
 #include "real/edges/etcd/concurrency.h"
 #include "real/edges/etcd/kv.h"
@@ -20,7 +19,7 @@ namespace {
 Task<Status> await_memory(Context& context) {
   constexpr KnownStatus kBuffersFull{Code::Unavailable, "pawl: this node's response buffers are full"};
   Signal& changed = context.call->changed();
-  context.memory.wait_for_turn(read_monotonic(), [&changed] { changed.notify(); });
+  context.memory.wait_for_turn(context.backend.loop.monotonic(), [&changed] { changed.notify(); });
   while (context.memory.is_waiting() && !context.is_canceled()) co_await changed.wait();
   if (!context.memory.has_turn()) co_return kBuffersFull;
   co_return co_await identify(context);

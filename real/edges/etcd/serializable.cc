@@ -32,8 +32,8 @@ bool lacks_leader(const Status& status) { return status == kNoLeader || status =
 
 Task<machine::Outcome> read_replica(Backend& backend, machine::Query query) {
   Completion<machine::Outcome> completion(backend.loop);
-  backend.host.status([&host = backend.host, &query, caller = std::this_thread::get_id(),
-                       done = completion.callback()](const NodeStatus& status) {
+  backend.host->status([&host = *backend.host, &query, caller = std::this_thread::get_id(),
+                        done = completion.callback()](const NodeStatus& status) {
     // A stopped node calls back on the caller's thread.
     done(std::this_thread::get_id() == caller ? needs_leader() : query_applied_state(host, status, query));
   });

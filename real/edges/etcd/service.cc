@@ -3,6 +3,7 @@
 #include <set>
 
 #include "real/base/clock.h"
+#include "real/base/random_choices.h"
 #include "real/edges/etcd/auto_compaction.h"
 #include "real/edges/etcd/cluster.h"
 #include "real/edges/etcd/leases.h"
@@ -23,8 +24,9 @@ class StoreService final : public Service {
                const ReclaimSpace& reclaim_space)
       : backend_{loop,
                  gateway,
-                 host,
+                 &host,
                  budget,
+                 choices_,
                  settings.advertised.value_or(settings.http.address),
                  settings.http.tls != nullptr},
         calls_(loop),
@@ -136,6 +138,7 @@ class StoreService final : public Service {
     co_return status;
   }
 
+  RandomChoices choices_;
   Backend backend_;
   TaskGroup calls_;
   TaskGroup monitor_;

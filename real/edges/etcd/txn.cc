@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/transactions/ticket.h"
-#include "real/base/clock.h"
 #include "real/edges/etcd/compare.h"
 #include "real/edges/etcd/leases.h"
 #include "real/edges/etcd/range.h"
@@ -259,8 +258,8 @@ class TxnAttempt {
 /// After a conflict, the next attempt has a turn on everything that the earlier ones read, in which no other
 /// request can change it.
 Task<Status> run_optimistically(Context& context, const pb::TxnRequest& request, pb::TxnResponse& response) {
-  const Instant start = read_monotonic();
-  transactions::Ticket ticket{.age = transactions::age_at(read_wall()), .conflicts = 1};
+  const Instant start = context.backend.loop.monotonic();
+  transactions::Ticket ticket{.age = transactions::age_at(context.backend.loop.wall()), .conflicts = 1};
   std::vector<machine::Condition> reads;
   while (true) {
     response.Clear();
@@ -271,7 +270,7 @@ Task<Status> run_optimistically(Context& context, const pb::TxnRequest& request,
       context.backend.gateway.submit_unchecked({std::move(end), node::WhenNotLeader::Forward},
                                                [](const Answered&) {});
     if (status) co_return *status;
-    if (read_monotonic() - start >= context.timeout) co_return kTooManyRequests;
+    if (context.backend.loop.monotonic() - start >= context.timeout) co_return kTooManyRequests;
     for (const machine::Condition& read : attempt.reads()) {
       store::KeyCompare keys = *std::get<machine::StoreCondition>(read).compare;
       keys.target = store::Target::UnchangedSince;
@@ -280,7 +279,8 @@ Task<Status> run_optimistically(Context& context, const pb::TxnRequest& request,
       const machine::Condition it = store::condition(std::move(keys));
       if (std::ranges::find(reads, it) == reads.end()) reads.push_back(it);
     }
-    for (machine::Request& pin : ticket.next_turn(reads, context.group_count, RandomChoices::fresh())) {
+    for (machine::Request& pin : ticket.next_turn(reads, context.group_count,
+                                                  context.backend.choices.choose("turn-owner", UINT64_MAX))) {
       ticket.requested(pin);
       std::ignore = co_await context.write_repeatable(std::move(pin.operation));
     }

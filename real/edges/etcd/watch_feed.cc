@@ -1,13 +1,13 @@
 #include "real/edges/etcd/watch_feed.h"
 
-#include "real/base/clock.h"
 #include "real/edges/etcd/keys.h"
 
 namespace pawl::real::etcd {
 
 /// The node routes the polls of a named space, so the real number of groups does not matter.
 WatchFeed::WatchFeed(Loop& loop, api::Gateway& gateway)
-    : driver_(
+    : loop_(loop),
+      driver_(
           loop, gateway, client::WatchHub(1),
           [this](client::WatchBatch batch) {
             Subscriber* subscriber = subscribers_.at(batch.watcher);
@@ -30,7 +30,7 @@ client::WatchId Subscriber::add(const store::KeyRange& range, std::uint64_t from
   spec.with_previous = with_previous;
   ids_.insert(id);
   feed_.subscribers_.emplace(id, this);
-  feed_.driver_.hub().add(id, std::move(spec), read_monotonic());
+  feed_.driver_.hub().add(id, std::move(spec), feed_.loop_.monotonic());
   return id;
 }
 

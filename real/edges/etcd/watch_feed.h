@@ -21,6 +21,7 @@ class WatchFeed {
  private:
   friend class Subscriber;
 
+  Loop& loop_;
   api::WatchDriver driver_;
   std::map<client::WatchId, Subscriber*> subscribers_;
   client::WatchId last_id_;

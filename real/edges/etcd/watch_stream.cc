@@ -4,7 +4,6 @@
 
 #include <algorithm>
 
-#include "real/base/clock.h"
 #include "real/edges/etcd/logins.h"
 #include "real/edges/etcd/task_group.h"
 
@@ -220,7 +219,7 @@ class WatchStream {
       return !(it.deleted ? watch.wants_deletions : watch.wants_puts);
     });
     const bool is_progress_due = watch.wants_progress && watch.complete >= watch.future_start &&
-                                 read_monotonic() - watch.sent_at >= kNotifyInterval;
+                                 context_.backend.loop.monotonic() - watch.sent_at >= kNotifyInterval;
     if (!events.empty() || is_progress_due) send_batch(watch, events);
     watch.memory.set(watch.base_bytes());
     for (const store::Event& event : watch.partial) watch.memory.add(sizeof event + encoded_size(event));
@@ -248,7 +247,7 @@ class WatchStream {
   }
 
   void send(Watch& watch, pb::WatchResponse& response) {
-    watch.sent_at = read_monotonic();
+    watch.sent_at = context_.backend.loop.monotonic();
     newest_sent_ = std::max(newest_sent_, revision_of(response));
     context_.send(response);
   }
