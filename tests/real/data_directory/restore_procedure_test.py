@@ -7,6 +7,7 @@ import shutil
 import subprocess
 import urllib.error
 import urllib.request
+from unittest import mock
 
 import support
 from backup_test import MIB, BackupTest
@@ -137,7 +138,9 @@ class Quick(BackupTest):
             os.chown(into, 7420, 7421)
         except OSError:
             self.skipTest("changing an owner needs root")
-        self.pawld("restore", "--into", into, self.file)
+        # LeakSanitizer does not work after a change of user.
+        with mock.patch.dict(os.environ, LSAN_OPTIONS="detect_leaks=0"):
+            self.pawld("restore", "--into", into, self.file)
         self.assertEqual({(it.stat().st_uid, it.stat().st_gid) for it in into.rglob("*")}, {(7420, 7421)})
 
     def test_recover_reads_large_values_from_the_old_directories(self):
