@@ -18,7 +18,6 @@ import collections
 import concurrent.futures
 import contextlib
 import itertools
-import os
 import pathlib
 import random
 import shutil
@@ -69,21 +68,21 @@ class Watcher:
                 return
 
 
-def run_client(workload, stopped):
-    while not stopped.is_set():
+def run_client(workload, stopped, pause=0):
+    while not stopped.wait(pause):
         with contextlib.suppress(NoEffect, UnknownOutcome):
             workload.step(attempts=random.choice((1, 4)))
 
 
 class Run:
-    def __init__(self, options, cluster, cleanup):
+    def __init__(self, options, cluster, cleanup, certificates=None):
         self.options, self.cluster = options, cluster
-        self.client = cleanup.enter_context(contextlib.closing(Client(cluster)))
+        self.client = cleanup.enter_context(contextlib.closing(Client(cluster, certificates)))
         self.workloads = [WORKLOADS[name](self.client) for name in dict.fromkeys(options.workloads)]
         self.watchers = [Watcher(seconds) for seconds in (1, 4, 20)]
         threads = len(self.watchers) + len(self.workloads) * options.clients
         self.pool = cleanup.enter_context(concurrent.futures.ThreadPoolExecutor(threads))
-        self.tasks, self.final = [], []
+        self.tasks, self.clients, self.final = [], [], []
         self.stopped, self.aborted = threading.Event(), threading.Event()
         for callback in (cluster.kill, self.stopped.set, self.aborted.set):
             cleanup.callback(callback)
@@ -105,21 +104,30 @@ class Run:
 
     def execute(self, faults):
         self.cluster.start()
-        self.wait(lambda: self.cluster.ask("scan").returncode == 0, "the store did not serve")
-        self.tasks += [self.pool.submit(it.run, self.client, i, self.aborted) for i, it in enumerate(self.watchers)]
-        self.wait(lambda: all(it.streams for it in self.watchers), "a watch was not confirmed")
-        for workload in self.workloads:
-            workload.prepare()
-        clients = [self.pool.submit(run_client, it, self.stopped) for it in self.workloads * self.options.clients]
-        self.tasks += clients
-        self.wait_for_commits()
+        self.start_clients()
         for number, name in zip(range(1, self.options.rounds + 1), itertools.cycle(self.options.faults)):
             print(f"{number}/{self.options.rounds} {name}", flush=True)
             with faults.inject(name):
                 time.sleep(0 if name.endswith("-all") else random.uniform(0.1, 1) * self.options.fault_seconds)
             self.wait_for_commits()
+        self.stop_clients()
+        if "upgrade" in self.options.faults:
+            expect_no_divergence(self.cluster)
+
+    def start_clients(self, pause=0):
+        self.wait(lambda: self.cluster.ask("scan").returncode == 0, "the store did not serve")
+        self.tasks += [self.pool.submit(it.run, self.client, i, self.aborted) for i, it in enumerate(self.watchers)]
+        self.wait(lambda: all(it.streams for it in self.watchers), "a watch was not confirmed")
+        for workload in self.workloads:
+            workload.prepare()
+        workloads = self.workloads * self.options.clients
+        self.clients = [self.pool.submit(run_client, it, self.stopped, pause) for it in workloads]
+        self.tasks += self.clients
+        self.wait_for_commits()
+
+    def stop_clients(self):
         self.stopped.set()
-        self.wait(lambda: all(it.done() for it in clients), "a client did not stop")
+        self.wait(lambda: all(it.done() for it in self.clients), "a client did not stop")
         for workload in self.workloads:
             for key in {key for key, _ in (*workload.acknowledged, *workload.unknown)}:
                 workload.read(key, PERSISTENT)
@@ -129,8 +137,13 @@ class Run:
         for key in END_MARKERS:
             self.client.call("Set", api.SetKeyRequest(key=key), PERSISTENT)
         self.wait(lambda: not any(it.awaited for it in self.watchers), "a watcher did not see the last writes")
-        if "upgrade" in self.options.faults:
-            expect_no_divergence(self.cluster)
+
+    def check_history(self, history, name):
+        path = self.cluster.folder / f"{name}.json"
+        history.save(path)
+        checked = subprocess.run([self.options.checker, "--quiet", "--require-evidence",
+                                  "--model", history.model, *history.arguments, path])
+        require(checked.returncode == 0, f"pawl-check exited with {checked.returncode} for {path}")
 
     def check(self):
         for workload in self.workloads:
@@ -140,11 +153,7 @@ class Run:
                   f"{len(workload.commits)} commits, {spanning} across groups", flush=True)
             require(spanning or not workload.spans_groups, "no transaction spanned groups")
             for history in workload.histories:
-                path = self.cluster.folder / f"{history.model}.json"
-                history.save(path)
-                checked = subprocess.run([self.options.checker, "--quiet", "--require-evidence",
-                                          "--model", history.model, *history.arguments, path])
-                require(checked.returncode == 0, f"pawl-check exited with {checked.returncode} for {path}")
+                self.check_history(history, history.model)
         acknowledged = dict(collections.ChainMap(*(it.acknowledged for it in self.workloads)))
         unknown = set().union(*(it.unknown for it in self.workloads))
         for watcher in self.watchers:
@@ -198,8 +207,7 @@ def run_in(directory, options):
 def main():
     options = parse_options()
     if "partition" in options.faults:
-        os.environ["PATH"] += ":/usr/sbin"
-        if subprocess.run(["unshare", "--map-root-user", "--net", "ip", "link", "set", "lo", "up"]).returncode != 0:
+        if not network.is_available():
             print("store: skipped: partitions need iproute2 and user namespaces")
             return EXIT_SKIPPED
         network.become_router()

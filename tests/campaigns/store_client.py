@@ -2,6 +2,7 @@
 
 import importlib
 import os
+import pathlib
 import random
 import subprocess
 import sys
@@ -52,9 +53,15 @@ def uuid7():
 
 
 class Client:
-    def __init__(self, cluster):
-        self.nodes = cluster.nodes
-        self.channels = [grpc.insecure_channel(node.grpc, CHANNEL_OPTIONS) for node in cluster.nodes]
+    def __init__(self, cluster, certificates=None):
+        self.nodes, self.certificates = cluster.nodes, certificates
+        self.channels = [self.connect(node) for node in cluster.nodes]
+
+    def connect(self, node):
+        if not self.certificates:
+            return grpc.insecure_channel(node.grpc, CHANNEL_OPTIONS)
+        ca, key, cert = (pathlib.Path(self.certificates.files()[it]).read_bytes() for it in ("ca", "key", "cert"))
+        return grpc.secure_channel(node.grpc, grpc.ssl_channel_credentials(ca, key, cert), CHANNEL_OPTIONS)
 
     def close(self):
         for channel in self.channels:

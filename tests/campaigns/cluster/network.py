@@ -9,6 +9,11 @@ import time
 from . import nodes
 
 
+def is_available():
+    os.environ["PATH"] += ":/usr/sbin"
+    return subprocess.run(["unshare", "--map-root-user", "--net", "ip", "link", "set", "lo", "up"]).returncode == 0
+
+
 def become_router():
     """Runs this script anew in a network of its own, and returns there."""
     if os.environ.get("PAWL_IS_ROUTER"):

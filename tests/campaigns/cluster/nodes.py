@@ -161,11 +161,14 @@ class Cluster:
         """Starts the nodes with TLS and access control, and returns the certificates."""
         certificates = self.use_tls()
         self.start()
+        self.enable_access_control()
+        return certificates
+
+    def enable_access_control(self):
         self.leader_of("orders", 60)
         for command in "user add root --no-password", "user grant root admin", "auth enable":
             if (done := self.ask(*command.split())).returncode != 0:
                 raise ClusterError(f"`pawl {command}` failed: {done.stdout}{done.stderr}")
-        return certificates
 
     def start(self):
         for node in self.nodes:
