@@ -263,6 +263,8 @@ Standing Pawl::standing(const PawlNode& node) {
 }
 
 std::optional<Digest> Pawl::settled(const PawlNode& node) {
+  // The clients have ended, so a request or transaction that stays is a leak.
+  if (node.node().count_waiting() > 0) return std::nullopt;
   for (const GroupStep& group : node.groups()) {
     const node::Status& status = group.status;
     if (status.raft.role == raft::Role::Leader && status.applied != status.raft.last) return std::nullopt;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "core/base/tunable.h"
 #include "core/machine/commit/operations.h"
 #include "core/node/command.h"
 #include "sim/pawl/model/branches.h"
@@ -109,7 +110,11 @@ void Bounds::check_entries(const NodeStep& step) const {
     // Expiries are bounded by their number.
     const auto* release =
         requests.empty() ? nullptr : std::get_if<machine::LockRelease>(&requests[0].operation);
-    if (requests.size() == 1 || (release != nullptr && release->is_over)) continue;
+    const bool has_expiries = release != nullptr && release->is_over;
+    if (has_expiries)
+      at_most(step, "expiries in one entry", requests.size(),
+              tunable::value_of("limit.lease-expiries-per-entry"));
+    if (requests.size() == 1 || has_expiries) continue;
     std::uint64_t bytes = 0;
     for (const machine::Request& request : requests) bytes += bytes_of(request);
     at_most(step, "bytes in one entry", bytes, options_.entry_bytes_max);

@@ -2,6 +2,7 @@
 
 #include "core/base/overloaded.h"
 #include "core/machine/store/operations.h"
+#include "core/machine/validate.h"
 #include "sim/pawl/store/generator.h"
 #include "sim/pawl/store/oracle.h"
 
@@ -10,12 +11,25 @@ namespace {
 
 constexpr Duration kCallTimeout = seconds(1);
 
+/// The least that makes it another request.
+void change_a_comparison(machine::Transaction& transaction) {
+  for (machine::Condition& condition : transaction.conditions)
+    if (const auto* it = std::get_if<machine::StoreCondition>(&condition)) {
+      store::KeyCompare changed = *it->compare;
+      changed.number /= 2;
+      condition = store::condition(std::move(changed));
+      return;
+    }
+}
+
 /// Sends the operation, sometimes with a guard, and sometimes twice under one idempotency key.
 void submit(PawlSession& me, StoreGenerator& draw, machine::Operation operation) {
   machine::Request request{std::nullopt, std::move(operation)};
   const bool may_have_guard = store::request_as<store::CompactRequest>(request.operation) == nullptr;
   if (may_have_guard && draw.chance("store.guarded", 25)) request.guard = draw.guard();
   if (draw.chance("store.idempotent", 60)) request.key = me.fresh_key();
+  if (const auto valid = machine::validate(request); !valid && !me.run().draws_boundaries)
+    me.blame("a well-formed request is invalid: " + valid.error().detail);
   if (request.key && draw.chance("store.races_itself", 10)) me.ask_and_go_on(request);
   (void)me.ask(request, kCallTimeout);
   if (!request.key || !draw.chance("store.repeats", 15)) return;
@@ -24,6 +38,9 @@ void submit(PawlSession& me, StoreGenerator& draw, machine::Operation operation)
       set != nullptr && !machine::sequence_name(request.operation).empty() &&
       draw.chance("store.reuses_key", 30))
     request.operation = store::operation({store::DeleteKeyRequest{set->space, set->key}});
+  if (auto* transaction = std::get_if<machine::Transaction>(&request.operation);
+      transaction != nullptr && me.run().draws_boundaries && draw.chance("store.reuses_key", 30))
+    change_a_comparison(*transaction);
   (void)me.ask(request, kCallTimeout);
 }
 
@@ -100,6 +117,7 @@ void key_writer_script(PawlSession& me) {
            store::operation({store::CompactRequest{.space = draw.space(), .skip_to = 1000 + me.number()}}));
   while (me.goes_on()) {
     me.think();
+    if (me.run().draws_boundaries && draw.chance("store.is_malformed", 15)) send_malformed_store_request(me);
     if (!draw.chance("store.compacts", 4)) {
       submit(me, draw, std::visit(alone, draw.write()));
       continue;

@@ -48,6 +48,8 @@ void contender_script(PawlSession& me);
 void hog_script(PawlSession& me);
 void bystander_script(PawlSession& me);
 
+void send_malformed_store_request(PawlSession& me);
+
 /// After the faults: every move and every split by size must finish.
 void finish_ranges(PawlSession& me);
 /// Watches all retained history, which must arrive in time.
