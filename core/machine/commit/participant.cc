@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "core/base/check.h"
@@ -59,6 +60,13 @@ Outcome aborted() {
   return machine::refuse(
       ErrorCode::Overloaded,
       "nothing was changed: the transaction was aborted after a timeout or a node failure; try again");
+}
+
+auto written_spans(const Spans& spans) {
+  std::set<std::tuple<Span::Kind, std::string, std::string, std::string>> written;
+  for (const Span& it : spans)
+    if (it.writes) written.emplace(it.kind, it.scope, it.start, it.end);
+  return written;
 }
 
 }  // namespace
@@ -254,14 +262,14 @@ Outcome Participant::execute(const Prepare& prepare) {
   if (!ranges::owns_all(*machine_.keys_, *prepare.part)) return std::unexpected(ranges::moved());
   if (auto refusal = prepare.may_refuse ? refuse_if_doomed(machine_, *prepare.part) : std::nullopt)
     return *std::move(refusal);
-  const bool had_no_writes = prepare.replaces != 0 &&
-                             std::ranges::none_of(ledger_.holds().at(prepare.replaces).spans, &Span::writes);
   Hold hold =
       prepare.replaces == 0 ? new_hold(prepare) : std::get<Hold>(release(prepare.replaces).row.record->value);
   if (prepare.replaces != 0) {
-    if (ledger_.conflicts(ledger_.footprint(prepare))) return aborted();
-    // While the hold only read, watches and the history's retention have moved past its timestamp.
-    if (ledger_.is_isolated() && had_no_writes)
+    const Spans spans = ledger_.footprint(prepare);
+    if (ledger_.conflicts(spans)) return aborted();
+    // Reads of keys that the hold did not write have moved past its timestamp. A copy of this message adds no
+    // key, and so keeps the timestamp that the coordinator already has.
+    if (ledger_.is_isolated() && written_spans(spans) != written_spans(ledger_.footprint(*hold.prepare)))
       hold.timestamp = machine_.keys_->next_timestamp(context_.wall);
     hold.prepare = prepare;
     hold.is_isolated = ledger_.is_isolated();

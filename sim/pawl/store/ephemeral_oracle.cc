@@ -6,6 +6,7 @@
 
 #include "core/base/marks.h"
 #include "core/machine/store/ephemeral.h"
+#include "core/machine/store/work.h"
 #include "sim/pawl/model/roots.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
@@ -43,6 +44,9 @@ void EphemeralOracle::stepped(GroupId id, const node::Group& group, Instant now)
                               outcome.error().code == ErrorCode::QuotaExceeded &&
                               options_->retention.timed_max < machine::Retention().timed_max;
     std::string fault = is_forgotten ? "" : model.execute(ask, outcome, now);
+    if (!outcome && outcome.error().detail.contains(store::too_much_work().detail) &&
+        options_->visits_max < kVisitsMax)
+      fault.clear();
     if (fault.empty() && is_new_write) fault = check_admission(*request, outcome, model, group);
     if (fault.empty() && is_new_write) fault = check_wait(outcome, now - elected);
     if (fault.empty()) fault = check_loss(id, term, ask, outcome);
