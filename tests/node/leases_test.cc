@@ -2,6 +2,8 @@
 // keep it. Method: the nodes of tests/node/cluster.h, to which nobody comes while the lease goes on.
 #include <gtest/gtest.h>
 
+#include "core/machine/commit/ledger.h"
+#include "core/machine/commit/operations.h"
 #include "tests/node/cluster.h"
 
 namespace pawl::node {
@@ -250,6 +252,26 @@ TEST(Leases, ARenewalThatComesTooLateAddsNoRemainingTime) {
   ASSERT_TRUE(book.is_ending({"a", 1}));
   book.tell(in_log, in_log.ends);
   EXPECT_EQ(book.end_of(in_log), claim.ends);
+}
+
+TEST(Leases, ANewLeaderPromisesNothingWhileAnExpiryWaitsForATransaction) {
+  Options options;
+  options.raft.members.level = kIsolationLevel;
+  Cluster cluster(3, options);
+  const std::uint64_t first = elect_and_lock(cluster, seconds(2));
+  cluster.pass(seconds(1));
+  ASSERT_EQ(entries_of_renewal(cluster, first), 1U);
+  cluster.pass(seconds(2));
+  const commit::Prepare prepare{.node = 9, .part = machine::Transaction{}, .guard = machine::Guard{"a", 1}};
+  cluster.ask(first, commit::request({}, {prepare}));
+  cluster.pass(milliseconds(200));
+  cluster.cut(first);
+  const std::uint64_t second = cluster.elect();
+  ASSERT_TRUE(cluster.node(second).machine().ledger().is_release_queued("a"));
+  const ClientRef client = cluster.ask(second, machine::Query{machine::LockGet{"a"}});
+  cluster.settle();
+  ASSERT_TRUE(cluster.answer(client) && cluster.answer(client)->outcome);
+  EXPECT_EQ(std::get<machine::Locked>(*cluster.answer(client)->outcome).left, milliseconds(1));
 }
 
 TEST(Leases, EndInAClusterOfOneThatNobodyWakes) {

@@ -21,6 +21,11 @@ namespace {
 
 const tunable::Limit kExpiriesPerEntry({"limit.lease-expiries-per-entry", 16, 1, 2});
 
+/// An expiry that an earlier leader logged can still be waiting for a transaction.
+bool may_end_unbooked(const LeaseBook& book, const machine::Lock& claim, const StepContext& ctx) {
+  return ctx.state.machine().ledger().is_release_queued(claim.name) && !book.has({claim.name, claim.token});
+}
+
 }  // namespace
 
 void Leases::refresh(const StepContext& ctx) {
@@ -76,7 +81,7 @@ Instant Leases::next_expiry(const DiskWatch& disk, const StepContext& ctx) const
 const machine::Lock* Leases::find_holder(const machine::LockRenew& renew, const StepContext& ctx) const {
   const machine::LockRowKey key{.name = renew.name, .token = renew.token};
   const machine::Lock* claim = ctx.state.machine().locks().find(key);
-  if (claim == nullptr || book_.is_ending(key)) return nullptr;
+  if (claim == nullptr || book_.is_ending(key) || may_end_unbooked(book_, *claim, ctx)) return nullptr;
   if (claim->session && book_.is_ending({claim->session->lock, claim->session->token})) return nullptr;
   return ctx.state.machine().locks().is_holder(key) ? claim : nullptr;
 }
@@ -124,7 +129,8 @@ machine::Outcome Leases::evaluate(const machine::Query& query, const StepContext
   if (locked == nullptr || locked->lock.ends == machine::kNoEnd) return outcome;
   // Only the leader knows whether the lease ends earlier than the log says.
   const ClusterTime read = ctx.time.read(ctx.now.monotonic);
-  const ClusterTime ends = book_.term() == ctx.raft.term() ? book_.end_of(locked->lock) : read;
+  const bool is_known = book_.term() == ctx.raft.term() && !may_end_unbooked(book_, locked->lock, ctx);
+  const ClusterTime ends = is_known ? book_.end_of(locked->lock) : read;
   locked->left = std::max(machine::without_drift(ends - read), milliseconds(1));
   return outcome;
 }

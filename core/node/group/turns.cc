@@ -147,11 +147,15 @@ void Turns::route(Arrival arrival, bool may_delay, StepContext& ctx) {
   }
   if (prepare != nullptr && !prepare->wait)
     return ctx.respond(arrival.waiter, commit::reply({commit::Vote{.busy = true}}));
+  // `may_delay` does not count what arrives in this step.
+  const std::uint64_t bytes = bytes_of(arrival.content);
+  if (delayed_bytes_ + bytes > ctx.options.waiting_bytes_max / 4 * 3)
+    return ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
   PAWL_SOMETIMES("turns.write-is-delayed");
   order = commit::in_waiting_order(std::move(order));
   delayed_writes_.add(written);
   delayed_order_.add(order);
-  delayed_bytes_ += bytes_of(arrival.content);
+  delayed_bytes_ += bytes;
   delayed_.push_back({std::move(arrival), std::move(written), std::move(order)});
 }
 

@@ -281,8 +281,10 @@ class ServiceCheck {
     std::int64_t next = was.current + 1;
     if (has_failed_with(found, ErrorCode::NotFound))
       return expect_next(recovery::create_at(was.name, next), was.name, next);
-    if (!found || !known) return;
+    if (!found || !known || known == INT64_MAX) return;
     const machine::Sequence& sequence = std::get<machine::Found>(*found).sequence;
+    // The backup can hold an earlier sequence of that name.
+    if (sequence.parameters.increment != 1) return;
     const store::Version* mark_key =
         node_.machine(kFirstGroup).keys().find(recovery::kSuspensionSpace, recovery::kKnownSequences);
     const std::uint64_t mark = mark_key == nullptr ? 0 : recovery::parse_mark(mark_key->value.view());

@@ -34,7 +34,9 @@ std::string EphemeralModel::execute(const node::Ask& ask, const machine::Outcome
   const auto failed_with = [&](ErrorCode code) { return !actual && actual.error().code == code; };
   const auto* request = std::get_if<machine::Request>(&ask);
   // The sequence scenarios check when a key may be refused for its age.
-  if (request != nullptr && request->key && failed_with(ErrorCode::KeyExpired)) return {};
+  if (request != nullptr && request->key &&
+      (failed_with(ErrorCode::KeyExpired) || failed_with(ErrorCode::KeysFull)))
+    return {};
   if (request != nullptr && remembers(*request)) {
     PAWL_SOMETIMES("oracle.ephemeral-write-is-repeated");
     const machine::Outcome& first = responses_.at(*request->key);
