@@ -327,6 +327,17 @@ TEST_F(Contention, OnlyConditionsThatCannotHoldAgainAreDoomed) {
   EXPECT_FALSE(is_doomed(store::Target::Version, 1));
 }
 
+TEST_F(Contention, AnEarlierReadWaitsForTheFirstRangeOfAGroup) {
+  const RangeTransfer arrival{.space = "ranged:r", .destination = 1, .receiver = 1};
+  const Vote vote =
+      *reply_as<Vote>(send({Prepare{.node = 1, .part = Transaction{}, .transfer = arrival}}).value());
+  const machine::Query earlier =
+      operation({store::GetKeyRequest{.space = "ranged:r", .key = "k", .as_of = 1}});
+  EXPECT_EQ(story.machine.hold_before(earlier), vote.number);
+  ASSERT_TRUE(finish(vote));
+  EXPECT_FALSE(story.machine.query(earlier)) << "the key belonged to another group then";
+}
+
 TEST_F(Contention, ARecreatedStreamRefusesAStaleOffset) {
   const auto create = [&] {
     EXPECT_TRUE(run(operation({store::CreateStreamRequest{"s"}})));

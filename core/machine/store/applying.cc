@@ -6,6 +6,7 @@
 
 #include "core/base/tunable.h"
 #include "core/machine/commit/ledger.h"
+#include "core/machine/ranges/range_table.h"
 #include "core/machine/state_machine.h"
 #include "core/machine/store/writer.h"
 
@@ -126,6 +127,14 @@ std::uint64_t StateMachine::hold_before(const Query& query) const {
   if (!ledger_->has_holds()) return 0;
   const auto* operation = std::get_if<StoreOperation>(&query);
   const std::uint64_t timestamp = operation == nullptr ? 0 : store::read_timestamp(*operation);
+  // Until its first range has arrived, a group would take itself for the home group, which owns all keys.
+  if (timestamp != 0 && store::is_ranged(*operation)) {
+    const std::string_view space = store::selection_of(*operation->step).space;
+    if (ranges::RangeTable(*keys_, space).is_empty())
+      for (const auto& [number, hold] : ledger_->holds())
+        if (hold->prepare && hold->prepare->transfer && hold->prepare->transfer->space == space)
+          return number;
+  }
   return ledger_->writer_of(ledger_->footprint(query), timestamp == 0 ? UINT64_MAX : timestamp);
 }
 
