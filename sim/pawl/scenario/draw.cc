@@ -334,10 +334,14 @@ Plan Scenario::draw(Stream& choices) const {
     extra.body = extra_client_;
   }
   plan.limits = draw_constant_limits(cluster, choices);
+  const auto keep_usual = [&](std::string_view limit) {
+    const std::size_t at = tunable::index_of(limit);
+    if (!plan.limits.empty()) plan.limits[at] = tunable::definitions()[at].usual;
+  };
   // A range moves in responses, which must have room for any key and value.
-  if (const std::size_t at = tunable::index_of("limit.response-bytes");
-      plan.uses_ranges && !plan.limits.empty())
-    plan.limits[at] = tunable::definitions()[at].usual;
+  if (plan.uses_ranges) keep_usual("limit.response-bytes");
+  // The model of ephemeral keys expires all that are due at once.
+  if (plan.has_clients(Script::Ephemeral)) keep_usual("limit.key-expiries-per-entry");
   return plan;
 }
 
