@@ -24,8 +24,12 @@ bool exceeds_a_limit(const model::ClusterState& state, const machine::Request& r
   std::uint64_t items = 1;
   if (const auto* it = std::get_if<machine::Transaction>(&request.operation))
     items = it->conditions.size() + it->steps.size() + steps_of(*it, machine::Branch::Else).size();
+  std::uint64_t keys = state.keys.logs().size();
+  // A partition has a key for each batch, one for its end and one for the consumer.
+  for (const auto& [name, stream] : state.objects.back().streams.all())
+    for (const auto& partition : stream.partitions) keys += partition.batches.size() + 2;
   const bool is_refused = may_say(outcome.error(), store::too_much_work().detail) &&
-                          items * (state.keys.logs().size() + items) * kVisitsPerWrite > state.visits_max;
+                          items * (keys + items) * kVisitsPerWrite > state.visits_max;
   PAWL_SOMETIMES("oracle.request-exceeds-its-budget", is_refused);
   return is_refused || exceeds_a_shrunk_limit(outcome);
 }
