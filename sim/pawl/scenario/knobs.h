@@ -8,7 +8,7 @@
 
 namespace pawl::sim {
 
-/// Draws what a cluster's ranges say, each anew.
+/// Draws a value from each range of the cluster's settings.
 class Knobs {
  public:
   Knobs(const proto::Cluster& cluster, Stream& choices) : cluster_(cluster), choices_(choices) {}
