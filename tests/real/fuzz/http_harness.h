@@ -42,6 +42,8 @@ class Harness final : private Loop {
   void post(std::function<void()> work) override { posted_.push_back(std::move(work)); }
   void post_after(Duration /*delay*/, std::function<void()> work) override { post(std::move(work)); }
   bool is_current_thread() override { return true; }
+  Instant monotonic() const override { return {}; }
+  WallTime wall() const override { return {}; }
   void run() {
     for (; !posted_.empty(); posted_.pop_front()) posted_.front()();
   }
