@@ -31,5 +31,33 @@ TEST(Turns, WritesThatArriveTogetherAreNotDelayedBeyondTheLimit) {
   EXPECT_LE(cluster.node(leader).status().waiting_bytes, options.waiting_bytes_max);
 }
 
+TEST(Turns, WritesQueuedBehindAHoldCountDuringALeadershipTransfer) {
+  Options options;
+  options.raft.members.level = kIsolationLevel;
+  options.waiting_count_max = 4;
+  Cluster cluster(3, options);
+  const std::uint64_t leader = cluster.elect();
+  const machine::StoreOperation set = store::operation({store::SetKeyRequest{.key = "k"}});
+  commit::Prepare prepare{.node = leader, .boot_id = leader, .owner = 1};
+  prepare.part = machine::Transaction{{}, {set}};
+  cluster.ask(leader, commit::request({}, {prepare}));
+  cluster.settle();
+  for (int i = 0; i < 3; ++i) cluster.ask(leader, machine::Request{{}, set});
+  cluster.settle();
+  ASSERT_EQ(cluster.node(leader).status().store.queued, 3U);
+
+  const std::uint64_t successor = leader % 3 + 1;
+  cluster.hang(successor);
+  cluster.step(leader, HandOver{NodeId{successor}});
+  cluster.deliver();
+  cluster.deliver();
+  const ClientRef held = cluster.ask(leader, machine::Request{{}, set});
+  const ClientRef refused = cluster.ask(leader, machine::Request{{}, set});
+  EXPECT_FALSE(cluster.answer(held));
+  ASSERT_TRUE(cluster.answer(refused));
+  EXPECT_EQ(cluster.answer(refused)->outcome.error().code, ErrorCode::Overloaded);
+  EXPECT_TRUE(cluster.node(leader).raft().status().is_handing_over);
+}
+
 }  // namespace
 }  // namespace pawl::node
