@@ -7,6 +7,7 @@
 
 #include "core/base/member_id.h"
 #include "core/base/overloaded.h"
+#include "core/base/tunable.h"
 #include "core/node/command.h"
 #include "sim/pawl/oracle/quotas.h"
 #include "sim/pawl/oracle/rules.h"
@@ -258,7 +259,11 @@ void Answers::judge_refusal(const NodeStep& step, const Attempt& attempt, const 
       break;
     case ErrorCode::Overloaded:
       if (!may_be_full(step) && !may_lack_room(step, attempt) && !has_unfit_disk && !attempt.forwards)
-        wrong(oracle::kModel, attempt, reply.outcome, "no limit has been reached");
+        wrong(oracle::kModel, attempt, reply.outcome,
+              fmt::format(
+                  "no limit has been reached: {} requests waited before the step and {} after it, of {}",
+                  seen_[step.node.value].waiting_requests, step.status.waiting_requests,
+                  limit_of(&node::Resources::waiting_requests, options_, step)));
       break;
     case ErrorCode::ShuttingDown:
       if (!step.status.is_retiring && !attempt.forwards)
@@ -287,13 +292,18 @@ void Answers::judge_guidance(const NodeStep& step, const Attempt& attempt, const
           fmt::format("the request should have been forwarded to leader {}", leader.value));
 }
 
-/// Whether a limit can have been reached within the step: what waited before it and what waits after it is
-/// more than what waited at any moment in between.
+/// Whether a limit can have been reached within the step. Whatever waited at some moment of it waited before
+/// it, waits after it, or was served in it.
 bool Answers::may_be_full(const NodeStep& step) const {
   const Seen& before = seen_[step.node.value];
   constexpr std::uint64_t kRequestBytesMax = 4096;
-  return before.waiting_requests + step.status.waiting_requests >=
-             limit_of(&node::Resources::waiting_requests, options_, step) ||
+  const auto served = std::ranges::count_if(
+      step.replies, [](const node::ClientReply* it) { return is_of_objects(it->outcome); });
+  const std::uint64_t most =
+      before.waiting_requests + step.status.waiting_requests + static_cast<std::uint64_t>(served);
+  return most >= limit_of(&node::Resources::waiting_requests, options_, step) ||
+         (step.status.raft.role != raft::Role::Leader &&
+          most >= tunable::value_of("limit.requests-held-for-an-election")) ||
          before.waiting_bytes + step.status.waiting_bytes + kRequestBytesMax >
              limit_of(&node::Resources::waiting_bytes, options_, step);
 }

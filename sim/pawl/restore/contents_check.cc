@@ -132,6 +132,15 @@ class ContentsCheck {
              [&](std::uint64_t serial) { return matches_sequence(name, found, serial); });
   }
 
+  /// Renewals do not wait for a backup's barrier, so a backup can hold one that follows its instant.
+  Duration shortest_lease(const machine::Lock& lock, std::uint64_t serial) const {
+    Duration shortest = lock.lease;
+    for (; rebuilt_.is_from_backup && serial <= window_.last; ++serial)
+      if (const machine::Lock* later = old_.objects[serial].holder({lock.name, lock.token}))
+        shortest = std::min(shortest, later->lease);
+    return shortest;
+  }
+
   /// `found`: the claims on the lock, in the order of their tokens.
   bool matches_lock(const std::string& name, const std::vector<const machine::Lock*>& found,
                     std::uint64_t serial) const {
@@ -149,7 +158,7 @@ class ContentsCheck {
       if (may_have_ended(it)) return true;
       if (!rebuilt_.lacks_writes(group))
         return std::ranges::count(found, it.token, &machine::Lock::token) == 1;
-      return found.size() == 1 && found.front()->ends >= time_of(group) + it.lease;
+      return found.size() == 1 && found.front()->ends >= time_of(group) + shortest_lease(it, serial);
     };
     const auto is_explained = [&](const machine::Lock* it) {
       return rebuilt_.lacks_writes(group) ? it->owner == "pawld-recover"
