@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "core/wire/api.h"
+#include "real/api/stream_reply.h"
 #include "real/auth/access.h"
 #include "real/host/edge.h"
 
@@ -48,9 +49,8 @@ using Respond = std::function<void(Response)>;
 class ReplySink {
  public:
   virtual ~ReplySink() = default;
-  /// Copies the message. `written` runs later, even if the client has gone; only then may another write
-  /// follow.
-  virtual void write(const Message& message, std::function<void()> written) = 0;
+  /// `written` runs later, even if the client has gone; only then may another write follow.
+  virtual void write(StreamReplyPtr reply, std::function<void()> written) = 0;
   /// Must be called exactly once, also after a cancellation. If a write is pending, the stream is aborted.
   virtual void finish(std::optional<wire::ApiError> error) = 0;
 };

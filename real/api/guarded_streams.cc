@@ -33,9 +33,9 @@ class GuardedStreams::Guarded final : public ReplySink, public std::enable_share
     cancel_ ? cancel_() : finish(std::nullopt);
   }
 
-  void write(const Message& message, std::function<void()> written) override {
+  void write(StreamReplyPtr reply, std::function<void()> written) override {
     if (is_denied_) return gateway_.run_after({}, std::move(written));
-    sink_->write(message, std::move(written));
+    sink_->write(std::move(reply), std::move(written));
   }
 
   void finish(std::optional<wire::ApiError> error) override {

@@ -35,10 +35,10 @@ void LockStream::pause(Duration duration) { gateway_.run_after(duration, next_st
 void LockStream::tell(const machine::Answer& answer) {
   v1::LockReply reply;
   wire::write_answer(answer, reply);
-  sink_->write(reply, next_step());
+  sink_->write(stream_reply(std::move(reply)), next_step());
 }
 
-void LockStream::tell_that_nobody_holds_it() { sink_->write(v1::LockReply(), next_step()); }
+void LockStream::tell_that_nobody_holds_it() { sink_->write(stream_reply(v1::LockReply()), next_step()); }
 
 bool LockStream::goes_on_after(const Answered& refusal) {
   const ErrorCode code = refusal.outcome.error().code;

@@ -68,12 +68,17 @@ void Watches::finish(client::WatchId id, const std::optional<Error>& error) {
 }
 
 void Watches::send(client::WatchBatch batch) {
-  v1::WatchReply reply;
-  for (const store::Event& event : batch.events) wire::to_proto(event, *reply.add_events());
-  reply.set_cursor(std::move(batch.cursor));
-  sinks_.at(batch.watcher)->write(reply, [this, id = batch.watcher] {
-    loop_.post([this, id] { driver_->hub().acknowledge(id); });
-  });
+  const client::WatchId id = batch.watcher;
+  // Watchers of the same keys that keep up get equal batches, one after the other.
+  if (!last_reply_ || batch.cursor != last_batch_.cursor || batch.events != last_batch_.events) {
+    v1::WatchReply reply;
+    for (const store::Event& event : batch.events) wire::to_proto(event, *reply.add_events());
+    reply.set_cursor(batch.cursor);
+    last_reply_ = stream_reply(std::move(reply));
+    last_batch_ = std::move(batch);
+  }
+  sinks_.at(id)->write(last_reply_,
+                       [this, id] { loop_.post([this, id] { driver_->hub().acknowledge(id); }); });
 }
 
 }  // namespace pawl::real::api

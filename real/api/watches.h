@@ -29,6 +29,8 @@ class Watches {
   /// Made once the number of groups is known.
   std::optional<WatchDriver> driver_;
   std::map<client::WatchId, std::shared_ptr<ReplySink>> sinks_;
+  client::WatchBatch last_batch_;
+  StreamReplyPtr last_reply_;
   bool is_retired_ = false;
 };
 

@@ -134,12 +134,11 @@ bool Transfer::flush() {
   const auto next_at =
       Clock::now() +
       std::chrono::microseconds(bytes_per_second_ == 0 ? 0 : part_bytes_ * 1'000'000 / bytes_per_second_);
-  sink_->write(part_, [self = shared_from_this()] { self->signal(self->has_response_); });
-  sent_bytes_ += std::exchange(part_bytes_, 0);
-  // Clear() would keep the capacity of every large value.
   v1::BackupPart next;
   next.set_group(part_.group());
-  part_.Swap(&next);
+  sink_->write(api::stream_reply(std::exchange(part_, std::move(next))),
+               [self = shared_from_this()] { self->signal(self->has_response_); });
+  sent_bytes_ += std::exchange(part_bytes_, 0);
   if (!await(has_response_, kClientTimeout, "the client to read")) return false;
   std::unique_lock lock(mutex_);
   return !changed_.wait_until(lock, next_at, [&] { return error_.has_value(); });

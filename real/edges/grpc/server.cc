@@ -132,7 +132,9 @@ Task<bool> Server::serve_stream(GrpcCall& call, const Method& method) {
   if (!has_request) co_return false;
   // A handler must still be able to clean up when the deadline has passed.
   call.context.deadline = kNever;
-  const std::function<void(const Message&)> send = [&call](const Message& reply) { call.send(reply); };
+  const http::SendReply send = [&call](const StreamReplyPtr& reply) {
+    http::send_grpc_bytes(*call.exchange, reply->encoded());
+  };
   const auto error =
       co_await http::call_stream(*call.exchange, *gateway_, method, call.context, std::move(request), send);
   call.finish(error ? status_of(error->error, error->leader) : http::GrpcStatus{});

@@ -16,11 +16,11 @@ class StreamInbox final : public api::ReplySink, public std::enable_shared_from_
  public:
   StreamInbox(Loop& loop, Signal& signal) : changed(&signal), loop_(loop) {}
 
-  void write(const api::Message& reply, std::function<void()> done) override {
-    loop_.post([self = shared_from_this(), copy = std::shared_ptr(copy_of(reply)), done = std::move(done)] {
+  void write(api::StreamReplyPtr next, std::function<void()> done) override {
+    loop_.post([self = shared_from_this(), next = std::move(next), done = std::move(done)]() mutable {
       if (self->changed == nullptr) return done();
-      self->message = copy;
-      self->written = done;
+      self->reply = std::move(next);
+      self->written = std::move(done);
       self->changed->notify();
     });
   }
@@ -35,7 +35,7 @@ class StreamInbox final : public api::ReplySink, public std::enable_shared_from_
 
   /// Null once nobody reads the stream.
   Signal* changed;
-  std::shared_ptr<api::Message> message;
+  api::StreamReplyPtr reply;
   std::function<void()> written;
   bool is_finished = false;
   std::optional<wire::ApiError> error;
@@ -82,14 +82,13 @@ Task<api::Response> call_unary(Exchange& exchange, api::Gateway& gateway, const 
 
 Task<std::optional<wire::ApiError>> call_stream(Exchange& exchange, api::Gateway& gateway,
                                                 const api::Method& method, const api::CallContext& context,
-                                                api::MessagePtr request,
-                                                std::function<void(const api::Message&)> send) {
+                                                api::MessagePtr request, SendReply send) {
   exchange.is_canceled_by_end_of_input = true;
   const auto inbox = std::make_shared<StreamInbox>(exchange.port.loop, exchange.changed);
   const api::Cancel cancel = method.stream(gateway, context, *request, inbox);
   request.reset();
   while (exchange.is_open()) {
-    if (inbox->message) send(*std::exchange(inbox->message, nullptr));
+    if (inbox->reply) send(std::exchange(inbox->reply, nullptr));
     if (inbox->is_finished) break;
     if (inbox->written && !exchange.is_congested()) std::exchange(inbox->written, nullptr)();
     if (exchange.is_open()) co_await exchange.changed.wait();

@@ -17,10 +17,11 @@ Task<auth::Denial> require_login(Exchange& exchange, api::Gateway& gateway, api:
 Task<api::Response> call_unary(Exchange& exchange, api::Gateway& gateway, const api::Method& method,
                                const api::CallContext& context, api::MessagePtr request, Reservation& memory);
 
+using SendReply = std::function<void(const api::StreamReplyPtr&)>;
+
 /// Returns when the stream has ended, with its error if it has one, or when the exchange has closed.
 Task<std::optional<wire::ApiError>> call_stream(Exchange& exchange, api::Gateway& gateway,
                                                 const api::Method& method, const api::CallContext& context,
-                                                api::MessagePtr request,
-                                                std::function<void(const api::Message&)> send);
+                                                api::MessagePtr request, SendReply send);
 
 }  // namespace pawl::real::http

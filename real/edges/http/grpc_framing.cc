@@ -111,17 +111,29 @@ std::expected<bool, GrpcStatus> read_grpc_message(Exchange& exchange, const Grpc
   return is_valid;
 }
 
-void send_grpc_message(Exchange& exchange, const google::protobuf::Message& message) {
+namespace {
+
+void send_frame(Exchange& exchange, std::size_t size, const auto& fill) {
   if (!exchange.is_open()) return;
-  const std::size_t size = message.ByteSizeLong();
   if (size > INT32_MAX)
     return finish_grpc(exchange, {GrpcCode::ResourceExhausted, "pawl: the response is too large"});
   std::string frame(kPrefixBytes + size, '\0');
   auto* bytes = reinterpret_cast<std::uint8_t*>(frame.data());
   boost::endian::store_big_u32(bytes + 1, static_cast<std::uint32_t>(size));
-  message.SerializeWithCachedSizesToArray(bytes + kPrefixBytes);
+  fill(bytes + kPrefixBytes);
   begin_grpc(exchange);
   exchange.write(std::move(frame));
+}
+
+}  // namespace
+
+void send_grpc_message(Exchange& exchange, const google::protobuf::Message& message) {
+  send_frame(exchange, message.ByteSizeLong(),
+             [&](std::uint8_t* bytes) { message.SerializeWithCachedSizesToArray(bytes); });
+}
+
+void send_grpc_bytes(Exchange& exchange, std::string_view encoded) {
+  send_frame(exchange, encoded.size(), [&](std::uint8_t* bytes) { std::ranges::copy(encoded, bytes); });
 }
 
 void finish_grpc(Exchange& exchange, const GrpcStatus& status) {

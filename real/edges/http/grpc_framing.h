@@ -28,8 +28,9 @@ std::expected<std::optional<GrpcFrame>, GrpcStatus> peek_grpc_message(const Exch
 std::expected<bool, GrpcStatus> read_grpc_message(Exchange& exchange, const GrpcFrame& frame,
                                                   std::size_t bytes_max, google::protobuf::Message& message);
 
-/// These two do nothing unless the exchange is open.
+/// These three do nothing unless the exchange is open.
 void send_grpc_message(Exchange& exchange, const google::protobuf::Message& message);
+void send_grpc_bytes(Exchange& exchange, std::string_view encoded);
 void finish_grpc(Exchange& exchange, const GrpcStatus& status);
 
 }  // namespace pawl::real::http

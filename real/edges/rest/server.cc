@@ -90,6 +90,12 @@ Task<OrRefusal<BoundRequest>> RestPort::bind(const Route& route, const HttpReque
   co_return co_await completion.get();
 }
 
+const std::string& RestPort::event_text(const api::StreamReplyPtr& reply, Encoding encoding) {
+  if (last_event_.reply != reply || last_event_.encoding != encoding)
+    last_event_ = {reply, encoding, format_event(reply->message(), encoding)};
+  return last_event_.text;
+}
+
 Task<bool> RestPort::serve_route(std::shared_ptr<http::Exchange> exchange, const Route& route) {
   const bool has_body = co_await exchange->read_body(body_limit(route));
   if (!has_body) co_return false;
@@ -111,8 +117,8 @@ Task<bool> RestPort::serve_route(std::shared_ptr<http::Exchange> exchange, const
   const api::Method& method = *route.method;
   if (method.stream) {
     request_memory.release();
-    const std::function<void(const api::Message&)> send = [&](const api::Message& event) {
-      send_event(*exchange, format_event(event, bound->presentation.encoding));
+    const http::SendReply send = [&](const api::StreamReplyPtr& reply) {
+      send_event(*exchange, event_text(reply, bound->presentation.encoding));
     };
     end_events(*exchange, co_await http::call_stream(*exchange, gateway_, method, context,
                                                      std::move(bound->message), send));

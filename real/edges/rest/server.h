@@ -28,7 +28,16 @@ class RestPort final : private http::Adapter {
   Task<bool> serve_status(std::shared_ptr<http::Exchange> exchange);
   Task<bool> serve_route(std::shared_ptr<http::Exchange> exchange, const Route& route);
   Task<OrRefusal<BoundRequest>> bind(const Route& route, const HttpRequest& request, std::string body);
+  /// Formats a reply once for the streams that send it one after the other.
+  const std::string& event_text(const api::StreamReplyPtr& reply, Encoding encoding);
 
+  struct FormattedEvent {
+    api::StreamReplyPtr reply;
+    Encoding encoding{};
+    std::string text;
+  };
+
+  FormattedEvent last_event_;
   api::Gateway& gateway_;
   const Meter* meter_ = nullptr;
   http::Server server_;
