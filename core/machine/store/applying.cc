@@ -8,6 +8,7 @@
 #include "core/machine/commit/ledger.h"
 #include "core/machine/ranges/range_table.h"
 #include "core/machine/state_machine.h"
+#include "core/machine/store/key_prefetch.h"
 #include "core/machine/store/writer.h"
 
 namespace pawl::machine {
@@ -55,13 +56,11 @@ Outcome StateMachine::change(const StoreOperation& operation, Applying& applying
 }
 
 void StateMachine::prefetch_keys(std::span<const Request> requests) const {
-  std::array<std::pair<const store::KeyIndex*, std::uint32_t>, kForeseen> lookups{};
-  std::size_t count = 0;
+  store::KeyPrefetch prefetch(*keys_);
   for (const Request& request : requests.first(std::min(kForeseen, requests.size())))
     if (const auto* set = store::request_as<store::SetKeyRequest>(request.operation))
-      lookups[count++] = {&keys_->space(set->space).live_keys(), NameIndex::hash_of(set->key)};
-  for (int step = 0; step < store::KeyIndex::kLookupSteps; ++step)
-    for (const auto& [index, hash] : std::span(lookups).first(count)) index->prefetch(hash, step);
+      prefetch.add(set->space, set->key);
+  prefetch.run();
 }
 
 void StateMachine::count_ephemeral_revisions_after(std::uint64_t revision) {

@@ -62,8 +62,13 @@ void KeyIndex::prefetch(std::uint32_t hash, int step) const {
   if (slot == NameIndex::kNone) return;
   if (step == 1) return foresee(&slots_[slot]);
   const Version& version = *slots_[slot].version;
-  foresee(&version.key);
-  foresee(&version.lifetime);
+  if (step == 2) {
+    foresee(&version.key);
+    foresee(&version.lifetime);
+  } else {
+    foresee(version.key.data());
+    if (!version.value.is_cold()) foresee(version.value.data());
+  }
 }
 
 }  // namespace pawl::store

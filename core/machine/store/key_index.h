@@ -43,7 +43,7 @@ class KeyIndex {
   VersionPtr erase(std::string_view key);
 
   /// A lookup follows this many pointers. Prefetching each step for several keys overlaps their cache misses.
-  static constexpr int kLookupSteps = 3;
+  static constexpr int kLookupSteps = 4;
   void prefetch(std::uint32_t hash, int step) const;
 
  private:

@@ -7,8 +7,20 @@
 #include "core/base/check.h"
 #include "core/base/marks.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/store/key_prefetch.h"
+#include "core/machine/store/operations.h"
 
 namespace pawl::node {
+namespace {
+
+void prefetch(std::span<const WaitingQuery> queries, const StepContext& ctx) {
+  store::KeyPrefetch keys(ctx.state.machine().keys());
+  for (const WaitingQuery& it : queries.first(std::min(store::KeyPrefetch::kKeysMax, queries.size())))
+    if (const auto* get = store::request_as<store::GetKeyRequest>(it.query)) keys.add(get->space, get->key);
+  keys.run();
+}
+
+}  // namespace
 
 void PendingRequests::on_applied(const raft::Entry& entry, std::vector<machine::Outcome>& outcomes,
                                  StepContext& ctx) {
@@ -39,7 +51,10 @@ void PendingRequests::on_reads_ready(const std::vector<raft::ReadReady>& ready, 
   for (const raft::ReadReady& read : ready) {
     PAWL_CHECK(ctx.state.index() >= read.index);
     for (WaitingReads& reads : waiting_.take_reads_to(read.ticket)) {
-      for (WaitingQuery& query : reads.queries) queries.answer(std::move(query), leases, ctx);
+      for (std::size_t at = 0; at < reads.queries.size(); ++at) {
+        if (at % store::KeyPrefetch::kKeysMax == 0) prefetch(std::span(reads.queries).subspan(at), ctx);
+        queries.answer(std::move(reads.queries[at]), leases, ctx);
+      }
       ephemeral_.confirm(reads.ephemeral_calls);
     }
   }
