@@ -16,7 +16,7 @@ constexpr std::uint64_t kCatchUpBytes = 2U << 20U;
 /// The responses may all come over one peer link, which drops what exceeds its queue.
 const tunable::Limit kCatchUpPollsMax({"limit.catch-up-polls", 8, 1, 2});
 /// What a watcher may buffer even when the node's budget is used up.
-constexpr std::uint64_t kSmallBatchBytes = 8U << 10U;
+const tunable::Limit kSmallBatchBytes({"limit.small-watch-batch-bytes", 8U << 10U, 0, 600});
 constexpr Duration kSweepInterval = seconds(1);
 
 EventPosition position_of(const store::Event& event) { return {event.entry->revision, event.ordinal}; }
@@ -294,7 +294,7 @@ bool WatchHub::has_room(const Watcher& watcher, const Matches& events) const {
   if (events.empty()) return true;
   std::uint64_t bytes = watcher.buffer_bytes;
   for (const store::Event* event : events) bytes += event_bytes(*event, watcher.spec.with_previous);
-  if (held_bytes_ >= options_.total_bytes && bytes > kSmallBatchBytes) return false;
+  if (held_bytes_ >= options_.total_bytes && kSmallBatchBytes.is_exceeded_by(bytes)) return false;
   return bytes <= options_.buffer_bytes || (watcher.buffer.empty() && !watcher.sent_bytes);
 }
 

@@ -8,7 +8,7 @@ namespace {
 /// Entries and requests that one turn looks at.
 const tunable::Limit kWorkPerTurn({"limit.backup-work-per-turn", 16384, 1, 4});
 /// How much the logs may grow while the barriers run.
-constexpr std::uint64_t kLogGrowthMax = 256U << 20U;
+const tunable::Limit kLogGrowthMax({"limit.backup-log-growth", 256U << 20U, 1, 2000});
 
 std::unexpected<Error> lost_log(GroupId group) {
   return std::unexpected(
@@ -20,7 +20,7 @@ std::unexpected<Error> lost_log(GroupId group) {
 
 std::expected<LogCapture::Progress, Error> LogCapture::advance(const FindGroup& group_of) {
   if (bytes_max_ == 0) {
-    bytes_max_ = kLogGrowthMax;
+    bytes_max_ = kLogGrowthMax.value();
     for (const CapturedGroup& it : groups_) bytes_max_ += group_of(it.id).raft().view().log->bytes();
   }
   Progress progress = Progress::Complete;
@@ -36,9 +36,11 @@ std::expected<LogCapture::Progress, Error> LogCapture::advance(const FindGroup& 
       const raft::Entry* entry = group.raft().view().log->at(index);
       if (entry == nullptr) return lost_log(captured.id);
       bytes_ += entry->bytes;
-      if (bytes_ > bytes_max_)
+      if (bytes_ > bytes_max_) {
+        kLogGrowthMax.note_use(bytes_);
         return std::unexpected(Error{
             ErrorCode::Overloaded, "too much was written before the backup's barrier committed; try again"});
+      }
       captured.entries.push_back(*entry);
       if (entry->command == nullptr) continue;
       work += entry->command->requests.size();

@@ -23,7 +23,7 @@ namespace pawl::store {
 namespace {
 
 /// Bounds the work of one request.
-constexpr std::size_t kBatchDeletionsMax = 100'000;
+const tunable::Limit kBatchDeletionsMax({"limit.batch-deletions", 100'000, 1, 2});
 const tunable::Limit kStreamsPerPage({"limit.streams-per-page", 1000, 1, 1});
 const tunable::Limit kDefaultPageRecords({"limit.default-page-records", 1000, 1, 4});
 
@@ -118,7 +118,7 @@ class StreamPartition {
     for_each_batch(0, [&](const Batch& it) {
       if (!is_selected(it)) return false;
       found.push_back(&it.version);
-      return found.size() < kBatchDeletionsMax;
+      return !kBatchDeletionsMax.is_reached_by(found.size());
     });
     return found;
   }
@@ -170,9 +170,9 @@ Result<DeleteStreamReply> execute(Writer& writer, const DeleteStreamRequest& req
   for_each_stream_key(writer.keys, range_of(partition_prefix(request.stream), "", ""),
                       [&](const Version& it) {
                         found.push_back(&it);
-                        return !it.key.contains("}b") || ++batches <= kBatchDeletionsMax;
+                        return !it.key.contains("}b") || ++batches <= kBatchDeletionsMax.value();
                       });
-  if (batches > kBatchDeletionsMax)
+  if (kBatchDeletionsMax.is_exceeded_by(batches))
     return std::unexpected(
         Error{ErrorCode::Exhausted,
               "nothing was deleted: the stream has more than 100000 batches in one group; trim its "

@@ -24,6 +24,8 @@ namespace {
 const tunable::Limit kQuotaOvershootBytes({"limit.disk-quota-overshoot", 16U << 20U, 0, 500});
 const tunable::Limit kNeededBytesPerEntry({"limit.value-bytes-per-entry", store::NeededValues::kEntryBytes, 1,
                                            600});
+const tunable::Limit kNeededBytesPerRequest({"limit.value-bytes-per-request",
+                                             store::NeededValues::kRequestBytesMax, 260, 600});
 
 std::vector<Origin> origins_of(const std::vector<Waiter>& waiters) {
   std::vector<Origin> origins;
@@ -156,7 +158,7 @@ bool Proposer::reserve_values(const Arrival& arrival, StepContext& ctx) {
   store::NeededValues needed;
   needed.add(ctx.state.machine(), request);
   if (needed.bytes() == 0) return true;
-  if (needed.bytes() > store::NeededValues::kRequestBytesMax &&
+  if (kNeededBytesPerRequest.is_exceeded_by(needed.bytes()) &&
       !(request.key && ctx.state.machine().answered().remembers(request))) {
     ctx.refuse(arrival.waiter, ErrorCode::Exhausted,
                "nothing was changed: the request compares or rewrites more than 64 MiB of values in one "

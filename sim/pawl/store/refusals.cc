@@ -41,6 +41,8 @@ bool exceeds_a_shrunk_limit(const machine::Outcome& outcome) {
   };
   return is(store::too_many_deletions().detail, "limit.deletions-per-range") ||
          is(store::response_too_large().detail, "limit.response-bytes") ||
+         is("batches in one group", "limit.batch-deletions") ||
+         is("compares or rewrites more than", "limit.value-bytes-per-request") ||
          is("would write more than", "limit.bytes-written-by-a-transaction");
 }
 

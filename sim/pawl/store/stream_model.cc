@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/tunable.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/streams/batch.h"
 #include "sim/pawl/store/cluster_state.h"
@@ -113,8 +114,9 @@ Outcome Streams::append(const store::AppendStreamRequest& request, ClusterTime n
   while (const auto value = store::take_item(items))
     batch.records.push_back({number, partition.end++, key, std::string(*value), timestamp});
   partition.batches.push_back(std::make_shared<const Batch>(batch));
+  std::uint64_t deletions_left = tunable::value_of("limit.batch-deletions");
   while (settings.retention_bytes != 0 && partition.batches.size() > 1 &&
-         partition.bytes() > settings.retention_bytes)
+         partition.bytes() > settings.retention_bytes && deletions_left-- > 0)
     partition.batches.erase(partition.batches.begin());
   return store::result(
       {store::AppendStreamReply{number, batch.records.front().offset, batch.records.size(), timestamp}});
@@ -137,8 +139,10 @@ Outcome Streams::trim(const store::TrimStreamRequest& request) {
   if (find(request.stream, request.partition) == nullptr) return failure(ErrorCode::NotFound);
   Partition& partition = streams_.at(request.stream).partitions[request.partition];
   if (request.offset > partition.end) return failure(ErrorCode::FutureRevision);
-  std::erase_if(partition.batches,
-                [&](const auto& it) { return it->records.back().offset < request.offset; });
+  std::uint64_t deletions_left = tunable::value_of("limit.batch-deletions");
+  while (!partition.batches.empty() && partition.batches.front()->records.back().offset < request.offset &&
+         deletions_left-- > 0)
+    partition.batches.erase(partition.batches.begin());
   return store::result({partition.state(request.partition, "")});
 }
 

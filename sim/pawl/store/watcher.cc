@@ -102,6 +102,7 @@ class WatchClient {
     client::WatchOptions options{.progress_interval = milliseconds(300), .unavailable_timeout = seconds(1)};
     if (draw_.chance("watch.small_buffer", 50)) options.buffer_bytes = 600;
     if (draw_.chance("watch.small_tail", 50)) options.tail_bytes = 600;
+    if (draw_.chance("watch.small_total", 30)) options.total_bytes = 600;
     hub_ = client::WatchHub(groups_, options);
     polls_.clear();
     for (auto& [id, watch] : std::exchange(watches_, {}))
