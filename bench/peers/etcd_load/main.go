@@ -12,6 +12,7 @@ import (
 	"sort"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -87,10 +88,12 @@ func throughput(kv clientv3.KV, run operation, clients int, length time.Duration
 		}
 	})
 	latencies := make([][]float64, clients)
+	requests := int64(clients * keysPerClient)
 	start := time.Now().Add(warmUp)
 	inParallel(clients, func(client int) {
 		for sent := time.Now(); sent.Sub(start) < length; sent = time.Now() {
 			run(ctx, kv, &keys[client][rand.Intn(keysPerClient)])
+			atomic.AddInt64(&requests, 1)
 			if now := time.Now(); now.After(start) {
 				latencies[client] = append(latencies[client], milliseconds(now.Sub(sent)))
 			}
@@ -102,7 +105,8 @@ func throughput(kv clientv3.KV, run operation, clients int, length time.Duration
 		all = append(all, some...)
 	}
 	sort.Float64s(all)
-	return map[string]float64{
+	// "requests" includes the first puts and the warm-up.
+	return map[string]float64{"requests": float64(requests),
 		"per_second": float64(len(all)) / elapsed.Seconds(), "p50_ms": all[len(all)/2], "p99_ms": all[len(all)*99/100]}
 }
 
