@@ -9,6 +9,9 @@ foreach(name cli_usability name_kinds generated_client locked_command one_endpoi
            COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(clients_${name}_test PROPERTIES LABELS real TIMEOUT 300)
 endforeach()
+# ThreadSanitizer runs the suites of the ports. The others mostly call the CLI, which then takes seconds.
+set_property(TEST clients_access_test clients_conformance_test clients_rest_test clients_rest_http_test clients_script_test
+                  clients_store_grpc_test clients_watch_test APPEND PROPERTY LABELS threads)
 # These compare with Redis 7.0, which Debian 12 has and Debian 13 has not.
 set_tests_properties(clients_redis_differential_test clients_lua_sandbox_test PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=")
 

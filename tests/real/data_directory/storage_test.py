@@ -86,7 +86,7 @@ class Quick(StorageTest):
         fill(node)
         self.assert_filled(node)
         stop(node)
-        calls = [it for it in trace.read_text().splitlines() if ".profraw" not in it]
+        calls = [it for it in trace.read_text().splitlines() if not re.search(r"\.profraw|/tsan\.rodata", it)]
         self.assertTrue(any("openat(" in it for it in calls))
         changes = re.compile(r"O_CREAT|O_WRONLY|O_RDWR|\b(creat|mkdir|mknod|rename|\w*link(?<!readlink)|f\w*sync)\w*\(")
         self.assertEqual(list(filter(changes.search, calls)), [])
