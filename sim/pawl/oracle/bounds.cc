@@ -6,6 +6,7 @@
 
 #include "core/base/tunable.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/store/operations.h"
 #include "core/node/command.h"
 #include "sim/pawl/model/branches.h"
 #include "sim/pawl/oracle/rules.h"
@@ -24,6 +25,10 @@ std::uint64_t bytes_of(const machine::Request& request) {
     bytes += 32 + std::visit(name_bytes, condition);
   for (const auto steps : model::branches_of(*transaction)) {
     for (const machine::Step& step : steps) {
+      if (const auto* on_keys = std::get_if<machine::StoreOperation>(&step)) {
+        bytes += 12 + encoded_size(*on_keys->step);
+        continue;
+      }
       const bool has_parameters = std::holds_alternative<machine::SequenceCreate>(step) ||
                                   std::holds_alternative<machine::SequenceAlter>(step);
       bytes += (has_parameters ? 64 : 32) + std::visit(name_bytes, step);

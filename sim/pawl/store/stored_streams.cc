@@ -31,17 +31,18 @@ void for_each_partition_in(const model::ClusterState& state, GroupId group, cons
 void SerialOrder::expire_batches() {
   for_each_partition_in(
       state_, group_, [&](const std::string& stream, std::uint32_t number, const auto& partition) {
-        store::TrimStreamRequest trim{.stream = stream, .partition = number};
+        std::vector<store::TrimStreamRequest> trims;
         for (const auto& batch : partition.batches) {
           if (!model::Expiry{batch->expires}.is_due(moment().now) ||
               stores_batch(replay(group_).machine().keys(), store::partition_name(stream, number), *batch))
             break;
-          trim.offset = batch->records.back().offset + 1;
+          trims.push_back({stream, batch->records.back().offset + 1, number});
         }
-        if (trim.offset == 0) return;
+        if (trims.empty()) return;
         PAWL_SOMETIMES("oracle.stream-batch-expires");
         model::Execution execution(state_, {});
-        std::ignore = execution.run({std::nullopt, store::operation({trim})});
+        // One for each batch, because a request deletes only a limited number.
+        for (const auto& trim : trims) std::ignore = execution.run({std::nullopt, store::operation({trim})});
         commit(execution, nullptr);
       });
 }
