@@ -32,8 +32,8 @@ UNSUPPORTED = {
     "dotnet-grpc": {"proxy_is_used_on_request"},
 }
 SLOW = {"test_clock_behind_does_not_stop_writes"}
-# These count retries per second, so they run after the others, which keep this process busy.
-ALONE = {"test_first_retries_are_fast"}
+# These count retries or connections, so they run after the others, which keep this process and the nodes busy.
+ALONE = {"test_first_retries_are_fast", "test_calls_share_connections"}
 CONCURRENT_CASES = 32
 
 

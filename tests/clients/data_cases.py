@@ -115,8 +115,10 @@ class Watches(Case):
         watch = self.client.start("watch", prefix=key, after="0", ephemeral=True, timeout_ms=None)
         self.client("set", key=key, value="persistent")
         self.client("script", source="redis.call('set', KEYS[1], 'v')", keys=[key], args=[], ephemeral=True)
-        wait_for(lambda: len(watch.events) >= 2 or watch.done() and watch.result(), "missing event")
-        self.assertEqual([watch.events[0], watch.events[1]["value"]], [{"lost": True}, "v"])
+        wait_for(lambda: any("value" in it for it in watch.events) or watch.done() and watch.result(), "missing event")
+        # An election on a busy machine is another loss.
+        *losses, written = watch.events
+        self.assertEqual((losses, written["value"]), ([{"lost": True}] * max(len(losses), 1), "v"))
 
     def check_resumption(self, fault):
         proxy, client = self.proxied(attempt_timeout_ms=1000)

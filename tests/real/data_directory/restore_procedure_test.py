@@ -32,6 +32,11 @@ def serve_etcd(node):
     wait_for(lambda: "header" in etcd(node, "kv/range", key="YQ=="), "the etcd port")
 
 
+def without_leak_check():
+    """LeakSanitizer does not work after a change of user."""
+    return mock.patch.dict(os.environ, LSAN_OPTIONS="detect_leaks=0")
+
+
 class Quick(BackupTest):
     def json(self, node, *words):
         return json.loads(self.pawl(node, "--format", "json", *words))
@@ -138,8 +143,7 @@ class Quick(BackupTest):
             os.chown(into, 7420, 7421)
         except OSError:
             self.skipTest("changing an owner needs root")
-        # LeakSanitizer does not work after a change of user.
-        with mock.patch.dict(os.environ, LSAN_OPTIONS="detect_leaks=0"):
+        with without_leak_check():
             self.pawld("restore", "--into", into, self.file)
         self.assertEqual({(it.stat().st_uid, it.stat().st_gid) for it in into.rglob("*")}, {(7420, 7421)})
 
@@ -160,7 +164,8 @@ class Quick(BackupTest):
             os.chmod(old.data, 0o700)
             with contextlib.suppress(OSError):
                 os.chown(into, 7420, 7421)
-            self.pawld("recover", "--storage", "rocksdb", "--into", into, old.data)
+            with without_leak_check():
+                self.pawld("recover", "--storage", "rocksdb", "--into", into, old.data)
             node = self.cluster(1).nodes[0]
             set_flag(node, "--data", into)
             node.start()
