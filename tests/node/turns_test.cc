@@ -31,6 +31,34 @@ TEST(Turns, WritesThatArriveTogetherAreNotDelayedBeyondTheLimit) {
   EXPECT_LE(cluster.node(leader).status().waiting_bytes, options.waiting_bytes_max);
 }
 
+TEST(Turns, AHoldOnThePartitionDoesNotStopTheOwnersReads) {
+  Options options;
+  options.raft.members.level = kIsolationLevel;
+  Cluster cluster(3, options);
+  const std::uint64_t leader = cluster.elect();
+  commit::Pin pin{.owner = 1, .duration_ms = 1000};
+  pin.reads =
+      machine::Transaction{{store::condition({.key = "{b}k", .target = store::Target::UnchangedSince})}, {}};
+  pin.covers_all = true;
+  cluster.ask(leader, commit::request({}, {pin}));
+  cluster.settle();
+
+  commit::Prepare prepare{.node = leader, .boot_id = leader, .owner = 2};
+  prepare.part = machine::Transaction{{}, {machine::SequenceCreate{"b/numbers", {}}}};
+  prepare.wait = true;
+  const ClientRef vote = cluster.ask(leader, commit::request({}, {prepare}));
+  cluster.settle();
+  const ClientRef read =
+      cluster.ask(leader, machine::Query{store::operation({store::GetKeyRequest{.key = "{b}k"}})});
+  cluster.settle();
+  EXPECT_TRUE(cluster.answer(read));
+  EXPECT_FALSE(cluster.answer(vote));
+
+  cluster.ask(leader, commit::request({}, {commit::Abandon{.owner = 1}}));
+  cluster.settle();
+  EXPECT_TRUE(cluster.answer(vote));
+}
+
 TEST(Turns, WritesQueuedBehindAHoldCountDuringALeadershipTransfer) {
   Options options;
   options.raft.members.level = kIsolationLevel;

@@ -8,6 +8,7 @@
 #include "core/base/tunable.h"
 #include "core/machine/commit/ledger.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/roots.h"
 #include "core/machine/store/key_table.h"
 #include "core/node/group/forwarding.h"
 
@@ -46,6 +47,18 @@ bool is_known_to_hold(const machine::Condition& condition, const machine::StateM
   const auto* on_keys = std::get_if<machine::StoreCondition>(&condition);
   if (on_keys != nullptr && on_keys->compare->target == store::Target::Value) return false;
   return !state.keys().work().is_exhausted() && state.holds(condition) && !state.keys().work().is_exhausted();
+}
+
+/// Keys of the default space are also named within their partition key, all of which a hold may cover.
+void add_turn_spans(const machine::Condition& condition, const commit::Spans& keys, commit::Spans& spans) {
+  const std::string& name =
+      std::visit([](const auto& it) -> const std::string& { return it.name; }, condition);
+  for (commit::Span span : keys) {
+    spans.push_back(span);
+    if (!span.scope.empty() || name.empty()) continue;
+    span.scope = machine::root_of(name);
+    spans.push_back(std::move(span));
+  }
 }
 
 }  // namespace
@@ -98,14 +111,17 @@ void Turns::join_line(const commit::Pin& pin, const Waiter& waiter, StepContext&
             .waiter = waiter,
             // Long enough for the oldest to see the current turn end.
             .deadline = ctx.now.monotonic + longest_turn(ctx.options) + settling_time(ctx.options)};
+  std::uint64_t covered = 0;
   // Release 0.1 sends claims instead, and gets no turn.
   for (const machine::Condition& condition :
        pin.reads ? std::span(pin.reads->conditions) : std::span<const machine::Condition>()) {
-    if (kSpansPerTurnMax.is_reached_by(turn.spans.size())) break;
+    if (kSpansPerTurnMax.is_reached_by(covered)) break;
     const commit::Spans spans = commit::key_spans_of(condition);
     if (pin.covers_all || reserved_.overlaps(spans) || state.ledger().conflicts(spans) ||
-        !is_known_to_hold(condition, state))
-      turn.spans.insert(turn.spans.end(), spans.begin(), spans.end());
+        !is_known_to_hold(condition, state)) {
+      covered += spans.size();
+      add_turn_spans(condition, spans, turn.spans);
+    }
   }
   if (turn.spans.empty()) return ctx.respond(waiter, commit::reply({commit::Done{}}));
   has_line_changed_ = true;
@@ -137,7 +153,9 @@ void Turns::route(Arrival arrival, bool may_delay, StepContext& ctx) {
     return ctx.arrivals.push_back(std::move(arrival));
   const std::uint64_t owner = turn_owner_of(*request);
   const auto* prepare = commit::request_as<commit::Prepare>(*request);
-  commit::Spans written = commit::key_spans_of(*request);
+  // A hold can cover more than its keys. If it stopped a read of the turn's owner while the transaction's
+  // next Prepare waited for that owner's turn in another group, both would wait until the turn expired.
+  commit::Spans written = prepare != nullptr ? commit::spans_of(*request) : commit::key_spans_of(*request);
   std::erase_if(written, [](const commit::Span& it) { return !it.writes; });
   // Only a pipeline has an order to keep, and it has neither Prepares nor reruns.
   commit::Spans order = prepare == nullptr && owner == 0 ? commit::spans_of(*request) : commit::Spans{};
