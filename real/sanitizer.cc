@@ -19,7 +19,7 @@ extern "C" const char* __tsan_default_suppressions() {
          "race:libabsl_\n"
          "race:grpcpp/\n"
          "deadlock:libgrpc\n"
-         // gRPC's threads pass TLS buffers to each other. Those stacks end in OpenSSL, before any frame of gRPC.
+         // gRPC's threads pass TLS buffers to each other, and those stacks end in OpenSSL.
          "race:libcrypto\n"
          // Nor is RocksDB. It counts the readers of its tables in atomics, so nothing that can be seen says
          // that an iterator had let go of what a flush or a compaction frees.
