@@ -302,8 +302,7 @@ bool Answers::may_be_full(const NodeStep& step) const {
   const std::uint64_t most =
       before.waiting_requests + step.status.waiting_requests + static_cast<std::uint64_t>(served);
   return most >= limit_of(&node::Resources::waiting_requests, options_, step) ||
-         (step.status.raft.role != raft::Role::Leader &&
-          most >= tunable::value_of("limit.requests-held-for-an-election")) ||
+         most >= tunable::value_of("limit.requests-held-for-an-election") ||
          before.waiting_bytes + step.status.waiting_bytes + kRequestBytesMax >
              limit_of(&node::Resources::waiting_bytes, options_, step);
 }
