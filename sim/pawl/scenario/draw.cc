@@ -305,7 +305,12 @@ Plan Scenario::draw(Stream& choices) const {
   plan.places_groups = cluster.has_replicas() && plan.options.groups > 1;
   // A minority of the nodes may be most of a group's.
   if (plan.places_groups || cluster.keeps_three_voters()) plan.span.away_max = 1;
-  if (cluster.keeps_three_voters()) plan.voters_min = 3;
+  if (cluster.keeps_three_voters()) {
+    plan.voters_min = 3;
+  } else if (plan.steps_per_change != 0) {
+    // The operator may leave a group with a single voter.
+    plan.span.minority_away_ppm = 0;
+  }
   plan.sets_priorities =
       cluster.has_priorities_percent() && has("priorities", cluster.priorities_percent(), choices);
   if (plan.sets_priorities) plan.span.minority_away_ppm = 0;
