@@ -20,7 +20,7 @@ constexpr std::array<Usage, 38> kUsages{{
     {Verb::Next, "next-sequence",
      "NAME [--create [--initial N]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "allocate the next value; --create atomically creates a missing sequence, with first value N (0) + 1; "
-     "--guard requires that LOCK is held under TOKEN"},
+     "--guard requires that LOCK is held under TOKEN; a word after NAME is taken as the idempotency key"},
     {Verb::Reserve, "reserve-sequence",
      "NAME COUNT [--create [--initial N]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "allocate a range of COUNT values"},
