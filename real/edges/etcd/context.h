@@ -10,6 +10,7 @@
 #include "real/api/gateway.h"
 #include "real/disk/reclaim_space.h"
 #include "real/edges/etcd/call.h"
+#include "real/edges/etcd/event_response.h"
 #include "real/edges/etcd/keys.h"
 #include "real/edges/etcd/watch_feed.h"
 #include "real/edges/port/budget.h"
@@ -31,6 +32,7 @@ struct Backend {
   Address advertised;
   bool uses_tls = false;
   WatchFeed feed{loop, gateway};
+  EventResponse event_response{};
   /// For the watches themselves, and their incomplete revisions.
   Budget watch_budget{budget.total()};
   /// The fields of a response header other than the revision.

@@ -46,6 +46,16 @@ void hide_intermediate_values(std::vector<store::Event>& events) {
   }
 }
 
+/// How many of the events fit into the next fragment. The first one always does.
+std::size_t fragment_length(std::span<const store::Event> events) {
+  std::size_t count = 0;
+  for (std::size_t bytes = 0; count < events.size(); ++count) {
+    bytes += encoded_size(events[count]);
+    if (count > 0 && bytes > kFragmentBytes) break;
+  }
+  return count;
+}
+
 class WatchStream {
  public:
   explicit WatchStream(Context& context)
@@ -227,23 +237,15 @@ class WatchStream {
   }
 
   void send_batch(Watch& watch, std::span<const store::Event> events) {
-    pb::WatchResponse response = watch_response(watch.id, watch.complete);
-    std::size_t bytes = 0;
-    for (const store::Event& event : events) {
-      const std::size_t size = watch.wants_fragments ? encoded_size(event) : 0;
-      if (bytes > 0 && bytes + size > kFragmentBytes) {
-        response.set_fragment(true);
-        send(watch, response);
-        response = watch_response(watch.id, watch.complete);
-        bytes = 0;
-      }
-      bytes += size;
-      pb::Event& added = *response.add_events();
-      added.set_type(event.deleted ? pb::Event::DELETE : pb::Event::PUT);
-      *added.mutable_kv() = key_value(*event.entry);
-      if (event.previous) *added.mutable_prev_kv() = key_value(*event.previous);
-    }
-    send(watch, response);
+    do {
+      const std::size_t count = watch.wants_fragments ? fragment_length(events) : events.size();
+      pb::WatchResponse& response = context_.backend.event_response.with(events.first(count));
+      events = events.subspan(count);
+      response.set_watch_id(watch.id);
+      response.set_fragment(!events.empty());
+      set_revision(response, watch.complete);
+      send(watch, response);
+    } while (!events.empty());
   }
 
   void send(Watch& watch, pb::WatchResponse& response) {
