@@ -14,6 +14,7 @@ import pathlib
 import random
 import shutil
 import signal
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -29,7 +30,8 @@ from store_workloads import WORKLOADS, History
 
 # Each node has an address of its own.
 PORTS = {"rest": 7424, "etcd": 2379, "http": 7423}
-# By how much the peak of the last third may exceed that of the middle third: a share, and an amount.
+# By how much the median of the last third may exceed that of the middle third: a share, and an amount. Peaks would depend
+# on whether a sample happens to fall into a compaction.
 GROWTH_SHARE = 0.15
 GROWTH_AMOUNTS = {"memory MiB": 32, "disk MiB": 128, "threads": 4, "descriptors": 16}
 SECONDS_BETWEEN_FAULTS = 15
@@ -55,9 +57,10 @@ def check_levels(samples):
     require(third > 0, "the run is too short to compare its thirds")
     grown = []
     for name, amount in GROWTH_AMOUNTS.items():
-        peaks = [max(it[name] for it in part) for part in (samples[:third], samples[third:-third], samples[-third:])]
-        print(f"node 1, peak {name} in each third: {peaks}")
-        if peaks[2] > peaks[1] * (1 + GROWTH_SHARE) + amount:
+        values = [it[name] for it in samples]
+        medians = [statistics.median_high(part) for part in (values[:third], values[third:-third], values[-third:])]
+        print(f"node 1, median {name} in each third: {medians}; peak {max(values)}")
+        if medians[2] > medians[1] * (1 + GROWTH_SHARE) + amount:
             grown.append(name)
     require(not grown, f"still growing: {', '.join(grown)}")
 

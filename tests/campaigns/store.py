@@ -131,9 +131,9 @@ class Run:
         for workload in self.workloads:
             for key in {key for key, _ in (*workload.acknowledged, *workload.unknown)}:
                 workload.read(key, PERSISTENT)
-            for entry in workload.scan(PERSISTENT):
-                workload.confirm_group(entry)
-                self.final.append(event_of(entry))
+            entries = workload.scan(PERSISTENT)
+            require(sum(map(workload.confirm_group, entries)), f"no write of {workload.name} is in the history")
+            self.final += map(event_of, entries)
         for key in END_MARKERS:
             self.client.call("Set", api.SetKeyRequest(key=key), PERSISTENT)
         self.wait(lambda: not any(it.awaited for it in self.watchers), "a watcher did not see the last writes")

@@ -67,8 +67,9 @@ class Client:
         for channel in self.channels:
             channel.close()
 
-    def call(self, method, request, attempts=1):
-        """Each attempt goes to a random running node. A write with several attempts gets an idempotency key."""
+    def call(self, method, request, attempts=1, or_none=()):
+        """Each attempt goes to a random running node. A write with several attempts gets an idempotency key.
+        Returns None for the error codes in `or_none`."""
         reply = getattr(api, api.DESCRIPTOR.services_by_name["Store"].methods_by_name[method].output_type.name)
         if attempts > 1 and hasattr(request, "idempotency_key"):
             request.idempotency_key = uuid7()
@@ -80,7 +81,9 @@ class Client:
                     return reply.FromString(random.choice(running).unary_unary(f"/pawl.v1.Store/{method}")(
                         request.SerializeToString(), timeout=2, wait_for_ready=True))
             except RpcError as failure:
-                error = details_of(failure, errors.CONFLICT, errors.ALREADY_DONE)
+                error = details_of(failure, errors.CONFLICT, errors.ALREADY_DONE, *or_none)
+                if error is not None and error.code in or_none:
+                    return None
                 if error is None or error.certainty != errors.DID_NOT_HAPPEN:
                     outcome = UnknownOutcome
                 if error is not None and error.code not in TRANSIENT:

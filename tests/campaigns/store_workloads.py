@@ -9,7 +9,7 @@ import random
 import threading
 
 from operated import GROUPS, nodes, require
-from store_client import NoEffect, UnknownOutcome, api
+from store_client import NoEffect, UnknownOutcome, api, errors
 
 # For requests that must succeed, before and after the faults.
 PERSISTENT = 100
@@ -93,10 +93,13 @@ class Workload:
         return reply
 
     def confirm_group(self, entry):
-        """The count of commits across groups relies on group_of, so the nodes must agree with it."""
+        """The count of commits across groups relies on group_of, so the nodes must agree with it.
+        False if the write has left the history."""
         request = api.ReadEventsRequest(group=group_of(entry.key.decode()), revision=entry.revision)
         request.start, request.end = entry.key, entry.key + b"\0"
-        require(self.client.call("ReadEvents", request, PERSISTENT).events, f"the key is in another group: {request}")
+        reply = self.client.call("ReadEvents", request, PERSISTENT, or_none=[errors.COMPACTED])
+        require(reply is None or reply.events, f"the key is in another group: {request}")
+        return reply is not None
 
     def scan(self, attempts):
         entries, request = [], api.ScanKeysRequest(prefix=f"{self.name}-".encode())
