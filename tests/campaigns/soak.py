@@ -30,8 +30,8 @@ from store_workloads import WORKLOADS, History
 
 # Each node has an address of its own.
 PORTS = {"rest": 7424, "etcd": 2379, "http": 7423}
-# By how much the median of the last third may exceed that of the middle third: a share, and an amount. Peaks would depend
-# on whether a sample happens to fall into a compaction.
+# By how much the median of the last third may exceed that of the middle third: a share, and an amount.
+# Peaks would depend on whether a sample happens to fall into a compaction.
 GROWTH_SHARE = 0.15
 GROWTH_AMOUNTS = {"memory MiB": 32, "disk MiB": 128, "threads": 4, "descriptors": 16}
 SECONDS_BETWEEN_FAULTS = 15
