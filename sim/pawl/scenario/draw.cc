@@ -305,12 +305,7 @@ Plan Scenario::draw(Stream& choices) const {
   plan.places_groups = cluster.has_replicas() && plan.options.groups > 1;
   // A minority of the nodes may be most of a group's.
   if (plan.places_groups || cluster.keeps_three_voters()) plan.span.away_max = 1;
-  if (cluster.keeps_three_voters()) {
-    plan.voters_min = 3;
-  } else if (plan.steps_per_change != 0) {
-    // The operator may leave a group with a single voter.
-    plan.span.minority_away_ppm = 0;
-  }
+  if (cluster.keeps_three_voters()) plan.voters_min = 3;
   plan.sets_priorities =
       cluster.has_priorities_percent() && has("priorities", cluster.priorities_percent(), choices);
   if (plan.sets_priorities) plan.span.minority_away_ppm = 0;
@@ -347,6 +342,15 @@ Plan Scenario::draw(Stream& choices) const {
   if (plan.uses_ranges) keep_usual("limit.response-bytes");
   // The model of ephemeral keys expires all that are due at once.
   if (plan.has_clients(Script::Ephemeral)) keep_usual("limit.key-expiries-per-entry");
+  // An operator may leave a group with a single voter, so it must know beforehand that a node will stay away.
+  if (plan.steps_per_change != 0 && !cluster.keeps_three_voters() && plan.span.minority_away_ppm != 0) {
+    const bool stays_away = choices.chance("stays_away", plan.span.minority_away_ppm);
+    plan.span.minority_away_ppm = stays_away ? 1'000'000 : 0;
+    if (stays_away) {
+      plan.span.away_max = 1;
+      plan.voters_min = 3;
+    }
+  }
   return plan;
 }
 
