@@ -25,7 +25,8 @@ class Installed(unittest.TestCase):
         return self.output(self.prefix / "bin" / name, *words)
 
     def completions(self, name, *words):
-        script = '. "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _pawl_complete; echo "${COMPREPLY[@]}"'
+        script = """. "$0"; COMP_WORDS=("$@") COMP_CWORD=$(($# - 1)) COMP_LINE="$*"; COMP_POINT=${#COMP_LINE}
+                    "$(complete -p "${1##*/}" | grep -oP -- '-F \\K\\w+')"; echo "${COMPREPLY[@]}\""""
         file = self.prefix / "share/bash-completion/completions" / name
         return self.output("bash", "-c", script, file, self.prefix / "bin" / name, *words).split()
 
