@@ -29,3 +29,5 @@ target_link_libraries(pawl_real_grpc_standard_proto PUBLIC protobuf::libprotobuf
 
 pawl_library(pawl_real_grpc batch_streams.cc call.cc relay.cc server.cc standard_services.cc status.cc
              LIBS pawl_real_api_calls pawl_real_grpc_channel pawl_real_grpc_proto pawl_real_grpc_standard_proto fmt::fmt)
+# In a unity build, g++ objects to coroutine frames that hold a type from an anonymous namespace.
+target_compile_options(pawl_real_grpc PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
