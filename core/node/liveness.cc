@@ -8,6 +8,20 @@
 #include "core/raft/quorum.h"
 
 namespace pawl::node {
+namespace {
+
+/// In timeouts. The first is shorter, so that a node that is given a group knows not to give it back.
+constexpr std::int64_t kSmallerReachTimeouts = 2;
+constexpr std::int64_t kGreaterReachTimeouts = 4;
+
+Reach compare_reach(const Pulse& pulse, std::uint64_t own) {
+  if (pulse.reach == 0 || own == 0) return Reach::Equal;
+  if (pulse.reach < own) return Reach::Smaller;
+  // A peer that does not hear this node cannot take over from it.
+  return pulse.reach > own && !pulse.misses_receiver ? Reach::Greater : Reach::Equal;
+}
+
+}  // namespace
 
 bool Liveness::hear(NodeId member, Instant now, Pulse pulse) {
   const bool is_news = !is_alive(member, pulse.life);
@@ -18,10 +32,14 @@ bool Liveness::hear(NodeId member, Instant now, Pulse pulse) {
         peers_, [&](const auto& it) { return node_of(it.first) == node_of(member) && !it.second.is_alive; });
   Peer& peer = peers_[member];
   const Instant since = is_news ? now : std::min(peer.can_lead_since, now);
+  const Reach reach = compare_reach(pulse, reach_);
   peer = {.life = pulse.life,
           .heard_at = now,
           .can_lead_since = pulse.can_lead ? since : kNever,
-          .is_alive = true};
+          .is_alive = true,
+          .misses_this_node = pulse.misses_receiver,
+          .reach = reach,
+          .reach_since = is_news || reach != peer.reach ? now : peer.reach_since};
   return is_news;
 }
 
@@ -59,6 +77,18 @@ bool Liveness::has_quorum(const raft::Configuration& members, NodeId self) const
     return member == self || is_alive(member) ? raft::Ballot::Granted : raft::Ballot::Missing;
   };
   return raft::vote_result(members, is_there) == raft::VoteResult::Won;
+}
+
+void Liveness::count_reach(const raft::Configuration& members, NodeId self) {
+  reach_ = static_cast<std::uint64_t>(std::ranges::count_if(members.voters, [&](NodeId voter) {
+    return voter == self || (is_alive(voter) && !of(voter).misses_this_node);
+  }));
+}
+
+Reach Liveness::reach_of(NodeId member) const {
+  const Peer peer = of(member);
+  const std::int64_t timeouts = peer.reach == Reach::Smaller ? kSmallerReachTimeouts : kGreaterReachTimeouts;
+  return peer.is_alive && peer.heard_at >= peer.reach_since + timeout_ * timeouts ? peer.reach : Reach::Equal;
 }
 
 }  // namespace pawl::node

@@ -16,7 +16,14 @@ struct Pulse {
   std::uint64_t life = 0;
   /// It hears most voters, its disk is sound, and it is not leaving.
   bool can_lead = false;
+  /// The sender takes the receiver for dead.
+  bool misses_receiver = false;
+  /// As Liveness::reach(). 0: unknown, because the sender is of an older version.
+  std::uint64_t reach = 0;
 };
+
+/// How a peer's reach has compared with this node's for some time.
+enum class Reach : std::uint8_t { Smaller, Equal, Greater };
 
 class Liveness {
  public:
@@ -45,16 +52,28 @@ class Liveness {
   /// Whether those who are alive, with `self`, are a quorum of the members.
   bool has_quorum(const raft::Configuration& members, NodeId self) const;
 
+  /// How many voters have a working link with this node in both directions, including itself.
+  std::uint64_t reach() const { return reach_; }
+  /// Recomputes reach().
+  void count_reach(const raft::Configuration& members, NodeId self);
+  /// Ignores brief differences: nodes notice a failure or a restart at different times.
+  Reach reach_of(NodeId member) const;
+
  private:
   struct Peer {
     std::uint64_t life = 0;
     Instant heard_at{INT64_MIN / 2};
     Instant can_lead_since = kNever;
     bool is_alive = false;
+    bool misses_this_node = false;
+    /// By its last pulse, and since when its pulses have said so.
+    Reach reach = Reach::Equal;
+    Instant reach_since{};
   };
   Peer of(NodeId member) const;
 
   Duration timeout_;
+  std::uint64_t reach_ = 0;
   std::map<NodeId, Peer> peers_;
 };
 

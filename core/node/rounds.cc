@@ -89,10 +89,13 @@ FeatureLevel Node::highest_level() const {
 }
 
 void Node::send_pulses(Work& work) {
-  const Pulse pulse{.life = options_.life, .can_lead = can_lead(work.now.monotonic)};
-  for (const NodeId member : raft_of(kFirstGroup).members().members()) {
+  const raft::Configuration& members = raft_of(kFirstGroup).members();
+  liveness_.count_reach(members, options_.raft.self);
+  Pulse pulse{.life = options_.life, .can_lead = can_lead(work.now.monotonic), .reach = liveness_.reach()};
+  for (const NodeId member : members.members()) {
     if (member == options_.raft.self) continue;
     std::vector<PeerMessage>& mail = mail_to(member, work.effects.send);
+    pulse.misses_receiver = !liveness_.is_alive(member);
     mail.emplace_back(pulse);
     // The first write to a quiescent group must not be dated by the clocks of long ago.
     if (places_.size() > 1) mail.emplace_back(ClockReading{work.now.wall});
@@ -166,7 +169,7 @@ bool Node::hand_over(GroupId id, const Steward& steward, Instant now) {
   return true;
 }
 
-/// Priorities come first, then ephemeral data, then the workload, then equal shares.
+/// Connectivity comes first, then priorities, then ephemeral data, then the workload, then equal shares.
 NodeId Node::successor_of(GroupId id, const Steward& steward, Instant now) const {
   if (group(id).ephemeral_keys().is_in_use(now) && steward.stays(id) &&
       steward.may_lead(id, options_.raft.self))

@@ -30,8 +30,10 @@ Steward::Steward(const raft::Raft& first, const Placement& placement, const Live
       wanted_(first.settled_members().members),
       staying_(staying_members(wanted_)) {
   std::ranges::copy_if(wanted_.voters, std::back_inserter(can_lead_), [&](NodeId voter) {
-    return voter == self_ || liveness.can_lead_since(voter) <= steady_since;
+    return voter == self_ ||
+           (liveness.can_lead_since(voter) <= steady_since && liveness.reach_of(voter) != Reach::Smaller);
   });
+  is_outreached_ = std::ranges::any_of(can_lead_, [&](NodeId it) { return reaches_more(it); });
   std::ranges::sort(can_lead_, {}, [](NodeId member) { return std::pair(node_of(member), member); });
 }
 
@@ -129,7 +131,7 @@ bool Steward::has_followed(GroupId id, const raft::Raft& group) const {
 /// The groups of who cannot lead are shared out among the others, whose own stay where they are.
 NodeId Steward::successor(GroupId id, const raft::Raft& group) const {
   NodeId best = placement_.leader_of(id);
-  if (best == self_) return kNobody;
+  if (best == self_ && !is_outreached_) return kNobody;
   const std::vector<NodeId> able = able_to_lead(id);
   if (able.empty()) return kNobody;
   if (std::ranges::find(able, best) == able.end()) {
@@ -155,12 +157,18 @@ bool Steward::may_lead(GroupId id, NodeId member) const {
 std::vector<NodeId> Steward::able_to_lead(GroupId id) const {
   std::vector<NodeId> able;
   std::ranges::copy_if(can_lead_, std::back_inserter(able), [&](NodeId it) { return is_placed(id, it); });
+  // Nodes without a link to a leader can neither use its group nor resolve the transactions that span it.
+  if (std::ranges::any_of(able, [&](NodeId it) { return reaches_more(it); })) {
+    PAWL_SOMETIMES("node.better-connected-voter-is-preferred");
+    std::erase_if(able, [&](NodeId it) { return !reaches_more(it); });
+  }
   return able;
 }
 
 bool Steward::is_outranked() const {
-  return std::ranges::any_of(
-      can_lead_, [&](NodeId it) { return placement_.priority_of(it) > placement_.priority_of(self_); });
+  return is_outreached_ || std::ranges::any_of(can_lead_, [&](NodeId it) {
+           return placement_.priority_of(it) > placement_.priority_of(self_);
+         });
 }
 
 bool Steward::votes(NodeId member) const { return std::ranges::binary_search(wanted_.voters, member); }

@@ -42,13 +42,14 @@ class Steward {
   bool can_take_over(const raft::Raft& group, NodeId member) const;
   /// Whether it is one of those who can lead the group, and none of them outranks it.
   bool may_lead(GroupId id, NodeId member) const;
-  /// Whether a voter of a higher priority than this node's can lead.
+  /// Whether a voter can lead that has a higher priority or a greater reach than this node.
   bool is_outranked() const;
   /// Whether this node is to vote in the group.
   bool stays(GroupId id) const { return votes(self_) && placement_.has(id, self_); }
 
  private:
   bool is_alive(NodeId member) const { return member == self_ || liveness_.is_alive(member); }
+  bool reaches_more(NodeId member) const { return liveness_.reach_of(member) == Reach::Greater; }
   /// In group 0.
   bool votes(NodeId member) const;
   bool is_placed(GroupId id, NodeId member) const;
@@ -67,6 +68,8 @@ class Steward {
   std::vector<NodeId> staying_;
   /// Its voters that can, by their nodes.
   std::vector<NodeId> can_lead_;
+  /// One of them has a greater reach than this node.
+  bool is_outreached_ = false;
 };
 
 }  // namespace pawl::node

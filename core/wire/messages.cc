@@ -309,6 +309,8 @@ void write_message(const node::PeerMessage& from, EntryCache& cache, proto::Peer
           [&](node::Pulse pulse) {
             to.mutable_pulse()->set_life(pulse.life);
             to.mutable_pulse()->set_can_lead(pulse.can_lead);
+            to.mutable_pulse()->set_misses_receiver(pulse.misses_receiver);
+            to.mutable_pulse()->set_reach(pulse.reach);
           },
           [&](node::HoldOn word) { to.mutable_hold_on()->set_term(word.term.value); },
           [](node::About) {},
@@ -351,7 +353,10 @@ std::expected<node::PeerMessage, WireError> read_message(proto::PeerMessage& fro
           .term = {from.rest().term()}, .last = {from.rest().last()}, .life = from.rest().life()};
     case proto::PeerMessage::kHoldOn: return node::HoldOn{.term = {from.hold_on().term()}};
     case proto::PeerMessage::kPulse:
-      return node::Pulse{.life = from.pulse().life(), .can_lead = from.pulse().can_lead()};
+      return node::Pulse{.life = from.pulse().life(),
+                         .can_lead = from.pulse().can_lead(),
+                         .misses_receiver = from.pulse().misses_receiver(),
+                         .reach = from.pulse().reach()};
     // Batches are no single messages (forwarded.h).
     case proto::PeerMessage::kForwardedRequests:
     case proto::PeerMessage::kForwardedNumbers:

@@ -241,7 +241,9 @@ std::string to_text(const node::PeerMessage& message) {
           },
           [](node::HoldOn m) { return fmt::format("term {} drain for leadership transfer", m.term.value); },
           [](node::Pulse m) {
-            return std::string(m.can_lead ? "node heartbeat" : "node heartbeat, cannot lead");
+            return fmt::format("node heartbeat, reaches {}{}{}", m.reach,
+                               m.misses_receiver ? ", misses the receiver" : "",
+                               m.can_lead ? "" : ", cannot lead");
           },
           [](node::About m) { return fmt::format("for group {}", m.group.value); },
           [](const node::HowFar& m) {

@@ -120,7 +120,10 @@ void add(const node::Rest& rest, Hasher& hasher) { hasher.add(rest.term.value).a
 void add(const node::HoldOn& word, Hasher& hasher) { hasher.add(word.term.value); }
 
 void add(const node::Pulse& pulse, Hasher& hasher) {
-  hasher.add(pulse.life).add(std::uint64_t{pulse.can_lead});
+  hasher.add(pulse.life)
+      .add(std::uint64_t{pulse.can_lead})
+      .add(std::uint64_t{pulse.misses_receiver})
+      .add(pulse.reach);
 }
 
 void add(const node::About& about, Hasher& hasher) { hasher.add(about.group.value); }

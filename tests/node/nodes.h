@@ -54,7 +54,12 @@ class Nodes {
   void give(std::uint64_t id, Input input) { places_.at({id}).inputs.push_back(std::move(input)); }
   /// Its mail is lost, both ways.
   void cut(std::uint64_t id) { cut_.insert({id}); }
-  void heal() { cut_.clear(); }
+  /// Messages in this direction are lost.
+  void cut_link(std::uint64_t from, std::uint64_t to) { cut_links_.emplace(NodeId{from}, NodeId{to}); }
+  void heal() {
+    cut_.clear();
+    cut_links_.clear();
+  }
 
   ClientRef ask(std::uint64_t id, Ask content, WhenNotLeader when_not_leader = WhenNotLeader::Forward) {
     last_client_ = last_client_.next();
@@ -129,7 +134,7 @@ class Nodes {
     for (Envelope& envelope : effects.send) {
       for (const PeerMessage& message : envelope.messages)
         if (const auto* about = std::get_if<About>(&message)) spoken_of_.insert(about->group);
-      if (!cut_.contains(id) && !cut_.contains(envelope.to))
+      if (!cut_.contains(id) && !cut_.contains(envelope.to) && !cut_links_.contains({id, envelope.to}))
         give(envelope.to.value, FromPeer{id, std::move(envelope.messages)});
     }
   }
@@ -138,6 +143,7 @@ class Nodes {
   Instant time_{1'000'000'000};
   std::map<NodeId, Place> places_;
   std::set<NodeId> cut_;
+  std::set<std::pair<NodeId, NodeId>> cut_links_;
   std::map<NodeId, Duration> clocks_;
   std::map<ClientRef, ClientReply> answers_;
   ClientRef last_client_;

@@ -379,7 +379,11 @@ inline node::PeerMessage any_message() {
                                                    .settled = {{any_unsigned()}, any_members()},
                                                    .newest = {{any_unsigned()}, any_members()}}};
     case 13: return node::Rest{.term = {any_unsigned()}, .last = {any_unsigned()}, .life = any_unsigned()};
-    case 14: return node::Pulse{.life = any_unsigned(), .can_lead = any_bool()};
+    case 14:
+      return node::Pulse{.life = any_unsigned(),
+                         .can_lead = any_bool(),
+                         .misses_receiver = any_bool(),
+                         .reach = any_unsigned()};
     case 15:
       return raft::StandBy{.term = {any_unsigned()},
                            .last = any_position(),

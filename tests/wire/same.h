@@ -125,7 +125,8 @@ inline bool same(const node::PeerMessage& a, const node::PeerMessage& b) {
           },
           [&](node::Pulse x) {
             const auto& y = std::get<node::Pulse>(b);
-            return x.life == y.life && x.can_lead == y.can_lead;
+            return x.life == y.life && x.can_lead == y.can_lead && x.misses_receiver == y.misses_receiver &&
+                   x.reach == y.reach;
           },
           [&](node::About x) { return x.group == std::get<node::About>(b).group; },
           [&](const node::HowFar& x) {

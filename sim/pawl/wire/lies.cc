@@ -71,7 +71,7 @@ Numbers numbers_of(node::PeerMessage& part) {
                         [](node::ClockReading&) {},
                         [&](node::Rest& it) { numbers = {&it.term.value, &it.last.value, &it.life}; },
                         [&](node::HoldOn& it) { numbers = {&it.term.value}; },
-                        [&](node::Pulse& it) { numbers = {&it.life}; },
+                        [&](node::Pulse& it) { numbers = {&it.life, &it.reach}; },
                         [&](node::About& it) { numbers = {&it.group.value}; },
                         [&](node::HowFar& it) {
                           if (!it.reached) return;
