@@ -10,7 +10,7 @@ endfunction()
 store_campaign(short real --rounds 2 --fault-seconds 1)
 store_campaign(kills "real;campaign" --rounds 20 --faults kill pause kill kill-all)
 store_campaign(power_cuts "real;campaign" --rounds 12 --faults power-cut power-cut-all)
-store_campaign(partitions "real;campaign" --rounds 16 --faults partition kill partition pause)
+store_campaign(partitions "real;campaign" --rounds 20 --faults partition kill partition pause cut-link)
 
 add_test(NAME stream_campaign
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/streams.py --bin ${CMAKE_BINARY_DIR}/bin)

@@ -178,7 +178,7 @@ def parse_options():
     options.checker = options.checker or options.bin / "pawl-check"
     if min(options.rounds, options.clients, options.fault_seconds) <= 0:
         parser.error("--rounds, --clients and --fault-seconds must be positive")
-    if "partition" in options.faults and store_faults.needs_disks(options.faults):
+    if store_faults.needs_network(options.faults) and store_faults.needs_disks(options.faults):
         parser.error("partitions and power cuts need separate runs")
     if "upgrade" in options.faults and not (options.old and (options.old / "pawld").is_file()):
         parser.error("the fault `upgrade` needs --old, a directory with a pawld")
@@ -189,7 +189,7 @@ def parse_options():
 
 
 def run_in(directory, options):
-    hosts = {"host_of": network.address_of} if "partition" in options.faults else {}
+    hosts = {"host_of": network.address_of} if store_faults.needs_network(options.faults) else {}
     cluster = nodes.Cluster(options.bin / "pawld", options.bin / "pawl", directory, 3, **hosts)
     with contextlib.ExitStack() as cleanup:
         try:
@@ -206,7 +206,7 @@ def run_in(directory, options):
 
 def main():
     options = parse_options()
-    if "partition" in options.faults:
+    if store_faults.needs_network(options.faults):
         if not network.is_available():
             print("store: skipped: partitions need iproute2 and user namespaces")
             return EXIT_SKIPPED

@@ -4,15 +4,19 @@ import contextlib
 import random
 import signal
 
-from operated import require, terminate
+from operated import require, terminate, wait_for
 from cluster import network
 from power_cut import Disk
 
-NAMES = ("kill", "kill-all", "power-cut", "power-cut-all", "pause", "partition", "upgrade")
+NAMES = ("kill", "kill-all", "power-cut", "power-cut-all", "pause", "partition", "cut-link", "upgrade")
 
 
 def needs_disks(names):
     return any(name.startswith("power-cut") for name in names)
+
+
+def needs_network(names):
+    return "partition" in names or "cut-link" in names
 
 
 class Faults:
@@ -26,7 +30,7 @@ class Faults:
                 disk = self.disks[node.id] = Disk(cluster.folder, node.id)
                 cleanup.callback(disk.unmount)
                 disk.mount()
-        if "partition" in names:
+        if needs_network(names):
             self.network = cleanup.enter_context(contextlib.closing(network.Network(cluster)))
         if "upgrade" in names:
             old, new = str(old_programs / "pawld"), self.nodes[0].command[0]
@@ -37,6 +41,8 @@ class Faults:
     def inject(self, name):
         if name == "upgrade":
             return self.upgrade()
+        if name == "cut-link":
+            return self.cut_link()
         faults = {"kill": self.kill, "power-cut": self.power_cut, "pause": self.pause, "partition": self.partition}
         return faults[name.removesuffix("-all")](self.nodes if name.endswith("-all") else [random.choice(self.nodes)])
 
@@ -87,5 +93,14 @@ class Faults:
         """Cuts some or all links of the victims. Clients still reach every node."""
         links = [(victim, other) for victim in victims for other in self.nodes if other not in victims]
         self.network.cut(random.sample(links, random.randint(1, len(links))))
+        yield
+        self.network.cut([])
+
+    @contextlib.contextmanager
+    def cut_link(self):
+        """Cuts one link of three nodes until the node that still reaches both others leads every group."""
+        one, other, third = random.sample(self.nodes, 3)
+        self.network.cut([(one, other)])
+        wait_for(lambda: set(self.cluster.group_leaders()) == {third.id}, f"node {third.id} did not take every group")
         yield
         self.network.cut([])
