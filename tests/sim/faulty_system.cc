@@ -4,6 +4,7 @@
 #undef NDEBUG
 #include <unistd.h>
 
+#include <atomic>
 #include <cassert>
 #include <csignal>
 #include <cstdlib>
@@ -53,7 +54,7 @@ class Store : public WorkloadNode<Nothing, Disk> {
 
   void on_start() override {
     if (has("aborts_at_start")) std::abort();
-    static int runs = 0;
+    static std::atomic<int> runs = 0;
     runs += disk().starts == 0 ? 1 : 0;
     if (has("fails_later")) PAWL_CHECK(runs < 4);
     if (!has("forgets")) data_ = disk();
@@ -64,7 +65,7 @@ class Store : public WorkloadNode<Nothing, Disk> {
   void on_request(RequestId request, const Operation& operation) override {
     // The choice belongs to the fatal step, so a minimised run has to keep it.
     if (data_.starts > 1 && choices().chance("store.bug", 200'000)) misbehave();
-    static int requests = 0;
+    static std::atomic<int> requests = 0;
     if (has("counts_globally") && request.value == 5) label_ = std::to_string(++requests);
     if (has("refuses") || (has("refuses_reads") && operation.op == Op::Read)) return fail(request);
     if (has("refuses_cas") && operation.op == Op::Cas) return fail(request);
@@ -102,7 +103,7 @@ class Store : public WorkloadNode<Nothing, Disk> {
     for (volatile bool spins = has("spins"); spins;) {
     }
     while (has("blocks")) pause();
-    static int failures = 0;
+    static std::atomic<int> failures = 0;
     if (has("fails_once")) PAWL_CHECK(++failures != 1);
   }
 
