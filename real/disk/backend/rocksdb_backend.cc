@@ -3,8 +3,10 @@
 #include <rocksdb/write_batch.h>
 
 #include <atomic>
+#include <chrono>
 #include <filesystem>
 #include <system_error>
+#include <thread>
 
 #include "real/disk/backend/engines.h"
 #include "real/disk/manifest_seal.h"
@@ -54,6 +56,18 @@ std::expected<std::unique_ptr<rocksdb::DB>, rocksdb::Status> open_verified(const
   return database;
 }
 
+/// Once RocksDB 7 has recovered from a full disk, Flush() reports success without waiting for the table.
+rocksdb::Status flush_and_wait(rocksdb::DB& database) {
+  while (true) {
+    if (rocksdb::Status status = database.Flush(rocksdb::FlushOptions()); !status.ok()) return status;
+    std::uint64_t unflushed = 0;
+    if (!database.GetIntProperty(rocksdb::DB::Properties::kNumImmutableMemTable, &unflushed))
+      return rocksdb::Status::NotSupported("the number of unflushed memtables is unknown");
+    if (unflushed == 0) return rocksdb::Status::OK();
+    std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  }
+}
+
 class RocksDbBackend final : public Backend {
  public:
   explicit RocksDbBackend(std::unique_ptr<rocksdb::DB> database) : database_(std::move(database)) {}
@@ -79,7 +93,7 @@ class RocksDbBackend final : public Backend {
 
   BackendResult<> flush() override {
     return modify([&] {
-      const rocksdb::Status status = database_->Flush(rocksdb::FlushOptions());
+      const rocksdb::Status status = flush_and_wait(*database_);
       return status.ok() ? seal_manifest(*database_) : status;
     });
   }
