@@ -93,6 +93,8 @@ void SerialOrder::expire_keys(const GroupReplay::Step& step) {
     const bool expires =
         is_sequence ? live.empty() && expiry.is_due(moment().now)
                     : next_stored(name) == row.version.get() && !live.empty() && is_due(*live.front());
+    // The schedule of a sequence that is already gone also counts against the entry's limit.
+    if (!expires && is_sequence && step.begins_entry) ++expired_keys_;
     if (!expires) continue;
     PAWL_SOMETIMES("oracle.sequence-expires", is_sequence);
     PAWL_SOMETIMES("oracle.key-ends-with-its-session", !expiry.is_due(moment().now));
