@@ -21,7 +21,7 @@ class Leader {
  public:
   explicit Leader(const Retention& retention) : retention_(retention) {}
 
-  void apply(const std::vector<Request>& batch) {
+  void apply(const RequestBatch& batch) {
     index_ = index_.next();
     now_ = now_ + nanoseconds(1);
     outcomes_.clear();
@@ -48,7 +48,7 @@ Request increment(std::string name) {
 
 void one_sequence(benchmark::State& state) {
   Leader leader{Retention{}};
-  const std::vector<Request> batch(kBatch, increment("orders"));
+  const RequestBatch batch(std::vector(kBatch, increment("orders")));
   for (auto _ : state) leader.apply(batch);
   count_requests(state);
 }
@@ -69,8 +69,9 @@ void many_sequences(benchmark::State& state) {
   std::mt19937_64 random(7);
   for (auto& batch : batches)
     for (Request& request : batch) std::swap(request, batches[random() % batches.size()][random() % kBatch]);
+  const std::vector<RequestBatch> entries(batches.begin(), batches.end());
   std::size_t turn = 0;
-  for (auto _ : state) leader.apply(batches[turn++ % batches.size()]);
+  for (auto _ : state) leader.apply(entries[turn++ % entries.size()]);
   count_requests(state);
 }
 BENCHMARK(many_sequences)->Arg(8'000)->Arg(80'000)->Arg(1'000'000);
@@ -100,11 +101,13 @@ void keyed_requests(benchmark::State& state) {
     take_fresh_keys();
     leader.apply(batch);
   }
+  RequestBatch entry;
   for (auto _ : state) {
     state.PauseTiming();
     take_fresh_keys();
+    entry = batch;
     state.ResumeTiming();
-    leader.apply(batch);
+    leader.apply(entry);
   }
   count_requests(state);
 }

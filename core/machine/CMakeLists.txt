@@ -3,7 +3,7 @@ target_include_directories(pawl_generated SYSTEM INTERFACE ${CMAKE_BINARY_DIR})
 add_dependencies(pawl_generated pawl_generate)
 
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/store/messages.cc ${CMAKE_CURRENT_BINARY_DIR}/commit/messages.cc)
-pawl_core_library(pawl_machine counting.cc fingerprint.cc quota.cc restore.cc root_table.cc roots.cc row.cc row_changes.cc slot.cc state_machine.cc stored_state.cc transaction.cc validate.cc
+pawl_core_library(pawl_machine counting.cc fingerprint.cc quota.cc request_batch.cc restore.cc root_table.cc roots.cc row.cc row_changes.cc slot.cc state_machine.cc stored_state.cc transaction.cc validate.cc
              ranges/directory.cc ranges/range_table.cc ranges/routing.cc ranges/transfer.cc
              locks/digest.cc locks/lock_table.cc locks/locking.cc locks/validate.cc
              requests/answered_requests.cc requests/asked.cc requests/digest.cc requests/request_key.cc requests/request_table.cc
@@ -13,7 +13,7 @@ pawl_core_library(pawl_machine counting.cc fingerprint.cc quota.cc restore.cc ro
              commit/probe.cc commit/span_set.cc commit/spans.cc commit/value_cost.cc
              store/applying.cc store/decimal.cc store/ephemeral.cc store/fields.cc store/key_index.cc store/key_table.cc store/lifetimes.cc
              store/operations.cc store/reader.cc store/row_tracker.cc store/space.cc store/validate.cc store/writer.cc
-             store/cold_value.cc store/needed_values.cc
+             store/cold_value.cc store/needed_values.cc store/version_changes.cc
              store/sequential.cc streams/batch.cc streams/requests.cc streams/streams.cc
              name_kinds.cc store/catalog.cc
              ${generated}

@@ -1,6 +1,6 @@
 #pragma once
 // The rows that changed, as they leave for the disk. They leave by thousands and are read once, by another
-// thread: so those of the two kinds of which there are most lie close together, and none has memory of its
+// thread: so those of the three kinds of which there are most lie close together, and none has memory of its
 // own.
 
 #include <cstdint>
@@ -13,6 +13,7 @@
 
 #include "core/machine/operation.h"
 #include "core/machine/row.h"
+#include "core/machine/store/version_changes.h"
 
 namespace pawl::machine {
 
@@ -30,13 +31,16 @@ class RowChanges {
 
   void add(const SequenceView& sequence);
   void add(const RememberedNumbers& request) { numbers_.push_back(request); }
+  /// They are normalized, and not empty.
+  void add(store::VersionChanges versions) { versions_.push_back(std::move(versions)); }
   void add(Row row);
   void remove(RowKey key) { others_.emplace_back(std::move(key), std::nullopt); }
 
-  std::size_t size() const { return sequences_.size() + numbers_.size() + others_.size(); }
+  std::size_t size() const;
   bool empty() const { return size() == 0; }
 
-  /// `visit` takes a SequenceView or RememberedNumbers that a row has become, or a RowChange.
+  /// `visit` takes a SequenceView or RememberedNumbers that a row has become, a RowChange, or the
+  /// VersionChanges of a space.
   template <class Visit>
   void for_each(const Visit& visit) const {
     std::size_t name = 0;
@@ -47,7 +51,9 @@ class RowChanges {
     }
     for (const RememberedNumbers& it : numbers_) visit(it);
     for (const RowChange& it : others_) visit(it);
+    for (const store::VersionChanges& it : versions_) visit(it);
   }
+  const std::vector<store::VersionChanges>& versions() const { return versions_; }
 
   /// All of them, each by itself.
   std::vector<RowChange> apart() const;
@@ -69,6 +75,7 @@ class RowChanges {
   std::vector<SequenceParameters> parameters_;
   std::vector<RememberedNumbers> numbers_;
   std::vector<RowChange> others_;
+  std::vector<store::VersionChanges> versions_;
 };
 
 }  // namespace pawl::machine

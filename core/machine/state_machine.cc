@@ -15,6 +15,7 @@
 #include "core/machine/responses.h"
 #include "core/machine/store/catalog.h"
 #include "core/machine/store/cold_value.h"
+#include "core/machine/store/key_prefetch.h"
 #include "core/machine/store/reader.h"
 
 namespace pawl::machine {
@@ -70,7 +71,7 @@ StateMachine::StateMachine(StoredState stored, std::uint64_t locks_under_one_max
   }
 }
 
-void StateMachine::apply(const ApplyContext& said, std::span<const Request> requests,
+void StateMachine::apply(const ApplyContext& said, const RequestBatch& requests,
                          std::vector<Outcome>& outcomes, const Observer& observe) {
   ApplyContext context = said;
   ledger_->enter(context.rules.level);
@@ -91,11 +92,12 @@ void StateMachine::apply(const ApplyContext& said, std::span<const Request> requ
   commit::Participant participant(*this, context);
   participant.begin_entry();
   if (observe) observe();
-  for (std::size_t at = 0; at < requests.size(); ++at) {
-    if (at % kForeseen == 0) foresee(requests.subspan(at));
+  auto request = requests.begin();
+  for (std::size_t at = 0; at < requests.size(); ++at, ++request) {
+    if (at % kForeseen == 0) foresee(requests, at);
     if (kRequestsPerTrim.is_reached_by(at) && at % kRequestsPerTrim.value() == 0)
       keys_->settle(context, ledger_->frontier());
-    outcomes.push_back(participant.apply(requests[at]));
+    outcomes.push_back(participant.apply(*request));
     if (observe) observe();
   }
   participant.end_entry();
@@ -117,15 +119,24 @@ Duration StateMachine::observe_voters_clock(WallTime clock) {
 }
 
 /// Decides nothing: it only saves waiting for the memory.
-void StateMachine::foresee(std::span<const Request> requests) const {
+void StateMachine::foresee(const RequestBatch& requests, std::size_t first) const {
   // One alone has nobody to wait with. Of many groups each has entries of a few.
-  if (requests.size() < 2) return;
-  std::array<std::uint32_t, kForeseen> all{};
-  const auto hashes = std::span(all).first(std::min(kForeseen, requests.size()));
-  for (std::size_t at = 0; at < hashes.size(); ++at)
-    hashes[at] = NameIndex::hash_of(sequence_name(requests[at].operation));
-  sequences_.foresee(hashes);
-  prefetch_keys(requests);
+  if (requests.size() - first < 2) return;
+  std::array<std::uint32_t, kForeseen> hashes{};
+  std::size_t count = 0;
+  store::KeyPrefetch keys(*keys_);
+  const auto add_set = [&](const PlainSet& set) {
+    hashes[count++] = NameIndex::hash_of(set.key);
+    keys.add(set.space, set.key);
+  };
+  const auto add_other = [&](const Request& request) {
+    hashes[count++] = NameIndex::hash_of(sequence_name(request.operation));
+    if (const auto* set = store::request_as<store::SetKeyRequest>(request.operation))
+      keys.add(set->space, set->key);
+  };
+  requests.visit(Overloaded{add_set, add_other}, first, kForeseen);
+  sequences_.foresee(std::span(hashes).first(count));
+  keys.run();
 }
 
 Outcome StateMachine::apply_one(const ApplyContext& context, const Request& request) {

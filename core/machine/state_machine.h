@@ -16,6 +16,7 @@
 #include "core/machine/locks/lock_table.h"
 #include "core/machine/operation.h"
 #include "core/machine/quota.h"
+#include "core/machine/request_batch.h"
 #include "core/machine/requests/answered_requests.h"
 #include "core/machine/root_table.h"
 #include "core/machine/row.h"
@@ -42,7 +43,7 @@ class StateMachine {
   using Observer = std::function<void()>;
   /// Applies the requests of one entry in order and appends one outcome for each to `outcomes`. Every request
   /// is valid (validate). The rows that changed wait in take_row_changes.
-  void apply(const ApplyContext& context, std::span<const Request> requests, std::vector<Outcome>& outcomes,
+  void apply(const ApplyContext& context, const RequestBatch& requests, std::vector<Outcome>& outcomes,
              const Observer& observe = nullptr);
 
   /// Whether there is room for what the request may add. To what only changes or ends something it always
@@ -126,7 +127,7 @@ class StateMachine {
   MachineHead head_numbers() const;
   /// How many requests' sequences are asked for together.
   static constexpr std::size_t kForeseen = 16;
-  void foresee(std::span<const Request> requests) const;
+  void foresee(const RequestBatch& requests, std::size_t first) const;
   /// Call before the calendar moves. Returns ApplyContext::wall_lead.
   Duration observe_voters_clock(WallTime clock);
   Outcome apply_one(const ApplyContext& context, const Request& request);
@@ -153,7 +154,6 @@ class StateMachine {
     std::uint32_t failed_step = 0;
   };
   // store/applying.cc
-  void prefetch_keys(std::span<const Request> requests) const;
   store::Writer writer(Applying& applying);
   Outcome change(const StoreOperation& operation, Applying& applying);
   bool holds(const StoreCondition& condition) const;

@@ -9,7 +9,7 @@
 #include "core/base/ids.h"
 #include "core/base/time.h"
 #include "core/machine/apply_context.h"
-#include "core/machine/operation.h"
+#include "core/machine/request_batch.h"
 
 namespace pawl {
 
@@ -37,7 +37,7 @@ struct Command {
   machine::Retention retention{};
   machine::Edition edition = machine::Edition::Current;
   bool is_one_clock = false;
-  std::vector<machine::Request> requests{};
+  machine::RequestBatch requests{};
   /// Of all forwarded ones, in their order. The state machine sees nothing of it.
   std::vector<Origin> origins{};
   machine::Rules rules{};

@@ -27,7 +27,7 @@ bool Barrier::matches(const machine::Transaction& transaction) const {
 }
 
 bool Barrier::appears_in(const Command& command) const {
-  return std::ranges::any_of(command.requests, [&](const machine::Request& it) {
+  return std::ranges::any_of(command.requests.others(), [&](const machine::Request& it) {
     if (const auto* prepare = commit::request_as<commit::Prepare>(it)) return matches(*prepare->part);
     const auto* transaction = std::get_if<machine::Transaction>(&it.operation);
     return transaction != nullptr && matches(*transaction);
@@ -44,7 +44,7 @@ bool commits_hold(const Command& command, std::uint64_t hold) {
   const auto commits = [&](const auto* it) {
     return it != nullptr && it->number == hold && it->timestamp != 0;
   };
-  return hold != 0 && std::ranges::any_of(command.requests, [&](const machine::Request& it) {
+  return hold != 0 && std::ranges::any_of(command.requests.others(), [&](const machine::Request& it) {
            return commits(commit::request_as<commit::Decide>(it)) ||
                   commits(commit::request_as<commit::Finish>(it));
          });

@@ -73,7 +73,7 @@ Result<std::vector<machine::Outcome>> apply_offline(GroupState& state,
     if (record_in<commit::QueuedRequest>(row) == nullptr) stored.add(std::move(row));
   machine::StateMachine machine(std::move(stored));
   auto outcomes = apply_entry(machine, {state.last.index, state.time, machine.calendar(), kKeepEverything},
-                              requests, values);
+                              std::vector(requests.begin(), requests.end()), values);
   if (!outcomes) return outcomes;
   // From feature level 3 on, the Finish of a stuck hold succeeds even if it drops the writes.
   for (const auto& freed : machine.take_freed_holds())

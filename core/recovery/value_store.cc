@@ -23,11 +23,10 @@ void set_aside_new_values(machine::StateMachine& machine, ValueStore& values) {
 
 Result<std::vector<machine::Outcome>> apply_entry(machine::StateMachine& machine,
                                                   const machine::ApplyContext& context,
-                                                  std::span<const machine::Request> requests,
-                                                  ValueStore& values) {
+                                                  const machine::RequestBatch& requests, ValueStore& values) {
   store::NeededValues needed;
   needed.add_waiting(machine);
-  for (const machine::Request& request : requests) needed.add(machine, request);
+  for (const machine::Request& request : requests.others()) needed.add(machine, request);
   std::vector<std::pair<store::VersionPtr, Bytes>> loaded;
   for (const auto& [row, value] : needed.values()) {
     const store::VersionPtr owner = value.is_cold() ? store::cold_part(value).owner.lock() : nullptr;

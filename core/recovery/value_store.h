@@ -23,7 +23,6 @@ class ValueStore {
 /// Applies one entry. It loads the cold values that the entry reads, and sets aside those that it writes.
 Result<std::vector<machine::Outcome>> apply_entry(machine::StateMachine& machine,
                                                   const machine::ApplyContext& context,
-                                                  std::span<const machine::Request> requests,
-                                                  ValueStore& values);
+                                                  const machine::RequestBatch& requests, ValueStore& values);
 
 }  // namespace pawl::recovery

@@ -55,7 +55,7 @@ class Scratch {
     const machine::Request request{.key = {}, .operation = std::move(operation)};
     if (auto valid = machine::validate(request); !valid) return std::unexpected(valid.error());
     std::vector<machine::Outcome> outcomes;
-    machine_.apply(context_, {&request, 1}, outcomes);
+    machine_.apply(context_, {request}, outcomes);
     return std::move(outcomes.front());
   }
 

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
-#include <functional>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -63,10 +62,6 @@ class TextWriter {
   std::array<std::uint32_t, 512> places_{};
 };
 
-bool any(std::span<const machine::Request* const> requests, const auto& has) {
-  return std::ranges::any_of(requests, [&](const machine::Request* it) { return has(it).has_value(); });
-}
-
 /// Drops the columns that say nothing.
 void drop_default_columns(proto::Command& to, bool all_one, bool all_refuse) {
   if (all_one) to.clear_counts();
@@ -106,18 +101,21 @@ class RequestReader {
   RequestReader(proto::Command& from, Texts texts) : from_(&from), texts_(std::move(texts)) {}
 
   /// Fills in the next request where it stands: moving whole requests costs more than reading them.
-  std::expected<void, WireError> next(machine::Request& request) {
+  std::expected<void, WireError> next(machine::RequestBatch& to) {
     const int at = request_++;
     const auto name = texts_.at(from_->names(at));
     if (!name) return wrong("Command.names: no such text");
-    if (auto read = read_operation(from_->kinds(at), *name, request.operation); !read) return read;
-    if (from_->guards_size() != 0 && !from_->guards(at).lock().empty())
-      request.guard = read_guard(*from_->mutable_guards(at));
-    if (from_->keys_size() == 0 || from_->keys(at) == 0) return {};
-    const auto key = texts_.at(from_->keys(at) - 1);
-    if (!key) return wrong("Command.keys: no such text");
-    request.key.emplace(*key);
-    return {};
+    std::optional<std::string_view> key;
+    if (from_->keys_size() != 0 && from_->keys(at) != 0) {
+      key = texts_.at(from_->keys(at) - 1);
+      if (!key) return wrong("Command.keys: no such text");
+    }
+    const bool has_guard = from_->guards_size() != 0 && !from_->guards(at).lock().empty();
+    if (from_->kinds(at) == proto::OPERATION_KIND_STORE && !has_guard && read_plain_set(key, to)) return {};
+    machine::Request& request = to.emplace_back();
+    if (has_guard) request.guard = read_guard(*from_->mutable_guards(at));
+    request.key = key;
+    return read_operation(from_->kinds(at), *name, request.operation);
   }
 
   /// Whether the shorter columns had exactly as many elements as were read.
@@ -177,6 +175,16 @@ class RequestReader {
     return {};
   }
 
+  /// False if the next store operation needs a Request.
+  bool read_plain_set(std::optional<std::string_view> idempotency_key, machine::RequestBatch& to) {
+    auto set = encoded_ < from_->encoded_size() ? view_plain_set(from_->encoded(encoded_)) : std::nullopt;
+    if (!set) return false;
+    set->idempotency_key = idempotency_key;
+    if (!to.try_push_back(*set)) return false;
+    ++encoded_;
+    return true;
+  }
+
   std::expected<void, WireError> read_encoded(const auto& decode, machine::Operation& to) {
     if (encoded_ >= from_->encoded_size()) return wrong("Command.encoded: too few elements");
     auto operation = decode(from_->encoded(encoded_++));
@@ -212,18 +220,21 @@ class RequestReader {
   int reserve_ = 0;
 };
 
-}  // namespace
-
-void write_columns(std::span<const machine::Request* const> from, proto::Command& to) {
-  const std::size_t count = from.size();
+/// `for_each` gives its argument a Request or a PlainSet for each of the `count` requests.
+void write_requests(std::size_t count, const auto& for_each, proto::Command& to) {
   PAWL_CHECK(count <= kEntryRequestsMax);
   const int reserve = static_cast<int>(count);
   to.mutable_kinds()->Reserve(reserve);
   to.mutable_names()->Reserve(reserve);
   to.mutable_counts()->Reserve(reserve);
   to.mutable_on_missing()->Reserve(reserve);
-  const bool has_keys = any(from, std::mem_fn(&machine::Request::key));
-  const bool has_guards = any(from, std::mem_fn(&machine::Request::guard));
+  bool has_keys = false;
+  bool has_guards = false;
+  for_each(Overloaded{[&](const machine::PlainSet& it) { has_keys = has_keys || it.idempotency_key; },
+                      [&](const machine::Request& it) {
+                        has_keys = has_keys || it.key;
+                        has_guards = has_guards || it.guard;
+                      }});
   bool all_one = true;
   bool all_refuse = true;
   TextWriter texts(to);
@@ -232,8 +243,18 @@ void write_columns(std::span<const machine::Request* const> from, proto::Command
     to.add_names(texts.add_name(""));
     to.add_encoded(std::move(bytes));
   };
-  for (const machine::Request* each : from) {
-    const machine::Request& request = *each;
+  const auto add_key_and_guard = [&](std::optional<std::string_view> key,
+                                     const std::optional<machine::Guard>& guard) {
+    if (has_keys) to.add_keys(key ? texts.add(*key) + 1 : 0);
+    if (!has_guards) return;
+    proto::Guard& written = *to.add_guards();
+    if (guard) write_guard(*guard, written);
+  };
+  const auto add_set = [&](const machine::PlainSet& set) {
+    add_encoded(proto::OPERATION_KIND_STORE, encode(set));
+    add_key_and_guard(set.idempotency_key, std::nullopt);
+  };
+  const auto add_request = [&](const machine::Request& request) {
     std::visit(
         Overloaded{
             [&](const machine::SequenceCreate& create) {
@@ -275,15 +296,26 @@ void write_columns(std::span<const machine::Request* const> from, proto::Command
             },
         },
         request.operation);
-    if (has_keys) to.add_keys(request.key ? texts.add(*request.key) + 1 : 0);
-    if (!has_guards) continue;
-    proto::Guard& guard = *to.add_guards();
-    if (request.guard) write_guard(*request.guard, guard);
-  }
+    add_key_and_guard(request.key, request.guard);
+  };
+  for_each(Overloaded{add_set, add_request});
   drop_default_columns(to, all_one, all_refuse);
 }
 
-std::expected<std::vector<machine::Request>, WireError> read_columns(proto::Command& from) {
+}  // namespace
+
+void write_columns(std::span<const machine::Request* const> from, proto::Command& to) {
+  const auto for_each = [&](const auto& visitor) {
+    for (const machine::Request* request : from) visitor(*request);
+  };
+  write_requests(from.size(), for_each, to);
+}
+
+void write_columns(const machine::RequestBatch& from, proto::Command& to) {
+  write_requests(from.size(), [&](const auto& visitor) { from.visit(visitor); }, to);
+}
+
+std::expected<machine::RequestBatch, WireError> read_columns(proto::Command& from) {
   const int count = from.kinds_size();
   if (static_cast<std::uint64_t>(count) > kEntryRequestsMax) return wrong("Command: too many requests");
   if (from.names_size() != count) return wrong("Command.names: expected one per request");
@@ -295,13 +327,11 @@ std::expected<std::vector<machine::Request>, WireError> read_columns(proto::Comm
   }
   auto texts = read_texts(from);
   if (!texts) return std::unexpected(texts.error());
-  std::vector<machine::Request> requests;
-  requests.reserve(static_cast<std::size_t>(count));
+  machine::RequestBatch requests;
+  requests.expect(static_cast<std::size_t>(count));
   RequestReader reader(from, std::move(*texts));
-  for (int i = 0; i < count; ++i) {
-    machine::Request& request = requests.emplace_back();
-    if (auto read = reader.next(request); !read) return std::unexpected(std::move(read.error()));
-  }
+  for (int i = 0; i < count; ++i)
+    if (auto read = reader.next(requests); !read) return std::unexpected(std::move(read.error()));
   if (const auto whole = reader.finish(); !whole) return std::unexpected(whole.error());
   return requests;
 }

@@ -102,20 +102,16 @@ void write_command(const Command& from, proto::Command& to) {
   to.set_wall_ns(from.wall.ns);
   to.set_logical(from.logical);
   write_rules(from, to);
-  std::vector<const machine::Request*> requests;
-  requests.reserve(from.requests.size());
-  for (const machine::Request& request : from.requests) requests.push_back(&request);
-  write_columns(requests, to);
+  write_columns(from.requests, to);
   write_origins(from, to);
 }
 
 std::expected<Command, WireError> read_command(proto::Command& from) {
   auto requests = read_columns(from);
   if (!requests) return std::unexpected(std::move(requests.error()));
-  for (const machine::Request& request : *requests) {
-    if (const auto valid = machine::validate(request); !valid)
-      return wrong("Command: invalid request: " + valid.error().detail);
-  }
+  if (const auto valid = requests->validate(); !valid)
+    return wrong("Command: invalid request: " + valid.error().detail);
+  requests->shrink_to_fit();
   const auto retention = read_retention(from);
   if (!retention) return std::unexpected(retention.error());
   const auto rules = read_rules(from);

@@ -96,7 +96,7 @@ std::expected<void, WireError> read_batch(proto::ForwardedRequests& from,
   auto requests = read_columns(*from.mutable_requests());
   if (!requests) return std::unexpected(std::move(requests.error()));
   std::uint64_t id = from.first_id();
-  for (machine::Request& request : *requests)
+  for (machine::Request& request : std::move(*requests).unpack())
     to.emplace_back(std::in_place_type<node::ForwardedRequest>, id++, from.life(), Term{from.term()},
                     std::move(request));
   return {};

@@ -161,9 +161,11 @@ ReadMessage read_append(proto::AppendRequest& from, Entries& entries, std::uint6
       return wrong("AppendRequest.entries: not consecutive after `previous`");
     }
     if (entry->term > message.term) return wrong("AppendRequest.entries: term is later than the leader's");
-    if (entry->command != nullptr)
-      for (const machine::Request& request : entry->command->requests)
+    if (entry->command != nullptr) {
+      request_bytes += entry->command->requests.buffer_bytes();
+      for (const machine::Request& request : entry->command->requests.others())
         request_bytes += machine::size_bytes(request);
+    }
     // Thousands of requests may share one long name. A leader has far less under way (raft::Options).
     if (request_bytes > kFrameBytesMax)
       return wrong("AppendRequest.entries: decoded entries exceed the frame size limit");

@@ -4,7 +4,9 @@
 //
 //    'h'                                    the head
 //    'k' order (8, BE)                      a remembered request; disks have pages of them (request_page.h)
-//    'v' ...                                a row of the store (core/machine/store/row_tracker.cc)
+//    'v' ...                                a row of the store (core/machine/store/row_tracker.cc); disks
+//    have
+//                                           blocks of small versions (version_block.h)
 //    slot root 0 'c'                        the counter of a root
 //    slot root 0 'l' name 0 token (8, BE)   a claim on a lock
 //    slot root 0 's' name                   a sequence

@@ -51,6 +51,20 @@ auto parse_directly(const std::string& bytes, const auto& wrap)
 std::string encode(const machine::StoreOperation& operation) {
   return serialize_directly<v1::Step>(*operation.step);
 }
+std::string encode(const machine::PlainSet& set) {
+  using Fields = v1::SetKeyRequest;
+  constexpr std::size_t kFramingBytes = 24;
+  std::string bytes;
+  bytes.reserve(kFramingBytes + set.space.size() + set.key.size() + set.value.size());
+  FieldWriter to(bytes);
+  to.message(v1::Step::kSetFieldNumber, [&] {
+    to.text(Fields::kSpaceFieldNumber, set.space);
+    to.text(Fields::kKeyFieldNumber, set.key);
+    to.text(Fields::kValueFieldNumber, set.value);
+    to.varint(Fields::kTtlMsFieldNumber, set.ttl_ms);
+  });
+  return bytes;
+}
 std::string encode(const machine::StoreCondition& condition) {
   return serialize<v1::KeyCompare>(*condition.compare);
 }
@@ -66,13 +80,17 @@ std::string encode(const machine::CommitResult& result) {
 
 std::string encode(const machine::StoreRow& row) {
   if (!row.version) return serialize<commit_proto::Record>(*row.record);
-  const store::Version& from = *row.version;
-  using Row = commit_proto::VersionRow;
   constexpr std::size_t kNumbersBytes = 64;
   std::string bytes;
-  bytes.reserve(kNumbersBytes + row.space.size() + from.key.size() + from.value.size());
+  bytes.reserve(kNumbersBytes + row.space.size() + row.version->key.size() + row.version->value.size());
+  append_version_fields(row.space, *row.version, bytes);
+  return bytes;
+}
+
+void append_version_fields(std::string_view space, const store::Version& from, std::string& bytes) {
+  using Row = commit_proto::VersionRow;
   FieldWriter to(bytes);
-  to.text(Row::kSpaceFieldNumber, row.space);
+  to.text(Row::kSpaceFieldNumber, space);
   to.text(Row::kKeyFieldNumber, from.key);
   to.text(Row::kValueFieldNumber, from.value.view());
   to.varint(Row::kRevisionFieldNumber, from.position.revision);
@@ -84,11 +102,23 @@ std::string encode(const machine::StoreRow& row) {
   if (from.session() != nullptr)
     to.always_text(Row::kSessionFieldNumber, serialize<proto::Guard>(*from.session()));
   to.varint(Row::kMovedRevisionFieldNumber, from.moved_revision);
-  return bytes;
 }
 
 std::expected<machine::StoreOperation, WireError> decode_store_operation(const std::string& bytes) {
   return parse_directly<v1::Step, store::Step>(bytes, store::operation);
+}
+
+std::optional<machine::PlainSet> view_plain_set(std::string_view bytes) {
+  using Fields = v1::SetKeyRequest;
+  FieldReader step(bytes);
+  const auto fields = step.message(v1::Step::kSetFieldNumber);
+  if (!fields || !step.rest().empty()) return std::nullopt;
+  FieldReader from(*fields);
+  const machine::PlainSet set{.space = from.message(Fields::kSpaceFieldNumber).value_or(""),
+                              .key = from.message(Fields::kKeyFieldNumber).value_or(""),
+                              .value = from.message(Fields::kValueFieldNumber).value_or(""),
+                              .ttl_ms = from.varint(Fields::kTtlMsFieldNumber)};
+  return from.rest().empty() ? std::optional(set) : std::nullopt;
 }
 
 std::expected<machine::StoreCondition, WireError> decode_store_condition(const std::string& bytes) {

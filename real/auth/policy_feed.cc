@@ -40,7 +40,8 @@ LogIndex last_unapplied_enable(const raft::Raft& raft) {
   LogIndex last;
   for (LogIndex index = raft.status().commit.next(); index <= raft.last_index(); index = index.next()) {
     const raft::Entry* entry = raft.entry_at(index);
-    if (entry != nullptr && entry->command && std::ranges::any_of(entry->command->requests, enables_policy))
+    if (entry != nullptr && entry->command &&
+        std::ranges::any_of(entry->command->requests.others(), enables_policy))
       last = index;
   }
   return last;

@@ -27,7 +27,10 @@ bool deletes_keys(const DiskWrite& write) {
   const auto note = [&](const machine::RowChange& it) {
     deletes = deletes || (!it.row && std::holds_alternative<machine::StoreRowKey>(it.key));
   };
-  if (write.rows) write.rows->changes.for_each(Overloaded{note, [](const auto&) {}});
+  const auto note_versions = [&](const store::VersionChanges& it) {
+    deletes = deletes || !it.removed.empty();
+  };
+  if (write.rows) write.rows->changes.for_each(Overloaded{note, note_versions, [](const auto&) {}});
   return deletes;
 }
 

@@ -29,8 +29,28 @@ void PendingRows::add(const machine::RowChanges& changes, std::size_t& lent) {
         wire::append_request(request, value_);
         put(wire::encode_row_key(machine::RequestRowKey{request.order}), value_);
       },
+      [&](const store::VersionChanges& versions) { add(versions); },
       [&](const machine::RowChange& change) { change.row ? add(*change.row) : remove(change.key); }});
   for (const machine::SequenceView& left : sequences_.keep(sequences, lent)) put(left);
+}
+
+void PendingRows::add(const store::VersionChanges& versions) {
+  constexpr std::size_t kNumbersBytes = 24;
+  versions_.try_emplace(versions.space, versions.space).first->second.append(versions);
+  version_changes_ += versions.added.size() + versions.removed.size();
+  for (const auto& [position, version] : versions.added)
+    version_bytes_ += kNumbersBytes + versions.space.size() + version->key.size() + version->value.size();
+}
+
+const std::map<std::string, store::VersionChanges>& PendingRows::versions() {
+  for (auto& [space, changes] : versions_) changes.normalize();
+  return versions_;
+}
+
+bool PendingRows::were_many_overtaken() const {
+  std::size_t written = keys_;
+  for (const auto& [space, changes] : versions_) written += changes.added.size() + changes.removed.size();
+  return 4 * written < 3 * (changes_.size() + overtaken_ + version_changes_);
 }
 
 void PendingRows::put(const machine::SequenceView& sequence) {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -29,19 +30,25 @@ class PendingRows {
 
   /// About those of keys and values, some old ones of the same keys included.
   std::size_t bytes() const {
-    return bytes_.size() + 2 * sequences_.name_bytes() + kSequenceBytes * sequences_.size();
+    return bytes_.size() + 2 * sequences_.name_bytes() + kSequenceBytes * sequences_.size() + version_bytes_;
   }
   /// Of sequences, each once. Known before for_each().
   std::size_t names() const { return sequences_.size(); }
-  /// Whether a quarter of the changes, or more, were overtaken by later ones. Known after for_each().
-  bool were_many_overtaken() const { return 4 * keys_ < 3 * (changes_.size() + overtaken_); }
+  /// Whether a quarter of the changes, or more, were overtaken by later ones. Known after for_each()
+  /// and versions().
+  bool were_many_overtaken() const;
   /// Its memory is given back.
   void clear() {
     std::string().swap(bytes_);
     std::vector<Change>().swap(changes_);
     sequences_.take();
     overtaken_ = 0;
+    versions_.clear();
+    version_bytes_ = version_changes_ = 0;
   }
+
+  /// Normalized, by space. for_each() does not visit them.
+  const std::map<std::string, store::VersionChanges>& versions();
 
   /// `visit(key, value)` for each key once, in their order: the database puts it behind the one before, where
   /// any other had to be looked for its place. No value: it goes away. They wait on until clear().
@@ -83,6 +90,7 @@ class PendingRows {
 
   void put(std::string_view key, std::string_view value) { gather(key, value, true); }
   void put(const machine::SequenceView& sequence);
+  void add(const store::VersionChanges& versions);
   void remove(const machine::RowKey& key);
   void overtake(const machine::RowKey& key);
   void encode_sequences();
@@ -101,6 +109,10 @@ class PendingRows {
   std::string bytes_;
   std::vector<Change> changes_;
   std::size_t keys_ = 0;
+  std::map<std::string, store::VersionChanges> versions_;
+  // Including those that were overtaken.
+  std::size_t version_bytes_ = 0;
+  std::size_t version_changes_ = 0;
 };
 
 }  // namespace pawl::real

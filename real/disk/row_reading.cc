@@ -119,8 +119,12 @@ std::expected<std::vector<StoredRows>, Failure> RowStore::read_all(std::uint64_t
   if (!first || !second) return std::unexpected(first ? second.error() : first.error());
   found.front().state.add(std::move(second_half.state));
   arrange(found);
-  for (GroupId group; group.value < groups; group = group.next())
+  // The store's rows lie together, so only one half has blocks.
+  if (!second_half.blocks.empty()) found.front().blocks = std::move(second_half.blocks);
+  for (GroupId group; group.value < groups; group = group.next()) {
     if (found[group.value].mark.is_second_range) in_second_range_.insert(group);
+    blocks_[group] = std::exchange(found[group.value].blocks, {});
+  }
   // That changes files, even of a database which was opened to be read.
   if (!only_looks_) backend_->start_background_work();
   return found;
@@ -165,11 +169,13 @@ std::string RowStore::middle_of_rows(const wire::AppliedMark& mark) const {
 std::expected<void, Failure> RowStore::read_rows(std::string_view begin, std::string_view end,
                                                  std::span<StoredRows> groups) const {
   ByTheirTimes numbers;
+  wire::BlockReader reader;
+  std::expected<void, Failure> added;
   const auto it = backend_->snapshot(Backend::ReadAhead::Bulk);
   for (it->seek(begin); it->valid() && (end.empty() || it->key() < end); it->next()) {
     const auto [group, key] = split_key(it->key());
     if (group.value >= groups.size()) return std::unexpected(damaged("a key belongs to an unknown group"));
-    auto& [state, mark] = groups[group.value];
+    auto& [state, mark, blocks] = groups[group.value];
     if (key == kMark) {
       const auto read = wire::decode_applied(it->value());
       if (!read) return std::unexpected(damaged(read.error().detail));
@@ -180,10 +186,16 @@ std::expected<void, Failure> RowStore::read_rows(std::string_view begin, std::st
     if (!is_row) return std::unexpected(damaged("a key has an unknown type"));
     // Left of a state that never became whole, or of the one before it.
     if ((key.front() == kSecondRange) != mark.is_second_range) continue;
-    if (auto added = add_stored(key.substr(1), it->value(), state, numbers, leaves_values_); !added)
-      return added;
+    const auto add = [&](std::string_view row_key, std::string_view value) {
+      if (added) added = add_stored(row_key, value, state, numbers, leaves_values_);
+    };
+    if (const auto split = reader.read(key.substr(1), it->value(), add, &blocks); !split)
+      return std::unexpected(damaged(split.error().detail));
+    if (!added) return added;
   }
   if (!it->status()) return std::unexpected(damaged(it->status().error()));
+  if (const auto finished = reader.finish(); !finished)
+    return std::unexpected(damaged(finished.error().detail));
   numbers.flush();
   return {};
 }

@@ -20,9 +20,19 @@ std::expected<void, Failure> RowSnapshot::for_each(GroupId group, const Visit& v
   const auto applied = mark(group);
   if (!applied) return std::unexpected(applied.error());
   const std::string prefix = row_keys::prefix_of(group, applied->is_second_range);
-  for (rows_->seek(prefix); rows_->valid() && rows_->key().starts_with(prefix); rows_->next())
-    if (!visit(rows_->key().substr(prefix.size()), rows_->value())) break;
+  wire::BlockReader reader;
+  bool goes_on = true;
+  const auto visit_row = [&](std::string_view key, std::string_view value) {
+    goes_on = goes_on && visit(key, value);
+  };
+  for (rows_->seek(prefix); rows_->valid() && rows_->key().starts_with(prefix); rows_->next()) {
+    if (const auto split = reader.read(rows_->key().substr(prefix.size()), rows_->value(), visit_row); !split)
+      return std::unexpected(row_keys::damaged(split.error().detail));
+    if (!goes_on) break;
+  }
   if (!rows_->status()) return std::unexpected(row_keys::damaged(rows_->status().error()));
+  if (const auto finished = reader.finish(); !finished)
+    return std::unexpected(row_keys::damaged(finished.error().detail));
   return {};
 }
 

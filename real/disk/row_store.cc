@@ -7,6 +7,7 @@
 #include <optional>
 #include <string_view>
 
+#include "real/disk/group_batch.h"
 #include "real/disk/row_keys.h"
 
 namespace pawl::real {
@@ -21,6 +22,22 @@ void drop_range(const std::string& prefix, Backend::Batch& batch) {
   std::string end = prefix;
   ++end.back();
   batch.erase_range(prefix, end);
+}
+
+/// Appends a row, or those of a page.
+std::expected<void, wire::WireError> decode_rows(std::string_view key, std::string_view value,
+                                                 std::vector<machine::Row>& rows) {
+  if (const auto first = wire::decode_page_key(key)) {
+    for (wire::PageReader page(*first, value); !page.is_at_end();) {
+      if (auto next = page.next(); !next) return next;
+      rows.emplace_back(page.request());
+    }
+    return {};
+  }
+  auto row = wire::decode_row(key, value);
+  if (!row) return std::unexpected(row.error());
+  rows.push_back(*std::move(row));
+  return {};
 }
 
 }  // namespace
@@ -67,6 +84,7 @@ void RowStore::add(const node::RowsWrite& rows, GroupId group) {
   Pending& pending = place->second;
   if (is_new && names_before_.contains(group)) pending.rows.expect(names_before_.at(group), lent_);
   pending.rows.add(rows.changes, lent_);
+  pending.may_pack = rows.may_pack;
   pending.mark = {
       .index = rows.applied, .time = rows.applied_time, .is_second_range = is_second_range(group)};
   drop_idle_readings();
@@ -98,6 +116,18 @@ std::expected<void, Failure> RowStore::put(PendingRows& rows, const std::string&
   return done;
 }
 
+std::expected<RowStore::BlockUpdates, Failure> RowStore::put_versions(GroupId group, Pending& pending,
+                                                                      Backend::Batch& batch) {
+  GroupBatch rows(*backend_, batch, prefix_of(group, is_second_range(group)));
+  wire::BlockWriter writer(blocks_[group], rows, pending.may_pack);
+  for (const auto& [space, changes] : pending.rows.versions()) {
+    const auto written = writer.write(changes);
+    if (!rows.status()) return std::unexpected(damaged(rows.status().error()));
+    if (!written) return std::unexpected(damaged(written.error().detail));
+  }
+  return writer.take_updates();
+}
+
 std::expected<void, Failure> RowStore::change_page(const std::string& prefix,
                                                    std::span<const wire::PageChange> changes,
                                                    Backend::Batch& batch) const {
@@ -119,15 +149,21 @@ std::expected<void, Failure> RowStore::write_pending() {
   const auto batch = backend_->batch(bytes);
   std::size_t spared_bytes = 0;
   names_before_.clear();
+  std::map<GroupId, BlockUpdates> block_updates;
   for (auto& [group, pending] : pending_) {
     names_before_.emplace(group, pending.rows.names());
     const std::size_t own_bytes = pending.rows.bytes();
     batch->put(in_group(group, kMark), wire::encode_applied(pending.mark));
     if (auto added = put(pending.rows, prefix_of(group, is_second_range(group)), *batch); !added)
       return added;
+    auto updates = put_versions(group, pending, *batch);
+    if (!updates) return std::unexpected(updates.error());
+    block_updates.emplace(group, *std::move(updates));
     if (pending.rows.were_many_overtaken()) spared_bytes += own_bytes;
   }
   if (auto written = write(*batch); !written) return written;
+  for (auto& [group, updates] : block_updates)
+    for (auto& update : updates) blocks_[group].apply(std::move(update));
   does_gathering_pay_ = 2 * spared_bytes > bytes;
   pending_.clear();
   lent_ = 0;
@@ -168,6 +204,7 @@ std::expected<void, Failure> RowStore::install(raft::LogPosition last, ClusterTi
   if (auto written = write(*batch); !written) return written;
   // They are of the state that was dropped.
   pending_.erase(group);
+  blocks_.erase(group);
   if (in_second_range_.erase(group) == 0) in_second_range_.insert(group);
   return {};
 }
@@ -204,21 +241,19 @@ std::expected<node::RowsRead, Failure> RowStore::read(const node::ReadRows& want
   std::uint64_t bytes = 0;
   Backend::Snapshot& it = *reading.rows;
   const auto has_more = [&] { return it.valid() && it.key().starts_with(prefix); };
+  std::expected<void, wire::WireError> decoded;
+  const auto add_row = [&](std::string_view key, std::string_view value) {
+    bytes += prefix.size() + key.size() + value.size();
+    if (decoded) decoded = decode_rows(key, value, read.rows);
+  };
   for (; has_more() && (bytes < wanted.bytes || read.rows.empty()); it.next()) {
-    bytes += it.key().size() + it.value().size();
-    if (const auto first = wire::decode_page_key(it.key().substr(prefix.size()))) {
-      for (wire::PageReader page(*first, it.value()); !page.is_at_end();) {
-        if (auto next = page.next(); !next) return std::unexpected(damaged(next.error().detail));
-        read.rows.emplace_back(page.request());
-      }
-      continue;
-    }
-    auto row = wire::decode_row(it.key().substr(prefix.size()), it.value());
-    if (!row) return std::unexpected(damaged(row.error().detail));
-    read.rows.push_back(*std::move(row));
+    const auto split = reading.blocks.read(it.key().substr(prefix.size()), it.value(), add_row);
+    if (!split || !decoded) return std::unexpected(damaged((split ? decoded : split).error().detail));
   }
   if (!it.status()) return std::unexpected(damaged(it.status().error()));
   read.is_final = !has_more();
+  if (const auto finished = reading.blocks.finish(); read.is_final && !finished)
+    return std::unexpected(damaged(finished.error().detail));
   ++reading.part;
   reading.used_at = std::chrono::steady_clock::now();
   if (read.is_final) readings_.erase(found);

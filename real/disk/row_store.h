@@ -20,6 +20,7 @@
 
 #include "core/machine/stored_state.h"
 #include "core/node/effects.h"
+#include "core/wire/block_reader.h"
 #include "core/wire/request_page.h"
 #include "core/wire/row.h"
 #include "real/base/failure.h"
@@ -32,6 +33,8 @@ namespace pawl::real {
 struct StoredRows {
   machine::StoredState state;
   wire::AppliedMark mark;
+  /// read_all() keeps it for the store.
+  wire::BlockDirectory blocks{};
 };
 
 class RowStore {
@@ -94,12 +97,15 @@ class RowStore {
     wire::AppliedMark mark;
     std::uint64_t part = 0;
     std::chrono::steady_clock::time_point used_at;
+    wire::BlockReader blocks{};
   };
   /// What waits to be written of a group, and where its rows stand with that.
   struct Pending {
     PendingRows rows;
     wire::AppliedMark mark{};
+    bool may_pack = false;
   };
+  using BlockUpdates = std::vector<wire::BlockDirectory::Update>;
   bool is_second_range(GroupId group) const { return in_second_range_.contains(group); }
   // row_reading.cc
   std::expected<wire::AppliedMark, Failure> read_first_mark() const;
@@ -111,6 +117,7 @@ class RowStore {
   std::expected<void, Failure> give_pages();
   /// Adds to `batch` what the rows come to, which lie in the range with that prefix.
   std::expected<void, Failure> put(PendingRows& rows, const std::string& prefix, Backend::Batch& batch) const;
+  std::expected<BlockUpdates, Failure> put_versions(GroupId group, Pending& pending, Backend::Batch& batch);
   std::expected<void, Failure> change_page(const std::string& prefix,
                                            std::span<const wire::PageChange> changes,
                                            Backend::Batch& batch) const;
@@ -127,6 +134,8 @@ class RowStore {
   /// How many names each group had in the last write.
   std::map<GroupId, std::size_t> names_before_;
   std::set<GroupId> in_second_range_;
+  /// As of the last committed batch.
+  std::map<GroupId, wire::BlockDirectory> blocks_;
   bool does_gathering_pay_ = false;
   std::uint64_t batches_written_ = 0;
   bool only_looks_ = false;

@@ -6,9 +6,7 @@
 #include <system_error>
 #include <utility>
 
-#include "core/base/overloaded.h"
 #include "real/base/give_way.h"
-#include "real/disk/value_bytes.h"
 
 namespace pawl::real {
 namespace {
@@ -62,9 +60,8 @@ RowWriter::~RowWriter() {
 
 void RowWriter::write(node::RowsWrite rows, std::uint64_t log_bytes, GroupId group) {
   std::uint64_t values = 0;
-  rows.changes.for_each(
-      Overloaded{[&](const machine::RowChange& it) { values += it.row ? value_bytes(*it.row) : 0; },
-                 [](const auto&) {}});
+  for (const store::VersionChanges& it : rows.changes.versions())
+    for (const auto& added : it.added) values += added.version->value.size();
   rows.entry_bytes = std::max(rows.entry_bytes, values);
   {
     std::unique_lock lock(mutex_);

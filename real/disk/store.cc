@@ -161,7 +161,8 @@ std::expected<std::vector<node::Boot>, Failure> Store::read(std::uint64_t groups
   if (!rows) return std::unexpected(rows.error());
   std::vector<node::Boot> boots(groups);
   for (GroupId group; group.value < groups; group = group.next()) {
-    auto& [state, applied] = (*rows)[group.value];
+    machine::StoredState& state = (*rows)[group.value].state;
+    const wire::AppliedMark& applied = (*rows)[group.value].mark;
     node::Boot& boot = boots[group.value];
     boot = {.raft = std::move((*logs)[group.value]), .state = std::move(state), .applied_time = applied.time};
     auto begun = begin_behind_state(applied, boot.raft);

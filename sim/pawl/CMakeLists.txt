@@ -3,7 +3,7 @@ pawl_schema(pawl_scenario_proto sim/pawl/scenario.proto LIBS pawl_sim_proto)
 
 pawl_library(pawl_under_test
   disk_image.cc folder.cc group_steps.cc impatient_operator.cc log_files.cc node.cc phases.cc render.cc render_store.cc system.cc system_oracles.cc tell.cc
-  wire/byte_forms.cc wire/lies.cc wire/round_trip.cc
+  wire/byte_forms.cc wire/lies.cc wire/round_trip.cc wire/stored_versions.cc
   client/chronicle.cc client/listings.cc client/locks.cc client/malformed.cc client/scripts.cc
   client/pipelines.cc client/renewals.cc client/session.cc client/strange_keys.cc client/transactions.cc
   model/answered.cc model/locks.cc model/model.cc model/roots.cc model/sequences.cc

@@ -7,6 +7,7 @@
 #include "core/base/check.h"
 #include "core/base/marks.h"
 #include "core/machine/store/cold_value.h"
+#include "core/machine/store/row_tracker.h"
 #include "core/wire/members.h"
 #include "core/wire/row.h"
 
@@ -22,6 +23,18 @@ DiskImage::DiskImage(const Beginning& beginning, std::uint64_t folder)
   rows_.head.next_order = beginning.next_order;
   for (const machine::Sequence& sequence : beginning.sequences)
     rows_.sequences.insert_or_assign(sequence.name, sequence);
+}
+
+void DiskImage::store_versions_as_bytes() {
+  PAWL_CHECK(rows_.store.empty());
+  rows_.version_bytes.emplace();
+  arriving_.version_bytes.emplace();
+}
+
+DiskImage::Rows DiskImage::Rows::emptied() const {
+  Rows rows;
+  if (version_bytes) rows.version_bytes.emplace();
+  return rows;
 }
 
 bool DiskImage::become_old(const DiskImage& newest) {
@@ -42,7 +55,7 @@ void DiskImage::apply(node::Persist&& persist) {
   if (persist.state) take(*persist.state);
   if (persist.log.reset_to) {
     written_rows_.clear();
-    rows_ = std::exchange(arriving_, {});
+    rows_ = std::exchange(arriving_, rows_.emptied());
     rows_.applied = persist.log.reset_to->index;
   }
   if (persist.rows) written_rows_.emplace_back(persist.seq, std::move(*persist.rows));
@@ -50,10 +63,14 @@ void DiskImage::apply(node::Persist&& persist) {
 }
 
 void DiskImage::take(const node::StateWrite& state) {
-  if (state.is_new) arriving_ = {};
+  if (state.is_new) arriving_ = rows_.emptied();
   for (const auto& part : state.parts) {
     arriving_.applied_time = part->time;
-    for (const machine::Row& row : part->rows) arriving_.apply(machine::RowChange{machine::key_of(row), row});
+    for (const machine::Row& row : part->rows) {
+      arriving_.apply(machine::RowChange{machine::key_of(row), row});
+      const auto* stored = std::get_if<machine::StoreRow>(&row);
+      if (stored != nullptr && arriving_.version_bytes) arriving_.version_bytes->add(*stored);
+    }
   }
 }
 
@@ -83,6 +100,7 @@ void DiskImage::apply(raft::LogWrite& log) {
 void DiskImage::crash() {
   views_.clear();
   written_rows_.clear();
+  if (rows_.version_bytes) rows_.version_bytes->reopen(rows_.store);
 }
 
 void DiskImage::recover(const journal::StoredLog& found, const raft::LogWrite* torn) {
@@ -117,6 +135,9 @@ void DiskImage::flush_rows(PersistSeq seq) {
 
 void DiskImage::Rows::apply(const node::RowsWrite& rows) {
   rows.changes.for_each([&](const auto& change) { apply(change); });
+  if (version_bytes)
+    for (const pawl::store::VersionChanges& it : rows.changes.versions())
+      version_bytes->apply(it, rows.may_pack);
   applied = rows.applied;
   applied_time = rows.applied_time;
 }
@@ -131,6 +152,16 @@ void DiskImage::Rows::apply(const machine::RememberedNumbers& request) {
   forget_numbers(request.order);
   numbers.insert(std::ranges::lower_bound(numbers, request.order, {}, &machine::RememberedNumbers::order),
                  request);
+}
+
+void DiskImage::Rows::apply(const pawl::store::VersionChanges& versions) {
+  for (const pawl::store::Position position : versions.removed) {
+    const bool was_stored = store.erase(pawl::store::version_row_key(versions.space, position)) == 1;
+    PAWL_CHECK(was_stored);
+  }
+  for (const auto& [position, version] : versions.added)
+    apply(machine::RowChange{pawl::store::version_row_key(versions.space, position),
+                             machine::StoreRow{versions.space, version}});
 }
 
 void DiskImage::Rows::forget_numbers(std::uint64_t order) {
@@ -225,6 +256,7 @@ node::ValuesRead DiskImage::load(const node::ReadValues& wanted) const {
     const bool is_value_on_disk =
         row != rows_.store.end() && !deleted.contains(row->first) && store::holds_value(row->second, cold);
     PAWL_CHECK(is_value_on_disk);
+    PAWL_CHECK(!rows_.version_bytes || rows_.version_bytes->has_own_row(row->first));
     read.values.push_back(row->second.version->value);
   }
   return read;

@@ -12,6 +12,7 @@
 #include "core/journal/replay.h"
 #include "core/node/group/group.h"
 #include "sim/pawl/beginning.h"
+#include "sim/pawl/wire/stored_versions.h"
 
 namespace pawl::sim {
 
@@ -25,6 +26,9 @@ class DiskImage {
   explicit DiskImage(const Beginning& beginning, std::uint64_t folder = 0);
   /// Which member the node is with this folder (core/base/member_id.h).
   NodeId member_of(NodeId node) const { return folder_ == 0 ? node : later_member(node, folder_); }
+
+  /// From now on the versions of keys are also stored as bytes. Call it before the first write.
+  void store_versions_as_bytes();
 
   /// It is put back where `newest` is now. False: that one is of another member.
   bool become_old(const DiskImage& newest);
@@ -69,6 +73,7 @@ class DiskImage {
     std::map<machine::LockRowKey, machine::Lock> locks;
     std::map<machine::RootRowKey, machine::Root> roots;
     std::map<machine::StoreRowKey, machine::StoreRow> store;
+    std::optional<StoredVersions> version_bytes;
     /// Remembered requests by their order: the usual ones, which come at the end and go near the beginning,
     /// and the others.
     std::deque<machine::RememberedNumbers> numbers;
@@ -78,6 +83,9 @@ class DiskImage {
     void apply(const machine::SequenceView& sequence);
     void apply(const machine::RememberedNumbers& request);
     void apply(const machine::RowChange& change);
+    void apply(const pawl::store::VersionChanges& versions);
+    /// No rows, in the same form.
+    Rows emptied() const;
     template <class Key, class Thing>
     static void apply(const Key& key, const std::optional<machine::Row>& row, std::map<Key, Thing>& to);
     /// In the order in which a disk has them.

@@ -31,6 +31,10 @@ class Folder {
   /// recover. Call it before the first write. `idle_groups` (LogFiles::take_in_idle_groups) needs a single
   /// group.
   void create_journal(std::uint64_t idle_groups = 0);
+  /// As DiskImage, of all groups.
+  void store_versions_as_bytes() {
+    for (DiskImage& image : groups_) image.store_versions_as_bytes();
+  }
   const std::optional<LogFiles>& log_files() const { return files_; }
 
   const DiskImage& of(GroupId group) const { return groups_[group.value]; }

@@ -209,12 +209,14 @@ Folder Pawl::first_folder(const Plan& plan) {
   for (GroupId group; group.value < plan.options.groups; group = group.next())
     groups.emplace_back(beginning_of(group, plan));
   Folder folder(std::move(groups));
+  if (plan.goes_through_bytes) folder.store_versions_as_bytes();
   if (plan.has_logs_of_bytes()) folder.create_journal(plan.idle_groups);
   return folder;
 }
 
 Folder Pawl::empty_folder(const Plan& plan, HostId, std::uint64_t life) {
   Folder folder(std::vector(plan.options.groups, DiskImage(Beginning{}, 2 * life)));
+  if (plan.goes_through_bytes) folder.store_versions_as_bytes();
   if (plan.has_logs_of_bytes()) folder.create_journal();
   return folder;
 }

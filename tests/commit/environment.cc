@@ -107,7 +107,7 @@ machine::Outcome Environment::execute(const Message& message) {
   time_ = time_ + microseconds(1);
   std::vector<machine::Outcome> outcomes;
   state.apply({.index = index_, .now = now, .wall = {time_.ns}, .rules = {.level = kIsolationLevel}},
-              {&request, 1}, outcomes);
+              {request}, outcomes);
   return outcomes.front();
 }
 

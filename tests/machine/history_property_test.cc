@@ -209,7 +209,7 @@ RC_GTEST_PROP(HistoryProperty, HowRequestsAreCutIntoEntriesChangesNoAnswer, ()) 
   StateMachine one_by_one;
   std::vector<Outcome> others;
   one_by_one.apply(context, {}, others);
-  for (const Request& request : all) one_by_one.apply(context, {&request, 1}, others);
+  for (const Request& request : all) one_by_one.apply(context, {request}, others);
   RC_ASSERT((others == outcomes));
   RC_ASSERT(at_once.digest() == one_by_one.digest());
   RC_ASSERT((at_once.rows() == one_by_one.rows()));

@@ -119,7 +119,7 @@ Outcome apply_at_level_three(StoreStory& story, const machine::Request& request)
   story.index = story.index.next();
   story.machine.apply(
       {.index = story.index, .now = story.now, .wall = story.wall, .rules = {.level = kIsolationLevel}},
-      {&request, 1}, outcomes);
+      {request}, outcomes);
   return outcomes.at(0);
 }
 

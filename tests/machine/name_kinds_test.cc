@@ -42,7 +42,7 @@ class NameKinds : public testing::Test {
     std::vector<Outcome> outcomes;
     index_ = index_.next();
     state.apply({.index = index_, .now = {}, .wall = {seconds(1000).ns}, .rules = {.level = level}},
-                {&request, 1}, outcomes);
+                {request}, outcomes);
     return outcomes.front();
   }
   Outcome run(Operation operation) { return apply({{}, std::move(operation)}); }

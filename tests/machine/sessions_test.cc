@@ -134,7 +134,7 @@ TEST(Sessions, StayWhatTheyAreOverTheDisk) {
   EXPECT_EQ(copy.digest(), story.machine.digest());
   std::vector<Outcome> outcomes;
   const Request release{{}, LockRelease{"w/worker", 1}};
-  copy.apply({LogIndex{9}, story.now, story.wall}, {&release, 1}, outcomes);
+  copy.apply({LogIndex{9}, story.now, story.wall}, {release}, outcomes);
   EXPECT_EQ(copy.locks().count(), 0U);
 }
 

@@ -81,7 +81,7 @@ class Story {
     std::vector<Outcome> outcomes;
     index = index.next();
     const Request request{std::move(key), std::move(operation), std::move(guard)};
-    machine.apply({index, now, wall, retention, edition}, {&request, 1}, outcomes);
+    machine.apply({index, now, wall, retention, edition}, {request}, outcomes);
     return outcomes.at(0);
   }
 

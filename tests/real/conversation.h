@@ -89,7 +89,7 @@ class Conversation final : private NodeSide, private Clients, private Touched, p
     if (auto valid = machine::validate(request); !valid) return std::unexpected(valid.error());
     context_.index = context_.index.next();
     std::vector<machine::Outcome> outcomes;
-    machine_.apply(context_, {&request, 1}, outcomes);
+    machine_.apply(context_, {request}, outcomes);
     return std::move(outcomes.front());
   }
   machine::Outcome look(const machine::Query& query) {

@@ -20,6 +20,7 @@
 #include "tests/real/pawld_process.h"
 #include "tests/real/raw_client.h"
 #include "tests/real/some_rows.h"
+#include "tests/real/some_versions.h"
 #include "tests/real/temporary_folder.h"
 
 namespace pawl::real {
@@ -248,12 +249,43 @@ TEST_P(DiskFullRows, TheRowsWaitForRoomAndLoseNothing) {
     disk.make_room();
     // The database looks for room itself as well, and takes its time for it.
     ASSERT_TRUE(comes_true([&] { return store->flush().has_value(); }));
+    // The log is compacted behind a flush, so a crash right after one must find its rows.
+    for (const LogIndex applied : {LogIndex{8}, LogIndex{9}}) {
+      store->add({.changes = {}, .applied = applied, .applied_time = {}});
+      ASSERT_TRUE(store->flush());
+      machine::StoredState found;
+      EXPECT_EQ(RowStore::open(path, OpenMode::Look, fails, GetParam()).value().read(found)->index, applied);
+    }
   }
   auto store = RowStore::open(path, OpenMode::MustExist, fails, GetParam());
   ASSERT_TRUE(store.has_value()) << store.error().what;
   machine::StoredState state;
-  EXPECT_EQ(store->read(state)->index, LogIndex{7});
+  EXPECT_EQ(store->read(state)->index, LogIndex{9});
   EXPECT_EQ(state.sequences.count(), 1U);
+}
+
+TEST_P(DiskFullRows, BlocksOfVersionsKeepChangingWhileThereIsNoRoom) {
+  const TemporaryFolder folder;
+  SmallDisk disk(folder / "disk");
+  ASSERT_TRUE(disk.is_mounted()) << kMayNotMount;
+  const std::string path = folder / "disk/rows";
+  {
+    auto store = RowStore::open(path, OpenMode::Create, no_failure, GetParam()).value();
+    store.add(version_write(revisions(1, 301)));
+    ASSERT_TRUE(store.flush());
+    disk.fill();
+    for (std::uint64_t first = 1; first < 501; first += 100) {
+      store.add(version_write(revisions(first + 300, first + 400), revisions(first, first + 100)));
+      const auto flushed = store.flush();
+      ASSERT_FALSE(flushed.has_value());
+      EXPECT_TRUE(flushed.error().lacks_room) << flushed.error().what;
+    }
+    disk.make_room();
+    ASSERT_TRUE(comes_true([&] { return store.flush().has_value(); }));
+  }
+  machine::StoredState state;
+  ASSERT_TRUE(RowStore::open(path, OpenMode::MustExist, no_failure, GetParam()).value().read(state));
+  EXPECT_EQ(revisions_in(state.store), revisions(501, 801));
 }
 
 }  // namespace

@@ -6,7 +6,8 @@ pawl_test(wire_test api_test.cc crc32c_test.cc entry_test.cc frame_test.cc golde
 pawl_fuzzer(fuzz_frames fuzz_frames.cc LIBS pawl_wire)
 pawl_fuzzer(fuzz_calls fuzz_calls.cc LIBS pawl_wire)
 
-pawl_test(store_golden_test store_codec_test.cc store_golden_test.cc LIBS pawl_wire pawl_client)
+pawl_test(store_golden_test request_batch_test.cc store_codec_test.cc store_golden_test.cc version_block_test.cc
+          LIBS pawl_wire pawl_client)
 
 # The distribution's interpreter has python3-protobuf.
 find_program(PAWL_SYSTEM_PYTHON python3 HINTS /usr/bin REQUIRED)

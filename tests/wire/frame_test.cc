@@ -131,7 +131,8 @@ TEST(Frame, AFewBytesDoNotStandForGigabytes) {
 TEST(Frame, AFewBytesOfEntriesDoNotEither) {
   // A megabyte by what it says, three thousand bytes on the wire.
   Command command;
-  command.requests.assign(960, {{}, machine::SequenceReserve{std::string(kNameBytesMax, 'n')}});
+  command.requests =
+      std::vector<machine::Request>(960, {{}, machine::SequenceReserve{std::string(kNameBytesMax, 'n')}});
   const auto shared = std::make_shared<const Command>(command);
   const auto send = [&](std::size_t messages, std::uint64_t entries) {
     raft::AppendRequest append;
@@ -152,7 +153,8 @@ TEST(Frame, AFewBytesOfEntriesDoNotEither) {
 
 TEST(Frame, ManyGroupsWithMuchUnderWayAreReadEachUnderItsNumber) {
   Command command;
-  command.requests.assign(960, {{}, machine::SequenceReserve{std::string(kNameBytesMax, 'n')}});
+  command.requests =
+      std::vector<machine::Request>(960, {{}, machine::SequenceReserve{std::string(kNameBytesMax, 'n')}});
   raft::AppendRequest append;
   append.term = Term{1};
   append.entries.push_back(

@@ -23,7 +23,7 @@ machine::Outcome outcome_of(const node::Ask& ask, std::int64_t number, machine::
                                       .now = ClusterTime{} + seconds(number),
                                       .wall = WallTime{} + seconds(1'800'000'000 + number)};
   std::vector<machine::Outcome> outcomes;
-  state.apply(context, {&std::get<machine::Request>(ask), 1}, outcomes);
+  state.apply(context, {std::get<machine::Request>(ask)}, outcomes);
   return std::move(outcomes.front());
 }
 

@@ -9,6 +9,7 @@
 #include "core/base/check.h"
 #include "core/machine/roots.h"
 #include "core/wire/api.h"
+#include "core/wire/block_reader.h"
 #include "core/wire/entry.h"
 #include "core/wire/frame.h"
 #include "core/wire/operations.h"
@@ -57,6 +58,16 @@ void read_row(std::string_view bytes) {
     PAWL_CHECK(row && *row == machine::Row(viewed->copy()));
 }
 
+void read_block(std::string_view bytes) {
+  const auto decode = [](std::string_view key, std::string_view row) {
+    static_cast<void>(decode_row(key, row));
+  };
+  BlockDirectory directory;
+  const bool is_valid =
+      BlockReader().read(encode_block_key({"", {1, 0}}), bytes, decode, &directory).has_value();
+  PAWL_CHECK(is_valid != directory.empty());
+}
+
 /// What a node does with a transaction before the log has it, and what the others then read.
 void follow_transaction(const node::Ask& ask) {
   const auto* request = std::get_if<machine::Request>(&ask);
@@ -92,6 +103,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   read_frame(bytes);
   read_entry(bytes);
   read_row(bytes);
+  read_block(bytes);
   read_api(bytes);
   static_cast<void>(decode_applied(bytes));
   PAWL_CHECK(to_utf8(to_utf8(bytes)) == to_utf8(bytes));

@@ -164,7 +164,7 @@ TEST(Golden, Frames) {
           .term = {9},
           .content = machine::Query{machine::SequenceList{.prefix = "or", .after = "orders", .limit = 10}}},
       node::ForwardedRequest{
-          .id = 5, .life = 0xabcdef, .term = {9}, .content = golden_entry().command->requests[1]},
+          .id = 5, .life = 0xabcdef, .term = {9}, .content = golden_entry().command->requests.unpack()[1]},
       node::ForwardedOutcome{.id = 4, .life = 0xabcdef, .outcome = kReserved},
       node::ForwardedOutcome{
           .id = 5, .life = 0xabcdef, .outcome = machine::Created{.sequence = kSequence, .is_new = true}},
@@ -182,9 +182,9 @@ TEST(Golden, Frames) {
   expect_golden("envelope", frames.front());
   const std::vector<node::PeerMessage> batched{
       node::ForwardedRequest{
-          .id = 8, .life = 0xabcdef, .term = {9}, .content = golden_entry().command->requests[0]},
+          .id = 8, .life = 0xabcdef, .term = {9}, .content = golden_entry().command->requests.unpack()[0]},
       node::ForwardedRequest{
-          .id = 9, .life = 0xabcdef, .term = {9}, .content = golden_entry().command->requests[1]},
+          .id = 9, .life = 0xabcdef, .term = {9}, .content = golden_entry().command->requests.unpack()[1]},
       node::ForwardedOutcome{.id = 8, .life = 0xabcdef, .outcome = kReserved},
       node::ForwardedOutcome{.id = 9, .life = 0xabcdef, .outcome = kReserved}};
   expect_golden("envelope_batches", encode_envelopes(origin, batched, cache).at(0));
@@ -277,9 +277,9 @@ TEST(Golden, ARememberedRequestOfAnEarlierVersionIsRead) {
 }
 
 TEST(Golden, Api) {
-  expect_golden(
-      "api_call",
-      write_call(golden_entry().command->requests[0], node::WhenNotLeader::Forward).SerializeAsString());
+  expect_golden("api_call",
+                write_call(golden_entry().command->requests.unpack()[0], node::WhenNotLeader::Forward)
+                    .SerializeAsString());
   v1::Answer answer;
   answer.set_id(12);
   write_answer(ApiCall::Reserve, kReserved, answer);

@@ -8,7 +8,6 @@
 #include "core/machine/commit/ledger.h"
 #include "core/machine/ranges/range_table.h"
 #include "core/machine/state_machine.h"
-#include "core/machine/store/key_prefetch.h"
 #include "core/machine/store/writer.h"
 
 namespace pawl::machine {
@@ -53,14 +52,6 @@ Outcome StateMachine::change(const StoreOperation& operation, Applying& applying
   if (applying.numbers != nullptr) applying.numbers->try_emplace(root_of(operation.name));
   std::ignore = change(SequenceDelete{operation.name}, applying);
   return outcome;
-}
-
-void StateMachine::prefetch_keys(std::span<const Request> requests) const {
-  store::KeyPrefetch prefetch(*keys_);
-  for (const Request& request : requests.first(std::min(kForeseen, requests.size())))
-    if (const auto* set = store::request_as<store::SetKeyRequest>(request.operation))
-      prefetch.add(set->space, set->key);
-  prefetch.run();
 }
 
 void StateMachine::count_ephemeral_revisions_after(std::uint64_t revision) {

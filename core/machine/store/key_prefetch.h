@@ -16,7 +16,7 @@ class KeyPrefetch {
 
   explicit KeyPrefetch(const KeyTable& keys) : keys_(keys) {}
 
-  void add(const std::string& space, std::string_view key) {
+  void add(std::string_view space, std::string_view key) {
     lookups_.at(count_++) = {&keys_.space(space).live_keys(), machine::NameIndex::hash_of(key)};
   }
   void run() const {

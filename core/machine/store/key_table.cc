@@ -104,7 +104,7 @@ std::uint64_t KeyTable::add(const std::string& name, Version version) {
   advance_clock(version.timestamp);
   Change change = target.add(std::move(version));
   lifetimes_.update(name, change.current.get(), change.previous.get());
-  rows_.add({.space = name, .version = change.current});
+  rows_.add(name, change.current);
   ++write_count_;
   work_.charge(kVisitsPerWrite);
   if (clock_before_) undo_.push_back({name, std::move(change), before, was_new});
@@ -128,7 +128,7 @@ void KeyTable::end(bool keep) {
     target.undo(last.change);
     target.head().revision = last.revision;
     lifetimes_.update(last.space, last.change.previous.get(), last.change.current.get());
-    rows_.undo_add();
+    rows_.remove(last.space, *last.change.current);
     --write_count_;
     if (!last.was_new) continue;
     spaces_.erase(last.space);
@@ -211,12 +211,10 @@ void KeyTable::trim(const machine::ApplyContext& context, std::uint64_t frontier
 }
 
 void KeyTable::drop_oldest(Space& space) {
-  Change change = space.drop_oldest();
+  const Change change = space.drop_oldest();
   // A deletion's row goes with its own change; a value's row goes with the change that replaced it.
-  if (if_live(change.previous.get()) != nullptr)
-    rows_.remove({.space = space.head().name, .version = std::move(change.previous)});
-  if (change.current->count == 0)
-    rows_.remove({.space = space.head().name, .version = std::move(change.current)});
+  if (if_live(change.previous.get()) != nullptr) rows_.remove(space.head().name, *change.previous);
+  if (change.current->count == 0) rows_.remove(space.head().name, *change.current);
 }
 
 bool KeyTable::restore(const machine::StoreRow& row) {

@@ -80,12 +80,22 @@ bool is_ranged(const machine::StoreOperation& operation) {
   return operation.name.starts_with('{') && is_ranged(selection_of(*operation.step).space);
 }
 
+void assign_routing_name(const Selection& selection, std::string& name) {
+  name.clear();
+  if (selection.space == kCatalogSpace) return;
+  if (!selection.space.empty())
+    name.append("{").append(selection.space).append("}");
+  else if (!selection.key.empty())
+    name = selection.key;
+  else if (machine::common_root(
+               machine::Query(machine::SequenceList{.prefix = std::string(selection.prefix)})))
+    name = selection.prefix;
+}
+
 std::string routing_name(const Selection& selection) {
-  if (selection.space == kCatalogSpace) return {};
-  if (!selection.space.empty()) return std::string("{").append(selection.space).append("}");
-  if (!selection.key.empty()) return std::string(selection.key);
-  const machine::Query listing = machine::SequenceList{.prefix = std::string(selection.prefix)};
-  return machine::common_root(listing) ? std::string(selection.prefix) : std::string();
+  std::string name;
+  assign_routing_name(selection, name);
+  return name;
 }
 
 machine::StoreOperation operation(Step step) {

@@ -89,6 +89,8 @@ KeyRange range_of(const Request& request) {
 
 /// As machine::StoreOperation::name.
 std::string routing_name(const Selection& selection);
+/// The same, reusing the memory of `name`.
+void assign_routing_name(const Selection& selection, std::string& name);
 
 machine::StoreOperation operation(Step step);
 machine::StoreCondition condition(KeyCompare compare);

@@ -1,7 +1,9 @@
 #pragma once
 // Keeps the digest of a table's rows, and the changes that the next checkpoint must write.
 
-#include <vector>
+#include <map>
+#include <string>
+#include <string_view>
 
 #include "core/machine/commit/messages.h"
 #include "core/machine/row_changes.h"
@@ -10,37 +12,34 @@
 namespace pawl::store {
 
 machine::StoreRow row_of(commit::Record record);
+machine::StoreRowKey version_row_key(std::string_view space, Position position);
 
 class RowTracker {
  public:
-  /// To replace a row, remove the old one first.
+  /// These two take records. To replace one, remove the old one first.
   void add(machine::StoreRow row);
   void remove(const machine::StoreRow& row);
+  void add(const std::string& space, VersionPtr version);
+  void remove(const std::string& space, const Version& version);
   /// For a row that is already on disk.
   void restore(const machine::StoreRow& row) { digest_ = digest_.plus(digest_of(row)); }
-  /// Takes back the last add().
-  void undo_add();
 
   Digest digest() const { return digest_; }
   void take_changes(machine::RowChanges& changes);
 
  private:
-  /// Identifies a row without building its key: a version by position and space, a record by its key alone.
-  struct RowId {
-    Position position;
-    std::string name;
-    auto operator<=>(const RowId&) const = default;
-  };
-  struct Change {
-    RowId id;
-    /// Empty for a removal.
-    machine::StoreRow row;
+  struct RecordChange {
+    /// Whether the last checkpoint has a row under this key.
+    bool was_stored = false;
+    /// Null after a removal.
+    std::shared_ptr<const commit::Record> record{};
   };
 
-  static RowId id_of(const machine::StoreRow& row);
+  VersionChanges& versions_of(const std::string& space);
 
   Digest digest_;
-  std::vector<Change> changes_;
+  std::map<machine::StoreRowKey, RecordChange> records_;
+  std::map<std::string, VersionChanges> versions_;
 };
 
 }  // namespace pawl::store

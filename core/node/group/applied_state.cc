@@ -77,7 +77,8 @@ bool AppliedState::is_checkpoint_due(Instant now, const Options& options, bool i
 }
 
 RowsWrite AppliedState::take_checkpoint() {
-  return {machine_.take_row_changes(), index_, time_, std::exchange(unwritten_bytes_, 0)};
+  return {machine_.take_row_changes(), index_, time_, std::exchange(unwritten_bytes_, 0),
+          machine_.ledger().is_isolated()};
 }
 
 }  // namespace pawl::node

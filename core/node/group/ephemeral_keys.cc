@@ -72,7 +72,7 @@ void EphemeralKeys::advance(EphemeralQueue& queue, const DiskWatch& disk, StepCo
   PAWL_SOMETIMES("ephemeral.block-is-used-up", table_->reservation != LogIndex{});
   Command command = ctx.time.begin_command(ctx);
   command.requests.push_back(commit::request({}, {commit::ReserveRevisions{ctx.options.ephemeral_block}}));
-  const std::uint32_t bytes = machine::size_bytes(command.requests.front());
+  const std::uint32_t bytes = machine::size_bytes(command.requests.others().front());
   const auto index =
       ctx.raft.propose(ctx.now.monotonic, std::make_shared<const Command>(std::move(command)), bytes);
   PAWL_CHECK(index.has_value());
@@ -177,7 +177,7 @@ machine::Outcome EphemeralKeys::write(machine::Request request, const machine::A
   const Instant now = ctx.now.monotonic;
   if (changes_locks(request))
     table_->locks_used_until = now + ctx.options.request_limits.ephemeral_lease_max * kIdleLeases;
-  std::vector<machine::Request> requests;
+  machine::RequestBatch requests;
   if (const auto* acquire = std::get_if<machine::LockAcquire>(&request.operation);
       acquire != nullptr && now < table_->grants_from) {
     PAWL_SOMETIMES("ephemeral.lock-waits-for-earlier-leases");

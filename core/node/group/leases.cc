@@ -57,7 +57,7 @@ void Leases::expire(const DiskWatch& disk, StepContext& ctx) {
   std::uint64_t bytes = kEntryBytesLeast;
   for (const machine::LockRelease& claim : over) {
     ending.requests.push_back({.key = {}, .operation = claim});
-    bytes += machine::size_bytes(ending.requests.back());
+    bytes += machine::size_bytes(ending.requests.others().back());
   }
   const auto index = ctx.raft.propose(now, std::make_shared<const Command>(std::move(ending)),
                                       static_cast<std::uint32_t>(bytes));

@@ -70,8 +70,8 @@ void Proposer::admit(StepContext& ctx) {
   pending_.set_term(ctx.raft.term());
   const auto changes = static_cast<std::uint64_t>(std::ranges::count_if(
       ctx.arrivals, [](const Arrival& it) { return std::holds_alternative<machine::Request>(it.content); }));
-  draft_.requests.reserve(std::min(changes, ctx.options.entry_requests_max));
-  draft_.waiters.reserve(draft_.requests.capacity());
+  draft_.waiters.reserve(std::min(changes, ctx.options.entry_requests_max));
+  draft_.requests.expect(draft_.waiters.capacity());
   for (Arrival& arrival : ctx.arrivals) {
     if (std::visit([](const auto& it) { return store::is_ephemeral(it); }, arrival.content)) {
       add_ephemeral(arrival, ctx);

@@ -30,7 +30,7 @@ class Proposer {
  private:
   /// The writes of the next entry.
   struct Draft {
-    std::vector<machine::Request> requests;
+    machine::RequestBatch requests;
     std::vector<Waiter> waiters;
     std::uint64_t bytes = 0;
     store::NeededValues needed;

@@ -5,11 +5,11 @@
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
-#include "core/base/overloaded.h"
 #include "core/base/tunable.h"
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/fields.h"
 #include "core/machine/store/needed_values.h"
+#include "core/machine/store/row_tracker.h"
 
 namespace pawl::node {
 namespace {
@@ -20,16 +20,16 @@ const tunable::Limit kPrefetchedEntries({"limit.prefetched-entries", 256, 1, 3})
 
 void add_needs(const raft::Entry& entry, const StepContext& ctx, store::NeededValues& needed) {
   if (entry.command == nullptr) return;
-  for (const machine::Request& request : entry.command->requests) needed.add(ctx.state.machine(), request);
+  for (const machine::Request& request : entry.command->requests.others())
+    needed.add(ctx.state.machine(), request);
 }
 
 std::vector<CachedValue> evictable_values(const machine::RowChanges& changes) {
   std::vector<CachedValue> values;
-  const auto add = [&](const machine::RowChange& change) {
-    if (const machine::StoreRow* row = change.row ? store::if_evictable(*change.row) : nullptr)
-      values.push_back({row->version, key_of(*row), row->version->value.size()});
-  };
-  changes.for_each(Overloaded{add, [](const auto&) {}});
+  for (const store::VersionChanges& it : changes.versions())
+    for (const auto& [position, version] : it.added)
+      if (store::evictable_bytes(it.space, *version) != 0)
+        values.push_back({version, store::version_row_key(it.space, position), version->value.size()});
   return values;
 }
 

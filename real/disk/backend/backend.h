@@ -45,7 +45,8 @@ class Backend {
     virtual void erase(std::string_view key) = 0;
     /// `end` is excluded.
     virtual void erase_range(std::string_view begin, std::string_view end) = 0;
-    /// At most once. Readers see the changes when it returns; flush() makes them durable.
+    /// At most once. Readers see the changes when it returns; flush() makes them durable. After
+    /// NoSpace, none of them has taken effect.
     virtual BackendResult<> commit() = 0;
   };
 

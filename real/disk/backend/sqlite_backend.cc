@@ -134,7 +134,8 @@ class SqliteBackend final : public Backend {
     if (!committed && committed.error().kind != BackendError::Kind::NoSpace) return committed;
     // On a full disk, this frees the space that the failed transaction took.
     const BackendResult<> flushed = flush();
-    return flushed ? committed : flushed;
+    // A committed batch stays in the WAL until a later flush finds space.
+    return flushed || flushed.error().kind == BackendError::Kind::NoSpace ? committed : flushed;
   }
 
   std::unique_ptr<sqlite::Connection> take_reader() const {

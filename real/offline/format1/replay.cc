@@ -68,7 +68,7 @@ class Replayer {
   machine::Outcome perform(const machine::ApplyContext& context, machine::Request request) {
     request.key.reset();
     std::vector<machine::Outcome> outcomes;
-    sequences_.apply(context, {&request, 1}, outcomes);
+    sequences_.apply(context, {request}, outcomes);
     return std::move(outcomes.front());
   }
 

@@ -150,14 +150,14 @@ void Answers::committed(const LogBook& logs, const std::function<void(const Comm
       model_.skip(index);
       continue;
     }
+    const std::vector<machine::Request> requests = command->requests.unpack();
     auto outcomes =
         model_.apply({model_.group(), index, command->now, command->wall, command->retention,
                       command->is_one_clock, command->outage,
                       command->rules.level >= kIsolationLevel ? std::optional(command->wall) : std::nullopt},
-                     command->requests);
-    if (observe) observe({index, command->requests, outcomes, model_.holder_changes()});
-    for (std::size_t i = 0; i < outcomes.size(); ++i)
-      account(index, command->requests[i], std::move(outcomes[i]));
+                     requests);
+    if (observe) observe({index, requests, outcomes, model_.holder_changes()});
+    for (std::size_t i = 0; i < outcomes.size(); ++i) account(index, requests[i], std::move(outcomes[i]));
   }
 }
 

@@ -110,11 +110,12 @@ void Bounds::check_entries(const NodeStep& step) const {
         !only_releases_holds(*entry.command))
       findings_->violated(oracle::kBounds,
                           fmt::format("node {} accepted a write although its disk is full", step.node.value));
-    const std::vector<machine::Request>& requests = entry.command->requests;
+    const machine::RequestBatch& requests = entry.command->requests;
     at_most(step, "requests in one entry", requests.size(), options_.entry_requests_max);
     // Expiries are bounded by their number.
-    const auto* release =
-        requests.empty() ? nullptr : std::get_if<machine::LockRelease>(&requests[0].operation);
+    const auto* release = requests.others().empty()
+                              ? nullptr
+                              : std::get_if<machine::LockRelease>(&requests.others()[0].operation);
     const bool has_expiries = release != nullptr && release->is_over;
     if (has_expiries)
       at_most(step, "expiries in one entry", requests.size(),

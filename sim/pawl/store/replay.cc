@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/overloaded.h"
 #include "core/machine/commit/ledger.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/store/key_table.h"
@@ -28,12 +27,13 @@ void GroupReplay::apply(const Command* command, const std::function<void(const S
   if (command->rules.level >= kIsolationLevel) clock_ = command->wall;
   context_.wall = std::max(context_.wall, machine_.calendar());
   std::vector<machine::Outcome> outcomes;
+  const std::vector<machine::Request> requests = command->requests.unpack();
   std::size_t reported = 0;
   bool has_begun = false;
   visits_ = machine_.keys().work().done();
   machine_.apply(logged, command->requests, outcomes, [&] {
     std::optional<Executed> request;
-    if (reported < outcomes.size()) request = Executed{command->requests[reported++], outcomes.back()};
+    if (reported < outcomes.size()) request = Executed{requests[reported++], outcomes.back()};
     Step step = collect(std::move(request));
     step.begins_entry = !std::exchange(has_begun, true);
     observe(step);
@@ -54,14 +54,11 @@ GroupReplay::Step GroupReplay::collect(std::optional<Executed> request) {
   }
   for (auto& [ticket, outcome] : machine_.take_completions())
     step.dequeued.push_back({queued_.at(ticket), std::move(outcome), ticket});
-  const auto add_version = [&](const machine::RowChange& change) {
-    const auto* row = change.row ? std::get_if<machine::StoreRow>(&*change.row) : nullptr;
-    if (row != nullptr && row->version) step.versions.push_back(*row);
-  };
   // StateMachine::take_row_changes() works only between entries.
   machine::RowChanges changes;
   const_cast<store::KeyTable&>(machine_.keys()).take_changes(changes);
-  changes.for_each(Overloaded{add_version, [](const auto&) {}});
+  for (const store::VersionChanges& it : changes.versions())
+    for (const auto& added : it.added) step.versions.push_back({it.space, added.version});
   return step;
 }
 

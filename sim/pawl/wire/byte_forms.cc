@@ -12,6 +12,7 @@
 #include "core/wire/entry.h"
 #include "core/wire/request_page.h"
 #include "core/wire/row.h"
+#include "core/wire/version_block.h"
 #include "sim/pawl/wire/round_trip.h"
 
 namespace pawl::sim {
@@ -65,6 +66,16 @@ machine::RowChanges as_read(const machine::RowChanges& changes) {
         value.clear();
         wire::append_request(request, value);
         read.add(page.write_and_read(request.order, value));
+      },
+      [&](store::VersionChanges versions) {
+        for (auto& [position, version] : versions.added) {
+          value.clear();
+          wire::append_version(versions.space, *version, value);
+          version =
+              std::get<machine::StoreRow>(row_in(wire::encode_version_key(versions.space, position), value))
+                  .version;
+        }
+        read.add(std::move(versions));
       },
       [&](const machine::RowChange& change) {
         key = wire::encode_row_key(change.key);
