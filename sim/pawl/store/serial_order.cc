@@ -51,6 +51,13 @@ bool has_compacted(const GroupReplay::Step& step) {
   return (step.request && is_compaction(*step.request)) || std::ranges::any_of(step.dequeued, is_compaction);
 }
 
+bool ends_automatic_trimming(const GroupReplay::Step& step, const model::Objects& before) {
+  const auto* compact = step.request && step.request->outcome
+                            ? store::request_as<store::CompactRequest>(step.request->request.operation)
+                            : nullptr;
+  return compact != nullptr && compact->manual == true && before.compaction(compact->space).manual != true;
+}
+
 }  // namespace
 
 void SerialOrder::apply(GroupId group, const Command* command, const LockObserver& observe) {
@@ -64,7 +71,10 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
           row.version);
     progress_[group.value].observe(step, command->rules);
     if (step.begins_entry && command->outage.ns != 0) extend_leases();
-    if (tunable::is_shrunk("limit.requests-per-trim") && !has_compacted(step)) follow_compactions();
+    if (tunable::is_shrunk("limit.requests-per-trim")) {
+      if (!has_compacted(step)) follow_compactions();
+      if (ends_automatic_trimming(step, state_.objects.back())) may_have_trimmed_before_manual_ = true;
+    }
     if (step.request) execute(*step.request);
     check_arrivals(step);
     expire_locks();

@@ -109,6 +109,8 @@ class SerialOrder {
   /// In this entry, which expires only so many.
   std::uint64_t expired_claims_ = 0;
   std::uint64_t expired_keys_ = 0;
+  /// Since follow_compactions(), an entry may have trimmed a space just before it became manual.
+  bool may_have_trimmed_before_manual_ = false;
 };
 
 }  // namespace pawl::sim

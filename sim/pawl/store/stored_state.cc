@@ -191,6 +191,7 @@ void SerialOrder::follow_compactions() {
     if (replay(group_).machine().keys().has_space(space)) state_.horizons.try_emplace({space, group_});
   for (const auto& [place, horizon] : state_.horizons)
     if (place.second == group_) check_compaction(place.first);
+  may_have_trimmed_before_manual_ = false;
 }
 
 void SerialOrder::check_compaction(const std::string& space) {
@@ -202,6 +203,7 @@ void SerialOrder::check_compaction(const std::string& space) {
                                               {head.first_read, head.first_event, head.dropped_timestamp});
   const store::CompactRequest requested = state_.objects.back().compaction(space);
   if (head.first_event <= std::max(before.first_event, requested.revision)) return;
+  if (may_have_trimmed_before_manual_) return;
   const bool is_old =
       std::cmp_less(head.dropped_timestamp, moment().wall.ns / 1000 - limits.history_time.ns / 1000);
   if (requested.manual == true ||
