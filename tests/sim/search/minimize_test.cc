@@ -150,8 +150,8 @@ TEST(Minimize, NeverReturnsALongerRun) {
 
 constexpr std::uint64_t kLongRunEvents = 20'000;
 
-/// The third loss spoils the history, which is checked only when the run ends.
-RunResult run_checked_at_the_end(const RunSettings& settings) {
+/// The third loss or `fatal_event` spoils the history, which is checked only when the run ends.
+RunResult run_checked_at_the_end(const RunSettings& settings, std::uint64_t fatal_event = 0) {
   ChoiceBook book(settings.seed);
   book.record_to(settings.record);
   book.follow(settings.choices);
@@ -161,7 +161,8 @@ RunResult run_checked_at_the_end(const RunSettings& settings) {
   RunResult result;
   for (int losses = 0; result.events < std::min(kLongRunEvents, settings.events_max);) {
     ++result.events;
-    if (book.stream("link.a").chance("loss", 100'000) && ++losses == 3) {
+    if (book.stream("link.a").chance("loss", 100'000)) ++losses;
+    if (!result.violation && (losses == 3 || result.events == fatal_event)) {
       result.violation = Violation{"linearizable", "stale read", result.events, {}, {}};
       result.violation->about = kRejectedHistory;
     }
@@ -185,6 +186,18 @@ TEST(Minimize, CutsTheRunBeforeItSearches) {
   const RunResult replayed = runner(again);
   ASSERT_TRUE(replayed.violation.has_value());
   EXPECT_EQ(replayed.events, replayed.violation->step);
+}
+
+TEST(Minimize, DoesNotTradeAnEarlyCounterexampleForALateOne) {
+  constexpr std::uint64_t kLate = 400;
+  const Runner runner = [](const RunSettings& settings) { return run_checked_at_the_end(settings, kLate); };
+  RunSettings first;
+  first.seed = 1;
+  const std::uint64_t early = runner(first).violation.value().step;
+  ASSERT_LT(2 * early, kLate);
+  const auto minimized = minimize(settings_of([&] { return Runner(runner); }, first.seed));
+  ASSERT_TRUE(minimized.has_value());
+  EXPECT_LE(minimized->smallest.result.events, 2 * early);
 }
 
 bool is_rejected(const std::string& model, const std::string& edn, bool is_complete) {
