@@ -77,10 +77,28 @@ bool reap(pid_t command, std::optional<int>& code) {
   return true;
 }
 
+/// Like fork(), but the parent leaves pawl's job, to keep running when the job is stopped. The child stays in
+/// the job, and returns only after the parent has left. All signals must be blocked.
+pid_t fork_and_leave_job() {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return -1;
+  const auto [read_end, write_end] = ends;
+  const pid_t parent = ::getpid();
+  const pid_t child = ::fork();
+  if (child > 0) ::setsid();
+  ::close(write_end);
+  if (child == 0) {
+    // Killing the supervisor itself ends at least this process.
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    char unused = 0;
+    if (::read(read_end, &unused, 1) != 0 || ::getppid() != parent) ::_exit(kExitNoProgram);
+  }
+  ::close(read_end);
+  return child;
+}
+
 [[noreturn]] void become(std::span<char*> words, const sigset_t& mask) {
   ::sigprocmask(SIG_SETMASK, &mask, nullptr);
-  // Whoever kills the supervisor itself ends at least this one.
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   ::execvp(words.front(), words.data());
   std::fprintf(stderr, "pawl: cannot run %s under the lock: %s\n", words.front(), std::strerror(errno));
   ::_exit(kExitNoProgram);
@@ -209,20 +227,20 @@ int supervise(std::span<char*> arguments) {
   pollfd terminate_timer = readable(adopt_timer(arguments[0]));
   const pollfd kill_timer = readable(adopt_timer(arguments[1]));
   if (terminate_timer.fd < 0 || kill_timer.fd < 0) return kExitUsage;
-  // pawl may have stalled since it acquired the lock.
-  if (::poll(&terminate_timer, 1, 0) > 0) return kExitTryLater;
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   sigset_t all;
   ::sigfillset(&all);
   const int signals = ::signalfd(-1, &all, SFD_CLOEXEC | SFD_NONBLOCK);
-  const pid_t command = signals < 0 ? -1 : ::fork();
-  if (command == 0) become(arguments.subspan(3), decode_signal_mask(arguments[2]));
+  const pid_t command = signals < 0 ? -1 : fork_and_leave_job();
+  if (command == 0) {
+    // The job may have been stopped since it acquired the lock.
+    if (::poll(&terminate_timer, 1, 0) > 0) ::_exit(kExitTryLater);
+    become(arguments.subspan(3), decode_signal_mask(arguments[2]));
+  }
   if (command < 0) {
     std::perror("pawl: cannot start a process");
     return kExitNoProgram;
   }
-  // The command stays in pawl's job. The supervisor leaves it, to keep running when the job is stopped.
-  ::setsid();
   return watch_command(command, {readable(signals), terminate_timer, kill_timer});
 }
 

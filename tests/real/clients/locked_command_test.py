@@ -86,6 +86,18 @@ class LockedCommand(ClusterTest):
                 self.assertIn("no longer held", job.communicate(timeout=60)[1])
                 self.assertEqual(job.returncode, 75)
 
+    def test_a_slow_supervisor_leaves_the_job_before_the_command_starts(self):
+        # LeakSanitizer does not work in a traced process.
+        done = subprocess.run(
+            ["strace", "-f", "-o", os.devnull, "-E", "LSAN_OPTIONS=detect_leaks=0", "-e", "trace=setsid",
+             "-e", "inject=setsid:delay_enter=500ms", BIN / "pawl", "--endpoints", self.endpoint,
+             "lock", "job", "--", "sh", "-c", "cat /proc/$$/stat /proc/$PPID/stat"],
+            capture_output=True, text=True, timeout=60)
+        self.assertEqual(done.returncode, 0, done)
+        command, supervisor = (int(line.split()[4]) for line in done.stdout.splitlines())
+        self.assertEqual(command, os.getpgrp())
+        self.assertNotEqual(supervisor, command)
+
     def test_the_command_gets_sigterm_first_although_pawl_is_stopped(self):
         job = self.spawn("lock", "job", "3000", "--", "sh", "-c", "trap 'echo bye' TERM; sleep 20 & echo ready; wait")
         self.assertEqual(job.stdout.readline(), "ready\n")
