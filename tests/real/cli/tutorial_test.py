@@ -246,17 +246,19 @@ def elections(folder):
 
         watcher = start("watch-lock", "chief", "--times", "5")
         expect("nobody leads yet", "free chief\n", watcher.stdout.readline())
-        first = start("elect", "chief", "2000", "--owner", "one", "--", "cat", f"{folder}/nothing-yet")
-        # It ends at once, as its command does, and leads no more.
-        expect("exit code of the command", 1, first.wait(60))
+        # The command runs until the watcher has seen it: a holder between two polls is not shown.
+        os.mkfifo(folder / "seen")
+        first = start("elect", "chief", "2000", "--owner", "one", "--", "grep", "absent", f"{folder}/seen")
         expect("one was elected", "held chief token 1 lease 2000 ms owner one\n", watcher.stdout.readline())
+        (folder / "seen").write_text("")
+        expect("exit code of the command", 1, first.wait(60))
         expect("and is done", "free chief\n", watcher.stdout.readline())
         code, out, _ = pawl(endpoint, ["lock", "chief", "60000", "--owner", "two"])
         expect("lock", 0, code)
         token = out.split()[3]
         expect(f"a larger token: {out}", True, int(token) > 1)
-        pawl(endpoint, ["extend-lock", "chief", "60000", "--token", token, "--owner", "two, at work"])
         expect("two is elected", f"held chief token {token} lease 60000 ms owner two\n", watcher.stdout.readline())
+        pawl(endpoint, ["extend-lock", "chief", "60000", "--token", token, "--owner", "two, at work"])
         expect("and says what it does", f"held chief token {token} lease 60000 ms owner two, at work\n", watcher.stdout.readline())
         expect("exit code of a watch that has seen enough", 0, watcher.wait(60))
         # Its token has nothing to do with those of another root.
