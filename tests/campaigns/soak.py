@@ -123,9 +123,16 @@ class Soak:
         with self.faults.kill(victims) if name == "kill" else self.faults.inject(name):
             time.sleep(random.uniform(0.5, 5))
 
+    def relays(self):
+        """Node 1 starts a thread pool for its first relayed call. Late in the run, that would look like a leak."""
+        status = self.run.client.channels[0].unary_unary("/pawl.v1.Cluster/Status")
+        return all(status.future(b"", timeout=2, metadata=[("pawl-member", str(it.id))]).exception() is None
+                   for it in self.cluster.nodes[1:])
+
     def wait_for_all_protocols(self):
         goals = {it: it.successes + 2 for it in self.others}
         self.run.wait_for_commits()
+        self.run.wait(self.relays, "node 1 does not relay calls to the other members")
         for client, goal in goals.items():
             self.run.wait(lambda: client.successes >= goal, f"the {client.name} client made no progress")
 
