@@ -24,8 +24,8 @@ add_library(pawl_wire_objects OBJECT api_calls.cc api_answers.cc birth.cc column
             state_part.cc utf8.cc block_directory.cc block_reader.cc block_writer.cc version_block.cc
             embedded.cc store_api.cc store_codec.cc ${CMAKE_CURRENT_BINARY_DIR}/store_messages.cc
             ${CMAKE_CURRENT_BINARY_DIR}/commit_messages.cc ${CMAKE_CURRENT_BINARY_DIR}/api_descriptors.cc)
-target_link_libraries(pawl_wire_objects PRIVATE pawl_warnings pawl_wire_proto pawl_generated)
-pawl_library(pawl_wire $<TARGET_OBJECTS:pawl_wire_objects> LIBS pawl_wire_proto pawl_birth pawl_machine pawl_base)
+target_link_libraries(pawl_wire_objects PRIVATE pawl_warnings pawl_wire_proto pawl_generated pawl_marks)
+pawl_core_library(pawl_wire $<TARGET_OBJECTS:pawl_wire_objects> LIBS pawl_wire_proto pawl_birth pawl_machine pawl_base)
 pawl_parses(pawl_wire_objects pawl_wire_proto)
 pawl_protobuf_unity(pawl_wire_proto)
 pawl_together(pawl_wire_objects "(embedded|store_[a-z]*|commit_messages|api_descriptors).cc$"
