@@ -90,7 +90,7 @@ std::expected<Minimized, std::string> minimize(const MinimizeSettings& settings)
   smallest.events_max = smallest.result.events;
   if (settings.show) settings.show("shortening the run", smallest, trials.run_count());
   cut_after_counterexample(trials, smallest);
-  // A few choices less do not make up for a timeline that is many times as long.
+  // Saving a few choices is not worth a much longer timeline.
   smallest.events_max = std::min(smallest.events_max, 2 * smallest.result.events);
   // Perhaps nothing at all needs to happen.
   const std::vector<Trial> quiet{trial_of({})};

@@ -18,7 +18,7 @@ struct Smallest {
   /// What the run was drawn from before choices were left out of it: the next search goes on from there.
   std::uint64_t seed = 0;
   std::vector<ChoiceList::Hush> hushed;
-  /// No longer run is kept.
+  /// Runs with more events are discarded.
   std::uint64_t events_max = kEventsMax;
   /// The run was stopped once the checker rejected its history; its choices alone would let it continue.
   bool is_cut = false;
