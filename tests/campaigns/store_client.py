@@ -1,7 +1,6 @@
 """A generated gRPC client of the store, which reports whether a failed request may have taken effect."""
 
 import importlib
-import os
 import pathlib
 import random
 import subprocess
@@ -10,11 +9,9 @@ import tempfile
 import time
 import uuid
 
-from operated import campaign
+import grpc
 
-# Child processes only exec, and gRPC's fork handlers would wait for the clients' threads.
-os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"
-import grpc  # noqa: E402
+from operated import campaign
 
 with tempfile.TemporaryDirectory() as generated:
     subprocess.run(["protoc", f"-I{campaign.ROOT}", f"--python_out={generated}",

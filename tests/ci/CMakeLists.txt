@@ -4,6 +4,9 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME ci_issued_test COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/issued_test.py)
 set_tests_properties(ci_issued_test PROPERTIES LABELS ci TIMEOUT 60)
 
+add_test(NAME ci_start_test COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/start_test.py)
+set_tests_properties(ci_start_test PROPERTIES LABELS ci TIMEOUT 60)
+
 add_test(NAME ci_marks_test COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/marks_test.py)
 set_tests_properties(ci_marks_test PROPERTIES LABELS ci TIMEOUT 60)
 

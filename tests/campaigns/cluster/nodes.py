@@ -2,10 +2,11 @@
 
 import binascii
 import collections
-import ctypes
 import functools
 import json
+import os
 import random
+import shutil
 import signal
 import socket
 import subprocess
@@ -17,7 +18,6 @@ from . import tls
 LOOPBACK = "127.0.0.1"
 # Below the range from which Linux takes the ports of outgoing connections: a node that is down keeps its port free.
 PORTS = range(20000, 32000)
-PR_SET_PDEATHSIG = 1
 SLOTS = 16384
 
 
@@ -64,14 +64,11 @@ def free_ports(count):
 
 def start(command, **options):
     """Starts `command`; the kernel kills it if this script dies first."""
-
-    # Looked up here: between fork and exec no lock may be needed that another thread held.
-    prctl = ctypes.CDLL(None).prctl
-
-    def die_with_parent():
-        prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
-
-    return subprocess.Popen(command, stdin=subprocess.DEVNULL, preexec_fn=die_with_parent, **options)
+    if not shutil.which(command[0], path=os.pathsep.join(os.get_exec_path(options.get("env")))):
+        raise FileNotFoundError(f"no such program: {command[0]}")
+    # With preexec_fn, Popen would use fork() instead of vfork(), and gRPC's fork handlers can deadlock.
+    return subprocess.Popen(["/usr/bin/setpriv", "--pdeathsig", "KILL", "--", *command], stdin=subprocess.DEVNULL,
+                            **options)
 
 
 class Node:
