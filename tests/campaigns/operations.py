@@ -100,7 +100,7 @@ def five_lose_two(programs, folder):
 
 def lookup_of_a_dead_member_hangs(programs, folder):
     if not (programs / "slow_names.so").exists():
-        return "skipped: sanitizer builds have no preloaded libraries"
+        return "skipped: this build has no preloaded libraries"
     environment = dict(os.environ, LD_PRELOAD=str(programs / "slow_names.so"), PAWL_SLOW_NAMES=str(folder))
     with Operated(programs, folder, 3) as cluster:
         first, _, third = cluster.nodes

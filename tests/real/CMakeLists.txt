@@ -63,11 +63,15 @@ if(PAWL_OLD_BIN)
   set_tests_properties(rolling_upgrade PROPERTIES LABELS "real;campaign" TIMEOUT 1200)
 endif()
 
-# Sanitizers want to come before the C library themselves.
-if(NOT PAWL_SANITIZE)
+# A sanitizer must intercept calls first. Clang links AddressSanitizer into the program, ahead of any preloaded library.
+if(NOT PAWL_SANITIZE OR (PAWL_SANITIZE STREQUAL "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang"))
   foreach(preloaded failing_calls slow_names wrong_clock)
     add_library(${preloaded} MODULE ${preloaded}.cc)
     target_link_libraries(${preloaded} PRIVATE pawl_warnings)
+    if(PAWL_SANITIZE)
+      # Uninstrumented, because the programs that start pawld load them too.
+      set_target_properties(${preloaded} PROPERTIES COMPILE_OPTIONS "" LINK_OPTIONS "")
+    endif()
     set_target_properties(${preloaded} PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
   endforeach()
 endif()

@@ -18,7 +18,7 @@ class Quick(BackupTest):
     def start_with_clocks(self, *flags):
         library = support.BIN / "wrong_clock.so"
         if not library.exists():
-            self.skipTest("sanitizer builds have no preloaded clock")
+            self.skipTest("needs wrong_clock.so")
         cluster = self.cluster(3)
         for node in cluster.nodes:
             node.data.with_suffix(".clock").write_bytes(bytes(8))

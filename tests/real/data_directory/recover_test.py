@@ -118,7 +118,7 @@ class Recover(support.Test):
         offset.write_bytes((-3600).to_bytes(8, sys.byteorder, signed=True))
         environment = dict(os.environ, PAWL_CLOCK_AHEAD=str(offset), LD_PRELOAD=str(support.BIN / "wrong_clock.so"))
         if not os.path.exists(environment["LD_PRELOAD"]):
-            self.skipTest("sanitizer builds have no preloaded clock")
+            self.skipTest("needs wrong_clock.so")
         command = [support.BIN / "pawld", "recover", "--stale", "--into", cluster.folder / "new"]
         result = subprocess.run(command + [node.data for node in cluster.nodes], env=environment, capture_output=True)
         self.assertEqual(result.returncode, 65)

@@ -11,7 +11,7 @@ from typing import Any
 
 import support
 
-# Sanitizer builds do not have this library.
+# Some sanitizer builds do not have this library.
 WRONG_CLOCK = support.BIN / "wrong_clock.so"
 
 

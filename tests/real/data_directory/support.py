@@ -13,7 +13,7 @@ import uuid
 from cluster import nodes, probe  # noqa: E402
 
 BIN = pathlib.Path(sys.argv[1]).resolve()
-# Sanitizer builds do not have this library.
+# Some sanitizer builds do not have this library.
 FAILING_CALLS = BIN / "failing_calls.so"
 TRANSIENT = ("-LOADING", "-NOTLEADER", "-LEADERSHIPLOST", "-TIMEDOUT", "-TRYAGAIN", "-CLUSTERDOWN", "-UNREACHABLE")
 
