@@ -25,6 +25,8 @@ pawl_cold(faulty-sim)
 add_dependencies(threaded_tests faulty-sim)
 add_test(NAME sim_faulty_system_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/faulty_system_test.py $<TARGET_FILE:faulty-sim>)
 set_tests_properties(sim_faulty_system_test PROPERTIES LABELS "sim;threads" TIMEOUT 900)
+# It crashes on purpose, and expects the report in the output.
+set_tests_properties(sim_faulty_system_test PROPERTIES ENVIRONMENT ASAN_OPTIONS=log_path=stderr)
 
 # The timeline as a person meets it, in a real browser (ci/install test); without one this test fails.
 add_test(NAME sim_timeline_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/timeline_test.py $<TARGET_FILE:pawl-sim>)

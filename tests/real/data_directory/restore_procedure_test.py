@@ -175,7 +175,9 @@ class Quick(BackupTest):
 
 class Long(BackupTest):
     def run_in_bounded_memory(self, *words):
-        process = nodes.start([BIN / "pawld", *words], stdout=subprocess.DEVNULL)
+        # By default, AddressSanitizer keeps 256 MiB of freed memory.
+        environment = dict(os.environ, ASAN_OPTIONS=os.environ.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=16")
+        process = nodes.start([BIN / "pawld", *words], stdout=subprocess.DEVNULL, env=environment)
         _, process.returncode, usage = os.wait4(process.pid, 0)
         print(f"{words[0]}: {self.file.stat().st_size // MIB} MiB of data, {usage.ru_maxrss // 1024} MiB of memory")
         self.assertEqual(process.returncode, 0)
