@@ -254,6 +254,24 @@ TEST(Golden, WhatAnEntrySaysOfItsRules) {
           {.term = {6}, .index = {303}, .bytes = 0, .command = std::make_shared<const Command>(command)}));
 }
 
+TEST(Golden, WhatFeatureLevel3Adds) {
+  const Command command{.now = {5'000'000'000},
+                        .wall = {2},
+                        .rules = {.level = 3, .queue_time = seconds(3), .visits_max = 500},
+                        .outage = seconds(4)};
+  expect_golden(
+      "entry_level_3",
+      encode_entry(
+          {.term = {6}, .index = {304}, .bytes = 0, .command = std::make_shared<const Command>(command)}));
+  const auto decoded = decode_entry(golden("entry_level_3")).value().command;
+  EXPECT_EQ(decoded->rules, command.rules);
+  EXPECT_EQ(decoded->outage, command.outage);
+  const machine::Row head =
+      machine::MachineHead{.remembered = 0, .calendar = {1'700'000'000'000'000'000}, .lagging_clock = {5}};
+  expect_golden("row_head_with_lagging_clock", encode_row(head));
+  EXPECT_EQ(decode_row(golden("row_head_key"), golden("row_head_with_lagging_clock")).value(), head);
+}
+
 TEST(Golden, KeysOfRows) {
   expect_golden("row_key_under_a_root", encode_row_key(machine::SequenceRowKey{"shop/orders"}));
   EXPECT_EQ(decode_row_key(golden("row_sequence_key_without_slot")).value(),

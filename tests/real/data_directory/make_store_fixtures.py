@@ -10,6 +10,7 @@ import contextlib
 import json
 import pathlib
 import re
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -27,6 +28,12 @@ Request = list[Any]
 # These fields of a reply depend on when the request runs, not on the stored data.
 TIME_FIELDS = ("revision", "timestamp", "header", "cursor", "TTL", "transaction")
 GROUPS = 16
+BLOCK_KEYS = 300
+# One for each suspension.
+SUSPENDED_REQUESTS = [["POST /v1/sequences/numbers:next"], ["PUT /v1/sequences/new"], ["PUT /v1/keys/k?space=new", "v"],
+                      ["PUT /v1/keys/stored/queue/n?sequential", "v"],
+                      ["POST /v1/streams/stored:append", {"values": ["dg=="]}],
+                      ["POST /v1/locks/new:acquire?lease_ms=1000"]]
 
 
 def b64(text: str) -> str:
@@ -103,6 +110,38 @@ def begin_client_work(node: nodes.Node, name: str) -> list[Request]:
                        [f"GET /v1/keys/open-{name}:exists"]]
 
 
+def write_blocks(node: nodes.Node) -> None:
+    """From format 9 on, a checkpoint stores these versions in blocks."""
+    steps = [{"set": {"space": "blocks", "key": b64(f"{n:03}"), "value": b64(f"first-{n}")}} for n in range(BLOCK_KEYS)]
+    ok(node, "POST /v1/transactions", {"steps": steps})
+
+
+def remove_from_blocks(cluster: nodes.Cluster) -> list[Request]:
+    """Removes too few versions for a block to be rewritten, so the next checkpoint writes masks."""
+    node = cluster.nodes[0]
+    for n in range(0, BLOCK_KEYS, 20):
+        ok(node, f"DELETE /v1/keys/{n:03}?space=blocks")
+        revision = ok(node, f"PUT /v1/keys/{n + 7:03}?space=blocks", f"second-{n}")["revision"]
+    ok(node, "POST /v1/space:compact", {"space": "blocks", "revision": revision})
+    return [["GET /v1/keys?space=blocks&limit=1000"]]
+
+
+def expect_masks(files: dict[str, bytes], directory: pathlib.Path) -> None:
+    name, = (it for it in files if files[it].startswith(b"SQLite format 3"))
+    with contextlib.closing(sqlite3.connect(directory / name)) as database:
+        rows = database.execute("SELECT key, value FROM entries").fetchall()
+    assert any(b"blocks" in key and key.endswith(b"a") and len(mask) == 16 and any(mask) for key, mask in rows)
+
+
+def use_stream_ids(cluster: nodes.Cluster, name: str) -> list[Request]:
+    """A consumer's commit must find the ID of a stream that was deleted and created again."""
+    for line in "stream create @", "stream delete @", "stream create @", "stream append @ a b":
+        pawl(cluster, line.replace("@", f"{name}-again"))
+    stream_id = ok(cluster.nodes[0], f"GET /v1/streams/{name}-again:read")["stream_id"]
+    assert int(stream_id) > 0
+    return [[f"POST /v1/streams/{name}-again:commit", {"consumer": "c", "offset": 1, "if_stream_id": stream_id}]]
+
+
 def add_logins(cluster: nodes.Cluster) -> list[Request]:
     """Returns requests that turn access control on, and then use a stored password and a stored token."""
     ok(cluster.nodes[0], "PUT /v1/users/root", {"password": "password-of-root"})
@@ -133,7 +172,7 @@ def files_with_hold(cluster: nodes.Cluster) -> dict[str, bytes]:
     return files | {"inspect.txt": report, "written-at": b"%d" % time.time()}
 
 
-def kill_before_decision(node: nodes.Node) -> None:
+def kill_before_decision(node: nodes.Node, attempts: int = 6) -> None:
     """Kills the node between its journal writes of Prepare and Decide."""
     time.sleep(3)  # Earlier transactions log their last entries.
     segment = min(node.data.rglob("*.segment"))
@@ -143,7 +182,12 @@ def kill_before_decision(node: nodes.Node) -> None:
         time.sleep(1)
         reply = support.ask_once(node, "MSET logged1/key undecided-1 logged2/key undecided-2")
         node.kill()
-    assert reply == "-UNREACHABLE" and b"undecided-" in segment.read_bytes(), reply
+    assert reply == "-UNREACHABLE", reply
+    if b"undecided-" not in segment.read_bytes():
+        # An entry of the node's own came first.
+        assert attempts > 1, "no Prepare was logged"
+        start(node)
+        kill_before_decision(node, attempts - 1)
 
 
 def record(node: nodes.Node, requests: list[Request]) -> list:
@@ -166,13 +210,38 @@ def one_node(storage: str | None = None) -> Iterator[tuple[nodes.Cluster, nodes.
             cluster.kill()
 
 
+def make_suspended(prefix: str, backup: pathlib.Path) -> None:
+    """A restored directory and its backup, with all their suspensions in force."""
+    with one_node() as (cluster, node):
+        subprocess.run([support.BIN / "pawld", "restore", "--into", node.data, backup], check=True)
+        start(node)
+        pawl(cluster, f"backup {cluster.folder / backup.name}")
+        support.stop(node)
+        files = archive.read_files(cluster.folder) | {
+            "inspect.txt": inspect(node), "written-at": b"%d" % time.time(),
+            backup.name: (cluster.folder / backup.name).read_bytes()}
+        start(node)
+        replies = [[request, call(node, *request)] for request in SUSPENDED_REQUESTS]
+        assert all(status != 200 for _, (status, _) in replies), replies
+        archive.pack(f"{prefix}-suspended", files, replies)
+
+
 def make_directory(prefix: str, storage: str) -> None:
     """The data named "stored" is in the checkpoint, and that named "logged" only in the journal."""
     with one_node(storage) as (cluster, node):
         start(node)
         reads, continued = write_data(cluster, "stored"), begin_client_work(node, "stored")
+        if prefix != "format8":
+            pawl(cluster, "next-sequence numbers --create")
+            continued += use_stream_ids(cluster, "stored")
+            write_blocks(node)
+            stop_with_checkpoint(node)
+            start(node)
+            reads += remove_from_blocks(cluster)
         stop_with_checkpoint(node)
         start(node)
+        if prefix != "format8":
+            continued += use_stream_ids(cluster, "logged")
         reads += write_data(cluster, "logged")
         continued += begin_client_work(node, "logged")
         continued += [[f"PUT /v1/keys/{name}/queue/n?sequential", "two"] for name in ("stored", "logged")]
@@ -182,6 +251,8 @@ def make_directory(prefix: str, storage: str) -> None:
         kill_before_decision(node)
         files = files_with_hold(cluster)
         archive.pack(f"{prefix}-{storage}", files, record(node, reads + continued + logins))
+        if prefix != "format8":
+            expect_masks(files, cluster.folder) if storage == "sqlite" else make_suspended(prefix, backup)
         if storage == "rocksdb":
             with one_node() as (_, restored):
                 subprocess.run([support.BIN / "pawld", "restore", "--into", restored.data, backup], check=True)

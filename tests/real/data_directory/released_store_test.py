@@ -1,6 +1,7 @@
 """Data directories and backups of the store give the replies that their own release gave (make_store_fixtures.py)."""
 
 import re
+import shutil
 
 import archive
 import support
@@ -49,7 +50,8 @@ class ReleasedStore(support.Test):
 
     def test_replay_gives_the_released_state_hashes(self) -> None:
         """Otherwise replicas of two versions would diverge."""
-        for fixture in *archive.FIXTURES.glob("*-rocksdb.tar.xz"), *archive.FIXTURES.glob("*-sqlite.tar.xz"):
+        kinds = "rocksdb", "sqlite", "suspended"
+        for fixture in (it for kind in kinds for it in archive.FIXTURES.glob(f"*-{kind}.tar.xz")):
             directory = self.directory()
             archive.unpack(fixture.name.removesuffix(".tar.xz"), directory)
             reports = self.pawld("inspect", directory / "node-1"), (directory / "inspect.txt").read_text()
@@ -65,6 +67,24 @@ class ReleasedStore(support.Test):
 
     def test_backup(self) -> None:
         self.check("backup")
+
+    def test_suspensions_stay_in_force_until_they_are_ended(self) -> None:
+        for source in "directory", "backup":
+            cluster = self.cluster(1)
+            node = add_ports(cluster)
+            replies = archive.unpack("format9-suspended", cluster.folder)
+            if source == "backup":
+                shutil.rmtree(node.data)
+                self.pawld("restore", "--into", node.data, cluster.folder / "pawl.backup")
+            start(node)
+            for request, (status, released) in replies:
+                with self.subTest(source=source, request=request[0]):
+                    got, reply = call(node, *request)
+                    self.assertEqual((got, reply.get("code")), (status, released["code"]))
+            for words in "sequence numbers 500", "new-sequences new-spaces sequential-keys streams locks":
+                done = cluster.ask("resume", *words.split())
+                self.assertEqual(done.returncode, 0, done)
+            self.assertEqual([call(node, *request)[0] for request, _ in replies], [200] * len(replies))
 
     def test_finalization_completes_a_stuck_transaction(self) -> None:
         for ending in "killed", "stopped":
