@@ -7,21 +7,14 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/check.h"
-#include "core/wire/utf8.h"
-
 namespace pawl::real::rest {
 namespace {
-
-constexpr std::string_view kBase64Suffix = "_base64";
 
 /// Copies JSON while it follows the message's schema. It builds no tree, so numbers keep all their digits.
 class Transcoder final : public nlohmann::json_sax<nlohmann::json> {
  public:
-  enum class Conversion : std::uint8_t { None, TextToBase64, Base64ToText };
-
-  Transcoder(const google::protobuf::Descriptor& type, Conversion conversion)
-      : root_(type), conversion_(conversion) {}
+  Transcoder(const google::protobuf::Descriptor& type, Encoding encoding)
+      : root_(type), encoding_(encoding) {}
 
   std::expected<std::string, std::string> run(const std::string& json) && {
     // The parser would take it for the end of the input.
@@ -38,11 +31,7 @@ class Transcoder final : public nlohmann::json_sax<nlohmann::json> {
   bool binary(binary_t& /*value*/) override { return false; }
 
   bool string(string_t& value) override {
-    if (!converts(field())) return emit(literal(value));
-    if (conversion_ == Conversion::TextToBase64) return emit('"' + absl::Base64Escape(value) + '"');
-    std::string bytes;
-    const bool is_text = absl::Base64Unescape(value, &bytes) && wire::to_utf8(bytes) == bytes;
-    return is_text ? emit(literal(bytes)) : emit(literal(value), kBase64Suffix);
+    return emit(converts(field()) ? '"' + absl::Base64Escape(value) + '"' : literal(value));
   }
 
   bool key(string_t& name) override {
@@ -63,10 +52,8 @@ class Transcoder final : public nlohmann::json_sax<nlohmann::json> {
   }
 
   bool start_array(std::size_t /*size*/) override {
-    // The name of a list is written before its elements are known.
-    const bool stays_base64 = conversion_ == Conversion::Base64ToText && converts(field());
-    emit("[", stays_base64 ? kBase64Suffix : "");
-    levels_.push_back({.field = stays_base64 ? nullptr : field(), .is_list = true});
+    emit("[");
+    levels_.push_back({.field = field(), .is_list = true});
     return true;
   }
 
@@ -104,7 +91,7 @@ class Transcoder final : public nlohmann::json_sax<nlohmann::json> {
   const Field* field() const { return levels_.empty() ? nullptr : levels_.back().field; }
 
   bool converts(const Field* candidate) const {
-    return conversion_ != Conversion::None && candidate != nullptr && candidate->type() == Field::TYPE_BYTES;
+    return encoding_ == Encoding::Text && candidate != nullptr && candidate->type() == Field::TYPE_BYTES;
   }
 
   bool number(std::string digits) {
@@ -112,10 +99,10 @@ class Transcoder final : public nlohmann::json_sax<nlohmann::json> {
     return is_string ? string(digits) : emit(digits);
   }
 
-  bool emit(std::string_view value, std::string_view name_suffix = {}) {
+  bool emit(std::string_view value) {
     if (!levels_.empty()) {
       if (!std::exchange(levels_.back().is_empty, false)) output_ += ',';
-      if (!levels_.back().is_list) output_.append(literal(name_.append(name_suffix))).append(":");
+      if (!levels_.back().is_list) output_.append(literal(name_)).append(":");
     }
     output_ += value;
     return true;
@@ -128,7 +115,7 @@ class Transcoder final : public nlohmann::json_sax<nlohmann::json> {
   }
 
   const google::protobuf::Descriptor& root_;
-  Conversion conversion_;
+  Encoding encoding_;
   std::vector<Level> levels_;
   /// Of the member whose value comes next.
   std::string name_;
@@ -141,16 +128,7 @@ class Transcoder final : public nlohmann::json_sax<nlohmann::json> {
 std::expected<std::string, std::string> to_protobuf_json(const std::string& json,
                                                          const google::protobuf::Descriptor& type,
                                                          Encoding encoding) {
-  using Conversion = Transcoder::Conversion;
-  return Transcoder(type, encoding == Encoding::Text ? Conversion::TextToBase64 : Conversion::None).run(json);
-}
-
-std::string from_protobuf_json(std::string json, const google::protobuf::Descriptor& type,
-                               Encoding encoding) {
-  if (encoding == Encoding::Base64) return json;
-  auto text = Transcoder(type, Transcoder::Conversion::Base64ToText).run(json);
-  PAWL_CHECK(text.has_value());
-  return *std::move(text);
+  return Transcoder(type, encoding).run(json);
 }
 
 }  // namespace pawl::real::rest

@@ -9,18 +9,12 @@
 namespace pawl::real::rest {
 namespace {
 
-/// A template because protobuf has renamed an option.
-template <class Options = google::protobuf::util::JsonPrintOptions>
-std::string print_json(const api::Message& message, bool with_defaults) {
-  Options options;
+/// Without the fields that have their default value.
+std::string error_json(const v1::Error& error) {
+  google::protobuf::util::JsonPrintOptions options;
   options.preserve_proto_field_names = true;
-  if constexpr (requires { options.always_print_fields_with_no_presence; }) {
-    options.always_print_fields_with_no_presence = with_defaults;
-  } else {
-    options.always_print_primitive_fields = with_defaults;
-  }
   std::string text;
-  const bool is_printed = google::protobuf::util::MessageToJsonString(message, &text, options).ok();
+  const bool is_printed = google::protobuf::util::MessageToJsonString(error, &text, options).ok();
   PAWL_CHECK(is_printed);
   return text;
 }
@@ -59,14 +53,10 @@ unsigned http_status(ErrorCode code) {
 
 }  // namespace
 
-std::string message_json(const api::Message& message, Encoding encoding) {
-  return from_protobuf_json(print_json(message, true), *message.GetDescriptor(), encoding);
-}
-
 HttpResponse error_response(const wire::ApiError& error, const std::string& response) {
   v1::Error message;
   wire::write_error(error.error, error.leader, message);
-  HttpResponse result{.status = http_status(error.error.code), .body = print_json(message, false)};
+  HttpResponse result{.status = http_status(error.error.code), .body = error_json(message)};
   if (!response.empty()) result.body.insert(result.body.size() - 1, ",\"response\":" + response);
   result.body += '\n';
   // A Basic challenge would make browsers store the password and send it unasked.

@@ -1,16 +1,12 @@
 #pragma once
-// Messages and errors in protobuf's JSON mapping.
+// Errors in protobuf's JSON mapping.
 
 #include <string>
 
 #include "real/api/call.h"
-#include "real/edges/rest/encoding.h"
 #include "real/edges/rest/message.h"
 
 namespace pawl::real::rest {
-
-/// One line, with the field names of the .proto file and with default values.
-std::string message_json(const api::Message& message, Encoding encoding);
 
 /// A pawl.v1.Error. `response`, if given, is JSON that is added under that name.
 HttpResponse error_response(const wire::ApiError& error, const std::string& response = {});

@@ -4,6 +4,7 @@
 
 #include "core/wire/store.pb.h"
 #include "real/edges/rest/json.h"
+#include "real/edges/rest/json_printer.h"
 
 namespace pawl::real::rest {
 namespace {

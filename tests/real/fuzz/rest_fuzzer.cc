@@ -3,6 +3,7 @@
 #include "real/edges/http/origin.h"
 #include "real/edges/rest/binding.h"
 #include "real/edges/rest/json.h"
+#include "real/edges/rest/json_printer.h"
 #include "tests/real/fuzz/http_harness.h"
 
 namespace pawl::real::rest {
