@@ -29,6 +29,7 @@
 #include "real/net/listener.h"
 #include "real/options/changes.h"
 #include "real/peers/peers.h"
+#include "real/shutdown.h"
 #include "real/supervision.h"
 
 namespace pawl::real {
@@ -194,10 +195,10 @@ class NodeRun {
     peers.start();
     notify_started(log_);
 
-    signals_.async_wait([&](const boost::system::error_code& error, int) {
-      if (!error) retire(host, "received SIGTERM or SIGINT");
-    });
-    Healer healer(host, peers, [&] { retire(host, "rebuilding the corrupt data directory"); });
+    Shutdown shutdown(loop_, host, ports_, log_);
+    follow_stop_signals(shutdown);
+    // Without a delay, because the leader expects the node to be gone within Sparing::kLeavingMax.
+    Healer healer(host, peers, [&] { shutdown.begin("rebuilding the corrupt data directory", Duration{}); });
     if (config_.readmit == Readmit::Auto) host.add(healer);
     const Scrubber scrubber(folder.log_path(), rows, directory_.texts(loop_), log_,
                             std::chrono::seconds(folder.is_in_memory() ? 0 : config_.numbers.scrub_seconds),
@@ -222,9 +223,12 @@ class NodeRun {
     host.wait_for_leaders(milliseconds(config_.numbers.ready_ms));
   }
 
-  void retire(Host& host, std::string_view why) {
-    ports_.retire();
-    host.retire(why);
+  void follow_stop_signals(Shutdown& shutdown) {
+    signals_.async_wait([this, &shutdown](const boost::system::error_code& error, int) {
+      if (error) return;
+      shutdown.begin("received SIGTERM or SIGINT", seconds(config_.numbers.drain_seconds));
+      follow_stop_signals(shutdown);
+    });
   }
 
   Config& config_;

@@ -14,11 +14,8 @@
 #include "real/base/asio_loop.h"
 
 namespace pawl::real::api {
-namespace {
 
-Error still_starting() { return {ErrorCode::Overloaded, "this node is still starting; try again"}; }
-
-}  // namespace
+Error still_starting() { return {ErrorCode::NotLeader, "this node is still starting; try again"}; }
 
 struct Gateway::Worker {
   explicit Worker(Gateway& gateway) : watches(gateway, loop), streams(gateway), queued_locks(gateway) {}

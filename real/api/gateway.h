@@ -17,6 +17,9 @@ class Source;
 
 namespace pawl::real::api {
 
+/// NotLeader, which gRPC reports as UNAVAILABLE, so that clients and proxies try another node.
+Error still_starting();
+
 class Gateway {
  public:
   struct Settings {
@@ -29,7 +32,8 @@ class Gateway {
   ~Gateway();
 
   void change(const Settings& settings);
-  /// Until then, calls fail with Overloaded. `edge` must live until stop(), or until all calls have ended.
+  /// Until then, calls fail with still_starting(). `edge` must live until stop(), or until all calls have
+  /// ended.
   void open(Edge& edge) { edge_.store(&edge, std::memory_order_release); }
   /// Call before open(). `source` must live as long as the edge.
   void serve_backups(backup::Source& source) { backups_ = &source; }

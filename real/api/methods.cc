@@ -173,7 +173,7 @@ Cancel serve_watch(Gateway& gateway, const CallContext& context, const Message& 
 Cancel serve_backup(Gateway& gateway, const CallContext& /*context*/, const Message& request,
                     std::shared_ptr<ReplySink> sink) {
   if (backup::Source* source = gateway.backups()) return source->start(request, std::move(sink));
-  sink->finish(wire::ApiError{{ErrorCode::Overloaded, "this node is still starting; try again"}, {}});
+  sink->finish(wire::ApiError{still_starting(), {}});
   return [] {};
 }
 

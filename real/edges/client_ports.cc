@@ -1,5 +1,7 @@
 #include "real/edges/client_ports.h"
 
+#include <algorithm>
+
 #include "real/backup/source.h"
 #include "real/net/listener.h"
 
@@ -79,6 +81,7 @@ void ClientPorts::apply_settings() {
 }
 
 void ClientPorts::serve(Host& host, const ReclaimSpace& reclaim_space) {
+  if (is_stopping_) return;
   if (resp_) resp_->start();
   gateway_->open(host);
   if (grpc_) grpc_->serve(host, &host.meter());
@@ -86,10 +89,32 @@ void ClientPorts::serve(Host& host, const ReclaimSpace& reclaim_space) {
   if (etcd_) etcd_->start(host, reclaim_space);
 }
 
+std::vector<http::Server*> ClientPorts::data_servers() {
+  std::vector<http::Server*> servers;
+  if (grpc_) servers.push_back(&grpc_->server());
+  if (rest_) servers.push_back(&rest_->server());
+  if (etcd_) servers.push_back(&etcd_->server());
+  return servers;
+}
+
+void ClientPorts::announce_shutdown() {
+  is_stopping_ = true;
+  if (grpc_) grpc_->retire();
+}
+
+void ClientPorts::close() {
+  if (resp_) resp_->listener().close();
+  for (http::Server* server : data_servers()) server->close();
+}
+
+bool ClientPorts::is_settled() {
+  return (!resp_ || resp_->listener().is_settled()) &&
+         std::ranges::all_of(data_servers(), &http::Server::is_settled);
+}
+
 void ClientPorts::retire() {
   if (backup::Source* backups = gateway_->backups()) backups->retire();
   gateway_->retire();
-  if (grpc_) grpc_->retire();
   if (etcd_) etcd_->server().retire();
 }
 
@@ -97,6 +122,8 @@ void ClientPorts::stop() {
   if (backup::Source* backups = gateway_->backups()) backups->stop();
   gateway_->retire();
   gateway_->script_runner().stop();
+  if (resp_) resp_->stop();
+  for (http::Server* server : data_servers()) server->drain();
   if (grpc_) grpc_->stop();
   if (rest_) rest_->server().stop();
   if (etcd_) etcd_->server().stop();

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "real/edges/etcd/port/server.h"
 #include "real/edges/grpc/server.h"
@@ -35,6 +36,12 @@ class ClientPorts final : public TurnHook {
   void apply_settings();
   /// Lets clients in.
   void serve(Host& host, const ReclaimSpace& reclaim_space);
+  /// gRPC's health service says NOT_SERVING.
+  void announce_shutdown();
+  /// As Listener::close() and is_settled(), for all ports but the monitoring port.
+  void close();
+  bool is_settled();
+  /// Ends watches, scripts and backups.
   void retire();
   /// Call when the host has stopped, and before it is destroyed.
   void stop();
@@ -45,6 +52,9 @@ class ClientPorts final : public TurnHook {
   void add_fills(std::vector<Fill>& fills) const override;
 
  private:
+  /// Those of gRPC, REST and etcd that are on.
+  std::vector<http::Server*> data_servers();
+
   const Config& config_;
   std::shared_ptr<tls::Credentials> tls_;
   Log log_;
@@ -57,6 +67,7 @@ class ClientPorts final : public TurnHook {
   std::unique_ptr<api::Server> grpc_;
   std::optional<rest::RestPort> rest_;
   std::optional<etcd::EtcdPort> etcd_;
+  bool is_stopping_ = false;
 };
 
 }  // namespace pawl::real

@@ -26,6 +26,7 @@ EdgeSettings edge_settings(const Config& config, const std::shared_ptr<tls::Cred
                           .request_timeout = seconds(numbers.http_seconds),
                           .unread_timeout = unread_timeout,
                           .idle_timeout = seconds(numbers.idle_seconds),
+                          .connection_age_max = seconds(numbers.connection_age_seconds),
                           .keepalive = keepalive,
                           .tls = tls,
                           .memory = memory};
@@ -35,7 +36,7 @@ EdgeSettings edge_settings(const Config& config, const std::shared_ptr<tls::Cred
   // A message, and the flow control window behind it.
   grpc.input_bytes_max = bytes(numbers.grpc_message_mb + 2);
   grpc.request_bytes_max = bytes(numbers.grpc_memory_mb);
-  // --http-seconds is not meant for a client that sends large messages over a slow link.
+  // A gRPC client may pause in a message for as long as it may pause in reading one.
   grpc.request_timeout = std::max(grpc.request_timeout, std::min(unread_timeout, grpc.idle_timeout));
 
   // Probes must get through whatever the other clients hold, so this port stays outside the totals.

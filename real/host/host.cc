@@ -248,6 +248,10 @@ void Host::react_to(const node::GroupEvents& happened) {
 NodeStatus Host::status() const {
   NodeStatus status = node_status(node_, options_, settings_, *mail_, meter_);
   for (const TurnHook* hook : hooks_) hook->add_fills(status.fills);
+  if (is_shutdown_announced_) {
+    status.node.is_retiring = true;
+    status.is_ready = false;
+  }
   return status;
 }
 

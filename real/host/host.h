@@ -74,6 +74,8 @@ class Host final : public Edge {
   /// waits.
   void run();
 
+  /// From now on the status says that the node is shutting down and not ready. It still serves.
+  void announce_shutdown() { is_shutdown_announced_ = true; }
   /// Hands leadership over, finishes what is under way, at most for kRetireMax; then run() returns.
   void retire(std::string_view why = "shutdown requested");
   /// The disk failed, or what it holds is wrong: the node hands over and ends. Any thread.
@@ -170,6 +172,7 @@ class Host final : public Edge {
   PeerSender sender_;
   ClientRequests requests_;
   EventLog events_;
+  bool is_shutdown_announced_ = false;
   bool has_left_ = false;
   Instant wake_at_;
   /// When this turn began.

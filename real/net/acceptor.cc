@@ -45,7 +45,20 @@ Acceptor::Acceptor(boost::asio::ip::tcp::acceptor acceptor, std::string clients,
       log_(log),
       accepted_(std::move(accepted)) {}
 
-void Acceptor::start() { watch(Queues::kCommon); }
+void Acceptor::start() {
+  has_started_ = true;
+  if (!is_closed_) watch(Queues::kCommon);
+}
+
+void Acceptor::close() {
+  if (std::exchange(is_closed_, true)) return;
+  boost::system::error_code ignored;
+  for (std::size_t queue = 0; queue < queues_.size(); ++queue) {
+    for (int i = 0; has_started_ && i < SOMAXCONN; ++i)
+      if (accept({.queue = queue, .behind = 0})) break;
+    queues_[queue].close(ignored);
+  }
+}
 
 void Acceptor::watch(std::size_t queue) {
   queues_[queue].async_wait(Socket::wait_read, [this, queue](const boost::system::error_code& error) {
@@ -56,7 +69,7 @@ void Acceptor::watch(std::size_t queue) {
 }
 
 void Acceptor::work() {
-  while (!ready_.empty()) {
+  while (!ready_.empty() && !is_closed_) {
     const Turn turn = next_turn();
     std::erase(ready_, turn.queue);
     const boost::system::error_code error = accept(turn);
@@ -105,7 +118,7 @@ boost::system::error_code Acceptor::accept(Turn turn) {
   if (error) return error;
   // What Asio and the kernel took is not counted: with it, a pool of connections waits half as long again.
   const Duration before = processor_time();
-  count(from.address(), turn);
+  if (!is_closed_) count(from.address(), turn);
   socket.set_option(TcpOption<TCP_NOTSENT_LOWAT>(kUnsentBytesMax), error);
   socket.set_option(boost::asio::ip::tcp::no_delay(true), error);
   if (!error) socket.non_blocking(true, error);

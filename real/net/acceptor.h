@@ -26,6 +26,9 @@ class Acceptor {
            std::function<void(Socket)> accepted);
 
   void start();
+  /// Refuses all later connections. If it has started, it first accepts the queued ones: the kernel would
+  /// reset them, and their clients could not tell whether their requests ran.
+  void close();
 
  private:
   /// Whose turn it is, and how many wait with the first there (as Arrival::behind).
@@ -53,6 +56,8 @@ class Acceptor {
   std::function<void(Socket)> accepted_;
   /// Since the last pause.
   Duration worked_;
+  bool has_started_ = false;
+  bool is_closed_ = false;
   bool is_pausing_ = false;
   bool has_complained_ = false;
   Instant tell_at_;

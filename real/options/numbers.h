@@ -43,6 +43,8 @@ struct Numbers {
   std::uint32_t all_clients_mb = 2048;
   std::uint32_t unread_seconds = 60;
   std::uint32_t idle_seconds = 86'400;
+  std::uint32_t connection_age_seconds = 0;
+  std::uint32_t drain_seconds = 0;
   std::uint32_t ready_ms = 2000;
   std::uint32_t half_sent_seconds = 5;
   std::uint32_t keepalive_seconds = 60;
@@ -151,11 +153,18 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
      Holds::AtOnce},
     {"idle-seconds", &Numbers::idle_seconds, 1, 2000000, "timeout for disconnecting an idle client",
      Holds::AtOnce},
+    {"connection-age-seconds", &Numbers::connection_age_seconds, 0, 2000000,
+     "ask a gRPC or HTTP client to reconnect when its connection is about this old; open streams go on; 0 "
+     "disables",
+     Holds::AtOnce},
+    {"drain-seconds", &Numbers::drain_seconds, 0, 3600,
+     "time to keep serving after SIGTERM while reporting not ready, so that load balancers notice",
+     Holds::AtOnce},
     {"ready-ms", &Numbers::ready_ms, 100, 600'000,
      "report not ready (/readyz, gRPC health, PING) when a group has no known leader for this long",
      Holds::AtOnce},
     {"half-sent-seconds", &Numbers::half_sent_seconds, 1, 3600,
-     "timeout for disconnecting a Redis client that has sent an incomplete command", Holds::AtOnce},
+     "timeout for disconnecting a Redis client that stops sending in the middle of a command", Holds::AtOnce},
     {"keepalive-seconds", &Numbers::keepalive_seconds, 5, 7200,
      "idle time before keepalive probes start; an unresponsive client is disconnected within the same time "
      "again"},
@@ -190,7 +199,7 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"http-connections", &Numbers::http_connections, 4, 4096,
      "maximum number of HTTP connections; at the limit the longest idle one is closed", Holds::AtOnce},
     {"http-seconds", &Numbers::http_seconds, 1, 3600,
-     "timeout for an HTTP client to send its request and read the response", Holds::AtOnce},
+     "timeout for the head of an HTTP request, and for each pause in its body", Holds::AtOnce},
 });
 
 }  // namespace pawl::real

@@ -61,7 +61,8 @@ class Handshaker::Worker {
         }) {}
   ~Worker() { loop_.stop(); }
 
-  /// The only function that runs on the port's thread.
+  // Only these two run on the port's thread.
+  bool is_idle() const { return unfinished_ == 0; }
   void take(Stream stream) {
     if (in_transit_ >= limit_) return credentials_->count_failed_handshake();
     Status error;
@@ -69,6 +70,7 @@ class Handshaker::Worker {
     const auto home = stream.get_executor();
     if (error || stream.move_to(loop_.get_executor())) return;
     ++in_transit_;
+    ++unfinished_;
     auto attempt =
         std::make_shared<Attempt>(std::move(stream), boost::asio::steady_timer(loop_), home, source);
     boost::asio::post(loop_, [this, attempt = std::move(attempt)] { begin(attempt); });
@@ -123,11 +125,15 @@ class Handshaker::Worker {
   void deliver(const AttemptPtr& attempt) {
     if (!forget(attempt)) return;
     Stream stream = std::move(attempt->stream);
-    if (stream.move_to(attempt->home)) return;
+    if (stream.move_to(attempt->home)) {
+      --unfinished_;
+      return;
+    }
     if (!stream.is_encrypted()) credentials_->count_plain_connection();
     ++in_transit_;
     boost::asio::post(attempt->home, [this, stream = std::move(stream)]() mutable {
       --in_transit_;
+      --unfinished_;
       ready_(std::move(stream));
     });
   }
@@ -159,7 +165,9 @@ class Handshaker::Worker {
   }
 
   void drop(const AttemptPtr& attempt) {
-    if (forget(attempt)) attempt->stream.close();
+    if (!forget(attempt)) return;
+    attempt->stream.close();
+    --unfinished_;
   }
 
   /// False if the attempt was over already.
@@ -188,6 +196,8 @@ class Handshaker::Worker {
   const std::size_t limit_ = handshakes_max();
   /// Sockets posted from one thread to the other.
   std::atomic<std::size_t> in_transit_ = 0;
+  /// Sockets that were taken, and are neither ready nor closed.
+  std::atomic<std::size_t> unfinished_ = 0;
   boost::asio::io_context loop_{1};
   /// Oldest first.
   std::map<boost::asio::ip::address, std::list<AttemptPtr>> by_source_;
@@ -204,6 +214,8 @@ Handshaker::Handshaker(std::shared_ptr<Credentials> credentials, Protocol protoc
 }
 
 Handshaker::~Handshaker() = default;
+
+bool Handshaker::is_idle() const { return !worker_ || worker_->is_idle(); }
 
 void Handshaker::take(Stream::Socket socket) {
   if (worker_) return worker_->take(std::move(socket));

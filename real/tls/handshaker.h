@@ -22,6 +22,8 @@ class Handshaker {
   ~Handshaker();
 
   void take(Stream::Socket socket);
+  /// Every socket that was taken is ready or closed.
+  bool is_idle() const;
 
  private:
   class Worker;

@@ -2,7 +2,6 @@
 
 #include <absl/strings/escaping.h>
 
-#include "real/base/clock.h"
 #include "real/edges/grpc/status.h"
 #include "real/edges/http/api_calls.h"
 #include "real/edges/http/json_scanner.h"
@@ -20,8 +19,7 @@ GrpcCall::GrpcCall(std::shared_ptr<http::Exchange> served, Gateway& node, std::s
       message_bytes_max_(message_bytes_max),
       memory_(exchange->port.buffers.requests) {
   const http::HttpRequest& request = exchange->request;
-  if (const auto timeout = request.header("grpc-timeout").and_then(http::parse_grpc_timeout))
-    context.deadline = read_monotonic() + *timeout;
+  context.deadline = exchange->deadline;
   const auto relayed = exchange->identity.is_node ? request.header(kRelayedCertificateHeader) : std::nullopt;
   if (relayed && !absl::Base64Unescape(std::string(*relayed), &context.certificate_name))
     context.certificate_name.clear();

@@ -110,9 +110,6 @@ Task<bool> Server::serve_unary(GrpcCall& call, const Method& method) {
   if (is_wanted && method.descriptor->service()->name() == "Cluster")
     is_wanted = co_await relay_.route(call, method, *request);
   if (!is_wanted) co_return false;
-  // Probes take this code to mean that the node is not up.
-  if (gateway_->edge() == nullptr && method.descriptor->input_type() == v1::StatusRequest::descriptor())
-    call.finish({http::GrpcCode::Unavailable, "this node is still starting; try again"});
   // A page can take a megabyte.
   const std::size_t listings = is_listing(method) ? 1 : 0;
   if (listings > 0 && listings_ >= listings_max_)
@@ -120,8 +117,8 @@ Task<bool> Server::serve_unary(GrpcCall& call, const Method& method) {
   if (!call.is_open()) co_return false;
   Reservation memory(server_.port().buffers.responses);
   listings_ += listings;
-  call.respond(
-      co_await http::call_unary(*call.exchange, *gateway_, method, call.context, std::move(request), memory));
+  call.respond(co_await http::call_unary(*call.exchange, *gateway_, method, call.context, std::move(request),
+                                         memory, nullptr));
   listings_ -= listings;
   co_return true;
 }
@@ -130,7 +127,7 @@ Task<bool> Server::serve_stream(GrpcCall& call, const Method& method) {
   MessagePtr request = method.new_request();
   const bool has_request = co_await call.read_only_request(*request);
   if (!has_request) co_return false;
-  // A handler must still be able to clean up when the deadline has passed.
+  // The connection ends the call at its deadline, and the handler must then still be able to clean up.
   call.context.deadline = kNever;
   const http::SendReply send = [&call](const StreamReplyPtr& reply) {
     http::send_grpc_bytes(*call.exchange, reply->encoded());

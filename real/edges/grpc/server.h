@@ -20,7 +20,7 @@ class Server final : private http::Adapter {
  public:
   using Settings = GrpcSettings;
 
-  /// Calls are refused as Overloaded until serve(). Errors: the port is taken, or no such address.
+  /// Calls are refused as NotLeader until serve(). Errors: the port is taken, or no such address.
   static std::expected<std::unique_ptr<Server>, Failure> listen(
       const Settings& settings, const Log& log,
       std::shared_ptr<Gateway> gateway = std::make_shared<Gateway>());
@@ -29,6 +29,7 @@ class Server final : private http::Adapter {
   void change(const Settings& settings);
   /// With the port that was assigned.
   const Address& address() const { return address_; }
+  http::Server& server() { return server_; }
 
   /// From now on calls reach `edge`, and the health service says SERVING; with a meter, only while the node
   /// is ready.

@@ -2,6 +2,9 @@
 
 #include <utility>
 
+#include "core/wire/utf8.h"
+#include "real/edges/http/grpc_framing.h"
+
 namespace pawl::real::api {
 
 http::GrpcCode grpc_code(ErrorCode code) {
@@ -37,16 +40,21 @@ http::GrpcCode grpc_code(ErrorCode code) {
 }
 
 http::GrpcStatus status_of(const Error& error, const wire::LeaderHint& leader) {
-  // The trailers hold the text three times, and clients drop trailers above 8 KiB.
   constexpr std::size_t kTextBytesMax = 1024;
+  constexpr std::size_t kMessageBytesMin = 64;
   Error bounded = error;
-  if (bounded.detail.size() > kTextBytesMax) bounded.detail = bounded.detail.substr(0, kTextBytesMax) + "...";
+  bounded.detail =
+      http::shortened(wire::to_utf8(http::shortened(error.detail, kTextBytesMax)), kTextBytesMax);
   v1::Error detail;
   wire::write_error(bounded, leader, detail);
-  const http::GrpcCode code = grpc_code(error.code);
-  // Standard readers reject details whose code or message differs from the status itself.
-  const std::string message = std::string(name(error.code)) + ": " + detail.detail();
-  return {code, message, wire::encode_status_details(static_cast<int>(code), message, detail)};
+  http::GrpcStatus status{grpc_code(error.code), std::string(name(error.code)) + ": " + detail.detail()};
+  // The trailers hold the message twice, so it is shortened while the pawl.v1.Error keeps its text.
+  while (true) {
+    // Standard readers reject details whose code or message differs from the status itself.
+    status.details = wire::encode_status_details(static_cast<int>(status.code), status.message, detail);
+    if (status.message.size() < kMessageBytesMin || http::fits_in_trailers(status)) return status;
+    status.message = http::shortened(status.message, status.message.size() * 7 / 8);
+  }
 }
 
 }  // namespace pawl::real::api

@@ -64,19 +64,24 @@ Task<auth::Denial> require_login(Exchange& exchange, api::Gateway& gateway, api:
 }
 
 Task<api::Response> call_unary(Exchange& exchange, api::Gateway& gateway, const api::Method& method,
-                               const api::CallContext& context, api::MessagePtr request,
-                               Reservation& memory) {
+                               const api::CallContext& context, api::MessagePtr request, Reservation& memory,
+                               EncodeResponse encode) {
   while (true) {
     Completion<api::Response> completion(exchange.port.loop);
     method.unary(gateway, context, method.writes ? std::exchange(request, nullptr) : copy_of(*request),
                  completion.callback());
     api::Response response = co_await completion.get();
     if (response && !method.writes) memory.set((*response)->ByteSizeLong());
+    if (encode && memory.fits()) {
+      const std::size_t bytes = encode(response);
+      if (response && !method.writes) memory.set(bytes);
+    }
     if (memory.fits()) co_return std::move(response);
-    response->reset();
+    response = std::unexpected(no_memory());
+    if (encode) encode(response);
     memory.wait_for_turn(read_monotonic(), [&exchange] { exchange.changed.notify(); });
     while (memory.is_waiting() && exchange.is_open()) co_await exchange.changed.wait();
-    if (!memory.has_turn() || !exchange.is_open()) co_return std::unexpected(no_memory());
+    if (!memory.has_turn() || !exchange.is_open()) co_return std::move(response);
   }
 }
 

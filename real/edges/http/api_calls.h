@@ -12,10 +12,14 @@ api::CallContext call_context(const Exchange& exchange);
 /// method checks the caller's rights.
 Task<auth::Denial> require_login(Exchange& exchange, api::Gateway& gateway, api::CallContext& context);
 
+/// Encodes a response for a protocol other than protobuf, keeps the result and returns its size.
+using EncodeResponse = std::function<std::size_t(const api::Response&)>;
+
 /// A read whose response does not fit into the port's budget is repeated in its turn. Keep `memory` until the
-/// response is written.
+/// response is written. `encode` is null, or is last called with the response that is returned.
 Task<api::Response> call_unary(Exchange& exchange, api::Gateway& gateway, const api::Method& method,
-                               const api::CallContext& context, api::MessagePtr request, Reservation& memory);
+                               const api::CallContext& context, api::MessagePtr request, Reservation& memory,
+                               EncodeResponse encode);
 
 using SendReply = std::function<void(const api::StreamReplyPtr&)>;
 

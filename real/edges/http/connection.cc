@@ -1,5 +1,8 @@
 #include "real/edges/http/connection.h"
 
+#include <linux/sockios.h>
+#include <sys/ioctl.h>
+
 #include <boost/asio/write.hpp>
 
 #include "real/base/clock.h"
@@ -7,7 +10,11 @@
 namespace pawl::real::http {
 
 Connection::Connection(Port& port, ConnectionTable& table, tls::Stream stream)
-    : port_(port), table_(table), stream_(std::move(stream)), state_since_(read_monotonic()) {}
+    : port_(port),
+      table_(table),
+      stream_(std::move(stream)),
+      opened_at_(read_monotonic()),
+      state_since_(opened_at_) {}
 
 void Connection::start(bool is_http2_only) {
   if (!is_http2_only) return read();
@@ -55,6 +62,7 @@ void Connection::begin_session(bool is_http2) {
   session_ = make_session({port_, stream_.identity(), [this] { schedule_flush(); }});
   state_ = State::Serving;
   state_since_ = read_monotonic();
+  if (is_asked_to_leave_) session_->ask_to_leave();
 }
 
 /// Responses that become ready together leave in one write.
@@ -100,13 +108,34 @@ void Connection::enforce_timeouts(Instant now) {
     return;
   }
   session_->enforce_timeouts(now);
-  if (now - session_->idle_since() >= settings.idle_timeout) retire();
+  if (now - session_->idle_since() >= settings.idle_timeout) stop_requests();
+  if (is_too_old(now)) ask_to_leave();
 }
 
-void Connection::retire() {
-  if (!session_) return close();
-  session_->retire();
+/// Up to a tenth is added to the age, so that connections that opened together do not all leave together.
+bool Connection::is_too_old(Instant now) const {
+  const Duration age = port_.settings.connection_age_max;
+  const std::int64_t permille = opened_at_.ns / 1000 % 100;
+  return age > Duration{} && now - opened_at_ >= age + nanoseconds(age.ns / 1000 * permille);
+}
+
+void Connection::ask_to_leave() {
+  if (std::exchange(is_asked_to_leave_, true) || !session_) return;
+  session_->ask_to_leave();
   schedule_flush();
+}
+
+void Connection::stop_requests() {
+  if (state_ == State::Detecting) return close();
+  if (!session_) return;
+  session_->stop_requests();
+  schedule_flush();
+}
+
+bool Connection::is_settled() const { return session_ ? session_->is_settled() : state_ != State::Detecting; }
+
+void Connection::notify_requests() {
+  if (session_) session_->notify_requests();
 }
 
 void Connection::close() {
@@ -116,8 +145,13 @@ void Connection::close() {
   table_.remove(*this);
 }
 
-/// A write before the first request holds no response.
 bool Connection::has_something_to_lose() {
+  if (state_ == State::Draining) {
+    // The kernel discards these if the client sends anything to a closed socket.
+    int unacknowledged = 0;
+    return ::ioctl(stream_.socket().native_handle(), SIOCOUTQ, &unacknowledged) == 0 && unacknowledged > 0;
+  }
+  // A write before the first request holds no response.
   return session_ &&
          (session_->idle_since() == kNever || (writing_since_ && session_->idle_since() > state_since_));
 }

@@ -15,8 +15,11 @@ class Connection final : public ClientConnection, public std::enable_shared_from
 
   void start(bool is_http2_only);
   void enforce_timeouts(Instant now) override;
-  /// Closes after the pending responses.
-  void retire() override;
+  void ask_to_leave() override;
+  void stop_requests() override;
+  bool is_settled() const override;
+  /// As in Session.
+  void notify_requests();
   void close() override;
   bool has_something_to_lose() override;
 
@@ -30,11 +33,13 @@ class Connection final : public ClientConnection, public std::enable_shared_from
   void begin_session(bool is_http2);
   void schedule_flush();
   void flush();
+  bool is_too_old(Instant now) const;
 
   Port& port_;
   ConnectionTable& table_;
   tls::Stream stream_;
   State state_ = State::Detecting;
+  const Instant opened_at_;
   Instant state_since_;
   std::array<char, 16U << 10U> input_{};
   std::string first_bytes_;
@@ -45,6 +50,7 @@ class Connection final : public ClientConnection, public std::enable_shared_from
   bool is_reading_ = false;
   bool has_input_ended_ = false;
   bool is_flush_scheduled_ = false;
+  bool is_asked_to_leave_ = false;
 };
 
 }  // namespace pawl::real::http

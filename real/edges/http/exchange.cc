@@ -1,5 +1,6 @@
 #include "real/edges/http/exchange.h"
 
+#include <absl/strings/match.h>
 #include <absl/strings/numbers.h>
 #include <fmt/chrono.h>
 
@@ -20,6 +21,10 @@ constexpr std::size_t kInputAheadBytes = 64U << 10U;
 }  // namespace
 
 Refusal buffers_full() { return {429, "this node's client buffers are full; retry later"}; }
+
+Refusal request_timed_out() {
+  return {408, "the rest of the request did not arrive in time (--http-seconds)"};
+}
 
 void InputBuffer::append(std::string bytes) {
   if (bytes_.empty()) {
@@ -83,7 +88,7 @@ std::optional<Refusal> Exchange::check_body(std::uint64_t limit) const {
   if (request.header("content-encoding").value_or("identity") != "identity")
     return Refusal{415, "Content-Encoding is not supported"};
   if (request.header("content-range")) return Refusal{400, "Content-Range is not supported"};
-  if (input.view().size() > limit) return body_too_large(limit);
+  if (input.view().size() > limit || is_input_too_large_) return body_too_large(limit);
   if (has_overflowed_) return buffers_full();
   const auto declared = request.header("content-length");
   if (!declared || request.version != HttpRequest::Version::Http2) return std::nullopt;
@@ -104,6 +109,9 @@ Task<bool> Exchange::read_body(std::uint64_t limit) {
     } else if (has_input_ended_) {
       pause_input();
       co_return true;
+    } else if (port.is_retired) {
+      request.keep_alive = false;
+      refuse({503, "this node is shutting down; try another node"});
     } else {
       await_input(true);
       co_await changed.wait();
@@ -117,7 +125,7 @@ void Exchange::await_input(bool is_due) {
     incomplete_since = kNever;
   else if (incomplete_since == kNever)
     incomplete_since = read_monotonic();
-  if (!std::exchange(wants_input_, true) && credit_ > 0 && is_open()) wake_();
+  if (!std::exchange(wants_input_, true) && (credit_ > 0 || owes_continue_) && is_open()) wake_();
 }
 
 void Exchange::pause_input() {
@@ -130,11 +138,22 @@ std::size_t Exchange::take_credit() {
                                                                                 : 0;
 }
 
+void Exchange::end_head() {
+  const auto expectation = request.header("expect");
+  owes_continue_ = expectation && request.version != HttpRequest::Version::Http10 &&
+                   absl::EqualsIgnoreCase(std::string(*expectation), "100-continue");
+}
+
+bool Exchange::take_continue() {
+  return wants_input_ && !has_input_ended_ && !has_response() && std::exchange(owes_continue_, false);
+}
+
 void Exchange::receive(std::string bytes) {
   credit_ += bytes.size();
   if (!is_open() || has_overflowed_) return;
   input.append(std::move(bytes));
-  has_overflowed_ = input.view().size() > port.settings.input_bytes_max || !input.fits();
+  is_input_too_large_ = input.view().size() > port.settings.input_bytes_max;
+  has_overflowed_ = is_input_too_large_ || !input.fits();
   if (has_overflowed_) input.take();
   changed.notify();
 }
@@ -203,9 +222,17 @@ void Exchange::consume_output(std::size_t count) {
   changed.notify();
 }
 
-bool Exchange::is_stalled(Instant now) const {
-  if (output_.empty()) return wake_ && now - incomplete_since >= port.settings.request_timeout;
-  const Duration unread = now - output_moved_at_;
+bool Exchange::is_input_overdue(Instant now) const {
+  if (!wake_ || !output_.empty()) return false;
+  // Otherwise clients that send a byte now and then could keep the memory from all others.
+  const bool counts_progress = !port.buffers.requests.is_full();
+  const Instant since = counts_progress ? std::max(incomplete_since, input_moved_at) : incomplete_since;
+  return now - since >= port.settings.request_timeout;
+}
+
+bool Exchange::is_output_overdue(Instant now, Instant other_progress) const {
+  if (output_.empty()) return false;
+  const Duration unread = now - std::max(output_moved_at_, other_progress);
   return unread >= port.settings.unread_timeout || port.buffers.responses.is_hogged_for(unread);
 }
 

@@ -81,6 +81,10 @@ class Exchange {
 
   // For the connection.
 
+  /// Call it when the request's head is complete.
+  void end_head();
+  /// Whether to send 100 Continue now. True at most once.
+  bool take_continue();
   void receive(std::string bytes);
   void end_input();
   /// The received bytes for which the client may now send further ones.
@@ -95,8 +99,11 @@ class Exchange {
   void consume_output(std::size_t count);
   void discard_output() { output_.clear(); }
   bool is_finished() const { return is_finished_; }
-  /// The client does not read the response, or does not complete its request.
-  bool is_stalled(Instant now) const;
+  /// The client does not complete its request.
+  bool is_input_overdue(Instant now) const;
+  /// The client does not read the response. `other_progress`: when it last read what the response waits
+  /// behind.
+  bool is_output_overdue(Instant now, Instant other_progress) const;
   void send_heartbeat_if_due(Instant now);
   void close();
 
@@ -108,6 +115,10 @@ class Exchange {
   Signal changed;
   /// When the wait for the rest of the request began.
   Instant incomplete_since;
+  /// When some of the body last arrived, or something that it may be queued behind.
+  Instant input_moved_at;
+  /// Of a gRPC call, which the connection ends then.
+  Instant deadline = kNever;
   /// Whether an HTTP/1 client that closes its side of the connection cancels the request.
   bool is_canceled_by_end_of_input = false;
 
@@ -124,12 +135,16 @@ class Exchange {
   std::optional<std::uint64_t> body_limit_;
   std::size_t credit_ = 0;
   bool wants_input_ = false;
+  bool owes_continue_ = false;
   bool has_known_length_ = false;
   bool has_input_ended_ = false;
   bool has_overflowed_ = false;
+  /// It has overflowed by its own size.
+  bool is_input_too_large_ = false;
   bool is_finished_ = false;
 };
 
 Refusal buffers_full();
+Refusal request_timed_out();
 
 }  // namespace pawl::real::http

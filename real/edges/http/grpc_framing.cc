@@ -7,6 +7,7 @@
 
 #include <boost/endian/conversion.hpp>
 #include <charconv>
+#include <utility>
 
 namespace pawl::real::http {
 namespace {
@@ -64,18 +65,18 @@ void begin_grpc(Exchange& exchange) {
 
 }  // namespace
 
-/// Browsers send Origin, and must not get around the checks of the JSON ports this way.
+/// A page of another origin needs a preflight request for this content type, which every port refuses. So a
+/// call with an Origin header comes from a gRPC-Web proxy, which has checked it.
 bool is_grpc(const HttpRequest& request) {
   return request.version == HttpRequest::Version::Http2 && request.method == "POST" &&
-         request.header("content-type").value_or("").starts_with(kGrpcContentType) &&
-         !request.header("origin");
+         request.header("content-type").value_or("").starts_with(kGrpcContentType);
 }
 
 std::optional<Duration> parse_grpc_timeout(std::string_view text) {
   constexpr std::string_view kUnits = "numSMH";
   constexpr Duration kLengths[] = {nanoseconds(1), microseconds(1), milliseconds(1),
                                    seconds(1),     seconds(60),     seconds(3600)};
-  constexpr Duration kLongest = seconds(86'400);
+  constexpr Duration kLongest = seconds(86'400) * 3650;
   const std::size_t unit = text.empty() ? std::string_view::npos : kUnits.find(text.back());
   if (unit == std::string_view::npos) return std::nullopt;
   std::int64_t count = 0;
@@ -136,8 +137,24 @@ void send_grpc_bytes(Exchange& exchange, std::string_view encoded) {
   send_frame(exchange, encoded.size(), [&](std::uint8_t* bytes) { std::ranges::copy(encoded, bytes); });
 }
 
-void finish_grpc(Exchange& exchange, const GrpcStatus& status) {
-  if (!exchange.is_open()) return;
+bool fits_in_trailers(const GrpcStatus& status) {
+  // The names, the other fields and HPACK's 32 bytes for each field take 319 more.
+  constexpr std::size_t kEncodedBytesMax = 2700;
+  return percent_encoded(status.message).size() + (status.details.size() + 2) / 3 * 4 <= kEncodedBytesMax;
+}
+
+std::string shortened(std::string text, std::size_t bytes) {
+  if (text.size() <= bytes) return text;
+  while (bytes > 0 && (static_cast<unsigned char>(text[bytes]) & 0xC0U) == 0x80) --bytes;
+  return text.replace(bytes, std::string::npos, "...");
+}
+
+Fields grpc_trailers(GrpcStatus status) {
+  while (!fits_in_trailers(status)) {
+    // Details repeat the message, and must not differ from it.
+    if (!std::exchange(status.details, {}).empty()) continue;
+    status.message = shortened(status.message, status.message.size() / 2);
+  }
   Fields trailers{{"grpc-status", std::to_string(static_cast<int>(status.code))}};
   if (!status.message.empty()) trailers.emplace_back("grpc-message", percent_encoded(status.message));
   if (!status.details.empty()) {
@@ -145,8 +162,13 @@ void finish_grpc(Exchange& exchange, const GrpcStatus& status) {
     text.erase(text.find_last_not_of('=') + 1);
     trailers.emplace_back("grpc-status-details-bin", std::move(text));
   }
+  return trailers;
+}
+
+void finish_grpc(Exchange& exchange, const GrpcStatus& status) {
+  if (!exchange.is_open()) return;
   begin_grpc(exchange);
-  exchange.finish(std::move(trailers));
+  exchange.finish(grpc_trailers(status));
 }
 
 }  // namespace pawl::real::http

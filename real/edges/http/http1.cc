@@ -1,6 +1,5 @@
 // HTTP/1 as a Session.
 
-#include <absl/strings/match.h>
 #include <fmt/format.h>
 
 #include <boost/beast/http/status.hpp>
@@ -26,7 +25,9 @@ class Http1Session final : public Session {
     if (state_ != State::Done && keeps_alive_) input_ += bytes;
     if (state_ == State::Idle && !input_.empty()) begin_request();
     if (state_ == State::Head) read_head();
-    if (state_ == State::Body) read_body();
+    if (state_ != State::Body) return;
+    exchange_->input_moved_at = idle_since_ = read_monotonic();
+    read_body();
   }
 
   bool end_input() override {
@@ -37,8 +38,7 @@ class Http1Session final : public Session {
   std::string produce() override {
     std::string bytes;
     if (state_ == State::Body) read_body();
-    if (state_ == State::Body && exchange_->body_limit() && std::exchange(owes_continue_, false))
-      bytes = "HTTP/1.1 100 Continue\r\n\r\n";
+    if (state_ == State::Body && exchange_->take_continue()) bytes = "HTTP/1.1 100 Continue\r\n\r\n";
     if (has_input_ended_ && (!is_serving() || exchange_->is_canceled_by_end_of_input)) abort();
     if (state_ == State::Calling && exchange_->has_response()) bytes += response_head();
     if (state_ != State::Responding) return bytes;
@@ -65,16 +65,27 @@ class Http1Session final : public Session {
   void enforce_timeouts(Instant now) override {
     if (!exchange_) return;
     exchange_->send_heartbeat_if_due(now);
-    if (!exchange_->is_stalled(now)) return;
-    if (!is_serving()) return refuse({408, "the request did not arrive within --http-seconds"});
+    if (!is_serving() && exchange_->is_input_overdue(now)) return refuse(request_timed_out());
+    if (!exchange_->is_output_overdue(now, {})) return;
     abort();
     context_.wake();
   }
 
-  void retire() override {
-    if (!is_serving()) return abort();
-    keeps_alive_ = false;
-    exchange_->changed.notify();
+  /// Only a response can say so. Closing an idle connection could lose a request that is on its way.
+  void ask_to_leave() override { is_leaving_ = true; }
+
+  void stop_requests() override {
+    is_leaving_ = true;
+    if (state_ == State::Idle) abort();
+    if (state_ == State::Responding) keeps_alive_ = false;
+  }
+
+  bool is_settled() const override {
+    return state_ == State::Done || (state_ == State::Responding && !keeps_alive_);
+  }
+
+  void notify_requests() override {
+    if (exchange_) exchange_->changed.notify();
   }
 
  private:
@@ -94,9 +105,7 @@ class Http1Session final : public Session {
     const auto has_head = reader_->read_head(input_, request);
     if (!has_head) return refuse(has_head.error());
     if (!*has_head) return;
-    owes_continue_ =
-        request.version == HttpRequest::Version::Http11 &&
-        absl::EqualsIgnoreCase(std::string(request.header("expect").value_or("")), "100-continue");
+    exchange_->end_head();
     state_ = State::Body;
     if (reader_->is_done()) complete_request();
     context_.port.adapter.serve(exchange_);
@@ -146,7 +155,7 @@ class Http1Session final : public Session {
     state_ = State::Responding;
     const bool is_stream = !exchange_->has_known_length();
     is_chunked_ = is_stream && exchange_->request.version == HttpRequest::Version::Http11;
-    if ((is_stream && !is_chunked_) || !exchange_->request.keep_alive) keeps_alive_ = false;
+    if ((is_stream && !is_chunked_) || !exchange_->request.keep_alive || is_leaving_) keeps_alive_ = false;
     const unsigned status = exchange_->status();
     const auto reason = boost::beast::http::obsolete_reason(boost::beast::http::int_to_status(status));
     const int minor = exchange_->request.version == HttpRequest::Version::Http10 ? 0 : 1;
@@ -177,7 +186,8 @@ class Http1Session final : public Session {
   /// Set unless the state is Idle or Done.
   std::shared_ptr<Exchange> exchange_;
   bool has_input_ended_ = false;
-  bool owes_continue_ = false;
+  /// The next response is the last.
+  bool is_leaving_ = false;
   bool keeps_alive_ = true;
   bool is_chunked_ = false;
   bool is_in_chunk_ = false;

@@ -9,20 +9,28 @@
 
 #include "core/base/check.h"
 #include "real/base/clock.h"
+#include "real/edges/http/grpc_framing.h"
+#include "real/edges/http/http2_options.h"
+#include "real/edges/http/request_reader.h"
 #include "real/edges/http/session.h"
 
 namespace pawl::real::http {
 namespace {
 
-constexpr std::int32_t kStreamWindowBytes = 1 << 20;
-constexpr std::int32_t kConnectionWindowBytes = 8 << 20;
 /// An estimate of what a stream takes apart from its headers and buffers.
 constexpr std::size_t kStreamBytes = 1024;
 /// A connection may open so many streams even while the port's request budget is used up.
 constexpr std::size_t kStreamsAlways = 8;
 constexpr Duration kPingTimeout = seconds(20);
-/// Input pauses while the client leaves this many frames unread.
-constexpr std::size_t kQueuedFramesMax = 4096;
+/// The work for a canceled or expired call can outlast its stream, and so escapes the limit on streams. A
+/// connection is not read while it is ahead of this rate, but is never closed for it.
+constexpr std::int64_t kCancellationBurst = 10'000;
+constexpr std::int64_t kCancellationsPerSecond = 2'500;
+/// A deadline gets a timer only when it is this near. That is more than the time between two checks of the
+/// timeouts.
+constexpr Duration kDeadlineHorizon = seconds(1);
+/// The payload of the ping that follows the first GOAWAY.
+constexpr std::array<std::uint8_t, 8> kLeavePing{'l', 'e', 'a', 'v', 'i', 'n', 'g', '.'};
 
 std::string_view as_text(const std::uint8_t* bytes, std::size_t size) {
   return {reinterpret_cast<const char*>(bytes), size};
@@ -34,6 +42,16 @@ nghttp2_nv header_field(std::string_view name, std::string_view value) {
     return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));
   };
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+}
+
+void add_header_fields(const Fields& fields, std::vector<nghttp2_nv>& all) {
+  for (const auto& [name, value] : fields) all.push_back(header_field(name, value));
+}
+
+int submit_trailers(nghttp2_session* session, std::int32_t id, const Fields& trailers) {
+  std::vector<nghttp2_nv> fields;
+  add_header_fields(trailers, fields);
+  return nghttp2_submit_trailer(session, id, fields.data(), fields.size());
 }
 
 void add_field(HttpRequest& request, std::string_view name, std::string_view value) {
@@ -53,9 +71,7 @@ class Http2Session final : public Session {
  public:
   explicit Http2Session(SessionContext context) : context_(std::move(context)) {
     nghttp2_session_callbacks* callbacks = nullptr;
-    nghttp2_option* options = nullptr;
-    const bool is_allocated =
-        nghttp2_session_callbacks_new(&callbacks) == 0 && nghttp2_option_new(&options) == 0;
+    const bool is_allocated = nghttp2_session_callbacks_new(&callbacks) == 0;
     PAWL_CHECK(is_allocated);
     nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, on_begin_headers);
     nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
@@ -63,21 +79,8 @@ class Http2Session final : public Session {
     nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame_received);
     nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, on_frame_sent);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_stream_closed);
-    nghttp2_option_set_no_closed_streams(options, 1);
-    nghttp2_option_set_no_auto_window_update(options, 1);
-    // Some of etcd's clients send a URL or a list of endpoints as :authority, which nghttp2 would refuse. Its
-    // other checks of headers matter only to a proxy.
-    nghttp2_option_set_no_http_messaging(options, 1);
-    nghttp2_session_server_new2(&session_, callbacks, this, options);
-    PAWL_CHECK(session_ != nullptr);
-    nghttp2_option_del(options);
+    session_ = new_http2_server(*callbacks, this, context_.port.settings);
     nghttp2_session_callbacks_del(callbacks);
-    const auto settings = std::to_array<nghttp2_settings_entry>({
-        {NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, context_.port.settings.streams_max},
-        {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kStreamWindowBytes},
-    });
-    check(nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, settings.data(), settings.size()));
-    check(nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, kConnectionWindowBytes));
   }
   Http2Session(const Http2Session&) = delete;
   Http2Session& operator=(const Http2Session&) = delete;
@@ -94,12 +97,8 @@ class Http2Session final : public Session {
     check(nghttp2_session_mem_recv(session_, reinterpret_cast<const std::uint8_t*>(bytes.data()),
                                    bytes.size()));
     // By now the body has usually arrived too.
-    for (const std::int32_t id : std::exchange(arrived_, {})) {
-      const Stream* stream = find(id);
-      if (stream == nullptr) continue;
-      stream->exchange->incomplete_since = kNever;
-      context_.port.adapter.serve(stream->exchange);
-    }
+    for (const std::int32_t id : std::exchange(arrived_, {}))
+      if (Stream* stream = find(id)) serve(*stream);
   }
 
   bool end_input() override { return false; }
@@ -119,7 +118,7 @@ class Http2Session final : public Session {
   }
 
   bool wants_input() const override {
-    return !has_failed_ &&
+    return !has_failed_ && cancellations_left_ > 0 &&
            nghttp2_session_get_outbound_queue_size(session_) + woken_.size() < kQueuedFramesMax;
   }
   Instant idle_since() const override { return streams_.empty() ? idle_since_ : kNever; }
@@ -129,31 +128,54 @@ class Http2Session final : public Session {
   }
 
   void enforce_timeouts(Instant now) override {
+    if (std::exchange(has_sent_data_, false)) data_sent_at_ = now;
     check_liveness(now);
-    for (const auto& [id, stream] : streams_) {
+    allow_cancellations(now);
+    for (auto& [id, stream] : streams_) {
+      if (has_failed_) return;
       stream.exchange->send_heartbeat_if_due(now);
-      if (has_failed_ || !stream.exchange->is_stalled(now)) continue;
-      stream.exchange->close();
-      // etcd's client resumes its watches after this code.
-      check(nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, NGHTTP2_INTERNAL_ERROR));
-      context_.wake();
+      watch_deadline(stream, now);
+      check_progress(id, stream, now);
     }
   }
 
-  void retire() override {
-    for (const auto& [id, stream] : streams_) stream.exchange->changed.notify();
-    if (has_failed_ || std::exchange(is_retired_, true)) return;
+  /// The first GOAWAY still allows all streams. The second follows a round trip later (RFC 9113,
+  /// section 6.8).
+  void ask_to_leave() override {
+    if (has_failed_ || phase_ != Phase::Open) return;
+    phase_ = Phase::AskedToLeave;
+    check(nghttp2_submit_shutdown_notice(session_));
+  }
+
+  void stop_requests() override {
+    if (has_failed_ || std::exchange(phase_, Phase::Stopped) == Phase::Stopped) return;
     check(nghttp2_submit_goaway(session_, NGHTTP2_FLAG_NONE,
                                 nghttp2_session_get_last_proc_stream_id(session_), NGHTTP2_NO_ERROR, nullptr,
                                 0));
   }
 
+  bool is_settled() const override {
+    const auto awaits_response = [](const auto& entry) {
+      return entry.second.exchange->is_open() && !entry.second.exchange->has_response();
+    };
+    return has_failed_ || (phase_ == Phase::Stopped && std::ranges::none_of(streams_, awaits_response));
+  }
+
+  void notify_requests() override {
+    for (const auto& [id, stream] : streams_) stream.exchange->changed.notify();
+  }
+
  private:
+  enum class Phase : std::uint8_t { Open, AskedToLeave, Stopped };
+
   struct Stream {
     explicit Stream(Budget& budget) : headers(budget) {}
 
     std::shared_ptr<Exchange> exchange;
     Reservation headers;
+    /// Set if the headers exceed a limit. The rest of them is then discarded.
+    std::optional<Refusal> refusal;
+    bool has_deadline_timer = false;
     bool is_woken = false;
     bool has_responded = false;
   };
@@ -181,11 +203,18 @@ class Http2Session final : public Session {
     constexpr std::size_t kFieldOverhead = 96;
     Stream* stream = self(owner).find(frame->hd.stream_id);
     if (stream == nullptr || !is_request(*frame)) return 0;
-    stream->headers.add(kFieldOverhead + name_size + value_size);
-    if (stream->headers.bytes() > kStreamBytes + self(owner).context_.port.settings.head_bytes_max ||
-        !stream->headers.fits())
-      return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
-    add_field(stream->exchange->request, as_text(name, name_size), as_text(value, value_size));
+    HttpRequest& request = stream->exchange->request;
+    if (!stream->refusal) {
+      const std::size_t limit = self(owner).context_.port.settings.head_bytes_max;
+      stream->headers.add(kFieldOverhead + name_size + value_size);
+      if (!stream->headers.fits()) stream->refusal = buffers_full();
+      if (stream->headers.bytes() > kStreamBytes + limit) stream->refusal = head_too_large(limit);
+    }
+    const std::string_view field = as_text(name, name_size);
+    // These two choose the format of the refusal.
+    const bool is_needed = field == ":method" || (field == "content-type" && !request.header(field));
+    if (!stream->refusal || (is_needed && value_size <= kFieldOverhead))
+      add_field(request, field, as_text(value, value_size));
     return 0;
   }
 
@@ -194,6 +223,7 @@ class Http2Session final : public Session {
                      const std::uint8_t* data, std::size_t size, void* owner) {
     self(owner).check(nghttp2_session_consume_connection(session, size));
     if (const Stream* stream = self(owner).find(id)) {
+      stream->exchange->input_moved_at = self(owner).data_received_at_ = self(owner).heard_at_;
       stream->exchange->receive(std::string(as_text(data, size)));
       self(owner).open_window(id, *stream);
     }
@@ -201,6 +231,9 @@ class Http2Session final : public Session {
   }
 
   static int on_frame_received(nghttp2_session*, const nghttp2_frame* frame, void* owner) {
+    if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0 &&
+        self(owner).phase_ == Phase::AskedToLeave && std::ranges::equal(frame->ping.opaque_data, kLeavePing))
+      self(owner).stop_requests();
     const Stream* stream = self(owner).find(frame->hd.stream_id);
     if (stream == nullptr) return 0;
     if (is_request(*frame)) self(owner).arrived_.push_back(frame->hd.stream_id);
@@ -208,17 +241,26 @@ class Http2Session final : public Session {
     return 0;
   }
 
-  /// After the response, a gRPC client need not send the rest of its request (RFC 9113, section 8.1). The
-  /// rest of other requests is discarded instead, because curl takes the reset for an error.
   static int on_frame_sent(nghttp2_session* session, const nghttp2_frame* frame, void* owner) {
+    // nghttp2 would send a ping that is submitted with the GOAWAY ahead of it.
+    if (frame->hd.type == NGHTTP2_GOAWAY && self(owner).phase_ == Phase::AskedToLeave)
+      self(owner).check(nghttp2_submit_ping(session, NGHTTP2_FLAG_NONE, kLeavePing.data()));
+    if (frame->hd.type == NGHTTP2_DATA) self(owner).has_sent_data_ = true;
+    // After the response, a gRPC client need not send the rest of its request (RFC 9113, section 8.1). The
+    // rest of other requests is discarded instead, because curl takes the reset for an error.
     const Stream* stream = ends_stream(*frame) ? self(owner).find(frame->hd.stream_id) : nullptr;
-    if (stream == nullptr || stream->exchange->has_input_ended() || stream->exchange->trailers().empty())
+    if (stream == nullptr || stream->exchange->has_input_ended() || !is_grpc(stream->exchange->request))
       return 0;
     return nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_NO_ERROR);
   }
 
   static int on_stream_closed(nghttp2_session*, std::int32_t id, std::uint32_t /*error*/, void* owner) {
-    if (const auto entry = self(owner).streams_.extract(id)) entry.mapped().exchange->close();
+    if (const auto entry = self(owner).streams_.extract(id)) {
+      Exchange& exchange = *entry.mapped().exchange;
+      const bool has_expired = entry.mapped().has_deadline_timer && read_monotonic() >= exchange.deadline;
+      if (exchange.is_open() || has_expired) --self(owner).cancellations_left_;
+      exchange.close();
+    }
     if (self(owner).streams_.empty()) self(owner).idle_since_ = read_monotonic();
     return 0;
   }
@@ -239,10 +281,7 @@ class Http2Session final : public Session {
       *flags |= NGHTTP2_DATA_FLAG_EOF;
       if (!exchange.trailers().empty()) {
         *flags |= NGHTTP2_DATA_FLAG_NO_END_STREAM;
-        std::vector<nghttp2_nv> fields;
-        for (const auto& [name, value] : exchange.trailers()) fields.push_back(header_field(name, value));
-        if (nghttp2_submit_trailer(session, id, fields.data(), fields.size()) != 0)
-          return NGHTTP2_ERR_CALLBACK_FAILURE;
+        if (submit_trailers(session, id, exchange.trailers()) != 0) return NGHTTP2_ERR_CALLBACK_FAILURE;
       }
     }
     return static_cast<ssize_t>(size);
@@ -269,6 +308,72 @@ class Http2Session final : public Session {
     return true;
   }
 
+  void serve(Stream& stream) {
+    Exchange& exchange = *stream.exchange;
+    // Its headers took too long.
+    if (!exchange.is_open()) return;
+    exchange.incomplete_since = kNever;
+    if (stream.refusal) return refuse(exchange, *stream.refusal);
+    exchange.end_head();
+    const auto timeout = exchange.request.header("grpc-timeout").and_then(parse_grpc_timeout);
+    if (timeout && is_grpc(exchange.request)) exchange.deadline = heard_at_ + *timeout;
+    watch_deadline(stream, heard_at_);
+    context_.port.adapter.serve(stream.exchange);
+  }
+
+  /// These statuses have no details, because earlier messages of a stream may have taken effect.
+  static void refuse(Exchange& exchange, const Refusal& refusal) {
+    if (!is_grpc(exchange.request)) return exchange.refuse(refusal);
+    const GrpcCode code = refusal.status == 408 ? GrpcCode::DeadlineExceeded : GrpcCode::ResourceExhausted;
+    finish_grpc(exchange, {code, "pawl: " + refusal.reason});
+  }
+
+  /// A client that is paused or cut off does not cancel its call at the deadline.
+  void watch_deadline(Stream& stream, Instant now) {
+    const Duration left = stream.exchange->deadline - now;
+    if (left > kDeadlineHorizon || std::exchange(stream.has_deadline_timer, true)) return;
+    context_.port.loop.post_after(left, [weak = std::weak_ptr(stream.exchange)] {
+      if (const auto exchange = weak.lock())
+        finish_grpc(*exchange, {GrpcCode::DeadlineExceeded, "pawl: the deadline of the call has passed"});
+    });
+  }
+
+  void allow_cancellations(Instant now) {
+    const std::int64_t elapsed_ms = (now - std::exchange(checked_at_, now)).ns / milliseconds(1).ns;
+    if (cancellations_left_ <= 0) context_.wake();
+    cancellations_left_ =
+        std::min(kCancellationBurst, cancellations_left_ + elapsed_ms * kCancellationsPerSecond / 1000);
+  }
+
+  /// Streams share the connection, so one that waits for its turn is not stalled while others move.
+  void check_progress(std::int32_t id, Stream& stream, Instant now) {
+    Exchange& exchange = *stream.exchange;
+    if (exchange.is_open()) exchange.input_moved_at = data_received_at_;
+    const bool has_window = nghttp2_session_get_stream_remote_window_size(session_, id) > 0;
+    if (exchange.is_output_overdue(now, has_window ? data_sent_at_ : Instant{}))
+      return end_unread(id, stream);
+    if (!exchange.is_input_overdue(now)) return;
+    if (exchange.is_finished()) return reset(id, exchange, NGHTTP2_NO_ERROR);
+    if (exchange.has_response() && !is_grpc(exchange.request)) return reset(id, exchange, NGHTTP2_CANCEL);
+    refuse(exchange, request_timed_out());
+  }
+
+  void end_unread(std::int32_t id, Stream& stream) {
+    const auto status = context_.port.adapter.status_of_unread_call();
+    if (!status || !stream.has_responded || !is_grpc(stream.exchange->request))
+      return reset(id, *stream.exchange, NGHTTP2_CANCEL);
+    stream.exchange->close();
+    // Flow control does not hold trailers back.
+    check(submit_trailers(session_, id, grpc_trailers(*status)));
+    context_.wake();
+  }
+
+  void reset(std::int32_t id, Exchange& exchange, nghttp2_error_code code) {
+    exchange.close();
+    check(nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, id, code));
+    context_.wake();
+  }
+
   void open_window(std::int32_t id, const Stream& stream) {
     if (const std::size_t bytes = stream.exchange->take_credit(); bytes > 0)
       check(nghttp2_session_consume_stream(session_, id, bytes));
@@ -291,7 +396,12 @@ class Http2Session final : public Session {
     stream.is_woken = false;
     open_window(id, stream);
     Exchange& exchange = *stream.exchange;
-    if (!exchange.has_response()) return;
+    if (exchange.take_continue()) {
+      const nghttp2_nv interim = header_field(":status", "100");
+      check(nghttp2_submit_headers(session_, NGHTTP2_FLAG_NONE, id, nullptr, &interim, 1, nullptr));
+    }
+    // A closed exchange has been reset, or has its trailers.
+    if (!exchange.has_response() || !(exchange.is_open() || exchange.is_finished())) return;
     if (std::exchange(stream.has_responded, true)) {
       // Fails harmlessly if the body was not deferred.
       nghttp2_session_resume_data(session_, id);
@@ -300,12 +410,11 @@ class Http2Session final : public Session {
     const std::string status = std::to_string(exchange.status());
     const Fields headers = exchange.response_headers();
     std::vector fields{header_field(":status", status)};
-    for (const auto& [name, value] : headers) fields.push_back(header_field(name, value));
+    add_header_fields(headers, fields);
     const bool has_body =
         !(exchange.is_finished() && exchange.output().empty()) && exchange.request.method != "HEAD";
     if (exchange.request.method == "HEAD") exchange.discard_output();
-    if (!has_body)
-      for (const auto& [name, value] : exchange.trailers()) fields.push_back(header_field(name, value));
+    if (!has_body) add_header_fields(exchange.trailers(), fields);
     const nghttp2_data_provider body{.source = {.ptr = &exchange}, .read_callback = read_body};
     check(nghttp2_submit_response(session_, id, fields.data(), fields.size(), has_body ? &body : nullptr));
   }
@@ -319,8 +428,14 @@ class Http2Session final : public Session {
   Instant idle_since_ = read_monotonic();
   Instant heard_at_ = idle_since_;
   Instant pinged_at_;
+  Instant checked_at_ = idle_since_;
+  /// Of any stream. The second is as exact as the checks of the timeouts are frequent.
+  Instant data_received_at_;
+  Instant data_sent_at_;
+  std::int64_t cancellations_left_ = kCancellationBurst;
+  Phase phase_ = Phase::Open;
+  bool has_sent_data_ = false;
   bool has_pinged_ = false;
-  bool is_retired_ = false;
   bool has_failed_ = false;
 };
 

@@ -24,6 +24,14 @@ Task<HttpResponse> monitoring_page(Port& port, Edge& edge, const Meter& meter, s
   co_return response_of(page_at(path, view->status, view->meter, view->now, port.settings.tls.get()));
 }
 
+std::optional<std::string> probed_page(const HttpRequest& request) {
+  const bool is_options = request.method == "OPTIONS";
+  if (is_options && request.path == "/") return "/readyz";
+  if ((is_options || request.is_read()) && (request.path == "/livez" || request.path == "/readyz"))
+    return request.path;
+  return std::nullopt;
+}
+
 void MonitoringPort::open(Edge& edge, const Meter& meter) {
   meter_ = &meter;
   edge_ = &edge;
@@ -37,7 +45,8 @@ HttpResponse MonitoringPort::refusal(const Refusal& refusal) const {
 }
 
 void MonitoringPort::serve(std::shared_ptr<Exchange> exchange) {
-  if (!exchange->request.is_read()) return exchange->refuse({405, "only GET and HEAD are served"});
+  if (!exchange->request.is_read() && !probed_page(exchange->request))
+    return exchange->refuse({405, "only GET and HEAD are served"});
   if (edge_ != nullptr) {
     server_.port().run(respond(std::move(exchange)));
   } else if (exchange->request.path == "/livez") {
@@ -53,7 +62,7 @@ Task<bool> MonitoringPort::respond(std::shared_ptr<Exchange> exchange) {
   // Only browsers get the status page at the root, so a probe of it does not pass on a node that is not
   // ready.
   const bool wants_ui = request.path == "/" && request.header("accept").value_or("").contains("text/html");
-  std::string path = wants_ui ? "/ui" : request.path;
+  std::string path = probed_page(request).value_or(wants_ui ? "/ui" : request.path);
   exchange->respond(co_await monitoring_page(exchange->port, *edge_, *meter_, std::move(path)));
   co_return true;
 }

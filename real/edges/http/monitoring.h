@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <functional>
+#include <optional>
 
 #include "real/edges/http/server.h"
 #include "real/host/meter.h"
@@ -11,6 +12,10 @@ namespace pawl::real::http {
 
 /// The page at `path` of the node behind `edge`.
 Task<HttpResponse> monitoring_page(Port& port, Edge& edge, const Meter& meter, std::string path);
+
+/// "/livez" or "/readyz" if the request is a health check. HAProxy's default check, `OPTIONS /`, gets the
+/// second.
+std::optional<std::string> probed_page(const HttpRequest& request);
 
 class MonitoringPort final : private Adapter {
  public:

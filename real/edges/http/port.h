@@ -3,8 +3,10 @@
 // thread.
 
 #include <memory>
+#include <optional>
 
 #include "real/base/task.h"
+#include "real/edges/http/grpc_status.h"
 #include "real/edges/http/message.h"
 #include "real/edges/http/settings.h"
 
@@ -20,6 +22,8 @@ class Adapter {
   virtual void serve(std::shared_ptr<Exchange> exchange) = 0;
   /// The response to a request that the server refuses.
   virtual HttpResponse refusal(const Refusal& refusal) const = 0;
+  /// How a gRPC call ends whose client has stopped reading. None: it is canceled.
+  virtual std::optional<GrpcStatus> status_of_unread_call() const { return std::nullopt; }
   /// Ends the calls that could go on without limit.
   virtual void on_retire() {}
   /// No background work is running.
@@ -31,6 +35,7 @@ struct Port {
   Adapter& adapter;
   Buffers& buffers;
   Settings settings;
+  /// The node takes no more requests.
   bool is_retired = false;
   /// Coroutines that have not ended. A stopping server waits for them.
   std::size_t running = 0;

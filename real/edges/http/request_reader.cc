@@ -33,10 +33,15 @@ Refusal body_too_large(std::uint64_t limit) {
   return {413, fmt::format("the body exceeds the maximum of {} bytes", limit)};
 }
 
+Refusal head_too_large(std::size_t limit) {
+  return {431, fmt::format("the URL and headers exceed {} KiB", limit >> 10U)};
+}
+
 struct RequestReader::Parser : boost::beast::http::request_parser<boost::beast::http::string_body> {};
 
 RequestReader::RequestReader(std::size_t head_bytes_max)
     : parser_(std::make_unique<Parser>()), head_bytes_max_(head_bytes_max) {
+  // Beast has these two limits. It has none for chunk extensions and trailers, which parse() bounds.
   parser_->header_limit(static_cast<std::uint32_t>(head_bytes_max));
   // The limit depends on the route, so read_body() applies it.
   parser_->body_limit(UINT64_MAX);
@@ -48,11 +53,6 @@ bool RequestReader::is_done() const { return parser_->is_done(); }
 
 std::string& RequestReader::body() { return parser_->get().body(); }
 
-std::unexpected<Refusal> RequestReader::head_too_large() const {
-  return std::unexpected(
-      Refusal{431, fmt::format("the URL and headers exceed {} KiB", head_bytes_max_ >> 10U)});
-}
-
 std::expected<std::size_t, Refusal> RequestReader::parse(std::string& input) {
   using Problem = boost::beast::http::error;
   if (input.empty()) return 0;
@@ -60,9 +60,9 @@ std::expected<std::size_t, Refusal> RequestReader::parse(std::string& input) {
   const std::size_t used =
       parser_->put(boost::asio::const_buffer(input.data(), std::min(input.size(), head_bytes_max_)), error);
   input.erase(0, used);
-  if (error == Problem::header_limit) return head_too_large();
+  if (error == Problem::header_limit) return std::unexpected(head_too_large(head_bytes_max_));
   if (error && error != Problem::need_more) return bad_request("malformed HTTP request: " + error.message());
-  if (used == 0 && input.size() >= head_bytes_max_) return head_too_large();
+  if (used == 0 && input.size() >= head_bytes_max_) return std::unexpected(head_too_large(head_bytes_max_));
   return used;
 }
 
@@ -71,7 +71,8 @@ std::expected<bool, Refusal> RequestReader::read_head(std::string& input, HttpRe
   const auto used = parse(input);
   if (!used) return std::unexpected(used.error());
   head_bytes_ += *used;
-  if (head_bytes_ + (parser_->is_header_done() ? 0 : input.size()) > head_bytes_max_) return head_too_large();
+  if (head_bytes_ + (parser_->is_header_done() ? 0 : input.size()) > head_bytes_max_)
+    return std::unexpected(head_too_large(head_bytes_max_));
   if (!parser_->is_header_done()) return false;
 
   const auto& head = parser_->get();

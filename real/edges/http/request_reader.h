@@ -11,6 +11,7 @@
 namespace pawl::real::http {
 
 Refusal body_too_large(std::uint64_t limit);
+Refusal head_too_large(std::size_t limit);
 
 class RequestReader {
  public:
@@ -31,7 +32,6 @@ class RequestReader {
 
   /// Returns the number of bytes consumed.
   std::expected<std::size_t, Refusal> parse(std::string& input);
-  std::unexpected<Refusal> head_too_large() const;
 
   std::unique_ptr<Parser> parser_;
   std::size_t head_bytes_max_;

@@ -63,7 +63,8 @@ class Server::Implementation {
   void retire() {
     if (std::exchange(port.is_retired, true)) return;
     port.adapter.on_retire();
-    listener->retire();
+    for (const auto& connection : listener->connections().all())
+      static_cast<Connection&>(*connection).notify_requests();
   }
 
   void stop_when_idle(Instant deadline) {
@@ -79,6 +80,8 @@ class Server::Implementation {
   Address address;
   std::optional<Listener> listener;
   std::thread thread;
+  /// Belongs to the thread that stops the server.
+  bool is_draining = false;
 };
 
 Server::Server(Protocol protocol, const Settings& settings, Adapter& adapter)
@@ -129,18 +132,28 @@ void Server::add_fills(std::vector<Fill>& fills) const {
   add(self_->description().responses_metric, self_->buffers.responses);
 }
 
+void Server::close() {
+  self_->loop.post([self = self_.get()] { self->listener->close(); });
+}
+
+bool Server::is_settled() const { return !self_->thread.joinable() || self_->listener->is_settled(); }
+
 void Server::retire() {
   self_->loop.post([self = self_.get()] { self->retire(); });
 }
 
-void Server::stop() {
-  if (!self_->thread.joinable()) return;
+void Server::drain() {
+  if (!self_->thread.joinable() || std::exchange(self_->is_draining, true)) return;
   self_->loop.post([self = self_.get()] {
     self->retire();
     self->listener->drain(read_monotonic() + kDrainTimeout,
                           [self] { self->stop_when_idle(read_monotonic() + kCallsTimeout); });
   });
-  self_->thread.join();
+}
+
+void Server::stop() {
+  drain();
+  if (self_->thread.joinable()) self_->thread.join();
 }
 
 }  // namespace pawl::real::http

@@ -33,9 +33,18 @@ class Server {
   void change(Settings settings);
   /// Thread-safe.
   void add_fills(std::vector<Fill>& fills) const;
-  /// Refuses new connections, and sends clients to other nodes.
+
+  // The steps of a shutdown, in order. stop() makes up for those that were left out.
+
+  /// As Listener::close().
+  void close();
+  /// As Listener::is_settled(). Call it on the thread that calls start().
+  bool is_settled() const;
+  /// Refuses requests, and ends the streams.
   void retire();
-  /// Retires, sends pending responses for at most two seconds, and joins the thread.
+  /// Sends the pending responses for at most two seconds.
+  void drain();
+  /// Joins the thread.
   void stop();
 
  private:

@@ -31,8 +31,12 @@ class Session {
   /// The connection can be closed once produce() has nothing more.
   virtual bool is_done() const = 0;
   virtual void enforce_timeouts(Instant now) = 0;
-  /// Takes no further requests.
-  virtual void retire() = 0;
+  // As in ClientConnection.
+  virtual void ask_to_leave() = 0;
+  virtual void stop_requests() = 0;
+  virtual bool is_settled() const = 0;
+  /// Lets the adapter's coroutines see that the port has retired.
+  virtual void notify_requests() = 0;
 };
 
 /// Serves one request at a time.

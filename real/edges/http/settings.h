@@ -24,11 +24,13 @@ struct Settings {
   /// For all connections together.
   std::uint64_t request_bytes_max = 256U << 20U;
   std::uint64_t response_bytes_max = 256U << 20U;
-  /// From the first byte of a request to its last.
+  /// For the head of a request, and then for each further part of its body.
   Duration request_timeout = seconds(60);
   /// For the client to read some of a response.
   Duration unread_timeout = seconds(60);
   Duration idle_timeout = seconds(86'400);
+  /// After about this long, a client is asked to use a new connection. 0: never.
+  Duration connection_age_max{};
   /// A client that has been silent for this long is asked whether it is still there.
   Duration keepalive = seconds(60);
   /// Null: plain text only.

@@ -28,8 +28,14 @@ class ClientConnection {
   virtual void leave() { close(); }
   /// While it is leaving: whether it can be closed at once after all.
   virtual bool may_be_cut_short() { return true; }
-  /// Asks the client to go to another node, if the protocol can.
-  virtual void retire() {}
+
+  // For protocols that can tell a client to leave.
+  /// Asks the client to use another connection. The requests that are on their way are still served.
+  virtual void ask_to_leave() {}
+  /// Takes no further requests, and closes after the pending responses.
+  virtual void stop_requests() {}
+  /// No request can be on its way, and none waits for the start of its response.
+  virtual bool is_settled() const { return true; }
 
  private:
   friend class ConnectionTable;

@@ -1,11 +1,19 @@
 #include "real/edges/port/listener.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "real/base/clock.h"
 
 namespace pawl::real {
+namespace {
+
+constexpr std::chrono::milliseconds kPollInterval{5};
+/// For clients to learn that they should leave, and for the requests that they had sent by then.
+constexpr Duration kLeaveTimeout = seconds(1);
+
+}  // namespace
 
 Listener::Listener(boost::asio::ip::tcp::acceptor socket, const PortKind& kind,
                    const ListenerSettings& settings, const Log& log, Serve serve)
@@ -14,7 +22,7 @@ Listener::Listener(boost::asio::ip::tcp::acceptor socket, const PortKind& kind,
       keepalive_(settings.keepalive),
       log_(log),
       serve_(std::move(serve)),
-      drain_timer_(socket.get_executor()),
+      poll_timer_(socket.get_executor()),
       connections_(socket.get_executor()),
       handshaker_(settings.tls, kind.protocol, kind.flag,
                   [this](tls::Stream stream) { accept(std::move(stream)); }),
@@ -22,7 +30,7 @@ Listener::Listener(boost::asio::ip::tcp::acceptor socket, const PortKind& kind,
                 [this](Acceptor::Socket client) { handshaker_.take(std::move(client)); }) {}
 
 void Listener::accept(tls::Stream stream) {
-  if (is_retired_) return;
+  if (state_ == State::Stopped) return;
   const std::size_t limit = limit_;
   if (connections_.size() >= limit) {
     const auto line = seldom_.pass(
@@ -38,27 +46,56 @@ void Listener::accept(tls::Stream stream) {
     return;
   }
   end_when_gone(stream.socket(), keepalive_);
+  const std::uint64_t id = connections_.next_id();
   serve_(std::move(stream), connections_);
+  if (state_ != State::AskedToLeave) return;
+  // Its TLS handshake has outlasted the socket.
+  if (const auto added = connections_.by_id().find(id); added != connections_.by_id().end())
+    added->second->ask_to_leave();
 }
 
-void Listener::retire() {
-  if (std::exchange(is_retired_, true)) return;
-  for (const auto& connection : connections_.all()) connection->retire();
+/// The socket closes first, so that a client that connects again is refused.
+void Listener::close() {
+  if (state_ != State::Open) return;
+  acceptor_.close();
+  state_ = State::AskedToLeave;
+  for (const auto& connection : connections_.all()) connection->ask_to_leave();
+  wait_until_settled(read_monotonic() + kLeaveTimeout);
+}
+
+void Listener::wait_until_settled(Instant deadline) {
+  if (state_ != State::AskedToLeave) return;
+  const auto is_done = [](const auto& entry) { return entry.second->is_settled(); };
+  if (read_monotonic() >= deadline ||
+      (handshaker_.is_idle() && std::ranges::all_of(connections_.by_id(), is_done)))
+    return stop();
+  poll([this, deadline] { wait_until_settled(deadline); });
+}
+
+void Listener::stop() {
+  if (std::exchange(state_, State::Stopped) == State::Stopped) return;
+  acceptor_.close();
+  for (const auto& connection : connections_.all()) connection->stop_requests();
+  is_settled_ = true;
 }
 
 void Listener::drain(Instant deadline, std::function<void()> done) {
-  retire();
+  stop();
   if (connections_.size() == 0) return done();
-  // Retired connections first get to tell their clients.
-  drain_timer_.expires_after(std::chrono::milliseconds(5));
-  drain_timer_.async_wait(
-      [this, deadline, done = std::move(done)](const boost::system::error_code& canceled) {
-        if (canceled) return;
-        const bool is_late = read_monotonic() >= deadline;
-        for (const auto& connection : connections_.all())
-          if (is_late || !connection->has_something_to_lose()) connection->close();
-        drain(deadline, done);
-      });
+  // The connections first get to tell their clients.
+  poll([this, deadline, done = std::move(done)] {
+    const bool is_late = read_monotonic() >= deadline;
+    for (const auto& connection : connections_.all())
+      if (is_late || !connection->has_something_to_lose()) connection->close();
+    drain(deadline, done);
+  });
+}
+
+void Listener::poll(std::function<void()> step) {
+  poll_timer_.expires_after(kPollInterval);
+  poll_timer_.async_wait([step = std::move(step)](const boost::system::error_code& canceled) {
+    if (!canceled) step();
+  });
 }
 
 }  // namespace pawl::real

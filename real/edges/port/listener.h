@@ -48,9 +48,13 @@ class Listener {
   void set_limit(std::size_t connections_max) { limit_ = connections_max; }
   /// Until then, clients wait in the listen backlog.
   void start() { acceptor_.start(); }
-  /// Refuses new connections, and retires the open ones.
-  void retire();
-  /// Retires, and closes each connection when it has nothing to lose, or at the deadline. Then calls `done`.
+  /// Closes the socket, and then asks the clients to leave. Requests that are on their way are still served.
+  void close();
+  /// After close(): those requests have been answered, or their time is over. Thread-safe.
+  bool is_settled() const { return is_settled_; }
+  /// Closes the socket at once, and takes no further requests.
+  void stop();
+  /// Stops, and closes each connection when it has nothing to lose, or at the deadline. Then calls `done`.
   void drain(Instant deadline, std::function<void()> done);
 
   const ConnectionTable& connections() const { return connections_; }
@@ -58,7 +62,12 @@ class Listener {
   Fill fill() const { return {kind_.connections_metric, connections_.size(), limit_}; }
 
  private:
+  enum class State : std::uint8_t { Open, AskedToLeave, Stopped };
+
   void accept(tls::Stream stream);
+  void wait_until_settled(Instant deadline);
+  /// Replaces the step that is pending.
+  void poll(std::function<void()> step);
 
   PortKind kind_;
   std::atomic<std::size_t> limit_;
@@ -66,8 +75,9 @@ class Listener {
   Log log_;
   Seldom seldom_;
   Serve serve_;
-  bool is_retired_ = false;
-  boost::asio::steady_timer drain_timer_;
+  State state_ = State::Open;
+  std::atomic<bool> is_settled_ = false;
+  boost::asio::steady_timer poll_timer_;
   ConnectionTable connections_;
   tls::Handshaker handshaker_;
   Acceptor acceptor_;

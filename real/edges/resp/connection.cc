@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 #include <linux/sockios.h>
+#include <poll.h>
 #include <sys/ioctl.h>
 
 #include <algorithm>
@@ -27,6 +28,11 @@ bool is_overdue(Watch& watch, bool is_pending, std::uint64_t moved, Instant now,
     watch = {.moved = moved, .since = is_pending ? now : kNever};
   }
   return is_pending && now - watch.since > max;
+}
+
+bool has_hung_up(int socket) {
+  pollfd events{.fd = socket, .events = POLLRDHUP, .revents = 0};
+  return ::poll(&events, 1, 0) > 0;
 }
 
 }  // namespace
@@ -257,10 +263,16 @@ void Connection::enforce_timeouts(Instant now) {
     close();
     return;
   }
+  // Nothing is read while a command waits for a lock, so the end of the input would go unnoticed.
+  LockPlaces& places = session_->responder().lock_places();
+  if (!is_reading_ && !places.empty() && has_hung_up(stream_.socket().native_handle())) places.leave_all();
   if (is_idle()) look_after_idle(now - heard_at_);
   if (phase_ != Phase::Open) return;
   const bool is_half_sent = progress_ == Progress::NeedsBytes && begin_ < end_;
-  if (is_overdue(half_sent_, is_half_sent, commands_moved_, now, surroundings_.patience.half_sent)) {
+  // Each byte of a large command counts as progress, unless others wait for the memory that it holds.
+  const bool counts_bytes = end_ - begin_ > kFirstBufferBytes && !asks_.budget().buffers().requests.is_full();
+  const std::uint64_t moved = commands_moved_ + (counts_bytes ? end_ - begin_ : 0);
+  if (is_overdue(half_sent_, is_half_sent, moved, now, surroundings_.patience.half_sent)) {
     session_->refuse("Protocol error: timed out waiting for the rest of the command");
     progress_ = Progress::Closing;
     flush();

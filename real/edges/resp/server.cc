@@ -56,7 +56,10 @@ Server::Server(Host& host, api::Gateway& gateway, boost::asio::ip::tcp::acceptor
   surroundings_.patience = settings.patience;
 }
 
-Server::~Server() {
+Server::~Server() { stop(); }
+
+void Server::stop() {
+  listener_.stop();
   for (const auto& connection : listener_.connections().all()) connection->close();
 }
 

@@ -43,6 +43,9 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   ~Server() override;
 
   void start();
+  Listener& listener() { return listener_; }
+  /// Closes the port and all connections.
+  void stop();
   /// Takes over the limits and the patience.
   void change(const Settings& settings);
 

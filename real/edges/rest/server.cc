@@ -4,6 +4,7 @@
 
 #include "real/edges/http/api_calls.h"
 #include "real/edges/http/json_scanner.h"
+#include "real/edges/http/monitoring.h"
 #include "real/edges/http/node_view.h"
 #include "real/edges/http/origin.h"
 #include "real/edges/http/status_page.h"
@@ -49,6 +50,7 @@ void RestPort::start(const Meter& meter) {
 
 HttpResponse RestPort::refusal(const http::Refusal& refusal) const {
   if (refusal.status == 429) return error_response({{ErrorCode::Overloaded, refusal.reason}, {}});
+  if (refusal.status == 503) return error_response({{ErrorCode::ShuttingDown, refusal.reason}, {}});
   const ErrorCode code = refusal.status == 403 ? ErrorCode::PermissionDenied : ErrorCode::InvalidArgument;
   return refuse(refusal.status, refusal.reason, code).error();
 }
@@ -63,11 +65,19 @@ void RestPort::serve(std::shared_ptr<http::Exchange> exchange) {
     return exchange->respond({.body = openapi_document()});
   if (request.is_read() && request.path == http::kStatusDocumentPath) {
     port.run(serve_status(std::move(exchange)));
+  } else if (auto page = http::probed_page(request)) {
+    port.run(serve_probe(std::move(exchange), *std::move(page)));
   } else if (const auto route = find_route(request)) {
     port.run(serve_route(std::move(exchange), **route));
   } else {
     exchange->respond(route.error());
   }
+}
+
+Task<bool> RestPort::serve_probe(std::shared_ptr<http::Exchange> exchange, std::string page) {
+  exchange->respond(
+      co_await http::monitoring_page(exchange->port, *gateway_.edge(), *meter_, std::move(page)));
+  co_return true;
 }
 
 Task<bool> RestPort::serve_status(std::shared_ptr<http::Exchange> exchange) {
@@ -125,10 +135,15 @@ Task<bool> RestPort::serve_route(std::shared_ptr<http::Exchange> exchange, const
     co_return true;
   }
   Reservation response_memory(exchange->port.buffers.responses);
-  const api::Response response = co_await http::call_unary(*exchange, gateway_, method, context,
-                                                           std::move(bound->message), response_memory);
-  exchange->respond(make_response(exchange->request, bound->presentation, response));
-  co_return true;
+  HttpResponse encoded;
+  const http::EncodeResponse encode = [&](const api::Response& response) {
+    encoded = make_response(exchange->request, bound->presentation, response);
+    return encoded.body.size();
+  };
+  const api::Response response = co_await http::call_unary(
+      *exchange, gateway_, method, context, std::move(bound->message), response_memory, encode);
+  exchange->respond(std::move(encoded));
+  co_return response.has_value();
 }
 
 }  // namespace pawl::real::rest

@@ -25,6 +25,7 @@ class RestPort final : private http::Adapter {
   void serve(std::shared_ptr<http::Exchange> exchange) override;
   HttpResponse refusal(const http::Refusal& refusal) const override;
 
+  Task<bool> serve_probe(std::shared_ptr<http::Exchange> exchange, std::string page);
   Task<bool> serve_status(std::shared_ptr<http::Exchange> exchange);
   Task<bool> serve_route(std::shared_ptr<http::Exchange> exchange, const Route& route);
   Task<OrRefusal<BoundRequest>> bind(const Route& route, const HttpRequest& request, std::string body);

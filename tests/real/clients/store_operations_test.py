@@ -106,7 +106,7 @@ class Levels(StoreTest):
         cluster = self.cluster(3)
         first = cluster.nodes[0]
         first.start()
-        wait_for(lambda: self.exchange(first, [{"get": {"name": "s"}}]) != ["OVERLOADED"], "the node is still starting")
+        wait_for(lambda: "listens for gRPC" in first.log_tail(100), "the node is still starting")
         sequences = {"transact": {"calls": [{"create": {"name": it}} for it in NAMES]}}
         self.assertEqual(self.exchange(first, [self.step("set", key=b"k"), sequences]), ["NOT_LEADER"] * 2)
         cluster.start()

@@ -146,8 +146,35 @@ TEST_F(GrpcServer, RefusesBeforeTheNodeIsThere) {
   v1::NextReply reply;
   grpc::ClientContext context;
   const grpc::Status status = stub_->Next(&context, {}, &reply);
-  EXPECT_EQ(status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
-  EXPECT_EQ(wire::decode_status_details(status.error_details())->error.code, ErrorCode::Overloaded);
+  EXPECT_EQ(status.error_code(), grpc::StatusCode::UNAVAILABLE);
+  EXPECT_EQ(wire::decode_status_details(status.error_details())->error.code, ErrorCode::NotLeader);
+}
+
+std::size_t trailer_bytes(const http::GrpcStatus& status) {
+  constexpr std::size_t kResponseHeaderBytes = 175;
+  std::size_t bytes = kResponseHeaderBytes;
+  for (const auto& [name, value] : http::grpc_trailers(status)) bytes += 32 + name.size() + value.size();
+  return bytes;
+}
+
+TEST(GrpcStatus, AnyErrorFitsInThreeKibibytesWithItsDetails) {
+  const wire::LeaderHint leader{.node = {9}, .address = std::string(260, 'h'), .groups = 16384};
+  for (const std::string unit : {"x", "%", "失", "😀", "\x80"}) {
+    for (const int count : {10, 300, 700, 1024, 100'000}) {
+      std::string text;
+      for (int i = 0; i < count; ++i) text += unit;
+      const http::GrpcStatus status = status_of({ErrorCode::ScriptFailed, text}, leader);
+      EXPECT_TRUE(http::fits_in_trailers(status)) << unit << count;
+      EXPECT_LT(trailer_bytes(status), 3072U) << unit << count;
+      v1::StatusDetails details;
+      ASSERT_TRUE(details.ParseFromString(status.details)) << unit << count;
+      EXPECT_EQ(details.message(), status.message);
+      const std::string kept = wire::decode_status_details(status.details)->error.detail;
+      if (unit != "\x80" && text.size() <= 1024) EXPECT_EQ(kept, text);
+      // As from etcd's adapter, or relayed from an older node.
+      EXPECT_LT(trailer_bytes({http::GrpcCode::Unknown, text, text}), 3072U) << unit << count;
+    }
+  }
 }
 
 TEST_F(GrpcServer, EveryErrorHasItsStatusAndDetails) {

@@ -116,18 +116,23 @@ void serve_health(Service& service, const std::shared_ptr<http::Exchange>& excha
   service.check_health(report);
 }
 
+/// The path without its version.
+std::string_view route_of(std::string_view path) { return path.substr(path.find('/', 1) + 1); }
+
 void route_json(Service& service, const std::shared_ptr<http::Exchange>& exchange) {
   const http::HttpRequest& request = exchange->request;
   const std::string_view path = request.path;
   const bool is_page = path == "/version" || path == "/health";
   if (!is_page && !path.starts_with("/v3/") && !path.starts_with("/v3beta/"))
     return exchange->respond(json_error(404, kNoRoute));
-  if (is_page ? !request.is_read() : request.method != "POST") return exchange->refuse({405, {}});
+  const bool is_probe = path == "/health" && request.method == "OPTIONS";
+  if (is_page ? !request.is_read() && !is_probe : request.method != "POST")
+    return exchange->refuse({405, {}});
   if (path == "/health") return serve_health(service, exchange);
   if (is_page)
     return exchange->respond({.body = fmt::format(R"({{"etcdserver":"{}","etcdcluster":"{}"}})",
                                                   kServerVersion, kClusterVersion)});
-  const std::string_view route = path.substr(path.find('/', 1) + 1);
+  const std::string_view route = route_of(path);
   const Method* method = find_json_method(route);
   if (method == nullptr && is_administrative(route))
     return exchange->respond(json_error(501, unimplemented(route)));
@@ -145,13 +150,16 @@ http::HttpResponse json_refusal(const http::Refusal& refusal) {
     case 413:
     case 431: return json_error(refusal.status, kRequestTooLarge);
     case 429: return json_error(429, kTooManyRequests);
+    case 503: return json_error(503, kStopped);
     default: return json_error(refusal.status, {Code::InvalidArgument, "pawl: " + refusal.reason});
   }
 }
 
 /// Only over HTTP/2 can a stream's requests follow its first response.
 Task<bool> serve_json(Service& service, std::shared_ptr<http::Exchange> exchange) {
-  bool has_request = exchange->request.version == http::HttpRequest::Version::Http2;
+  const Method* method = find_json_method(route_of(exchange->request.path));
+  bool has_request = exchange->request.version == http::HttpRequest::Version::Http2 && method != nullptr &&
+                     method->is_stream();
   if (!has_request) has_request = co_await exchange->read_body(kJsonBytesMax);
   if (has_request) route_json(service, exchange);
   co_return has_request;

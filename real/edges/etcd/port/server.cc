@@ -52,6 +52,11 @@ bool EtcdPort::is_idle() const { return service_->is_idle(); }
 
 http::HttpResponse EtcdPort::refusal(const http::Refusal& refusal) const { return json_refusal(refusal); }
 
+/// etcd's client resumes its watches after this code, and gives them up after a cancellation.
+std::optional<http::GrpcStatus> EtcdPort::status_of_unread_call() const {
+  return Status{Code::Unavailable, "pawl: the client stopped reading (--unread-seconds)"};
+}
+
 void EtcdPort::serve(std::shared_ptr<http::Exchange> exchange) {
   const http::HttpRequest& request = exchange->request;
   http::Port& port = exchange->port;
@@ -59,13 +64,17 @@ void EtcdPort::serve(std::shared_ptr<http::Exchange> exchange) {
   if (const auto refused = http::check_origin(request, port.settings.address, "--etcd"))
     return exchange->refuse(*refused);
   const bool is_page = request.path == "/metrics" || request.path == "/livez" || request.path == "/readyz";
+  if (http::probed_page(request)) {
+    port.run(serve_page(std::move(exchange)));
+    return;
+  }
   if (is_page && !request.is_read()) return exchange->refuse({405, {}});
   port.run(is_page ? serve_page(std::move(exchange)) : serve_json(*service_, std::move(exchange)));
 }
 
 Task<bool> EtcdPort::serve_page(std::shared_ptr<http::Exchange> exchange) {
-  exchange->respond(
-      co_await http::monitoring_page(exchange->port, *host_, host_->meter(), exchange->request.path));
+  std::string path = http::probed_page(exchange->request).value_or(exchange->request.path);
+  exchange->respond(co_await http::monitoring_page(exchange->port, *host_, host_->meter(), std::move(path)));
   co_return true;
 }
 

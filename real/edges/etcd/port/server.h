@@ -34,6 +34,7 @@ class EtcdPort final : private http::Adapter {
  private:
   void serve(std::shared_ptr<http::Exchange> exchange) override;
   http::HttpResponse refusal(const http::Refusal& refusal) const override;
+  std::optional<http::GrpcStatus> status_of_unread_call() const override;
   void on_retire() override;
   bool is_idle() const override;
 
