@@ -17,7 +17,7 @@ with tempfile.TemporaryDirectory() as generated:
     subprocess.run(["protoc", f"-I{campaign.ROOT}", f"--python_out={generated}",
                     *campaign.ROOT.glob("core/wire/**/*.proto")], check=True)
     sys.path.insert(0, generated)
-    api, errors = (importlib.import_module(f"core.wire.{name}_pb2") for name in ("store", "error"))
+    api, errors, sequences = (importlib.import_module(f"core.wire.{name}_pb2") for name in ("store", "error", "pawl"))
     sys.path.remove(generated)
 
 RpcError = grpc.RpcError

@@ -15,6 +15,14 @@ set_property(TEST clients_access_test clients_conformance_test clients_rest_test
 # These compare with Redis 7.0, which Debian 12 has and Debian 13 has not.
 set_tests_properties(clients_redis_differential_test clients_lua_sandbox_test PROPERTIES SKIP_REGULAR_EXPRESSION "OK \\(skipped=")
 
+# Its behaviors mostly wait, so they run in three parts side by side.
+set(lifecycle_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/lifecycle_test.py ${CMAKE_BINARY_DIR}/bin)
+add_test(NAME lifecycle_calls_test COMMAND ${lifecycle_test} Cancel Deadline HalfClose)
+add_test(NAME lifecycle_limits_test COMMAND ${lifecycle_test} SlowClients Limits)
+add_test(NAME lifecycle_shutdown_test COMMAND ${lifecycle_test} Proxies Shutdown)
+set_tests_properties(lifecycle_calls_test lifecycle_limits_test lifecycle_shutdown_test
+                     PROPERTIES LABELS "real;threads" TIMEOUT 600)
+
 add_test(NAME store_operations_test
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/store_operations_test.py ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(store_operations_test PROPERTIES LABELS real TIMEOUT 600)
