@@ -13,7 +13,7 @@ pawl_library(pawl_real_cli certs.cc command.cc flags.cc groups.cc lock_command.c
              discovery.cc health.cc member_list.cc survey.cc backup_command.cc resume_command.cc suspended_sequences.cc
              help.cc store_command.cc store_fields.cc store_render.cc store_runner.cc store_table.cc watch.cc
              script_command.cc shell_transaction.cc stream_runner.cc usages.cc
-             completion.cc name_kind.cc output.cc suggestion.cc
+             completion.cc name_kind.cc option_mistakes.cc output.cc suggestion.cc
              LIBS pawl_transactions pawl_real_grpc_client pawl_real_config fmt::fmt CLI11::CLI11 nlohmann_json::nlohmann_json
                   PkgConfig::libedit absl::strings absl::time pawl_real_backup_file pawl_resume OpenSSL::Crypto)
 pawl_cold_library(pawl_real_cli)

@@ -11,6 +11,7 @@
 #include "core/wire/utf8.h"
 #include "real/cli/access_command.h"
 #include "real/cli/help.h"
+#include "real/cli/option_mistakes.h"
 #include "real/cli/resume_command.h"
 #include "real/cli/script_command.h"
 #include "real/cli/store_command.h"
@@ -224,9 +225,20 @@ std::optional<std::expected<MemberCommand, std::string>> read_admin_words(Verb v
   }
 }
 
-}  // namespace
+/// For an idempotency key that was given as the last argument, which is easily done by mistake.
+std::string note_on_plain_key(const Command& command) {
+  const std::string& key = *command.key;
+  std::string note = fmt::format(
+      "'{}' is taken as the idempotency key, so a repetition returns the same result and changes nothing",
+      key);
+  if (command.verb == Verb::Delete) note += fmt::format("; only '{}' is deleted", command.name);
+  if (command.verb == Verb::Next && parse_number("", key).value_or(0) > 0)
+    note += fmt::format("; for {} values, use reserve-sequence", key);
+  return note + " (--idempotency-key avoids this note)";
+}
 
-std::expected<Command, std::string> parse_command(std::span<const std::string> words, StandardInput input) {
+std::expected<Command, std::string> read_command_words(std::span<const std::string> words,
+                                                       StandardInput input) {
   const Usage* usage = usage_of(words.front());
   if (const StoreSyntax* syntax = find_store_command(words); usage == nullptr && syntax != nullptr)
     return parse_store_command(*syntax, words.subspan(syntax->word_count()), input);
@@ -313,13 +325,25 @@ std::expected<Command, std::string> parse_command(std::span<const std::string> w
     command.lock.times = static_cast<std::uint64_t>(*times);
   }
   if (usage->verb == Verb::Timestamp) command.name = kTimestamps;
+  if (!plain.empty()) command.name = plain.front();
   const bool takes_plain_key = usage->verb == Verb::Next || usage->verb == Verb::Reserve ||
                                usage->verb == Verb::Delete || usage->verb == Verb::Timestamp;
   if (takes_plain_key && plain.size() == most) {
     if (command.key) return wrong("the idempotency key is given twice");
     command.key = plain[most - 1];
+    if (std::ranges::count(words.first(words.size() - 1), "--") == 0)
+      if (auto valid = refuse_option_as_key(*command.key); !valid) return wrong(valid.error());
+    command.notes.push_back(note_on_plain_key(command));
   }
-  if (!plain.empty()) command.name = plain.front();
+  return command;
+}
+
+}  // namespace
+
+std::expected<Command, std::string> parse_command(std::span<const std::string> words, StandardInput input) {
+  if (auto valid = refuse_options_as_keys(words); !valid) return wrong(valid.error());
+  auto command = read_command_words(words, input);
+  if (command) std::ranges::move(notes_on_options(words), std::back_inserter(command->notes));
   return command;
 }
 

@@ -94,6 +94,8 @@ struct Command {
   std::shared_ptr<const AccessCommand> access{};
   /// Resume: how many values each suspended sequence skips.
   std::optional<std::int64_t> skip{};
+  /// For standard error: how words that may have been meant otherwise were read.
+  std::vector<std::string> notes{};
 };
 
 /// How a command is called, with which arguments, and what it does: for help and completion.

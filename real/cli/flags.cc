@@ -14,6 +14,7 @@
 #include "core/base/version.h"
 #include "real/base/defaults.h"
 #include "real/cli/help.h"
+#include "real/cli/option_mistakes.h"
 #include "real/cli/store_table.h"
 #include "real/cli/suggestion.h"
 #include "real/grpc/client_tls.h"
@@ -308,6 +309,9 @@ std::expected<Flags, Failure> read_flags(int argc, const char* const* argv) {
   for (const std::string& word : app.remaining()) raw.words.push_back(word);
   raw.words.insert(raw.words.end(), command.begin(), command.end());
   raw.words.insert(raw.words.end(), end, given.end());
+  if (raw.key)
+    if (auto valid = refuse_options_as_keys(std::vector<std::string>(given.begin(), end)); !valid)
+      return usage_error(valid.error());
   raw.has_list = app.count("--list-sequences") > 0;
   return check(raw);
 }

@@ -71,6 +71,7 @@ client::Content content_of(const Command& command, api::Session& session) {
 Runner::Runner(const Flags& flags) : flags_(flags), session_({.endpoints = flags.endpoints}) {}
 
 int Runner::run(const Command& command) {
+  for (const std::string& note : command.notes) write_error(fmt::format("pawl: {}\n", note));
   const int code = dispatch(command);
   // These succeed although some nodes are unreachable.
   const bool lists_nodes = command.verb == Verb::Status || command.verb == Verb::Health;

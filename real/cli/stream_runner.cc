@@ -6,10 +6,12 @@
 #include <cerrno>
 #include <cstring>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "core/machine/store/operations.h"
 #include "real/base/clock.h"
+#include "real/base/text_file.h"
 #include "real/cli/output.h"
 #include "real/cli/signal_handlers.h"
 #include "real/cli/store_command.h"
@@ -117,6 +119,8 @@ std::expected<bool, Error> read_lines(std::string& pending, bool to_end) {
     if (count < 0)
       return std::unexpected(Error{ErrorCode::InvalidArgument,
                                    std::string("cannot read standard input: ") + std::strerror(errno)});
+    // An empty file from Windows can consist of a byte order mark.
+    if (count == 0 && trim_text_line(pending).empty()) pending.clear();
     if (count == 0 && !pending.empty() && !pending.ends_with('\n')) pending += '\n';
     if (count == 0) return false;
     pending.append(chunk, 0, static_cast<std::size_t>(count));
@@ -136,16 +140,23 @@ std::expected<int, Error> run_append_lines(api::Session& session, const Execute&
   v1::Step step = command.store->step;
   v1::AppendStreamRequest& append = *step.mutable_append_stream();
   std::string pending;
+  bool has_warned = false;
   // An empty input is sent too, and refused.
   for (bool is_first = true;; is_first = false) {
     const auto has_more = read_lines(pending, command.key.has_value());
     if (!has_more) return std::unexpected(has_more.error());
     if (pending.empty() && !is_first) return 0;
+    if (is_first && is_wide_text(pending))
+      return std::unexpected(Error{ErrorCode::InvalidArgument,
+                                   "standard input is encoded as UTF-16 or UTF-32; save it as UTF-8"});
     append.clear_values();
     std::size_t start = 0;
     for (std::size_t end = 0; (end = pending.find('\n', start)) != std::string::npos; start = end + 1)
-      append.add_values(pending.substr(start, end - start));
+      append.add_values(std::string(trim_text_line(std::string_view(pending).substr(start, end - start))));
     pending.erase(0, start);
+    const auto has_carriage_return = [](const std::string& record) { return record.contains('\r'); };
+    if (std::ranges::any_of(append.values(), has_carriage_return) && !std::exchange(has_warned, true))
+      write_error("pawl: a record contains a carriage return; only LF and CRLF end a record\n");
     const machine::Outcome outcome = execute(machine::Request{command.key ? *command.key : session.make_key(),
                                                               store_operation_of(step), command.guard});
     if (!outcome) return std::unexpected(outcome.error());

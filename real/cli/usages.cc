@@ -18,11 +18,11 @@ constexpr std::array<Usage, 38> kUsages{{
      "create a sequence whose first value is INITIAL (0) + INCREMENT (1); --clock, without other parameters, "
      "creates a timestamp sequence"},
     {Verb::Next, "next-sequence",
-     "NAME [--create [--initial N]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
+     "NAME [IDEMPOTENCY-KEY] [--create [--initial N]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "allocate the next value; --create atomically creates a missing sequence, with first value N (0) + 1; "
-     "--guard requires that LOCK is held under TOKEN; a word after NAME is taken as the idempotency key"},
+     "--guard requires that LOCK is held under TOKEN"},
     {Verb::Reserve, "reserve-sequence",
-     "NAME COUNT [--create [--initial N]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
+     "NAME COUNT [IDEMPOTENCY-KEY] [--create [--initial N]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "allocate a range of COUNT values"},
     {Verb::Batch, "batch-sequences",
      "NAME COUNT [NAME COUNT ...] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
@@ -47,10 +47,10 @@ constexpr std::array<Usage, 38> kUsages{{
      "FILE [--script-key KEY]... [ARG]... [--space SPACE] [--ephemeral] [--guard LOCK:TOKEN] "
      "[--idempotency-key TEXT]",
      "run a Lua script as one transaction; each --script-key adds to its KEYS, and each ARG to its ARGV"},
-    {Verb::Timestamp, "timestamp", "[NAME] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
+    {Verb::Timestamp, "timestamp", "[NAME [IDEMPOTENCY-KEY]] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "allocate a strictly increasing timestamp, in microseconds since 1970; NAME defaults to 'timestamps'"},
     {Verb::Get, "get-sequence", "NAME", "show a sequence"},
-    {Verb::Delete, "delete-sequence", "NAME [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
+    {Verb::Delete, "delete-sequence", "NAME [IDEMPOTENCY-KEY] [--guard LOCK:TOKEN] [--idempotency-key TEXT]",
      "delete a sequence"},
     {Verb::Alter, "alter-sequence",
      "NAME [--restart N] [--increment N] [--min N] [--max N] [--cycle] [--no-cycle] [--guard LOCK:TOKEN] "

@@ -154,7 +154,8 @@ TEST(Command, TakesWhatIsToBecomeOfTheMembers) {
 TEST(Command, SaysWhatToWriteInstead) {
   EXPECT_EQ(error_of("frobnicate"), "unknown command 'frobnicate'; 'help' lists the commands");
   EXPECT_EQ(error_of("reserve-sequence orders"),
-            "missing argument; usage: reserve-sequence NAME COUNT [--create [--initial N]] [--guard "
+            "missing argument; usage: reserve-sequence NAME COUNT [IDEMPOTENCY-KEY] [--create [--initial N]] "
+            "[--guard "
             "LOCK:TOKEN] [--idempotency-key TEXT]");
   EXPECT_EQ(error_of("get-sequence a b"), "unexpected argument 'b'; usage: get-sequence NAME");
   EXPECT_EQ(error_of("reserve-sequence a b"),
@@ -166,7 +167,8 @@ TEST(Command, SaysWhatToWriteInstead) {
   EXPECT_EQ(error_of("next-sequence a k --key k"), "the idempotency key is given twice");
   EXPECT_EQ(error_of("create-sequence a --min"), "--min needs a value");
   EXPECT_EQ(error_of("next-sequence a --cycle"),
-            "next-sequence has no option --cycle; usage: next-sequence NAME [--create [--initial N]] "
+            "next-sequence has no option --cycle; usage: next-sequence NAME [IDEMPOTENCY-KEY] [--create "
+            "[--initial N]] "
             "[--guard LOCK:TOKEN] [--idempotency-key TEXT]");
 }
 

@@ -100,11 +100,16 @@ def stanzas():
             yield shell, flags, "".join(line + "\n" for line in printed)
 
 
+def without_key_notes(errors):
+    """The tutorial gives idempotency keys as last arguments."""
+    return re.sub(r"pawl: '[^']*' is taken as the idempotency key.*\n", "", errors)
+
+
 def in_a_shell(endpoints, told):
     commands, printed = zip(*told)
     code, out, err = pawl(endpoints, [], "\n".join(commands) + "\n")
     expect("the shell's answers", "".join(printed), out)
-    expect("the shell's exit code", (0, ""), (code, err))
+    expect("the shell's exit code", (0, ""), (code, without_key_notes(err)))
 
 
 @contextlib.contextmanager
@@ -127,7 +132,8 @@ def tutorial_in_the_shell(folder):
 def tutorial_in_words(folder):
     with one_node(folder) as endpoint:
         for words, _, printed in stanzas():
-            expect(words, (0, printed, ""), pawl(endpoint, words.split()))
+            code, out, err = pawl(endpoint, words.split())
+            expect(words, (0, printed, ""), (code, out, without_key_notes(err)))
 
 
 def tutorial_in_flags(folder):

@@ -121,6 +121,77 @@ class OneNode(ClusterTest):
         self.assertEqual(self.cli("stream read s"), "0 0 new\tx\n0 1 old\ty\n")
         self.assertIn("lease 90000 ms", self.cli("lock l 1m30s --wait 2s"))
 
+    def run_words(self, words, standard_input=b""):
+        done = subprocess.run([BIN / "pawl", "--endpoints", self.address, *words], input=standard_input,
+                              capture_output=True, timeout=60)
+        return done.returncode, done.stderr.decode()
+
+    def test_no_word_is_reinterpreted_silently(self):
+        self.cli("", script=b"create-sequence n\ncreate-sequence gone\nstream create s\n")
+        script = self.directory() / "one.lua"
+        script.write_text("return 1")
+        refused = (64, "looks like an option, but would be the idempotency key")
+        for line, (code, message) in {
+            "next-sequence n 5": (0, "'5' is taken as the idempotency key.*for 5 values, use reserve-sequence"),
+            "reserve-sequence n 2 3": (0, "'3' is taken as the idempotency key"),
+            "timestamp t now": (0, "'now' is taken as the idempotency key"),
+            "delete-sequence gone n": (0, "'n' is taken as the idempotency key.*only 'gone' is deleted"),
+            "next-sequence n -- -create": (0, "'-create' is taken as the idempotency key"),
+            "next-sequence n -create": refused,
+            "next-sequence n \u2014create": refused,
+            "next-sequence n --idempotency-key --create": refused,
+            "next-sequence n --key --create": refused,
+            "--create-sequence other --idempotency-key -cycle": refused,
+            "set k v --idempotency-key --if-absent": refused,
+            "set --idempotency-key -- k v": refused,
+            "lock l --idempotency-key --shared": refused,
+            "transact next-sequence n --idempotency-key --create": refused,
+            f"run {script} --idempotency-key --ephemeral": refused,
+            "lock l --owner --shared": (0, "'--shared' is taken as the value of --owner"),
+            "set k v --space --ephemeral": (0, "'--ephemeral' is taken as the value of --space"),
+            "transact set k v --if-value --keep-ttl": (0, "'--keep-ttl' is taken as the value of --if-value"),
+            "scan -count": (0, "'-count' is taken as an argument; the option is written --count"),
+            "list-locks -in-memory": (0, "'-in-memory' is taken as an argument"),
+            "stream append s x -partition 0": (0, "'-partition' is taken as an argument"),
+            f"run {script} -ephemeral": (0, "'-ephemeral' is taken as an argument"),
+            "next-sequence n --idempotency-key -Xk3_a": (0, "^$"),
+            "next-sequence n --create --idempotency-key k": (0, "^$"),
+            "set new -v --if-absent --ttl 1h": (0, "^$"),
+            "set -- k -ttl": (0, "^$"),
+            "stream append s x --key -a": (0, "^$"),
+        }.items():
+            got, errors = self.run_words(line.split())
+            self.assertEqual(got, code, line)
+            self.assertRegex(errors, message, line)
+        code, errors = self.run_words([], b"next-sequence n 6\nnext-sequence n -create\n")
+        self.assertEqual(code, 64)
+        self.assertRegex(errors, "'6' is taken as the idempotency key.*\n'-create' looks like an option")
+
+    def test_text_files_from_windows(self):
+        mark = b"\xef\xbb\xbf"
+        self.cli("", script=b"".join(b"stream create s%d\n" % number for number in range(9)))
+        for number, (text, records, code, message) in enumerate([
+            (b"a\nb\n", ["a", "b"], 0, "^$"),
+            (mark + b"a\r\n\r\nb \r\n", ["a", "", "b "], 0, "^$"),
+            (mark + b"a\r\n" + mark + b"b", ["a", "b"], 0, "^$"),
+            ((b"x" * 1022 + b"\r\n") * 300, ["x" * 1022] * 300, 0, "^$"),
+            (b"a\rb\r", ["a\rb"], 0, "contains a carriage return"),
+            (mark, [], 1, "at least one value"),
+            *(("\ufeffa\r\n".encode(form), [], 1, "UTF-16") for form in ("utf-16-le", "utf-16-be", "utf-32-be")),
+        ]):
+            # With an idempotency key, the input is read to its end first.
+            options = ["--idempotency-key", "once"] if number % 2 == 0 else []
+            got, errors = self.run_words(["stream", "append", f"s{number}", *options], text)
+            self.assertEqual(got, code, errors)
+            self.assertRegex(errors, message)
+            lines = self.cli(f"--format json stream read s{number}").splitlines()
+            self.assertEqual([json.loads(line).get("value", "") for line in lines], records, text[:20])
+        self.cli("", script=mark + b"set a 1\r\n")
+        self.assertEqual(self.cli("run -", script=mark + b"-- Comment\r\nreturn redis.call('get', 'a')\r\n"), "1\n")
+        # A value is binary.
+        self.cli("set exact", script=mark + b"a\r\n")
+        self.assertEqual(self.cli("get exact"), "\ufeffa\r\n")
+
 
 if __name__ == "__main__":
     unittest.main()
