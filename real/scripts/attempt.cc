@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "core/machine/name_kinds.h"
 #include "real/base/clock.h"
 #include "real/edges/resp/key_command.h"
 #include "real/edges/resp/sequence_command.h"
@@ -19,8 +20,11 @@ std::size_t value_bytes(const machine::StepAnswer& answer) {
   return read != nullptr && read->entry ? read->entry->value.size() : 0;
 }
 
-bool shows_entry(const machine::StepAnswer& answer) {
-  return store::reply_as<store::GetKeyReply>(answer)->entry.has_value();
+/// For the comparisons of a precondition.
+bool satisfies(const std::optional<store::KeyValue>& entry, const store::KeyCompare& compare) {
+  const bool wants_equal = compare.relation == store::Relation::Equal;
+  if (compare.target == store::Target::Version) return entry.has_value() != wants_equal;
+  return entry && (entry->value == compare.value) == wants_equal;
 }
 
 void add_time(std::string& out) {
@@ -68,6 +72,26 @@ std::expected<std::vector<machine::StepAnswer>, Error> Attempt::execute(
   return answers;
 }
 
+std::expected<std::vector<machine::StepAnswer>, Error> Attempt::execute(
+    const resp::Precondition& precondition, std::span<const machine::Step> steps) {
+  bool all_hold = true;
+  for (const machine::Condition& condition : precondition.conditions) {
+    // The read of a key also finds a sequence of that name.
+    const auto* on_key = std::get_if<machine::StoreCondition>(&condition);
+    if (on_key == nullptr || !all_hold) continue;
+    const store::KeyCompare& compare = *on_key->compare;
+    const bool needs_value = compare.target == store::Target::Value;
+    const machine::Step get = needs_value ? resp::value_read(compare.key) : resp::metadata_read(compare.key);
+    const auto found = execute({&get, 1});
+    if (!found) return found;
+    const auto& entry = store::reply_as<store::GetKeyReply>(found->front())->entry;
+    if (needs_value && entry && entry->is_sequence)
+      return std::unexpected(Error{ErrorCode::WrongType, machine::kNameIsSequence});
+    all_hold = satisfies(entry, compare);
+  }
+  return execute(all_hold != precondition.is_negated ? steps : steps.first(0));
+}
+
 machine::Outcome Attempt::read(machine::Query query) {
   ++read_count_;
   machine::Outcome outcome = backend_.submit(std::move(query));
@@ -101,17 +125,10 @@ void Attempt::call(const resp::Command& command, bool is_read_only, std::string&
 }
 
 void Attempt::call_on_keys(const resp::Command& command, const resp::CommandFacts& facts, std::string& out) {
-  auto plan = resp::read_key_command(facts, command.arguments(), job_.on_missing, job_.incr_creates_key);
+  auto plan = resp::read_key_command(facts, command.arguments(), {job_.on_missing, job_.incr_creates_key});
   if (!plan) return resp::add_error(out, plan.error());
   if (!adopt_options(plan->idempotency_key.has_value(), plan->guard, out)) return;
-  // Only MSETNX has conditions: that none of its names exists.
-  std::vector<machine::Step> checks;
-  checks.reserve(plan->conditions.size());
-  for (const machine::Condition& condition : plan->conditions)
-    checks.emplace_back(resp::metadata_read(transactions::name_of(condition).key));
-  auto answers = execute(checks);
-  if (answers && std::ranges::any_of(*answers, shows_entry)) plan->steps.clear();
-  if (answers) answers = execute(plan->steps);
+  const auto answers = execute(plan->precondition, plan->steps);
   if (!answers) return resp::add_key_error(out, answers.error(), plan->error_for_sequence);
   plan->reply(out, {*answers, kResp2, read_wall().ns / milliseconds(1).ns});
 }

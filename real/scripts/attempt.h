@@ -5,6 +5,7 @@
 
 #include "core/transactions/optimistic.h"
 #include "real/edges/resp/commands.h"
+#include "real/edges/resp/key_command.h"
 #include "real/scripts/job.h"
 
 namespace pawl::real::scripts {
@@ -17,6 +18,9 @@ class Attempt {
   Reply run(const Script& script);
   /// The steps of one command. A failed read also stops the budget, so that a script cannot catch it.
   std::expected<std::vector<machine::StepAnswer>, Error> execute(std::span<const machine::Step> steps);
+  /// The same if the precondition allows it; otherwise there are no answers.
+  std::expected<std::vector<machine::StepAnswer>, Error> execute(const resp::Precondition& precondition,
+                                                                 std::span<const machine::Step> steps);
 
   Budget& budget() { return budget_; }
   /// A condition for each read, and the writes.

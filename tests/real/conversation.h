@@ -118,7 +118,7 @@ class Conversation final : private NodeSide, private Clients, private Touched, p
   }
   bool can_serve() const override { return true; }
   bool has_store() const override { return level > kBaseLevel; }
-  std::optional<std::size_t> value_size(std::string_view /*key*/) const override {
+  std::optional<std::size_t> value_size(std::string_view /*space*/, std::string_view /*key*/) const override {
     return replica_value_size;
   }
   scripts::Runner& script_runner() override { return script_runner_; }

@@ -107,7 +107,7 @@ TEST_F(SingleNode, SpeaksBothProtocols) {
   }
   EXPECT_EQ(none.ask({"GET", "missing"}), "_");
   EXPECT_EQ(none.ask({"SELECT", "0"}), "+OK");
-  EXPECT_TRUE(none.ask({"SELECT", "1"}).starts_with("-ERR"));
+  EXPECT_TRUE(none.ask({"SELECT", "16"}).starts_with("-ERR"));
   EXPECT_EQ(none.ask({"CLIENT", "SETINFO", "LIB-NAME", "x"}), "+OK");
   EXPECT_EQ(none.ask({"CONFIG", "GET", "save"}), "%1");
 }

@@ -17,9 +17,27 @@ constexpr const char* kPolicyLoading = "LOADING this node has not caught up with
 constexpr auto kAdminCommands = std::to_array<std::string_view>(
     {"client|list", "client|kill", "script|flush", "script|kill", "config|resetstat"});
 
-bool uses_data(const CommandFacts& facts) {
-  return facts.name != "dbsize" && (facts.has_flag("write") || facts.has_flag("readonly") ||
-                                    facts.name == "watch" || facts.name == "exec");
+bool uses_data(const CommandFacts& facts, Database database) {
+  if (facts.name == "dbsize") return !database.is_default();
+  return facts.has_flag("write") || facts.has_flag("readonly") || facts.name == "watch" ||
+         facts.name == "exec";
+}
+
+/// For the rights that a command's requests would reveal only late, or not at all.
+auth::Denial check_in_advance(const auth::User* user, const Command& command, const CommandFacts& facts,
+                              Database database) {
+  const bool flushes = facts.name == "flushdb";
+  const bool watches = facts.name == "watch" && !database.is_default();
+  if (!flushes && !watches && facts.name != "dbsize") return std::nullopt;
+  const std::string space = database.space();
+  if (watches) {
+    for (const std::string_view key : command.arguments().subspan(1))
+      if (auto denial = auth::decide(user, auth::Right::Read, {.space = space, .key = key})) return denial;
+    return std::nullopt;
+  }
+  if (flushes)
+    if (auto denial = auth::decide(user, auth::Right::Write, {.space = space})) return denial;
+  return auth::decide(user, auth::Right::Read, {.space = space});
 }
 
 /// As Redis without a password: the user default gets in with any.
@@ -68,7 +86,7 @@ bool ClientAccess::has_right(auth::Right right, std::string_view name) {
 }
 
 auth::Denial ClientAccess::authorize(node::Ask& ask) {
-  // No Redis command can name a space, so the policy's own needs no protection here.
+  // Redis commands reach only the spaces of databases, so the policy's own needs no protection here.
   if (is_open()) return std::nullopt;
   refresh();
   return is_current_ ? access_->authorize(identity_, ask) : auth::policy_not_current();
@@ -104,11 +122,11 @@ ClientAccess::Admission ClientAccess::admit(const Command& command, const Comman
   if (is_open()) return {};
   refresh();
   if (!identity_) return refuse(identity_.error());
-  if (!is_current_ && uses_data(facts)) return {.must_wait = waits_for_policy()};
+  if (!is_current_ && uses_data(facts, responder_->database())) return {.must_wait = waits_for_policy()};
   const auth::User* user = identity_->get();
   if (user == nullptr) return {};
-  if (facts.name == "dbsize")
-    if (const auto denial = auth::decide(user, auth::Right::Read, {.space = ""})) return refuse(*denial);
+  if (const auto denial = check_in_advance(user, command, facts, responder_->database()))
+    return refuse(*denial);
   if (facts.first_key != 0 || command.size() < 2) return {};
   const CommandFacts* subcommand = find_subcommand(facts, command[1]);
   if (subcommand == nullptr || std::ranges::count(kAdminCommands, subcommand->name) == 0) return {};

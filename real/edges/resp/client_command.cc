@@ -20,14 +20,15 @@ constexpr std::size_t kFiltersMax = 16;
 
 std::string line_of(const ClientFacts& client) {
   return fmt::format(
-      "id={} addr={} laddr={} fd=-1 name={} age={} idle={} flags={} db=0 sub=0 psub=0 ssub=0 multi={} "
+      "id={} addr={} laddr={} fd=-1 name={} age={} idle={} flags={} db={} sub=0 psub=0 ssub=0 multi={} "
       "qbuf={} "
       "qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem={} tot-mem={} events=r cmd={} "
       "user={} redir=-1 resp={}\n",
       client.id, client.address, client.local_address, client.name, client.age.ns / seconds(1).ns,
-      client.idle.ns / seconds(1).ns, client.queued >= 0 ? "x" : "N", client.queued, client.received_bytes,
-      client.unsent_bytes, client.held_bytes, client.last_command.empty() ? "NULL" : client.last_command,
-      client.user, static_cast<int>(client.protocol));
+      client.idle.ns / seconds(1).ns, client.queued >= 0 ? "x" : "N", client.database, client.queued,
+      client.received_bytes, client.unsent_bytes, client.held_bytes,
+      client.last_command.empty() ? "NULL" : client.last_command, client.user,
+      static_cast<int>(client.protocol));
 }
 
 bool is_number(std::string_view value) { return read_integer(value).value_or(0) > 0; }

@@ -30,6 +30,7 @@ struct ClientFacts {
   std::size_t held_bytes = 0;
   Protocol protocol = Protocol::Resp2;
   std::string user = "default";
+  int database = 0;
 };
 
 /// Of this edge since the node started.

@@ -14,9 +14,9 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
     {"get", 2, "readonly fast", 1, 1, 1, "string", "name",
      "Returns a key's value, a sequence's last allocated value, or nil"},
     {"set", -3, "write denyoom", 1, 1, 1, "string",
-     "name value [NX|XX] [GET] [EX seconds|PX ms|EXAT unix-seconds|PXAT unix-ms|KEEPTTL] [GUARD lock token] "
-     "[KEY key]",
-     "Stores a value under a key"},
+     "name value [NX|XX|IFEQ old|IFNE old] [GET] [EX seconds|PX ms|EXAT unix-seconds|PXAT unix-ms|KEEPTTL] "
+     "[GUARD lock token] [KEY key]",
+     "Stores a value under a key; with IFEQ only if the key has the value old, and with IFNE unless it has"},
     {"incrby", -3, "write denyoom fast", 1, 1, 1, "string", "name n [GUARD lock token] [KEY key]",
      "Allocates n values and returns the last, or adds n to a key"},
     {"seq.next", -2, "write denyoom fast", 1, 1, 1, "sequence",
@@ -103,6 +103,10 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
      "Stores several values atomically"},
     {"msetnx", -3, "write denyoom", 1, -1, 2, "string", "name value [name value ...]",
      "Stores several values if none of the names exists; returns 1 if stored"},
+    {"msetex", -4, "write denyoom movablekeys", 2, 2, 2, "string",
+     "numkeys name value [name value ...] [NX|XX] [EX seconds|PX ms|EXAT unix-seconds|PXAT unix-ms|KEEPTTL] "
+     "[GUARD lock token] [KEY key]",
+     "Stores several values with one time to live, or none of them; returns 1 if stored"},
     {"decr", -2, "write denyoom fast", 1, 1, 1, "string", "name [GUARD lock token] [KEY key]",
      "Subtracts 1 from the integer in a key"},
     {"decrby", -3, "write denyoom fast", 1, 1, 1, "string", "name n [GUARD lock token] [KEY key]",
@@ -128,6 +132,10 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
      "Returns the Unix time of expiry in milliseconds, or -1 or -2 as TTL does"},
     {"del", -2, "write", 1, -1, 1, "generic", "name [name ...] [GUARD lock token]",
      "Deletes keys and sequences and returns how many existed"},
+    {"delex", -2, "write fast", 1, 1, 1, "string",
+     "name [IFEQ value|IFNE value] [GUARD lock token] [KEY key]",
+     "Deletes a key if it has this value, or another one; returns 1 if deleted. Without a condition it acts "
+     "as DEL"},
     {"unlink", -2, "write fast", 1, -1, 1, "generic", "name [name ...] [GUARD lock token]",
      "Deletes keys and sequences; alias of DEL"},
     {"exists", -2, "readonly fast", 1, -1, 1, "generic", "name [name ...]",
@@ -148,6 +156,8 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
      "Returns all key and sequence names that match a pattern"},
     {"dbsize", 1, "readonly fast", 0, 0, 0, "server", "",
      "Returns the number of keys and sequences known to this node"},
+    {"flushdb", -1, "write", 0, 0, 0, "server", "[ASYNC|SYNC]",
+     "Deletes all keys of the selected database, which must not be database 0"},
     {"multi", 1, "noscript loading stale fast", 0, 0, 0, "transactions", "", "Begins a transaction"},
     {"exec", 1, "noscript loading stale", 0, 0, 0, "transactions", "",
      "Runs the queued commands atomically; on failure, changes nothing and returns EXECABORT"},
@@ -173,7 +183,7 @@ constexpr std::array kCommands = std::to_array<CommandFacts>({
      "Selects protocol version 2 or 3 and returns server information"},
     {"auth", -2, "noscript loading stale fast no_auth allow_busy", 0, 0, 0, "connection", "[user] password",
      "Logs in with a password or a token"},
-    {"select", 2, "loading stale fast", 0, 0, 0, "connection", "0", "Selects database 0, the only database"},
+    {"select", 2, "loading stale fast", 0, 0, 0, "connection", "index", "Selects a database from 0 to 15"},
     {"client", -2, "noscript loading stale", 0, 0, 0, "connection", "HELP|subcommand [argument ...]",
      "Inspects and manages client connections"},
     {"subscribe", -2, "pubsub noscript loading stale", 0, 0, 0, "pubsub", "channel [channel ...]",
@@ -288,12 +298,8 @@ constexpr std::array kSubcommands = std::to_array<CommandFacts>({
     {"sentinel|myid", 2, "loading stale", 0, 0, 0, "server", "", "Returns this node's ID"},
 });
 
-constexpr std::string_view kNoFlush =
-    "deleting all names at once is not supported: list them with SCAN and DEL them";
-
 constexpr std::array kAdvices = std::to_array<Advice>({
-    {"flushall", kNoFlush},
-    {"flushdb", kNoFlush},
+    {"flushall", "use FLUSHDB in databases 1 to 15, and SCAN and DEL in database 0"},
     {"rename", "keys and sequences cannot be renamed"},
 });
 

@@ -75,9 +75,15 @@ bool run_auth(const Command& command, Responder& responder) {
   return admission.refusal.empty() ? responder.say_ok() : responder.say_error(admission.refusal);
 }
 
-bool run_select(const Command& command, Responder& responder) {
-  return command[1] == "0" ? responder.say_ok()
-                           : responder.say_error("ERR DB index is out of range: there is only database 0");
+bool run_select(const Command& command, Responder& responder, const Asks& asks) {
+  const auto database = read_database(command[1]);
+  if (!database) return responder.say_error(database.error());
+  if (*database == responder.database()) return responder.say_ok();
+  // As in Redis Cluster. Cluster clients would add up the keys that each node lists.
+  if (asks.redirects()) return responder.say_error("ERR SELECT is not allowed in cluster mode");
+  if (responder.pending_count() > 0) return false;
+  responder.select(*database);
+  return responder.say_ok();
 }
 
 bool run_redirect(const Command& command, Responder& responder) {

@@ -9,7 +9,7 @@ namespace pawl::real::resp {
 
 bool run_hello(const Command& command, Responder& responder, ClientState& client, const Asks& asks);
 bool run_auth(const Command& command, Responder& responder);
-bool run_select(const Command& command, Responder& responder);
+bool run_select(const Command& command, Responder& responder, const Asks& asks);
 bool run_redirect(const Command& command, Responder& responder);
 
 }  // namespace pawl::real::resp

@@ -19,6 +19,12 @@ const store::GetKeyReply& read_of(const machine::StepAnswer& answer) {
   return *store::reply_as<store::GetKeyReply>(answer);
 }
 
+machine::StoreOperation without_value(const machine::StoreOperation& read) {
+  store::GetKeyRequest get = *store::request_as<store::GetKeyRequest>(read);
+  get.omit_value = true;
+  return store::operation({std::move(get)});
+}
+
 bool is_same_version(const store::GetKeyReply& first, const store::GetKeyReply& second) {
   // A missing key can have existed in between, unless its group wrote nothing.
   if (!first.entry || !second.entry)
@@ -39,7 +45,7 @@ class DoubleRead : public std::enable_shared_from_this<DoubleRead> {
       const auto& read = std::get<machine::StoreOperation>(reads_.steps[i]);
       Single part = single_;
       part.then = std::make_shared<Part>(shared_from_this(), i);
-      asks_.ask(std::move(part), machine::Query(first_.empty() ? metadata_read(read.name) : read),
+      asks_.ask(std::move(part), machine::Query(first_.empty() ? without_value(read) : read),
                 node::WhenNotLeader::Forward);
     }
   }

@@ -37,12 +37,22 @@ std::expected<ValueOptions, std::string> read_value_options(Words words, std::si
   std::size_t time_at = 0;
   for (; at < words.size(); ++at) {
     if (set_flag(options, words[at], flags)) continue;
+    if (at + 1 < words.size() && is_word(words[0], "SET") && is_value_test(words[at])) {
+      const auto test = read_value_test(words[at], words[at + 1]);
+      if (!test) return std::unexpected(test.error());
+      if (options.test && options.test->must_differ != (*test)->must_differ)
+        return std::unexpected(kSyntaxError);
+      options.test = *test;
+      ++at;
+      continue;
+    }
     const auto given = time_form_of(words[at]);
     if (!given || (form && form != given) || at + 1 == words.size()) return std::unexpected(kSyntaxError);
     form = given;
     time_at = ++at;
   }
-  if (options.if_absent && options.if_present) return std::unexpected(kSyntaxError);
+  if (int{options.if_absent} + int{options.if_present} + int{options.test.has_value()} > 1)
+    return std::unexpected(kSyntaxError);
   if (!form) return options;
   if (options.keep_ttl || options.persist) return std::unexpected(kSyntaxError);
   const auto expiry = read_expiry(words, time_at, *form, NonPositive::Refuse);
@@ -72,6 +82,17 @@ std::expected<Expiry, std::string> read_expiry(Words words, std::size_t at, Time
   return is_unix_time(form) ? Expiry{.at_ms = time} : Expiry{.ttl_ms = time};
 }
 
+bool is_value_test(std::string_view word) {
+  return is_word(word, "IFEQ") || is_word(word, "IFNE") || is_word(word, "IFDEQ") || is_word(word, "IFDNE");
+}
+
+std::expected<std::optional<ValueTest>, std::string> read_value_test(std::string_view option,
+                                                                     std::string_view value) {
+  if (is_word(option, "IFEQ") || is_word(option, "IFNE")) return ValueTest{value, is_word(option, "IFNE")};
+  if (!is_value_test(option)) return std::nullopt;
+  return std::unexpected("ERR digests are not supported: compare the value with IFEQ or IFNE");
+}
+
 std::expected<ValueOptions, std::string> read_set_options(Words words) {
   return read_value_options(words, 3,
                             {{"NX", &ValueOptions::if_absent},
@@ -82,6 +103,13 @@ std::expected<ValueOptions, std::string> read_set_options(Words words) {
 
 std::expected<ValueOptions, std::string> read_getex_options(Words words) {
   return read_value_options(words, 2, {{"PERSIST", &ValueOptions::persist}});
+}
+
+std::expected<ValueOptions, std::string> read_msetex_options(Words words, std::size_t at) {
+  return read_value_options(words, at,
+                            {{"NX", &ValueOptions::if_absent},
+                             {"XX", &ValueOptions::if_present},
+                             {"KEEPTTL", &ValueOptions::keep_ttl}});
 }
 
 std::expected<ExpireOptions, std::string> read_expire_options(Words words) {

@@ -1,5 +1,5 @@
 #pragma once
-// Numbers and options of the key commands, with the syntax and error messages of Redis 7.0. Pure.
+// Numbers and options of the key commands, with the syntax and error messages of Redis. Pure.
 
 #include <cstdint>
 #include <expected>
@@ -38,7 +38,18 @@ enum class NonPositive : std::uint8_t { Refuse, ExpireNow };
 /// Reads `words[at]`.
 std::expected<Expiry, std::string> read_expiry(Words words, std::size_t at, TimeForm form, NonPositive rule);
 
-/// The options of SET and GETEX.
+/// IFEQ or IFNE.
+struct ValueTest {
+  std::string_view value;
+  bool must_differ = false;
+};
+/// Whether the option is followed by a value or digest to compare with.
+bool is_value_test(std::string_view word);
+/// None if the option is not a value test.
+std::expected<std::optional<ValueTest>, std::string> read_value_test(std::string_view option,
+                                                                     std::string_view value);
+
+/// The options of SET, MSETEX and GETEX.
 struct ValueOptions {
   bool if_absent = false;
   bool if_present = false;
@@ -46,9 +57,13 @@ struct ValueOptions {
   bool keep_ttl = false;
   bool persist = false;
   Expiry expiry{};
+  /// Only for SET. It points into the command's words.
+  std::optional<ValueTest> test{};
 };
 std::expected<ValueOptions, std::string> read_set_options(Words words);
 std::expected<ValueOptions, std::string> read_getex_options(Words words);
+/// The options begin at `words[at]`.
+std::expected<ValueOptions, std::string> read_msetex_options(Words words, std::size_t at);
 
 /// NX, XX, GT and LT of the EXPIRE family.
 struct ExpireOptions {

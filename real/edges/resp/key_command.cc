@@ -42,6 +42,7 @@ machine::StoreOperation key_write(std::string_view key, Bytes value, const Value
   set.value = std::move(value);
   set.if_absent = options.if_absent;
   set.if_present = options.if_present;
+  if (options.test && !options.test->must_differ) set.if_value = Bytes(options.test->value);
   set.return_previous = options.get;
   set.keep_ttl = options.keep_ttl;
   set.ttl_ms = options.expiry.ttl_ms;
@@ -62,6 +63,36 @@ store::ExtendKeyRequest extension(std::string_view key, const Expiry& expiry) {
   return extend;
 }
 
+/// Does not hold for a missing key.
+machine::Condition value_comparison(std::string_view key, store::Relation relation, std::string_view value) {
+  auto compare = request_for<store::KeyCompare>(key);
+  compare.target = store::Target::Value;
+  compare.relation = relation;
+  compare.value = Bytes(value);
+  return store::condition(std::move(compare));
+}
+
+/// `pairs` are keys and values. NX and XX are tested for all keys together.
+KeyCommand write_pairs(Words pairs, ValueOptions options) {
+  if (pairs.size() == 2)
+    return single_step(key_write(pairs[0], Bytes(pairs[1]), options), replies::applied_count);
+  const bool if_absent = std::exchange(options.if_absent, false);
+  const bool if_present = std::exchange(options.if_present, false);
+  KeyCommand command{.reply = replies::conditions_held};
+  std::vector<machine::Condition>& conditions = command.precondition.conditions;
+  for (std::size_t at = 0; at < pairs.size(); at += 2) {
+    command.steps.emplace_back(key_write(pairs[at], Bytes(pairs[at + 1]), options));
+    if (!if_absent && !if_present) continue;
+    auto version = request_for<store::KeyCompare>(pairs[at]);
+    version.target = store::Target::Version;
+    version.relation = if_absent ? store::Relation::Equal : store::Relation::NotEqual;
+    conditions.emplace_back(store::condition(std::move(version)));
+    if (if_absent && is_sequence_name(pairs[at]))
+      conditions.emplace_back(machine::SequenceStands{std::string(pairs[at])});
+  }
+  return command;
+}
+
 template <auto kStep, auto kReply>
 Plan plan_each(Words words) {
   KeyCommand command{.reply = kReply};
@@ -72,8 +103,15 @@ Plan plan_each(Words words) {
 Plan plan_set(Words words) {
   const auto options = read_set_options(words);
   if (!options) return std::unexpected(options.error());
-  return single_step(key_write(words[1], Bytes(words[2]), *options),
-                     options->get ? replies::previous : replies::ok_if_applied);
+  KeyCommand command = single_step(key_write(words[1], Bytes(words[2]), *options),
+                                   options->get ? replies::previous : replies::ok_if_applied);
+  if (!options->test || !options->test->must_differ) return command;
+  // A missing key counts as different.
+  const std::string_view value = options->test->value;
+  command.precondition = {{value_comparison(words[1], store::Relation::Equal, value)}, true};
+  command.reply = replies::unless_skipped(std::move(command.reply),
+                                          options->get ? std::optional<std::string>(value) : std::nullopt);
+  return command;
 }
 
 Plan plan_setnx(Words words) {
@@ -100,18 +138,39 @@ Plan plan_mset(Words words) {
 }
 
 Plan plan_msetnx(Words words) {
-  if (words.size() == 3) return plan_setnx(words);
-  Plan command = plan_mset(words);
-  if (!command) return command;
-  command->reply = replies::conditions_held;
-  for (std::size_t at = 1; at < words.size(); at += 2) {
-    auto is_absent = request_for<store::KeyCompare>(words[at]);
-    is_absent.target = store::Target::Version;
-    is_absent.relation = store::Relation::Equal;
-    command->conditions.emplace_back(store::condition(std::move(is_absent)));
-    if (is_sequence_name(words[at]))
-      command->conditions.emplace_back(machine::SequenceStands{std::string(words[at])});
-  }
+  if (words.size() % 2 == 0) return std::unexpected(wrong_arity(*find_command(words[0])));
+  return write_pairs(words.subspan(1), {.if_absent = true});
+}
+
+/// The number of words before the options of MSETEX.
+std::expected<std::size_t, std::string> end_of_pairs(Words words) {
+  const auto count = read_canonical_integer(words[1]);
+  if (!count || *count < 1 || *count > INT32_MAX) return std::unexpected("ERR invalid numkeys value");
+  const std::size_t end = 2 + 2 * static_cast<std::size_t>(*count);
+  if (end > words.size()) return std::unexpected("ERR wrong number of key-value pairs");
+  return end;
+}
+
+Plan plan_msetex(Words words) {
+  const auto end = end_of_pairs(words);
+  if (!end) return std::unexpected(end.error());
+  const auto options = read_msetex_options(words, *end);
+  if (!options) return std::unexpected(options.error());
+  return write_pairs(words.subspan(2, *end - 2), *options);
+}
+
+Plan plan_delex(Words words) {
+  if (words.size() == 2) return single_step(key_deletion(words[1]), replies::applied_count);
+  if (words.size() != 4) return std::unexpected(wrong_arity(*find_command(words[0])));
+  const auto test = read_value_test(words[2], words[3]);
+  if (!test) return std::unexpected(test.error());
+  if (!*test) return std::unexpected("ERR Invalid condition. Use IFEQ or IFNE");
+  auto deletion = request_for<store::DeleteKeyRequest>(words[1]);
+  deletion.include_sequence = false;
+  if (!(*test)->must_differ) deletion.if_value = Bytes(words[3]);
+  KeyCommand command = single_write(std::move(deletion), replies::applied_count);
+  if ((*test)->must_differ)
+    command.precondition = {{value_comparison(words[1], store::Relation::NotEqual, words[3])}};
   return command;
 }
 
@@ -222,7 +281,13 @@ Plan plan_ttl(Words words) {
 }
 
 /// Where a command takes GUARD and KEY.
-enum class Wrappers : std::uint8_t { None, AfterArguments, AfterOptions, GuardAfterNames };
+enum class Wrappers : std::uint8_t {
+  None,
+  AfterArguments,
+  AfterOptions,
+  AfterPairsAndOptions,
+  GuardAfterNames
+};
 
 struct Planner {
   std::string_view name;
@@ -247,6 +312,7 @@ constexpr std::array kPlanners = std::to_array<Planner>({
     {"lcs", plan_lcs},
     {"mset", plan_mset},
     {"msetnx", plan_msetnx},
+    {"msetex", plan_msetex, Wrappers::AfterPairsAndOptions},
     {"mget", plan_each<value_read, replies::values>},
     {"incr", plan_incr, Wrappers::AfterArguments},
     {"incrby", plan_incr, Wrappers::AfterArguments},
@@ -254,6 +320,7 @@ constexpr std::array kPlanners = std::to_array<Planner>({
     {"decrby", plan_decr, Wrappers::AfterArguments},
     {"incrbyfloat", plan_incrbyfloat, Wrappers::AfterArguments},
     {"del", plan_each<key_deletion, replies::applied_count>, Wrappers::GuardAfterNames},
+    {"delex", plan_delex, Wrappers::AfterOptions},
     {"unlink", plan_each<key_deletion, replies::applied_count>, Wrappers::GuardAfterNames},
     {"exists", plan_each<metadata_read, replies::existing_count>},
     {"touch", plan_each<metadata_read, replies::existing_count>},
@@ -276,8 +343,11 @@ std::size_t count_unwrapped(Words words, const CommandFacts& facts, Wrappers wra
     return words.size() > 4 && is_word(words[words.size() - 3], "GUARD") ? words.size() - 3 : words.size();
   auto count = static_cast<std::size_t>(-facts.arity);
   if (wrappers == Wrappers::AfterArguments) return count;
-  while (count < words.size() && !is_word(words[count], "GUARD") && !is_word(words[count], "KEY")) ++count;
-  return count;
+  if (wrappers == Wrappers::AfterPairsAndOptions) count = end_of_pairs(words).value_or(words.size());
+  // The value after IFEQ may be any word.
+  while (count < words.size() && !is_word(words[count], "GUARD") && !is_word(words[count], "KEY"))
+    count += is_value_test(words[count]) ? 2 : 1;
+  return std::min(count, words.size());
 }
 
 bool read_wrappers(Words words, KeyCommand& command) {
@@ -302,8 +372,7 @@ bool is_key_command(std::string_view name) {
   return std::ranges::find(kPlanners, name, &Planner::name) != kPlanners.end();
 }
 
-Plan read_key_command(const CommandFacts& facts, Words words, machine::OnMissing on_missing,
-                      bool incr_creates_key) {
+Plan read_key_command(const CommandFacts& facts, Words words, const KeySettings& settings) {
   const Planner& planner = *std::ranges::find(kPlanners, facts.name, &Planner::name);
   const std::size_t count = count_unwrapped(words, facts, planner.wrappers);
   KeyCommand wrappers;
@@ -312,15 +381,18 @@ Plan read_key_command(const CommandFacts& facts, Words words, machine::OnMissing
                                                                         : wrong_words(facts));
   Plan command = planner.plan(words.first(count));
   if (!command) return command;
+  if (auto* reserve = std::get_if<machine::SequenceReserve>(&command->steps.front())) {
+    reserve->on_missing = settings.on_missing;
+    if (!settings.database.is_default()) {
+      command = add_to_key(words[1], reserve->count);
+    } else if (settings.incr_creates_key) {
+      // The reserve then finds a key to add to, unless the name is a sequence already.
+      command->steps.insert(command->steps.begin(), key_write(words[1], Bytes("0"), {.if_absent = true}));
+    }
+  }
   command->idempotency_key = std::move(wrappers.idempotency_key);
   command->guard = std::move(wrappers.guard);
-  auto* reserve = std::get_if<machine::SequenceReserve>(&command->steps.front());
-  if (reserve == nullptr) return command;
-  reserve->on_missing = on_missing;
-  // The reserve then finds a key to add to, unless the name is a sequence already.
-  if (incr_creates_key)
-    command->steps.insert(command->steps.begin(), key_write(words[1], Bytes("0"), {.if_absent = true}));
-  return command;
+  return in_database(*std::move(command), settings.database);
 }
 
 void add_key_error(std::string& out, const Error& error, std::string_view error_for_sequence) {

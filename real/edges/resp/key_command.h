@@ -13,6 +13,7 @@
 
 #include "core/machine/operation.h"
 #include "real/edges/resp/commands.h"
+#include "real/edges/resp/database.h"
 #include "real/edges/resp/reply.h"
 
 namespace pawl::real::resp {
@@ -28,12 +29,19 @@ struct StepResults {
 /// Appends one RESP value.
 using ReplyWriter = std::function<void(std::string& out, const StepResults& results)>;
 
+/// A test that a step cannot make by itself: one on several keys, or that a value differs.
+struct Precondition {
+  /// Each compares a key's value, or its version with 0, or says that a name is no sequence.
+  std::vector<machine::Condition> conditions{};
+  /// The steps run unless all conditions hold, instead of if they do.
+  bool is_negated = false;
+};
+
 struct KeyCommand {
   /// Never empty. They must run atomically.
   std::vector<machine::Step> steps{};
   ReplyWriter reply{};
-  /// The steps run only if all of these hold. Only MSETNX of several keys has any.
-  std::vector<machine::Condition> conditions{};
+  Precondition precondition{};
   std::optional<std::string> idempotency_key{};
   std::optional<machine::Guard> guard{};
   /// Replaces the error that the name is a sequence.
@@ -45,12 +53,18 @@ struct KeyCommand {
 /// `name` is a name from the command table.
 bool is_key_command(std::string_view name);
 
+struct KeySettings {
+  /// For INCR in database 0.
+  machine::OnMissing on_missing = machine::OnMissing::Refuse;
+  bool incr_creates_key = false;
+  Database database{};
+};
+
 /// `words` begin with the command's name, `facts` takes that many, and is_key_command(facts.name) holds.
-/// `on_missing` and `incr_creates_key` are for INCR. The error is the text of an error reply.
+/// The error is the text of an error reply.
 std::expected<KeyCommand, std::string> read_key_command(const CommandFacts& facts,
                                                         std::span<const std::string_view> words,
-                                                        machine::OnMissing on_missing,
-                                                        bool incr_creates_key = false);
+                                                        const KeySettings& settings);
 
 /// Appends the error of a refused step, in the words of Redis where Redis has that error.
 void add_key_error(std::string& out, const Error& error, std::string_view error_for_sequence = {});

@@ -1,6 +1,7 @@
 #include "real/edges/resp/key_replies.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/machine/store/operations.h"
 
@@ -61,6 +62,14 @@ void last_reserved(std::string& out, const StepResults& results) {
   add_integer(out, std::get<machine::Reserved>(results.answers.back()).last);
 }
 
+ReplyWriter unless_skipped(ReplyWriter reply, std::optional<std::string> instead) {
+  return
+      [reply = std::move(reply), instead = std::move(instead)](std::string& out, const StepResults& results) {
+        if (!results.answers.empty()) return reply(out, results);
+        instead ? add_bulk(out, *instead) : add_nil(out, results.protocol);
+      };
+}
+
 void value(std::string& out, const StepResults& results) {
   add_entry(out, entry_of(results.answers[0]), results.protocol);
 }
@@ -82,6 +91,10 @@ void existing_count(std::string& out, const StepResults& results) {
 
 void type(std::string& out, const StepResults& results) {
   add_simple(out, entry_of(results.answers[0]) ? "string" : "none");
+}
+
+void key_count(std::string& out, const StepResults& results) {
+  add_integer(out, static_cast<std::int64_t>(store::reply_as<store::SpaceReply>(results.answers[0])->keys));
 }
 
 ReplyWriter expiry(TimeForm form) {

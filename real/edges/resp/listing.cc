@@ -26,6 +26,11 @@ const std::string* Cursors::find(std::uint64_t cursor) const {
 
 machine::Query NameReader::query(std::optional<std::string> after) {
   after_ = after;
+  if (!database_.is_default()) {
+    names_.clear();
+    more_ = false;
+    return key_query();
+  }
   // No sequence name sorts between a long key and its first bytes.
   if (after && after->size() > kNameBytesMax) after->resize(kNameBytesMax);
   return machine::SequenceList{.prefix = prefix_, .after = std::move(after), .limit = page_};
@@ -34,6 +39,7 @@ machine::Query NameReader::query(std::optional<std::string> after) {
 /// The keys within the range that the page of sequences covers.
 machine::Query NameReader::key_query() const {
   store::ScanKeysRequest scan;
+  scan.space = database_.space();
   scan.prefix = prefix_;
   if (after_) scan.start = *after_ + '\0';
   if (more_) scan.end = names_.back();

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "real/edges/resp/continuation.h"
+#include "real/edges/resp/database.h"
 #include "real/edges/resp/sequence_command.h"
 
 namespace pawl::real::resp {
@@ -31,7 +32,8 @@ class Cursors {
 /// Reads the names of sequences and keys as one list in byte order.
 class NameReader : public Continuation {
  public:
-  NameReader(std::string prefix, std::uint64_t page) : prefix_(std::move(prefix)), page_(page) {}
+  NameReader(Database database, std::string prefix, std::uint64_t page)
+      : database_(database), prefix_(std::move(prefix)), page_(page) {}
 
   /// Begins a page; `after` is where the previous one ended.
   machine::Query query(std::optional<std::string> after);
@@ -43,6 +45,7 @@ class NameReader : public Continuation {
   machine::Query key_query() const;
   void merge_keys(const machine::Answer& answer);
 
+  Database database_;
   std::string prefix_;
   std::uint64_t page_;
   std::optional<std::string> after_;
@@ -56,8 +59,8 @@ class NamePages final : public NameReader {
   enum class Until : std::uint8_t { PageEnd, End };
 
   /// `groups` says for each group whether its names are included.
-  NamePages(std::string pattern, std::uint64_t page, Until until, std::vector<bool> groups)
-      : NameReader(pattern.substr(0, pattern.find_first_of("*?[\\")), page),
+  NamePages(Database database, std::string pattern, std::uint64_t page, Until until, std::vector<bool> groups)
+      : NameReader(database, pattern.substr(0, pattern.find_first_of("*?[\\")), page),
         pattern_(std::move(pattern)),
         until_(until),
         groups_(std::move(groups)) {}
@@ -78,8 +81,8 @@ class SlotNames final : public NameReader {
  public:
   enum class Tell : std::uint8_t { Count, Names };
 
-  SlotNames(std::uint16_t slot, std::uint64_t count_max, Tell tell)
-      : NameReader("", kListPageMax), slot_(slot), count_max_(count_max), tell_(tell) {}
+  SlotNames(Database database, std::uint16_t slot, std::uint64_t count_max, Tell tell)
+      : NameReader(database, "", kListPageMax), slot_(slot), count_max_(count_max), tell_(tell) {}
 
  private:
   bool take_page(const std::vector<std::string>& names, bool more, Asks& asks, std::string& out) override;

@@ -30,7 +30,7 @@ class NodeSide {
   /// Whether requests may use the key/value store and span groups (feature level 2).
   virtual bool has_store() const = 0;
   /// The length of a key's value in the local replica, which may lag; none without a replica.
-  virtual std::optional<std::size_t> value_size(std::string_view key) const = 0;
+  virtual std::optional<std::size_t> value_size(std::string_view space, std::string_view key) const = 0;
   virtual scripts::Runner& script_runner() = 0;
   /// `done` is called on the loop's thread.
   virtual void run_script(scripts::Job job, scripts::Runner::Done done) = 0;

@@ -37,9 +37,10 @@ bool is_single_read(const KeyCommand& command) {
 /// Moves the steps and options out of `command`.
 machine::Request take_request(KeyCommand& command) {
   machine::Request request{std::move(command.idempotency_key), {}, std::move(command.guard)};
-  if (command.steps.size() > 1 || is_single_read(command)) {
-    machine::Transaction transaction{std::move(command.conditions), std::move(command.steps)};
+  if (command.steps.size() > 1 || !command.precondition.conditions.empty() || is_single_read(command)) {
+    machine::Transaction transaction{std::move(command.precondition.conditions), std::move(command.steps)};
     if (!transaction.conditions.empty()) transaction.else_steps.emplace();
+    if (command.precondition.is_negated) transaction.steps.swap(*transaction.else_steps);
     request.operation = std::move(transaction);
   } else if (auto* reserve = std::get_if<machine::SequenceReserve>(&command.steps.front())) {
     request.operation = std::move(*reserve);
@@ -97,7 +98,7 @@ void Pipeline::add_pending(Kind kind, std::size_t reserved_bytes) {
 
 bool Pipeline::run_look(std::string_view name) {
   if (responder_.pending_count() >= kPendingMax) return false;
-  const std::size_t bytes = asks_.has_store() ? asks_.sizes().of_value(name, written_bytes_) : 0;
+  const std::size_t bytes = asks_.has_store() ? asks_.sizes().of_value("", name, written_bytes_) : 0;
   if (!asks_.window().admits(responder_, bytes)) return false;
   const Kind kind = kind_of_read();
   if (kind == Kind::Look) {
@@ -233,6 +234,14 @@ AnswerNumber Pipeline::block() {
   add_pending(Kind::Change, 0);
   is_blocked_ = true;
   return number;
+}
+
+bool Pipeline::ask_alone(std::shared_ptr<Continuation> then, machine::Query first) {
+  if (responder_.pending_count() > 0) return false;
+  if (machine::is_listing(first) && !asks_.may_list(responder_.shared_from_this())) return false;
+  asks_.ask({responder_.shared_from_this(), block(), kWhole, Shape::Page, std::move(then)}, std::move(first),
+            node::WhenNotLeader::Forward);
+  return true;
 }
 
 bool Pipeline::list(std::shared_ptr<Continuation> then, machine::Query first) {

@@ -49,6 +49,8 @@ class Pipeline {
   /// Moves from `content` unless it returns false.
   bool submit(node::Ask& content, std::shared_ptr<Continuation> then, SubmitOptions options = {});
   bool list(std::shared_ptr<Continuation> then, machine::Query first);
+  /// Begins a command that runs alone, with a query. `then` may go on to write.
+  bool ask_alone(std::shared_ptr<Continuation> then, machine::Query first);
   /// Begins a command that runs alone, and that the caller settles. Requires that nothing is pending.
   AnswerNumber block();
 

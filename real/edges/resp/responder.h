@@ -8,6 +8,7 @@
 
 #include "real/edges/resp/answers.h"
 #include "real/edges/resp/client_access.h"
+#include "real/edges/resp/database.h"
 #include "real/edges/resp/lock_places.h"
 #include "real/edges/resp/reply.h"
 #include "real/edges/resp/transfer_window.h"
@@ -32,8 +33,12 @@ class Responder : public std::enable_shared_from_this<Responder> {
   Protocol protocol() const { return protocol_; }
   void set_protocol(Protocol protocol) { protocol_ = protocol; }
   /// Whether a follower replies MOVED instead of forwarding.
-  bool wants_redirect() const { return wants_redirect_; }
+  /// Slots say nothing about the keys of other databases.
+  bool wants_redirect() const { return wants_redirect_ && database_.is_default(); }
   void set_redirect(bool is_wanted) { wants_redirect_ = is_wanted; }
+  Database database() const { return database_; }
+  /// Requires that nothing is pending.
+  void select(Database database) { database_ = database; }
 
   /// Adds a response that is known now: `write(std::string&)` appends it.
   template <class Write>
@@ -126,6 +131,7 @@ class Responder : public std::enable_shared_from_this<Responder> {
   std::size_t pending_count_ = 0;
   AnswerNumber last_asked_ = 0;
   Protocol protocol_ = Protocol::Resp2;
+  Database database_;
   bool wants_redirect_ = false;
   bool is_closing_ = false;
   bool is_closed_ = false;

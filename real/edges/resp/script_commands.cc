@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/machine/roots.h"
+#include "real/edges/resp/key_answer.h"
 #include "real/edges/resp/transaction_commands.h"
 #include "real/scripts/attempt.h"
 #include "real/scripts/runner.h"
@@ -13,11 +14,16 @@ namespace {
 scripts::Reply run_planned(scripts::Attempt& attempt, const PlannedAnswer& command,
                            std::span<const machine::Step> steps, Protocol protocol) {
   if (command.script) return attempt.run(*command.script);
-  auto answers = attempt.execute(steps);
+  auto answers = attempt.execute(command.precondition, steps);
   if (!answers)
     return scripts::script_failed(std::string(name(answers.error().code)) + ": " + answers.error().detail);
   std::string reply;
-  add_planned(reply, {command}, {.answers = *std::move(answers)}, protocol);
+  if (command.reply) {
+    // There are no answers if the precondition failed.
+    command.reply(reply, results_of(*answers, protocol));
+  } else {
+    add_planned(reply, {command}, {.answers = *std::move(answers)}, protocol);
+  }
   return reply;
 }
 
@@ -133,6 +139,9 @@ bool ScriptCommands::exec(TransactionQueue& queue, std::vector<machine::Conditio
   }
   for (const PlannedAnswer& command : plan) {
     job.fingerprint.add(std::uint64_t{command.steps});
+    if (const Precondition& it = command.precondition; !it.conditions.empty())
+      job.fingerprint.add(machine::fingerprint({{}, machine::Transaction{it.conditions, {}}}))
+          .add(std::uint64_t{it.is_negated});
     if (command.script) job.declare(*command.script);
   }
   job.size_bytes = queue.held_bytes();
@@ -147,7 +156,8 @@ bool ScriptCommands::exec(TransactionQueue& queue, std::vector<machine::Conditio
 bool ScriptCommands::start(scripts::Job job, const char* failure_prefix) {
   job.protocol = responder_.protocol();
   job.on_missing = asks_.on_missing();
-  job.incr_creates_key = asks_.incr_creates_key();
+  job.scope.space = responder_.database().space();
+  job.incr_creates_key = asks_.incr_creates_key() && job.scope.is_default();
   // The reference is weak so that no worker thread destroys the responder.
   asks_.node().run_script_as(responder_.access().login(), std::move(job),
                              [weak = responder_.weak_from_this(), number = pipeline_.block(),

@@ -1,5 +1,5 @@
 #pragma once
-// EVAL, EVALSHA and SCRIPT for one connection, and the EXEC of a MULTI that contains a script.
+// EVAL, EVALSHA and SCRIPT for one connection, and the EXEC of a MULTI that needs the script runner.
 
 #include <functional>
 #include <memory>

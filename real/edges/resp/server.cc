@@ -97,11 +97,11 @@ void Server::on_accepted(tls::Stream stream, ConnectionTable& table) {
   connection->start();
 }
 
-std::optional<std::size_t> Server::value_size(std::string_view key) const {
-  const node::Group& group =
-      host_.group(group_of_slot(machine::slot_of_root(machine::root_of(key)), group_count()));
+std::optional<std::size_t> Server::value_size(std::string_view space, std::string_view key) const {
+  const std::string_view root = space.empty() ? machine::root_of(key) : space;
+  const node::Group& group = host_.group(group_of_slot(machine::slot_of_root(root), group_count()));
   if (group.raft().is_hollow() || is_catching_up(group.raft())) return std::nullopt;
-  const store::Version* version = group.machine().keys().find("", key);
+  const store::Version* version = group.machine().keys().find(space, key);
   return version == nullptr ? 0 : version->value.size();
 }
 

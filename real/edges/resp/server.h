@@ -72,7 +72,7 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   std::string address_of(NodeId member) const override { return host_.client_addresses(member).resp; }
   bool can_serve() const override { return host_.meter().can_serve(read_monotonic()); }
   bool has_store() const override { return has_store_; }
-  std::optional<std::size_t> value_size(std::string_view key) const override;
+  std::optional<std::size_t> value_size(std::string_view space, std::string_view key) const override;
   scripts::Runner& script_runner() override;
   void run_script(scripts::Job job, scripts::Runner::Done done) override;
   void run_script_as(const auth::LoginPtr& login, scripts::Job job, scripts::Runner::Done done) override;

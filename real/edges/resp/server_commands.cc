@@ -12,6 +12,9 @@
 #include "real/edges/resp/asks.h"
 #include "real/edges/resp/command_answers.h"
 #include "real/edges/resp/commands.h"
+#include "real/edges/resp/flush.h"
+#include "real/edges/resp/key_answer.h"
+#include "real/edges/resp/key_replies.h"
 #include "real/edges/resp/server_facts.h"
 #include "real/edges/resp/topology.h"
 
@@ -41,6 +44,7 @@ bool ServerCommands::run(std::string_view name, const Command& command) {
                                                       {"cluster", &ServerCommands::topology},
                                                       {"sentinel", &ServerCommands::topology},
                                                       {"dbsize", &ServerCommands::count_names},
+                                                      {"flushdb", &ServerCommands::flush},
                                                       {"scan", &ServerCommands::scan},
                                                       {"keys", &ServerCommands::keys}});
   const auto found = std::ranges::find(kKnown, name, &Known::name);
@@ -72,12 +76,13 @@ bool ServerCommands::config(const Command& command) {
         "ERR only CONFIG GET is supported; configure a node with flags or its configuration file");
   }
   const std::string timeout = std::to_string(asks_.clients().idle_max().ns / seconds(1).ns);
+  const std::string databases = std::to_string(asks_.redirects() ? 1 : kDatabaseCount);
   // Every answer is durable, and there are no snapshots in the foreground.
   const std::array settings =
       std::to_array<std::pair<std::string_view, std::string_view>>({{"save", ""},
                                                                     {"appendonly", "yes"},
                                                                     {"appendfsync", "always"},
-                                                                    {"databases", "1"},
+                                                                    {"databases", databases},
                                                                     {"maxmemory", "0"},
                                                                     {"timeout", timeout},
                                                                     {"maxmemory-policy", "noeviction"},
@@ -179,10 +184,26 @@ bool ServerCommands::waits_for_leaders(const NodeStatus& status) {
 }
 
 bool ServerCommands::count_names(const Command& /*command*/) {
+  if (const Database database = responder_.database(); !database.is_default())
+    return pipeline_.ask_alone(std::make_shared<KeyAnswer>(replies::key_count, ""),
+                               store::operation({store::GetSpaceRequest{.space = database.space()}}));
   if (responder_.pending_count() > 0) return false;
   const auto count = static_cast<std::int64_t>(count_listed(asks_.status(), asks_.redirects()).all);
   responder_.say([&](std::string& out) { add_integer(out, count); });
   return true;
+}
+
+/// ASYNC also replies only when the keys are gone, since a later read must not find them.
+bool ServerCommands::flush(const Command& command) {
+  const bool has_mode = command.size() == 2 && (is_word(command[1], "SYNC") || is_word(command[1], "ASYNC"));
+  if (command.size() > 1 && !has_mode) return responder_.say_error("ERR syntax error");
+  if (responder_.database().is_default())
+    return responder_.say_error(
+        "ERR FLUSHDB does not empty database 0, which holds the sequences: SELECT a database from 1 to 15, "
+        "or "
+        "use SCAN and DEL");
+  const auto pages = std::make_shared<Flush>(responder_.database());
+  return pipeline_.ask_alone(pages, pages->list_page());
 }
 
 bool ServerCommands::scan(const Command& command) {
@@ -206,17 +227,18 @@ bool ServerCommands::scan(const Command& command) {
     });
     return true;
   }
-  const auto pages =
-      std::make_shared<NamePages>(std::move(options->pattern), options->page, NamePages::Until::PageEnd,
-                                  listed_groups(asks_.status(), asks_.redirects()));
+  const auto pages = std::make_shared<NamePages>(responder_.database(), std::move(options->pattern),
+                                                 options->page, NamePages::Until::PageEnd,
+                                                 listed_groups(asks_.status(), asks_.redirects()));
   return pipeline_.list(pages, pages->query(std::move(after)));
 }
 
 bool ServerCommands::keys(const Command& command) {
   constexpr std::uint64_t kPage = 1000;
   if (command[1].size() > kPatternBytesMax) return responder_.say_error(kPatternTooLong);
-  const auto pages = std::make_shared<NamePages>(std::string(command[1]), kPage, NamePages::Until::End,
-                                                 listed_groups(asks_.status(), asks_.redirects()));
+  const auto pages =
+      std::make_shared<NamePages>(responder_.database(), std::string(command[1]), kPage,
+                                  NamePages::Until::End, listed_groups(asks_.status(), asks_.redirects()));
   return pipeline_.list(pages, pages->query(std::nullopt));
 }
 
@@ -228,8 +250,9 @@ bool ServerCommands::names_in_slot(const Command& command) {
   if (!slot || !count_max) return responder_.say_error("ERR value is not an integer or out of range");
   if (*slot < 0 || *slot >= kSlots || *count_max < 0)
     return responder_.say_error(counts ? "ERR Invalid slot" : "ERR Invalid slot or number of keys");
-  const auto names = std::make_shared<SlotNames>(static_cast<std::uint16_t>(*slot), *count_max,
-                                                 counts ? SlotNames::Tell::Count : SlotNames::Tell::Names);
+  const auto names =
+      std::make_shared<SlotNames>(responder_.database(), static_cast<std::uint16_t>(*slot), *count_max,
+                                  counts ? SlotNames::Tell::Count : SlotNames::Tell::Names);
   return pipeline_.list(names, names->query(std::nullopt));
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-// The commands that describe the node and the cluster, or list names.
+// The commands that describe the node and the cluster, or list or flush a database.
 
 #include <string_view>
 
@@ -26,6 +26,7 @@ class ServerCommands {
   bool topology(const Command& command);
   bool waits_for_leaders(const NodeStatus& status);
   bool count_names(const Command& command);
+  bool flush(const Command& command);
   bool scan(const Command& command);
   bool keys(const Command& command);
   bool names_in_slot(const Command& command);

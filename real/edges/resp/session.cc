@@ -22,6 +22,11 @@ bool is_long(const Command& command) {
   return command.size() > kOwnWordsMax || bytes > kLongCommandBytes;
 }
 
+bool uses_database(const CommandFacts& facts) {
+  return facts.name == "watch" ||
+         (facts.group != "lock" && (facts.has_flag("write") || facts.has_flag("readonly")));
+}
+
 /// The count of an INCR or INCRBY that can be combined with others; otherwise not positive.
 std::int64_t combinable_count(const Command& command) {
   std::int64_t by = 0;
@@ -113,7 +118,8 @@ void Session::refuse(std::string_view problem) {
 bool Session::run(const Command& command) {
   const std::string_view name = command[0];
   ClientAccess& access = responder_->access();
-  if (!transactions_.is_open()) {
+  const bool is_default_database = responder_->database().is_default();
+  if (!transactions_.is_open() && is_default_database) {
     if (const std::int64_t by = combinable_count(command);
         by > 0 && !asks_.incr_creates_key() && access.allows(auth::Right::Allocate, command[1])) {
       client_.last_command = "incr";
@@ -135,12 +141,19 @@ bool Session::run(const Command& command) {
     if (admission.must_wait) return false;
     if (!admission.refusal.empty()) return transactions_.deny(facts->name, admission.refusal);
   }
+  // SELECT itself succeeds, because some clients ignore its error and would go on in database 0.
+  if (!is_default_database && !asks_.has_store() && uses_database(*facts)) {
+    if (facts->name == "watch") transactions_.fail_watch();
+    return refuse_without_store(*facts);
+  }
   if (facts->group == "transactions") return transactions_.run(command);
   if (facts->name.starts_with("eval") && !asks_.has_store()) return refuse_without_store(*facts);
   if (facts->group == "scripting") return scripts_.run(command, *facts, transactions_);
   if (is_key_command(facts->name) && (asks_.has_store() || !is_sequence_command(name)))
     return run_key_command(command, *facts);
   if (!is_sequence_command(name)) return run_own(command, *facts);
+  if (facts->group == "sequence" && !is_default_database)
+    return transactions_.complain("ERR sequences exist only in database 0: send SELECT 0 first");
   if (transactions_.is_open()) return transactions_.queue(command);
   auto read = read_sequence_command(command, asks_.on_missing());
   return read ? pipeline_.ask(*std::move(read)) : responder_->say_error(read.error());
@@ -156,7 +169,8 @@ bool Session::refuse_without_store(const CommandFacts& facts) {
 
 bool Session::run_key_command(const Command& command, const CommandFacts& facts) {
   if (!asks_.has_store()) return refuse_without_store(facts);
-  auto read = read_key_command(facts, command.arguments(), asks_.on_missing(), asks_.incr_creates_key());
+  auto read = read_key_command(facts, command.arguments(),
+                               {asks_.on_missing(), asks_.incr_creates_key(), responder_->database()});
   if (!read) return transactions_.complain(read.error());
   return transactions_.is_open() ? transactions_.queue(*std::move(read)) : pipeline_.ask(*std::move(read));
 }
@@ -182,7 +196,7 @@ bool Session::dispatch_own(const Command& command, std::string_view name) {
   if (name == "ping" || name == "echo") return ping(command);
   if (name == "hello") return run_hello(command, *responder_, client_, asks_);
   if (name == "auth") return run_auth(command, *responder_);
-  if (name == "select") return run_select(command, *responder_);
+  if (name == "select") return run_select(command, *responder_, asks_);
   if (name == "seq.redirect") return run_redirect(command, *responder_);
   if (name == "client") return ClientCommand(asks_, *responder_, client_, turn_).run(command);
   if (name.ends_with("unsubscribe")) return subscriptions_.unsubscribe(command);
@@ -220,6 +234,7 @@ bool Session::reset() {
   subscriptions_.clear();
   client_.tracking = {};
   responder_->set_protocol(Protocol::Resp2);
+  responder_->select({});
   client_.name.clear();
   responder_->set_redirect(asks_.redirects());
   responder_->say([](std::string& out) { add_simple(out, "RESET"); });
@@ -234,6 +249,7 @@ ClientFacts Session::facts() const {
   facts.last_command = client_.last_command;
   facts.queued = transactions_.queued_count();
   facts.protocol = responder_->protocol();
+  facts.database = responder_->database().index;
   return facts;
 }
 

@@ -72,14 +72,19 @@ std::expected<void, std::string> TransactionQueue::add(SequenceCommand command) 
 
 std::expected<void, std::string> TransactionQueue::add(KeyCommand command) {
   if (is_spoilt()) return {};
-  if (!command.conditions.empty())
-    return std::unexpected(
-        "ERR MSETNX of several keys is not allowed in a MULTI: use WATCH, EXISTS and MSET");
   if (command.is_slow && ++slow_count_ > kSlowCommandsMax)
     return std::unexpected("ERR a MULTI takes at most 4 LCS commands");
   if (!agree(key_, std::move(command.idempotency_key)) || !agree(guard_, std::move(command.guard)))
     return std::unexpected(kOptionsDiffer);
-  plan_.push_back({.steps = command.steps.size(), .text = {}, .reply = std::move(command.reply)});
+  if (!command.precondition.conditions.empty()) {
+    needs_script_runner_ = true;
+    held_bytes_ +=
+        machine::size_bytes(machine::Request{{}, machine::Transaction{command.precondition.conditions, {}}});
+  }
+  plan_.push_back({.steps = command.steps.size(),
+                   .text = {},
+                   .reply = std::move(command.reply),
+                   .precondition = std::move(command.precondition)});
   for (machine::Step& step : command.steps) {
     held_bytes_ += held_bytes_of(step);
     transaction_.steps.push_back(std::move(step));
@@ -89,7 +94,7 @@ std::expected<void, std::string> TransactionQueue::add(KeyCommand command) {
 
 void TransactionQueue::add(scripts::Script script) {
   if (is_spoilt()) return;
-  has_scripts_ = true;
+  needs_script_runner_ = true;
   held_bytes_ += kStepBytes + script.size_bytes();
   plan_.push_back({.text = {}, .script = std::make_shared<const scripts::Script>(std::move(script))});
 }
@@ -158,8 +163,10 @@ bool WatchAnswer::answer(const machine::Outcome& outcome, const Single& /*single
     add_error(out, outcome.error());
     return true;
   }
-  const machine::Transacted& seen = transacted(outcome);
-  for (std::size_t i = 0; i < names_.size(); ++i) owner_.watch(names_[i], seen.answers[i]);
+  for (std::size_t i = 0; i < names_.size(); ++i)
+    owner_.watch({database_, names_[i]}, database_.is_default()
+                                             ? transacted(outcome).answers[i]
+                                             : machine::StepAnswer(std::get<machine::StoreResult>(*outcome)));
   add_simple(out, "OK");
   return true;
 }

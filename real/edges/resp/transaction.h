@@ -26,6 +26,7 @@ struct PlannedAnswer {
   std::string text;
   /// Of a key command; replaces `shape` and `join`.
   ReplyWriter reply{};
+  Precondition precondition{};
   /// Of EVAL, which has no steps.
   std::shared_ptr<const scripts::Script> script{};
 };
@@ -41,7 +42,9 @@ class TransactionQueue {
   /// Something could not be queued: nothing of it may be done.
   void spoil(std::string_view why = "previous errors");
 
-  bool has_scripts() const { return has_scripts_; }
+  /// Whether it has a script or a precondition, whose steps depend on the commands before it. It then runs as
+  /// an optimistic transaction.
+  bool needs_script_runner() const { return needs_script_runner_; }
   bool has_key() const { return key_.has_value(); }
   bool is_spoilt() const { return !why_spoilt_.empty(); }
   std::string_view why_spoilt() const { return why_spoilt_; }
@@ -63,7 +66,7 @@ class TransactionQueue {
   std::vector<PlannedAnswer> plan_;
   std::size_t held_bytes_ = 0;
   std::size_t slow_count_ = 0;
-  bool has_scripts_ = false;
+  bool needs_script_runner_ = false;
   std::string_view why_spoilt_;
 };
 
@@ -94,12 +97,13 @@ class StepsAnswer final : public Continuation {
 /// WATCH: the session remembers how the names stand.
 class WatchAnswer final : public Continuation {
  public:
-  WatchAnswer(TransactionCommands& owner, std::vector<std::string> names)
-      : owner_(owner), names_(std::move(names)) {}
+  WatchAnswer(TransactionCommands& owner, Database database, std::vector<std::string> names)
+      : owner_(owner), database_(database), names_(std::move(names)) {}
   bool answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) override;
 
  private:
   TransactionCommands& owner_;
+  Database database_;
   std::vector<std::string> names_;
 };
 

@@ -11,6 +11,7 @@
 
 #include "core/base/limits.h"
 #include "core/machine/store/operations.h"
+#include "core/transactions/preview.h"
 #include "real/edges/resp/asks.h"
 #include "real/edges/resp/commands.h"
 
@@ -49,16 +50,37 @@ constexpr auto kHarmless = std::to_array<std::string_view>({"ping",
                                                             "script|flush",
                                                             "command|count"});
 
-machine::Condition never_true(const std::string& name) {
-  return machine::SequenceStands{is_sequence_name(name) ? name : "watched", kUnseen, 0};
+machine::Condition no_write_after(const WatchedName& watched, std::int64_t timestamp) {
+  store::KeyCompare unchanged;
+  unchanged.space = watched.database.space();
+  unchanged.key = watched.name;
+  unchanged.target = store::Target::UnchangedSince;
+  unchanged.number = timestamp;
+  return store::condition(std::move(unchanged));
+}
+
+machine::Condition never_true(WatchedName watched) {
+  if (!is_sequence_name(watched.name)) watched.name = "watched";
+  if (!watched.database.is_default()) return no_write_after(watched, -1);
+  return machine::SequenceStands{watched.name, kUnseen, 0};
 }
 
 machine::Step watch_step(const std::string& name, bool has_store) {
   return has_store ? machine::Step(metadata_read(name)) : machine::SequenceGet{name};
 }
 
-/// `seen` answers watch_step(). The name may become a key or a sequence, whichever it is now.
-std::vector<machine::Condition> unchanged_since(const std::string& name, const machine::StepAnswer& seen) {
+/// A read that needs no other right than the condition does.
+machine::Step read_of_name_in(const machine::Condition& condition, bool has_store) {
+  const transactions::Name name = transactions::name_of(condition);
+  if (name.space.empty()) return watch_step(name.key, has_store);
+  return store::operation({store::GetKeyRequest{.space = name.space, .key = name.key, .omit_value = true}});
+}
+
+/// `seen` answers read_watched(). In database 0 the name may become a key or a sequence, whichever it is now.
+std::vector<machine::Condition> unchanged_since(const WatchedName& watched, const machine::StepAnswer& seen) {
+  if (const auto* space = store::reply_as<store::SpaceReply>(seen))
+    return {no_write_after(watched, static_cast<std::int64_t>(space->timestamp))};
+  const std::string& name = watched.name;
   if (const auto* found = std::get_if<machine::Found>(&seen))
     return {machine::SequenceStands{name, found->sequence.incarnation, found->sequence.revision}};
   const auto* result = std::get_if<machine::StoreResult>(&seen);
@@ -66,11 +88,8 @@ std::vector<machine::Condition> unchanged_since(const std::string& name, const m
   const auto& read = *store::reply_as<store::GetKeyReply>(*result);
   if (read.entry && read.entry->is_sequence)
     return {machine::SequenceStands{name, read.entry->create_revision, read.entry->revision}};
-  store::KeyCompare unchanged;
-  unchanged.key = name;
-  unchanged.target = store::Target::UnchangedSince;
-  unchanged.number = static_cast<std::int64_t>(read.revision);
-  std::vector<machine::Condition> conditions{store::condition(std::move(unchanged))};
+  std::vector<machine::Condition> conditions{
+      no_write_after(watched, static_cast<std::int64_t>(read.revision))};
   if (!read.entry && is_sequence_name(name)) conditions.emplace_back(machine::SequenceStands{name});
   return conditions;
 }
@@ -121,7 +140,8 @@ bool TransactionCommands::queue(const Command& command) {
 /// It is answered now, and the answer is kept for EXEC.
 bool TransactionCommands::queue_own(const Command& command, std::string_view name,
                                     const std::function<bool()>& runner) {
-  if (std::ranges::count(kHarmless, name) == 0 || (name == "select" && command[1] != "0")) {
+  const bool changes_database = name == "select" && command[1] != std::to_string(responder_.database().index);
+  if (std::ranges::count(kHarmless, name) == 0 || changes_database) {
     std::string words = upper(name);
     std::ranges::replace(words, '|', ' ');
     return complain("ERR " + words + " is not allowed in a MULTI: send it before or after");
@@ -152,7 +172,7 @@ void TransactionCommands::drop_large_transaction() {
 }
 
 bool TransactionCommands::exec() {
-  const bool must_wait = is_watching_ || transaction_->has_scripts();
+  const bool must_wait = is_watching_ || transaction_->needs_script_runner();
   if (!pipeline_.may_change() || (responder_.pending_count() > 0 && must_wait)) return false;
   is_watching_ = false;
   const std::unique_ptr<TransactionQueue> transaction = std::move(transaction_);
@@ -163,13 +183,12 @@ bool TransactionCommands::exec() {
   // A repetition would watch what the first one has changed, and be another request.
   if (transaction->has_key() && !watched.empty())
     return responder_.say_error("EXECABORT nothing was changed: use KEY or WATCH, not both");
-  if (transaction->has_scripts()) return scripts_.exec(*transaction, std::move(watched));
+  if (transaction->needs_script_runner()) return scripts_.exec(*transaction, std::move(watched));
   machine::Transaction whole = transaction->take_transaction();
   std::vector<PlannedAnswer> plan = transaction->take_plan();
   if (whole.steps.empty() && !watched.empty()) {
     // A transaction has to do something: it looks at a name, and ExecAnswer tells nobody.
-    whole.steps.push_back(
-        std::visit([&](const auto& it) { return watch_step(it.name, asks_.has_store()); }, watched.front()));
+    whole.steps.push_back(read_of_name_in(watched.front(), asks_.has_store()));
   }
   if (whole.steps.empty()) {
     responder_.say([&](std::string& out) {
@@ -198,45 +217,56 @@ std::vector<machine::Condition> TransactionCommands::take_watched() {
     std::ranges::move(conditions, std::back_inserter(all));
   }
   // A pipelining client has not seen that its WATCH was refused.
-  if (watches_too_much_) all.push_back(never_true({}));
+  if (watches_too_much_) all.push_back(never_true({responder_.database(), {}}));
   forget_watched();
   return all;
 }
 
 bool TransactionCommands::watch_names(const Command& command) {
   if (!pipeline_.may_change()) return false;
+  const Database database = responder_.database();
+  const std::vector<std::string> names(command.arguments().begin() + 1, command.arguments().end());
   std::size_t count = watched_.size();
   const std::size_t name_bytes_max = asks_.has_store() ? store::kKeySizeMax : kNameBytesMax;
   bool is_sound = true;
-  for (std::size_t i = 1; i < command.size(); ++i) {
-    count += watched_.contains(command[i]) ? 0 : 1;
-    is_sound = is_sound && command[i].size() <= name_bytes_max;
+  for (const std::string& name : names) {
+    count += watched_.contains({database, name}) ? 0 : 1;
+    // In a condition, an empty key stands for the whole space.
+    is_sound = is_sound && name.size() <= name_bytes_max && (database.is_default() || !name.empty());
   }
   if (!is_sound || count > kWatchedMax) {
     watches_too_much_ = true;
     return responder_.say_error(fmt::format("ERR at most {} names of up to {} bytes can be watched at a time",
                                             kWatchedMax, name_bytes_max));
   }
-  machine::Transaction looks;
-  const std::vector<std::string> names(command.arguments().begin() + 1, command.arguments().end());
-  for (const std::string& name : names) looks.steps.push_back(watch_step(name, asks_.has_store()));
-  node::Ask request = machine::Request{{}, std::move(looks)};
-  if (!pipeline_.submit(request, std::make_shared<WatchAnswer>(*this, names), {.may_skip_log = true}))
-    return false;
+  if (!read_watched(names)) return false;
   for (const std::string& name : names)
-    if (watched_.try_emplace(name).second) name_bytes_ += name.size();
+    if (watched_.try_emplace({database, name}).second) name_bytes_ += name.size();
   is_watching_ = true;
   return true;
 }
 
-void TransactionCommands::watch(const std::string& name, const machine::StepAnswer& seen) {
+bool TransactionCommands::read_watched(const std::vector<std::string>& names) {
+  const Database database = responder_.database();
+  auto then = std::make_shared<WatchAnswer>(*this, database, names);
+  // The revisions of a named space are no timestamps, so this reads its clock. No later read may overtake it.
+  if (!database.is_default())
+    return pipeline_.ask_alone(std::move(then),
+                               store::operation({store::GetSpaceRequest{.space = database.space()}}));
+  machine::Transaction looks;
+  for (const std::string& name : names) looks.steps.push_back(watch_step(name, asks_.has_store()));
+  node::Ask request = machine::Request{{}, std::move(looks)};
+  return pipeline_.submit(request, std::move(then), {.may_skip_log = true});
+}
+
+void TransactionCommands::watch(const WatchedName& name, const machine::StepAnswer& seen) {
   // A name that is watched twice must stay as it was seen first.
   const auto watched = watched_.find(name);
   if (watched != watched_.end() && watched->second.empty()) watched->second = unchanged_since(name, seen);
 }
 
 void TransactionCommands::forget_watched() {
-  for (const auto& [name, conditions] : watched_) name_bytes_ -= name.size();
+  for (const auto& [watched, conditions] : watched_) name_bytes_ -= watched.name.size();
   watched_.clear();
   watches_too_much_ = false;
 }

@@ -15,6 +15,12 @@
 
 namespace pawl::real::resp {
 
+struct WatchedName {
+  Database database;
+  std::string name;
+  auto operator<=>(const WatchedName&) const = default;
+};
+
 /// A command handler that returns false has done nothing: call it again later.
 class TransactionCommands {
  public:
@@ -37,7 +43,7 @@ class TransactionCommands {
   bool deny(std::string_view name, std::string_view text);
 
   /// Records the state of a watched name. Until then, EXEC fails.
-  void watch(const std::string& name, const machine::StepAnswer& seen);
+  void watch(const WatchedName& name, const machine::StepAnswer& seen);
   /// A WATCH was refused, so the next EXEC must fail.
   void fail_watch() { watches_too_much_ = true; }
   /// Frees a large queue; its EXEC reports that.
@@ -60,6 +66,7 @@ class TransactionCommands {
   bool submit_prepared();
   std::vector<machine::Condition> take_watched();
   bool watch_names(const Command& command);
+  bool read_watched(const std::vector<std::string>& names);
   void forget_watched();
 
   Asks& asks_;
@@ -74,7 +81,7 @@ class TransactionCommands {
   };
   std::unique_ptr<Prepared> prepared_;
   /// The conditions under which each name is unchanged; empty until its WATCH has been answered.
-  std::map<std::string, std::vector<machine::Condition>, std::less<>> watched_;
+  std::map<WatchedName, std::vector<machine::Condition>> watched_;
   std::size_t name_bytes_ = 0;
   bool watches_too_much_ = false;
   /// A WATCH may still be pending.

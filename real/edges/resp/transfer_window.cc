@@ -42,7 +42,9 @@ std::size_t SizeEstimator::of_response(const node::Ask& ask, std::size_t growth)
     const bool has_value =
         operation != nullptr &&
         std::visit([](const auto& it) { return returns_value(it); }, operation->step->value);
-    return has_value ? of_value(operation->name, growth) : 0;
+    if (!has_value) return 0;
+    const store::Selection selection = store::selection_of(*operation->step);
+    return of_value(selection.space, selection.key, growth);
   };
   if (const auto* query = std::get_if<machine::Query>(&ask)) return of_step(*query);
   const machine::Operation& operation = std::get<machine::Request>(ask).operation;

@@ -36,8 +36,8 @@ class SizeEstimator {
   explicit SizeEstimator(const NodeSide& node) : node_(node) {}
 
   /// `growth` allows for writes that the replica has not applied yet.
-  std::size_t of_value(std::string_view key, std::size_t growth) const {
-    return std::min(node_.value_size(key).value_or(recent_) + growth, kArgumentBytesMax);
+  std::size_t of_value(std::string_view space, std::string_view key, std::size_t growth) const {
+    return std::min(node_.value_size(space, key).value_or(recent_) + growth, kArgumentBytesMax);
   }
   std::size_t of_response(const node::Ask& ask, std::size_t growth) const;
   void observe(const machine::Answer& answer);

@@ -2,7 +2,7 @@
 # The distribution's interpreter is preferred, because python3-grpcio is installed for it.
 find_program(PAWL_SYSTEM_PYTHON python3 HINTS /usr/bin REQUIRED)
 
-foreach(name cli_usability name_kinds generated_client locked_command one_endpoint redis_differential redis_masters redis_strings
+foreach(name cli_usability name_kinds generated_client locked_command one_endpoint redis_databases redis_differential redis_masters redis_strings
              script streams access access_matrix conformance lua lua_sandbox rest rest_http run_command store_cli store_grpc
              transactions watch)
   add_test(NAME clients_${name}_test

@@ -110,15 +110,17 @@ COMMANDS = {
             "pexpiretime K, exists K, touch K, mget K S, type K, ttl K, pttl K, scan 0 MATCH app/*, keys app/*,"
             "watch K, eval SCRIPT 1 K, eval_ro SCRIPT 0",
     "write": "set K 1, setnx K 1, setex K 9 1, psetex K 9 1, setrange K 0 1, append K 1, mset K 1, expire K 9,"
-             "pexpire K 9, expireat K 9, pexpireat K 9, persist K, del K, unlink K, seq.delete S",
+             "pexpire K 9, expireat K 9, pexpireat K 9, persist K, del K, unlink K, seq.delete S,"
+             "delex K, msetex 1 K 1",
     "write read": "set K 1 GET, getset K 1, getdel K, getex K PERSIST, decr K, decrby K 2, incrby K -1,"
-                  "incrbyfloat K 1, msetnx K 1 app/j 1, seq.alter S RESTART 1, multi; get K; set K 1; exec",
+                  "incrbyfloat K 1, msetnx K 1 app/j 1, seq.alter S RESTART 1, multi; get K; set K 1; exec,"
+                  "set K 1 IFEQ 1, set K 1 IFNE 1, delex K IFEQ 1, delex K IFNE 1, msetex 2 K 1 app/j 1 XX",
     "allocate": "incr S, incrby S 2, seq.next S, seq.reserve S 2, seq.batch 1 S 1, seq.create S, ts.next app/t",
     "lock": "lock.acquire L 1000, lock.await L 1, lock.renew L 1 1000, lock.release L 1, lease.grant L 1000,"
             "lease.keepalive 1000 L 1, lease.revoke L 1",
     "write lock": "set K 1 GUARD L 1",
     "read|lock": "lock.get L, lock.info L, lease.ttl L, lock.list PREFIX app/, lease.list PREFIX app/",
-    "all": "dbsize, keys *, scan 0, mget K z, mset K 1 z 1, del K z, cluster countkeysinslot 1,"
+    "all": "dbsize, flushdb, keys *, scan 0, mget K z, mset K 1 z 1, del K z, cluster countkeysinslot 1,"
            "cluster getkeysinslot 1 1",
     "admin": "client list, client kill ID 999999, script flush, script kill, config resetstat",
     "user": "seq.redirect OFF, discard, unwatch, evalsha 0 0, evalsha_ro 0 0, script load return, script exists 0,"

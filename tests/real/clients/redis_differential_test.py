@@ -1,4 +1,7 @@
-"""Seeded random pipelines get the same replies from pawl and Redis 7.0. PAWL_REDIS_SEEDS sets the number of seeds."""
+"""Seeded random pipelines get the same replies from pawl and Redis 7.0. PAWL_REDIS_SEEDS sets the number of seeds.
+
+If PAWL_REDIS_8 names a redis-server of version 8.4 or later, the commands of that version are compared with it too.
+"""
 
 import os
 import random
@@ -28,10 +31,10 @@ def is_listening(address):
         return probe.connect_ex(address) == 0
 
 
-def start_redis(test):
+def start_redis(test, program="redis-server"):
     address = (nodes.LOOPBACK, *nodes.free_ports(1))
     server = test.enterContext(nodes.start(
-        ["redis-server", "--bind", address[0], "--port", str(address[1]), "--save", ""],
+        [program, "--bind", address[0], "--port", str(address[1]), "--save", ""],
         cwd=test.directory(), stdout=subprocess.DEVNULL))
     test.addCleanup(server.kill)
     wait_for(lambda: is_listening(address), "redis-server does not start")
@@ -93,17 +96,50 @@ class Generator(random.Random):
             [["WATCH", key, other], self.infallible(), self.infallible(), *multi],
         ])
 
+    def in_databases(self):
+        key = self.choice(KEYS)
+        if self.random() < 0.6:
+            return self.commands()
+        return self.choice([
+            [["SELECT", self.choice([1, 2, 15, 16, "x"])]],
+            [[self.choice(["INCR", "DECR"]), key], ["INCRBY", key, self.choice(NUMBERS)]],
+            [["DBSIZE"]],
+            [["WATCH", key], self.choice([["FLUSHDB"], ["SELECT", 2]]), self.infallible(),
+             ["MULTI"], ["GET", key], ["EXEC"]],
+        ])
+
+    def of_redis_8(self):
+        keys, (value, old) = self.choices(KEYS[:3], k=self.randint(1, 3)), self.choices(["", "1", "key"], k=2)
+        test = [self.choice(["IFEQ", "ifne"]), old]
+        pairs = [len(keys), *(word for key in keys for word in (key, value))]
+        valid = self.choice([["SET", keys[0], value, *test, *self.some(["GET", "KEEPTTL"])], ["DELEX", keys[0], *test],
+                             ["DELEX", keys[0]], ["MSETEX", *pairs, *self.some(["NX", "XX"], 1)]])
+        return self.choice([
+            [valid], [["MULTI"], self.infallible(), valid, ["EXEC"]],
+            [["EVAL", "return redis.call(unpack(ARGV))", 0, *valid]],
+            [["SET", keys[0], value, *test, *self.options(["GET", "KEEPTTL"])]],
+            [["MSETEX", *pairs, *self.options(["NX", "XX", "KEEPTTL", "GET"])]],
+        ]) + [["MGET", *keys], ["TTL", keys[0]]]
+
 
 @unittest.skipUnless(has_redis_7_0(), "redis-server 7.0 is not installed")
 class Differential(ClusterTest):
     def compare(self, node_count):
         pawl = self.enterContext(Client(self.start(node_count).nodes[-1].resp))
-        redis = self.enterContext(Client(start_redis(self)))
+        redis = start_redis(self)
+        self.compare_with(pawl, redis, node_count, Generator.commands, 0)
+        self.compare_with(pawl, redis, node_count, Generator.in_databases, 1)
+        if program := os.environ.get("PAWL_REDIS_8"):
+            for database in 0, 3:
+                self.compare_with(pawl, start_redis(self, program), node_count, Generator.of_redis_8, database)
+
+    def compare_with(self, pawl, address, node_count, generate, database):
+        redis = self.enterContext(Client(address))
         for seed in range(int(os.environ.get("PAWL_REDIS_SEEDS", 4))):
             generator = Generator(f"{node_count}/{seed}")
-            commands = [command for _ in range(120) for command in generator.commands()]
+            commands = [command for _ in range(120) for command in generate(generator)]
             for client in (pawl, redis):
-                client.pipeline(["HELLO", 2 + seed % 2], ["DEL", *KEYS])
+                client.pipeline(["HELLO", 2 + seed % 2], ["SELECT", database], ["DEL", *KEYS])
             for at, (got, expected) in enumerate(zip(pawl.pipeline(*commands), redis.pipeline(*commands))):
                 name, context = commands[at][0], f"seed {seed}: {commands[max(0, at - 8):at + 1]}"
                 if name in TOLERANCE and expected > 0:

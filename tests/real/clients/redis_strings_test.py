@@ -28,7 +28,7 @@ class OneNode(ClusterTest):
 
     def test_a_failing_command_aborts_its_transaction(self):
         self.assertRegex(self.replies("SET k x;MULTI;INCR s;SET j 1;INCR k;EXEC")[-1], "^-EXECABORT .*not an integer")
-        self.assertRegex(self.replies("MULTI;MSETNX s 1 j 1;EXEC")[-1], "^-EXECABORT ")
+        self.assertRegex(self.replies("MULTI;MSETNX s 1 j 1;INCR k;EXEC")[-1], "^-EXECABORT .*not an integer")
         self.assertEqual(self.replies("EXISTS s j"), [0])
 
     def test_watch(self):
