@@ -17,6 +17,7 @@
 #include "real/cli/store_command.h"
 #include "real/cli/suggestion.h"
 #include "real/cli/transact_command.h"
+#include "real/cli/transfer_command.h"
 #include "real/cli/usages.h"
 
 namespace pawl::real::cli {
@@ -199,6 +200,8 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Health: return {0, SIZE_MAX};
     case Verb::Transact:  // it reads its words itself
     case Verb::Resume:
+    case Verb::Export:
+    case Verb::Import:
     case Verb::Status:
     case Verb::Store:
     case Verb::Watch:
@@ -248,6 +251,8 @@ std::expected<Command, std::string> read_command_words(std::span<const std::stri
   if (usage->verb == Verb::Run) return parse_run_command(words.subspan(1), input);
   if (usage->verb == Verb::Transact) return read_transact_words(words.subspan(1), input);
   if (usage->verb == Verb::Resume) return parse_resume_command(words.subspan(1));
+  if (usage->verb == Verb::Export || usage->verb == Verb::Import)
+    return parse_transfer_command(*usage, words.subspan(1), input);
   for (const std::string& word : std::span(words.begin(), std::ranges::find(words, "--")))
     if (auto valid = require_utf8(word); !valid && usage->verb != Verb::Inspect) return wrong(valid.error());
   if (usage->verb == Verb::Help && words.size() > 1 && usage_of(words[1]) == nullptr &&

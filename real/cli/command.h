@@ -46,6 +46,8 @@ enum class Verb : std::uint8_t {
   Backup,
   VerifyBackup,
   Resume,
+  Export,
+  Import,
   Store,
   Watch,
   Begin,
@@ -57,6 +59,8 @@ enum class Verb : std::uint8_t {
 };
 
 struct AccessCommand;
+struct ExportCommand;
+struct ImportCommand;
 struct ScriptCommand;
 struct StoreCommand;
 
@@ -92,6 +96,10 @@ struct Command {
   std::shared_ptr<const ScriptCommand> script{};
   /// Access.
   std::shared_ptr<const AccessCommand> access{};
+  /// Export.
+  std::shared_ptr<const ExportCommand> to_export{};
+  /// Import.
+  std::shared_ptr<const ImportCommand> to_import{};
   /// Resume: how many values each suspended sequence skips.
   std::optional<std::int64_t> skip{};
   /// For standard error: how words that may have been meant otherwise were read.

@@ -80,6 +80,8 @@ constexpr std::string_view kExamples[] = {
     "backup pawl.backup",
     "verify-backup pawl.backup",
     "resume sequence invoices 5000",
+    "export shop/ --as-of 2030-01-31T14:04:00Z",
+    "import shop.jsonl --dry-run",
     "help lock",
     "quit",
 };
@@ -102,6 +104,8 @@ std::string_view topic_of(const Usage& usage) {
     case Verb::Inspect:
     case Verb::Backup:
     case Verb::VerifyBackup:
+    case Verb::Export:
+    case Verb::Import:
     case Verb::Resume: return "Recovery";
     case Verb::Access: return "Security";
     case Verb::Help:

@@ -19,9 +19,12 @@
 #include "real/base/failure.h"
 #include "real/cli/access_command.h"
 #include "real/cli/backup_command.h"
+#include "real/cli/backup_export.h"
+#include "real/cli/cluster_export.h"
 #include "real/cli/groups.h"
 #include "real/cli/health.h"
 #include "real/cli/help.h"
+#include "real/cli/import_command.h"
 #include "real/cli/members.h"
 #include "real/cli/name_kind.h"
 #include "real/cli/output.h"
@@ -114,6 +117,10 @@ int Runner::dispatch(const Command& command) {
     case Verb::Inspect: return run_inspect(command);
     case Verb::Backup: return run_backup(flags_, command.name);
     case Verb::VerifyBackup: return run_verify_backup(flags_, command.name);
+    case Verb::Export:
+      return command.to_export->backup ? export_from_backup(*command.to_export)
+                                       : export_from_cluster(session_, flags_.timeout, *command.to_export);
+    case Verb::Import: return report(run_import(session_, flags_, *command.to_import));
     case Verb::Resume: return report(run_resume(session_, flags_, command));
     case Verb::Lock:
     case Verb::ExtendLock:

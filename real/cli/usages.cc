@@ -9,7 +9,7 @@
 namespace pawl::real::cli {
 namespace {
 
-constexpr std::array<Usage, 38> kUsages{{
+constexpr std::array<Usage, 40> kUsages{{
     {Verb::ListSpaces, "list-spaces", "[PREFIX]",
      "list the named spaces in which you have any right, or those that start with PREFIX"},
     {Verb::Create, "create-sequence",
@@ -105,6 +105,13 @@ constexpr std::array<Usage, 38> kUsages{{
      "sequence NAME NEXT | sequences --skip COUNT | [new-sequences] [new-spaces] [locks] [sequential-keys] "
      "[streams]",
      "after a restore: set a sequence's next value, or end suspensions and list those that remain"},
+    {Verb::Export, "export", "PREFIX [--space SPACE] [--as-of TIME] [--from BACKUP]",
+     "write the keys and sequences that start with PREFIX to standard output, as JSON lines; --from reads a "
+     "backup file instead of the cluster"},
+    {Verb::Import, "import", "FILE [--dry-run] [--overwrite] [--skip COUNT]",
+     "write the keys of an export, or of - for standard input; --overwrite replaces existing keys; --skip "
+     "also "
+     "imports sequences, which continue COUNT values after their exported ones"},
     {Verb::Help, "help", "[COMMAND]", "list the commands, or show the options of one"},
     {Verb::Quit, "quit", "", "exit the shell (also: exit, Ctrl-D)"},
     {Verb::Quit, "exit", "", ""},

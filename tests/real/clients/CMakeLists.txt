@@ -57,6 +57,12 @@ add_test(NAME alert_rules_test COMMAND promtool test rules ${CMAKE_SOURCE_DIR}/r
 set_tests_properties(status_routes_test PROPERTIES LABELS real TIMEOUT 300)
 set_tests_properties(status_page_test dashboard_test alert_rules_test PROPERTIES LABELS "real;campaign" TIMEOUT 600)
 
+set(export_import_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/export_import_test.py ${CMAKE_BINARY_DIR}/bin)
+add_test(NAME export_import_test COMMAND ${export_import_test} Contents BadInput)
+add_test(NAME export_import_campaign COMMAND ${export_import_test} RoundTrip Limits)
+set_tests_properties(export_import_test PROPERTIES LABELS real TIMEOUT 300)
+set_tests_properties(export_import_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 600)
+
 set(ranges_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/ranges_test.py ${CMAKE_BINARY_DIR}/bin)
 add_test(NAME ranges_test COMMAND ${ranges_test} Quick)
 add_test(NAME ranges_campaign COMMAND ${ranges_test} UnderLoad LargeValues Recovery)

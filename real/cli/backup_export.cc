@@ -1,0 +1,181 @@
+#include "real/cli/backup_export.h"
+
+#include <absl/time/time.h>
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "core/machine/sequences/sequence.h"
+#include "core/machine/store/key_table.h"
+#include "core/recovery/recovered_store.h"
+#include "real/backup/replay.h"
+#include "real/base/progress.h"
+#include "real/cli/export_output.h"
+#include "real/cli/output.h"
+
+namespace pawl::real::cli {
+namespace {
+
+std::string timestamp_text(std::uint64_t timestamp) {
+  const absl::Time time = absl::FromUnixMicros(static_cast<std::int64_t>(timestamp));
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%E6SZ", time, absl::UTCTimeZone());
+}
+
+template <class Record>
+const Record* stored_record(const machine::Row& row) {
+  const auto* stored = std::get_if<machine::StoreRow>(&row);
+  return stored != nullptr && stored->record ? std::get_if<Record>(&stored->record->value) : nullptr;
+}
+
+/// What an export takes from the groups of a backup. It points into their rows.
+class BackupSelection {
+ public:
+  BackupSelection(const ExportCommand& command, std::uint64_t backup_timestamp)
+      : command_(command), latest_(backup_timestamp) {}
+
+  void add_group(const recovery::GroupState& state) {
+    std::uint64_t calendar = 0;
+    for (const machine::Row& row : state.rows) {
+      if (const auto* head = std::get_if<machine::MachineHead>(&row))
+        calendar =
+            static_cast<std::uint64_t>(std::max<std::int64_t>(machine::microsecond_of(head->calendar), 0));
+      if (const auto* head = stored_record<commit::StoreHead>(row)) latest_ = std::max(latest_, head->clock);
+      if (const auto* head = stored_record<commit::SpaceHead>(row);
+          head != nullptr && head->name == command_.space)
+        earliest_ = std::max(earliest_, head->dropped_timestamp);
+    }
+    latest_ = std::max(latest_, calendar);
+    const auto age_us =
+        static_cast<std::int64_t>(command_.as_of == 0 ? 0 : calendar - std::min(calendar, command_.as_of));
+    const ClusterTime then{state.time.ns - microseconds(age_us).ns};
+    for (const store::Version* version : live_versions(state, command_.space, command_.as_of))
+      keys_.push_back({version, ttl_at(*version, then)});
+    if (command_.space.empty()) add_sequences(state);
+  }
+
+  /// Fails if the backup does not cover the requested time.
+  std::expected<void, Failure> check_time() const {
+    if (command_.as_of == 0 || (command_.as_of >= earliest_ && command_.as_of <= latest_)) return {};
+    return std::unexpected(
+        Failure{1, command_.as_of > latest_
+                       ? fmt::format("the backup ends at {}: use a later one", timestamp_text(latest_))
+                       : fmt::format("the backup's history begins at {}: use an earlier one",
+                                     timestamp_text(earliest_))});
+  }
+
+  std::expected<void, Failure> write(backup::ValueSpill& spill, ExportOutput& output) {
+    std::ranges::sort(keys_, {}, [](const SelectedKey& it) { return std::string_view(it.version->key); });
+    std::ranges::sort(sequences_, {},
+                      [](const SelectedSequence& it) { return std::string_view(it.sequence->name); });
+    for (const auto& [version, ttl_ms] : keys_) {
+      const std::optional<Bytes> value =
+          version->value.is_cold() ? spill.load(version->value) : version->value;
+      if (!value) return std::unexpected(spill.failure().value_or(Failure{kExitDisk, "cannot load a value"}));
+      const machine::Guard* session = version->session();
+      output.add(
+          ExportedKey{command_.space, version->key, *value, ttl_ms, session != nullptr ? session->lock : ""});
+    }
+    for (const auto& [it, ttl_ms] : sequences_)
+      output.add(ExportedSequence{it->name, it->parameters, it->current, ttl_ms});
+    return {};
+  }
+
+ private:
+  struct SelectedKey {
+    const store::Version* version;
+    std::uint64_t ttl_ms;
+  };
+  struct SelectedSequence {
+    const machine::Sequence* sequence;
+    std::uint64_t ttl_ms;
+  };
+
+  static std::uint64_t ttl_at(const store::Version& version, ClusterTime time) {
+    if (version.expires().ns == 0) return 0;
+    return static_cast<std::uint64_t>(
+        std::max<std::int64_t>((version.expires() - time).ns / milliseconds(1).ns, 1));
+  }
+
+  /// The keys with the prefix, in order; `as_of` 0 means at the end. A range move is a deletion in one group
+  /// and a write in another at the same timestamp, so each key is found in one group.
+  std::vector<const store::Version*> live_versions(const recovery::GroupState& state, std::string_view space,
+                                                   std::uint64_t as_of) const {
+    std::vector<const store::Version*> versions;
+    for (const machine::Row& row : state.rows) {
+      const auto* it = std::get_if<machine::StoreRow>(&row);
+      if (it != nullptr && it->version && it->space == space &&
+          it->version->key.starts_with(command_.prefix) && (as_of == 0 || it->version->timestamp <= as_of))
+        versions.push_back(it->version.get());
+    }
+    // The newest version of each key comes first.
+    std::ranges::sort(versions, [](const store::Version* a, const store::Version* b) {
+      return std::tie(a->key, b->position) < std::tie(b->key, a->position);
+    });
+    versions.erase(std::ranges::unique(versions, {}, &store::Version::key).begin(), versions.end());
+    std::erase_if(versions, [](const store::Version* it) { return store::if_live(it) == nullptr; });
+    return versions;
+  }
+
+  /// Sequences have no history, so these are their values at the end.
+  void add_sequences(const recovery::GroupState& state) {
+    const std::vector<const store::Version*> expiries = live_versions(state, store::kSequenceExpiries, 0);
+    for (const machine::Row& row : state.rows) {
+      const auto* sequence = std::get_if<machine::Sequence>(&row);
+      if (sequence == nullptr || !sequence->name.starts_with(command_.prefix)) continue;
+      const auto expiry = std::ranges::lower_bound(expiries, sequence->name, {}, &store::Version::key);
+      const bool expires = expiry != expiries.end() && (*expiry)->key == sequence->name &&
+                           (*expiry)->value.view() == std::to_string(sequence->incarnation);
+      sequences_.push_back({sequence, expires ? ttl_at(**expiry, state.time) : 0});
+    }
+  }
+
+  const ExportCommand& command_;
+  /// The timestamps at which the space can be read.
+  std::uint64_t earliest_ = 0;
+  std::uint64_t latest_;
+  std::vector<SelectedKey> keys_;
+  std::vector<SelectedSequence> sequences_;
+};
+
+/// Whether a transaction across groups is under way in it. The backup's own barrier has one hold.
+bool has_open_transaction(const recovery::GroupState& state) {
+  const auto is_hold = [](const machine::Row& row) { return stored_record<commit::Hold>(row) != nullptr; };
+  return std::ranges::count_if(state.rows, is_hold) > 1;
+}
+
+std::expected<void, Failure> write_from_backup(const ExportCommand& command, ExportOutput& output) {
+  ProgressReporter progress("reading and verifying the backup",
+                            [](std::string_view phase, std::int64_t elapsed) {
+                              write_error(fmt::format("pawl: {} ({} s)\n", phase, elapsed));
+                            });
+  backup::ValueSpill spill(backup::ValueSpill::temporary_directory());
+  auto replayed = backup::replay_backup(*command.backup, spill);
+  if (!replayed) return std::unexpected(replayed.error());
+  // Settling rebuilds every group, which takes time and memory.
+  if (std::ranges::any_of(replayed->states, has_open_transaction))
+    if (const auto settled = recovery::settle_holds(replayed->states, {}, spill); !settled)
+      return std::unexpected(spill.failure().value_or(Failure{kExitDisk, settled.error()}));
+  constexpr std::int64_t kSecondsMax = store::kTimestampMax / 1'000'000;
+  const std::int64_t began = std::clamp<std::int64_t>(replayed->contents.header().time(), 0, kSecondsMax);
+  BackupSelection selection(command, static_cast<std::uint64_t>(began) * 1'000'000);
+  for (const recovery::GroupState& state : replayed->states) selection.add_group(state);
+  progress.finish();
+  if (auto covered = selection.check_time(); !covered) return covered;
+  return selection.write(spill, output);
+}
+
+}  // namespace
+
+int export_from_backup(const ExportCommand& command) {
+  ExportOutput output;
+  const auto written = write_from_backup(command, output);
+  if (written) return output.finish();
+  output.abandon();
+  write_error(fmt::format("pawl: {}\n", written.error().what));
+  return written.error().exit_code;
+}
+
+}  // namespace pawl::real::cli

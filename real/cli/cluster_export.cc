@@ -1,0 +1,144 @@
+#include "real/cli/cluster_export.h"
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/machine/store/operations.h"
+#include "core/machine/validate.h"
+#include "core/wire/utf8.h"
+#include "real/cli/export_output.h"
+#include "real/cli/output.h"
+#include "real/cli/parallel_calls.h"
+#include "real/cli/render.h"
+
+namespace pawl::real::cli {
+namespace {
+
+class ClusterExport {
+ public:
+  ClusterExport(api::Session& session, Duration timeout, const ExportCommand& command)
+      : session_(session), timeout_(timeout), command_(command) {}
+
+  int run() {
+    auto done = export_keys();
+    if (done) done = export_sequences();
+    if (!done) return report(done.error());
+    if (unknown_ttl_count_ > 0)
+      write_error(
+          fmt::format("pawl: {} keys have changed since the snapshot, so they are exported without a time to "
+                      "live; to get "
+                      "it, take a backup and export with --from and --as-of\n",
+                      unknown_ttl_count_));
+    const int code = output_.finish();
+    if (!lacks_sequences_) return code;
+    write_error(
+        "pawl: sequences may be missing, because gRPC cannot carry names that are not UTF-8; export with "
+        "--from "
+        "to get them\n");
+    return code == 0 ? 1 : code;
+  }
+
+ private:
+  static constexpr std::uint32_t kPageSize = 1000;
+  using Entries = std::vector<std::optional<store::KeyValue>>;
+
+  std::expected<void, Error> export_keys() {
+    store::ScanKeysRequest scan{
+        .space = command_.space, .prefix = command_.prefix, .limit = kPageSize, .as_of = command_.as_of};
+    do {
+      const machine::Outcome outcome = call(store::operation({scan}));
+      if (!outcome) return std::unexpected(outcome.error());
+      const auto& page = *store::reply_as<store::ScanKeysReply>(*outcome);
+      const auto current = read_metadata(page.entries, &store::KeyValue::key);
+      if (!current) return std::unexpected(current.error());
+      for (std::size_t i = 0; i < page.entries.size(); ++i) add_key(page.entries[i], (*current)[i]);
+      scan.start = page.next;
+      // Later pages read the snapshot of the first.
+      if (scan.as_of == 0) scan.revision = page.revision;
+    } while (!scan.start.empty() && !output_.has_failed());
+    return {};
+  }
+
+  void add_key(const store::KeyValue& entry, const std::optional<store::KeyValue>& current) {
+    const bool is_unchanged = current && !current->is_sequence && current->revision == entry.revision;
+    unknown_ttl_count_ += is_unchanged ? 0 : 1;
+    output_.add(ExportedKey{.space = command_.space,
+                            .key = entry.key,
+                            .value = entry.value,
+                            .ttl_ms = is_unchanged ? current->ttl_ms : 0,
+                            .session = entry.session ? entry.session->lock : ""});
+  }
+
+  /// Sequences have no history, so these are their current values.
+  std::expected<void, Error> export_sequences() {
+    machine::SequenceList list{.prefix = command_.prefix, .limit = kPageSize};
+    // A prefix of keys can be too long for a sequence, or have control characters.
+    if (!command_.space.empty() || !machine::validate(machine::Query{list})) return {};
+    lacks_sequences_ = wire::to_utf8(list.prefix) != list.prefix;
+    for (bool has_more = !lacks_sequences_; has_more && !output_.has_failed();) {
+      const machine::Outcome outcome = call(list);
+      if (!outcome) return std::unexpected(outcome.error());
+      const auto& page = std::get<machine::Listed>(*outcome);
+      const auto current = read_metadata(page.sequences, &machine::Sequence::name);
+      if (!current) return std::unexpected(current.error());
+      for (std::size_t i = 0; i < page.sequences.size(); ++i) {
+        const machine::Sequence& it = page.sequences[i];
+        const std::optional<store::KeyValue>& entry = (*current)[i];
+        // The node has replaced the bytes of a name that are not UTF-8, unless a sequence has this very name.
+        const bool is_exact = !it.name.contains("\uFFFD") ||
+                              (entry && entry->is_sequence && entry->create_revision == it.incarnation);
+        if (is_exact)
+          output_.add(ExportedSequence{it.name, it.parameters, it.current, entry ? entry->ttl_ms : 0});
+        lacks_sequences_ = lacks_sequences_ || !is_exact;
+        list.after = is_exact ? std::optional(it.name) : std::nullopt;
+      }
+      has_more = page.more && !page.sequences.empty() && list.after;
+    }
+    return {};
+  }
+
+  /// Only a read of one name, in the present, reports its time to live.
+  template <class Item>
+  std::expected<Entries, Error> read_metadata(const std::vector<Item>& items, std::string Item::* name) {
+    std::vector<client::Content> reads;
+    for (const Item& item : items)
+      reads.emplace_back(machine::Query{store::operation({store::GetKeyRequest{
+          .space = command_.space, .key = item.*name, .omit_value = true, .include_sequence = true}})});
+    Entries entries;
+    for (const machine::Outcome& outcome : call_all(session_, std::move(reads), timeout_)) {
+      if (!outcome) return std::unexpected(outcome.error());
+      entries.push_back(store::reply_as<store::GetKeyReply>(*outcome)->entry);
+    }
+    return entries;
+  }
+
+  machine::Outcome call(machine::Query query) {
+    return api::call_and_wait(session_, {.content = std::move(query), .deadline = timeout_});
+  }
+
+  int report(const Error& error) {
+    output_.abandon();
+    const int code = exit_code_of(std::unexpected(error));
+    write_error(
+        render_error(Format::Text, {}, error, code == 1 ? "" : session_.troubles(), session_.was_answered()));
+    return code;
+  }
+
+  api::Session& session_;
+  Duration timeout_;
+  const ExportCommand& command_;
+  ExportOutput output_;
+  std::uint64_t unknown_ttl_count_ = 0;
+  bool lacks_sequences_ = false;
+};
+
+}  // namespace
+
+int export_from_cluster(api::Session& session, Duration timeout, const ExportCommand& command) {
+  return ClusterExport(session, timeout, command).run();
+}
+
+}  // namespace pawl::real::cli
