@@ -24,6 +24,7 @@ endif()
 
 # The import paths of the .proto files start at share/pawl.
 install(DIRECTORY core/wire DESTINATION share/pawl/core FILES_MATCHING PATTERN "*.proto")
+include(${CMAKE_CURRENT_LIST_DIR}/java_protos.cmake)
 install(FILES sim/pawl/scenario.proto DESTINATION share/pawl/sim/pawl)
 install(DIRECTORY scenarios DESTINATION share/pawl PATTERN regressions EXCLUDE)
 file(GLOB examples CONFIGURE_DEPENDS tests/package/*/CMakeLists.txt)

@@ -53,6 +53,7 @@ class Installed(unittest.TestCase):
             self.find_the_tutorial_bug(share / "examples/nodes/kv.py")
 
         self.output("protoc", f"-I{share}", "--include_imports", "-oapi.pb", "core/wire/pawl.proto")
+        self.output("protoc", f"-I{share}/java", "--include_imports", "-ojava.pb", "core/wire/transactions.proto")
         self.assertTrue((self.prefix / "lib/libpawl_check.so").exists())
         self.assertTrue((share / "examples/bank/CMakeLists.txt").exists())
         self.assertEqual(self.completions("pawl", "next-"), ["next-sequence"])

@@ -3,7 +3,6 @@
 import importlib
 import os
 import re
-import shutil
 import signal
 import subprocess
 import sys
@@ -11,7 +10,7 @@ import unittest
 
 import grpc
 
-from fixture import ROOT, ClusterTest, wait_for
+from fixture import BIN, ROOT, ClusterTest, wait_for
 
 # Existing build scripts list these files.
 RELEASED = [f"core/wire/{name}.proto"
@@ -46,13 +45,14 @@ class GeneratedClient(ClusterTest):
                 self.assertEqual(len(sources), len(files))
                 self.assertEqual(len({source.parent for source in sources}), 1)
 
-    def test_java_compiles_after_the_documented_edit(self):
-        copy = self.directory()
-        shutil.copytree(ROOT / "core/wire", copy / "core/wire")
-        edit = re.search(r"^sed .*", (ROOT / "docs/reference/grpc.md").read_text(), re.MULTILINE)[0]
-        subprocess.run(edit, shell=True, cwd=copy, check=True)
-        subprocess.run(["protoc", "-I.", "--java_out=.", *RELEASED], cwd=copy, check=True)
-        subprocess.run(["javac", "-cp", "/usr/share/java/protobuf.jar", *copy.rglob("*.java")], check=True)
+    def test_java_compiles_from_its_copy_of_the_protos(self):
+        out, copy = self.directory(), BIN.parent / "java"
+        files = [it.relative_to(copy) for it in copy.rglob("*.proto")]
+        services = {it.relative_to(ROOT) for it in ROOT.glob("core/wire/**/*.proto") if "\nservice " in it.read_text()}
+        self.assertLess(services, set(files))
+        subprocess.run(["protoc", "-I.", f"--java_out={out}", *files], cwd=copy, check=True)
+        subprocess.run(["javac", "-J-XX:TieredStopAtLevel=1", "-cp", "/usr/share/java/protobuf.jar",
+                        "-sourcepath", out, out / "pawl/v1/Pawl.java"], check=True)
 
     def test_released_modules_keep_their_messages(self):
         self.assertIs(importlib.import_module("core.wire.sequences.api_pb2").NextRequest, self.api.NextRequest)
