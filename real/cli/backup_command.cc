@@ -24,7 +24,7 @@ constexpr std::size_t kBackupAttemptsMin = 3;
 
 using BackupResult = std::expected<backup::Contents, Failure>;
 /// The request for each address.
-using BackupPlan = std::map<std::string, v1::ReadBackupRequest>;
+using BackupPlan = std::map<Route, v1::ReadBackupRequest>;
 
 class BackupProgress {
  public:
@@ -56,7 +56,7 @@ std::expected<BackupPlan, Failure> assign_groups(const std::vector<NodeAnswer>& 
           kExitUnavailable, fmt::format("group {} has no leader, or no current replica on a reachable node; "
                                         "run pawl health, and list all nodes in --endpoints",
                                         group)});
-    plan[source->endpoint].add_groups(static_cast<std::uint64_t>(group));
+    plan[source->route_to(0)].add_groups(static_cast<std::uint64_t>(group));
   }
   return plan;
 }
@@ -88,9 +88,9 @@ std::expected<BackupPlan, Failure> plan_backup(const Flags& flags, std::size_t a
 }
 
 struct BackupCall {
-  BackupCall(const std::string& to, const v1::ReadBackupRequest& request, Duration timeout,
+  BackupCall(const Route& to, const v1::ReadBackupRequest& request, Duration timeout,
              std::function<bool()> should_stop)
-      : address(to), stream(to, "/pawl.v1.Backups/Read", request, timeout, std::move(should_stop)) {}
+      : address(to.endpoint), stream(to, "/pawl.v1.Backups/Read", request, timeout, std::move(should_stop)) {}
 
   /// kExitUnavailable if another attempt may succeed.
   Failure failure(const grpc::Status& status) const {
@@ -138,10 +138,10 @@ BackupResult attempt_backup(const Flags& flags, backup::FileWriter& file, std::s
   // The last call runs the barriers. It is read first, because only it learns that they failed.
   std::list<BackupCall> calls;
   v1::BackupPart header;
-  for (auto& [address, request] : *plan) {
+  for (auto& [route, request] : *plan) {
     request.set_id(id);
     request.set_more_calls(calls.size() + 1 < plan->size());
-    BackupCall& call = calls.emplace_front(address, request, flags.timeout, poll);
+    BackupCall& call = calls.emplace_front(route, request, flags.timeout, poll);
     if (!call.stream.read(header)) return std::unexpected(call.failure(call.stream.finish()));
   }
   auto done = file.append(header);

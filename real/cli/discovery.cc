@@ -17,7 +17,7 @@ std::vector<Route> relayed_routes(const std::vector<NodeAnswer>& answers, Discov
       const bool is_wanted = goal == Discovery::Goal::AllMembers || member.id() == answer.status.leader_id();
       if (is_wanted && member.connected() && !has_responded(answers, member.id()) &&
           std::ranges::count(routes, member.id(), &Route::member) == 0)
-        routes.push_back({answer.endpoint, member.id()});
+        routes.push_back(answer.route_to(member.id()));
     }
   }
   return routes;

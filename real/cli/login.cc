@@ -7,6 +7,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 
 #include "real/auth/secrets.h"
@@ -45,6 +46,15 @@ Secret read_password(const std::string& file, bool is_new) {
   return typed.data();
 }
 
+/// A command can outlast a change of its password. A pipe can be read only once.
+void follow_secret_file(const std::string& user, const std::string& path) {
+  if (std::error_code ignored; path == "-" || !std::filesystem::is_regular_file(path, ignored)) return;
+  api::set_secret_source(user, [path] {
+    const Secret secret = read_secret_file(path);
+    return secret ? std::optional(*secret) : std::nullopt;
+  });
+}
+
 }  // namespace
 
 std::expected<void, std::string> log_in(const LoginFlags& flags) {
@@ -54,6 +64,7 @@ std::expected<void, std::string> log_in(const LoginFlags& flags) {
     const Secret token = read_secret_file(flags.token_file);
     if (!token) return std::unexpected(token.error());
     api::set_credentials("", *token);
+    follow_secret_file("", flags.token_file);
     return {};
   }
   const std::string user = flags.user.empty() ? api::environment_text("PAWL_USER") : flags.user;
@@ -64,6 +75,7 @@ std::expected<void, std::string> log_in(const LoginFlags& flags) {
   const Secret password = read_password(flags.password_file, false);
   if (!password) return std::unexpected(password.error());
   api::set_credentials(user, *password);
+  follow_secret_file(user, flags.password_file);
   return {};
 }
 

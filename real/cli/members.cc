@@ -40,7 +40,7 @@ constexpr std::uint64_t kNearlyAll = 1000;
 
 /// What the leader says of the cluster.
 struct View {
-  std::string endpoint;
+  Route route;
   v1::StatusReply status;
 
   const v1::Member* find(std::uint64_t id) const {
@@ -267,7 +267,7 @@ class Operator {
     const std::uint64_t leader = leader_of(answers);
     for (NodeAnswer& answer : answers) {
       if (answer.has_answered && answer.status.node_id() == leader && answer.status.role() == v1::LEADER)
-        return View{std::move(answer.endpoint), std::move(answer.status)};
+        return View{answer.route_to(0), std::move(answer.status)};
     }
     if (const v1::StatusReply* follower = follower_of_unreachable_leader(answers)) {
       follower_ = *follower;
@@ -288,7 +288,7 @@ class Operator {
     api::add_credentials(context);
     context.set_deadline(std::chrono::system_clock::now() + std::chrono::nanoseconds(kAnswerMax.ns));
     context.AddMetadata(api::kMemberHeader, std::to_string(leader.status.node_id()));
-    const auto stub = v1::Cluster::NewStub(api::make_channel(leader.endpoint, kAnswerMax));
+    const auto stub = v1::Cluster::NewStub(open_route(leader.route, kAnswerMax));
     grpc::Status status;
     if (step.change) {
       v1::ChangeMembersReply reply;

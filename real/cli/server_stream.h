@@ -2,11 +2,14 @@
 // A blocking server-streaming call to one given node, without retries.
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <utility>
 
 #include "real/base/clock.h"
-#include "real/grpc/program_session.h"
+#include "real/cli/status.h"
+#include "real/clients/cpp/internal/rpc.h"
+#include "real/grpc/credentials.h"
 
 namespace pawl::real::cli {
 
@@ -14,11 +17,11 @@ template <class Request, class Reply>
 class ServerStream {
  public:
   /// `timeout` covers connecting and the first response. `should_stop` is polled; true ends the stream.
-  ServerStream(const std::string& address, const std::string& method, const Request& request,
-               Duration timeout, std::function<bool()> should_stop)
+  ServerStream(const Route& route, const std::string& method, const Request& request, Duration timeout,
+               std::function<bool()> should_stop)
       : should_stop_(std::move(should_stop)),
         deadline_(read_monotonic() + timeout),
-        rpc_(queue_, api::make_endpoints({address}, timeout)->connect(0).value(), method, &request) {}
+        rpc_(queue_, connect(route, timeout), method, &request) {}
 
   /// Counts from now.
   void set_timeout(Duration timeout) { deadline_ = read_monotonic() + timeout; }
@@ -38,6 +41,13 @@ class ServerStream {
   grpc::Status finish() const { return status_; }
 
  private:
+  static client::Connection connect(const Route& route, Duration timeout) {
+    return {.address = route.endpoint,
+            .credentials = std::make_shared<const client::Credentials>(
+                client::Credentials{.pem = {}, .authorization = api::authorization_header()}),
+            .channel = open_route(route, timeout)};
+  }
+
   bool end_with(grpc::Status status) {
     status_ = std::move(status);
     return false;

@@ -12,7 +12,9 @@
 #include <nlohmann/json.hpp>
 
 #include "core/wire/pawl.grpc.pb.h"
+#include "real/base/clock.h"
 #include "real/base/store_limits.h"
+#include "real/clients/cpp/internal/host_name.h"
 #include "real/grpc/channel.h"
 
 namespace pawl::real::cli {
@@ -109,6 +111,7 @@ std::string fullest_text(const v1::StatusReply& status) {
 Json node_json(const NodeAnswer& answer, const std::vector<NodeAnswer>& all) {
   Json json;
   json["endpoint"] = answer.endpoint;
+  if (!answer.target.empty()) json["address"] = answer.target;
   json["answers"] = answer.has_answered;
   if (!answer.has_answered) {
     json["trouble"] = answer.trouble;
@@ -184,15 +187,16 @@ std::string status_text(const std::vector<NodeAnswer>& answers) {
                                  "write ms", "peers", "storage", "boot", "fullest limit");
   std::string waiting;
   for (const NodeAnswer& answer : answers) {
+    const std::string& address = answer.target.empty() ? answer.endpoint : answer.target;
     if (!answer.has_answered) {
-      text += fmt::format("{:<24}does not respond: {}\n", answer.endpoint, answer.trouble);
+      text += fmt::format("{:<24}does not respond: {}\n", address, answer.trouble);
       continue;
     }
     const v1::StatusReply& status = answer.status;
     const std::string peers = fmt::format(
         "{}/{}", std::ranges::count_if(status.members(), &v1::Member::connected), status.members_size());
     text += fmt::format("{:<24}{:<6}{:<15}{:>6}{:>12}{:>8}{:>12}{:>10.1f}{:>7}  {:<10.8}{:<10.8}{}\n",
-                        answer.endpoint, status.node_id(), role_text(status.role()), status.term(),
+                        address, status.node_id(), role_text(status.role()), status.term(),
                         status.applied_index(), lag_of(status, answers), status.sequences(),
                         static_cast<double>(status.write_us()) / 1000, peers,
                         hexadecimal(status.incarnation()), hexadecimal(status.life()), fullest_text(status));
@@ -212,10 +216,20 @@ std::string status_text(const std::vector<NodeAnswer>& answers) {
 
 std::vector<NodeAnswer> ask_status(const std::vector<std::string>& endpoints, Duration timeout,
                                    const v1::StatusRequest& request) {
+  std::vector<client::HostName> names(endpoints.begin(), endpoints.end());
+  const Instant until = read_monotonic() + client::kFirstLookupWait;
   std::vector<Route> routes;
-  routes.reserve(endpoints.size());
-  for (const std::string& endpoint : endpoints) routes.push_back({endpoint});
+  for (client::HostName& name : names) {
+    const std::vector<std::string> targets = name.take_targets(until);
+    if (targets.empty()) routes.push_back({name.address()});
+    for (const std::string& target : targets) routes.push_back({name.address(), 0, target});
+  }
   return ask_status(routes, timeout, request);
+}
+
+std::shared_ptr<grpc::Channel> open_route(const Route& route, Duration patience) {
+  return api::make_channel(route.endpoint, patience,
+                           route.target.empty() ? route.endpoint : client::grpc_uri_of(route.target));
 }
 
 std::vector<NodeAnswer> ask_status(const std::vector<Route>& routes, Duration timeout,
@@ -226,12 +240,13 @@ std::vector<NodeAnswer> ask_status(const std::vector<Route>& routes, Duration ti
   const auto deadline = std::chrono::system_clock::now() + std::chrono::nanoseconds(timeout.ns);
   for (std::size_t i = 0; i < routes.size(); ++i) {
     auto question = std::make_unique<Question>();
-    question->stub = v1::Cluster::NewStub(api::make_channel(routes[i].endpoint, timeout));
+    question->stub = v1::Cluster::NewStub(open_route(routes[i], timeout));
     question->context.set_deadline(deadline);
     if (routes[i].member != 0)
       question->context.AddMetadata(api::kMemberHeader, std::to_string(routes[i].member));
     question->reader = question->stub->AsyncStatus(&question->context, request, &queue);
     answers[i].endpoint = routes[i].endpoint;
+    answers[i].target = routes[i].target;
     question->reader->Finish(&answers[i].status, &question->status, question.get());
     questions.push_back(std::move(question));
   }

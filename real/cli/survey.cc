@@ -148,7 +148,7 @@ Survey survey_cluster(const Flags& flags) {
     std::this_thread::sleep_for(kResampleInterval);
     std::vector<Route> responsive;
     for (const NodeAnswer& answer : latest)
-      if (answer.has_answered) responsive.push_back({answer.endpoint, answer.status.node_id()});
+      if (answer.has_answered) responsive.push_back(answer.route_to(answer.status.node_id()));
     latest = ask_status(responsive, timeout, request);
   }
 }

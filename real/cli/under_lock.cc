@@ -33,6 +33,16 @@ std::atomic<unsigned> signals_to_forward = 0;
 
 constexpr unsigned signal_bit(int signal) { return 1U << static_cast<unsigned>(signal); }
 
+/// Returns the exit code of `pawl`, given that of the program.
+int release_after(int code, client::LockKeeper& held, Instant lease_end) {
+  held.leave();
+  // If `pawl` was stopped, the lease may have expired after the program had ended.
+  if (!held.lost().stop_requested() || read_lease_clock() >= lease_end) return code;
+  write_error(fmt::format("pawl: the lock {} was lost before the command ended with exit code {}\n",
+                          held.grant().lock.name, code));
+  return kExitTryLater;
+}
+
 }  // namespace
 
 std::expected<client::LockGrant, Error> take_lock(api::Session& session, const Command& command,
@@ -82,12 +92,12 @@ int run_under(api::Session& session, const client::LockGrant& taken,
     write_error(fmt::format("pawl: cannot start a process: {}\n", std::strerror(errno)));
     return kExitUnavailable;
   }
-  const client::LockKeeper held(std::make_shared<client::Transport>(session, kNodeTime), taken,
-                                client::LockKeeper::Loss::Final);
+  client::LockKeeper held(std::make_shared<client::Transport>(session, kNodeTime), taken,
+                          client::LockKeeper::Loss::Final);
   bool has_warned = false;
   while (true) {
     const std::optional<int> code = supervisor.try_wait();
-    if (code && *code != kExitTryLater) return *code;
+    if (code && *code != kExitTryLater) return release_after(*code, held, lease_end);
     if (const Instant until = held.held_until(); !code && std::exchange(lease_end, until) != until)
       supervisor.set_lease_end(until);
     if (read_lease_clock() >= lease_end - grace && !std::exchange(has_warned, true)) {

@@ -42,7 +42,13 @@ std::shared_ptr<const tls::Context> channel_tls() {
 }
 
 std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Duration patience) {
+  return make_channel(address, patience, address);
+}
+
+std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Duration patience,
+                                            const std::string& uri) {
   grpc::ChannelArguments arguments;
+  if (uri != address) arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, address);
   // One log entry in a backup can exceed the default of 4 MiB.
   arguments.SetMaxReceiveMessageSize(256 << 20);
   arguments.SetInt(GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 20);
@@ -53,7 +59,7 @@ std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Duration
   // Each link has a connection of its own, and what is around says nothing about the node.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  return grpc::CreateCustomChannel(address, transport_credentials(), arguments);
+  return grpc::CreateCustomChannel(uri, transport_credentials(), arguments);
 }
 
 }  // namespace pawl::real::api

@@ -21,5 +21,9 @@ std::shared_ptr<const tls::Context> channel_tls();
 /// A channel with its own connection, which reconnects quickly. Calls fail if it does not connect within
 /// `patience`.
 std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Duration patience);
+/// The same to one node of a host name: it connects to the gRPC URI, and checks the certificate against
+/// `address`.
+std::shared_ptr<grpc::Channel> make_channel(const std::string& address, Duration patience,
+                                            const std::string& uri);
 
 }  // namespace pawl::real::api

@@ -3,6 +3,7 @@
 #include <absl/strings/escaping.h>
 
 #include <cstdlib>
+#include <utility>
 
 namespace pawl::real::api {
 namespace {
@@ -20,6 +21,16 @@ std::string& process_authorization() {
   return header;
 }
 
+struct ChangingLogin {
+  std::string user;
+  SecretSource source;
+};
+
+ChangingLogin& changing_login() {
+  static ChangingLogin login;
+  return login;
+}
+
 }  // namespace
 
 std::string environment_text(const char* name) {
@@ -29,6 +40,16 @@ std::string environment_text(const char* name) {
 
 void set_credentials(const std::string& user, const std::string& secret) {
   process_authorization() = basic_authorization(user, secret);
+}
+
+void set_secret_source(std::string user, SecretSource source) {
+  changing_login() = {std::move(user), std::move(source)};
+}
+
+std::optional<std::string> reread_authorization() {
+  const ChangingLogin& login = changing_login();
+  const auto secret = login.source ? login.source() : std::nullopt;
+  return secret ? std::optional(basic_authorization(login.user, *secret)) : std::nullopt;
 }
 
 const std::string& authorization_header() { return process_authorization(); }

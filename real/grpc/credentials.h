@@ -3,6 +3,8 @@
 
 #include <grpcpp/client_context.h>
 
+#include <functional>
+#include <optional>
 #include <string>
 
 namespace pawl::real::api {
@@ -12,6 +14,12 @@ inline constexpr const char* kAuthorizationHeader = "authorization";
 /// `user` is empty with a token. Call before any thread makes calls. The default comes from PAWL_TOKEN, or
 /// else from PAWL_USER and PAWL_PASSWORD.
 void set_credentials(const std::string& user, const std::string& secret);
+/// Returns the password or token as it is now, or nothing if that cannot be read. Called on any thread.
+using SecretSource = std::function<std::optional<std::string>()>;
+/// Lets reread_authorization() follow a change of the secret. Call before any thread makes calls.
+void set_secret_source(std::string user, SecretSource source);
+/// The header for the source's current secret. Nothing without a source, or if it has no secret.
+std::optional<std::string> reread_authorization();
 /// Empty without a login.
 const std::string& authorization_header();
 void add_credentials(grpc::ClientContext& context);

@@ -18,9 +18,15 @@ std::shared_ptr<client::Endpoints> make_endpoints(const std::vector<std::string>
     options.tls.emplace();
     credentials.pem = {.ca = context->ca_pem, .cert = context->cert_pem, .key = context->key_pem};
   }
+  const auto read_again = [pem = credentials.pem]() -> std::optional<client::Credentials> {
+    auto header = reread_authorization();
+    if (!header) return std::nullopt;
+    return client::Credentials{.pem = pem, .authorization = *std::move(header)};
+  };
   return std::make_shared<client::Endpoints>(
-      options,
-      client::Endpoints::Settings{.credentials = std::move(credentials), .connect_timeout = connect_timeout});
+      options, client::Endpoints::Settings{.credentials = std::move(credentials),
+                                           .read_again = read_again,
+                                           .connect_timeout = connect_timeout});
 }
 
 Session::Session(const Settings& settings)

@@ -6,10 +6,21 @@ endforeach()
 add_test(NAME client_schemas COMMAND ${CMAKE_SOURCE_DIR}/ci/client-schemas --check)
 set_tests_properties(client_schemas PROPERTIES LABELS clients)
 
+set(java_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/java/guide_test.py ${CMAKE_BINARY_DIR}/bin)
+add_test(NAME java_guide_test COMMAND ${java_test} Guide)
+add_test(NAME java_protos_test COMMAND ${java_test} Protos)
+set_tests_properties(java_protos_test PROPERTIES LABELS clients TIMEOUT 600)
+set_tests_properties(java_guide_test PROPERTIES LABELS real TIMEOUT 300)
+
+set(contract_mutants ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/contract_mutants.py)
+add_test(NAME contract_mutants_apply COMMAND ${contract_mutants} --check)
+add_test(NAME contract_mutants COMMAND ${contract_mutants} --bin ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(contract_mutants PROPERTIES LABELS "real;clients" TIMEOUT 1800)
+
 function(conformance name labels)
   add_test(NAME conformance_${name}
            COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/conformance.py --bin ${CMAKE_BINARY_DIR}/bin
-                   python python-asyncio typescript cpp go ${ARGN})
+                   python python-asyncio typescript cpp go cli ${ARGN})
   set_tests_properties(conformance_${name} PROPERTIES LABELS "${labels}" TIMEOUT 900)
 endfunction()
 

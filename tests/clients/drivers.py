@@ -14,7 +14,7 @@ import time
 HERE = pathlib.Path(__file__).resolve().parent
 from cluster import nodes  # noqa: E402
 
-LANGUAGES = ("python", "python-asyncio", "typescript", "cpp", "dotnet", "dotnet-grpc", "go")
+LANGUAGES = ("python", "python-asyncio", "typescript", "cpp", "dotnet", "dotnet-grpc", "go", "cli")
 REST_LANGUAGES = ("dotnet", "go")
 # The deadline of calls that must succeed.
 TIMEOUT_MS = 60_000
@@ -88,14 +88,15 @@ class Call(concurrent.futures.Future):
 class Driver:
     """One driver process. Any thread may use it."""
 
-    def __init__(self, language, programs, variables=None):
+    def __init__(self, language, programs, variables=None, wrapper=()):
         self.language, self.programs = language, programs
         self.log = []
         self.ids = itertools.count(1)
         self.calls = {}
         self.writing = threading.Lock()
-        self.process = subprocess.Popen(command_of(language, programs), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                        encoding="utf-8", start_new_session=True, env=ENVIRONMENT | (variables or {}))
+        self.process = subprocess.Popen([*wrapper, *command_of(language, programs)], stdin=subprocess.PIPE,
+                                        stdout=subprocess.PIPE, encoding="utf-8", start_new_session=True,
+                                        env=ENVIRONMENT | (variables or {}))
         threading.Thread(target=self.read_responses, daemon=True).start()
 
     def read_responses(self):
@@ -177,7 +178,7 @@ class Client:
         return self.start("lock", name=name, handle=handle, lease_ms=lease_ms, wait_ms=wait_ms, **fields)
 
     def unlock(self, lock):
-        self("unlock", handle=lock.request["handle"])
+        return self("unlock", handle=lock.request["handle"])
 
     def cancel(self, call):
         self("cancel", target=call.request["id"])

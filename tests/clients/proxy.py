@@ -29,8 +29,13 @@ class Network:
     def __init__(self):
         self.port = nodes.free_ports(1)[0]
         self.hosts = map(ipaddress.IPv4Address, itertools.count(int(ipaddress.IPv4Address("127.0.1.1"))))
+        self.mutex = threading.Lock()
         self.loop = asyncio.new_event_loop()
         threading.Thread(target=self.loop.run_forever, daemon=True).start()
+
+    def new_hosts(self, count):
+        with self.mutex:
+            return [str(next(self.hosts)) for _ in range(count)]
 
     def run(self, coroutine):
         return asyncio.run_coroutine_threadsafe(coroutine, self.loop).result()
@@ -53,7 +58,7 @@ class Proxy:
     `accepted` has the time and target of each connection, and `requests` all bytes that the client sent.
     """
 
-    def __init__(self, network, targets):
+    def __init__(self, network, targets, hosts=None):
         self.network, self.targets = network, targets
         self.faults = iter(())
         self.dropped = 0
@@ -61,8 +66,8 @@ class Proxy:
         self.rejects = False
         self.accepted, self.requests = [], bytearray()
         self.endpoints, self.servers, self.connections = [], [], set()
-        for target in targets:
-            network.run(self.listen(target))
+        for target, host in zip(targets, hosts or network.new_hosts(len(targets))):
+            network.run(self.listen(target, host))
 
     def drop(self, fault, after=0):
         """Loses one response, after passing `after` of them."""
@@ -92,7 +97,7 @@ class Proxy:
         for connection in self.connections:
             connection.cancel()
 
-    async def listen(self, target):
+    async def listen(self, target, host):
         def accept(reader, writer):
             self.accepted.append((time.monotonic(), target))
             if self.rejects:
@@ -102,7 +107,6 @@ class Proxy:
             connection.add_done_callback(self.connections.discard)
             connection.add_done_callback(lambda _: writer.close())
 
-        host = str(next(self.network.hosts))
         self.servers.append(await asyncio.start_server(accept, host, self.network.port))
         self.endpoints.append(f"{host}:{self.network.port}")
 
@@ -120,7 +124,8 @@ class Proxy:
             while data:
                 self.requests += data
                 if target not in self.silent:
-                    to_node.write(data)
+                    # A REST port on loopback refuses other names.
+                    to_node.write(re.sub(rb"(?<=\r\nHost: )\w+\.pawl\.test", b"localhost", data))
                     await to_node.drain()
                 data = await from_client.read(READ_BYTES)
 

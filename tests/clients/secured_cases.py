@@ -5,6 +5,7 @@ import pathlib
 
 from case import Case
 from drivers import TIMEOUT_MS, nodes, wait_for
+from host_names import CERTIFIED
 
 PASSWORD = "corr\u00e9ct: horse"
 
@@ -15,7 +16,7 @@ class SecuredNode:
     def __init__(self, cluster):
         self.cluster = cluster
         cluster.nodes[0].command += ["--history-seconds", "1"]
-        self.files = cluster.start_secured().files()
+        self.files = cluster.start_secured([CERTIFIED]).files()
         self.other_files = nodes.tls.Certificates(cluster.pawl, cluster.folder / "other", [nodes.LOOPBACK]).files()
         password_file = cluster.folder / "password"
         password_file.touch(0o600)
@@ -24,6 +25,23 @@ class SecuredNode:
         for command in "role add app", "role grant app admin app/", "user grant app app":
             cluster.ask(*command.split()).check_returncode()
         self.token = json.loads(cluster.ask("user", "add-token", "app", "test").stdout)["token"]
+
+
+class ChangingToken:
+    """A token of `app` in a file. Unlike a password, it needs no slow hash, which a busy node postpones."""
+
+    def __init__(self, node, name):
+        self.cluster, self.name, self.file = node.cluster, name, node.cluster.folder / f"{name}token"
+        self.login = {"ca": node.files["ca"], "token_file": str(self.file)}
+        self.next_file = self.file.with_suffix(".next")
+        for file, label in (self.file, name), (self.next_file, name + "next"):
+            file.write_text(json.loads(self.cluster.ask("user", "add-token", "app", label).stdout)["token"])
+
+    def update_file(self):
+        self.next_file.replace(self.file)
+
+    def revoke(self):
+        self.cluster.ask("user", "delete-token", "app", self.name).check_returncode()
 
 
 class Secured(Case):

@@ -39,8 +39,8 @@ class ScopedLock {
   machine::Guard guard() const;
   /// Reads the clock, so it is also correct just after the process was paused.
   bool is_held() const;
-  /// Stops when a renewal is refused or only a sixth of the lease is left, but not on release. Its callbacks
-  /// run on the renewal thread and must not destroy the lock.
+  /// Stops when the lock was broken or only a sixth of the lease is left; on release, only if it had ended.
+  /// Its callbacks run on the renewal thread or the releasing one, and must not destroy the lock.
   std::stop_token lost() const;
   /// Changes the owner that other clients see, such as the address of an election's leader.
   ClientResult<void> proclaim(std::string owner, const CallOptions& options = {}) const;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Text.Json;
 
 namespace Pawl.Client;
@@ -17,10 +18,10 @@ internal sealed class Connection : IDisposable
     private readonly Task probe;
 
     /// <summary>With needsProbe, all requests wait for one test, so that their number does not matter.</summary>
-    public Connection(string endpoint, Protocol protocol, SslClientAuthenticationOptions tls,
+    public Connection(Node node, Protocol protocol, SslClientAuthenticationOptions tls,
         PawlClientOptions options, bool needsProbe)
     {
-        (Endpoint, this.protocol) = (endpoint, protocol);
+        (Node, this.protocol) = (node, protocol);
         http = new(new SocketsHttpHandler
         {
             SslOptions = tls,
@@ -31,11 +32,12 @@ internal sealed class Connection : IDisposable
             MaxResponseDrainSize = 0,
             EnableMultipleHttp2Connections = true,
             ConnectTimeout = Deadline.Max(options.AttemptTimeout, TimeSpan.FromSeconds(5)),
+            ConnectCallback = node.Address is null ? null : ConnectToAddress,
         });
-        probe = needsProbe ? Task.Run(Probe) : Task.CompletedTask;
+        probe = needsProbe ? Task.Run(() => Probe()) : Task.CompletedTask;
     }
 
-    public string Endpoint { get; }
+    public Node Node { get; }
 
     /// <summary>The attempt ended without a response from pawl.</summary>
     public static bool IsFailure(Exception error) => error is HttpRequestException or IOException or JsonException
@@ -46,13 +48,18 @@ internal sealed class Connection : IDisposable
         CancellationToken cancel)
     {
         await probe.WaitAsync(cancel).ConfigureAwait(false);
-        return await SendNow(request, login, onSend, cancel).ConfigureAwait(false);
+        return await SendNow(protocol, request, login, onSend, cancel).ConfigureAwait(false);
     }
 
     /// <summary>With timedOut false, a cancellation means that the connection was closed.</summary>
-    public PawlException Describe(Exception failure, bool timedOut, PawlCertainty certainty) => timedOut
-        ? new(PawlErrorCode.TimedOut, certainty, $"{Endpoint} did not respond in time")
-        : new(PawlErrorCode.Unreachable, certainty, $"{Endpoint}: {failure.GetBaseException().Message}", failure);
+    public PawlException Describe(Exception failure, bool timedOut, PawlCertainty certainty)
+    {
+        if (timedOut) return new(PawlErrorCode.TimedOut, certainty, $"{Node} did not respond in time");
+        return WrongPortException.IsIndicatedBy(failure)
+            ? new(PawlErrorCode.Unsupported, certainty,
+                $"wrong port: {Node} is not the address of pawld's {protocol.Flag}", failure)
+            : new(PawlErrorCode.Unreachable, certainty, $"{Node}: {failure.GetBaseException().Message}", failure);
+    }
 
     /// <summary>Requests in flight continue.</summary>
     public void Dispose()
@@ -61,22 +68,59 @@ internal sealed class Connection : IDisposable
         http.Dispose();
     }
 
-    private async Task<HttpResponseMessage> SendNow(Request request, AuthenticationHeaderValue? login, Action onSend,
-        CancellationToken cancel)
+    private async Task<HttpResponseMessage> SendNow(Protocol speaking, Request request,
+        AuthenticationHeaderValue? login, Action onSend, CancellationToken cancel)
     {
-        using var message = new HttpRequestMessage(request.Method, new Uri(Endpoint + request.Target, Verbatim));
+        using var message = new HttpRequestMessage(request.Method, new Uri(Node.Endpoint + request.Target, Verbatim));
         if (request.Method != HttpMethod.Get) message.Content = new ObservedContent(request.Body, onSend);
         message.Headers.Authorization = login;
-        protocol.AddHeaders(message);
+        speaking.AddHeaders(message);
         return await http.SendAsync(message, cancel).ConfigureAwait(false);
+    }
+
+    private async ValueTask<Stream> ConnectToAddress(SocketsHttpConnectionContext context, CancellationToken cancel)
+    {
+        var socket = new Socket(Node.Address!.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(Node.Address, context.DnsEndPoint.Port, cancel).ConfigureAwait(false);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     private async Task Probe()
     {
-        using var response = await SendNow(protocol.Probe, null, () => { }, disposed.Token).ConfigureAwait(false);
+        try
+        {
+            await Probe(protocol).ConfigureAwait(false);
+        }
+        catch (HttpRequestException error) when (protocol is RestProtocol && !Node.IsIdentified
+            && error.HttpRequestError is HttpRequestError.ResponseEnded or HttpRequestError.InvalidResponse)
+        {
+            // The gRPC port closes an HTTP/1.1 connection without a response.
+            var asGrpc = Probe(new GrpcProtocol());
+            await ((Task)asGrpc).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (asGrpc is { IsCompletedSuccessfully: true, Result: "application/grpc" })
+                throw new WrongPortException("gRPC");
+            Node.IsIdentified = true;
+            throw;
+        }
+    }
+
+    /// <summary>Returns the media type of the response.</summary>
+    private async Task<string?> Probe(Protocol speaking)
+    {
+        using var response = await SendNow(speaking, speaking.Probe, null, () => { }, disposed.Token)
+            .ConfigureAwait(false);
         if (response.StatusCode >= HttpStatusCode.InternalServerError)
             throw new IOException($"The response has HTTP status {(int)response.StatusCode}.");
         await response.Content.CopyToAsync(Stream.Null, disposed.Token).ConfigureAwait(false);
+        return response.Content.Headers.ContentType?.MediaType;
     }
 
     private sealed class ObservedContent(ReadOnlyMemory<byte> body, Action onSend) : HttpContent

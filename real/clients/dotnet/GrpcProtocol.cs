@@ -13,6 +13,8 @@ internal sealed class GrpcProtocol : Protocol
     /// <summary>Well above the largest response of a node.</summary>
     private const int ResponseBytesMax = 256 << 20;
 
+    public override string Flag => "--grpc";
+
     public override Request Probe { get; } = new(HttpMethod.Post, "/grpc.health.v1.Health/Check", Frame([]));
 
     public override bool NeedsConnectionPerCall => false;
@@ -65,10 +67,12 @@ internal sealed class GrpcProtocol : Protocol
         return frame;
     }
 
-    private static Task<Stream> BodyOf(HttpResponseMessage response, CancellationToken cancel) =>
+    private static async Task<Stream> BodyOf(HttpResponseMessage response, CancellationToken cancel) =>
         response.Content.Headers.ContentType?.MediaType is "application/grpc" or "application/grpc+proto"
-            ? response.Content.ReadAsStreamAsync(cancel)
-            : throw new IOException($"The response with HTTP status {(int)response.StatusCode} is not gRPC.");
+            ? await response.Content.ReadAsStreamAsync(cancel).ConfigureAwait(false)
+            : throw await WrongPortException.Or(
+                $"The response with HTTP status {(int)response.StatusCode} is not gRPC.", response, cancel)
+                .ConfigureAwait(false);
 
     /// <summary>At the end of the response, returns null or throws its error.</summary>
     private static async Task<JsonElement?> ReadMessage(Route route, HttpResponseMessage response, Stream body,
@@ -97,6 +101,7 @@ internal sealed class GrpcProtocol : Protocol
         if (status == "0") return;
         if (Header("grpc-status-details-bin") is { } details && ErrorIn(details) is { } error) throw error;
         var detail = Uri.UnescapeDataString(Header("grpc-message") ?? $"gRPC status {status}");
+        WrongPortException.ThrowIfRefusal(detail);
         // Without details, the status comes from gRPC itself or from a proxy.
         PawlErrorCode? code = status switch
         {

@@ -6,6 +6,7 @@ namespace Pawl.Client;
 [SuppressMessage("Design", "CA1001", Justification = "Lost stays usable after the lock ends, and has no timer.")]
 internal sealed class LockKeeper
 {
+    private readonly PawlClient client;
     private readonly LockClaim claim;
     private readonly LockKeeper? session;
     private readonly CancellationTokenSource lost = new();
@@ -16,8 +17,8 @@ internal sealed class LockKeeper
 
     public LockKeeper(PawlClient client, LockClaim claim, Deadline lease, LockKeeper? session)
     {
-        (this.claim, this.lease, this.session) = (claim, lease, session);
-        holding = Hold(client);
+        (this.client, this.claim, this.lease, this.session) = (client, claim, lease, session);
+        holding = Hold();
     }
 
     public bool IsHeld => !lease.HasPassed && !lost.IsCancellationRequested && !released.Task.IsCompleted
@@ -29,40 +30,52 @@ internal sealed class LockKeeper
     {
         if (!released.TrySetResult()) return;
         await holding.ConfigureAwait(false);
-        await claim.Release().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var release = claim.Release();
+        await release.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (release.Exception?.InnerException is PawlException { Code: PawlErrorCode.Fenced }) ReportLoss();
     }
 
     /// <summary>Lets the lease run out: work that has only the token needs that time to stop.</summary>
     public void Abandon() => abandoned.TrySetResult();
 
-    private async Task Hold(PawlClient client)
+    private async Task Hold()
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(client.Closed);
         var renewing = KeepRenewing(stop.Token);
         await Task.WhenAny(renewing, released.Task, abandoned.Task, session?.holding ?? released.Task)
             .ConfigureAwait(false);
-        if (!released.Task.IsCompleted)
-        {
-            // Not awaited, because the application's callbacks may block or dispose this lock.
-            _ = lost.CancelAsync();
-            var cause = abandoned.Task.IsCompleted ? " error=\"it was collected without being disposed\"" : "";
-            client.Reporter.Warn($"lock lost name={Reporter.Quote(claim.Name)} token={claim.Token}{cause}");
-        }
+        if (!released.Task.IsCompleted) ReportLoss();
         await stop.CancelAsync().ConfigureAwait(false);
         await renewing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private void ReportLoss()
+    {
+        if (lost.IsCancellationRequested) return;
+        // Not awaited, because the application's callbacks may block or dispose this lock.
+        _ = lost.CancelAsync();
+        var cause = abandoned.Task.IsCompleted ? " error=\"it was collected without being disposed\"" : "";
+        client.Reporter.Warn($"lock lost name={Reporter.Quote(claim.Name)} token={claim.Token}{cause}");
     }
 
     /// <summary>Ends, by returning or throwing, no later than the lease.</summary>
     private async Task KeepRenewing(CancellationToken stop)
     {
         if (claim.Expiry == TimeSpan.Zero) await Task.Delay(Timeout.Infinite, stop).ConfigureAwait(false);
-        while (true)
+        while (!lease.HasPassed)
         {
             var pause = Deadline.Max(TimeSpan.Zero, lease.Left - (claim.Expiry * 0.6));
             await Task.Delay(pause, stop).ConfigureAwait(false);
-            var renewed = await claim.Renew(lease.Left, stop).WaitAsync(lease.Left, stop).ConfigureAwait(false);
-            if (lease.HasPassed) return;
-            lease = renewed;
+            try
+            {
+                var renewed = await claim.Renew(lease.Left, stop).WaitAsync(lease.Left, stop).ConfigureAwait(false);
+                if (!lease.HasPassed) lease = renewed;
+            }
+            catch (PawlException error) when (error.Code != PawlErrorCode.Fenced)
+            {
+                // Other refusals can pass, as when credentials are being replaced.
+                await lease.Sleep(claim.Expiry / 16, stop).ConfigureAwait(false);
+            }
         }
     }
 }

@@ -19,6 +19,8 @@ public sealed partial class PawlClient
     private readonly SemaphoreSlim slots = new(ConcurrentCallsMax);
     /// <summary>The cluster's wall clock minus ours.</summary>
     private long clockOffsetMs;
+    /// <summary>A node has accepted a call, and so the credentials.</summary>
+    private volatile bool hasSucceeded;
 
     /// <summary>Reads the response of one attempt, and owns it.</summary>
     private delegate Task<T> Reader<T>(Target target, HttpResponseMessage response, CancellationToken cancel);
@@ -107,6 +109,7 @@ public sealed partial class PawlClient
                     wasAccepted = true;
                     var result = await read(target, response, attempt.Token).ConfigureAwait(false);
                     transport.Responded(connection);
+                    hasSucceeded = true;
                     return result;
                 }
                 catch (PawlException error)
@@ -126,10 +129,12 @@ public sealed partial class PawlClient
                 {
                     if (call.IsCancellationRequested) break;
                     var timedOut = attempt.IsCancellationRequested;
+                    var isWrongPort = WrongPortException.IsIndicatedBy(failure);
+                    if (isWrongPort) unanswered = unansweredBefore;
                     last = connection.Describe(failure, timedOut, Certainty());
                     var cause = connection.Describe(failure, timedOut, PawlCertainty.DidNotHappen);
                     transport.Failed(connection, timedOut && isLastAttempt ? null : cause);
-                    if (timedOut && isLastAttempt) break;
+                    if ((timedOut && isLastAttempt) || (isWrongPort && transport.AreAllWrongPorts)) break;
                     if (timedOut && ++timeouts % transport.Count == 0) attemptTimeout *= 2;
                     // The transport paces the attempts that get no connection.
                     needsPause = wasAccepted || unanswered > unansweredBefore;

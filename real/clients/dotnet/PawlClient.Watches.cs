@@ -54,6 +54,11 @@ public sealed partial class PawlClient
     public async IAsyncEnumerable<PawlWatchBatch> WatchBatches(WatchKeys keys,
         PawlCallOptions options = default, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        // A node takes an empty key for none, and would report the whole space.
+        PawlBytes?[] selectors = [keys.Key, keys.Prefix, keys.Start, keys.End];
+        if (keys.Key is not null && selectors.All(bytes => bytes is not { Memory.IsEmpty: false }))
+            throw new PawlException(PawlErrorCode.InvalidArgument, PawlCertainty.DidNotHappen,
+                "the key is empty; omit it to watch all keys");
         var (deadline, backoff) = (new Deadline(options.Timeout ?? Options.Timeout), new Backoff());
         while (true)
         {
@@ -74,6 +79,11 @@ public sealed partial class PawlClient
             await Task.Delay(backoff.Next(), cancellationToken).ConfigureAwait(false);
         }
     }
+
+    /// <summary>Lists the keys under a prefix, and keeps a local copy of them until it is disposed.</summary>
+    public Task<PawlMirror> Mirror(PawlBytes prefix, string? space = null,
+        CancellationToken cancellationToken = default) =>
+        PawlMirror.Start(this, new() { Prefix = prefix, Space = space, Limit = 1000 }, cancellationToken);
 
     private async Task<(Target, MessageStream)> Open(Target target, HttpResponseMessage response,
         CancellationToken cancel) =>

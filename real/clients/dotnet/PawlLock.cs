@@ -35,8 +35,8 @@ public sealed class PawlLock : IAsyncDisposable
     public PawlGuard Guard => new(Name, FencingToken);
 
     /// <summary>
-    /// Canceled when a renewal is refused, when only a tenth of the lease is left, when the session or the client
-    /// ends, or when this object is collected. Disposing the lock does not cancel it.
+    /// Canceled when the lock was broken, when only a tenth of the lease is left, when the session or the client
+    /// ends, or when this object is collected. Disposing the lock cancels it only if the lock had ended before.
     /// </summary>
     public CancellationToken Lost => keeper?.Lost ?? new(canceled: true);
 

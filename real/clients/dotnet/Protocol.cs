@@ -8,6 +8,9 @@ internal sealed record Request(HttpMethod Method, string Target, ReadOnlyMemory<
 /// <summary>How requests and responses travel over HTTP. Both protocols give responses in the JSON of REST.</summary>
 internal abstract class Protocol
 {
+    /// <summary>The flag of pawld that opens the port.</summary>
+    public abstract string Flag { get; }
+
     /// <summary>A request that a node serves at once.</summary>
     public abstract Request Probe { get; }
 

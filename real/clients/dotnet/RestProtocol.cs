@@ -7,6 +7,8 @@ namespace Pawl.Client;
 /// <summary>The REST port: HTTP/1.1, JSON and server-sent events.</summary>
 internal sealed class RestProtocol : Protocol
 {
+    public override string Flag => "--rest";
+
     public override Request Probe { get; } = new(HttpMethod.Get, "/v1/auth", default);
 
     public override bool NeedsConnectionPerCall => true;
@@ -42,9 +44,13 @@ internal sealed class RestProtocol : Protocol
         using (response)
         {
             if (response.Content.Headers.ContentType?.MediaType != "application/json")
-                throw new IOException($"The response with HTTP status {(int)response.StatusCode} is not JSON.");
+                throw await WrongPortException.Or(
+                    $"The response with HTTP status {(int)response.StatusCode} is not JSON.", response, cancel)
+                    .ConfigureAwait(false);
             var json = Json.Parse(await response.Content.ReadAsStringAsync(cancel).ConfigureAwait(false));
             if (response.IsSuccessStatusCode) return json;
+            if (json.ValueKind == JsonValueKind.Object && !json.TryGetProperty("certainty", out _))
+                WrongPortException.ThrowIfRefusal(json.GetRawText());
             var error = json.AsError();
             // A missing key and a false condition are HTTP errors that contain an ordinary result.
             return json.TryGetProperty("response", out var result) ? result : throw error;

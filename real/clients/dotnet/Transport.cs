@@ -3,35 +3,46 @@ namespace Pawl.Client;
 /// <summary>Chooses the node for all calls of a client, and paces their connections in an outage.</summary>
 internal sealed class Transport : IDisposable
 {
+    /// <summary>How long a client's first calls wait for addresses. After that they connect by name.</summary>
+    private static readonly TimeSpan FirstLookupWait = TimeSpan.FromMilliseconds(200);
+
     private readonly object gate = new();
     private readonly PawlClientOptions options;
     private readonly Reporter reporter;
-    private readonly string[] endpoints;
-    private readonly Connection?[] connections;
+    private readonly HostName[] names;
+    private readonly Lazy<Task> firstLookup;
+    private Node[] nodes;
+    private Node current;
     private Credentials credentials;
     private Backoff backoff = new();
     private Deadline pause = new(TimeSpan.Zero);
-    private int current, failures;
+    private int failures;
     private bool isDisposed;
 
     public Transport(IEnumerable<string> endpoints, PawlClientOptions options, Reporter reporter)
     {
         (this.options, this.reporter) = (options, reporter);
         var needsTls = (options.CaFile ?? options.CertificateFile) is not null || options.Certificate is not null;
-        this.endpoints = endpoints.Select(endpoint => BaseUrl(endpoint, needsTls)).ToArray();
-        if (Count == 0) throw new ArgumentException("At least one endpoint is required.", nameof(endpoints));
+        var urls = endpoints.Select(endpoint => BaseUrl(endpoint, needsTls)).ToArray();
+        if (urls.Length == 0) throw new ArgumentException("At least one endpoint is required.", nameof(endpoints));
         if (options is { UseGrpc: true, Proxy: not null }
-            && this.endpoints.Any(url => url.StartsWith("http:", StringComparison.Ordinal)))
+            && urls.Any(url => url.StartsWith("http:", StringComparison.Ordinal)))
             throw new ArgumentException("gRPC through a proxy needs TLS.", nameof(options));
-        if (!options.OrderedEndpoints) Random.Shared.Shuffle(this.endpoints);
-        connections = new Connection?[Count];
+        if (!options.OrderedEndpoints) Random.Shared.Shuffle(urls);
+        names = [.. urls.Select(url => new HostName(url, options))];
+        nodes = [.. names.SelectMany(name => name.Nodes)];
+        current = nodes[0];
+        firstLookup = new(() => Task.WhenAny(LookUp(), Task.Delay(FirstLookupWait)));
         credentials = Credentials.Read(options);
         Protocol = options.UseGrpc ? new GrpcProtocol() : new RestProtocol();
     }
 
     public Protocol Protocol { get; }
 
-    public int Count => endpoints.Length;
+    public int Count => nodes.Length;
+
+    /// <summary>No node is worth another attempt.</summary>
+    public bool AreAllWrongPorts => nodes.All(node => node.IsWrongPort);
 
     /// <summary>The connection failure that holds calls back.</summary>
     public PawlException? Failure { get; private set; }
@@ -39,13 +50,16 @@ internal sealed class Transport : IDisposable
     /// <summary>Waits until an attempt may start. Returns null if the call is over first.</summary>
     public async ValueTask<Target?> Pick(Deadline deadline, CancellationToken cancel)
     {
+        if (!firstLookup.Value.IsCompleted)
+            await firstLookup.Value.WaitAsync(deadline.Left, cancel)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         while (!cancel.IsCancellationRequested && !deadline.HasPassed)
         {
             TimeSpan wait;
             lock (gate)
             {
                 if (isDisposed) return null;
-                if ((wait = pause.Left) == TimeSpan.Zero) return new(connections[current] ?? Connect(), credentials);
+                if ((wait = pause.Left) == TimeSpan.Zero) return new(current.Connection ?? Connect(), credentials);
             }
             await deadline.Sleep(wait, cancel).ConfigureAwait(false);
         }
@@ -57,9 +71,10 @@ internal sealed class Transport : IDisposable
     {
         lock (gate)
         {
-            if (connections[current] != connection) return;
+            if (current.Connection != connection) return;
+            (current.IsWrongPort, current.IsIdentified) = (false, true);
             if (Failure is not null) (Failure, failures, backoff) = (null, 0, new());
-            reporter.Report(new(true, connection.Endpoint, null));
+            reporter.Report(new(true, current.Endpoint, null));
         }
     }
 
@@ -68,7 +83,9 @@ internal sealed class Transport : IDisposable
     {
         lock (gate)
         {
-            if (connections[current] == connection) current = (current + 1) % Count;
+            if (current.Connection != connection) return;
+            current = nodes[(Array.IndexOf(nodes, current) + 1) % Count];
+            _ = LookUp();
         }
     }
 
@@ -77,15 +94,16 @@ internal sealed class Transport : IDisposable
     {
         lock (gate)
         {
-            var node = Array.IndexOf(connections, connection);
-            if (node < 0) return;
+            var node = connection.Node;
+            if (node.Connection != connection) return;
+            node.IsWrongPort = error?.Code == PawlErrorCode.Unsupported;
             var wasCurrent = node == current;
             Leave(connection);
             Disconnect(node);
             if (!wasCurrent || error is null) return;
             Failure = error;
             if (++failures % Count == 0) pause = new(backoff.Next());
-            reporter.Report(new(false, connection.Endpoint, error));
+            reporter.Report(new(false, node.Endpoint, error));
         }
     }
 
@@ -105,27 +123,46 @@ internal sealed class Transport : IDisposable
         lock (gate)
         {
             isDisposed = true;
-            for (var node = 0; node < Count; node++) Disconnect(node);
+            Array.ForEach(nodes, Disconnect);
         }
     }
 
     private Connection Connect()
     {
         Reload();
-        return connections[current] = new(endpoints[current], Protocol, credentials.Tls, options, Failure is not null);
+        return current.Connection = new(current, Protocol, credentials.Tls, options, Failure is not null);
     }
 
-    private void Disconnect(int node)
+    private static void Disconnect(Node node)
     {
-        connections[node]?.Dispose();
-        connections[node] = null;
+        node.Connection?.Dispose();
+        node.Connection = null;
+    }
+
+    /// <summary>After a failure no call waits for this, so that a slow resolver delays no failover.</summary>
+    private Task LookUp()
+    {
+        lock (gate)
+            return Task.WhenAll(names.Where(name => name.TryBeginLookup()).Select(name => Task.Run(() => LookUp(name))));
+    }
+
+    private async Task LookUp(HostName name)
+    {
+        var addresses = await name.FindAddresses().ConfigureAwait(false);
+        lock (gate)
+        {
+            var gone = name.EndLookup(addresses);
+            Array.ForEach(gone, Disconnect);
+            nodes = [.. names.SelectMany(each => each.Nodes)];
+            if (gone.Contains(current)) current = name.Nodes[0];
+        }
     }
 
     private void Reload()
     {
         var before = credentials.Tls;
         credentials = credentials.Reload(options);
-        for (var node = 0; node < Count && credentials.Tls != before; node++) Disconnect(node);
+        if (credentials.Tls != before) Array.ForEach(nodes, Disconnect);
     }
 
     private static string BaseUrl(string endpoint, bool needsTls)

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"time"
-
-	"pawl/internal/wire"
 )
 
 const (
@@ -26,7 +24,7 @@ type LockOp struct {
 }
 
 // Lock waits in the lock's queue until it is granted or ctx ends; the default timeout applies only to joining the
-// queue. A deadline in the queue is reported as [ErrLockHeld]. Once the lock is held, ctx no longer matters.
+// queue. A deadline in the queue is reported as [ErrLockHeld]. Once the lock is held, only the values of ctx matter.
 func (c *Client) Lock(ctx context.Context, op LockOp) (*Lock, error) { return c.lock(ctx, op, true) }
 
 // TryLock is like Lock, but fails with [ErrLockHeld] instead of waiting.
@@ -53,7 +51,7 @@ func (c *Client) lock(ctx context.Context, op LockOp, waits bool) (*Lock, error)
 		claim := c.newClaim(op, waits)
 		leaseStart, err := claim.acquire(joining, ctx)
 		if err == nil {
-			return hold(claim, leaseStart), nil
+			return hold(ctx, claim, leaseStart), nil
 		}
 		if claim.token == 0 || !errors.Is(err, ErrFenced) {
 			cleaning, done := context.WithCancel(context.Background())
@@ -109,7 +107,7 @@ func (c *claim) acquire(joining, waiting context.Context) (time.Time, error) {
 }
 
 func (c *claim) join(ctx context.Context) (mayBeQueued bool, err error) {
-	message := wire.Message{
+	message := wireMessage{
 		"name": c.op.Name, "owner": c.op.Owner, "holders_max": c.op.MaxHolders,
 		"lease_ms": c.op.Lease, "wait_ms": c.position, "in_memory": c.op.InMemory,
 	}
@@ -145,8 +143,8 @@ func (c *claim) await(ctx context.Context) error {
 	}
 }
 
-func (c *claim) message() wire.Message {
-	return wire.Message{"name": c.op.Name, "token": c.token, "in_memory": c.op.InMemory}
+func (c *claim) message() wireMessage {
+	return wireMessage{"name": c.op.Name, "token": c.token, "in_memory": c.op.InMemory}
 }
 
 // renew sends no idempotency key: a repeated renewal is harmless, and most then need no log write.

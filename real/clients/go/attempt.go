@@ -3,6 +3,7 @@ package pawl
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -10,8 +11,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
-
-	"pawl/internal/wire"
 )
 
 // responseBytesMax is well above the largest response or event of a node.
@@ -25,7 +24,7 @@ type attemptResult struct {
 
 // attempt sends one HTTP request, and tells the endpoints how the node behaved.
 func (c *Client) attempt(
-	ctx context.Context, t *target, call call, request wire.Request, timeout time.Duration,
+	ctx context.Context, t *target, call call, request wireRequest, timeout time.Duration,
 ) attemptResult {
 	limit, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
@@ -51,17 +50,24 @@ func (c *Client) attempt(
 		// Otherwise calls with deadlines below the attempt timeout would never leave a silent node.
 		c.endpoints.leave(t)
 	}
-	return attemptResult{failure: failure, sent: sent.Load()}
+	return attemptResult{failure: failure, sent: sent.Load() && failure.Code != ErrUnsupported}
 }
 
 func connectionFailure(t *target, err error, timedOut bool) *Error {
-	if timedOut {
-		return newError(ErrTimedOut, "%s did not respond in time", t.url)
+	var other otherPort
+	switch {
+	case timedOut:
+		return newError(ErrTimedOut, "%s did not respond in time", t.node)
+	case errors.As(err, &other):
+		return newError(ErrUnsupported, "wrong port: %s is %w; use the address of pawld's --rest", t.node, other)
 	}
-	return newError(ErrUnreachable, "no response from the REST port at %s: %w", t.url, err)
+	return newError(ErrUnreachable, "no response from the REST port at %s: %w", t.node, err)
 }
 
-func send(ctx context.Context, t *target, request wire.Request) (*http.Response, error) {
+// networkError keeps the cause of a context, which net/http returns from Go 1.23 on, from passing as a response.
+func networkError(err error) error { return fmt.Errorf("%w", err) }
+
+func send(ctx context.Context, t *target, request wireRequest) (*http.Response, error) {
 	message, err := http.NewRequestWithContext(ctx, request.Method, t.url+request.Path, bytes.NewReader(request.Body))
 	if err != nil {
 		return nil, err
@@ -71,11 +77,15 @@ func send(ctx context.Context, t *target, request wire.Request) (*http.Response,
 	if t.authorization != "" {
 		message.Header.Set("Authorization", t.authorization)
 	}
-	return t.transport.RoundTrip(message)
+	response, err := t.transport.RoundTrip(message)
+	if err == nil {
+		return response, nil
+	}
+	return nil, otherPortOr(err.Error(), networkError(err))
 }
 
 // exchange returns an *Error if pawl sent one. Any other error is a connection failure.
-func exchange(ctx context.Context, t *target, request wire.Request, reply any) error {
+func exchange(ctx context.Context, t *target, request wireRequest, reply any) error {
 	response, err := send(ctx, t, request)
 	if err != nil {
 		return err
@@ -86,31 +96,32 @@ func exchange(ctx context.Context, t *target, request wire.Request, reply any) e
 func readResponse(response *http.Response, reply any) error {
 	defer response.Body.Close()
 	if !strings.HasPrefix(response.Header.Get("Content-Type"), "application/json") {
-		return fmt.Errorf("HTTP status %d without JSON", response.StatusCode)
+		start, _ := io.ReadAll(io.LimitReader(response.Body, 64))
+		return otherPortOr(string(start), fmt.Errorf("HTTP status %d without JSON", response.StatusCode))
 	}
 	body, err := io.ReadAll(io.LimitReader(response.Body, responseBytesMax))
 	if err != nil {
-		return err
+		return networkError(err)
 	}
 	if reply == nil {
 		reply = &struct{}{}
 	}
 	if response.StatusCode == http.StatusOK {
-		return wire.Unmarshal(body, reply)
+		return wireUnmarshal(body, reply)
 	}
 	// A missing key and a false condition are HTTP errors that contain an ordinary result.
 	refusal := parseError(body, response.StatusCode)
-	var nested struct{ Response wire.Message }
-	if _, ok := refusal.(*Error); ok && wire.Unmarshal(body, &nested) == nil && nested.Response != nil {
-		return wire.Decode(nested.Response, reply)
+	var nested struct{ Response wireMessage }
+	if _, ok := refusal.(*Error); ok && wireUnmarshal(body, &nested) == nil && nested.Response != nil {
+		return wireDecode(nested.Response, reply)
 	}
 	return refusal
 }
 
 func parseError(body []byte, status int) error {
 	var refusal Error
-	if wire.Unmarshal(body, &refusal) != nil || refusal.Code == "" || refusal.Certainty == "" {
-		return fmt.Errorf("HTTP status %d with an error that is not pawl's", status)
+	if wireUnmarshal(body, &refusal) != nil || refusal.Code == "" || refusal.Certainty == "" {
+		return otherPortOr(string(body), fmt.Errorf("HTTP status %d with an error that is not pawl's", status))
 	}
 	return &refusal
 }

@@ -16,10 +16,11 @@ import (
 type Client struct {
 	Operations
 
-	config      Config
-	endpoints   *endpoints
-	slots       chan struct{} // Limits concurrent calls, each of which needs a connection.
-	clockOffset atomic.Int64  // The cluster's wall clock minus ours, in microseconds.
+	config       Config
+	endpoints    *endpoints
+	slots        chan struct{} // Limits concurrent calls, each of which needs a connection.
+	clockOffset  atomic.Int64  // The cluster's wall clock minus ours, in microseconds.
+	hasSucceeded atomic.Bool   // A node has accepted a call, and so the credentials.
 
 	// open ends when Close begins, and cleanup when it stops waiting for locks to be released.
 	open, cleanup       context.Context

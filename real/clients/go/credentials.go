@@ -18,7 +18,7 @@ import (
 type credentials struct {
 	authorization string
 	tlsFiles      tlsFiles
-	transport     *http.Transport // Its connections use tlsFiles.
+	template      *http.Transport // With tlsFiles. Each node has a clone.
 }
 
 type tlsFiles struct{ ca, cert, key string }
@@ -57,17 +57,14 @@ func (c *credentials) loadTLS(config *Config) error {
 			return err
 		}
 	}
-	if c.transport != nil && files == c.tlsFiles {
+	if c.template != nil && files == c.tlsFiles {
 		return nil
 	}
 	transport, err := newTransport(config, files)
 	if err != nil {
 		return err
 	}
-	if c.transport != nil {
-		c.transport.CloseIdleConnections()
-	}
-	c.tlsFiles, c.transport = files, transport
+	c.tlsFiles, c.template = files, transport
 	return nil
 }
 

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"time"
-
-	"pawl/internal/wire"
 )
 
 const getLockRoute = "GET locks/{name}"
@@ -21,7 +19,7 @@ type Holder struct {
 
 // GetLock returns the first holder of a lock, or nil if the lock is free.
 func (c *Client) GetLock(ctx context.Context, name string) (*Holder, error) {
-	return holderOf(request[lockReply](ctx, c, getLockRoute, wire.Message{"name": name}, nil))
+	return holderOf(request[lockReply](ctx, c, getLockRoute, wireMessage{"name": name}, nil))
 }
 
 func holderOf(reply lockReply, err error) (*Holder, error) {
@@ -63,7 +61,7 @@ func (c *Client) pollHolder(ctx context.Context, name string, seen *holderSeen) 
 		return c.GetLock(ctx, name)
 	}
 	var reply lockReply
-	message := wire.Message{"name": name, "seen": seen}
+	message := wireMessage{"name": name, "seen": seen}
 	err := c.invokeWithoutTimeout(ctx,
 		call{route: getLockRoute, message: message, reply: &reply, longPoll: lockLongPoll})
 	return holderOf(reply, err)

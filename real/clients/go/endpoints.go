@@ -2,6 +2,7 @@ package pawl
 
 import (
 	"context"
+	"net/http"
 	"sync"
 	"time"
 )
@@ -10,12 +11,18 @@ import (
 // others wait, so the rate of connections in an outage does not depend on the number of calls.
 type endpoints struct {
 	config   *Config
-	urls     []string
 	reporter stateReporter
 
+	open        context.Context // Ends lookups.
+	endOpen     context.CancelFunc
+	firstUse    sync.Once
+	firstLookup context.Context // Ends when the first call may connect.
+
 	mu          sync.Mutex
+	all         []*endpoint
+	current     *node
 	credentials credentials
-	generation  int // Increases with each move to the next URL.
+	generation  int // Increases with each move to another node.
 	responding  bool
 	probe       *target
 	changed     chan struct{} // Closed and replaced when waiting calls should look again.
@@ -28,7 +35,9 @@ type endpoints struct {
 // target is the destination of one attempt.
 type target struct {
 	credentials
+	node       *node
 	url        string
+	transport  *http.Transport
 	generation int
 	isProbe    bool
 	deadline   time.Time
@@ -42,17 +51,77 @@ func newEndpoints(config *Config) (*endpoints, error) {
 	if err != nil {
 		return nil, err
 	}
-	e := &endpoints{config: config, urls: urls, changed: make(chan struct{})}
+	e := &endpoints{config: config, changed: make(chan struct{})}
 	e.reporter.logger, e.reporter.hook = config.Logger, config.OnStateChange
-	for i := len(urls) - 1; i > 0 && !config.OrderedEndpoints; i-- {
-		j := randomBelow(i + 1)
-		urls[i], urls[j] = urls[j], urls[i]
+	e.open, e.endOpen = context.WithCancel(context.Background())
+	if !config.OrderedEndpoints {
+		shuffle(urls)
 	}
+	for _, url := range urls {
+		e.all = append(e.all, newEndpoint(url, config))
+	}
+	e.current = e.all[0].nodes[0]
 	return e, e.credentials.load(config)
+}
+
+// nodes needs the mutex.
+func (e *endpoints) nodes() (nodes []*node) {
+	for _, it := range e.all {
+		nodes = append(nodes, it.nodes...)
+	}
+	return nodes
+}
+
+func (e *endpoints) nodeCount() int {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return len(e.nodes())
+}
+
+// lookUp resolves the names in the background, so that a slow resolver delays no failover. It needs the mutex.
+func (e *endpoints) lookUp() *sync.WaitGroup {
+	var running sync.WaitGroup
+	for _, it := range e.all {
+		if it.host == "" || it.isLookingUp || time.Since(it.lookupAt) < lookupInterval {
+			continue
+		}
+		it.isLookingUp, it.lookupAt = true, time.Now()
+		running.Add(1)
+		go func(it *endpoint) {
+			defer running.Done()
+			addresses, err := lookUpNodes(e.open, it.host, e.config.OrderedEndpoints)
+			e.mu.Lock()
+			defer e.mu.Unlock()
+			if it.isLookingUp = false; err != nil {
+				return // The previous addresses may still work.
+			}
+			if it.setAddresses(addresses); e.position() < 0 {
+				e.moveTo(it.nodes[0])
+			}
+		}(it)
+	}
+	return &running
+}
+
+func (e *endpoints) startFirstLookup() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	var done context.CancelFunc
+	e.firstLookup, done = context.WithTimeout(e.open, firstLookupWait)
+	running := e.lookUp()
+	go func() {
+		running.Wait()
+		done()
+	}()
 }
 
 // pick waits until an attempt may start, or returns nil if ctx ends first. The caller must release the target.
 func (e *endpoints) pick(ctx context.Context, timeout time.Duration) *target {
+	e.firstUse.Do(e.startFirstLookup)
+	select {
+	case <-e.firstLookup.Done():
+	case <-ctx.Done():
+	}
 	for ctx.Err() == nil {
 		t, pause, changed := e.tryPick(timeout)
 		if t != nil {
@@ -73,7 +142,7 @@ func (e *endpoints) pick(ctx context.Context, timeout time.Duration) *target {
 func (e *endpoints) tryPick(timeout time.Duration) (t *target, pause time.Duration, changed <-chan struct{}) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	t = &target{url: e.urls[e.generation%len(e.urls)], generation: e.generation, deadline: time.Now().Add(timeout)}
+	t = &target{node: e.current, url: e.current.endpoint.url, generation: e.generation, deadline: time.Now().Add(timeout)}
 	if !e.responding {
 		// A call with a short timeout, such as a renewal, does not wait for a probe that may take longer.
 		if pause = time.Until(e.reconnectAt); pause > 0 || e.probe != nil && !e.probe.deadline.After(t.deadline) {
@@ -82,7 +151,7 @@ func (e *endpoints) tryPick(timeout time.Duration) (t *target, pause time.Durati
 		_ = e.credentials.load(e.config) // Keeps the previous content.
 		t.isProbe, e.probe = true, t
 	}
-	t.credentials = e.credentials
+	t.credentials, t.transport = e.credentials, t.node.transportLike(e.credentials.template)
 	return t, 0, nil
 }
 
@@ -105,6 +174,7 @@ func (e *endpoints) responded(t *target) {
 	defer e.mu.Unlock()
 	if t.generation == e.generation && !e.responding {
 		e.responding, e.failures, e.backoff, e.failure = true, 0, backoff{}, nil
+		t.node.isWrongPort = false
 		e.endProbe()
 		e.reporter.report(State{Connected: true, Endpoint: t.url})
 	}
@@ -114,21 +184,23 @@ func (e *endpoints) responded(t *target) {
 func (e *endpoints) leave(t *target) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if t.generation == e.generation && len(e.urls) > 1 {
+	if t.generation == e.generation && len(e.nodes()) > 1 {
 		e.advance()
 	}
+	e.lookUp()
 }
 
-// failed moves on after a connection failure, and pauses after each round of the endpoints.
+// failed moves on after a connection failure, and pauses after each round of the nodes.
 func (e *endpoints) failed(t *target, failure *Error) {
 	e.mu.Lock()
 	isCurrent := t.generation == e.generation
 	if isCurrent {
-		e.failure = failure
-		if e.failures++; e.failures%len(e.urls) == 0 {
+		e.failure, t.node.isWrongPort = failure, failure.Code == ErrUnsupported
+		if e.failures++; e.failures%len(e.nodes()) == 0 {
 			e.reconnectAt = time.Now().Add(e.backoff.next())
 		}
 		e.advance()
+		e.lookUp()
 		e.reporter.report(State{Endpoint: t.url, Err: failure})
 	}
 	e.mu.Unlock()
@@ -137,7 +209,35 @@ func (e *endpoints) failed(t *target, failure *Error) {
 	}
 }
 
+// areAllWrongPorts reports whether no node is worth another attempt.
+func (e *endpoints) areAllWrongPorts() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, n := range e.nodes() {
+		if !n.isWrongPort {
+			return false
+		}
+	}
+	return true
+}
+
+// position returns the index of the current node, or -1 if a lookup has removed it.
+func (e *endpoints) position() int {
+	for i, n := range e.nodes() {
+		if n == e.current {
+			return i
+		}
+	}
+	return -1
+}
+
 func (e *endpoints) advance() {
+	nodes := e.nodes()
+	e.moveTo(nodes[(e.position()+1)%len(nodes)])
+}
+
+func (e *endpoints) moveTo(next *node) {
+	e.current = next
 	e.generation++
 	e.responding = false
 	e.endProbe()
@@ -164,5 +264,8 @@ func (e *endpoints) reload(refused *target) bool {
 func (e *endpoints) close() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.credentials.transport.CloseIdleConnections()
+	e.endOpen()
+	for _, n := range e.nodes() {
+		n.closeIdleConnections()
+	}
 }

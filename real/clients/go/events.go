@@ -7,8 +7,6 @@ import (
 	"errors"
 	"io"
 	"net/http"
-
-	"pawl/internal/wire"
 )
 
 // eventStream reads a node's server-sent events, each of which has one line of JSON. Errors are as for exchange.
@@ -20,7 +18,7 @@ type eventStream struct {
 }
 
 // open sends the request and reads the first event, unless limit ends first.
-func (s *eventStream) open(limit context.Context, t *target, request wire.Request, reply any) error {
+func (s *eventStream) open(limit context.Context, t *target, request wireRequest, reply any) error {
 	var connection context.Context
 	connection, s.disconnect = context.WithCancel(s.ctx)
 	s.target = t
@@ -74,11 +72,11 @@ func (s *eventStream) read(reply any) error {
 			if isError {
 				return parseError(value, http.StatusOK)
 			}
-			return wire.Unmarshal(value, reply)
+			return wireUnmarshal(value, reply)
 		}
 	}
 	if err := s.lines.Err(); err != nil {
-		return err
+		return networkError(err)
 	}
 	return io.ErrUnexpectedEOF
 }

@@ -1,3 +1,3 @@
-module pawl
+module pawl.example/pawl.git/real/clients/go
 
 go 1.19

@@ -6,8 +6,6 @@ import (
 	"reflect"
 	"sync"
 	"time"
-
-	"pawl/internal/wire"
 )
 
 const (
@@ -43,7 +41,7 @@ func (c *Client) RunTx(ctx context.Context, body func(context.Context, *Tx) erro
 	var pauses backoff
 	for {
 		var begun struct{ Transaction string }
-		err := c.invoke(ctx, call{route: beginRoute, message: wire.Message{"retry": retry}, reply: &begun})
+		err := c.invoke(ctx, call{route: beginRoute, message: wireMessage{"retry": retry}, reply: &begun})
 		if errors.Is(err, ErrConflict) {
 			sleep(ctx, pauses.next())
 			continue
@@ -85,7 +83,7 @@ func errTxEnded() *Error { return newError(ErrClosed, "the transaction has ended
 func (c *Client) releasePins(token string) {
 	ctx, cancel := context.WithTimeout(c.open, pinLifetime)
 	defer cancel()
-	_ = c.retry(ctx, call{route: "POST transactions:rollback", message: wire.Message{"transaction": token}})
+	_ = c.retry(ctx, call{route: "POST transactions:rollback", message: wireMessage{"transaction": token}})
 }
 
 func (t *Tx) commit(ctx context.Context, w *write) error {
@@ -94,7 +92,7 @@ func (t *Tx) commit(ctx context.Context, w *write) error {
 	if _, err := flush[struct{}](ctx, t); err != nil {
 		return err
 	}
-	message := wire.Message{"transaction": t.token}
+	message := wireMessage{"transaction": t.token}
 	err := t.client.invoke(ctx, call{route: "POST transactions:commit", message: message, write: w})
 	if t.err = err; err == nil {
 		t.err = errTxEnded()
@@ -119,7 +117,7 @@ func (t *Tx) execute(ctx context.Context, step Step, options []WriteOption, repl
 		*reply.(*WriteResult) = WriteResult{Applied: true}
 		return nil
 	}
-	results, err := flush[wire.Message](ctx, t, step)
+	results, err := flush[wireMessage](ctx, t, step)
 	if err != nil {
 		return err
 	}
@@ -148,7 +146,7 @@ func flush[Result any](ctx context.Context, t *Tx, steps ...Step) ([]Result, err
 		Transaction string
 		Results     []Result
 	}
-	message := wire.Message{"transaction": t.token, "steps": encodeSteps(all)}
+	message := wireMessage{"transaction": t.token, "steps": encodeSteps(all)}
 	err := t.client.invoke(ctx, call{route: "POST transactions:execute", message: message, reply: &reply})
 	if errors.Is(err, ErrConflict) {
 		t.err = err

@@ -18,26 +18,39 @@ type Guard struct {
 type Lock struct {
 	claim  *claim
 	ctx    context.Context
-	cancel context.CancelFunc
+	cancel func(cause error)
 
 	mu         sync.Mutex
 	leaseStart time.Time
-	err        error
+	err        *Error
+	dependents map[*Lock]bool // The locks whose session this is.
 
 	releaseOnce sync.Once
 	released    chan struct{}
 	releaseErr  error
 }
 
+// valuesOf has the values of a context, but neither its deadline nor its cancellation.
+type valuesOf struct{ context.Context }
+
+func (valuesOf) Deadline() (time.Time, bool) { return time.Time{}, false }
+func (valuesOf) Done() <-chan struct{}       { return nil }
+func (valuesOf) Err() error                  { return nil }
+
 // hold takes over the caller's share of Client.claims.
-func hold(claim *claim, leaseStart time.Time) *Lock {
+func hold(ctx context.Context, claim *claim, leaseStart time.Time) *Lock {
 	c := claim.client
-	l := &Lock{claim: claim, leaseStart: leaseStart, released: make(chan struct{})}
-	if session := claim.op.Session; session != nil {
-		l.ctx, l.cancel = c.whileOpen(session.ctx)
-	} else {
-		l.ctx, l.cancel = context.WithCancel(c.open)
-	}
+	l := &Lock{claim: claim, leaseStart: leaseStart, dependents: map[*Lock]bool{}, released: make(chan struct{})}
+	l.ctx, l.cancel = withCancelCause(valuesOf{ctx})
+	removeFromSession := l.addToSession()
+	go func() {
+		defer removeFromSession()
+		select {
+		case <-c.open.Done():
+			_ = l.Err()
+		case <-l.ctx.Done():
+		}
+	}()
 	go func() {
 		defer c.claims.Done()
 		for claim.op.Lease > 0 && l.Err() == nil {
@@ -46,12 +59,29 @@ func hold(claim *claim, leaseStart time.Time) *Lock {
 		<-l.ctx.Done()
 		if err := l.Err(); errors.Is(err, ErrLockLost) {
 			// No release yet: the holder needs the rest of the lease to stop.
-			c.config.Logger.Warn("lock lost", "name", claim.op.Name, "token", claim.token, "error", err)
+			l.logLoss(err)
 		} else {
 			l.release()
 		}
 	}()
 	return l
+}
+
+// addToSession lets the session cancel this lock's context before it is released.
+func (l *Lock) addToSession() (remove func()) {
+	session := l.claim.op.Session
+	if session == nil {
+		return func() {}
+	}
+	session.mu.Lock()
+	session.dependents[l] = true
+	session.mu.Unlock()
+	_ = l.Err() // The session may have ended already.
+	return func() {
+		session.mu.Lock()
+		defer session.mu.Unlock()
+		delete(session.dependents, l)
+	}
 }
 
 // Token returns the fencing token, which is larger than that of every earlier grant.
@@ -61,7 +91,8 @@ func (l *Lock) Token() uint64 { return l.claim.token }
 func (l *Lock) Guard() Guard { return Guard{Lock: l.claim.op.Name, Token: l.claim.token} }
 
 // Context returns the context for the protected work. It is cancelled when the lock ends for any reason, and at the
-// latest after 80% of a lease without a renewal.
+// latest after 80% of a lease without a renewal. It has the values of the context that acquired the lock. From
+// Go 1.20 on, its context.Cause matches both the code of [Lock.Err] and context.Canceled.
 func (l *Lock) Context() context.Context { return l.ctx }
 
 // Err returns nil while the lock is held, [ErrLockLost] after its loss, and [ErrClosed] after Unlock or Close. It
@@ -69,24 +100,43 @@ func (l *Lock) Context() context.Context { return l.ctx }
 func (l *Lock) Err() error { return l.end(nil) }
 
 // end returns the first reason for which the lock has ended. The given one, which may be nil, comes last.
-func (l *Lock) end(reason error) error {
+func (l *Lock) end(reason *Error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch op := l.claim.op; {
 	case l.err != nil:
+		return l.err
 	case op.Lease > 0 && !time.Now().Before(l.deadline()):
 		l.err = newError(ErrLockLost, "the lock %q was not renewed in time", op.Name)
 	case l.claim.client.open.Err() != nil:
 		l.err = errClientClosed()
 	case op.Session != nil && op.Session.Err() != nil:
-		l.err = newError(ErrLockLost, "the session of the lock %q has ended", op.Name)
-	default:
+		l.err = l.sessionEnded()
+	case reason != nil:
 		l.err = reason
+	default:
+		return nil
 	}
-	if l.err != nil {
-		l.cancel()
+	l.cancel(asCause(l.err))
+	for dependent := range l.dependents {
+		if dependent.claim.client.open.Err() != nil {
+			dependent.cancel(asCause(errClientClosed()))
+		} else {
+			dependent.cancel(asCause(dependent.sessionEnded()))
+		}
 	}
 	return l.err
+}
+
+// asCause also matches context.Canceled, because some libraries return a context's cause in place of its error.
+func asCause(reason *Error) error {
+	cause := *reason
+	cause.contextErr = context.Canceled
+	return &cause
+}
+
+func (l *Lock) sessionEnded() *Error {
+	return newError(ErrLockLost, "the session of the lock %q has ended", l.claim.op.Name)
 }
 
 func (l *Lock) deadline() time.Time { return l.leaseStart.Add(l.claim.op.Lease / 5 * 4) }
@@ -114,6 +164,10 @@ func (l *Lock) lost(cause error) *Error {
 	failure := newError(ErrLockLost, "the lock %q has expired or was released by another client", l.claim.op.Name)
 	failure.cause = cause
 	return failure
+}
+
+func (l *Lock) logLoss(err error) {
+	l.claim.client.config.Logger.Warn("lock lost", "name", l.claim.op.Name, "token", l.claim.token, "error", err)
 }
 
 // Unlock cancels the lock's context and releases the lock. It returns [ErrLockLost] if the lock was lost before.
@@ -147,6 +201,9 @@ func (l *Lock) release() {
 		defer close(l.released)
 		if l.releaseErr = l.claim.release(); errors.Is(l.releaseErr, ErrFenced) {
 			l.releaseErr = l.lost(l.releaseErr)
+			if !errors.Is(l.Err(), ErrLockLost) {
+				l.logLoss(l.releaseErr)
+			}
 		}
 	})
 }

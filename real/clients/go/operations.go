@@ -3,8 +3,6 @@ package pawl
 import (
 	"context"
 	"strings"
-
-	"pawl/internal/wire"
 )
 
 // Operations has the methods that a [Client] and a [Tx] share.
@@ -44,8 +42,8 @@ func (c *Client) callRoute(ctx context.Context, route string, message any, optio
 func (c *Client) execute(ctx context.Context, step Step, options []WriteOption, reply any) error {
 	// The route of a set has IfValue in its URL, whose length is limited.
 	if set, ok := step.(SetOp); ok && len(set.IfValue) > keyBytesMax {
-		result, err := request[struct{ Results []wire.Message }](ctx, c, txnRoute,
-			wire.Message{"steps": encodeSteps([]Step{step})}, options)
+		result, err := request[struct{ Results []wireMessage }](ctx, c, txnRoute,
+			wireMessage{"steps": encodeSteps([]Step{step})}, options)
 		if err != nil {
 			return err
 		}
@@ -55,27 +53,27 @@ func (c *Client) execute(ctx context.Context, step Step, options []WriteOption, 
 	return c.callRoute(ctx, route, step, options, reply)
 }
 
-func encodeSteps(steps []Step) []wire.Message {
-	messages := make([]wire.Message, len(steps))
+func encodeSteps(steps []Step) []wireMessage {
+	messages := make([]wireMessage, len(steps))
 	for i, step := range steps {
 		// The node refuses the empty message of a nil step.
 		if step != nil {
 			field, _ := step.names()
-			messages[i] = wire.Message{field: step}
+			messages[i] = wireMessage{field: step}
 		}
 	}
 	return messages
 }
 
 // decodeOnlyResult returns a step's result as if the step had been a call.
-func decodeOnlyResult(results []wire.Message, reply any) error {
+func decodeOnlyResult(results []wireMessage, reply any) error {
 	var failed struct{ Error *Error }
-	if len(results) == 1 && wire.Decode(results[0], &failed) == nil {
+	if len(results) == 1 && wireDecode(results[0], &failed) == nil {
 		if failed.Error != nil {
 			return failed.Error
 		}
 		for _, value := range results[0] {
-			if message, ok := value.(wire.Message); ok && wire.Decode(message, reply) == nil {
+			if message, ok := value.(wireMessage); ok && wireDecode(message, reply) == nil {
 				return nil
 			}
 		}

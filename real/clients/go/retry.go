@@ -4,8 +4,6 @@ import (
 	"context"
 	"strconv"
 	"time"
-
-	"pawl/internal/wire"
 )
 
 const (
@@ -15,7 +13,7 @@ const (
 
 // call describes a request with all its attempts.
 type call struct {
-	route   string // See wire.NewRequest.
+	route   string // See newWireRequest.
 	message any
 	reply   any    // Receives the response, unless it is nil.
 	write   *write // Nil if the request is harmless to repeat.
@@ -40,7 +38,7 @@ func (c *Client) invokeWithoutTimeout(ctx context.Context, call call) error {
 
 // retry makes attempts until one has a final result or ctx ends.
 func (c *Client) retry(ctx context.Context, call call) error {
-	request, err := wire.NewRequest(call.route, call.message)
+	request, err := newWireRequest(call.route, call.message)
 	if err != nil {
 		return newError(ErrInvalidArgument, "%w", err)
 	}
@@ -62,6 +60,7 @@ func (c *Client) retry(ctx context.Context, call call) error {
 			return call.write.describe(*c.interrupted(ctx, c.endpoints.failureOr(last)))
 		}
 		if last = result.failure; last == nil {
+			c.hasSucceeded.Store(true)
 			return nil
 		}
 		if call.write != nil {
@@ -70,9 +69,11 @@ func (c *Client) retry(ctx context.Context, call call) error {
 		switch {
 		case !result.responded && result.sent && ctx.Err() != nil:
 			return call.write.describe(*c.interrupted(ctx, last))
+		case !result.responded && last.Code == ErrUnsupported && c.endpoints.areAllWrongPorts():
+			return call.write.describe(*last)
 		case !result.responded:
 			if last.Code == ErrTimedOut {
-				if timeouts++; timeouts%len(c.endpoints.urls) == 0 {
+				if timeouts++; timeouts%c.endpoints.nodeCount() == 0 {
 					timeout = clamp(2*timeout, 0, timeoutMax)
 				}
 			}
@@ -93,7 +94,7 @@ func (c *Client) retry(ctx context.Context, call call) error {
 }
 
 // addWriteOptions avoids the Idempotency-Key header, with which net/http would repeat a write unnoticed.
-func addWriteOptions(request wire.Request, w *write) {
+func addWriteOptions(request wireRequest, w *write) {
 	if w == nil {
 		return
 	}
@@ -106,7 +107,7 @@ func addWriteOptions(request wire.Request, w *write) {
 
 // attemptInTurn waits for a free slot and a node, and makes one attempt. The target is nil if ctx ended before.
 func (c *Client) attemptInTurn(
-	ctx context.Context, next call, request wire.Request, timeout time.Duration,
+	ctx context.Context, next call, request wireRequest, timeout time.Duration,
 ) (*target, attemptResult) {
 	if next.longPoll == 0 && next.renewalTimeout == 0 {
 		select {
@@ -122,7 +123,7 @@ func (c *Client) attemptInTurn(
 	defer c.endpoints.release(target)
 	if target.isProbe && next.longPoll > 0 {
 		// Other calls wait for the probe, so it must be a request that the node serves at once.
-		result := c.attempt(ctx, target, call{}, wire.Request{Method: "GET", Path: "/v1/cluster"}, timeout)
+		result := c.attempt(ctx, target, call{}, wireRequest{Method: "GET", Path: "/v1/cluster"}, timeout)
 		if !result.responded {
 			return target, attemptResult{failure: result.failure}
 		}

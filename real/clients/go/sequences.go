@@ -2,8 +2,6 @@ package pawl
 
 import (
 	"context"
-
-	"pawl/internal/wire"
 )
 
 // Sequence has the parameters and the state of a sequence.
@@ -114,7 +112,7 @@ func (c *Client) ListSequences(ctx context.Context, prefix string) *Cursor[Seque
 		Sequences []Sequence
 		More      bool
 	}
-	message := wire.Message{"prefix": prefix}
+	message := wireMessage{"prefix": prefix}
 	return &Cursor[Sequence]{fetch: func() ([]Sequence, bool, error) {
 		page, err := request[reply](ctx, c, "GET sequences", message, nil)
 		if count := len(page.Sequences); count > 0 {

@@ -2,8 +2,6 @@ package pawl
 
 import (
 	"context"
-
-	"pawl/internal/wire"
 )
 
 // Space describes a key space.
@@ -72,7 +70,7 @@ func (c *Client) Compact(ctx context.Context, op CompactOp, options ...WriteOpti
 
 // ListRanges returns the ranges of a space in key order.
 func (c *Client) ListRanges(ctx context.Context, space string) ([]Range, error) {
-	reply, err := request[struct{ Ranges []Range }](ctx, c, "GET ranges", wire.Message{"space": space}, nil)
+	reply, err := request[struct{ Ranges []Range }](ctx, c, "GET ranges", wireMessage{"space": space}, nil)
 	return reply.Ranges, err
 }
 

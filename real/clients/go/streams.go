@@ -3,8 +3,6 @@ package pawl
 import (
 	"context"
 	"time"
-
-	"pawl/internal/wire"
 )
 
 const readStreamRoute = "GET streams/{stream}:read"
@@ -179,7 +177,7 @@ func (c *Client) ListStreams(ctx context.Context, prefix string) *Cursor[StreamS
 		Streams []StreamSettings
 		Next    string
 	}
-	message := wire.Message{"prefix": prefix}
+	message := wireMessage{"prefix": prefix}
 	return &Cursor[StreamSettings]{fetch: func() ([]StreamSettings, bool, error) {
 		page, err := request[reply](ctx, c, "GET streams", message, nil)
 		message["start"] = page.Next

@@ -2,8 +2,6 @@ package pawl
 
 import (
 	"context"
-
-	"pawl/internal/wire"
 )
 
 const txnRoute = "POST transactions"
@@ -44,13 +42,13 @@ type StepResult struct {
 
 // Txn runs one branch atomically. Use [Client.RunTx] if the writes depend on what your program reads.
 func (c *Client) Txn(ctx context.Context, op TxnOp, options ...WriteOption) (TxnResult, error) {
-	conditions := make([]wire.Message, len(op.If))
+	conditions := make([]wireMessage, len(op.If))
 	for i, condition := range op.If {
 		conditions[i] = condition.message
 	}
-	message := wire.Message{"conditions": conditions, "steps": encodeSteps(op.Then)}
+	message := wireMessage{"conditions": conditions, "steps": encodeSteps(op.Then)}
 	if op.Else != nil {
-		message["else_branch"] = wire.Message{"steps": encodeSteps(op.Else)}
+		message["else_branch"] = wireMessage{"steps": encodeSteps(op.Else)}
 	}
 	return request[TxnResult](ctx, c, txnRoute, message, options)
 }

@@ -145,18 +145,19 @@ class Cluster:
         for node in self.nodes if back_end else []:
             node.command += ["--storage", back_end]
 
-    def use_tls(self):
+    def use_tls(self, names=()):
         """Call before start(). ask(), Load and the probe then present the certificate of the user root."""
-        certificates = tls.Certificates(self.pawl, self.folder / "certs", [node.resp[0] for node in self.nodes])
+        hosts = [",".join([node.resp[0], *names]) for node in self.nodes]
+        certificates = tls.Certificates(self.pawl, self.folder / "certs", hosts)
         self.client_flags = certificates.flags()
         for node in self.nodes:
             node.command += certificates.flags(f"node-{node.id}")
             tls.contexts[node.resp] = certificates.context()
         return certificates
 
-    def start_secured(self):
+    def start_secured(self, names=()):
         """Starts the nodes with TLS and access control, and returns the certificates."""
-        certificates = self.use_tls()
+        certificates = self.use_tls(names)
         self.start()
         self.enable_access_control()
         return certificates

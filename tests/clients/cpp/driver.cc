@@ -129,15 +129,27 @@ class Handler {
     if (op == "next") return number_reply(client_.next(name_, options_).value());
     if (op == "current") return number_reply(client_.get_sequence(name_, options_).value().current);
     if (op == "drain") return number_reply(drain_ids(*allocator(), in_.at("count")));
+    if (op == "increment" && !in_.contains("delta"))
+      return {{"value", client_.call(store::IncrementKeyRequest{.key = key_}, options_).value().number}};
     if (op == "increment")
       return number_reply(client_.increment(key_, number_in(in_.at("delta")), options_).value());
-    static const std::map<std::string, Json (Handler::*)()> methods{
-        {"create", &Handler::create},  {"reserve", &Handler::reserve}, {"allocate", &Handler::allocate},
-        {"get", &Handler::get},        {"set", &Handler::set},         {"delete", &Handler::erase},
-        {"scan", &Handler::scan},      {"swap", &Handler::swap},       {"transfer", &Handler::transfer},
-        {"script", &Handler::script},  {"lock", &Handler::lock},       {"unlock", &Handler::unlock},
-        {"watch", &Handler::watch},    {"steps", &Handler::steps},     {"proclaim", &Handler::proclaim},
-        {"observe", &Handler::observe}};
+    static const std::map<std::string, Json (Handler::*)()> methods{{"create", &Handler::create},
+                                                                    {"reserve", &Handler::reserve},
+                                                                    {"allocate", &Handler::allocate},
+                                                                    {"get", &Handler::get},
+                                                                    {"set", &Handler::set},
+                                                                    {"delete", &Handler::erase},
+                                                                    {"scan", &Handler::scan},
+                                                                    {"swap", &Handler::swap},
+                                                                    {"transfer", &Handler::transfer},
+                                                                    {"script", &Handler::script},
+                                                                    {"lock", &Handler::lock},
+                                                                    {"unlock", &Handler::unlock},
+                                                                    {"watch", &Handler::watch},
+                                                                    {"steps", &Handler::steps},
+                                                                    {"proclaim", &Handler::proclaim},
+                                                                    {"observe", &Handler::observe},
+                                                                    {"ignore_error", &Handler::ignore_error}};
     return (this->*methods.at(op))();
   }
 
@@ -178,7 +190,10 @@ class Handler {
   }
 
   store::SetKeyRequest set_request() {
-    return {.key = key_, .value = Bytes(in_.value("value", "")), .session = guard_in("session")};
+    store::SetKeyRequest request{
+        .key = key_, .value = Bytes(in_.value("value", "")), .session = guard_in("session")};
+    request.ttl_ms = in_.value("ttl_ms", 0U);
+    return request;
   }
 
   Json set() { return {{"revision", to_string(client_.call(set_request(), options_).value().revision)}}; }
@@ -291,14 +306,26 @@ class Handler {
   }
 
   Json unlock() {
+    const std::stop_token lost = connected_.locks.at(in_.at("handle"))->lock.lost();
     connected_.locks.remove(in_.at("handle"));
+    return {{"lost", lost.stop_requested()}};
+  }
+
+  Json ignore_error() {
+    const auto body = [&](const ClientOperations& tx) -> ClientResult<void> {
+      tx.set(key_, "1").value();
+      (void)tx.increment(in_.at("text"), 1);
+      return {};
+    };
+    client_.transact(body, options_).value();
     return Json::object();
   }
 
   Json watch() {
     const auto from = static_cast<std::uint64_t>(number_in(in_.at("after")) + 1);
     auto watcher = client_
-                       .watch({.prefix = in_.at("prefix"),
+                       .watch({.key = key_,
+                               .prefix = in_.at("prefix"),
                                .from_revision = from,
                                .ephemeral = in_.value("ephemeral", false)},
                               options_)

@@ -119,6 +119,19 @@ class ClientTest(unittest.TestCase):
         self.assertRaises(pawl.NotFoundError, self.client.get_lock, "closing")
         self.assertRaisesRegex(pawl.NotAppliedError, "closed", other.get, "a")
 
+    def test_leader_loop_releases_its_lock_after_an_error(self):
+        self.assertRaises(ZeroDivisionError, self.client.lead, "led", lambda _: 1 / 0, lease=600)
+        self.assertRaises(pawl.NotFoundError, self.client.get_lock, "led")
+
+    def test_mirror_fails_once_its_client_is_closed(self):
+        self.client.set("m/a", "1")
+        with pawl.Client(ENDPOINT, timeout=60) as other:
+            mirror = other.mirror("m/").start()
+            snapshots = mirror.snapshots()
+            self.assertEqual((list(next(snapshots)), mirror.get("m/a").value), ([b"m/a"], b"1"))
+        self.assertRaisesRegex(pawl.NotAppliedError, "CANCELLED", next, snapshots)
+        self.assertRaisesRegex(pawl.NotAppliedError, "CANCELLED", mirror.get, "m/a")
+
     def test_cancelled_watch_read_loses_no_event(self):
         async def run():
             async with pawl.AsyncClient(ENDPOINT) as client, client.watch("polled") as watch:

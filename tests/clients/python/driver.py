@@ -3,6 +3,7 @@
 import asyncio
 import collections
 import concurrent.futures
+import contextlib
 import json
 import logging
 import os
@@ -127,13 +128,60 @@ async def allocate(client, request, keep=None):
     return list(values)
 
 
+async def ignore_error(client, request):
+    def blocking(transaction):
+        transaction.set(request["key"], "1")
+        with contextlib.suppress(pawl.PawlError):
+            transaction.increment(request["text"])
+
+    async def awaitable(transaction):
+        await transaction.set(request["key"], "1")
+        with contextlib.suppress(pawl.PawlError):
+            await transaction.increment(request["text"])
+
+    await call(client.transaction, awaitable if ASYNC else blocking)
+
+
+async def lead(client, request, cancel):
+    until = request.get("until")
+
+    @contextlib.contextmanager
+    def term(lock):
+        send(request, event={"leading": text(lock.token)})
+        try:
+            yield
+        finally:
+            send(request, event={"stopped": text(lock.token)})
+
+    def blocking(lock):
+        with term(lock):
+            while not (lock.lost.wait(0.1) or cancel.cancelled or until and client.exists(until)):
+                pass
+
+    async def awaitable(lock):
+        with term(lock):
+            while not (until and await client.exists(until)):
+                await asyncio.sleep(0.1)
+
+    await call(client.lead, request["name"], awaitable if ASYNC else blocking, lease=request["lease_ms"] / 1000)
+
+
+async def mirror(client, request):
+    copy = await call(client.mirror(request["prefix"], space=request.get("space", "")).start)
+    try:
+        async for entries in each(copy.snapshots()):
+            send(request, event={"items": [text([key, entries[key].value]) for key in sorted(entries)]})
+    finally:
+        await call(copy.close)
+
+
 async def report_loss(lock, request):
     await call(lock.lost.wait)
     send(request, event={"lost": True})
 
 
 async def watch(client, request):
-    changes = client.watch(prefix=request["prefix"], from_revision=int(request["after"]) + 1,
+    changes = client.watch(request.get("key"), prefix=request["prefix"], from_revision=int(request["after"]) + 1,
                            ephemeral=request.get("ephemeral", False))
     try:
         async for event in each(changes):
@@ -176,11 +224,14 @@ async def perform(request, cancel):
             entry = await call(client.get, key)
             return {"value": entry and text(entry.value), "revision": text(entry.revision if entry else 0)}
         case "set":
-            return {"revision": text((await call(client.set, key, request["value"], session=session)).revision)}
+            ttl = request["ttl_ms"] / 1000 if "ttl_ms" in request else None
+            written = await call(client.set, key, request["value"], session=session, ttl=ttl)
+            return {"revision": text(written.revision)}
         case "delete":
             await call(client.delete, key)
         case "increment":
-            return {"value": text(await call(client.increment, key, int(request["delta"])))}
+            delta = [int(request["delta"])] if "delta" in request else []
+            return {"value": text(await call(client.increment, key, *delta))}
         case "scan":
             entries = client.scan(request["prefix"], page_size=request["page"])
             return {"items": [text([entry.key, entry.value]) async for entry in each(entries)]}
@@ -204,6 +255,13 @@ async def perform(request, cancel):
             return {"token": text(lock.token)}
         case "unlock":
             await call(locks[request["handle"]].release)
+            return {"lost": locks[request["handle"]].lost.is_set()}
+        case "lead":
+            await lead(client, request, cancel)
+        case "mirror":
+            await mirror(client, request)
+        case "ignore_error":
+            await ignore_error(client, request)
         case "proclaim":
             await call(locks[request["handle"]].proclaim, request["owner"])
         case "observe":
@@ -211,7 +269,7 @@ async def perform(request, cancel):
         case "watch":
             await watch(client, request)
         case unknown:
-            raise ValueError(f"unknown op {unknown}")
+            raise NotImplementedError(unknown)
 
 
 async def respond(request):
@@ -222,6 +280,8 @@ async def respond(request):
     except pawl.PawlError as error:
         send(request, error={"code": error.code, "certainty": error.certainty.name, "message": str(error),
                              "idempotency_key": error.idempotency_key})
+    except ValueError as error:
+        send(request, error={"code": "INVALID_ARGUMENT", "certainty": "DID_NOT_HAPPEN", "message": str(error)})
     except asyncio.CancelledError:
         send(request, error={"code": "CANCELLED"})
     except Exception:

@@ -1,6 +1,7 @@
 // What the conformance suite does not reach: the behavior that is specific to this library. Takes a node's address.
 import assert from "node:assert/strict";
-import { getEventListeners } from "node:events";
+import { getEventListeners, once } from "node:events";
+import { createServer, type AddressInfo, type Socket } from "node:net";
 import { test } from "node:test";
 import { PawlClient, text, type wire } from "pawl-client";
 
@@ -27,6 +28,31 @@ void test("bad settings are refused", () => {
     { tls: { caFile: "missing.crt" } }, { credentials: { tokenFile: "/dev/null" } }, { proxy: "localhost" },
   ];
   for (const settings of bad) assert.throws(() => new PawlClient({ endpoints, ...settings }), invalid);
+});
+
+void test("closing ends a TLS handshake with a frozen node", { timeout: 60_000 }, async () => {
+  const frozen = createServer().listen(0, "127.0.0.1").unref();
+  await once(frozen, "listening");
+  const pawl = new PawlClient({ endpoints: [`127.0.0.1:${(frozen.address() as AddressInfo).port}`], tls: {} });
+  const call = assert.rejects(pawl.keys.get("k", { timeoutMs: Infinity }), { code: "CANCELLED" });
+  const [socket] = (await once(frozen, "connection")) as [Socket];
+  await once(socket, "data");
+  await Promise.all([once(socket, "close"), pawl.close(), call]);
+});
+
+withClient("a mirror keeps binary keys apart, and fails once closed", async (pawl) => {
+  const [space, keys] = ["mirrored", [Buffer.of(0xfe), Buffer.of(0xff)]];
+  const mirror = await pawl.keys.mirror({ space });
+  for (const key of keys) await pawl.keys.set(key, key, { space });
+  for await (const entries of mirror.snapshots()) if (entries.length === keys.length) break;
+  for (const key of keys) assert.deepEqual(Buffer.from(mirror.get(key)?.value ?? ""), key);
+  mirror.close();
+  assert.throws(() => mirror.get("k"), { code: "CANCELLED" });
+});
+
+withClient("a leader loop releases its lock after an error", async (pawl, name) => {
+  await assert.rejects(pawl.locks.lead(name, () => Promise.reject(new RangeError()), { leaseMs: 60_000 }), RangeError);
+  assert.equal(await pawl.locks.get(name), undefined);
 });
 
 withClient("bad arguments are refused", async (pawl, name) => {

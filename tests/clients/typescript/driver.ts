@@ -5,13 +5,13 @@ import { hasCode, PawlClient, PawlError, text, type BlockAllocator, type CallOpt
 
 type Request =
   & Record<"id" | "target" | "count" | "block" | "page" | "lease_ms" | "wait_ms", number>
-  & Record<"op" | "client" | "name" | "key" | "value" | "delta" | "prefix" | "expected", string>
+  & Record<"op" | "client" | "name" | "key" | "value" | "text" | "prefix" | "expected", string>
   & Record<"from" | "to" | "source" | "handle" | "after" | "password", string>
   & Record<"endpoints" | "keys" | "args", string[]>
-  & Partial<Record<"timeout_ms" | "attempt_timeout_ms" | "pause_ms", number>>
+  & Partial<Record<"timeout_ms" | "attempt_timeout_ms" | "pause_ms" | "ttl_ms", number>>
   & Partial<Record<"ca" | "cert" | "cert_key" | "user" | "token" | "idempotency_key" | "guard" | "session", string>>
   & Partial<Record<"initial" | "increment" | "max" | "password_file" | "token_file" | "proxy" | "owner", string>>
-  & Partial<Record<"in_memory" | "ephemeral", boolean> & Record<"space", string>>
+  & Partial<Record<"in_memory" | "ephemeral", boolean> & Record<"space" | "delta" | "until", string>>
   & Partial<Record<"ordered" | "batch", boolean>>
   & { steps: { key: string; value?: string }[] };
 
@@ -95,15 +95,16 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
     const entry = await pawl.keys.get(key, options);
     return { value: entry?.value ?? null, revision: entry?.revision ?? 0n };
   },
-  async set(pawl, { key, value, guard, session }, options) {
-    const reply = await pawl.keys.set(key, value, { ...options, guard: guardOf(guard), session: guardOf(session) });
+  async set(pawl, { key, value, guard, session, ttl_ms: ttlMs }, options) {
+    const fields = { guard: guardOf(guard), session: guardOf(session), ttlMs };
+    const reply = await pawl.keys.set(key, value, { ...options, ...fields });
     return { revision: reply.revision };
   },
   async delete(pawl, { key }, options) {
     await pawl.keys.delete(key, options);
   },
   async increment(pawl, { key, delta }, options) {
-    return { value: await pawl.keys.increment(key, BigInt(delta), options) };
+    return { value: await pawl.keys.increment(key, integer(delta), options) };
   },
   async scan(pawl, { prefix, page }, options) {
     const items = [];
@@ -153,15 +154,37 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
     });
     return { token: lock.token };
   },
-  unlock: (_, { handle }) => named(locks, handle)[Symbol.asyncDispose](),
+  async unlock(_, { handle }) {
+    await named(locks, handle)[Symbol.asyncDispose]();
+    return { lost: named(locks, handle).lost };
+  },
+  lead: (pawl, { id, name, lease_ms: leaseMs, until }, options) => pawl.locks.lead(name, async (signal, { token }) => {
+    write({ id, event: { leading: token } });
+    try {
+      while (!(until && (await pawl.keys.exists(until, { signal })))) await sleep(100, undefined, { signal });
+    } finally {
+      write({ id, event: { stopped: token } });
+    }
+  }, { signal: options.signal, leaseMs }),
+  async mirror(pawl, { id, prefix, space }, options) {
+    using mirror = await pawl.keys.mirror({ ...options, prefix, space });
+    for await (const entries of mirror.snapshots()) {
+      entries.sort((a, b) => Buffer.compare(a.key, b.key));
+      write({ id, event: { items: entries.map(({ key, value }) => [key, value]) } });
+    }
+  },
+  ignore_error: (pawl, request, options) => pawl.transaction(async (tx) => {
+    await tx.set(request.key, "1");
+    await tx.increment(request.text).catch(() => undefined);
+  }, options),
   proclaim: (_, { handle, owner }, options) => named(locks, handle).proclaim(owner ?? "", options),
   async observe(pawl, { id, name }, options) {
     for await (const leader of pawl.locks.observe(name, options)) {
       write({ id, event: { owner: leader?.owner ?? null, token: leader?.token ?? null } });
     }
   },
-  async watch(pawl, { id, prefix, after, ephemeral }, options) {
-    const watch = await pawl.keys.watch({ ...options, prefix, ephemeral, fromRevision: BigInt(after) + 1n });
+  async watch(pawl, { id, key, prefix, after, ephemeral }, options) {
+    const watch = await pawl.keys.watch({ ...options, key, prefix, ephemeral, fromRevision: BigInt(after) + 1n });
     for await (const { entry, deleted, lost } of watch) {
       const change = { key: entry?.key, value: deleted ? null : entry?.value, revision: entry?.revision };
       write({ id, event: lost ? { lost } : change });

@@ -138,13 +138,17 @@ ClientResult<void> release_lock(Transport& transport, const machine::LockRelease
   return {};
 }
 
-void abandon_lock(Transport& transport, const machine::LockRelease& claim, Duration lease) {
+bool abandon_lock(Transport& transport, const machine::LockRelease& claim, Duration lease) {
+  // A later try can be fenced because an earlier one has succeeded.
+  const auto had_ended = std::make_shared<std::optional<bool>>();
   transport.clean_up(
-      [claim](Transport& through, const RetryPolicy& policy) {
+      [claim, had_ended](Transport& through, const RetryPolicy& policy) {
         const auto released = release_lock(through, claim, policy);
+        if (!had_ended->has_value()) *had_ended = !released && released.error().code == ErrorCode::Fenced;
         return released || !is_transient(released.error().code);
       },
       longest_life(lease));
+  return had_ended->value_or(false);
 }
 
 }  // namespace pawl::client

@@ -36,7 +36,7 @@ ClientResult<LockGrant> acquire_lock(Transport& transport, LockClaim claim, cons
 ClientResult<void> release_lock(Transport& transport, const machine::LockRelease& claim,
                                 const RetryPolicy& policy);
 
-/// A release without a result, by Transport::clean_up().
-void abandon_lock(Transport& transport, const machine::LockRelease& claim, Duration lease);
+/// A release without a result, by Transport::clean_up(). Returns whether its first try found the lock ended.
+bool abandon_lock(Transport& transport, const machine::LockRelease& claim, Duration lease);
 
 }  // namespace pawl::client

@@ -37,18 +37,31 @@ ClientResult<std::shared_ptr<Endpoints>> Endpoints::create(const ClientOptions& 
     return invalid("the proxy is not a URL of the form http://host:port");
   auto credentials = read_credentials(options);
   if (!credentials) return Failure(credentials.error());
-  return std::make_shared<Endpoints>(options,
-                                     Settings{.credentials = *std::move(credentials), .can_reload = true});
+  const auto read_again = [options] {
+    auto read = read_credentials(options);
+    return read ? std::optional(*std::move(read)) : std::nullopt;
+  };
+  return std::make_shared<Endpoints>(
+      options, Settings{.credentials = *std::move(credentials), .read_again = read_again});
 }
 
 Endpoints::Endpoints(const ClientOptions& options, Settings settings)
     : options_(options),
-      can_reload_(settings.can_reload),
+      read_again_(std::move(settings.read_again)),
       connect_timeout_(settings.connect_timeout),
       reporter_(options),
       credentials_(std::make_shared<const Credentials>(std::move(settings.credentials))) {
-  for (const std::string& address : options.endpoints) nodes_.push_back({address});
-  if (!options.ordered_endpoints) std::ranges::shuffle(nodes_, std::random_device());
+  for (const std::string& address : options.endpoints) {
+    nodes_.push_back({address});
+    // A proxy resolves names itself.
+    if (options.proxy.empty()) names_.emplace_back(address);
+  }
+  apply_lookups(real::read_monotonic() + kFirstLookupWait);
+  if (options.ordered_endpoints) return;
+  const auto ipv6 =
+      std::ranges::partition(nodes_, [](const Node& it) { return !it.target.starts_with('['); });
+  std::ranges::shuffle(nodes_.begin(), ipv6.begin(), std::random_device());
+  std::ranges::shuffle(ipv6, std::random_device());
 }
 
 std::size_t Endpoints::size() const {
@@ -87,20 +100,21 @@ Hold Endpoints::hold() const {
 
 std::expected<Connection, Error> Endpoints::connect(std::size_t index) {
   const std::lock_guard lock(mutex_);
+  apply_lookups(Instant{});
   Node& node = nodes_.at(index);
   if (!node.channel) {
     const Instant time = real::read_monotonic();
     if (hold_ && time < hold_->until) return std::unexpected(Error{ErrorCode::NotLeader, hold_->reason});
     if (!hold_ && time < node.failed_at + kReconnectDelayMin)
       return std::unexpected(Error{ErrorCode::NotLeader, node.failure});
-    node.channel = open_channel(node.address);
+    node.channel = open_channel(node);
   }
-  return Connection{index, node.address, credentials_, node.channel};
+  return Connection{index, node.address, credentials_, node.channel, node.target};
 }
 
 Connection Endpoints::connect_once(const std::string& address) const {
   const std::lock_guard lock(mutex_);
-  return {.address = address, .channel = open_channel(address)};
+  return {.address = address, .channel = open_channel({address})};
 }
 
 void Endpoints::responded(const Connection& connection) {
@@ -133,7 +147,7 @@ void Endpoints::failed(const Connection& connection, const std::string& cause) {
     if (node.channel != connection.channel) return;
     node.channel.reset();
     node.failed_at = real::read_monotonic();
-    node.failure = "cannot connect to " + node.address + ": " + cause;
+    node.failure = "cannot connect to " + (node.target.empty() ? node.address : node.target) + ": " + cause;
     if (++failures_ % nodes_.size() == 0)
       hold_ =
           Hold{node.failed_at + backoff_.next(node.failed_at, SystemEntropy::of_this_thread()), node.failure};
@@ -144,8 +158,8 @@ void Endpoints::failed(const Connection& connection, const std::string& cause) {
 }
 
 bool Endpoints::reload(const Connection& connection) {
-  if (!can_reload_) return false;
-  const auto read = read_credentials(options_);
+  if (!read_again_) return false;
+  const auto read = read_again_();
   const std::lock_guard lock(mutex_);
   if (read && *read != *credentials_) {
     if (read->pem != credentials_->pem)
@@ -155,11 +169,46 @@ bool Endpoints::reload(const Connection& connection) {
   return credentials_ != connection.credentials;
 }
 
-void Endpoints::move_on_from(std::size_t index) {
-  if (current_ == index) current_ = (index + 1) % nodes_.size();
+void Endpoints::look_up() {
+  const std::lock_guard lock(mutex_);
+  for (HostName& name : names_) name.look_up();
 }
 
-std::shared_ptr<grpc::Channel> Endpoints::open_channel(const std::string& address) const {
+bool Endpoints::is_outdated(const Connection& connection) {
+  const std::lock_guard lock(mutex_);
+  apply_lookups(Instant{});
+  return credentials_ != connection.credentials || nodes_[connection.index].target != connection.target;
+}
+
+void Endpoints::move_on_from(std::size_t index) {
+  if (current_ == index) current_ = (index + 1) % nodes_.size();
+  for (HostName& name : names_) name.look_up();
+}
+
+void Endpoints::apply_lookups(Instant until) {
+  for (HostName& name : names_)
+    if (const auto targets = name.take_targets(until); !targets.empty()) set_targets(name.address(), targets);
+}
+
+void Endpoints::set_targets(const std::string& address, const std::vector<std::string>& targets) {
+  std::vector<std::string> unused = targets;
+  std::vector<std::size_t> spare;
+  for (std::size_t i = 0; i < nodes_.size(); ++i)
+    if (nodes_[i].address == address && std::erase(unused, nodes_[i].target) == 0) spare.push_back(i);
+  while (spare.size() < unused.size()) {
+    spare.push_back(nodes_.size());
+    nodes_.emplace_back();
+  }
+  for (std::size_t i = 0; i < spare.size(); ++i) {
+    Node& node = nodes_[spare[i]];
+    if (i < unused.size())
+      node = {address, unused[i]};
+    else if (std::ranges::count(targets, node.target) == 0)
+      node = {address, targets[i % targets.size()]};
+  }
+}
+
+std::shared_ptr<grpc::Channel> Endpoints::open_channel(const Node& node) const {
   grpc::ChannelArguments arguments;
   arguments.SetMaxReceiveMessageSize(256 << 20);
   // Despite its name, this limits one attempt to connect.
@@ -171,9 +220,11 @@ std::shared_ptr<grpc::Channel> Endpoints::open_channel(const std::string& addres
   arguments.SetInt(GRPC_ARG_ENABLE_RETRIES, 0);
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, options_.proxy.empty() ? 0 : 1);
   if (!options_.proxy.empty()) arguments.SetString(GRPC_ARG_HTTP_PROXY, options_.proxy);
+  // gRPC also checks the certificate against this name.
+  if (!node.target.empty()) arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, node.address);
   const Credentials::Pem& pem = credentials_->pem;
   return grpc::CreateCustomChannel(
-      "dns:///" + address,
+      node.target.empty() ? "dns:///" + node.address : grpc_uri_of(node.target),
       options_.tls ? grpc::SslCredentials(
                          {.pem_root_certs = pem.ca, .pem_private_key = pem.key, .pem_cert_chain = pem.cert})
                    : grpc::InsecureChannelCredentials(),

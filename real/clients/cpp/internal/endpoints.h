@@ -1,6 +1,9 @@
 #pragma once
 // The nodes of one client, its credentials, and one connection to each node. All calls share the pause
 // between rounds of failed connections. Thread-safe. Its instants are readings of the monotonic clock.
+//
+// A host name has a node for each of its IP addresses. Sessions know nodes by index, so none is ever removed:
+// one whose IP address has gone takes a new one, or else shares one with another node.
 
 #include <cstddef>
 #include <expected>
@@ -14,6 +17,7 @@
 #include "core/client/backoff.h"
 #include "core/client/client.h"
 #include "real/clients/cpp/internal/credentials.h"
+#include "real/clients/cpp/internal/host_name.h"
 #include "real/clients/cpp/internal/reporter.h"
 #include "real/clients/cpp/internal/rpc.h"
 
@@ -23,14 +27,15 @@ class Endpoints {
  public:
   struct Settings {
     Credentials credentials;
-    /// Whether the options name the source of the credentials, so that they can be read again.
-    bool can_reload = false;
+    /// Reads the credentials again, on any thread. Nothing if they are unusable now. Empty if they are fixed.
+    std::function<std::optional<Credentials>()> read_again{};
     /// By default gRPC's, which is 20 s.
     std::optional<Duration> connect_timeout{};
   };
 
   /// Validates the options, and reads the credentials that they name.
   static ClientResult<std::shared_ptr<Endpoints>> create(const ClientOptions& options);
+  /// Waits up to kFirstLookupWait for the addresses of host names.
   Endpoints(const ClientOptions& options, Settings settings);
 
   const Reporter& reporter() const { return reporter_; }
@@ -59,10 +64,16 @@ class Endpoints {
   void failed(const Connection& connection, const std::string& cause);
   /// Reads the credentials again. Returns whether they differ from those of the connection.
   bool reload(const Connection& connection);
+  /// Resolves the host names again, as after a failure. Later connections use the result.
+  void look_up();
+  /// Whether the credentials or the node's IP address have changed since the connection was made.
+  bool is_outdated(const Connection& connection);
 
  private:
   struct Node {
     std::string address;
+    /// See Connection.
+    std::string target{};
     std::shared_ptr<grpc::Channel> channel{};
     Instant failed_at{};
     std::string failure{};
@@ -70,14 +81,17 @@ class Endpoints {
 
   // With the mutex held.
   void move_on_from(std::size_t index);
-  std::shared_ptr<grpc::Channel> open_channel(const std::string& address) const;
+  void apply_lookups(Instant until);
+  void set_targets(const std::string& address, const std::vector<std::string>& targets);
+  std::shared_ptr<grpc::Channel> open_channel(const Node& node) const;
 
   const ClientOptions options_;
-  const bool can_reload_;
+  const decltype(Settings::read_again) read_again_;
   const std::optional<Duration> connect_timeout_;
   Reporter reporter_;
   mutable std::mutex mutex_;
   std::shared_ptr<const Credentials> credentials_;
+  std::vector<HostName> names_;
   std::vector<Node> nodes_;
   std::size_t current_ = 0;
   /// Since the last response.

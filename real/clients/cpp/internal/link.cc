@@ -1,15 +1,24 @@
 #include "real/clients/cpp/internal/link.h"
 
+#include <algorithm>
 #include <set>
 #include <utility>
 #include <vector>
 
 namespace pawl::client {
+namespace {
+
+bool is_login_refusal(const v1::Answer& answer) {
+  return answer.has_error() && answer.error().code() == v1::UNAUTHENTICATED;
+}
+
+}  // namespace
 
 void Link::send(v1::Call call) { *unsent_.add_calls() = std::move(call); }
 
 void Link::flush() {
   if (unsent_.calls().empty()) return;
+  if (rpc_ && endpoints_.is_outdated(rpc_->connection())) drop_stream(Sent::Maybe);
   if (rpc_) return write(*rpc_);
   auto connection = endpoints_.connect(endpoint_);
   if (connection)
@@ -41,9 +50,16 @@ void Link::collect() {
   Rpc& rpc = *rpc_;
   if (rpc.read(reply_)) {
     endpoints_.responded(rpc.connection());
+    is_wrong_port_ = false;
+    // A stream keeps its login, so such calls are repeated on a new one.
+    const bool has_new_login =
+        std::ranges::any_of(reply_.answers(), is_login_refusal) && endpoints_.reload(rpc.connection());
     for (const v1::Answer& answer : reply_.answers()) {
       unanswered_.erase(answer.id());
-      events_.answered(endpoint_, answer);
+      if (has_new_login && is_login_refusal(answer))
+        events_.failed(endpoint_, answer.id(), Sent::No);
+      else
+        events_.answered(endpoint_, answer);
     }
   }
   if (const grpc::Status* status = rpc.status())
@@ -54,19 +70,26 @@ void Link::collect() {
 
 void Link::close(const Rpc& rpc, const grpc::Status& status) {
   trouble_ = status.ok() ? "the node closed the stream" : status.error_message();
+  const std::optional<Error> wrong_port = rpc.wrong_port();
+  is_wrong_port_ = wrong_port.has_value();
+  if (wrong_port) trouble_ = wrong_port->detail;
   const std::optional<Error> refusal = rpc.refusal();
   if (refusal)
     endpoints_.responded(rpc.connection());
   else
     endpoints_.failed(rpc.connection(), trouble_);
-  rpc_.reset();
   // With these codes, the node has responded to every call that it began.
   const bool is_orderly =
       refusal && (refusal->code == ErrorCode::ShuttingDown || refusal->code == ErrorCode::Overloaded);
+  fail_unsent();
+  drop_stream(is_orderly || wrong_port ? Sent::No : Sent::Maybe);
+}
+
+void Link::drop_stream(Sent unanswered) {
+  rpc_.reset();
   const std::set<std::uint64_t> lost(unanswered_.begin(), unanswered_.end());
   unanswered_.clear();
-  fail_unsent();
-  for (const std::uint64_t id : lost) events_.failed(endpoint_, id, is_orderly ? Sent::No : Sent::Maybe);
+  for (const std::uint64_t id : lost) events_.failed(endpoint_, id, unanswered);
 }
 
 void Link::fail_unsent() {

@@ -43,10 +43,13 @@ class Link {
 
   /// Why the last stream ended; empty if none did.
   const std::string& trouble() const { return trouble_; }
+  /// Whether the last stream reached another port of pawld.
+  bool is_wrong_port() const { return is_wrong_port_; }
 
  private:
   void write(Rpc& rpc);
   void close(const Rpc& rpc, const grpc::Status& status);
+  void drop_stream(Sent unanswered);
   void fail_unsent();
 
   Endpoints& endpoints_;
@@ -58,6 +61,7 @@ class Link {
   std::unordered_set<std::uint64_t> unanswered_;
   v1::ExchangeReply reply_;
   std::string trouble_;
+  bool is_wrong_port_ = false;
 };
 
 }  // namespace pawl::client

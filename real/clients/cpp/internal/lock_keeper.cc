@@ -9,17 +9,20 @@ namespace pawl::client {
 LockKeeper::LockKeeper(std::shared_ptr<Transport> transport, const LockGrant& grant, Loss loss)
     : transport_(std::move(transport)),
       grant_(grant),
-      loss_(loss),
       margin_(loss == Loss::Early ? nanoseconds(grant_.lock.lease.ns / 6) : Duration{}),
       held_until_(grant.asked + grant_.lock.lease - margin_),
       renewer_([this](const std::stop_token& stop) {
         renew({grant_.lock, grant_.asked, grant_.in_memory}, stop);
       }) {}
 
-LockKeeper::~LockKeeper() {
+LockKeeper::~LockKeeper() { leave(); }
+
+void LockKeeper::leave() {
+  if (!renewer_.joinable()) return;
   renewer_.request_stop();
   renewer_.join();
-  if (!is_released_) abandon_lock(*transport_, grant_.release(), grant_.lock.lease);
+  if (!is_released_ && abandon_lock(*transport_, grant_.release(), grant_.lock.lease) && !has_tried_release_)
+    report_loss();
 }
 
 bool LockKeeper::is_held() const {
@@ -29,13 +32,14 @@ bool LockKeeper::is_held() const {
 ClientResult<void> LockKeeper::release(const RetryPolicy& policy) {
   renewer_.request_stop();
   if (is_released_) return {};
+  const bool is_first = !has_tried_release_.exchange(true);
   auto status = release_lock(*transport_, grant_.release(), policy);
   if (status) is_released_ = true;
+  if (!status && status.error().code == ErrorCode::Fenced && is_first) report_loss();
   return status;
 }
 
 void LockKeeper::renew(HeldLock held, const std::stop_token& stop) {
-  constexpr Duration kPauseAfterRefusal = milliseconds(20);
   RetryPolicy policy = transport_->policy({.stop = stop});
   // Leaves time to try other nodes.
   policy.attempt_timeout = std::min(policy.attempt_timeout, nanoseconds(grant_.lock.lease.ns / 6));
@@ -52,11 +56,16 @@ void LockKeeper::renew(HeldLock held, const std::stop_token& stop) {
       continue;
     }
     held.renewed(std::unexpected(error_of(answer.error())));
-    if (loss_ == Loss::Early || held.is_lost(now())) break;
-    transport_->pause(now() + kPauseAfterRefusal, stop);
+    if (held.is_lost(now())) break;
+    // Other refusals can pass, as when credentials are being replaced.
+    transport_->pause(std::min(now() + nanoseconds(grant_.lock.lease.ns / 16), policy.deadline), stop);
   }
+  report_loss();
+}
+
+void LockKeeper::report_loss() {
   held_until_ = Instant{};
-  lost_.request_stop();
+  if (!lost_.request_stop()) return;
   transport_->endpoints()->reporter().log(
       ClientLogLevel::Warning,
       "lock lost name=" + grant_.lock.name + " token=" + std::to_string(grant_.lock.token));

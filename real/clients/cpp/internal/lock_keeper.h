@@ -16,7 +16,7 @@ namespace pawl::client {
 class LockKeeper {
  public:
   enum class Loss : std::uint8_t {
-    /// At any refusal, or when a sixth of the lease is left, so that the holder has time to stop.
+    /// When fenced or when a sixth of the lease is left, so that the holder has time to stop.
     Early,
     /// When fenced or at the end of the lease, for a holder that watches held_until() itself.
     Final
@@ -24,7 +24,7 @@ class LockKeeper {
 
   /// The grant's lease is more than zero.
   LockKeeper(std::shared_ptr<Transport> transport, const LockGrant& grant, Loss loss);
-  /// Abandons the lock, unless it was released.
+  /// Calls leave().
   ~LockKeeper();
 
   Transport& transport() const { return *transport_; }
@@ -34,21 +34,25 @@ class LockKeeper {
   Instant held_until() const { return held_until_; }
   /// Reads the clock, so it is also correct just after the process was paused.
   bool is_held() const;
-  /// Its callbacks run on the renewal thread.
+  /// Its callbacks run on the renewal thread, or on the one whose release finds the lock ended.
   std::stop_token lost() const { return lost_.get_token(); }
 
   /// Stops renewing, and releases the lock. Needs a thread-safe transport.
   ClientResult<void> release(const RetryPolicy& policy);
+  /// Stops renewing, and abandons the lock unless it was released.
+  void leave();
 
  private:
   void renew(HeldLock held, const std::stop_token& stop);
+  void report_loss();
 
   std::shared_ptr<Transport> transport_;
   LockGrant grant_;
-  Loss loss_;
   Duration margin_;
   std::atomic<Instant> held_until_;
   std::atomic<bool> is_released_ = false;
+  /// From then on, a fenced release does not prove a loss.
+  std::atomic<bool> has_tried_release_ = false;
   std::stop_source lost_;
   std::jthread renewer_;
 };

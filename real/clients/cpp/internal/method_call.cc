@@ -54,6 +54,7 @@ Error MethodCall::accept_end(const Rpc& rpc, const grpc::Status& status) {
     endpoints_.responded(rpc.connection());
     return *std::move(refusal);
   }
+  if (auto wrong = rpc.wrong_port()) return *std::move(wrong);
   if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED)
     return {ErrorCode::Unsupported, "the release at " + address_ + " does not support " + method_.path};
   endpoints_.failed(rpc.connection(), status.error_message());

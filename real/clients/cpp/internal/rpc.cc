@@ -140,4 +140,15 @@ std::optional<Error> Rpc::refusal() const {
   return details ? std::optional(std::move(details->error)) : std::nullopt;
 }
 
+std::optional<Error> Rpc::wrong_port() const {
+  if (!state_->has_ended || state_->status.error_code() != grpc::StatusCode::UNIMPLEMENTED)
+    return std::nullopt;
+  const std::string message = state_->status.error_message();
+  // What gRPC reports of the REST port, and what the etcd port sends.
+  if (!message.ends_with("with status: 404") && message != "pawl: this method is not implemented")
+    return std::nullopt;
+  return Error{ErrorCode::Unsupported,
+               "wrong port: " + connection_.address + " is not the address of pawld's --grpc"};
+}
+
 }  // namespace pawl::client

@@ -25,6 +25,8 @@ struct Connection {
   /// Null without a login.
   std::shared_ptr<const Credentials> credentials{};
   std::shared_ptr<grpc::Channel> channel{};
+  /// The "ip:port" that the channel connects to, if the address stands for several nodes.
+  std::string target{};
 };
 
 class Rpc {
@@ -50,6 +52,8 @@ class Rpc {
   const grpc::Status* status() const;
   /// The error with which pawl ended the call. Nothing if the connection failed or a proxy ended it.
   std::optional<Error> refusal() const;
+  /// An error if another port of pawld has ended the call, which then had no effect.
+  std::optional<Error> wrong_port() const;
 
  private:
   struct State;

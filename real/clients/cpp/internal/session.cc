@@ -41,6 +41,7 @@ Session::Session(std::shared_ptr<Endpoints> endpoints, Routing routing, Duration
     : endpoints_(std::move(endpoints)),
       attempt_timeout_(attempt_timeout),
       seeded_choices_(routing == Routing::Leader ? std::make_unique<real::RandomChoices>() : nullptr),
+      node_count_(endpoints_->size()),
       client_(options_of(*endpoints_, routing, attempt_timeout)) {}
 
 Choices& Session::choices() { return seeded_choices_ ? *seeded_choices_ : SystemEntropy::of_this_thread(); }
@@ -140,7 +141,13 @@ std::size_t Session::act() {
   }
 }
 
+void Session::adopt_nodes() {
+  for (const std::size_t count = endpoints_->size(); node_count_ < count; ++node_count_)
+    client_.add_endpoint(node_of(node_count_));
+}
+
 void Session::start_attempt(const Send& send) {
+  adopt_nodes();
   const std::size_t endpoint = send.endpoint.value - 1;
   if (!carried_) return transmit(endpoint, send.attempt.value, send.content);
   if (auto started = carried_->carrier.start(endpoint))
@@ -155,8 +162,10 @@ void Session::transmit(std::size_t endpoint, std::uint64_t id, const Content& co
   call.set_id(id);
   LinkEvents& events = *this;
   links_.try_emplace(endpoint, *endpoints_, endpoint, queue_, events).first->second.send(std::move(call));
-  if (!unreachable_from_.contains(endpoint))
-    unreachable_from_[endpoint] = real::read_monotonic() + attempt_timeout_;
+  const Instant time = real::read_monotonic();
+  const Instant silent_from = unreachable_from_.try_emplace(endpoint, time + attempt_timeout_).first->second;
+  // A stream to a silent node does not fail, although that node may have moved.
+  if (time >= silent_from) endpoints_->look_up();
 }
 
 void Session::collect() {
@@ -219,6 +228,11 @@ void Session::answered(std::size_t endpoint, const v1::Answer& answer) {
 
 void Session::failed(std::size_t endpoint, std::uint64_t id, Sent sent) {
   unreachable_from_[endpoint] = Instant{};
+  const auto is_wrong_port = [](const auto& it) { return it.second.is_wrong_port(); };
+  if (links_.size() == endpoints_->size() && std::ranges::all_of(links_, is_wrong_port))
+    return report({attempt_of(id),
+                   std::unexpected(Error{ErrorCode::Unsupported, links_.at(endpoint).trouble()}),
+                   std::nullopt});
   client_.set_hold(endpoints_->hold());
   client_.transport_failed(real::read_clocks(), attempt_of(id), sent, choices());
 }

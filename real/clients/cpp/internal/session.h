@@ -77,6 +77,8 @@ class Session : LinkEvents {
   void start_attempt(const Send& send);
   void transmit(std::size_t endpoint, std::uint64_t id, const Content& content);
   void collect();
+  /// Tells the core of the nodes that a lookup has added.
+  void adopt_nodes();
   /// With thousands of calls their timers are late, by 100 ms at most.
   Instant wake_at() const;
   void wake();
@@ -88,6 +90,8 @@ class Session : LinkEvents {
   Duration attempt_timeout_;
   /// Faster than the system's entropy once it is seeded, which only a long session repays.
   std::unique_ptr<real::RandomChoices> seeded_choices_;
+  /// The core has been told of so many of the endpoints' nodes.
+  std::size_t node_count_;
   Client client_;
   EventQueue queue_;
   std::map<std::size_t, Link> links_;

@@ -7,6 +7,7 @@ from ._client import AsyncClient, Client
 from ._credentials import Tls
 from ._deadline import CancelToken
 from ._lock import AsyncLock, Lock
+from ._mirror import AsyncMirror, Mirror
 from ._operation import Operation
 from ._state import ConnectionState
 from ._transaction import AsyncTransaction, Transaction
@@ -17,10 +18,11 @@ from .results import (Appended, Entry, Event, Guard, Holder, Page, PartitionStat
                       Space, StreamInfo, StreamList, StreamPage, StreamRecord, StreamSettings, TxnResult, WriteResult)
 
 __all__ = [
-    "Allocator", "AlreadyDoneError", "Appended", "AsyncAllocator", "AsyncClient", "AsyncLock", "AsyncTransaction",
-    "AsyncWatch", "CancelToken", "Certainty", "Client", "CompactedError", "ConflictError", "ConnectionState", "Entry",
-    "Event", "ExhaustedError", "FencedError", "Guard", "Holder", "Lock", "LockHeldError", "NotAppliedError",
-    "NotFoundError", "Operation", "OutcomeUnknownError", "Page", "PartitionState", "PawlError", "Range", "ScriptValue",
-    "SequenceInfo", "Space", "StreamInfo", "StreamList", "StreamPage", "StreamRecord", "StreamSettings", "Tls",
-    "Transaction", "TxnResult", "Watch", "WriteResult", "conditions", "new_idempotency_key", "ops", "streams",
+    "Allocator", "AlreadyDoneError", "Appended", "AsyncAllocator", "AsyncClient", "AsyncLock", "AsyncMirror",
+    "AsyncTransaction", "AsyncWatch", "CancelToken", "Certainty", "Client", "CompactedError", "ConflictError",
+    "ConnectionState", "Entry", "Event", "ExhaustedError", "FencedError", "Guard", "Holder", "Lock", "LockHeldError",
+    "Mirror", "NotAppliedError", "NotFoundError", "Operation", "OutcomeUnknownError", "Page", "PartitionState",
+    "PawlError", "Range", "ScriptValue", "SequenceInfo", "Space", "StreamInfo", "StreamList", "StreamPage",
+    "StreamRecord", "StreamSettings", "Tls", "Transaction", "TxnResult", "Watch", "WriteResult", "conditions",
+    "new_idempotency_key", "ops", "streams",
 ]

@@ -25,6 +25,7 @@ _FINAL = {"COMPACTED", "FUTURE_REVISION", "WRONG_TYPE", "NOT_FOUND", "ALREADY_EX
           "LOCK_HELD", "ALREADY_DONE", "FENCED"}
 # A UUIDv7 gets these only for its date.
 _MISDATED = {"KEY_FROM_FUTURE", "KEY_EXPIRED", "KEYS_FULL"}
+_RESTART_PAUSE_SECONDS = 0.5
 _CLOCK_SCRIPT = "local now = redis.call('time') return now[1] * 1000 + math.floor(now[2] / 1000)"
 
 
@@ -77,6 +78,13 @@ class Caller:
 
     def deadline(self, timeout: float | None = None) -> Deadline:
         return Deadline(self.timeout if timeout is None else timeout, self.cancel, self.closed)
+
+    def may_recover(self, error: PawlError) -> bool:
+        """Whether waiting can cure an error. Credentials that have worked may be in the middle of a change."""
+        return error.code in RETRIED or error.code == "UNAUTHENTICATED" and self.transport.has_succeeded
+
+    async def pause_before_restart(self) -> None:
+        await self.deadline(_RESTART_PAUSE_SECONDS).wait(_RESTART_PAUSE_SECONDS)
 
     def keyed(self) -> "Caller":
         """For several calls under one idempotency key."""
@@ -142,7 +150,7 @@ class Caller:
                 await deadline.wait(deadline.left)
                 break
             # If every node was too slow, the request itself needs more time.
-            timeout = self.attempt_timeout * (1 + slow_attempts // len(transport.endpoints))
+            timeout = self.attempt_timeout * (1 + slow_attempts // len(transport.nodes))
             began, version, is_short = now(), transport.credentials.version, deadline.left < timeout
             try:
                 reply = await connection.call(method, request, timeout, deadline, writes=key is not None)

@@ -6,7 +6,7 @@ import inspect
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Iterator
 from typing import Any, Self, TypeVar
 
-from . import _transaction
+from . import _leader, _transaction
 from ._allocator import Allocator, AsyncAllocator
 from ._blocking import Runner
 from ._caller import Caller
@@ -15,6 +15,7 @@ from ._deadline import CancelToken
 from ._election import Observer
 from ._lock import AsyncLock, Claim, Lock
 from ._methods import AsyncCalls, Calls
+from ._mirror import AsyncMirror, Mirror
 from ._operation import Data, Operation
 from ._state import ConnectionState, StateReporter
 from ._transaction import AsyncTransaction, Transaction
@@ -87,6 +88,15 @@ class AsyncClient(_Options, AsyncCalls):
         """A lock for up to `slots` holders. `async with` waits for it: without limit, or for `wait` seconds."""
         return AsyncLock(Claim(self._caller, name, lease, wait, owner, slots, in_memory))
 
+    async def lead(self, name: str, work: Callable[[AsyncLock], Awaitable[T]], *, lease: float = 10,
+                   owner: str = "") -> T:
+        """Waits for a lock, and returns the result of `work`. A loss cancels `work`, and starts a new campaign."""
+        return await _leader.lead_async(self._caller, lambda: self.lock(name, lease=lease, owner=owner), work)
+
+    def mirror(self, prefix: Data = b"", *, space: str = "") -> AsyncMirror:
+        """A local copy of the keys under a prefix. Use the result in `async with`."""
+        return AsyncMirror(self._caller, prefix, space)
+
     async def observe(self, name: str) -> AsyncIterator[Holder | None]:
         """Yields the holder of a lock, or None, and then each change. The timeout applies only to the first."""
         observer = Observer(self._caller, name)
@@ -154,6 +164,19 @@ class Client(_Options, Calls):
              in_memory: bool = False) -> Lock:
         """A lock for up to `slots` holders. `with` waits for it: without limit, or for `wait` seconds."""
         return Lock(Claim(self._caller, name, lease, wait, owner, slots, in_memory), self._run)
+
+    def lead(self, name: str, work: Callable[[Lock], T], *, lease: float = 10, owner: str = "") -> T:
+        """Waits for a lock, and returns the result of `work`, which must return when `lock.lost` is set.
+
+        After a loss, this discards the result or exception of `work`, and campaigns again.
+        """
+        if inspect.iscoroutinefunction(work):
+            raise TypeError("an async function needs AsyncClient.lead")
+        return _leader.lead(self._caller, lambda: self.lock(name, lease=lease, owner=owner), work)
+
+    def mirror(self, prefix: Data = b"", *, space: str = "") -> Mirror:
+        """A local copy of the keys under a prefix. Use the result in `with`."""
+        return Mirror(self._caller, prefix, space, self._run)
 
     def observe(self, name: str) -> Iterator[Holder | None]:
         """Yields the holder of a lock, or None, and then each change. The timeout applies only to the first."""

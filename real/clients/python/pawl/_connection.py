@@ -13,6 +13,7 @@ import grpc
 from . import _wire
 from ._credentials import Credentials
 from ._deadline import Deadline, resolve
+from ._nodes import Node
 from ._runtime import runtime
 from .errors import Certainty, PawlError
 
@@ -20,6 +21,8 @@ _CHANNEL_OPTIONS = [("grpc.use_local_subchannel_pool", 1), ("grpc.enable_retries
                     ("grpc.max_receive_message_length", -1), ("grpc.max_metadata_size", 1 << 20)]
 # gRPC's messages for a call that got no connection. Any other failure counts as sent.
 _NOT_SENT = ("failed to connect to all addresses", "DNS resolution failed", "errors resolving")
+# What gRPC reports of the REST port, and what the etcd port sends.
+_OTHER_PORTS = ("with status: 404", "pawl: this method is not implemented")
 _BARE_CODES = {"DEADLINE_EXCEEDED": "TIMED_OUT", "UNIMPLEMENTED": "UNSUPPORTED", "RESOURCE_EXHAUSTED": "OVERLOADED",
                "UNAUTHENTICATED": "UNAUTHENTICATED", "PERMISSION_DENIED": "PERMISSION_DENIED",
                "INVALID_ARGUMENT": "INVALID_ARGUMENT", "NOT_FOUND": "UNKNOWN"}
@@ -60,6 +63,8 @@ def _failure(call: Any) -> PawlError:
         return ConnectionFailed("UNREACHABLE", detail)
     if status == "RESOURCE_EXHAUSTED" and "message larger than max" in detail:
         return PawlError("INVALID_ARGUMENT", detail)
+    if status == "UNIMPLEMENTED" and detail.endswith(_OTHER_PORTS):
+        return PawlError("UNSUPPORTED", f"wrong port: use the address of pawld's --grpc ({detail})")
     code = _BARE_CODES.get(status, "UNREACHABLE")
     kind = ConnectionFailed if code in ("UNREACHABLE", "TIMED_OUT") else PawlError
     return kind(code, detail, Certainty.MAY_HAVE_HAPPENED)
@@ -68,11 +73,14 @@ def _failure(call: Any) -> PawlError:
 class Connection:
     """A channel to one node. It closes when the transport and all calls have released it."""
 
-    def __init__(self, endpoint: str, credentials: Credentials, proxy: str | None) -> None:
-        self.endpoint = endpoint
+    def __init__(self, node: Node, credentials: Credentials, proxy: str | None) -> None:
+        self.node = node
         self.pem = credentials.pem
         self._credentials = credentials
         self._options = [*_CHANNEL_OPTIONS, ("grpc.http_proxy", proxy) if proxy else ("grpc.enable_http_proxy", 0)]
+        if node.target != node.endpoint:
+            # gRPC also checks the certificate against this name.
+            self._options.append(("grpc.default_authority", node.endpoint))
         self._channel: Any = None
         self._users = 1
         self._responded = False
@@ -92,9 +100,10 @@ class Connection:
 
     def _open(self) -> Any:
         if self._channel is None:
-            runtime.start(self.endpoint)
-            self._channel = (grpc.secure_channel(self.endpoint, grpc.ssl_channel_credentials(*self.pem), self._options)
-                             if self.pem else grpc.insecure_channel(self.endpoint, self._options))
+            target = self.node.target
+            runtime.start(target)
+            self._channel = (grpc.secure_channel(target, grpc.ssl_channel_credentials(*self.pem), self._options)
+                             if self.pem else grpc.insecure_channel(target, self._options))
             runtime.channels.add(self)
         return self._channel
 

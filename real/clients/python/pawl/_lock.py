@@ -45,6 +45,8 @@ class Claim:
         self._unanswered: Caller | None = None
         self._stop = CancelToken()
         self._task: asyncio.Task[None] | None = None
+        self._awaits_release = False
+        self._signal_loss: Callable[[], None] | None = None
 
     def _request(self, method: str, **fields: Any) -> Operation[Any]:
         return raw("Locks/" + method, name=self.name, token=self.token, in_memory=self._in_memory, **fields)
@@ -64,6 +66,8 @@ class Claim:
             raise
 
     async def release(self) -> None:
+        if self._awaits_release and not self._caller.closed.cancelled:
+            self._awaits_release, self._task = False, self._caller.spawn(self._end())
         if self._task:
             self._stop.cancel()
             await asyncio.shield(self._task)
@@ -84,20 +88,39 @@ class Claim:
             outcome.set_result(error)
         else:
             outcome.set_result(None)
-            with runtime.gate:
-                runtime.leases.add(self)
-            try:
-                with contextlib.suppress(PawlError):
-                    await self._keep(renewed)
-            finally:
-                if not self._stop.cancelled or now() >= self.held_until:
-                    signal_loss()
-                    if not self._caller.closed.cancelled:
-                        log.warning("lock lost name=%r token=%d", self.name, self.token)
-                self.held_until = -math.inf
+            self._signal_loss = signal_loss
+            await self._hold(renewed)
+            # After a loss, the holder needs the rest of the lease to stop.
+            self._awaits_release = not (self._stop.cancelled or self._caller.closed.cancelled)
         finally:
-            with contextlib.suppress(PawlError):
-                await self._leave()
+            if not self._awaits_release:
+                await self._end()
+
+    async def _end(self) -> None:
+        try:
+            await self._leave()
+        except PawlError as error:
+            if error.code == "FENCED":
+                self._report_loss()
+
+    async def _hold(self, renewed: float) -> None:
+        with runtime.gate:
+            runtime.leases.add(self)
+        try:
+            await self._keep(renewed)
+        finally:
+            is_lost = not self._stop.cancelled or now() >= self.held_until
+            self.held_until = -math.inf
+            if is_lost:
+                self._report_loss()
+
+    def _report_loss(self) -> None:
+        """Does nothing before the grant, or a second time."""
+        signal_loss, self._signal_loss = self._signal_loss, None
+        if signal_loss:
+            signal_loss()
+            if not self._caller.closed.cancelled:
+                log.warning("lock lost name=%r token=%d", self.name, self.token)
 
     def _deadline(self, seconds: float) -> Deadline:
         return Deadline(seconds, self._stop, self._caller.cancel, self._caller.closed)
@@ -175,11 +198,20 @@ class Claim:
         return sent
 
     async def _keep(self, renewed: float) -> None:
+        """Renews the lock until it is lost or no longer wanted."""
+        renew_at = renewed + self._lease / 4
         while True:
             self.held_until = renewed + self._lease * _TRUSTED_PART
             deadline = Deadline(self.held_until - now(), self._stop, self._caller.closed)
-            await deadline.wait(renewed + self._lease / 4 - now())
-            renewed = await self._renew(self._lease, deadline)
+            await deadline.wait(renew_at - now())
+            try:
+                renewed = await self._renew(self._lease, deadline)
+                renew_at = renewed + self._lease / 4
+            except FencedError:
+                return
+            except PawlError:
+                # Other refusals can pass, as when credentials are being replaced.
+                renew_at = now() + self._lease / 16
             if deadline.over:
                 return
 
@@ -228,7 +260,7 @@ class AsyncLock(_LockState):
         return self
 
     async def release(self) -> None:
-        """Releases the lock. If the cluster does not respond in five seconds, the lease expires instead."""
+        """Releases the lock, and sets `lost` if it had ended. Without a response in five seconds, it expires."""
         await self._claim.release()
 
     async def proclaim(self, owner: str) -> None:
@@ -260,7 +292,7 @@ class Lock(_LockState):
         return self
 
     def release(self) -> None:
-        """Releases the lock. If the cluster does not respond in five seconds, the lease expires instead."""
+        """Releases the lock, and sets `lost` if it had ended. Without a response in five seconds, it expires."""
         self._run(self._claim.release())
 
     def proclaim(self, owner: str) -> None:

@@ -1,6 +1,7 @@
 """The choice of a node, and the pauses that all calls of a client share in an outage."""
 
 import asyncio
+import functools
 import os
 import random
 import urllib.parse
@@ -11,9 +12,13 @@ from typing import Any
 from ._backoff import Backoff
 from ._connection import Connection, ConnectionFailed, Interrupted
 from ._credentials import Credentials
-from ._deadline import CancelToken, Deadline, now
+from ._deadline import CancelToken, Deadline, now, resolve
+from ._nodes import Endpoint, Node
 from ._state import ConnectionState, StateReporter
 from .errors import PawlError, _typed
+
+# How long a client's first calls wait for addresses. After that they connect by name.
+_FIRST_LOOKUP_SECONDS = 0.2
 
 
 def _parse(endpoints: str | Iterable[str]) -> list[str]:
@@ -40,11 +45,13 @@ class Transport:
                  reporter: StateReporter) -> None:
         if proxy is not None:
             _check_proxy(proxy)
-        self.endpoints = _parse(endpoints)
+        self._names = _parse(endpoints)
         self.credentials = credentials
         self.closed = CancelToken()
         # The cluster's wall clock minus ours.
         self.clock_offset_ms = 0
+        # A node has accepted a call, and so the credentials.
+        self.has_succeeded = False
         self._ordered, self._proxy, self._reporter = ordered, proxy, reporter
         self._reset()
         _transports.add(self)
@@ -52,57 +59,89 @@ class Transport:
     def _reset(self) -> None:
         """Leaves nothing that belongs to a parent process."""
         if not self._ordered:
-            random.SystemRandom().shuffle(self.endpoints)  # The application may have seeded the default generator.
+            random.SystemRandom().shuffle(self._names)  # The application may have seeded the default generator.
+        self._endpoints = [Endpoint(it, ordered=self._ordered, is_proxied=bool(self._proxy)) for it in self._names]
+        self.nodes = [it.nodes[0] for it in self._endpoints]
+        self._current = self.nodes[0]
+        self._first_lookup_end: float | None = None
         self.tasks: set[asyncio.Task[Any]] = set()
         # The connection failure that holds calls back.
         self.failure: PawlError | None = None
-        self._connections: dict[str, Connection] = {}
-        self._index = self._failures = 0
+        self._connections: dict[Node, Connection] = {}
+        self._failures = 0
         self._backoff, self._reconnect_at = Backoff(), 0.0
         self._reporter.reset()
 
     async def connection(self, deadline: Deadline) -> Connection | None:
         """Waits until an attempt may start. Returns None if the call is over first."""
+        await self._await_first_lookup(deadline)
         while not deadline.over:
             if now() < self._reconnect_at:
                 await deadline.wait(self._reconnect_at - now())
                 continue
-            endpoint = self.endpoints[self._index]
-            if endpoint not in self._connections:
+            self._apply_lookups()
+            if self._current not in self._connections:
                 self._reload()
-                self._connections[endpoint] = Connection(endpoint, self.credentials, self._proxy)
-            return self._connections[endpoint]
+                self._connections[self._current] = Connection(self._current, self.credentials, self._proxy)
+            return self._connections[self._current]
         return None
+
+    async def _await_first_lookup(self, deadline: Deadline) -> None:
+        if self._first_lookup_end is None:
+            self._first_lookup_end = now() + _FIRST_LOOKUP_SECONDS
+            self._start_lookups()
+        for endpoint in self._endpoints:
+            if endpoint.lookup and now() < self._first_lookup_end:
+                ended: asyncio.Future[None] = asyncio.Future()
+                endpoint.lookup.add_done_callback(functools.partial(resolve, ended))
+                await deadline.wait(self._first_lookup_end - now(), ended)
+
+    def _start_lookups(self) -> None:
+        for endpoint in self._endpoints:
+            endpoint.start_lookup()
+
+    def _apply_lookups(self) -> None:
+        for endpoint in self._endpoints:
+            has_current = self._current in endpoint.nodes
+            if not endpoint.apply_lookup():
+                continue
+            self.nodes = [node for it in self._endpoints for node in it.nodes]
+            if has_current and self._current not in endpoint.nodes:
+                self._current = endpoint.nodes[0]
+            for node in self._connections.keys() - self.nodes:
+                self._connections.pop(node).release()
 
     def record(self, connection: Connection, error: PawlError | None, *, was_cut_short: bool = False) -> None:
         """Notes how an attempt ended. `was_cut_short`: the call's deadline gave the node less than its usual time."""
-        if isinstance(error, Interrupted) or self._connections.get(connection.endpoint) is not connection:
+        self.has_succeeded |= error is None
+        if isinstance(error, Interrupted) or self._connections.get(connection.node) is not connection:
             return
         is_current = self._is_current(connection)
         if isinstance(error, ConnectionFailed):
             self.leave(connection)
-            self._connections.pop(connection.endpoint).release()
+            self._connections.pop(connection.node).release()
             if is_current and not (was_cut_short and error.code == "TIMED_OUT"):
-                self._fail(connection.endpoint, _typed(error))
+                self._fail(connection.node.endpoint, _typed(error))
         elif is_current:
             if self.failure:
                 self.failure, self._failures, self._backoff = None, 0, Backoff()
-            self._reporter.report(ConnectionState(True, connection.endpoint))
+            self._reporter.report(ConnectionState(True, connection.node.endpoint))
 
     def _fail(self, endpoint: str, error: PawlError) -> None:
         self.failure = error
         self._failures += 1
-        if self._failures % len(self.endpoints) == 0:
+        if self._failures % len(self.nodes) == 0:
             self._reconnect_at = now() + self._backoff.next()
         self._reporter.report(ConnectionState(False, endpoint, error))
 
     def _is_current(self, connection: Connection) -> bool:
-        return self._connections.get(self.endpoints[self._index]) is connection
+        return self._connections.get(self._current) is connection
 
     def leave(self, connection: Connection) -> None:
         """Moves to the next node, unless another call has done so."""
         if self._is_current(connection):
-            self._index = (self._index + 1) % len(self.endpoints)
+            self._current = self.nodes[(self.nodes.index(self._current) + 1) % len(self.nodes)]
+            self._start_lookups()
 
     def has_new_credentials(self, error: PawlError, version: int) -> bool:
         """Whether the credentials of `version` were refused, and have been replaced."""

@@ -66,6 +66,13 @@ class AsyncWatch:
             raise StopAsyncIteration
         return self._events.popleft()
 
+    async def _next_batch(self) -> list[Event]:
+        """Empty once the watch is closed."""
+        await self._fill()
+        events = list(self._events)
+        self._events.clear()
+        return events
+
     async def _fill(self) -> None:
         async with self._reading:
             while not self._events and not self._closed.cancelled:

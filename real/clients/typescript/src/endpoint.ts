@@ -1,8 +1,9 @@
-import { isIP } from "node:net";
+import { isIP, type Socket } from "node:net";
 import { checkServerIdentity } from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import type { Credentials, Pem } from "./credentials.js";
 import { amend, checkArgument, fromStatus, PawlError } from "./errors.js";
+import { hostOf, type Node } from "./host-name.js";
 import type { ClientOptions } from "./options.js";
 import type { Scope } from "./scope.js";
 
@@ -22,11 +23,23 @@ export function parseProxy(proxy: string): URL {
   return new URL(proxy);
 }
 
-function channelCredentials(host: string, pem: Pem | undefined): grpc.ChannelCredentials {
+/** Keeps the sockets of unfinished TLS handshakes in `handshakes`, because closing a channel does not end them. */
+function channelCredentials(host: string, pem: Pem | undefined, handshakes: Set<Socket>): grpc.ChannelCredentials {
   if (!pem) return grpc.credentials.createInsecure();
-  return grpc.credentials.createSsl(pem.ca, pem.key, pem.cert, {
+  const credentials = grpc.credentials.createSsl(pem.ca, pem.key, pem.cert, {
     checkServerIdentity: (name, certificate) => checkServerIdentity(name === NO_SERVER_NAME ? host : name, certificate),
   });
+  const createConnector = credentials._createSecureConnector.bind(credentials);
+  credentials._createSecureConnector = (...settings) => {
+    const connector = createConnector(...settings);
+    const connect = connector.connect.bind(connector);
+    connector.connect = (socket) => {
+      handshakes.add(socket);
+      return connect(socket).finally(() => handshakes.delete(socket));
+    };
+    return connector;
+  };
+  return credentials;
 }
 
 /** The options that gRPC itself derives from `http_proxy`. */
@@ -40,20 +53,24 @@ function tunnelOptions(address: string, { username, password }: URL): grpc.Chann
 
 /** One connection to a node. It makes single attempts, and is replaced after a failure. */
 export class Endpoint {
+  readonly #handshakes = new Set<Socket>();
   #client: grpc.Client | undefined;
 
   constructor(
-    readonly address: string, private readonly credentials: Credentials, proxy: URL | undefined, options: ClientOptions,
+    readonly node: Node, private readonly credentials: Credentials, proxy: URL | undefined, options: ClientOptions,
   ) {
-    const host = address.replace(/^\[|\]?:\d+$/g, "");
-    const target = proxy ? `${proxy.hostname}:${proxy.port || 80}` : address;
-    this.#client = new grpc.Client(`dns:${target}`, channelCredentials(host, credentials.pem), {
+    const { address } = node;
+    const host = hostOf(address);
+    const target = proxy ? `${proxy.hostname}:${proxy.port || 80}` : node.target;
+    this.#client = new grpc.Client(`dns:${target}`, channelCredentials(host, credentials.pem, this.#handshakes), {
       "grpc.enable_channelz": 0,
       "grpc.enable_http_proxy": 0,
       "grpc.max_receive_message_length": -1,
       "grpc.service_config_disable_resolution": 1,
       "grpc.use_local_subchannel_pool": 1,
       ...(options.tls && isIP(host) !== 0 && { "grpc.ssl_target_name_override": NO_SERVER_NAME }),
+      ...(node.target !== address && { "grpc.default_authority": address }),
+      ...(node.target !== address && options.tls && { "grpc.ssl_target_name_override": host }),
       ...(proxy && tunnelOptions(address, proxy)),
       ...options.channelOptions,
       "grpc.enable_retries": 0,
@@ -75,6 +92,8 @@ export class Endpoint {
   close(): void {
     this.#client?.close();
     this.#client = undefined;
+    // A frozen node would otherwise keep the process from exiting.
+    for (const socket of this.#handshakes) socket.destroy();
   }
 
   #metadata(): grpc.Metadata {
@@ -100,7 +119,7 @@ export class Endpoint {
       await this.#send(client, "/grpc.health.v1.Health/Check", Buffer.alloc(0), scope);
       return client;
     } catch (error) {
-      throw new PawlError("UNREACHABLE", `${this.address}: ${(error as PawlError).detail}`);
+      throw new PawlError("UNREACHABLE", `${this.node.target}: ${(error as PawlError).detail}`);
     }
   }
 

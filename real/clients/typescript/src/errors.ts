@@ -78,6 +78,9 @@ const BARE_STATUSES: Partial<Record<status, ErrorCode>> = {
   [status.UNIMPLEMENTED]: "UNSUPPORTED",
 };
 
+/** What gRPC reports of the REST port, and what the etcd port sends. */
+const OTHER_PORTS = /status code 404$|^pawl: this method is not implemented$/;
+
 function unpack(failure: ServiceError): wire.Error | undefined {
   const [encoded] = failure.metadata.get("grpc-status-details-bin");
   if (!(encoded instanceof Uint8Array)) return undefined;
@@ -93,6 +96,9 @@ function unpack(failure: ServiceError): wire.Error | undefined {
 /** Converts the status of one attempt. Without readable details from pawl, its outcome is unknown. */
 export function fromStatus(failure: ServiceError): PawlError {
   const error = unpack(failure);
+  if (!error && failure.code === status.UNIMPLEMENTED && OTHER_PORTS.test(failure.details)) {
+    return new PawlError("UNSUPPORTED", `wrong port: use the address of pawld's --grpc (${failure.details})`);
+  }
   if (!error) {
     const code = BARE_STATUSES[failure.code] ?? "UNREACHABLE";
     return new PawlError(code, failure.details, { certainty: "MAY_HAVE_HAPPENED" });

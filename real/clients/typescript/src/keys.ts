@@ -1,4 +1,5 @@
 import { checkExact, type Bytes, type Int64 } from "./input.js";
+import { Mirror, type MirrorOptions } from "./mirror.js";
 import type { Options } from "./options.js";
 import type { Transport } from "./transport.js";
 import { Watch } from "./watch.js";
@@ -74,6 +75,11 @@ export class Keys {
   /** Watches a key, prefix or range. Resolves once the watch is established; `timeoutMs` limits only that. */
   watch(options: Options<wire.WatchRequest>): Promise<Watch> {
     return Watch.start(this.transport, options);
+  }
+
+  /** Keeps a local copy of the keys under a prefix. Resolves once they are listed. */
+  mirror(options: MirrorOptions = {}): Promise<Mirror> {
+    return Mirror.start(this, this.transport, options);
   }
 
   /** Lists the ranges of a space whose name begins with "ranged:". */

@@ -8,6 +8,8 @@ import * as wire from "./wire.js";
 export const RENEW_AFTER = 1 / 3;
 /** A lock counts as lost after this part of its lease. The rest is the holder's time to stop. */
 const LOST_AFTER = 0.85;
+/** A refused renewal is repeated after this part of the lease. */
+const RETRY_AFTER = 1 / 16;
 
 /** A holder or waiter of a lock. */
 export interface Claim {
@@ -32,6 +34,8 @@ export class Lock implements AsyncDisposable {
   readonly guard: Guard;
   readonly #ended = new AbortController();
   #lostAt = 0;
+  #isLost = false;
+  #refusal: unknown;
   #timers: NodeJS.Timeout[] = [];
   #released: Promise<void> | undefined;
 
@@ -54,13 +58,18 @@ export class Lock implements AsyncDisposable {
     return !this.signal.aborted;
   }
 
+  /** Whether the lock was lost. After the release, this includes a loss that only the release has found. */
+  get lost(): boolean {
+    return !this.held && this.#isLost;
+  }
+
   /** Changes the owner that observers see, without a new election. Fails with `FENCED` if the lock has ended. */
   async proclaim(owner: string, options?: CallOptions): Promise<void> {
     if (!this.held) throw new PawlError("FENCED", `lock ${this.name} is no longer held`);
     await ignoring(this.transport.call(wire.Locks.method.renew, { ...options, ...this.claim, owner }), "ALREADY_DONE");
   }
 
-  /** Stops renewing and releases the lock. If this fails, the lock ends with its lease. */
+  /** Stops renewing and releases the lock. If this fails, the lock ends with its lease. A loss only sets `lost`. */
   release(options?: CallOptions): Promise<void> {
     return (this.#released ??= this.#release(options));
   }
@@ -72,15 +81,22 @@ export class Lock implements AsyncDisposable {
   }
 
   async #release(options?: CallOptions): Promise<void> {
-    this.#end(new PawlError("CANCELLED", `lock ${this.name} was released`));
+    if (this.held) this.#end(new PawlError("CANCELLED", `lock ${this.name} was released`));
     const request = { ...options, name: this.name, token: this.token, inMemory: this.claim.inMemory };
-    await ignoring(this.transport.call(wire.Locks.method.release, request, { repeatable: true }), "FENCED");
+    try {
+      // Without an idempotency key, the retry of a release that has succeeded would look like a loss.
+      await ignoring(this.transport.call(wire.Locks.method.release, request), "ALREADY_DONE");
+    } catch (error) {
+      if (!hasCode(error, "FENCED")) throw error;
+      this.#end(error);
+    }
   }
 
   #schedule(sentAt: number): void {
     const { leaseMs } = this.claim;
     const at = (time: number, action: () => void) => setTimeout(action, Math.max(0, time - performance.now()));
     this.#lostAt = sentAt + leaseMs * LOST_AFTER;
+    this.#refusal = undefined;
     this.#timers.forEach(clearTimeout);
     this.#timers = [at(this.#lostAt, () => this.#lose()), at(sentAt + leaseMs * RENEW_AFTER, () => void this.#renew())];
   }
@@ -91,18 +107,26 @@ export class Lock implements AsyncDisposable {
       await renew(this.transport, this.claim, this.signal);
       if (this.held) this.#schedule(sentAt);
     } catch (error) {
-      if (hasCode(error, "FENCED")) this.#end(error);
-      else this.#lose(error);
+      if (!this.held) return;
+      if (hasCode(error, "FENCED")) {
+        this.#end(error);
+      } else {
+        // Other refusals can pass, as when credentials are being replaced.
+        this.#refusal = error;
+        this.#timers.push(setTimeout(() => void this.#renew(), this.claim.leaseMs * RETRY_AFTER));
+      }
     }
   }
 
-  #lose(cause?: unknown): void {
-    this.#end(new PawlError("FENCED", `lock ${this.name} could not be renewed`, { cause }));
+  #lose(): void {
+    if (this.#ended.signal.aborted) return;
+    this.#end(new PawlError("FENCED", `lock ${this.name} could not be renewed`, { cause: this.#refusal }));
   }
 
   #end(reason: PawlError): void {
     this.#timers.forEach(clearTimeout);
-    const isLoss = reason.code === "FENCED" && !this.#ended.signal.aborted;
+    const isLoss = reason.code === "FENCED" && !this.#isLost;
+    this.#isLost ||= isLoss;
     this.#ended.abort(reason);
     if (isLoss) this.transport.logger.warn(`lock lost name=${JSON.stringify(this.name)} token=${this.token}`);
   }

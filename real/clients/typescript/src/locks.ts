@@ -5,7 +5,7 @@ import { required } from "./input.js";
 import type { Lock } from "./lock.js";
 import type { CallOptions, Options } from "./options.js";
 import { Scope } from "./scope.js";
-import type { Transport } from "./transport.js";
+import { RESTART_PAUSE_MS, type Transport } from "./transport.js";
 import * as wire from "./wire.js";
 
 const { method } = wire.Locks;
@@ -25,6 +25,9 @@ export interface LockOptions extends CallOptions {
   inMemory?: boolean;
 }
 
+/** How to campaign. `signal` ends the loop. */
+export type LeadOptions = Omit<LockOptions, "timeoutMs">;
+
 /** Locks with leases and fencing tokens. */
 export class Locks {
   readonly #closed = new AbortController();
@@ -43,6 +46,24 @@ export class Locks {
   /** Acquires a lock without waiting; `undefined` if it is held. */
   tryAcquire(name: string, options: LockOptions = {}): Promise<Lock | undefined> {
     return ignoring(this.#track(this.#acquire(name, options, false)), "LOCK_HELD");
+  }
+
+  /**
+   * Waits for a lock and runs `work`, whose signal aborts when the lock is lost or `options.signal` aborts. The lock is
+   * released when `work` has ended. If it was lost by then, this discards the outcome and campaigns again, through any
+   * outage. Otherwise it returns the result of `work`.
+   */
+  async lead<T>(
+    name: string, work: (signal: AbortSignal, lock: Lock) => Promise<T>, options: LeadOptions = {},
+  ): Promise<T> {
+    for (;;) {
+      const lock = await this.#campaign(name, options);
+      using scope = new Scope(Infinity, options.signal, lock.signal);
+      const outcome = Promise.resolve().then(() => work(scope.signal, lock));
+      await Promise.allSettled([outcome]);
+      await lock[Symbol.asyncDispose]();
+      if (!lock.lost) return await outcome;
+    }
   }
 
   /** Reads the holder; `undefined` if the lock is free. */
@@ -78,6 +99,20 @@ export class Locks {
     this.#closed.abort(new Error("the client is closed"));
     while (this.#pending.size + this.#held.size > 0) {
       await Promise.allSettled([...this.#pending, ...[...this.#held].map((lock) => lock[Symbol.asyncDispose]())]);
+    }
+  }
+
+  async #campaign(name: string, options: LeadOptions): Promise<Lock> {
+    for (;;) {
+      try {
+        return await this.acquire(name, { ...options, timeoutMs: Infinity });
+      } catch (error) {
+        if (!this.transport.mayRecover(error)) throw error;
+        const cause = JSON.stringify(String(error));
+        this.transport.logger.warn(`campaign failed name=${JSON.stringify(name)} error=${cause}`);
+        using pause = new Scope(Infinity, options.signal, this.#closed.signal);
+        await pause.sleep(RESTART_PAUSE_MS);
+      }
     }
   }
 

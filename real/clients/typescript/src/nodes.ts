@@ -1,17 +1,14 @@
-import { randomInt } from "node:crypto";
 import { Backoff } from "./backoff.js";
 import { Credentials } from "./credentials.js";
 import { checkAddress, Endpoint, parseProxy } from "./endpoint.js";
 import { checkArgument, hasCode, isResponse, type PawlError } from "./errors.js";
+import { HostName, shuffled, type Node } from "./host-name.js";
 import type { ClientOptions } from "./options.js";
-import type { Scope } from "./scope.js";
+import { Scope } from "./scope.js";
 import { StateReporter } from "./state.js";
 
-function shuffled(items: readonly string[]): string[] {
-  const result: string[] = [];
-  for (const item of items) result.splice(randomInt(result.length + 1), 0, item);
-  return result;
-}
+/** How long a client's first calls wait for addresses. After that they connect by name. */
+const FIRST_LOOKUP_MS = 200;
 
 /** Chooses the node for all calls of a client, and paces their connections in an outage. */
 export class Nodes {
@@ -19,10 +16,14 @@ export class Nodes {
   readonly reporter: StateReporter;
   /** The connection failure that holds calls back. */
   failure: PawlError | undefined;
-  readonly #addresses: readonly string[];
+  /** A node has accepted a call, and so the credentials. */
+  hasSucceeded = false;
+  readonly #names: readonly HostName[];
   readonly #proxy: URL | undefined;
-  readonly #open = new Map<string, Endpoint>();
-  #index = 0;
+  readonly #open = new Map<Node, Endpoint>();
+  #node: Node;
+  #firstLookup: Promise<unknown> | undefined;
+  #mayConnect = false;
   #failures = 0;
   #backoff = new Backoff();
   #reconnectAt = 0;
@@ -31,7 +32,9 @@ export class Nodes {
     const { endpoints } = options;
     checkArgument(endpoints instanceof Array && endpoints.length > 0, "endpoints must list a node");
     endpoints.forEach(checkAddress);
-    this.#addresses = options.orderedEndpoints ? [...endpoints] : shuffled(endpoints);
+    const settings = { ordered: Boolean(options.orderedEndpoints), proxied: options.proxy !== undefined };
+    this.#names = (settings.ordered ? endpoints : shuffled(endpoints)).map((it) => new HostName(it, settings));
+    this.#node = this.#all[0] as Node;
     this.#proxy = options.proxy === undefined ? undefined : parseProxy(options.proxy);
     this.credentials = new Credentials(options);
     this.reporter = new StateReporter(options.logger, options.onStateChange);
@@ -39,13 +42,14 @@ export class Nodes {
 
   /** Waits until an attempt may start; `undefined` if the scope ends first. */
   async pick(scope: Scope): Promise<Endpoint | undefined> {
+    if (!this.#mayConnect) await scope.race((this.#firstLookup ??= this.#lookUpFirst())).catch(() => undefined);
     while (!scope.error && performance.now() < this.#reconnectAt) {
       await scope.sleep(this.#reconnectAt - performance.now());
     }
     if (scope.error) return undefined;
     if (!this.#current) {
       this.#reload();
-      this.#open.set(this.#address, new Endpoint(this.#address, this.credentials, this.#proxy, this.options));
+      this.#open.set(this.#node, new Endpoint(this.#node, this.credentials, this.#proxy, this.options));
     }
     return this.#current;
   }
@@ -53,26 +57,30 @@ export class Nodes {
   /** Notes how an attempt ended. After a connection failure, the next attempt goes to another node. */
   record(endpoint: Endpoint, error?: PawlError): void {
     const isCurrent = endpoint === this.#current;
+    this.hasSucceeded ||= error === undefined;
     if (error === undefined || isResponse(error)) {
       if (!isCurrent) return;
       if (this.failure) [this.failure, this.#failures, this.#backoff] = [undefined, 0, new Backoff()];
-      this.reporter.report({ connected: true, endpoint: endpoint.address });
-    } else if (hasCode(error, "UNREACHABLE", "TIMED_OUT") && this.#open.get(endpoint.address) === endpoint) {
+      this.reporter.report({ connected: true, endpoint: endpoint.node.address });
+    } else if (hasCode(error, "UNREACHABLE", "TIMED_OUT") && this.#open.get(endpoint.node) === endpoint) {
       this.leave(endpoint);
-      this.#open.delete(endpoint.address);
+      this.#open.delete(endpoint.node);
       endpoint.close();
       if (!isCurrent) return;
       this.failure = error;
-      if (++this.#failures % this.#addresses.length === 0) {
+      if (++this.#failures % this.#all.length === 0) {
         this.#reconnectAt = performance.now() + this.#backoff.nextMs();
       }
-      this.reporter.report({ connected: false, endpoint: endpoint.address, error });
+      this.reporter.report({ connected: false, endpoint: endpoint.node.address, error });
     }
   }
 
   /** Moves to the next node, unless another call has done so. */
   leave(endpoint: Endpoint): void {
-    if (endpoint === this.#current) this.#index = (this.#index + 1) % this.#addresses.length;
+    if (endpoint !== this.#current) return;
+    const all = this.#all;
+    this.#node = all[(all.indexOf(this.#node) + 1) % all.length] as Node;
+    void this.#lookUp();
   }
 
   /** Tests whether the credentials of `version` were refused, and have been replaced. */
@@ -87,12 +95,31 @@ export class Nodes {
     this.#open.clear();
   }
 
-  get #address(): string {
-    return this.#addresses[this.#index] as string;
+  get #all(): Node[] {
+    return this.#names.flatMap(({ nodes }) => nodes);
   }
 
   get #current(): Endpoint | undefined {
-    return this.#open.get(this.#address);
+    return this.#open.get(this.#node);
+  }
+
+  async #lookUpFirst(): Promise<void> {
+    using limit = new Scope(FIRST_LOOKUP_MS);
+    await limit.race(this.#lookUp()).catch(() => undefined);
+    this.#mayConnect = true;
+  }
+
+  /** After a failure no call waits for this, so that a slow resolver delays no failover. */
+  async #lookUp(): Promise<void> {
+    await Promise.all(this.#names.filter(({ isLookupDue }) => isLookupDue).map(async (name) => {
+      const nodes = await name.lookUp();
+      for (const gone of name.nodes.filter((node) => !nodes.includes(node))) {
+        this.#open.get(gone)?.close();
+        this.#open.delete(gone);
+        if (gone === this.#node) this.#node = nodes[0] as Node;
+      }
+      name.nodes = nodes;
+    }));
   }
 
   #reload(): void {

@@ -37,6 +37,9 @@ const MISDATED: ErrorCode[] = ["KEY_FROM_FUTURE", "KEY_EXPIRED", "KEYS_FULL"];
 
 const CLOCK_SCRIPT = "local now = redis.call('time') return now[1] * 1000 + math.floor(now[2] / 1000)";
 
+/** Separates the attempts of a leader loop or a mirror after a failure. */
+export const RESTART_PAUSE_MS = 500;
+
 export function pathOf(method: Pick<DescMethod, "parent" | "name">): string {
   return `/${method.parent.typeName}/${method.name}`;
 }
@@ -142,6 +145,11 @@ export class Transport {
     const ended = call.error as PawlError;
     last ??= nodes.failure;
     throw failure(ended, last && `${ended.detail}; the last error was ${last.message}`);
+  }
+
+  /** Tests whether waiting can cure an error. Credentials that have worked may be in the middle of a change. */
+  mayRecover(error: unknown): boolean {
+    return isRetryable(error) || (hasCode(error, "UNAUTHENTICATED") && this.nodes.hasSucceeded);
   }
 
   close(): void {

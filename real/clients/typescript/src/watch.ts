@@ -55,6 +55,9 @@ export class Watch implements AsyncIterable<wire.Event>, Disposable {
   /** Use `Keys.watch`. */
   static async start(transport: Transport, options: Options<wire.WatchRequest>): Promise<Watch> {
     const { signal, timeoutMs, ...request } = options;
+    // A node takes an empty key for none, and would report the whole space.
+    const selectsNothing = [request.key, request.prefix, request.start, request.end].every((it) => !it?.length);
+    checkArgument(request.key === undefined || !selectsNothing, "the key is empty; omit it to watch all keys");
     const watch = new Watch(transport, request, transport.scope({ signal, timeoutMs: Infinity }));
     try {
       await watch.#connect(timeoutMs);

@@ -79,11 +79,17 @@ internal sealed class Command(JsonNode request)
                 var entry = await Client.Get(Text("key"), Options, cancel);
                 return new { value = entry?.Value.ToString(), revision = $"{entry?.Revision ?? 0}" };
             case "set":
-                var set = new SetKey(Text("key"), Text("value")) { Session = Guard("session") };
+                var set = new SetKey(Text("key"), Text("value"))
+                {
+                    Session = Guard("session"),
+                    Ttl = Time("ttl_ms") ?? default,
+                };
                 return new { revision = $"{(await Client.Execute(set, Options, cancel)).Revision}" };
             case "delete":
                 await Client.Delete(Text("key"), Options, cancel);
                 break;
+            case "increment" when Optional("delta") is null:
+                return new { value = $"{await Client.Increment(Text("key"), cancellationToken: cancel)}" };
             case "increment":
                 return new { value = $"{await Client.Increment(Text("key"), Number("delta"), Options, cancel)}" };
             case "scan":
@@ -113,6 +119,15 @@ internal sealed class Command(JsonNode request)
                 return new { token = $"{held.FencingToken}" };
             case "unlock":
                 await Locks[Text("handle")].DisposeAsync();
+                return new { lost = Locks[Text("handle")].Lost.IsCancellationRequested };
+            case "lead":
+                await Client.Lead(Text("name"), Time("lease_ms")!.Value, Work, default, cancel);
+                break;
+            case "mirror":
+                await Mirror(cancel);
+                break;
+            case "ignore_error":
+                await Client.RunTransaction(IgnoreError, Options, cancel);
                 break;
             case "proclaim":
                 await Locks[Text("handle")].Proclaim(Text("owner"), Options, cancel);
@@ -123,6 +138,7 @@ internal sealed class Command(JsonNode request)
                 break;
             case "watch":
                 var watch = new WatchKeys { Prefix = Text("prefix"), FromRevision = (ulong)Number("after") + 1 };
+                if (Optional("key") is { } only) watch = watch with { Key = only };
                 await foreach (var change in Client.Watch(watch with { Ephemeral = Flag("ephemeral") }, Options, cancel))
                 {
                     var (deleted, (key, value, revision, _), _) = change;
@@ -155,6 +171,37 @@ internal sealed class Command(JsonNode request)
             Write(new { log = new { level = level == EventLevel.Warning ? "warning" : "info", message } }),
         OnStateChange = state => Event(new { connected = state.Connected, endpoint = state.Endpoint }),
     });
+
+    private async Task Work(PawlLock held, CancellationToken stop)
+    {
+        Event(new { leading = $"{held.FencingToken}" });
+        try
+        {
+            while (Optional("until") is not { } key || await Client.Get(key, default, stop) is null)
+                await Task.Delay(100, stop);
+        }
+        finally
+        {
+            Event(new { stopped = $"{held.FencingToken}" });
+        }
+    }
+
+    private async Task Mirror(CancellationToken cancel)
+    {
+        await using var mirror = await Client.Mirror(Text("prefix"), Optional("space"), cancel);
+        await foreach (var entries in mirror.Snapshots(cancel))
+        {
+            var items = entries.Values.Select(entry => new[] { $"{entry.Key}", $"{entry.Value}" });
+            Event(new { items = items.OrderBy(item => item[0], StringComparer.Ordinal) });
+        }
+    }
+
+    private async Task IgnoreError(PawlTransaction transaction)
+    {
+        await transaction.Set(Text("key"), "1");
+        Task increment = transaction.Execute(new IncrementKey(Text("text")));
+        await increment.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     private async Task<object> Steps(PawlTransaction transaction)
     {

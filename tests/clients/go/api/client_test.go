@@ -48,13 +48,17 @@ func TestCloseEndsEverything(t *testing.T) {
 	c := connect(t)
 	lock := must(c.Lock(ctx, lockOp(t)))
 	watcher := must(c.Watch(ctx, pawl.WatchOp{Key: t.Name()}))
+	mirror := must(c.Mirror(ctx, pawl.MirrorOp{Prefix: t.Name()}))
 	ended := make(chan error)
+	go func() { ended <- errorOf(mirror.Snapshots(ctx).Collect()) }()
+	go func() { ended <- c.Lead(ctx, lockOp(t), nil) }()
 	go func() { ended <- errorOf(c.Lock(ctx, lockOp(t))) }()
 	go func() { ended <- errorOf(c.Observe(ctx, t.Name()).Collect()) }()
 	go func() { ended <- errorOf(watcher.Collect()) }()
 	get(c, t.Name())
 	c.Close()
-	for _, err := range []error{<-ended, <-ended, <-ended, lock.Err(), errorOf(c.Set(ctx, set("k", "")))} {
+	for _, err := range []error{<-ended, <-ended, <-ended, <-ended, <-ended, lock.Err(),
+		errorOf(mirror.Get("k")), errorOf(c.Set(ctx, set("k", "")))} {
 		is(t, err, pawl.ErrClosed)
 	}
 	stacks := make([]byte, 1<<20)
@@ -96,6 +100,14 @@ func TestShortDeadlinesLeaveASilentNode(t *testing.T) {
 		is(t, err, context.DeadlineExceeded, pawl.ErrTimedOut)
 	}
 	t.Error("the client stayed on the silent node")
+}
+
+func TestOneWrongPortIsSkipped(t *testing.T) {
+	wrong := intercept(t, func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+		http.Error(w, "only GET and HEAD are served", http.StatusMethodNotAllowed)
+	})
+	is(t, errorOf(connectTo(t, wrong, wrong).Set(ctx, set(t.Name(), ""))), pawl.ErrUnsupported)
+	is(t, errorOf(connectTo(t, wrong, node).Set(ctx, set(t.Name(), ""))), nil)
 }
 
 func TestLoggerAndHook(t *testing.T) {

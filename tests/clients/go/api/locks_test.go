@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"io"
 	"net/http"
 	"strings"
 	"testing"
@@ -24,6 +25,25 @@ func TestLockOutlivesItsAcquireContext(t *testing.T) {
 	successor := must(c.Lock(ctx, lockOp(t)))
 	is(t, lock.Unlock(ctx), nil)
 	is(t, successor.Unlock(successor.Context()), nil)
+}
+
+func TestLockContextKeepsOnlyTheValues(t *testing.T) {
+	type key struct{}
+	acquiring, cancel := context.WithTimeout(context.WithValue(ctx, key{}, "trace"), time.Hour)
+	defer cancel()
+	held := must(connect(t).Lock(acquiring, lockOp(t))).Context()
+	_, hasDeadline := held.Deadline()
+	equal(t, []any{held.Value(key{}), hasDeadline}, []any{"trace", false})
+}
+
+func TestLeadReleasesAfterAnErrorOrPanic(t *testing.T) {
+	c := connect(t)
+	is(t, c.Lead(ctx, lockOp(t), func(context.Context, *pawl.Lock) error { return io.EOF }), io.EOF)
+	defer func() {
+		equal(t, recover(), "from the work")
+		equal(t, must(c.GetLock(ctx, lockOp(t).Name)), nil)
+	}()
+	_ = c.Lead(ctx, lockOp(t), func(context.Context, *pawl.Lock) error { panic("from the work") })
 }
 
 func TestSemaphore(t *testing.T) {

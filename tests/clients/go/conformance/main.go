@@ -46,7 +46,8 @@ type request struct {
 	Pause                     milliseconds `json:"pause_ms"`
 	InMemory                  bool         `json:"in_memory"`
 	Ephemeral                 bool
-	Space                     string
+	Space, Text, Until        string
+	TTL                       milliseconds `json:"ttl_ms"`
 }
 
 type step struct {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sort"
 	"strconv"
 	"time"
 
@@ -15,7 +16,7 @@ func (r *request) perform(ctx context.Context, c *pawl.Client) (object, error) {
 	if r.Guard != "" {
 		options = append(options, pawl.WithGuard(load[*pawl.Lock](&locks, r.Guard).Guard()))
 	}
-	get, set := pawl.GetOp{Key: r.Key}, pawl.SetOp{Key: r.Key, Value: []byte(r.Value)}
+	get, set := pawl.GetOp{Key: r.Key}, pawl.SetOp{Key: r.Key, Value: []byte(r.Value), TTL: r.TTL.duration()}
 	if r.Session != "" {
 		set.Session = load[*pawl.Lock](&locks, r.Session).Guard()
 	}
@@ -85,7 +86,21 @@ func (r *request) perform(ctx context.Context, c *pawl.Client) (object, error) {
 	case "lock":
 		return r.lock(ctx, c)
 	case "unlock":
-		return object{}, load[*pawl.Lock](&locks, r.Handle).Unlock(ctx)
+		err := load[*pawl.Lock](&locks, r.Handle).Unlock(ctx)
+		if errors.Is(err, pawl.ErrLockLost) {
+			return object{"lost": true}, nil
+		}
+		return object{"lost": false}, err
+	case "lead":
+		return object{}, r.lead(ctx, c)
+	case "mirror":
+		return object{}, r.mirror(ctx, c)
+	case "ignore_error":
+		return object{}, c.RunTx(ctx, func(ctx context.Context, tx *pawl.Tx) error {
+			_, err := tx.Set(ctx, pawl.SetOp{Key: r.Key, Value: []byte("1")})
+			_, _ = tx.Increment(ctx, pawl.IncrementOp{Key: r.Text, Delta: 1})
+			return err
+		})
 	case "proclaim":
 		return object{}, load[*pawl.Lock](&locks, r.Handle).Proclaim(ctx, r.Owner)
 	case "watch":
@@ -225,8 +240,41 @@ func (r *request) lock(ctx context.Context, c *pawl.Client) (object, error) {
 	return object{"token": text(lock.Token())}, nil
 }
 
+func (r *request) lead(ctx context.Context, c *pawl.Client) error {
+	op := pawl.LockOp{Name: r.Name, Lease: r.Lease.duration()}
+	return c.Lead(ctx, op, func(ctx context.Context, lock *pawl.Lock) error {
+		r.send("event", object{"leading": text(lock.Token())})
+		defer r.send("event", object{"stopped": text(lock.Token())})
+		for ; r.Until != ""; time.Sleep(100 * time.Millisecond) {
+			if exists, err := c.Exists(ctx, pawl.ExistsOp{Key: r.Until}); exists || err != nil {
+				return err
+			}
+		}
+		<-ctx.Done()
+		return ctx.Err()
+	})
+}
+
+func (r *request) mirror(ctx context.Context, c *pawl.Client) error {
+	mirror, err := c.Mirror(ctx, pawl.MirrorOp{Space: r.Space, Prefix: r.Prefix})
+	if err != nil {
+		return err
+	}
+	defer mirror.Close()
+	snapshots := mirror.Snapshots(ctx)
+	for snapshots.Next() {
+		items := [][]string{}
+		for key, entry := range snapshots.Value() {
+			items = append(items, []string{key, string(entry.Value)})
+		}
+		sort.Slice(items, func(i, j int) bool { return items[i][0] < items[j][0] })
+		r.send("event", object{"items": items})
+	}
+	return snapshots.Err()
+}
+
 func (r *request) watch(ctx context.Context, c *pawl.Client) error {
-	watcher, err := c.Watch(ctx, pawl.WatchOp{Prefix: r.Prefix, FromRevision: r.After + 1, Ephemeral: r.Ephemeral})
+	watcher, err := c.Watch(ctx, pawl.WatchOp{Key: r.Key, Prefix: r.Prefix, FromRevision: r.After + 1, Ephemeral: r.Ephemeral})
 	if err != nil {
 		return err
 	}

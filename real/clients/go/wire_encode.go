@@ -1,9 +1,11 @@
-// Package wire maps structs to pawl's REST requests, and its JSON responses back to structs.
+package pawl
+
+// The wire files map structs to pawl's REST requests, and its JSON responses back to structs. They are not a package
+// of their own, because an import would fix the module's path, and programs also use the module under the name "pawl".
 //
 // A field is named in snake case, unless it has a tag such as `wire:"ttl_ms"`. The option in `wire:",bytes"` marks a
 // string that is binary data in the protocol. Durations and times are milliseconds. Unlike JSON tags, this leaves the
 // public types with their ordinary behaviour in encoding/json.
-package wire
 
 import (
 	"fmt"
@@ -16,10 +18,10 @@ import (
 	"unicode/utf8"
 )
 
-// Message is a message without a struct type.
-type Message = map[string]any
+// wireMessage is a message without a struct type.
+type wireMessage = map[string]any
 
-type field struct {
+type wireField struct {
 	name    string
 	isBytes bool
 	always  bool // Sent even if it is zero.
@@ -27,17 +29,17 @@ type field struct {
 
 var fieldsByType sync.Map
 
-func fieldsOf(t reflect.Type) []field {
+func fieldsOf(t reflect.Type) []wireField {
 	if cached, ok := fieldsByType.Load(t); ok {
-		return cached.([]field)
+		return cached.([]wireField)
 	}
-	fields := make([]field, t.NumField())
+	fields := make([]wireField, t.NumField())
 	for i := range fields {
 		name, option, _ := strings.Cut(t.Field(i).Tag.Get("wire"), ",")
 		if name == "" {
 			name = snakeCase(t.Field(i).Name)
 		}
-		fields[i] = field{name, option == "bytes", option == "always"}
+		fields[i] = wireField{name, option == "bytes", option == "always"}
 	}
 	fieldsByType.Store(t, fields)
 	return fields
@@ -54,11 +56,11 @@ func snakeCase(name string) string {
 	return snake.String()
 }
 
-// encoder builds a tree of Message, []any, []byte, string and bool. It omits zero fields, so that an older server
-// sees a newer field only if the caller sets it.
+// encoder builds a tree of wireMessage, []any, []byte, string and bool. It omits zero fields, so that an older
+// server sees a newer field only if the caller sets it.
 type encoder struct{ err error }
 
-func (e *encoder) value(v reflect.Value, f field) any {
+func (e *encoder) value(v reflect.Value, f wireField) any {
 	switch value := v.Interface().(type) {
 	case []byte:
 		return append([]byte{}, value...)
@@ -100,12 +102,12 @@ func (e *encoder) value(v reflect.Value, f field) any {
 	}
 }
 
-func (e *encoder) message(v reflect.Value) Message {
-	message := Message{}
+func (e *encoder) message(v reflect.Value) wireMessage {
+	message := wireMessage{}
 	if v.Kind() == reflect.Map {
-		for name, value := range v.Interface().(Message) {
+		for name, value := range v.Interface().(wireMessage) {
 			if value != time.Duration(0) {
-				message[name] = e.value(reflect.ValueOf(value), field{name: name})
+				message[name] = e.value(reflect.ValueOf(value), wireField{name: name})
 			}
 		}
 		return message
@@ -118,8 +120,8 @@ func (e *encoder) message(v reflect.Value) Message {
 	return message
 }
 
-// Encode converts a struct or a Message. The result shares no memory with it.
-func Encode(message any) (Message, error) {
+// wireEncode converts a struct or a wireMessage. The result shares no memory with it.
+func wireEncode(message any) (wireMessage, error) {
 	var e encoder
 	fields := e.message(reflect.Indirect(reflect.ValueOf(message)))
 	return fields, e.err

@@ -1,4 +1,4 @@
-package wire
+package pawl
 
 import (
 	"bytes"
@@ -10,25 +10,25 @@ import (
 	"time"
 )
 
-// Unmarshal parses a JSON response into the struct that target points to. It ignores unknown fields.
-func Unmarshal(data []byte, target any) error {
+// wireUnmarshal parses a JSON response into the struct that target points to. It ignores unknown fields.
+func wireUnmarshal(data []byte, target any) error {
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.UseNumber()
-	var message Message
+	var message wireMessage
 	if err := decoder.Decode(&message); err != nil {
 		return err
 	}
-	return Decode(message, target)
+	return wireDecode(message, target)
 }
 
-// Decode is like Unmarshal, for a part of a response that was kept as a Message.
-func Decode(message Message, target any) error {
+// wireDecode is like wireUnmarshal, for a part of a response that was kept as a wireMessage.
+func wireDecode(message wireMessage, target any) error {
 	v := reflect.ValueOf(target).Elem()
 	v.Set(reflect.Zero(v.Type()))
-	return decode(message, v, field{name: "the response"})
+	return decode(message, v, wireField{name: "the response"})
 }
 
-func decode(value any, v reflect.Value, f field) error {
+func decode(value any, v reflect.Value, f wireField) error {
 	if value == nil {
 		return nil
 	}
@@ -36,7 +36,7 @@ func decode(value any, v reflect.Value, f field) error {
 		v.Set(reflect.New(v.Type().Elem()))
 		v = v.Elem()
 	}
-	message, isMessage := value.(Message)
+	message, isMessage := value.(wireMessage)
 	list, isList := value.([]any)
 	switch {
 	case isMessage && v.Kind() == reflect.Map:
@@ -57,13 +57,13 @@ func decode(value any, v reflect.Value, f field) error {
 				return err
 			}
 		}
-	case isMessage || isList || !decodeScalar(text(value), v, f):
+	case isMessage || isList || !decodeScalar(scalarText(value), v, f):
 		return fmt.Errorf("%s is not a valid %s", f.name, v.Type())
 	}
 	return nil
 }
 
-func decodeScalar(text string, v reflect.Value, f field) (ok bool) {
+func decodeScalar(text string, v reflect.Value, f wireField) (ok bool) {
 	var value any
 	var err error
 	switch {

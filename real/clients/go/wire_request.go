@@ -1,4 +1,4 @@
-package wire
+package pawl
 
 import (
 	"encoding/json"
@@ -7,34 +7,34 @@ import (
 	"strings"
 )
 
-// Request is an encoded HTTP request.
-type Request struct {
+// wireRequest is an encoded HTTP request.
+type wireRequest struct {
 	Method string
 	Path   string // Percent-encoded.
 	Query  url.Values
 	Body   []byte
 }
 
-// NewRequest binds a message to a route of the form "METHOD PATH [FIELD]". The path is relative to /v1/ and can name
-// one field in braces. FIELD is sent as the raw body; without it, the body of all methods but GET is JSON.
-func NewRequest(route string, message any) (Request, error) {
-	fields, err := Encode(message)
+// newWireRequest binds a message to a route of the form "METHOD PATH [FIELD]". The path is relative to /v1/ and can
+// name one field in braces. FIELD is sent as the raw body; without it, the body of all methods but GET is JSON.
+func newWireRequest(route string, message any) (wireRequest, error) {
+	fields, err := wireEncode(message)
 	if err != nil {
-		return Request{}, err
+		return wireRequest{}, err
 	}
 	method, path, _ := strings.Cut(route, " ")
 	path, bodyField, isRaw := strings.Cut(path, " ")
 	if prefix, rest, ok := strings.Cut(path, "{"); ok {
 		name, suffix, _ := strings.Cut(rest, "}")
 		// The server ignores a trailing slash, so an empty name would select the listing.
-		if text(fields[name]) == "" {
-			return Request{}, fmt.Errorf("%s is empty", name)
+		if scalarText(fields[name]) == "" {
+			return wireRequest{}, fmt.Errorf("%s is empty", name)
 		}
 		// PathEscape would keep a colon, which can select another route.
-		path = prefix + strings.ReplaceAll(url.QueryEscape(text(fields[name])), "+", "%20") + suffix
+		path = prefix + strings.ReplaceAll(url.QueryEscape(scalarText(fields[name])), "+", "%20") + suffix
 		delete(fields, name)
 	}
-	request := Request{Method: method, Path: "/v1/" + path, Query: url.Values{}}
+	request := wireRequest{Method: method, Path: "/v1/" + path, Query: url.Values{}}
 	if method != "GET" && !isRaw {
 		request.Body, err = json.Marshal(fields)
 		return request, err
@@ -45,17 +45,17 @@ func NewRequest(route string, message any) (Request, error) {
 	return request, nil
 }
 
-func addParameters(query url.Values, prefix string, fields Message) {
+func addParameters(query url.Values, prefix string, fields wireMessage) {
 	for name, value := range fields {
-		if nested, ok := value.(Message); ok {
+		if nested, ok := value.(wireMessage); ok {
 			addParameters(query, prefix+name+".", nested)
 		} else {
-			query.Set(prefix+name, text(value))
+			query.Set(prefix+name, scalarText(value))
 		}
 	}
 }
 
-func text(value any) string {
+func scalarText(value any) string {
 	switch value := value.(type) {
 	case nil:
 		return ""

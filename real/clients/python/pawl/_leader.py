@@ -1,0 +1,67 @@
+"""The leader loop."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from typing import TypeVar
+
+from ._caller import Caller
+from ._lock import AsyncLock, Lock
+from ._state import log
+from .errors import PawlError
+
+T = TypeVar("T")
+
+
+async def _pause_or_raise(caller: Caller, name: str, error: PawlError) -> None:
+    if not caller.may_recover(error):
+        raise error
+    log.warning("campaign failed name=%r error=%r", name, str(error))
+    await caller.pause_before_restart()
+
+
+def lead(caller: Caller, new_lock: Callable[[], Lock], work: Callable[[Lock], T]) -> T:
+    while True:
+        lock = new_lock()
+        try:
+            lock.acquire()
+        except PawlError as error:
+            lock._run(_pause_or_raise(caller, lock._claim.name, error))
+            continue
+        try:
+            try:
+                result = work(lock)
+            finally:
+                lock.release()
+        except Exception:
+            if not lock.lost.is_set():
+                raise
+        if not lock.lost.is_set():
+            return result
+
+
+async def lead_async(caller: Caller, new_lock: Callable[[], AsyncLock], work: Callable[[AsyncLock], Awaitable[T]]) -> T:
+    while True:
+        lock = new_lock()
+        try:
+            await lock.acquire()
+        except PawlError as error:
+            await _pause_or_raise(caller, lock._claim.name, error)
+            continue
+        try:
+            working = await _work_until_loss(lock, work)
+        finally:
+            await lock.release()
+        if not lock.lost.is_set():
+            return working.result()
+
+
+async def _work_until_loss(lock: AsyncLock, work: Callable[[AsyncLock], Awaitable[T]]) -> asyncio.Future[T]:
+    """Returns only when the work has ended, also after a cancellation, because the lock must outlast it."""
+    working, loss = asyncio.ensure_future(work(lock)), asyncio.create_task(lock.lost.wait())
+    try:
+        await asyncio.wait([working, loss], return_when=asyncio.FIRST_COMPLETED)
+    finally:
+        loss.cancel()
+        working.cancel()
+        await asyncio.gather(working, return_exceptions=True)
+    return working

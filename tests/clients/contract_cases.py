@@ -1,0 +1,265 @@
+"""The contract of all libraries and the CLI. docs/clients/README.md states it for users.
+
+Each row names a method below, which returns what it has observed. The rows use single nodes, because in a cluster the
+CLI would follow leader hints past the proxies.
+"""
+
+import contextlib
+import json
+import os
+import threading
+import time
+
+from case import Case
+from drivers import REST_LANGUAGES, TIMEOUT_MS, CallError, Client, nodes, wait_for
+from host_names import CERTIFIED, can_mount
+from proxy import Fault, Proxy
+from secured_cases import ChangingToken
+
+REFUSED = "refused"
+# Row: the outcome, and the languages that keep another because released programs may rely on it.
+CONTRACT = {
+    "lock_after_the_loss_signal": ("held until its scope ends", {}),
+    "renewal_refused_for_a_while": ("held", {}),
+    "renewal_refused_for_good": ("lost before the next grant", {}),
+    "release_after_a_change_of_password": ("uses the new password", {}),
+    "release_of_a_broken_lock": ("reports the loss", {}),
+    "release_whose_response_is_lost": ("reports nothing", {}),
+    "name_with_frozen_addresses": ("served", {}),
+    "lock_on_a_name_with_a_frozen_address": ("held", {}),
+    "name_that_moves": ("served", {}),
+    "certificate_of_a_name": ("checked against the name", {}),
+    "port_of_the_other_api": ("named at once", {}),
+    "other_ports": ("named at once", {}),
+    "ignored_error_of_a_step": ("commits the rest", {"cpp": "commits nothing", "cli": "commits nothing"}),
+    "time_to_live_of_zero": ("never expires", {"python": REFUSED, "cli": REFUSED}),
+    # In these, an empty key is the same as none.
+    "empty_watch_key": (REFUSED, {"cpp": "watches all keys", "go": "watches all keys"}),
+    "empty_idempotency_key": (REFUSED, {"go": "takes effect once"}),
+    "increment_without_a_delta": ("adds 1", {"cpp": REFUSED, "cli": REFUSED, "go": "adds 0"}),
+}
+SHORT_LEASE_MS, LEASE_MS = 3000, 12_000
+# Below the 20 s after which gRPC itself gives up on connecting to an address.
+FAILOVER_MS = 18_000
+
+
+class Contract(Case):
+    def setUp(self):
+        self.cluster = self.servers.single
+        self.endpoints = self.driver.endpoints(self.cluster)
+        self.client = self.connect(self.endpoints)
+
+    def check(self, row):
+        usual, others = CONTRACT[row]
+        try:
+            outcome = getattr(self, row)()
+        except CallError as error:
+            if error.code != "INVALID_ARGUMENT":
+                raise
+            outcome = REFUSED
+        self.assertEqual(outcome, others.get(self.driver.language.partition("-")[0], usual))
+
+    def ask(self, *words):
+        done = self.cluster.ask(*words)
+        self.assertIn(done.returncode, (0, 1), done)
+        return json.loads(done.stdout)
+
+    def held(self, client, **fields):
+        lock = client.lock(self.name, **fields)
+        return lock, lock.result()["token"]
+
+    def holder(self):
+        return str(self.ask("get-lock", self.name).get("token"))
+
+    def through_proxy(self):
+        proxy = self.proxy(self.endpoints)
+        self.addCleanup(proxy.heal)
+        return proxy, self.connect(proxy.endpoints)
+
+    def lock_after_the_loss_signal(self):
+        proxy, client = self.through_proxy()
+        lock, token = self.held(client, lease_ms=LEASE_MS)
+        # From now on only a release ends the lock, however slow this machine is.
+        self.cluster.ask("extend-lock", self.name, "1h", "--token", token).check_returncode()
+        proxy.reject()
+        wait_for(lambda: lock.events, "the loss was not signalled")
+        proxy.heal()
+        client("increment", key=self.name, delta="1")
+        for _ in range(3):
+            # The scope of `pawl lock` is its command, which it kills at the end of the lease.
+            if self.holder() != token and os.path.exists(f"/proc/{lock.result().get('pid', 'self')}"):
+                return "released within its scope"
+            time.sleep(0.3)
+        client.unlock(lock)
+        wait_for(lambda: self.holder() != token, "the end of the scope did not release the lock", interval=0.2)
+        return "held until its scope ends"
+
+    def held_with(self, login, **fields):
+        self.cluster, self.name = self.servers.secured.cluster, "app/" + self.name
+        client = self.connect(self.driver.endpoints(self.cluster), **login)
+        return client, *self.held(client, **fields)
+
+    def renewal_refused_for_a_while(self):
+        secret = ChangingToken(self.servers.secured, self.name)
+        client, lock, token = self.held_with(secret.login, lease_ms=LEASE_MS)
+        # After the first renewal, and however long the revocation takes.
+        threading.Timer(0.4 * LEASE_MS / 1000, secret.update_file).start()
+        secret.revoke()
+        return self.outcome_of_a_lease(client, lock, token)
+
+    def outcome_of_a_lease(self, client, lock, token):
+        time.sleep(0.95 * LEASE_MS / 1000)
+        outcome = "held" if not lock.events and self.holder() == token else "lost"
+        client.unlock(lock)
+        return outcome
+
+    def renewal_refused_for_good(self):
+        secret = ChangingToken(self.servers.secured, self.name)
+        _, lock, _ = self.held_with(secret.login, lease_ms=SHORT_LEASE_MS)
+        secret.revoke()
+        self.cluster.ask("lock", self.name, "--wait", "50s").check_returncode()
+        return "lost before the next grant" if lock.events else "still trusted"
+
+    def release_after_a_change_of_password(self):
+        node, user, file = self.servers.secured, self.name, self.servers.secured.cluster.folder / self.name
+
+        def set_password(verb):
+            file.write_text(f"password of {verb}")
+            node.cluster.ask("--timeout=50s", "user", verb, user, "--new-password-file", file).check_returncode()
+
+        set_password("add")
+        node.cluster.ask("user", "grant", user, "app").check_returncode()
+        client, lock, token = self.held_with({"ca": node.files["ca"], "user": user, "password_file": str(file)})
+        set_password("passwd")
+        client.unlock(lock)
+        wait_for(lambda: self.holder() != token, "the lock was not released", interval=0.2)
+        return "uses the new password"
+
+    def release_of_a_broken_lock(self):
+        def is_reported():
+            lock, token = self.held(self.client)
+            self.cluster.ask("unlock", self.name, "--token", token).check_returncode()
+            return self.client.unlock(lock)["lost"]
+
+        # A release waits only for a few seconds, which a busy machine can exceed.
+        if not any(is_reported() for _ in range(3)):
+            return "reports nothing"
+        wait_for(lambda: any("lost" in it["message"] and self.name in it["message"] for it in self.driver.log),
+                 "the loss was not logged")
+        return "reports the loss"
+
+    def release_whose_response_is_lost(self):
+        proxy, client = self.through_proxy()
+        lock, _ = self.held(client)
+        proxy.drop(Fault.CUT)
+        is_lost = client.unlock(lock)["lost"]
+        wait_for(lambda: proxy.dropped, "the node did not respond to a release")
+        return "reports the loss" if is_lost else "reports nothing"
+
+    def host_names(self):
+        if not can_mount():
+            self.skipTest("unshare cannot make a mount namespace")
+        return self.servers.host_names(self.driver)
+
+    def proxies_at(self, name):
+        return [self.enterContext(contextlib.closing(Proxy(self.servers.network, self.endpoints, [address])))
+                for address in self.host_names().addresses[name]]
+
+    def client_of(self, name, port=None, **options):
+        client = Client(self.host_names().driver, [f"{name}:{port or self.servers.network.port}"], **options)
+        return self.enterContext(contextlib.closing(client))
+
+    def is_served(self, client, timeout_ms=FAILOVER_MS):
+        return not client.start("increment", key=self.name, delta="1", timeout_ms=timeout_ms).exception()
+
+    def name_with_frozen_addresses(self):
+        proxies, client = self.proxies_at("three.pawl.test"), self.client_of("three.pawl.test")
+        self.assertTrue(self.is_served(client))
+        for proxy in sorted(proxies, key=lambda it: it.accepted)[1:]:
+            proxy.silence_all()
+        return "served" if self.is_served(client) and self.is_served(self.client_of("three.pawl.test")) else "stuck"
+
+    def lock_on_a_name_with_a_frozen_address(self):
+        proxies, client = self.proxies_at("two.pawl.test"), self.client_of("two.pawl.test")
+        lock, token = self.held(client, lease_ms=LEASE_MS)
+        max(proxies, key=lambda it: it.accepted[-1:]).silence_all()
+        return self.outcome_of_a_lease(client, lock, token)
+
+    def name_that_moves(self):
+        """With a lock, so that the CLI runs for long enough."""
+        old, client = self.proxies_at("moving.pawl.test"), self.client_of("moving.pawl.test")
+        lock, _ = self.held(client, lease_ms=2 * LEASE_MS)
+        self.host_names().move("moving.pawl.test")
+        new = self.proxies_at("moving.pawl.test")
+        for proxy in old:
+            proxy.reject()
+        wait_for(lambda: lock.events or any(it.accepted for it in new), "the lock was neither renewed nor lost")
+        return "stuck" if client.unlock(lock)["lost"] else "served"
+
+    def certificate_of_a_name(self):
+        node, self.name = self.servers.secured, "app/" + self.name
+        self.endpoints = self.driver.endpoints(node.cluster)
+        login = {"ca": node.files["ca"], "token": node.token}
+        self.proxies_at(CERTIFIED)
+        if not self.is_served(self.client_of(CERTIFIED, **login), TIMEOUT_MS):
+            return "refused for the right name"
+        other = self.client_of("uncertified.pawl.test", self.endpoints[0].rpartition(":")[2], **login)
+        error = other.start("increment", key=self.name, delta="1", timeout_ms=1500).exception()
+        # The REST port refuses that name too, but only after the handshake.
+        is_accepted = not error or error.code == "PERMISSION_DENIED"
+        return "accepted for another name" if is_accepted else "checked against the name"
+
+    def wrong_port(self, endpoint):
+        client, began = self.connect([endpoint]), time.monotonic()
+        error = self.error_of(client.start("increment", key=self.name, delta="1", timeout_ms=FAILOVER_MS))
+        is_early = time.monotonic() - began < 0.8 * FAILOVER_MS / 1000
+        return "named at once" if is_early and error.code == "UNSUPPORTED" and "wrong port" in str(error) else error
+
+    def port_of_the_other_api(self):
+        [node] = self.cluster.nodes
+        return self.wrong_port(node.grpc if self.driver.language in REST_LANGUAGES else node.rest)
+
+    def other_ports(self):
+        """gRPC does not show enough of what the Redis and monitoring ports send."""
+        ports = [self.servers.etcd_port]
+        if self.driver.language in REST_LANGUAGES:
+            ports += self.servers.monitoring_port, self.cluster.nodes[0].resp[1]
+        outcomes = [self.wrong_port(f"{nodes.LOOPBACK}:{port}") for port in ports]
+        return next((it for it in outcomes if it != "named at once"), "named at once")
+
+    def ignored_error_of_a_step(self):
+        text, key = self.name + "text", self.name + "key"
+        self.client("set", key=text, value="no number")
+        error = self.client.start("ignore_error", key=key, text=text).exception()
+        is_stored = self.cluster.ask("get", key).returncode == 0
+        self.assertEqual(is_stored, error is None, error)
+        return "commits the rest" if is_stored else "commits nothing"
+
+    def time_to_live_of_zero(self):
+        self.client("set", key=self.name, value="1", ttl_ms=0)
+        entry = self.ask("get", self.name)["entry"]
+        return "never expires" if entry.get("value") == "1" and not int(entry.get("ttl_ms", 0)) else entry
+
+    def empty_watch_key(self):
+        revision = int(self.client("set", key=self.name, value="1")["revision"])
+        watch = self.client.start("watch", key="", prefix="", after=str(revision - 1), timeout_ms=None)
+        wait_for(lambda: watch.events or watch.done() and watch.result(), "the watch neither failed nor reported")
+        if not watch.done():
+            self.client.cancel(watch)
+        return "watches all keys"
+
+    def empty_idempotency_key(self):
+        self.cluster.ask("create-sequence", self.name).check_returncode()
+        self.assertEqual(self.client.number("next", name=self.name, idempotency_key=""), 1)
+        proxy, client = self.through_proxy()
+        self.assertEqual(client.number("next", name=self.name, idempotency_key=""), 2)
+        proxy.drop(Fault.CUT)
+        is_once = client.number("next", name=self.name, idempotency_key="") == 3 and proxy.dropped
+        return "takes effect once" if is_once else "takes effect twice"
+
+    def increment_without_a_delta(self):
+        return f"adds {self.client.number('increment', key=self.name)}"
+
+
+for name in CONTRACT:
+    setattr(Contract, f"test_contract_{name}", lambda self, row=name: self.check(row))
