@@ -1,4 +1,4 @@
-# Backup, restore and recovery from quorum loss. The command line needs only pawl_resume.
+# Backup, restore and recovery from quorum loss.
 pawl_core_library(pawl_resume resume.cc LIBS pawl_machine pawl_base)
 pawl_core_library(pawl_recovery backup_replay.cc barrier.cc log_capture.cc lost_writes.cc rebuild.cc recovered_ranges.cc
                   recovered_store.cc survivor.cc suspension_check.cc value_store.cc

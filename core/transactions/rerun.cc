@@ -132,8 +132,10 @@ class Reruns {
   bool has_watched_name_changed() {
     if (job_.watched.empty()) return false;
     machine::Transaction check{job_.watched, {}};
-    check.steps.emplace_back(store::operation(
-        {store::GetKeyRequest{.key = first_name_in(check), .omit_value = true, .include_sequence = true}}));
+    // The caller may have no rights outside the spaces that it watches.
+    const Name name = name_of(job_.watched.front());
+    check.steps.emplace_back(store::operation({store::GetKeyRequest{
+        .space = name.space, .key = name.key, .omit_value = true, .include_sequence = name.space.empty()}}));
     return is_conflict(backend_.submit(machine::Request{{}, std::move(check)}));
   }
 

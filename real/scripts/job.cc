@@ -9,31 +9,6 @@
 namespace pawl::real::scripts {
 namespace {
 
-/// After a conflict, the rerun tests the watched conditions with a read in the default space, where the
-/// caller may have no right. This moves that read to the space of the first condition.
-class WatchCheckInSpace final : public transactions::Backend {
- public:
-  WatchCheckInSpace(const Job& job, transactions::Backend& backend) : job_(job), backend_(backend) {}
-
-  machine::Outcome submit(node::Ask ask) override {
-    auto* request = std::get_if<machine::Request>(&ask);
-    auto* check = request != nullptr ? std::get_if<machine::Transaction>(&request->operation) : nullptr;
-    // A commit begins with a receipt instead.
-    if (check != nullptr && !job_.watched.empty() && check->steps.size() == 1 &&
-        store::request_as<store::GetKeyRequest>(check->steps.front()) != nullptr) {
-      const transactions::Name name = transactions::name_of(job_.watched.front());
-      check->steps.front() = store::operation({store::GetKeyRequest{
-          .space = name.space, .key = name.key, .omit_value = true, .include_sequence = name.space.empty()}});
-    }
-    return backend_.submit(std::move(ask));
-  }
-  std::uint64_t group_count() const override { return backend_.group_count(); }
-
- private:
-  const Job& job_;
-  transactions::Backend& backend_;
-};
-
 transactions::Draft run_once(const Job& job, Backend& backend, Controls& controls) {
   Budget budget(controls, backend.deadline());
   Attempt attempt(job, backend, budget);
@@ -68,7 +43,6 @@ Job job_for(Script script) {
 }
 
 JobResult run_job(const Job& job, Backend& backend, Controls& controls) {
-  WatchCheckInSpace committer(job, backend);
   return transactions::run_until_committed({.run = [&] { return run_once(job, backend, controls); },
                                             .watched = job.watched,
                                             .idempotency_key = job.idempotency_key,
@@ -77,7 +51,7 @@ JobResult run_job(const Job& job, Backend& backend, Controls& controls) {
                                             .began = read_wall(),
                                             .id = RandomChoices::fresh(),
                                             .scope = job.scope},
-                                           committer);
+                                           backend);
 }
 
 }  // namespace pawl::real::scripts
