@@ -19,21 +19,21 @@ pawl_library(pawl_sim
   choice/recording.cc choice/stream.cc
   client/fiber.cc client/session.cc
   evidence/evidence.cc evidence/timeline.cc ${CMAKE_BINARY_DIR}/sim/evidence/timeline.html.inc
-  explore/small_bounds.cc
+  system/small_bounds.cc
   isolation/isolate.cc isolation/remote_run.cc isolation/shared_log.cc isolation/worker.cc
   oracle/findings.cc oracle/history_check.cc
-  run/determinism.cc run/strings.cc
-  run/campaign.cc run/floors.cc run/marks.cc run/report.cc run/results.cc run/run.cc run/story.cc run/strikes.cc run/trace.cc
+  run/determinism.cc base/strings.cc
+  run/campaign.cc oracle/floors.cc run/marks.cc run/report.cc run/results.cc run/run.cc trace/story.cc base/strikes.cc trace/trace.cc
   search/cause.cc search/cause_text.cc search/failure.cc search/hush.cc search/minimize.cc search/reduce.cc search/smallest.cc search/trials.cc
   workload/history.cc workload/operation.cc
-  world/event_queue.cc world/links.cc world/nemesis.cc world/traps.cc
+  base/event_queue.cc world/links.cc world/nemesis.cc world/traps.cc
   LIBS pawl_search pawl_base pawl_marks pawl_checker pawl_checker_page Boost::context fmt::fmt Threads::Threads)
 
 # What every event passes through is one file to the compiler, which then can join it.
 if(NOT CMAKE_UNITY_BUILD)
   set_source_files_properties(
-    choice/stream.cc client/fiber.cc client/session.cc oracle/findings.cc run/marks.cc run/strikes.cc run/trace.cc
-    world/event_queue.cc world/links.cc
+    choice/stream.cc client/fiber.cc client/session.cc oracle/findings.cc run/marks.cc base/strikes.cc trace/trace.cc
+    base/event_queue.cc world/links.cc
     PROPERTIES UNITY_GROUP event)
   set_target_properties(pawl_sim PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 endif()
@@ -41,6 +41,23 @@ endif()
 # The page is longer than what a compiler need take as one literal; ours take it.
 set_source_files_properties(evidence/timeline.cc PROPERTIES COMPILE_OPTIONS -Wno-overlength-strings
                             SKIP_UNITY_BUILD_INCLUSION ON)
+
+# Released include paths of headers that have moved. They are installed with the others.
+function(pawl_moved_header old new)
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/moved/sim/${old} CONTENT "#pragma once\n#include \"sim/${new}\"\n")
+endfunction()
+pawl_moved_header(cli/exit_code.h base/exit_code.h)
+pawl_moved_header(explore/bound_names.h system/bound_names.h)
+pawl_moved_header(explore/small_bounds.h system/small_bounds.h)
+pawl_moved_header(run/floors.h oracle/floors.h)
+pawl_moved_header(run/story.h trace/story.h)
+pawl_moved_header(run/strikes.h base/strikes.h)
+pawl_moved_header(run/strings.h base/strings.h)
+pawl_moved_header(run/told.h trace/told.h)
+pawl_moved_header(run/trace.h trace/trace.h)
+pawl_moved_header(system/plain_system.h run/plain_system.h)
+pawl_moved_header(world/event_queue.h base/event_queue.h)
+target_include_directories(pawl_sim PUBLIC $<BUILD_INTERFACE:${CMAKE_BINARY_DIR}/moved>)
 
 add_subdirectory(scenario)
 add_subdirectory(cli)

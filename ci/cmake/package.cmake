@@ -36,6 +36,7 @@ install(EXPORT pawl NAMESPACE pawl:: DESTINATION lib/cmake/pawl FILE pawl-target
 
 install(DIRECTORY sim checker DESTINATION include/pawl FILES_MATCHING PATTERN "*.h" PATTERN "sim/pawl" EXCLUDE
         REGEX "/sim/external$" EXCLUDE)
+install(DIRECTORY ${CMAKE_BINARY_DIR}/moved/sim DESTINATION include/pawl)
 # The checker for those who write no C++: the library that every language can call.
 install(FILES checker/c/pawl_check.h DESTINATION include)
 if(TARGET pawl_check_shared)

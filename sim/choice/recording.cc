@@ -7,7 +7,7 @@
 #include <charconv>
 #include <string_view>
 
-#include "sim/run/strings.h"
+#include "sim/base/strings.h"
 
 namespace pawl::sim {
 namespace {

@@ -29,7 +29,7 @@ ExitCode cause(const Subject& subject, FailingRun& asked) {
   if (!found) return kDamaged;
   asked.invocation.arguments = found->scenario.arguments;
   end_work_on_signals();
-  if (!is_repeatable(asked, *found)) return kViolation;
+  if (!is_repeatable(asked, *found)) return is_interrupted() ? interrupted_code() : kViolation;
   CauseSettings settings;
   settings.trials = trials_of(asked, found->scenario);
   settings.start = found->start;

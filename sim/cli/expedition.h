@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/cli/exit_code.h"
+#include "sim/base/exit_code.h"
 #include "sim/cli/verb.h"
 #include "sim/explore/search.h"
 

@@ -9,6 +9,7 @@
 #include "sim/cli/complain.h"
 #include "sim/cli/files.h"
 #include "sim/cli/interrupt.h"
+#include "sim/cli/run_limit.h"
 #include "sim/run/determinism.h"
 
 namespace pawl::sim {
@@ -56,9 +57,9 @@ bool is_repeatable(const FailingRun& run, const Found& found) {
   settings.choices = found.start.choices.get();
   settings.oracles_off = run.invocation.oracles_off;
   settings.is_trial = true;
-  const RunResult result =
-      with_determinism_check(found.scenario.runs, [](std::uint64_t) { return true; })()(settings);
-  if (!is_nondeterministic(result)) return true;
+  const RunnerSource limited = with_run_limit(found.scenario.runs, std::nullopt);
+  const RunResult result = with_determinism_check(limited, [](std::uint64_t) { return true; })()(settings);
+  if (!is_nondeterministic(result) && !result.was_interrupted) return true;
   fmt::print("{}", verdict_text(run.invocation, result));
   return false;
 }

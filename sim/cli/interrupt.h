@@ -1,8 +1,8 @@
 #pragma once
-// SIGINT and SIGTERM: the first ends the work after the runs that are under way, so that it is summed up; the
+// SIGINT and SIGTERM: the first ends the work, so that it is summed up (see run_limit.h); the
 // second ends the program.
 
-#include "sim/cli/exit_code.h"
+#include "sim/base/exit_code.h"
 
 namespace pawl::sim {
 

@@ -7,11 +7,11 @@
 #include <string_view>
 #include <utility>
 
+#include "sim/base/strings.h"
 #include "sim/cli/files.h"
 #include "sim/cli/interrupt.h"
 #include "sim/cli/verdict.h"
 #include "sim/evidence/evidence.h"
-#include "sim/run/strings.h"
 
 namespace pawl::sim {
 namespace {

@@ -41,7 +41,7 @@ ExitCode minimize_run(const Subject& subject, AskedToMinimize& asked) {
   if (!found) return kDamaged;
   asked.run.invocation.arguments = found->scenario.arguments;
   end_work_on_signals();
-  if (!is_repeatable(asked.run, *found)) return kViolation;
+  if (!is_repeatable(asked.run, *found)) return is_interrupted() ? interrupted_code() : kViolation;
   ExitCode code = leave_minimal(stdout, asked.run, *found, asked.save);
   if (code == kViolation && !is_interrupted()) code = leave_test_of_core(subject, asked);
   return is_interrupted() && code == kViolation ? interrupted_code() : code;

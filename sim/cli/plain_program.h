@@ -8,10 +8,10 @@
 
 #include "sim/cli/explore.h"
 #include "sim/cli/program.h"
+#include "sim/run/plain_system.h"
 #include "sim/run/world.h"
 #include "sim/scenario/aims.h"
 #include "sim/scenario/plain_scenario.h"
-#include "sim/system/plain_system.h"
 
 namespace pawl::sim {
 

@@ -6,7 +6,7 @@
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
-#include "sim/run/strings.h"
+#include "sim/base/strings.h"
 
 namespace pawl::sim {
 namespace {

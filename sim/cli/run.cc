@@ -17,6 +17,7 @@
 #include "sim/cli/interrupt.h"
 #include "sim/cli/minimal.h"
 #include "sim/cli/options.h"
+#include "sim/cli/run_limit.h"
 #include "sim/cli/totals.h"
 #include "sim/cli/verdict.h"
 #include "sim/run/determinism.h"
@@ -110,8 +111,10 @@ class Campaign {
       return has_begun.exchange(true) && (is_late || is_interrupted());
     };
     CampaignSum so_far;
+    const RunnerSource limited =
+        with_run_limit(scenario_.runs, time_ ? std::optional(begin + *time_) : std::nullopt);
     // The sample does not depend on the shard. Mixing spreads it evenly over any number of shards.
-    const RunnerSource checked = with_determinism_check(scenario_.runs, [this](std::uint64_t seed) {
+    const RunnerSource checked = with_determinism_check(limited, [this](std::uint64_t seed) {
       return asked_.rerun_every != 0 &&
              (seed == asked_.campaign.first_seed || mix(seed) % asked_.rerun_every == 0);
     });
@@ -283,7 +286,8 @@ Verb run_verb(const Subject& subject, const std::string& program) {
        .about = "number of consecutive seeds per scenario (default 1); a maximum if --seconds is given",
        .place = Bounded<std::uint64_t, std::optional<std::uint64_t>>{&asked->runs, 1, kCountMax}},
       {.name = "--seconds",
-       .about = "start no more runs after this many wall-clock seconds, shared among all scenarios",
+       .about = "start no more runs after this many wall-clock seconds, shared among all scenarios, and "
+                "interrupt those that do not end soon after",
        .place = Bounded<double, std::optional<double>>{&asked->seconds, kSecondsMin, kSecondsMax}},
       jobs_option(asked->campaign.job_count),
       {.name = "--shard",

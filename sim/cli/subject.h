@@ -46,7 +46,7 @@ struct Subject {
   std::function<std::expected<ScenarioFile, std::string>(const std::string& path)> read;
   /// The oracles that the system has beside everybody's.
   std::span<const OracleRule> rules;
-  /// The names of its phases (sim/run/strikes.h); empty: it tells none apart.
+  /// The names of its phases (sim/base/strikes.h); empty: it tells none apart.
   std::span<const std::string_view> phases;
   /// Looks for so long whether the core alone breaks a rule; nothing: it was not seen to. Empty: there is no
   /// telling.

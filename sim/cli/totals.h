@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/cli/exit_code.h"
+#include "sim/base/exit_code.h"
 #include "sim/run/results.h"
 
 namespace pawl::sim {

@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "sim/cli/exit_code.h"
+#include "sim/base/exit_code.h"
 
 namespace pawl::sim {
 

@@ -14,13 +14,13 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "sim/base/strikes.h"
 #include "sim/choice/stream.h"
 #include "sim/client/fiber.h"
 #include "sim/client/session.h"
 #include "sim/oracle/findings.h"
-#include "sim/run/strikes.h"
-#include "sim/run/trace.h"
 #include "sim/system/system.h"
+#include "sim/trace/trace.h"
 #include "sim/world/hosts.h"
 #include "sim/world/nemesis.h"
 

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "sim/base/event_queue.h"
 #include "sim/oracle/findings.h"
-#include "sim/run/story.h"
-#include "sim/world/event_queue.h"
+#include "sim/trace/story.h"
 
 namespace pawl::sim {
 

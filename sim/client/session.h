@@ -7,11 +7,11 @@
 #include <functional>
 #include <vector>
 
+#include "sim/base/event_queue.h"
 #include "sim/choice/stream.h"
 #include "sim/client/fiber.h"
 #include "sim/scenario/plan.h"
 #include "sim/system/system.h"
-#include "sim/world/event_queue.h"
 
 namespace pawl::sim {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "checker/history/value.h"
-#include "sim/run/strings.h"
+#include "sim/base/strings.h"
 
 namespace pawl::sim {
 namespace {

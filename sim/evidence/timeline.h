@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "sim/oracle/findings.h"
-#include "sim/run/story.h"
+#include "sim/trace/story.h"
 
 namespace pawl::sim {
 

@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "core/base/digest.h"
-#include "sim/explore/small_bounds.h"
+#include "sim/run/plain_system.h"
 #include "sim/scenario/plain_plan.h"
-#include "sim/system/plain_system.h"
+#include "sim/system/small_bounds.h"
 
 namespace pawl::sim::explore {
 

@@ -8,8 +8,8 @@
 #include <type_traits>
 #include <utility>
 
+#include "sim/base/strings.h"
 #include "sim/run/run.h"
-#include "sim/run/strings.h"
 
 namespace pawl::sim::isolation {
 
@@ -48,7 +48,8 @@ PAWL_SIM_MEMBERS(ChoiceList::Place, label, number)
 PAWL_SIM_MEMBERS(ChoiceList::Hush, streams, label, one_in)
 PAWL_SIM_MEMBERS(Choice, label, number, chosen, count, quiet)
 PAWL_SIM_MEMBERS(RunResult, seed, violation, unknown, floors, events, simulated, hash, figures, mark_counts,
-                 strikes, recovery, edn, checker_model, fit, checker_init, host_names, is_unsupported)
+                 strikes, recovery, edn, checker_model, fit, checker_init, host_names, is_unsupported,
+                 was_interrupted)
 PAWL_SIM_MEMBERS(Violation, name, detail, step, at, node, is_of_answer, rule, about)
 PAWL_SIM_MEMBERS(Floor, what, is, promised)
 PAWL_SIM_MEMBERS(Figure, name, number)

@@ -13,12 +13,13 @@
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <system_error>
 
-#include "sim/cli/exit_code.h"
+#include "sim/base/exit_code.h"
+#include "sim/base/strings.h"
 #include "sim/isolation/remote_run.h"
 #include "sim/oracle/builtin.h"
-#include "sim/run/strings.h"
 
 namespace pawl::sim {
 namespace {
@@ -53,6 +54,35 @@ RunResult empty_result(std::uint64_t seed) {
   result.marks.resize(marks::names().size());
   result.strikes.resize(marks::names().size() * kPhasesMax);
   return result;
+}
+
+RunResult interrupted_result(std::uint64_t seed, std::uint64_t events, SimTime at) {
+  RunResult result = empty_result(seed);
+  result.events = events;
+  result.simulated = at - SimTime{};
+  result.was_interrupted = true;
+  result.unknown =
+      fmt::format("the run was interrupted after {} events and {} simulated ms, before it could end", events,
+                  at.ns / 1'000'000);
+  return result;
+}
+
+/// Without a worker to kill, the run is left between two events.
+RunResult run_in_process(const Runner& runner, RunSettings settings) {
+  if (!settings.should_stop) return runner(settings);
+  struct Interrupted {};
+  constexpr std::uint64_t kEventsPerLook = 16;
+  std::uint64_t events = 0;
+  std::optional<SimTime> stopped_at;
+  settings.progress = [&, outer = settings.progress](const RunProgress& progress) {
+    if (outer) outer(progress);
+    if (progress.stage != RunProgress::Stage::Event) return;
+    if (++events % kEventsPerLook != 0 || !settings.should_stop()) return;
+    stopped_at = progress.at;
+    throw Interrupted();
+  };
+  RunResult result = runner(settings);
+  return stopped_at ? interrupted_result(settings.seed, events, *stopped_at) : result;
 }
 
 /// No other seed or search could do better, and no verdict may be given.
@@ -98,6 +128,7 @@ class WorkerPool {
     const Worker::Outcome outcome = submit(worker, settings);
     isolation::RunOutput output = isolation::decode_output(outcome.output, settings);
     if (output.result) return std::move(*output.result);
+    if (outcome.was_stopped) return interrupted_result(settings.seed, output.events, output.last.at);
     RunResult result = run_until_crash(worker, settings, output);
     result.events = output.events;
     result.simulated = output.last.at - SimTime{};
@@ -117,7 +148,8 @@ class WorkerPool {
 
  private:
   Worker::Outcome submit(Worker& worker, const RunSettings& settings) {
-    Worker::Outcome outcome = worker.run(isolation::encode_request(settings), timeout_of(settings));
+    Worker::Outcome outcome =
+        worker.run(isolation::encode_request(settings), timeout_of(settings), settings.should_stop);
     g_worker_cpu_ns += outcome.cpu_time.count();
     if (!settings.is_trial)
       std::fwrite(outcome.standard_error.data(), 1, outcome.standard_error.size(), stderr);
@@ -170,8 +202,9 @@ void raise_descriptor_limit() {
 RunnerSource isolate(const RunnerSource& source, std::uint32_t runners_max, const Isolation& isolation) {
   if (isolation.is_in_process) {
     return [source]() -> Runner {
-      return
-          [runner = source()](const RunSettings& settings) { return exit_if_unsupported(runner(settings)); };
+      return [runner = source()](const RunSettings& settings) {
+        return exit_if_unsupported(run_in_process(runner, settings));
+      };
     };
   }
   raise_descriptor_limit();

@@ -186,7 +186,8 @@ void Worker::serve() noexcept {
   std::exit(0);  // NOLINT(concurrency-mt-unsafe): a worker has one thread
 }
 
-Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds step_timeout) {
+Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds step_timeout,
+                            const std::function<bool()>& should_stop) {
   if (worker_ == 0) {
     send_packet(socket_, Packet::Kind::Start);
     const Packet started = receive_packet(socket_);
@@ -203,11 +204,12 @@ Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds s
   send_packet(socket_, Packet::Kind::Run);
 
   Outcome outcome;
-  outcome.has_timed_out = !wait_for_job(step_timeout, outcome);
+  const bool is_abandoned = !wait_for_job(step_timeout, should_stop, outcome);
+  outcome.has_timed_out = is_abandoned && !outcome.was_stopped;
   outcome.cpu_time =
       std::max(cpu_time(), cpu_before) - cpu_before + std::chrono::nanoseconds(heartbeat_->children_cpu_ns);
-  if (outcome.has_timed_out) kill(worker_, SIGKILL);
-  const Packet end = outcome.has_timed_out ? receive_death(socket_) : receive_packet(socket_);
+  if (is_abandoned) kill(worker_, SIGKILL);
+  const Packet end = is_abandoned ? receive_death(socket_) : receive_packet(socket_);
   outcome.output = log_.take();
   outcome.standard_error = standard_error_.take();
   if (!end.is_death()) return outcome;
@@ -220,8 +222,10 @@ Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds s
   return outcome;
 }
 
-/// False if a step timed out. Counts CPU time and polls, so a busy or suspended machine causes no timeout.
-bool Worker::wait_for_job(std::chrono::nanoseconds step_timeout, Outcome& outcome) const {
+/// False if a step timed out or the job is to stop. Counts CPU time and polls, so a busy or suspended machine
+/// causes no timeout.
+bool Worker::wait_for_job(std::chrono::nanoseconds step_timeout, const std::function<bool()>& should_stop,
+                          Outcome& outcome) const {
   std::uint64_t step = 0;
   std::chrono::nanoseconds step_began{};
   std::chrono::nanoseconds used{};
@@ -232,6 +236,8 @@ bool Worker::wait_for_job(std::chrono::nanoseconds step_timeout, Outcome& outcom
   while (true) {
     pollfd readable{socket_, POLLIN, 0};
     const bool has_ended = poll(&readable, 1, static_cast<int>(kPollInterval.count())) > 0;
+    outcome.was_stopped = !has_ended && should_stop && should_stop();
+    if (outcome.was_stopped) return false;
     if (has_ended || step == 0 || step != heartbeat_->steps) {
       if (!is_long) outcome.slowest_step = std::max(outcome.slowest_step, used);
       if (has_ended) return true;

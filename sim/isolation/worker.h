@@ -43,6 +43,8 @@ class Worker {
     /// How the process ended, such as "killed by SIGSEGV"; empty if it completed the job.
     std::string death;
     bool has_timed_out = false;
+    /// The job was abandoned at the caller's request.
+    bool was_stopped = false;
     /// A child of the worker used much of the time of the step that timed out.
     bool was_child_busy = false;
     std::chrono::nanoseconds cpu_time{};
@@ -56,14 +58,17 @@ class Worker {
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
-  Outcome run(std::string_view request, std::chrono::nanoseconds step_timeout);
+  /// `should_stop` may be empty.
+  Outcome run(std::string_view request, std::chrono::nanoseconds step_timeout,
+              const std::function<bool()>& should_stop = {});
   /// Ends the worker process; the next job gets a new one.
   void stop();
 
  private:
   [[noreturn]] void supervise() noexcept;
   [[noreturn]] void serve() noexcept;
-  bool wait_for_job(std::chrono::nanoseconds step_timeout, Outcome& outcome) const;
+  bool wait_for_job(std::chrono::nanoseconds step_timeout, const std::function<bool()>& should_stop,
+                    Outcome& outcome) const;
   std::chrono::nanoseconds cpu_time() const;
 
   Job job_;

@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "sim/base/event_queue.h"
 #include "sim/system/system.h"
-#include "sim/world/event_queue.h"
 
 namespace pawl::sim {
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "sim/oracle/findings.h"
-#include "sim/run/floors.h"
-#include "sim/run/story.h"
+#include "sim/oracle/floors.h"
+#include "sim/trace/story.h"
 
 namespace pawl::checker {
 struct CheckOptions;

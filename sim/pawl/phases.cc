@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "sim/run/strikes.h"
+#include "sim/base/strikes.h"
 
 namespace pawl::sim {
 namespace {

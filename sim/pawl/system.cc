@@ -13,6 +13,7 @@
 #include "core/node/command.h"
 #include "core/wire/entry_cache.h"
 #include "core/wire/frame.h"
+#include "sim/base/strikes.h"
 #include "sim/pawl/client/scripts.h"
 #include "sim/pawl/client/session.h"
 #include "sim/pawl/model/roots.h"
@@ -23,7 +24,6 @@
 #include "sim/pawl/store/oracle.h"
 #include "sim/pawl/tell.h"
 #include "sim/pawl/wire/round_trip.h"
-#include "sim/run/strikes.h"
 
 namespace pawl::sim {
 namespace {

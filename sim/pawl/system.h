@@ -23,8 +23,8 @@
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/phases.h"
 #include "sim/pawl/plan.h"
-#include "sim/run/trace.h"
 #include "sim/system/system.h"
+#include "sim/trace/trace.h"
 #include "sim/world/occurrence.h"
 
 namespace pawl::sim {

@@ -4,10 +4,10 @@
 
 #include "core/base/check.h"
 #include "core/base/marks.h"
+#include "sim/base/strikes.h"
 #include "sim/pawl/restore/old_cluster.h"
 #include "sim/pawl/store/oracle.h"
 #include "sim/pawl/system.h"
-#include "sim/run/strikes.h"
 
 namespace pawl::sim {
 namespace {

@@ -10,7 +10,7 @@
 #include "core/node/group/group.h"
 #include "sim/pawl/client/chronicle.h"
 #include "sim/pawl/system.h"
-#include "sim/run/story.h"
+#include "sim/trace/story.h"
 
 namespace pawl::sim {
 

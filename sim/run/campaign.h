@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/run/floors.h"
+#include "sim/oracle/floors.h"
 #include "sim/run/marks.h"
 #include "sim/run/run.h"
 

@@ -7,7 +7,7 @@
 #include <functional>
 
 #include "core/base/digest.h"
-#include "sim/world/event_queue.h"
+#include "sim/base/event_queue.h"
 
 namespace pawl::sim {
 

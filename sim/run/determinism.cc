@@ -58,6 +58,7 @@ std::string outcome_text(const RunResult& result) {
 }
 
 std::optional<Violation> first_difference(const LoggedRun& a, const LoggedRun& b) {
+  if (b.result.was_interrupted) return std::nullopt;
   if (a.events == b.events && a.result.hash == b.result.hash && have_same_verdict(a.result, b.result))
     return std::nullopt;
   const auto [in_a, in_b] = std::ranges::mismatch(a.events, b.events);
@@ -94,7 +95,8 @@ RunnerSource with_determinism_check(RunnerSource source, std::function<bool(std:
       oracles.switch_off(settings.oracles_off);
       if (!oracles.is_enabled(kDeterminismRule.name)) return runner(settings);
       LoggedRun first = run_logged(runner, settings);
-      if (!first.result.violation && !is_sampled(settings.seed)) return std::move(first.result);
+      if (first.result.was_interrupted || (!first.result.violation && !is_sampled(settings.seed)))
+        return std::move(first.result);
       const RunSettings again = without_outputs(settings);
       auto difference = first_difference(first, run_logged(runner, again));
       if (!difference && first.result.violation && fresh_repeats < kFreshRepeatsMax) {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/marks.h"
-#include "sim/run/strikes.h"
+#include "sim/base/strikes.h"
 
 namespace pawl::sim {
 

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "sim/run/strings.h"
+#include "sim/base/strings.h"
 
 namespace pawl::sim {
 namespace {

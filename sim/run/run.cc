@@ -7,8 +7,8 @@
 #include <memory>
 #include <typeinfo>
 
+#include "sim/base/strings.h"
 #include "sim/oracle/builtin.h"
-#include "sim/run/strings.h"
 
 namespace pawl::sim {
 namespace {

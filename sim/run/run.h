@@ -13,16 +13,16 @@
 #include "core/base/digest.h"
 #include "core/base/marks.h"
 #include "core/base/time.h"
+#include "sim/base/strikes.h"
 #include "sim/choice/stream.h"
 #include "sim/client/fiber.h"
 #include "sim/oracle/findings.h"
+#include "sim/oracle/floors.h"
 #include "sim/run/checkpoint.h"
-#include "sim/run/floors.h"
-#include "sim/run/story.h"
-#include "sim/run/strikes.h"
-#include "sim/run/trace.h"
 #include "sim/scenario/plan.h"
 #include "sim/system/system.h"
+#include "sim/trace/story.h"
+#include "sim/trace/trace.h"
 
 namespace pawl::sim {
 
@@ -70,6 +70,8 @@ struct RunSettings {
   std::optional<std::uint64_t> stop_before_event{};
   /// A search or a check makes this run: an isolated runner hides its standard error.
   bool is_trial = false;
+  /// An isolated runner asks this while the run is under way, and abandons the run once it is true.
+  std::function<bool()> should_stop{};
 };
 
 struct RunResult {
@@ -101,6 +103,8 @@ struct RunResult {
   std::vector<std::string_view> host_names{};
   /// The system cannot be simulated at all, for the reason in `unknown`. The program ends (isolate.h).
   bool is_unsupported = false;
+  /// RunSettings::should_stop has ended the run, and `unknown` says where.
+  bool was_interrupted = false;
 
   /// The figure of that name; 0 if there is none.
   std::uint64_t figure(std::string_view name) const;

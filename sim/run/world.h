@@ -22,6 +22,7 @@
 #include "sim/client/clients.h"
 #include "sim/oracle/builtin.h"
 #include "sim/oracle/history_check.h"
+#include "sim/run/figures.h"
 #include "sim/run/run.h"
 #include "sim/system/system.h"
 #include "sim/world/hosts.h"
@@ -186,22 +187,7 @@ std::string World<S>::judge(RunResult& result) {
 
 template <System S>
 void World<S>::sum_up(RunResult& result) {
-  const NetworkCounts& network = network_.counts();
-  const HostCounts& hosts = hosts_.counts();
-  result.figures = {{"messages", network.sent},
-                    {"delivered", network.delivered},
-                    {"lost", network.lost},
-                    {"repeated", network.repeated},
-                    {"late", network.straggled},
-                    {"cut", network.cut},
-                    {"held", network.held},
-                    {"as bytes", network.round_trips},
-                    {"hang-ups", network.hang_ups},
-                    {"steps", hosts.steps},
-                    {"starts", hosts.starts},
-                    {"crashes", hosts.crashes},
-                    {"crashes between effects", hosts.deaths_between_effects},
-                    {"writes lost", hosts.lost_writes}};
+  result.figures = figures_of(network_.counts(), hosts_.counts());
   std::string undecided = "the run was stopped early";
   try {
     if (!settings_.stop_before_event) undecided = judge(result);
@@ -379,9 +365,14 @@ void World<S>::end_faults() {
   begin_stage(Stage::Recovering, plan_.span.recover);
 }
 
-/// Whether what the stage waits for is there. The first two last as long as they are planned to.
+/// Whether what the stage waits for is there. The first two last as long as they are planned to, unless the
+/// system ends them sooner.
 template <System S>
 bool World<S>::is_stage_done() const {
+  if constexpr (requires { S::is_ready_for_faults(plan_) && S::have_clients_ended(plan_); }) {
+    if (stage_ == Stage::Warmup) return S::is_ready_for_faults(plan_);
+    if (stage_ == Stage::Faults) return S::have_clients_ended(plan_);
+  }
   switch (stage_) {
     case Stage::Recovering:
     case Stage::Reading: return clients_.is_done(awaited_client_);
@@ -406,6 +397,8 @@ void World<S>::begin_next_stage() {
   // The last calls of clients and readers have deadlines of their own, far below this.
   constexpr Duration kPatience = seconds(120);
   switch (stage_) {
+    case Stage::Warmup: return begin_faults();
+    case Stage::Faults: return end_faults();
     case Stage::Recovering:
       nemesis_.come_back();
       clients_.stop();

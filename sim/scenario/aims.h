@@ -10,7 +10,6 @@
 
 #include "sim/scenario.pb.h"
 #include "sim/system/system.h"
-#include "sim/world/victims.h"
 
 namespace pawl::sim {
 

@@ -59,10 +59,17 @@ Complaint check_knobs(const proto::PlainScenario& scenario, const Spot& top, con
 Complaint check_external_fields(const proto::PlainScenario& scenario, const Spot& top,
                                 const PlainWords& words) {
   const bool has_any = scenario.has_workload() || !scenario.command().empty() || scenario.has_topology() ||
-                       scenario.has_consistency_models();
+                       scenario.has_consistency_models() || scenario.has_cpus() || scenario.has_file_system();
+  const bool has_servers = !scenario.server().empty() || scenario.has_setup() || !scenario.driver().empty() ||
+                           scenario.has_check() || !scenario.action().empty() || scenario.has_start_time();
+  if (has_servers && !words.has_servers)
+    return complaint_at(
+        top, "title", -1,
+        "server, setup, driver, check, action and start_time are only for scenarios of real servers");
   if (words.has_external_nodes || !has_any) return std::nullopt;
   return complaint_at(top, "title", -1,
-                      "workload, command, topology and consistency_models are for external nodes; run this "
+                      "workload, command, topology, consistency_models, cpus and file_system are for "
+                      "external nodes; run this "
                       "scenario with pawl-sim");
 }
 
@@ -72,7 +79,7 @@ Complaint check(const proto::PlainScenario& scenario, const Spot& top, const Pla
   // External nodes share the run with one host for their services.
   const std::uint32_t nodes_max = words.has_external_nodes ? kHostsMax - 1 : kNodesMax;
   if (Complaint it = check_hosts(top, "nodes", scenario.nodes(), nodes_max)) return it;
-  if (Complaint it = check_clients(scenario, top, words)) return it;
+  if (Complaint it = words.has_servers ? Complaint() : check_clients(scenario, top, words)) return it;
   if (Complaint it = check_knobs(scenario, top, words)) return it;
   return check_faults(top, scenario.fault(), words.aims);
 }

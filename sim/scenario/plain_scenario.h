@@ -25,6 +25,8 @@ struct PlainWords {
   std::span<const PlainKnob> knobs;
   /// The nodes are external programs, so the fields for those are allowed.
   bool has_external_nodes = false;
+  /// They are real servers, whose clients are programs too.
+  bool has_servers = false;
 };
 
 /// A scenario that was read and found sound. Copies share it; it never changes.

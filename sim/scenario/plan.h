@@ -89,8 +89,9 @@ enum class FaultKind : std::uint8_t {
   OldFolder,
   ClonedFolder,
   SwappedFolders,
+  KillProcess,
 };
-inline constexpr int kFaultKindCount = 21;
+inline constexpr int kFaultKindCount = 22;
 std::string_view name_of(FaultKind kind);
 
 struct FaultPlan {
@@ -101,7 +102,7 @@ struct FaultPlan {
   Range lasts_ms{100, 1'500};
   /// Wall clock jumps, either way.
   Range jump_ms{0, 0};
-  /// Crashes: the aims to draw from, by their numbers (sim/world/victims.h); never empty.
+  /// Crashes: the aims to draw from, by their numbers (sim/system/system.h); never empty.
   std::vector<std::uint32_t> aims{0};
   /// Syncs take so many times as long.
   std::int64_t slow_factor = 20;
@@ -158,6 +159,8 @@ struct RunPlan {
   ExpectPlan expect;
   /// For tunable::Override.
   std::vector<std::uint64_t> limits{};
+  /// So many of the spared hosts, the first ones, run clients. Partitions separate them too.
+  std::uint32_t client_hosts = 0;
 };
 
 }  // namespace pawl::sim

@@ -7,7 +7,7 @@
 #include <sstream>
 #include <utility>
 
-#include "sim/run/strings.h"
+#include "sim/base/strings.h"
 
 namespace pawl::sim {
 namespace {

@@ -13,7 +13,7 @@
 //   S::Oracles   who looks after every step
 //
 // and of the functions that the concept below lists. sim/pawl/system.h is one; PlainSystem
-// (sim/system/plain_system.h) gives a newcomer most of it, and docs/simulator/own-system.md tells how.
+// (sim/run/plain_system.h) gives a newcomer most of it, and docs/simulator/own-system.md tells how.
 //
 // The system promises nothing about the order of its effects and must not need any: a host does them early,
 // late, in parallel, and dies between two of them.
@@ -157,6 +157,13 @@ struct Standing {
   std::uint64_t epoch = 0;
   bool operator==(const Standing&) const = default;
 };
+
+/// The number of an aim: kAimNow and kAimAnyStep are everybody's, the others the system's in the order of
+/// S::aims().
+using Aim = std::uint32_t;
+inline constexpr Aim kAimNow = 0;
+inline constexpr Aim kAimAnyStep = 1;
+inline constexpr Aim kAimFirst = 2;
 
 /// A moment that a crash may aim at, by the step's effects.
 template <class S>

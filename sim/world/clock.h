@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "core/base/time.h"
-#include "sim/world/event_queue.h"
+#include "sim/base/event_queue.h"
 
 namespace pawl::sim {
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <span>
 
-#include "sim/run/strikes.h"
+#include "sim/base/strikes.h"
 #include "sim/system/system.h"
 
 namespace pawl::sim {

@@ -13,11 +13,11 @@
 #include <utility>
 #include <vector>
 
+#include "sim/base/event_queue.h"
+#include "sim/base/strikes.h"
 #include "sim/choice/stream.h"
-#include "sim/run/strikes.h"
 #include "sim/scenario/plan.h"
 #include "sim/system/system.h"
-#include "sim/world/event_queue.h"
 
 namespace pawl::sim {
 
@@ -44,6 +44,12 @@ class Disk {
   /// The process dies: a chosen prefix of the writes under way is durable, the others never were. Returns how
   /// many were lost.
   std::uint64_t crash();
+  /// Only the process dies, and the machine finishes all its writes.
+  void write_back() {
+    for (; !has_failed_ && !waiting_.empty(); waiting_.pop_front())
+      image_.apply(std::move(waiting_.front().content));
+    if (!has_failed_) writing_ = 0;
+  }
   /// For a system with `unsynced(node)`: what the dying node changed and never asked to have written. The
   /// image's crash() decides how much of it survives.
   template <class Changes>

@@ -16,14 +16,14 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "sim/base/event_queue.h"
+#include "sim/base/strikes.h"
 #include "sim/choice/stream.h"
-#include "sim/run/strikes.h"
-#include "sim/run/trace.h"
 #include "sim/system/system.h"
+#include "sim/trace/trace.h"
 #include "sim/world/client_side.h"
 #include "sim/world/clock.h"
 #include "sim/world/disk.h"
-#include "sim/world/event_queue.h"
 #include "sim/world/host_counts.h"
 #include "sim/world/network.h"
 #include "sim/world/victims.h"
@@ -58,6 +58,7 @@ class Hosts final : public Victims {
 
   /// Without the spared hosts.
   std::uint32_t size() const override { return parts_.plan.hosts - parts_.plan.spared_hosts; }
+  std::uint32_t network_size() const override { return size() + parts_.plan.client_hosts; }
   bool is_up(HostId host) const override { return at(host).node.has_value(); }
   bool is_paused(HostId host) const override { return at(host).is_paused; }
   std::uint64_t life(HostId host) const override { return at(host).life; }
@@ -144,7 +145,9 @@ class Hosts final : public Victims {
   }
   void plan_wake(Host& host, Instant wake_at);
   void wake(Host& host, SimTime at);
-  void die(Host& host, Duration down);
+  enum class Death : std::uint8_t { PowerCut, ProcessOnly };
+  void die(Host& host, Duration down, Death death = Death::PowerCut);
+  void execute_doom(Host& host);
   bool is_fitting(const Host& host, const Effects<S>& effects) const;
   bool follows(const Host& host, HostId leader) const;
   bool bears_a_loss() const;

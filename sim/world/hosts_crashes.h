@@ -14,7 +14,7 @@
 namespace pawl::sim {
 
 template <System S>
-void Hosts<S>::die(Host& host, Duration down) {
+void Hosts<S>::die(Host& host, Duration down, Death death) {
   ++counts_.crashes;
   if constexpr (requires { S::unsynced(*host.node); }) host.disk.hold_unsynced(S::unsynced(*host.node));
   PAWL_STRIKES("fault.death-finds-inputs-waiting", !host.inbox.empty());
@@ -26,6 +26,7 @@ void Hosts<S>::die(Host& host, Duration down) {
   host.node.reset();
   parts_.oracles.died(host.id);
   const std::uint64_t given = host.disk.waiting();
+  if (death == Death::ProcessOnly) host.disk.write_back();
   const std::uint64_t lost = host.disk.crash();
   counts_.lost_writes += lost;
   parts_.trace.died(parts_.queue.now(), host.id, {.given = given, .lost = lost});
@@ -43,8 +44,10 @@ void Hosts<S>::die(Host& host, Duration down) {
   host.doom.reset();
   host.standing = {};
   clients_->host_died(host.id);
+  // A system that simulates its own connections lets the peers find out by themselves.
+  constexpr bool kTellsPeers = !requires { requires S::kDiesSilently; };
   for (const Host& peer : hosts_)
-    if (peer.id != host.id) parts_.network.hang_up(host.id, host.life, peer.id);
+    if (kTellsPeers && peer.id != host.id) parts_.network.hang_up(host.id, host.life, peer.id);
   if (down.ns >= 0) plan(host, parts_.queue.now() + down, EventKind::Start);
 }
 
@@ -52,7 +55,24 @@ template <System S>
 void Hosts<S>::doom(HostId id, const Doom& doom) {
   Host& host = at(id);
   host.doom = doom;
-  if (doom.aim == kAimNow) die(host, doom.down);
+  if (doom.aim == kAimNow) execute_doom(host);
+}
+
+/// A node with `kill_process(restart_at)` stands for a whole machine. It lives on, and restarts its process.
+template <System S>
+void Hosts<S>::execute_doom(Host& host) {
+  const Doom doom = *host.doom;
+  if (!doom.spares_machine) return die(host, doom.down);
+  if constexpr (requires { host.node->kill_process(Instant{}); }) {
+    ++counts_.crashes;
+    host.doom.reset();
+    host.is_paused = false;
+    host.node->kill_process(host.clock.read(parts_.queue.now()).monotonic + doom.down);
+    clients_->host_died(host.id);
+    feed(host.id, Woken{});
+  } else {
+    die(host, doom.down, Death::ProcessOnly);
+  }
 }
 
 template <System S>
@@ -76,7 +96,7 @@ void Hosts<S>::perform_partly_and_die(Host& host, Effects<S>&& effects) {
   if (done < total) ++counts_.deaths_between_effects;
   mark_death(effects, std::span(order).first(done));
   for (std::uint64_t i = 0; i < done; ++i) perform_one(host, effects, order[i]);
-  die(host, host.doom->down);
+  execute_doom(host);
 }
 
 template <System S>

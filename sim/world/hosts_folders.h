@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/check.h"
-#include "sim/run/strikes.h"
+#include "sim/base/strikes.h"
 #include "sim/world/hosts.h"
 
 namespace pawl::sim {

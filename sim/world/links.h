@@ -5,11 +5,11 @@
 #include <array>
 #include <cstdint>
 
+#include "sim/base/event_queue.h"
+#include "sim/base/strikes.h"
 #include "sim/choice/stream.h"
-#include "sim/run/strikes.h"
 #include "sim/scenario/plan.h"
 #include "sim/system/system.h"
-#include "sim/world/event_queue.h"
 
 namespace pawl::sim {
 

@@ -5,16 +5,16 @@
 #include <algorithm>
 #include <utility>
 
-#include "sim/run/strikes.h"
+#include "sim/base/strikes.h"
 
 namespace pawl::sim {
 
 std::string_view name_of(FaultKind kind) {
   static constexpr std::array<std::string_view, kFaultKindCount> kNames{
-      "partition",   "one-way",       "isolate-leader", "crash",     "kill-leader", "crash-loop",
-      "crash-all",   "pause",         "slow-disk",      "hung-disk", "clock-jump",  "loss-burst",
-      "clients-cut", "retire",        "reset",          "full-disk", "failed-disk", "lost-folder",
-      "old-folder",  "cloned-folder", "swapped-folders"};
+      "partition",   "one-way",       "isolate-leader",  "crash",       "kill-leader", "crash-loop",
+      "crash-all",   "pause",         "slow-disk",       "hung-disk",   "clock-jump",  "loss-burst",
+      "clients-cut", "retire",        "reset",           "full-disk",   "failed-disk", "lost-folder",
+      "old-folder",  "cloned-folder", "swapped-folders", "kill-process"};
   return kNames[static_cast<std::size_t>(kind)];
 }
 
@@ -92,6 +92,7 @@ void Nemesis::strike(std::uint32_t index) {
     case FaultKind::OldFolder:
     case FaultKind::ClonedFolder:
     case FaultKind::SwappedFolders: happened = change_folder(actor, lasts); break;
+    case FaultKind::KillProcess: happened = crash(actor, any_host(actor), lasts); break;
     case FaultKind::CrashLoop: break;
   }
   if (happened) ++actor.occurrences;
@@ -262,7 +263,7 @@ HostId Nemesis::any_host(Actor& actor) {
 }
 
 bool Nemesis::cut_halves(Actor& actor) {
-  const std::uint32_t size = parts_.hosts.size();
+  const std::uint32_t size = parts_.hosts.network_size();
   if (size < 2) return false;
   // Every split but "all on one side" is as likely.
   const std::uint64_t sides = 1 + actor.choices->choose("fault.sides", (std::uint64_t{1} << (size - 1)) - 1);
@@ -311,8 +312,8 @@ bool Nemesis::crash(Actor& actor, HostId host, Duration down) {
   const Aim aim = actor.plan->aims[actor.choices->choose("fault.aim", actor.plan->aims.size())];
   const Duration patience =
       milliseconds(1 + static_cast<std::int64_t>(actor.choices->choose("fault.patience", 2000)));
-  parts_.hosts.doom(host,
-                    {actor.trapped != kNoHost ? kAimAnyStep : aim, down, parts_.queue.now() + patience});
+  parts_.hosts.doom(host, {actor.trapped != kNoHost ? kAimAnyStep : aim, down, parts_.queue.now() + patience,
+                           actor.plan->kind == FaultKind::KillProcess});
   return true;
 }
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "sim/choice/stream.h"
-#include "sim/run/trace.h"
 #include "sim/scenario/plan.h"
+#include "sim/trace/trace.h"
 #include "sim/world/links.h"
 #include "sim/world/occurrence.h"
 #include "sim/world/traps.h"

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "sim/run/strikes.h"
-#include "sim/run/trace.h"
+#include "sim/base/strikes.h"
+#include "sim/trace/trace.h"
 #include "sim/world/links.h"
 
 namespace pawl::sim {

@@ -1,9 +1,9 @@
 #pragma once
 // A fault of the plan that happened, for those who judge how the clients were served around it.
 
+#include "sim/base/event_queue.h"
 #include "sim/scenario/plan.h"
 #include "sim/system/system.h"
-#include "sim/world/event_queue.h"
 
 namespace pawl::sim {
 

@@ -5,9 +5,9 @@
 #include <functional>
 #include <vector>
 
+#include "sim/base/event_queue.h"
 #include "sim/choice/stream.h"
 #include "sim/scenario/plan.h"
-#include "sim/world/event_queue.h"
 #include "sim/world/victims.h"
 
 namespace pawl::sim {

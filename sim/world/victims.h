@@ -5,17 +5,10 @@
 #include <string_view>
 
 #include "core/base/time.h"
+#include "sim/base/event_queue.h"
 #include "sim/system/system.h"
-#include "sim/world/event_queue.h"
 
 namespace pawl::sim {
-
-/// The number of an aim: kAimNow and kAimAnyStep are everybody's, the others the system's in the order of
-/// S::aims().
-using Aim = std::uint32_t;
-inline constexpr Aim kAimNow = 0;
-inline constexpr Aim kAimAnyStep = 1;
-inline constexpr Aim kAimFirst = 2;
 
 /// A death sentence: the process dies between two effects of the first step that `aim` fits.
 struct Doom {
@@ -24,6 +17,8 @@ struct Doom {
   Duration down;
   /// It dies then at the latest.
   SimTime until;
+  /// Only the process dies. The machine keeps its power, and so what the process wrote without a sync.
+  bool spares_machine = false;
 };
 
 class StepObserver {
@@ -41,6 +36,8 @@ class Victims {
   void observe_steps(StepObserver& observer) { step_observer_ = &observer; }
 
   virtual std::uint32_t size() const = 0;
+  /// The hosts that partitions separate: those of size(), and the client hosts that follow them.
+  virtual std::uint32_t network_size() const { return size(); }
   virtual bool is_up(HostId host) const = 0;
   virtual bool is_paused(HostId host) const = 0;
   /// Counts the starts.

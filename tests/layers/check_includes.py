@@ -6,7 +6,7 @@ import sys
 
 sys.dont_write_bytecode = True
 
-from layers import LAYERS, layer_of  # noqa: E402
+from layers import LAYERS, SIM_STACK, layer_of, sim_level_of  # noqa: E402
 
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 C_HEADERS_OF_CPP = re.compile(r"\w+")  # no dot, no slash: the standard library
@@ -37,6 +37,18 @@ def forbidden_reason(layer, quote, header):
     return f"{layer} may use {allowed} from outside; let the host in real/ or sim/ do it"
 
 
+def stack_reason(path, header):
+    """Why a file of the simulator's framework may not include another one; None if it may."""
+    if layer_of(path) != "sim" or layer_of(header) != "sim":
+        return None
+    own, other = sim_level_of(path), sim_level_of(header)
+    if own is None or other is None:
+        return "add the folder to SIM_STACK in tests/layers/layers.py"
+    if other <= own:
+        return None
+    return f"sim/{SIM_STACK[own]} lies below sim/{SIM_STACK[other]}; move the shared declarations down"
+
+
 def check_file(root, path):
     """Sentences, one for each forbidden include of `path` (relative to `root`)."""
     layer = layer_of(path)
@@ -44,7 +56,7 @@ def check_file(root, path):
     text = (root / path).read_text(encoding="utf-8", errors="replace")
     for number, line in enumerate(text.splitlines(), start=1):
         match = INCLUDE.match(line)
-        reason = match and forbidden_reason(layer, match.group(1), match.group(2))
+        reason = match and (forbidden_reason(layer, match.group(1), match.group(2)) or stack_reason(path, match.group(2)))
         if reason:
             found.append(f"{path}:{number}: forbidden include of {match.group(2)}: {reason}")
     return found

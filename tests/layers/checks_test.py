@@ -51,6 +51,10 @@ class IncludesTest(unittest.TestCase):
             ("sim/host.cc", '#include "real/disk.h"'),
             ("sim/host.cc", "#include <rocksdb/db.h>"),
             ("sim/host.cc", "#include <unordered_map>"),
+            ("sim/world/hosts.h", '#include "sim/run/run.h"'),
+            ("sim/system/system.h", '#include "sim/client/session.h"'),
+            ("sim/choice/stream.h", '#include "sim/scenario.pb.h"'),
+            ("sim/unlisted/a.h", '#include "sim/base/strings.h"'),
             ("real/host/host.cc", '#include "sim/host.h"'),
             ("real/host/host.cc", '#include "checker/history/writer.h"'),
             ("checker/model.h", '#include "core/base/ids.h"'),
@@ -69,12 +73,13 @@ class IncludesTest(unittest.TestCase):
             ("core/node/node.cc", '#include "core/raft/raft.h"'),
             ("core/wire/frames.cc", "#include <google/protobuf/message.h>"),
             ("sim/host.cc", '#include "checker/history/writer.h"'),
+            ("sim/run/world.h", '#include "sim/world/hosts.h"'),
             ("sim/fiber.cc", "#include <boost/context/fiber.hpp>"),
             ("real/host/host.cc", "#include <sys/stat.h>"),
             ("bench/load.cc", '#include "checker/history/writer.h"'),
             ("tests/real/disk_test.cc", '#include "real/disk.h"'),
             ("tests/package/bank/bank.h", '#include "ledger.h"'),
-            ("tests/package/bank/bank.h", '#include "sim/system/plain_system.h"'),
+            ("tests/package/bank/bank.h", '#include "sim/run/plain_system.h"'),
         ):
             with self.subTest(path=path, line=line):
                 self.assertEqual(include(path, line), [])

@@ -51,6 +51,10 @@ CORE = ("core/base", "core/clock", "core/birth", "core/raft", "core/machine", "c
         "core/journal", "core/identity", "core/transactions", "core/recovery")
 EVERYTHING = CORE + ("core", "sim", "sim/pawl", "real", "checker", "bench")
 
+# The framework's folders in sim/, from the bottom up. Each may include those before it.
+SIM_STACK = ("base", "choice", "system", "trace", "scenario", "oracle", "world", "client", "run", "explore", "search",
+             "isolation", "evidence", "cli", "workload")
+
 LAYERS = {
     "core/base": Layer(forbidden=IMPURE_HEADERS),
     "core/clock": Layer(pawl=("core/base",), forbidden=IMPURE_HEADERS),
@@ -127,6 +131,13 @@ def layer_of(path):
         if key in LAYERS:
             return key
     return None
+
+
+def sim_level_of(path):
+    """The place in SIM_STACK of the folder of a file in layer `sim`; None if the folder is not listed."""
+    folder = pathlib.PurePosixPath(path).parts[1]
+    folder = "scenario" if folder == "scenario.pb.h" else folder
+    return SIM_STACK.index(folder) if folder in SIM_STACK else None
 
 
 def library_allowed(layer, library):

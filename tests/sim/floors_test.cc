@@ -1,6 +1,6 @@
 // Goal: floors bind campaigns: what all runs come to together, and the share of runs that may be thin.
 
-#include "sim/run/floors.h"
+#include "sim/oracle/floors.h"
 
 #include <gtest/gtest.h>
 

@@ -6,8 +6,8 @@
 #include <span>
 #include <vector>
 
-#include "sim/run/trace.h"
 #include "sim/system/system.h"
+#include "sim/trace/trace.h"
 
 namespace pawl::sim {
 

@@ -1,7 +1,7 @@
 // The story tells which step each message and write came from and went into, through deaths, repetitions and
 // forgetting. Method: a story of two hosts, told by hand.
 
-#include "sim/run/story.h"
+#include "sim/trace/story.h"
 
 #include <gtest/gtest.h>
 

@@ -2,9 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "sim/base/event_queue.h"
 #include "sim/choice/stream.h"
 #include "sim/world/clock.h"
-#include "sim/world/event_queue.h"
 
 namespace pawl::sim {
 namespace {

@@ -1,6 +1,6 @@
 // Goal: two runs whose nodes hold different states have different hashes, though the same happened to them at
 // the same times.
-#include "sim/run/trace.h"
+#include "sim/trace/trace.h"
 
 #include <gtest/gtest.h>
 

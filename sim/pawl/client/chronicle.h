@@ -11,7 +11,7 @@
 
 #include "core/machine/operation.h"
 #include "core/node/ask.h"
-#include "sim/world/event_queue.h"
+#include "sim/base/event_queue.h"
 
 namespace pawl::sim {
 

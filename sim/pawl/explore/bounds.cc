@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "sim/explore/bound_names.h"
+#include "sim/system/bound_names.h"
 
 namespace pawl::sim::explore {
 

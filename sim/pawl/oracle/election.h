@@ -2,7 +2,7 @@
 // A node came to lead, for those who judge how long that took.
 
 #include "core/base/ids.h"
-#include "sim/world/event_queue.h"
+#include "sim/base/event_queue.h"
 
 namespace pawl::sim {
 

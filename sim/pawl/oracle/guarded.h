@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "sim/base/event_queue.h"
 #include "sim/oracle/findings.h"
-#include "sim/world/event_queue.h"
 
 namespace pawl::sim {
 

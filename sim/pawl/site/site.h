@@ -14,7 +14,7 @@
 
 #include "sim/pawl/site/level_oracle.h"
 #include "sim/pawl/site/machine.h"
-#include "sim/system/plain_system.h"
+#include "sim/run/plain_system.h"
 
 namespace pawl::sim {
 

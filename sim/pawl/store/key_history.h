@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/machine/store/messages.h"
-#include "sim/world/event_queue.h"
+#include "sim/base/event_queue.h"
 
 namespace pawl::sim::model {
 

@@ -12,8 +12,8 @@
 #include <tuple>
 #include <vector>
 
-#include "sim/run/told.h"
-#include "sim/world/event_queue.h"
+#include "sim/base/event_queue.h"
+#include "sim/trace/told.h"
 
 namespace pawl::sim {
 

@@ -1,4 +1,4 @@
-#include "sim/world/event_queue.h"
+#include "sim/base/event_queue.h"
 
 #include <array>
 #include <cstddef>

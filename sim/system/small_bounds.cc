@@ -1,8 +1,8 @@
-#include "sim/explore/small_bounds.h"
+#include "sim/system/small_bounds.h"
 
 #include <array>
 
-#include "sim/explore/bound_names.h"
+#include "sim/system/bound_names.h"
 
 namespace pawl::sim::explore {
 

@@ -1,4 +1,4 @@
-#include "sim/run/strikes.h"
+#include "sim/base/strikes.h"
 
 #include <bit>
 #include <utility>

@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "core/base/digest.h"
-#include "sim/run/story.h"
+#include "sim/base/event_queue.h"
 #include "sim/system/system.h"
-#include "sim/world/event_queue.h"
+#include "sim/trace/story.h"
 
 namespace pawl::sim {
 

@@ -1,4 +1,4 @@
-#include "sim/run/strings.h"
+#include "sim/base/strings.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "sim/run/trace.h"
+#include "sim/trace/trace.h"
 
 #include <fmt/format.h>
 

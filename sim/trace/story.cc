@@ -1,9 +1,9 @@
-#include "sim/run/story.h"
+#include "sim/trace/story.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "sim/run/strings.h"
+#include "sim/base/strings.h"
 
 namespace pawl::sim {
 namespace {

@@ -22,11 +22,11 @@
 
 #include "sim/client/plain_history.h"
 #include "sim/client/plain_session.h"
-#include "sim/explore/small_bounds.h"
 #include "sim/oracle/findings.h"
-#include "sim/run/trace.h"
 #include "sim/scenario/plain_plan.h"
+#include "sim/system/small_bounds.h"
 #include "sim/system/system.h"
+#include "sim/trace/trace.h"
 
 namespace pawl::sim {
 

@@ -1,10 +1,10 @@
-#include "sim/run/floors.h"
+#include "sim/oracle/floors.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
-#include "sim/run/strings.h"
+#include "sim/base/strings.h"
 
 namespace pawl::sim {
 namespace {
