@@ -4,13 +4,19 @@ find_package(nlohmann_json REQUIRED)
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   find_package(PkgConfig REQUIRED)
   pkg_check_modules(seccomp REQUIRED IMPORTED_TARGET GLOBAL libseccomp)
-  set(supervisor call_filter calls descriptors files futexes instructions polling processes progress_watch scheduling
-                 shared_image signals timers tracer)
+  find_package(zydis 4 REQUIRED)
+  set(supervisor call_filter descriptors files futexes instructions io_waits kernel loader machine memory_map polling processes
+                 progress_watch random_sites shared_image signals socket_refusal streams supervisor system_files thread_table
+                 timers tracer transfers virtual_clock)
   list(TRANSFORM supervisor REPLACE ".+" "supervisor/\\0.cc")
-  pawl_library(pawl_supervisor ${supervisor} LIBS fmt::fmt PkgConfig::seccomp)
+  pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base fmt::fmt PkgConfig::seccomp Zydis::Zydis)
 else()
   pawl_library(pawl_supervisor supervisor/unavailable.cc)
 endif()
+
+pawl_library(pawl_sim_disk
+  disk/data_directory.cc disk/disk_image.cc disk/file_content.cc disk/names.cc disk/temporary_directory.cc disk/written_ranges.cc
+  LIBS pawl_sim)
 
 pawl_library(pawl_maelstrom
   maelstrom/client.cc maelstrom/committed_offsets.cc maelstrom/eventual_workloads.cc maelstrom/history.cc
@@ -19,7 +25,8 @@ pawl_library(pawl_maelstrom
   LIBS pawl_sim nlohmann_json::nlohmann_json)
 
 pawl_library(pawl_sim_external
-  command.cc command_line.cc disk/data_directory.cc disk/disk_image.cc flags.cc program_node.cc scenario.cc system.cc
-  LIBS pawl_maelstrom pawl_supervisor pawl_sim_cli pawl_sim_scenario)
+  command.cc command_line.cc flags.cc program_node.cc scenario.cc system.cc
+  machine_settings.cc storm_watch.cc thread_choices.cc
+  LIBS pawl_maelstrom pawl_sim_disk pawl_supervisor pawl_sim_cli pawl_sim_scenario)
 # The nodes' processes take nearly all of the time.
 pawl_cold_library(pawl_sim_external)

@@ -81,7 +81,7 @@ LAYERS = {
     "sim/external": Layer(
         pawl=("core/base", "sim", "checker"),
         headers=PROTOBUF + FMT + JSON,
-        libraries=FMT_LIB + JSON_LIB + (r"PkgConfig::seccomp",),
+        libraries=FMT_LIB + JSON_LIB + (r"PkgConfig::seccomp", r"Zydis::Zydis"),
         system=True,
         forbidden=UNORDERED_HEADERS,
     ),

@@ -38,6 +38,17 @@ add_test(NAME sim_external_campaign COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/
 set_tests_properties(sim_external_test PROPERTIES LABELS sim TIMEOUT 900 SKIP_RETURN_CODE 77)
 set_tests_properties(sim_external_campaign PROPERTIES LABELS campaign TIMEOUT 3600 SKIP_RETURN_CODE 77)
 
+# external_test(NAME SCRIPT LABEL [CLASS...])
+function(external_test name script label)
+  add_test(NAME ${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/external/${script} $<TARGET_FILE:pawl-sim> ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 1800 SKIP_RETURN_CODE 77)
+endfunction()
+external_test(sim_supervisor_test supervisor_test.py sim Machine Disk Endings)
+external_test(sim_supervisor_campaign supervisor_test.py campaign Slow)
+external_test(sim_runtimes_test runtimes_test.py sim Quick)
+# The step `clients` of ci/test provides the .NET SDK.
+external_test(sim_slow_runtimes_test runtimes_test.py clients Slow)
+
 # All nodes restart while only the leader has the entry that removes it, and its checkpoint predates its promotion. It must still
 # campaign. Mutant 529 fails this run.
 add_test(NAME sim_removed_leader_restarts_test

@@ -136,8 +136,10 @@ def in_log():
     """Registers in an append-only file of records that fill their sectors."""
     state = {}
     log = os.open("log", os.O_RDWR | os.O_CREAT | os.O_APPEND | (os.O_DSYNC if VARIANT == "dsync" else 0))
+    os.fsync(os.open(".", os.O_RDONLY))
     while record := os.read(log, 64):
-        state.update(json.loads(record))
+        # A power cut may have left zeros in place of an unsynced record.
+        state.update(json.loads(record.strip(b"\0") or "{}"))
 
     def handle(body):
         reply = registers(state, body)

@@ -93,7 +93,7 @@ def check_futex_requeue():
 
 
 def check():
-    assert time.gmtime().tm_year == 2026 and len(os.sched_getaffinity(0)) == 1 and os.listdir() == []
+    assert time.gmtime().tm_year == 2026 and len(os.sched_getaffinity(0)) == 4 and os.listdir() == []
     assert threading.get_native_id() == os.getpid()
     check_waits()
     check_full_pipe()
