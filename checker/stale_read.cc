@@ -51,6 +51,40 @@ std::string newer_value_text(const History& history, const Operation& op) {
   return fmt::format("process {} had read the newer value {}", history.process_text(op), value);
 }
 
+std::string write_text(const History& history, const Operation& op) {
+  if (reads_register(op))
+    return fmt::format("process {} had read {}", history.process_text(op), to_edn(op.result));
+  return fmt::format("the write of {} by process {} had completed", to_edn(*value_after(op)),
+                     history.process_text(op));
+}
+
+// The counterexample ends with a cas that found another value than one that was certainly written before.
+std::optional<std::string> failed_cas_text(const History& history, Members members, const PartResult& part) {
+  if (part.core.empty()) return std::nullopt;
+  const Operation& cas = history.operations[std::ranges::max(part.core, {}, [&](std::uint32_t index) {
+    return history.operations[index].ret == kNever ? 0 : history.operations[index].ret;
+  })];
+  if (cas.f != f::Cas || cas.outcome != Outcome::Fail || !cas.argument.pair()) return std::nullopt;
+  const Value& expected = cas.argument.pair()->front();
+  for (const std::uint32_t index : members) {
+    const Operation& op = history.operations[index];
+    if (op.outcome != Outcome::Ok || !precedes(op, cas) || !value_after(op) || *value_after(op) != expected)
+      continue;
+    return fmt::format(
+        "lost write: the cas of process {} did not find {} after {}, and no other write explains that",
+        history.process_text(cas), to_edn(expected), write_text(history, op));
+  }
+  return std::nullopt;
+}
+
+std::string stale_read_text(const History& history, const Operation& read, const Operation& newer) {
+  if (read.witness->is_final)
+    return fmt::format("lost write: the final read of process {} returned {} after {}",
+                       history.process_text(read), to_edn(read.result), write_text(history, newer));
+  return fmt::format("stale read: process {} read {} after {}", history.process_text(read),
+                     to_edn(read.result), newer_value_text(history, newer));
+}
+
 }  // namespace
 
 void name_stale_read(const History& history, Members members, const CheckOptions& options, PartResult& part) {
@@ -69,11 +103,12 @@ void name_stale_read(const History& history, Members members, const CheckOptions
       if (*value_after(newer) == read.result) continue;
       // A read of a value that was written earlier may itself be the stale one.
       if (reads_register(newer) && written_before(history, members, newer, initial) < written) continue;
-      part.reason = fmt::format("stale read: process {} read {} after {}", history.process_text(read),
-                                to_edn(read.result), newer_value_text(history, newer));
+      part.reason = stale_read_text(history, read, newer);
       return;
     }
   }
+  if (options.cas_fail != CasFail::Differs) return;
+  if (auto text = failed_cas_text(history, members, part)) part.reason = *std::move(text);
 }
 
 }  // namespace pawl::checker

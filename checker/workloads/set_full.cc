@@ -1,5 +1,6 @@
 // A set that is read now and then, as a whole: what was acknowledged must be there, sooner or later, and
-// stay. Reads may be late; that they are not is a question of linearizability (the model `set`).
+// stay. Reads may be late, except those marked :final?; that none is, is a question of linearizability (the
+// model `set`).
 
 #include <fmt/format.h>
 
@@ -21,6 +22,7 @@ struct Element {
   std::uint32_t seen_by = kNobody;   ///< of the reads that have it, the one that ended last
   std::size_t reads_since = 0;       ///< how many of the last reads, by call, have it without a gap
   std::uint32_t counted_by = kNobody;
+  std::size_t final_reads_since = 0;  ///< as reads_since, of the final reads alone
 };
 
 class SetFull {
@@ -63,6 +65,8 @@ class SetFull {
 
   void note_read(std::uint32_t index, std::size_t later_reads) {
     const Value::List* items = question_[index].result.items();
+    const bool is_final = question_[index].witness->is_final;
+    if (is_final) final_reads_.push_back(index);
     if (!items) return;
     for (const Value& value : *items) {
       Element& element = element_of(value);
@@ -73,6 +77,7 @@ class SetFull {
       }
       element.counted_by = index;
       if (element.reads_since == later_reads) ++element.reads_since;
+      if (is_final && element.final_reads_since + 1 == final_reads_.size()) ++element.final_reads_since;
       if (element.seen_by == kNobody || end_of(index) > end_of(element.seen_by)) element.seen_by = index;
       note_known(element, index);
     }
@@ -82,6 +87,19 @@ class SetFull {
   std::uint32_t last_without(const Element& element) const {
     const std::size_t with = element.reads_since;
     return with == reads_.size() ? kNobody : reads_[reads_.size() - 1 - with];
+  }
+
+  // Counts the element as lost if a final read lacks it although it was known before that read started.
+  bool note_final_miss(const Element& element) {
+    if (element.known_by == kNobody || element.final_reads_since == final_reads_.size()) return false;
+    const std::uint32_t read = final_reads_[element.final_reads_since];
+    if (question_[read].call < end_of(element.known_by)) return false;
+    lost_.note(*element.value, {element.known_by, read}, [&] {
+      return fmt::format("{} is lost: it was {}, but the final read of process {} does not contain it",
+                         to_edn(*element.value), element.known_by == element.add ? "acknowledged" : "read",
+                         question_.history.process_text(question_[read]));
+    });
+    return true;
   }
 
   void classify(const Element& element) {
@@ -99,6 +117,7 @@ class SetFull {
       });
       return;
     }
+    if (note_final_miss(element)) return;
     const std::uint32_t without = last_without(element);
     const bool was_missed = element.known_by != kNobody && without != kNobody &&
                             question_[without].call > end_of(element.known_by);
@@ -130,6 +149,7 @@ class SetFull {
   NumberedValues numbers_;
   std::vector<Element> elements_;  ///< by number of the value
   std::vector<std::uint32_t> reads_;
+  std::vector<std::uint32_t> final_reads_;  ///< the one that began last comes first
   Tally lost_{.word = "lost", .weight = Weight::Wrong, .is_provisional = true};
   Tally unexpected_{.word = "unexpected", .weight = Weight::Wrong};
   Tally duplicated_{.word = "duplicated", .weight = Weight::Wrong};

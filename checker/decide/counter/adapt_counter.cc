@@ -105,7 +105,15 @@ std::optional<DecidedPart> adapt_unique_ids(const AdapterInput& input) {
     ops.push_back({.start = op.call, .end = end_of(op), .id = id});
     sources.push_back(input.members[i]);
   }
-  return translate("unique-ids", decide_unique_ids(ops), sources);
+  Decision decision = decide_unique_ids(ops);
+  if (decision.is_violation()) {
+    const Operation& first = input.history.operations[sources[decision.core.front()]];
+    const Operation& second = input.history.operations[sources[decision.core.back()]];
+    decision.reason =
+        fmt::format("the ID {} was issued twice: to process {} and to process {}", to_edn(first.result),
+                    input.history.process_text(first), input.history.process_text(second));
+  }
+  return translate("unique-ids", std::move(decision), sources);
 }
 
 }  // namespace pawl::checker

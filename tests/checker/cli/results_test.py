@@ -200,6 +200,28 @@ class Results(unittest.TestCase):
                           self.check(1, WRITE + op("write", 2, 2, 1, "info") + op("read", "nil", 2) + stale, *flags))
             self.assertNotIn("stale", self.check(1, op("write", 2, 2) + stale + WRITE, *flags))
 
+    def test_a_lost_write_is_named(self):
+        write = event_maps("write", ":value 1", ":value 1")
+        self.assertIn("lost write: the final read of process 0 returned nil after the write of 1 by process 0 had",
+                      self.check(1, write + event_maps("read", ":final? true", ":value nil"), "--model", "register"))
+        self.assertIn("lost write: the cas of process 3 did not find 1 after the write of 1 by process 0 had",
+                      self.check(1, WRITE + op("cas", "[1 2]", "[1 2]", 3, "fail"), "--cas-fail", "differs"))
+
+    def test_a_repeated_id_is_named(self):
+        self.assertIn("the ID 7 was issued twice: to process 0 and to process 2",
+                      self.check(1, "".join(op("generate", "nil", 7 + process % 2, process) for process in range(3))))
+
+    def test_every_final_read_of_a_set_is_complete(self):
+        def read(elements, mark=":final? true"):
+            return event_maps("read", mark, f":value {elements}")
+
+        adds = event_maps("add", ":value 10", ":value 10"), event_maps("add", ":value 11", ":value 11")
+        whole = read("[10 11]")
+        for code, reads in ((1, read("[10]") + whole), (1, whole + read("nil") + whole), (1, whole + read("[10]")),
+                            (0, read("[10]", "") + whole), (0, whole + whole)):
+            self.check(code, "".join(adds) + reads, "--model", "set-full")
+        self.check(0, adds[0] + read("[10]") + adds[1] + whole, "--model", "set-full")
+
     def test_junit_has_every_outcome(self):
         self.history = self.folder / '<a&"\x01\udcff.txt'
         for code, text, tag, words in (
