@@ -18,15 +18,15 @@ find_package(Threads REQUIRED)
 pawl_library(pawl_sim
   choice/recording.cc choice/stream.cc
   client/fiber.cc client/session.cc
-  evidence/evidence.cc evidence/timeline.cc ${CMAKE_BINARY_DIR}/sim/evidence/timeline.html.inc
+  evidence/evidence.cc evidence/plots.cc evidence/timeline.cc ${CMAKE_BINARY_DIR}/sim/evidence/timeline.html.inc
   system/small_bounds.cc
   isolation/isolate.cc isolation/remote_run.cc isolation/shared_log.cc isolation/worker.cc
   oracle/findings.cc oracle/history_check.cc
   run/determinism.cc base/strings.cc
-  run/campaign.cc oracle/floors.cc run/marks.cc run/report.cc run/results.cc run/run.cc trace/story.cc base/strikes.cc trace/trace.cc
+  run/campaign.cc oracle/floors.cc run/marks.cc run/performance.cc run/report.cc run/results.cc run/run.cc trace/story.cc base/strikes.cc trace/trace.cc
   search/cause.cc search/cause_text.cc search/failure.cc search/hush.cc search/minimize.cc search/reduce.cc search/smallest.cc search/trials.cc
   workload/history.cc workload/operation.cc
-  base/event_queue.cc world/links.cc world/nemesis.cc world/traps.cc
+  base/event_queue.cc world/fault_text.cc world/links.cc world/message_census.cc world/nemesis.cc world/traps.cc
   LIBS pawl_search pawl_base pawl_marks pawl_checker pawl_checker_page Boost::context fmt::fmt Threads::Threads)
 
 # What every event passes through is one file to the compiler, which then can join it.

@@ -29,6 +29,22 @@ std::size_t character_length(std::string_view text) {
   return code < kSmallest[length] || code > 0x10ffff || is_excluded ? 0 : length;
 }
 
+/// The length of the escape sequence or control character that valid UTF-8 starts with; 0 if there is none.
+/// Characters below the space other than ESC do not count.
+std::size_t terminal_control_length(std::string_view text) {
+  const auto end_of = [&](std::size_t at, char least, char most) {
+    while (at < text.size() && text[at] >= least && text[at] <= most) ++at;
+    return at;
+  };
+  if (text.front() == '\x7f') return 1;
+  if (text.front() == '\xc2' && static_cast<unsigned char>(text[1]) < 0xa0) return 2;
+  if (text.front() != '\x1b') return 0;
+  // A title or a link lasts until BEL or the next ESC.
+  if (text.starts_with("\x1b]")) return std::min(text.find_first_of("\a\x1b\n", 1), text.size());
+  const std::size_t last = text.starts_with("\x1b[") ? end_of(2, ' ', '?') : end_of(1, ' ', '/');
+  return std::min(last + 1, end_of(last, '0', '~'));
+}
+
 }  // namespace
 
 std::string valid_utf8(std::string_view text) {
@@ -42,9 +58,22 @@ std::string valid_utf8(std::string_view text) {
   return out;
 }
 
+std::string printable_text(std::string_view text) {
+  const std::string valid = valid_utf8(text);
+  std::string out;
+  for (std::string_view rest = valid; !rest.empty();) {
+    const std::size_t control = terminal_control_length(rest);
+    const char first = rest.front();
+    if (control == 0 && first != '\a')
+      out += static_cast<unsigned char>(first) < 0x20 && first != '\n' ? ' ' : first;
+    rest.remove_prefix(std::max<std::size_t>(control, 1));
+  }
+  return out;
+}
+
 std::string single_line(std::string_view text) {
-  std::string out = valid_utf8(text);
-  std::ranges::replace_if(out, [](char c) { return static_cast<unsigned char>(c) < 0x20; }, ' ');
+  std::string out = printable_text(text);
+  std::ranges::replace(out, '\n', ' ');
   return out;
 }
 

@@ -9,7 +9,11 @@ namespace pawl::sim {
 /// Replaces each byte that is not valid UTF-8, or is part of U+FFFE or U+FFFF, by `\xNN`.
 std::string valid_utf8(std::string_view text);
 
-/// Like valid_utf8, and replaces control characters by spaces.
+/// Like valid_utf8, and safe for a terminal: removes escape sequences, and replaces other control characters
+/// than the line feed by spaces.
+std::string printable_text(std::string_view text);
+
+/// Like printable_text, and replaces line feeds by spaces.
 std::string single_line(std::string_view text);
 
 /// Removes a UTF-8 byte order mark and converts CRLF and CR line ends to LF.

@@ -92,6 +92,7 @@ void add_sum(CampaignSum& sum, const CampaignSum& part) {
   sum.events += part.events;
   sum.acknowledged += part.acknowledged;
   sum.simulated_ms += part.simulated_ms;
+  sum.performance.add(part.performance);
   sum.floors.add_totals(part.floors.totals(), part.runs, part.floors.thin_runs());
 }
 

@@ -49,6 +49,13 @@ void add_evidence(std::vector<Option>& options, EvidencePlace& place) {
                      .place = &place.is_unwanted});
 }
 
+Option report_option(bool& is_wanted) {
+  return {.name = "--report",
+          .about = "also write the timeline, trace, plots and logs of the first run without a violation",
+          .place = &is_wanted,
+          .excludes = "--no-evidence"};
+}
+
 void add_isolation(std::vector<Option>& options, Isolation& isolation) {
   options.push_back({.name = "--step-timeout",
                      .about = "CPU seconds after which one step counts as endless (default 5)",

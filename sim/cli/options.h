@@ -26,6 +26,8 @@ struct EvidencePlace {
 };
 void add_evidence(std::vector<Option>& options, EvidencePlace& place);
 
+Option report_option(bool& is_wanted);
+
 void add_isolation(std::vector<Option>& options, Isolation& isolation);
 
 }  // namespace pawl::sim

@@ -43,6 +43,27 @@ BadRun read_bad_run(const json& in) {
   return run;
 }
 
+Latencies read_latencies(const json& in) {
+  Latencies latencies;
+  for (const json& bucket : in.at("histogram_us")) {
+    require_field(bucket.at(0).is_number_unsigned() && bucket.at(1).is_number_unsigned(), "histogram_us");
+    latencies.counts[bucket.at(0).get<std::int64_t>()] += bucket.at(1).get<std::uint64_t>();
+  }
+  return latencies;
+}
+
+Performance read_performance(const json& in) {
+  Performance performance;
+  performance.operations = number_field(in, "operations");
+  performance.answers = number_field(in, "answers");
+  for (const auto& type : in.at("messages").items())
+    performance.count_messages(single_line(type.key()), number_field(in.at("messages"), type.key().c_str()));
+  for (const auto& function : in.at("latencies").items())
+    performance.latencies[single_line(function.key())] = read_latencies(function.value());
+  performance.stable_latency = read_latencies(in.at("stable_latency"));
+  return performance;
+}
+
 CampaignSum read_sum(const json& in) {
   CampaignSum sum;
   sum.runs = number_field(in, "runs");
@@ -63,6 +84,7 @@ CampaignSum read_sum(const json& in) {
     lines.push_back(
         {intern(mark.key()), number_field(mark.value(), "runs"), number_field(mark.value(), "hits")});
   sum.marks = MarkSum(std::move(lines));
+  if (in.contains("performance")) sum.performance = read_performance(in.at("performance"));
   return sum;
 }
 

@@ -22,6 +22,7 @@ struct AskedToReplay {
   std::string sparse_out;
   std::string history_out;
   bool is_quiet = false;
+  bool wants_report = false;
   Isolation isolation;
 };
 
@@ -44,6 +45,11 @@ bool tell_fit(const AskedToReplay& asked, const RunSettings& settings, const Lis
 ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings settings,
                const RunResult& result) {
   fmt::print("{}", figures_text(result));
+  settings.trace = nullptr;
+  const EvidencePlace place = place_of(asked.invocation, asked.seed, asked.evidence);
+  if (asked.wants_report && !result.violation &&
+      !leave_report(stdout, runner, settings, asked.invocation, place))
+    return kCannotWrite;
   if (is_good(result)) {
     if (const std::string missing = never_succeeded(result.floors); !missing.empty()) {
       fmt::print("UNKNOWN   seed {}: {}\n", result.seed, missing);
@@ -60,9 +66,7 @@ ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings set
     return kUnknown;
   }
   if (is_nondeterministic(result)) return kViolation;
-  settings.trace = nullptr;
-  leave_evidence(stdout, runner, settings, asked.invocation,
-                 place_of(asked.invocation, asked.seed, asked.evidence), {});
+  leave_evidence(stdout, runner, settings, asked.invocation, place, {});
   return kViolation;
 }
 
@@ -112,6 +116,7 @@ Verb replay_verb(const Subject& subject, const std::string& program) {
       oracles_off_option(asked->invocation.oracles_off, subject),
   };
   add_evidence(options, asked->evidence);
+  options.push_back(report_option(asked->wants_report));
   add_isolation(options, asked->isolation);
   const std::vector<Option> files{
       {.name = "--choices",

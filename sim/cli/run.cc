@@ -44,6 +44,7 @@ struct AskedToRun {
   /// All campaigns together; none: they end by their runs alone.
   std::optional<double> seconds;
   EvidencePlace evidence;
+  bool wants_report = false;
   bool goes_on = false;
   /// The first failure of each oracle is made small, for so many seconds at most.
   bool minimizes = false;
@@ -110,6 +111,10 @@ class Campaign {
       const bool is_late = time && Clock::now() - begin >= *time;
       return has_begun.exchange(true) && (is_late || is_interrupted());
     };
+    if (scenario_.prints_line)
+      settings.trace = [this](const std::string& line) {
+        if (scenario_.prints_line(line)) fmt::print(asked_.out, "{}\n", line);
+      };
     CampaignSum so_far;
     const RunnerSource limited =
         with_run_limit(scenario_.runs, time_ ? std::optional(begin + *time_) : std::nullopt);
@@ -121,6 +126,7 @@ class Campaign {
     report_.sum = run_campaign(checked, settings, [&](const RunResult& result) {
       so_far.add(result);
       if (!is_good(result)) take(result);
+      if (!result.violation && !result.was_interrupted && !seed_to_report_) seed_to_report_ = result.seed;
       bar_.show(so_far.runs, progress_words(so_far));
     });
     bar_.clear();
@@ -129,6 +135,16 @@ class Campaign {
     report_.cost.processor = cpu_time_with_workers() - processor_begin;
     if (untold_ > 0) fmt::print(asked_.out, "... and {} more\n", untold_);
     return std::move(report_);
+  }
+
+  /// After run(). False if a report was asked for and cannot be written.
+  bool write_report(const Invocation& invocation) const {
+    if (!asked_.wants_report || !seed_to_report_ || is_interrupted()) return true;
+    RunSettings settings;
+    settings.seed = *seed_to_report_;
+    settings.oracles_off = asked_.campaign.oracles_off;
+    return leave_report(asked_.out, scenario_.runs(), settings, invocation,
+                        place_of(invocation, settings.seed, asked_.evidence));
   }
 
  private:
@@ -176,6 +192,7 @@ class Campaign {
   std::uint64_t violations_ = 0;
   std::uint64_t others_ = 0;
   std::uint64_t untold_ = 0;
+  std::optional<std::uint64_t> seed_to_report_;
   /// By the oracle's name.
   std::map<std::string, std::uint64_t> kept_;
 };
@@ -219,6 +236,7 @@ ExitCode run(const Subject& subject, const AskedToRun& asked) {
   const Clock::time_point begin = Clock::now();
   std::vector<CampaignReport> reports;
   MarkSum marks;
+  bool has_written_all = true;
   // A signal that comes before the first scenario finds one all the same, so that there is something to sum
   // up.
   for (std::size_t i = 0; i < scenarios->size() && (i == 0 || !is_interrupted()); ++i) {
@@ -229,9 +247,11 @@ ExitCode run(const Subject& subject, const AskedToRun& asked) {
           std::chrono::duration<double>(*asked.seconds) - (Clock::now() - begin);
       time = std::chrono::duration_cast<std::chrono::nanoseconds>(left / (scenarios->size() - i));
     }
-    reports.push_back(Campaign(asked, (*scenarios)[i], time).run());
-    const CampaignReport& report = reports.back();
+    Campaign campaign(asked, (*scenarios)[i], time);
+    CampaignReport& report = reports.emplace_back(campaign.run());
+    has_written_all = campaign.write_report(report.invocation) && has_written_all;
     marks.add(report.sum.marks);
+    if (!(*scenarios)[i].has_marks) report.sum.marks = MarkSum(std::vector<MarkSum::Line>{});
     if (report.was_interrupted)
       fmt::print(asked.out, "interrupted before all {} runs were made\n",
                  own_seeds(asked, (*scenarios)[i]).run_count);
@@ -240,7 +260,7 @@ ExitCode run(const Subject& subject, const AskedToRun& asked) {
     if (asked.campaign.stops_at_violation && report.sum.violations != 0) break;
   }
   if (scenarios->size() > 1) fmt::print(asked.out, "{}", total_text(reports));
-  return write_results(subject, asked, reports, marks) ? exit_code(reports) : kCannotWrite;
+  return write_results(subject, asked, reports, marks) && has_written_all ? exit_code(reports) : kCannotWrite;
 }
 
 std::vector<Option> results_options(AskedToRun& asked) {
@@ -307,6 +327,7 @@ Verb run_verb(const Subject& subject, const std::string& program) {
   };
   add_isolation(options, asked->isolation);
   add_evidence(options, asked->evidence);
+  options.push_back(report_option(asked->wants_report));
   const std::vector<Option> results = results_options(*asked);
   options.insert(options.end(), results.begin(), results.end());
   return {"run", "run many seeds of one or more scenarios and summarise the results", std::move(options),

@@ -27,6 +27,10 @@ struct ScenarioFile {
   std::function<std::string(const ChoiceList&)> text_with;
   /// If not empty, these shell words end a replay command and name the scenario in place of `path`.
   std::string arguments{};
+  /// False if the system runs outside this program, whose coverage points then say nothing about it.
+  bool has_marks = true;
+  /// Whether a campaign prints this line of each run's trace. Empty: it prints none.
+  std::function<bool(std::string_view line)> prints_line{};
 };
 
 /// A rule broken by the system's core alone: without hosts, disks, clients or faults that the simulator

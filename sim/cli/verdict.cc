@@ -31,6 +31,18 @@ std::string leave_evidence(std::FILE* out, const Runner& runner, const RunSettin
   return written ? place.folder : "";
 }
 
+bool leave_report(std::FILE* out, const Runner& runner, const RunSettings& settings,
+                  const Invocation& invocation, const EvidencePlace& place) {
+  if (place.is_unwanted) return true;
+  const auto written = write_evidence(runner, settings, invocation, place.folder, {});
+  if (written)
+    fmt::print(out, "report of seed {}: {} (open timeline.html)\n", settings.seed, place.folder);
+  else
+    complain(written.error() + "; choose another directory with --out");
+  std::fflush(out);
+  return written.has_value();
+}
+
 EvidencePlace place_of(const Invocation& invocation, std::uint64_t seed, const EvidencePlace& place) {
   return {evidence_folder(invocation, seed, place.folder).string(), place.is_unwanted};
 }

@@ -20,6 +20,10 @@ void tell_verdict(std::FILE* out, const Invocation& invocation, const RunResult&
 std::string leave_evidence(std::FILE* out, const Runner& runner, const RunSettings& settings,
                            const Invocation& invocation, const EvidencePlace& place, const Insight& insight);
 
+/// As leave_evidence(), for a run without a violation. False if the files cannot be written.
+bool leave_report(std::FILE* out, const Runner& runner, const RunSettings& settings,
+                  const Invocation& invocation, const EvidencePlace& place);
+
 /// The run's own folder below `place`.
 EvidencePlace place_of(const Invocation& invocation, std::uint64_t seed, const EvidencePlace& place);
 

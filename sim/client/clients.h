@@ -141,7 +141,8 @@ class Clients final : public ClientSide<S> {
   /// The choices of the client's connections.
   Stream& wire(std::uint32_t client) { return *wires_[client]; }
   Duration draw_delay(const char* label, std::uint32_t client) {
-    return wire(client).micros(label, parts_.plan.network.delay_us, Quiet::Least);
+    const NetworkPlan& network = parts_.plan.network;
+    return wire(client).micros(label, network.client_delay_us.value_or(network.delay_us), Quiet::Least);
   }
   void plan(Duration in, EventKind kind, RequestId request) {
     parts_.queue.plan_in(in, kind, static_cast<std::uint8_t>(at(request).host.value), 0, request.value);

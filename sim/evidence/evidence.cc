@@ -4,12 +4,15 @@
 
 #include <algorithm>
 #include <fstream>
+#include <map>
 #include <set>
+#include <sstream>
 #include <system_error>
 
 #include "checker/check.h"
 #include "checker/history/event_reader.h"
 #include "checker/page/page_of.h"
+#include "sim/evidence/plots.h"
 #include "sim/oracle/builtin.h"
 #include "sim/oracle/history_check.h"
 
@@ -108,8 +111,24 @@ void keep_story_around(std::uint64_t step, const Runner& runner, RunSettings set
   runner(settings);
 }
 
+/// By node, the lines of the trace that tell its standard error, its starts and its deaths.
+std::map<std::string, std::string> node_logs(const std::string& trace) {
+  constexpr std::string_view kOutput = " stderr: ";
+  std::map<std::string, std::string> logs;
+  std::istringstream lines(trace);
+  for (std::string time, node, text; lines >> time >> node && std::getline(lines, text);) {
+    if (text.starts_with(kOutput))
+      logs[node] += fmt::format("{:>12} {}\n", time, std::string_view(text).substr(kOutput.size()));
+    else if (node != "svc" && (text.starts_with(" starts (boot ") || text.starts_with(" DIES; ")))
+      logs[node] += fmt::format("{:>12} ----{}\n", time, text);
+  }
+  return logs;
+}
+
 std::string guide(const Witnessed& seen, const Invocation& invocation, std::string_view checker_says) {
   std::string text = verdict_text(invocation, seen.result);
+  if (text.empty())
+    text = fmt::format("run passed\n  replay: {}\n", replay_command(invocation, seen.result.seed));
   if (!checker_says.empty())
     text += fmt::format("\nChecker verdict on the client history: {}\n", checker_says);
   text += "\ntimeline.html  interactive timeline of the run; start here\n";
@@ -117,6 +136,10 @@ std::string guide(const Witnessed& seen, const Invocation& invocation, std::stri
     text +=
         "history.html   the client history and the checker's explanation\n"
         "history.edn    the client history as input for pawl-check\n";
+  if (!seen.result.performance.is_empty())
+    text +=
+        "plots.html     latencies, throughput and message counts\n"
+        "NODE.log       each node's standard error, with simulated times\n";
   return text +
          "trace.txt      every event, line by line\n"
          "choices.txt    every choice, for replay --choices\n"
@@ -173,6 +196,11 @@ std::expected<void, std::string> write_evidence(const Runner& runner, const RunS
                          .checker_says = {},
                          .insight = insight};
   if (!seen.result.checker_model.empty()) add_judgement(seen, folder, timeline);
+  timeline.has_plots = !seen.result.performance.is_empty();
+  if (timeline.has_plots)
+    folder.write("plots.html", plots_page(timeline.title, seen.story, seen.result.performance));
+  if (!seen.story.vocabulary().client_prefix.empty())
+    for (const auto& [node, log] : node_logs(seen.trace)) folder.write(node + ".log", log);
   if (timeline.violation) keep_story_around(timeline.violation->step, runner, settings, seen);
   folder.write("timeline.html", timeline_page(timeline));
   folder.write("verdict.txt", guide(seen, invocation, timeline.checker_says));

@@ -6,6 +6,8 @@
 //   timeline.html   the run as a picture: nodes, messages, writes, faults, calls, and where it broke
 //   history.html    the clients' history as the checker judges it, if it knows the system's model
 //   history.edn     the same for pawl-check
+//   plots.html      latencies, throughput and message counts, if the system measures them
+//   NODE.log        the standard error of each external node
 //   trace.txt       every event, line by line
 //   choices.txt     every choice, for `pawl-sim replay --choices`
 
@@ -23,7 +25,7 @@ namespace pawl::sim {
 std::filesystem::path evidence_folder(const Invocation& invocation, std::uint64_t seed,
                                       const std::filesystem::path& parent);
 
-/// Makes the failing run of `settings` once more, and writes its evidence into `folder`, which is made, and
+/// Makes the run of `settings` once more, and writes its evidence into `folder`, which is made, and
 /// whose files are replaced if they are there. An error says which file could not be written.
 std::expected<void, std::string> write_evidence(const Runner& runner, const RunSettings& settings,
                                                 const Invocation& invocation,

@@ -109,6 +109,7 @@ void add_vocabulary(Json& json, const Vocabulary& words) {
     json.row(value.name, truth(value.meaning == Vocabulary::Meaning::PlaceInLog));
   });
   json.field("epoch", words.epoch);
+  json.field("clientPrefix", words.client_prefix);
   json.rows("names", words.hosts, [&](std::string_view name) { json.add(name); });
 }
 
@@ -160,7 +161,14 @@ void add_standings(Json& json, const Story& story) {
     json.row(std::uint64_t{it.host}, micros(it.from), micros(it.to), role, it.epoch);
   });
   json.rows("faults", story.faults(), [&](const Story::Fault& it) {
-    json.row(std::uint64_t{it.host}, micros(it.from), micros(it.to), it.name);
+    json.open('[');
+    json.add(std::uint64_t{it.host});
+    json.add(micros(it.from));
+    json.add(micros(it.to));
+    json.add(it.name);
+    json.add(std::string_view(it.detail));
+    for (const Story::Link& link : it.cuts) json.row(std::uint64_t{link.from}, std::uint64_t{link.to});
+    json.close(']');
   });
 }
 
@@ -227,6 +235,7 @@ std::string data_of(const TimelineInput& input) {
   json.field("replay", std::string_view(input.replay));
   json.field("checker", std::string_view(input.checker_says));
   json.field("minimised", std::string_view(input.insight.minimised));
+  json.field("hasPlots", truth(input.has_plots));
   json.field("nodes", std::uint64_t{story.hosts()});
   json.field("end", micros(story.end()));
   add_violation(json, input.violation);

@@ -50,6 +50,8 @@ struct TimelineInput {
   /// The checker's verdict in words.
   std::string checker_says;
   Insight insight;
+  /// plots.html lies beside the page.
+  bool has_plots = false;
 };
 
 /// The whole page. About 200 bytes a message, 50 a step.

@@ -19,13 +19,14 @@ pawl_library(pawl_sim_disk
   LIBS pawl_sim)
 
 pawl_library(pawl_maelstrom
-  maelstrom/client.cc maelstrom/committed_offsets.cc maelstrom/eventual_workloads.cc maelstrom/history.cc
+  maelstrom/client.cc maelstrom/committed_offsets.cc maelstrom/detector_reports.cc maelstrom/eventual_workloads.cc
+  maelstrom/history.cc maelstrom/json.cc
   maelstrom/kafka_workload.cc maelstrom/key_workloads.cc maelstrom/message.cc maelstrom/services.cc
   maelstrom/stateless_workloads.cc maelstrom/topology.cc maelstrom/workload.cc
   LIBS pawl_sim nlohmann_json::nlohmann_json)
 
 pawl_library(pawl_sim_external
-  command.cc command_line.cc flags.cc program_node.cc scenario.cc system.cc
+  all_faults.cc command.cc command_line.cc consistency_models.cc flags.cc program_node.cc scenario.cc system.cc test_verb.cc
   machine_settings.cc storm_watch.cc thread_choices.cc
   LIBS pawl_maelstrom pawl_sim_disk pawl_supervisor pawl_sim_cli pawl_sim_scenario)
 # The nodes' processes take nearly all of the time.

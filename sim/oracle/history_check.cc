@@ -54,6 +54,14 @@ checker::History prefix_of(checker::History history, checker::EventNumber end) {
   return history;
 }
 
+/// Names the key that the checker's reason is about, if the history has keys.
+std::string key_suffix(const checker::Result& result) {
+  const auto part =
+      std::ranges::find(result.parts, checker::Verdict::NotLinearizable, &checker::PartResult::verdict);
+  if (part == result.parts.end() || part->key.is_nil()) return {};
+  return fmt::format(" (key {})", checker::to_edn(part->key));
+}
+
 }  // namespace
 
 void narrow_to_first_violation(checker::History& history, checker::Result& result,
@@ -149,8 +157,9 @@ std::string check_history(const HistoryCheck& input, Findings& findings) {
     findings.begin_step(static_cast<std::uint64_t>(step), Event{.at = example.end});
   }
   findings.end_run();
-  findings.violated(rule.name, fmt::format("{}: {}", checker::verdict_text(*result), result->reason),
-                    std::string(kRejectedHistory));
+  findings.violated(
+      rule.name, fmt::format("{}: {}{}", checker::verdict_text(*result), result->reason, key_suffix(*result)),
+      std::string(kRejectedHistory));
   return {};
 }
 

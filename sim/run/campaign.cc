@@ -57,6 +57,7 @@ RunResult run_once(const Runner& runner, const CampaignSettings& settings, std::
   RunSettings run;
   run.seed = seed;
   run.oracles_off = settings.oracles_off;
+  run.trace = settings.trace;
   return runner(run);
 }
 
@@ -76,6 +77,7 @@ void CampaignSum::add(const RunResult& result) {
     ++violations;
   else if (!result.unknown.empty())
     ++unknown;
+  if (!result.violation) performance.add(result.performance);
   events += result.events;
   acknowledged += result.figure("acknowledged");
   simulated_ms += result.simulated.ns / 1'000'000;

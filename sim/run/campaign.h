@@ -24,6 +24,8 @@ struct CampaignSettings {
   std::function<bool()> is_over = [] { return false; };
   /// The distance between consecutive seeds.
   std::uint64_t seed_stride = 1;
+  /// As in RunSettings. Called on any thread.
+  Trace::Sink trace{};
 };
 
 /// What the runs came to, all together.
@@ -40,6 +42,8 @@ struct CampaignSum {
   std::uint64_t acknowledged = 0;
   std::int64_t simulated_ms = 0;
   MarkSum marks;
+  /// Of the runs without a violation.
+  Performance performance{};
 
   void add(const RunResult& result);
 };

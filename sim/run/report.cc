@@ -44,7 +44,7 @@ std::string verdict_text(const Invocation& invocation, const RunResult& result) 
   const Violation& violation = *result.violation;
   return fmt::format("VIOLATION seed {}: {} at step {} ({}.{:03} s): {}\n{}", result.seed, violation.oracle,
                      violation.step, violation.at.ns / 1'000'000'000, violation.at.ns / 1'000'000 % 1000,
-                     valid_utf8(violation.detail), command);
+                     printable_text(violation.detail), command);
 }
 
 std::string summary_text(const std::string& scenario_path, const CampaignSum& sum, Cost cost) {
@@ -66,6 +66,7 @@ std::string summary_text(const std::string& scenario_path, const CampaignSum& su
              with_commas(static_cast<std::uint64_t>(static_cast<double>(sum.events) / processor)),
              with_commas(
                  static_cast<std::uint64_t>(static_cast<double>(sum.simulated_ms) / 1000.0 / processor))) +
+         performance_text(sum.performance) +
          (floors.empty() ? "" : fmt::format("UNKNOWN   {}: {}\n", scenario_path, floors));
 }
 
@@ -82,8 +83,10 @@ std::string figures_text(const RunResult& result) {
   }
   text += '\n';
   if (!result.violation) text += fmt::format("served again after {} ms, ", result.recovery.ns / 1'000'000);
-  return text + fmt::format("events {}, simulated {} ms, hash {:016x}{:016x}\n", result.events,
-                            result.simulated.ns / 1'000'000, result.hash.high, result.hash.low);
+  return text +
+         fmt::format("events {}, simulated {} ms, hash {:016x}{:016x}\n", result.events,
+                     result.simulated.ns / 1'000'000, result.hash.high, result.hash.low) +
+         performance_text(result.performance);
 }
 
 ProgressBar::ProgressBar(Extent extent)

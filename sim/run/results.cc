@@ -39,6 +39,35 @@ std::string json_of(const MarkSum& marks) {
   return '{' + text + '}';
 }
 
+std::string json_of(const Latencies& latencies) {
+  std::vector<std::string> counts;
+  counts.reserve(latencies.counts.size());
+  for (const auto& [us, count] : latencies.counts) counts.push_back(fmt::format("[{}, {}]", us, count));
+  return fmt::format(
+      R"({{"count": {}, "p50_us": {}, "p95_us": {}, "p99_us": {}, "max_us": {}, "histogram_us": [{}]}})",
+      latencies.count(), latencies.quantile_us(500), latencies.quantile_us(950), latencies.quantile_us(990),
+      latencies.quantile_us(1'000), fmt::join(counts, ", "));
+}
+
+/// A line with its comma; empty if nothing was measured.
+std::string performance_field(const Performance& performance) {
+  if (performance.is_empty()) return {};
+  std::vector<std::string> messages;
+  messages.reserve(performance.messages.size());
+  for (const auto& [type, count] : performance.messages)
+    messages.push_back(fmt::format("{}: {}", json_text(type), count));
+  std::vector<std::string> latencies;
+  latencies.reserve(performance.latencies.size());
+  for (const auto& [function, of_function] : performance.latencies)
+    latencies.push_back(fmt::format("{}: {}", json_text(function), json_of(of_function)));
+  return fmt::format(
+      R"(    "performance": {{"operations": {}, "answers": {}, "messages_per_operation": {:.3f}, "messages": {{{}}}, )"
+      R"("latencies": {{{}}}, "stable_latency": {}}},{})",
+      performance.operations, performance.answers,
+      static_cast<double>(performance.message_count()) / static_cast<double>(performance.operations),
+      fmt::join(messages, ", "), fmt::join(latencies, ", "), json_of(performance.stable_latency), '\n');
+}
+
 /// The fields that `merge` needs.
 std::string merge_fields(const CampaignReport& report) {
   std::vector<std::string> floors;
@@ -70,15 +99,15 @@ std::string json_of(const CampaignReport& report) {
       "    \"violations\": {}, \"unknown\": {}, \"thin\": {}, \"below_floors\": {},\n"
       "    \"events\": {}, \"acknowledged\": {}, \"simulated_ms\": {}, \"wall_s\": {:.3f}, "
       "\"processor_s\": {:.3f},\n"
-      "    {},\n"
+      "    {},\n{}"
       "    \"bad_runs\": [{}],\n"
       "    \"marks\": {}\n"
       "  }}",
       json_text(report.invocation.scenario), json_text(report.invocation.oracles_off), report.was_interrupted,
       sum.first_seed, sum.last_seed, sum.runs, sum.violations, sum.unknown, sum.floors.thin_runs(),
       json_text(sum.floors.below()), sum.events, sum.acknowledged, sum.simulated_ms,
-      seconds_of(report.cost.wall), seconds_of(report.cost.processor), merge_fields(report), bad,
-      json_of(sum.marks));
+      seconds_of(report.cost.wall), seconds_of(report.cost.processor), merge_fields(report),
+      performance_field(sum.performance), bad, json_of(sum.marks));
 }
 
 /// Text as XML takes it; what no XML may hold becomes a question mark.

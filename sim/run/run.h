@@ -19,6 +19,7 @@
 #include "sim/oracle/findings.h"
 #include "sim/oracle/floors.h"
 #include "sim/run/checkpoint.h"
+#include "sim/run/performance.h"
 #include "sim/scenario/plan.h"
 #include "sim/system/system.h"
 #include "sim/trace/story.h"
@@ -105,6 +106,7 @@ struct RunResult {
   bool is_unsupported = false;
   /// RunSettings::should_stop has ended the run, and `unknown` says where.
   bool was_interrupted = false;
+  Performance performance{};
 
   /// The figure of that name; 0 if there is none.
   std::uint64_t figure(std::string_view name) const;

@@ -131,6 +131,7 @@ World<S>::World(const Draw& draw, const RunSettings& settings, const StackPool& 
   findings_.leave_to(plan_.expect.judges);
   if (settings.trace) trace_.tell_to(settings.trace);
   if constexpr (requires { S::host_names(plan_); }) trace_.name_hosts(S::host_names(plan_));
+  if constexpr (requires { S::kClientPrefix; }) trace_.name_clients(S::kClientPrefix);
   if (settings.story != nullptr) {
     Vocabulary vocabulary = S::vocabulary();
     if (!trace_.host_names().empty()) vocabulary.hosts = trace_.host_names();
@@ -182,6 +183,8 @@ std::string World<S>::judge(RunResult& result) {
     findings_.violated(oracle::kSteadyLeader, fmt::format("{} terms had a leader in a run without faults",
                                                           result.figure("leaders")));
   const std::string unchecked = run_checker();
+  if constexpr (requires { S::judge_after_checker(plan_, findings_); })
+    S::judge_after_checker(plan_, findings_);
   return undecided.empty() ? unchecked : undecided;
 }
 
@@ -394,7 +397,7 @@ void World<S>::note_stage_done() {
 
 template <System S>
 void World<S>::begin_next_stage() {
-  // The last calls of clients and readers have deadlines of their own, far below this.
+  // The last calls of clients have deadlines of their own, far below this.
   constexpr Duration kPatience = seconds(120);
   switch (stage_) {
     case Stage::Warmup: return begin_faults();
@@ -406,7 +409,7 @@ void World<S>::begin_next_stage() {
     case Stage::Draining: return begin_stage(Stage::Converging, plan_.span.converge);
     case Stage::Converging:
       awaited_client_ = clients_.begin_one(S::prober(), 0, S::read_all);
-      return begin_stage(Stage::Reading, kPatience);
+      return begin_stage(Stage::Reading, plan_.span.final_reads);
     case Stage::Reading: stage_ = Stage::Over; return;
     default: return;
   }

@@ -22,6 +22,9 @@ FaultPlan draw_fault(const proto::Fault& fault, std::uint32_t place, std::span<c
   plan.leader_ppm = std::uint64_t{fault.leader_percent()} * 10'000;
   plan.aims = aims_of(fault, aims);
   for (const std::string& name : fault.at()) plan.points.push_back(point_called(name).value());
+  plan.message_types.assign(fault.at_message().begin(), fault.at_message().end());
+  if (plan.kind == FaultKind::HoldMessages && plan.message_types.empty())
+    plan.message_types.emplace_back(kAnyMessageType);
   return plan;
 }
 
@@ -58,6 +61,9 @@ NetworkPlan draw_network(const proto::Network& network, Stream& choices) {
   plan.client_straggle_ppm = ppm_one_of("client_straggle", network.client_straggle_permille(), choices, 0);
   plan.client_duplicate_ppm = ppm_one_of("client_duplicate", network.client_duplicate_permille(), choices, 0);
   plan.hang_up_ppm = ppm_one_of("hang_up", network.hang_up_permille(), choices, 700);
+  plan.delay_distribution = static_cast<DelayDistribution>(network.delay_distribution());
+  if (network.has_client_delay_us())
+    plan.client_delay_us = Range{network.client_delay_us().min(), network.client_delay_us().max()};
   return plan;
 }
 

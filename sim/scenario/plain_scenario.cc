@@ -81,7 +81,9 @@ Complaint check(const proto::PlainScenario& scenario, const Spot& top, const Pla
   if (Complaint it = check_hosts(top, "nodes", scenario.nodes(), nodes_max)) return it;
   if (Complaint it = words.has_servers ? Complaint() : check_clients(scenario, top, words)) return it;
   if (Complaint it = check_knobs(scenario, top, words)) return it;
-  return check_faults(top, scenario.fault(), words.aims);
+  const bool has_types = words.has_external_nodes && !words.has_servers;
+  return check_faults(top, scenario.fault(), words.aims,
+                      has_types ? MessageTypes::Known : MessageTypes::Unknown);
 }
 
 PlainClientPlan draw_clients(const proto::PlainClients& clients, const PlainWords& words, Stream& choices) {

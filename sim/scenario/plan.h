@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,6 +13,9 @@
 #include "sim/choice/stream.h"
 
 namespace pawl::sim {
+
+/// As in sim/scenario.proto.
+enum class DelayDistribution : std::uint8_t { MostlyShort, Uniform, Exponential };
 
 struct NetworkPlan {
   Range delay_us{200, 2'000};
@@ -32,6 +36,9 @@ struct NetworkPlan {
   std::uint64_t client_duplicate_ppm = 0;
   /// Ends of connections that the other side learns of.
   std::uint64_t hang_up_ppm = 700'000;
+  DelayDistribution delay_distribution = DelayDistribution::MostlyShort;
+  /// Between clients and nodes; none: as `delay_us`.
+  std::optional<Range> client_delay_us{};
 };
 
 struct DiskPlan {
@@ -90,9 +97,12 @@ enum class FaultKind : std::uint8_t {
   ClonedFolder,
   SwappedFolders,
   KillProcess,
+  HoldMessages,
 };
-inline constexpr int kFaultKindCount = 22;
+inline constexpr int kFaultKindCount = 23;
 std::string_view name_of(FaultKind kind);
+
+inline constexpr std::string_view kAnyMessageType = "*";
 
 struct FaultPlan {
   FaultKind kind = FaultKind::Crash;
@@ -111,6 +121,10 @@ struct FaultPlan {
   std::uint64_t leader_ppm = 0;
   /// The numbers of the coverage points that it waits for; empty: it strikes by time alone.
   std::vector<std::uint32_t> points{};
+  /// Instead of points, the types of message that it waits for, or kAnyMessageType.
+  std::vector<std::string> message_types{};
+
+  bool waits_for_a_step() const { return !points.empty() || !message_types.empty(); }
 };
 
 struct SpanPlan {
@@ -124,6 +138,8 @@ struct SpanPlan {
   std::uint64_t minority_away_ppm = 250'000;
   /// Fewer hosts than a minority, where not all of them vote.
   std::uint64_t away_max = UINT64_MAX;
+  /// For all the final reads together.
+  Duration final_reads = seconds(120);
 };
 
 /// A run in which the figure of that name stays below this proves nothing.

@@ -44,15 +44,24 @@ std::int64_t smallest(const pb::FieldDescriptor& field, std::span<const std::str
 }
 
 /// Empty if nothing is wrong.
-std::string check_points(const proto::Fault& fault) {
+std::string check_points(const proto::Fault& fault, MessageTypes types) {
   using proto::Fault;
-  constexpr std::array kAimable{Fault::CRASH,     Fault::PAUSE,     Fault::ISOLATE_LEADER, Fault::ONE_WAY,
-                                Fault::SLOW_DISK, Fault::HUNG_DISK, Fault::CLOCK_JUMP};
-  if (fault.at().empty()) return {};
-  if (std::ranges::find(kAimable, fault.kind()) == kAimable.end())
-    return "`at` requires CRASH, PAUSE, ISOLATE_LEADER, ONE_WAY, SLOW_DISK, HUNG_DISK or CLOCK_JUMP";
+  constexpr std::array kAimable{Fault::CRASH,   Fault::KILL_PROCESS, Fault::PAUSE,     Fault::ISOLATE_LEADER,
+                                Fault::ONE_WAY, Fault::SLOW_DISK,    Fault::HUNG_DISK, Fault::CLOCK_JUMP};
+  const bool holds_messages = fault.kind() == Fault::HOLD_MESSAGES;
+  const bool needs_types = holds_messages || !fault.at_message().empty();
+  if (fault.at().empty() && !needs_types) return {};
+  if (needs_types && types == MessageTypes::Unknown)
+    return "at_message and HOLD_MESSAGES are only for nodes that speak Maelstrom's protocol";
+  if (needs_types && !fault.at().empty()) return "`at` cannot be combined with at_message or HOLD_MESSAGES";
+  const char* field = needs_types ? "at_message" : "at";
+  if (!holds_messages && std::ranges::find(kAimable, fault.kind()) == kAimable.end())
+    return fmt::format(
+        "`{}` requires CRASH, KILL_PROCESS, PAUSE, ISOLATE_LEADER, ONE_WAY, SLOW_DISK, HUNG_DISK or "
+        "CLOCK_JUMP",
+        field);
   if (!fault.aim().empty() || !fault.aim_at().empty() || fault.has_leader_percent())
-    return "`at` cannot be combined with aim, aim_at or leader_percent";
+    return fmt::format("`{}` cannot be combined with aim, aim_at or leader_percent", field);
   for (const std::string& name : fault.at())
     if (!point_called(name))
       return fmt::format("there is no coverage point {:?}; `run --marks` lists them", name);
@@ -152,12 +161,12 @@ Complaint check_numbers(const Spot& top, std::span<const std::string_view> from_
 }
 
 Complaint check_faults(const Spot& top, const pb::RepeatedPtrField<proto::Fault>& faults,
-                       std::span<const std::string_view> aims) {
+                       std::span<const std::string_view> aims, MessageTypes types) {
   for (int i = 0; i < faults.size(); ++i) {
     const proto::Fault& fault = faults.Get(i);
     if (fault.kind() == proto::Fault::CLOCK_JUMP && fault.jump_ms().empty())
       return complaint_at(top, "fault", i, "fault: CLOCK_JUMP needs jump_ms { min: .. max: .. }");
-    if (const std::string error = check_points(fault); !error.empty())
+    if (const std::string error = check_points(fault, types); !error.empty())
       return complaint_at(top, "fault", i, "fault: " + error);
     if (const std::string word = first_unknown_aim(fault, aims); !word.empty())
       return complaint_at(top, "fault", i,

@@ -30,12 +30,15 @@ std::string complaint_at(const Spot& spot, const google::protobuf::FieldDescript
 /// The same for a field of the message by its name.
 std::string complaint_at(const Spot& spot, std::string_view field, int index, std::string_view text);
 
+/// Whether the system tells the types of its messages, so that faults can aim at them.
+enum class MessageTypes : std::uint8_t { Unknown, Known };
+
 /// Checks every number and range of the message and of those inside it, by the unit at the end of its name.
 /// What is called like one of `from_1` is at least 1.
 Complaint check_numbers(const Spot& top, std::span<const std::string_view> from_1);
 /// Checks the field `fault` of the message.
 Complaint check_faults(const Spot& top, const google::protobuf::RepeatedPtrField<proto::Fault>& faults,
-                       std::span<const std::string_view> aims);
+                       std::span<const std::string_view> aims, MessageTypes types = MessageTypes::Unknown);
 /// Checks how many hosts there are, which stands in or below `field`.
 Complaint check_hosts(const Spot& top, std::string_view field,
                       const google::protobuf::RepeatedField<std::uint32_t>& counts,

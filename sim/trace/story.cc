@@ -193,6 +193,12 @@ void Story::fault_began(SimTime at, std::uint64_t fault, HostNumber host, std::s
   open_faults_[fault] = {.host = host, .from = at, .name = name};
 }
 
+void Story::fault_explained(std::uint64_t fault, std::string detail, std::vector<Link> cuts) {
+  Fault& open = open_faults_.at(fault);
+  open.detail = std::move(detail);
+  open.cuts = std::move(cuts);
+}
+
 void Story::fault_ended(SimTime at, std::uint64_t fault) {
   const auto found = open_faults_.find(fault);
   if (found == open_faults_.end()) return;

@@ -80,12 +80,19 @@ class Story {
     bool is_lost = false;
     WriteTold told;
   };
+  struct Link {
+    HostNumber from = 0;
+    HostNumber to = 0;
+  };
   /// `to` is kSimNever if it still stood at the end.
   struct Fault {
     HostNumber host = 0;
     SimTime from;
     SimTime to = kSimNever;
     std::string_view name;
+    /// May be empty.
+    std::string detail{};
+    std::vector<Link> cuts{};
   };
   /// Something that a host or the run did at one moment.
   struct Moment {
@@ -128,6 +135,7 @@ class Story {
   void arrived(SimTime at, std::uint64_t flight);
   void lost(SimTime at, std::uint64_t flight);
   void fault_began(SimTime at, std::uint64_t fault, HostNumber host, std::string_view name);
+  void fault_explained(std::uint64_t fault, std::string detail, std::vector<Link> cuts);
   void fault_ended(SimTime at, std::uint64_t fault);
   void happened(SimTime at, HostNumber host, std::string text);
   /// The run is over: what still stands, stood until now, and these are the calls of its clients.

@@ -36,6 +36,8 @@ struct Vocabulary {
   std::string_view epoch;
   /// The names of the hosts; empty: n1, n2 and so on.
   std::vector<std::string_view> hosts{};
+  /// A client's name is this and its number. Empty if clients have no names.
+  std::string_view client_prefix{};
 };
 
 /// A log as runs of entries of equal number: entries from `first` to the next run's, or to `last`, have it.

@@ -41,13 +41,14 @@ void Trace::lost(SimTime at, HostId from, HostId to, std::uint64_t flight) {
 
 std::uint64_t Trace::say_asked(SimTime at, const Between& between, std::string text) {
   line(at, kNoHost,
-       fmt::format("client {} -> {}: {}", between.client, host_name(host_names_, between.host), text));
+       fmt::format("{}{} -> {}: {}", client_prefix_, between.client, host_name(host_names_, between.host),
+                   text));
   if (story_ == nullptr) return 0;
   return story_->asked(at, between.call, number_of(between.host), std::move(text));
 }
 
 std::uint64_t Trace::say_answered(SimTime at, const Between& between, std::string text) {
-  line(at, between.host, fmt::format("-> client {}: {}", between.client, text));
+  line(at, between.host, fmt::format("-> {}{}: {}", client_prefix_, between.client, text));
   if (story_ == nullptr) return 0;
   return story_->answered(at, number_of(between.host), between.call, std::move(text));
 }
@@ -55,6 +56,12 @@ std::uint64_t Trace::say_answered(SimTime at, const Between& between, std::strin
 void Trace::fault_began(SimTime at, std::uint64_t fault, HostId host, std::string_view name, Duration lasts) {
   if (story_ != nullptr) story_->fault_began(at, fault, number_of(host), name);
   if (sink_) line(at, host, fmt::format("FAULT {} for {} ms", name, lasts.ns / 1'000'000));
+}
+
+void Trace::fault_explained(SimTime at, std::uint64_t fault, std::string detail,
+                            std::vector<Story::Link> cuts) {
+  line(at, kNoHost, "that fault: " + detail);
+  if (story_ != nullptr) story_->fault_explained(fault, std::move(detail), std::move(cuts));
 }
 
 void Trace::fault_ended(SimTime at, std::uint64_t fault, HostId host, std::string_view name) {

@@ -31,6 +31,8 @@ class Trace {
   Story* story() const { return story_; }
   /// As in Vocabulary::hosts.
   void name_hosts(std::vector<std::string_view> names) { host_names_ = std::move(names); }
+  /// As in Vocabulary::client_prefix.
+  void name_clients(std::string_view prefix) { client_prefix_ = prefix; }
   const std::vector<std::string_view>& host_names() const { return host_names_; }
 
   /// Every event, before it happens.
@@ -79,6 +81,8 @@ class Trace {
   }
 
   void fault_began(SimTime at, std::uint64_t fault, HostId host, std::string_view name, Duration lasts);
+  /// Right after fault_began().
+  void fault_explained(SimTime at, std::uint64_t fault, std::string detail, std::vector<Story::Link> cuts);
   void fault_ended(SimTime at, std::uint64_t fault, HostId host, std::string_view name);
 
   /// Says something else; `text()` is called only if somebody listens.
@@ -102,6 +106,7 @@ class Trace {
   Sink sink_;
   Story* story_ = nullptr;
   std::vector<std::string_view> host_names_;
+  std::string_view client_prefix_ = "client ";
 };
 
 /// `names` is as in Vocabulary::hosts.

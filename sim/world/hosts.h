@@ -136,6 +136,7 @@ class Hosts final : public Victims {
   void end_write(Host& host, const Event& event);
   void notice(Host& host);
   void turn(Host& host);
+  bool announce_sending(const Host& host, const Effects<S>& effects);
   void perform(Host& host, Effects<S>&& effects);
   [[gnu::cold]] void perform_partly_and_die(Host& host, Effects<S>&& effects);
   void perform_one(Host& host, Effects<S>& effects, std::size_t which);
@@ -286,6 +287,7 @@ void Hosts<S>::turn(Host& host) {
   parts_.trace.mix(S::fingerprint(*host.node), effects.count());
   if (parts_.trace.is_told()) S::tell_step(parts_.trace, now, host.id, *host.node, effects);
   plan_wake(host, effects.wake_at);
+  const bool is_sending_observed = announce_sending(host, effects);
   if (host.doom && is_fitting(host, effects))
     perform_partly_and_die(host, std::move(effects));
   else
@@ -293,6 +295,22 @@ void Hosts<S>::turn(Host& host) {
   if constexpr (requires { S::exit_of(*host.node); }) {
     if (const auto exit = host.node ? S::exit_of(*host.node) : std::nullopt) end_process(host, *exit);
   }
+  if (is_sending_observed) step_observer()->after_sending(host.id);
+}
+
+/// Returns whether the observer was told.
+template <System S>
+bool Hosts<S>::announce_sending(const Host& host, const Effects<S>& effects) {
+  if constexpr (requires { S::type_of(effects.send.front().message); }) {
+    if (step_observer() == nullptr || host.id.value > size()) return false;
+    std::vector<SentMessage> messages;
+    for (const Send<S>& sent : effects.send)
+      messages.push_back({S::type_of(sent.message), sent.to.value <= size()});
+    for (const Answer<S>& answer : effects.answer) messages.push_back({S::type_of(answer.reply), false});
+    if (!messages.empty()) step_observer()->before_sending(host.id, messages);
+    return !messages.empty();
+  }
+  return false;
 }
 
 template <System S>

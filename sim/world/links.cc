@@ -2,9 +2,35 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <bit>
+#include <utility>
+
 #include "core/base/check.h"
 
 namespace pawl::sim {
+namespace {
+
+/// Each step halves the probability, and within a step all delays are as likely.
+std::int64_t draw_exponential_delay(Range range_us, Stream& link) {
+  constexpr int kBits = 24;
+  const std::uint64_t rest = (std::uint64_t{1} << kBits) - 1 - link.choose("net.delay", (1U << kBits) - 1, 0);
+  const int steps = std::countl_zero(rest) - (64 - kBits);
+  const auto fraction = static_cast<std::int64_t>(((std::uint64_t{1} << kBits) - 1 - (rest << steps)) * 2);
+  // The mean is one and a half steps.
+  const std::int64_t step_us = (range_us.max - range_us.min) / 15;
+  return std::min(range_us.max, range_us.min + step_us * steps + (step_us * fraction >> kBits));
+}
+
+std::int64_t draw_usual_delay(const NetworkPlan& plan, Stream& link) {
+  if (plan.delay_distribution == DelayDistribution::MostlyShort)
+    return link.lesser("net.delay", plan.delay_us, Quiet::Least);
+  if (plan.delay_distribution == DelayDistribution::Uniform)
+    return link.within("net.delay", plan.delay_us, Quiet::Least);
+  return draw_exponential_delay(plan.delay_us, link);
+}
+
+}  // namespace
 
 Stream& Links::choices(HostId from, HostId to) {
   Stream*& known = streams_[from.value][to.value];
@@ -25,7 +51,7 @@ void Links::hang_up(HostId gone, std::uint64_t life, HostId peer) {
 
 Duration Links::draw_delay(Stream& link) {
   // Most messages are quick. A few take a detour.
-  const Duration delay = microseconds(link.lesser("net.delay", plan_.delay_us, Quiet::Least));
+  const Duration delay = microseconds(draw_usual_delay(plan_, link));
   if (!link.chance("net.straggle", plan_.straggle_ppm)) return delay;
   ++counts_.straggled;
   return delay + link.millis("net.straggle_ms", plan_.straggle_ms, Quiet::Least);
@@ -36,6 +62,20 @@ void Links::heal(HostId from, HostId to) {
   if (--cuts_[from.value][to.value] != 0) return;
   why_cut_[from.value][to.value] = 0;
   healed(from, to);
+}
+
+void Links::hold(Hold hold) {
+  std::erase_if(holds_, [&](const Hold& old) { return old.until <= queue_->now(); });
+  holds_.push_back(std::move(hold));
+}
+
+Duration Links::time_held(HostId from, HostId to, std::string_view type) const {
+  SimTime until = queue_->now();
+  for (const Hold& hold : holds_)
+    if (hold.type == type && (hold.from == kNoHost || hold.from == from) &&
+        (hold.to == kNoHost || hold.to == to))
+      until = std::max(until, hold.until);
+  return until - queue_->now();
 }
 
 void Links::mark_drop(HostId from, HostId to) const {
@@ -50,6 +90,7 @@ void Links::mark_drop(HostId from, HostId to) const {
 
 void Links::become_perfect() {
   healed_at_ = queue_->now();
+  holds_.clear();
   plan_.loss_ppm = 0;
   plan_.duplicate_ppm = 0;
   plan_.straggle_ppm = 0;

@@ -4,6 +4,9 @@
 
 #include <array>
 #include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
 
 #include "sim/base/event_queue.h"
 #include "sim/base/strikes.h"
@@ -46,6 +49,14 @@ class Links {
   }
   void heal(HostId from, HostId to);
   bool is_cut(HostId from, HostId to) const { return cuts_[from.value][to.value] != 0; }
+  /// Messages of a type that are sent before `until` set out only then. kNoHost stands for every host.
+  struct Hold {
+    std::string type;
+    HostId from;
+    HostId to;
+    SimTime until;
+  };
+  void hold(Hold hold);
   void add_loss(std::uint64_t ppm) { burst_ppm_ += ppm; }
   void remove_loss(std::uint64_t ppm) { burst_ppm_ -= ppm; }
 
@@ -65,6 +76,8 @@ class Links {
   /// The choices of a link.
   Stream& choices(HostId from, HostId to);
   Duration draw_delay(Stream& choices);
+  /// How long a message that is sent now must wait before it sets out.
+  Duration time_held(HostId from, HostId to, std::string_view type) const;
 
   NetworkPlan plan_;
   EventQueue* queue_;
@@ -78,6 +91,7 @@ class Links {
   /// All that cut the link since it was whole.
   PerLink<std::uint8_t> why_cut_{};
   PerLink<Stream*> streams_{};
+  std::vector<Hold> holds_;
 };
 
 }  // namespace pawl::sim

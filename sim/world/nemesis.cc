@@ -6,23 +6,15 @@
 #include <utility>
 
 #include "sim/base/strikes.h"
+#include "sim/world/fault_text.h"
 
 namespace pawl::sim {
 
-std::string_view name_of(FaultKind kind) {
-  static constexpr std::array<std::string_view, kFaultKindCount> kNames{
-      "partition",   "one-way",       "isolate-leader",  "crash",       "kill-leader", "crash-loop",
-      "crash-all",   "pause",         "slow-disk",       "hung-disk",   "clock-jump",  "loss-burst",
-      "clients-cut", "retire",        "reset",           "full-disk",   "failed-disk", "lost-folder",
-      "old-folder",  "cloned-folder", "swapped-folders", "kill-process"};
-  return kNames[static_cast<std::size_t>(kind)];
-}
-
 Nemesis::Nemesis(const Parts& parts)
-    : parts_(parts), traps_(parts.queue, [this](std::uint32_t fault, HostId host) {
-        actors_[fault].trapped = host;
+    : parts_(parts), traps_(parts.queue, [this](std::uint32_t fault, const Traps::Catch& caught) {
+        actors_[fault].trapped = caught;
         strike(fault);
-        actors_[fault].trapped = kNoHost;
+        actors_[fault].trapped = {};
       }) {
   for (const FaultPlan& plan : parts.faults) {
     // A stream for each fault of the file, whether or not this run has those before it.
@@ -30,7 +22,7 @@ Nemesis::Nemesis(const Parts& parts)
     Actor& actor = actors_.emplace_back();
     actor.plan = &plan;
     actor.choices = &choices;
-    if (!plan.points.empty()) parts.hosts.observe_steps(traps_);
+    if (plan.waits_for_a_step()) parts.hosts.observe_steps(traps_);
   }
 }
 
@@ -49,8 +41,8 @@ void Nemesis::happens(const Event& event) {
   if (is_over_) return;
   Actor& actor = actors_[event.slot];
   if (event.kind == EventKind::FaultBegins)
-    return actor.plan->points.empty() ? strike(event.slot)
-                                      : traps_.set(event.slot, *actor.plan, *actor.choices);
+    return actor.plan->waits_for_a_step() ? traps_.set(event.slot, *actor.plan, *actor.choices)
+                                          : strike(event.slot);
   heal(actor);
   plan_next(event.slot, actor.choices->millis("fault.every", actor.plan->every_ms, Quiet::Most));
 }
@@ -93,6 +85,7 @@ void Nemesis::strike(std::uint32_t index) {
     case FaultKind::ClonedFolder:
     case FaultKind::SwappedFolders: happened = change_folder(actor, lasts); break;
     case FaultKind::KillProcess: happened = crash(actor, any_host(actor), lasts); break;
+    case FaultKind::HoldMessages: happened = hold_messages(actor, lasts); break;
     case FaultKind::CrashLoop: break;
   }
   if (happened) ++actor.occurrences;
@@ -103,6 +96,7 @@ void Nemesis::strike(std::uint32_t index) {
   actor.occurrence = story_.size();
   story_.push_back({actor.plan->kind, actor.host, parts_.queue.now()});
   parts_.trace.fault_began(parts_.queue.now(), index, actor.host, name_of(actor.plan->kind), lasts);
+  if (parts_.trace.is_told()) explain(index);
   parts_.queue.plan_in(lasts, EventKind::FaultEnds, 0, index, 0);
 }
 
@@ -256,7 +250,7 @@ void Nemesis::cut(Actor& actor, HostId from, HostId to, Cut why) {
 }
 
 HostId Nemesis::any_host(Actor& actor) {
-  if (actor.trapped != kNoHost) return actor.trapped;
+  if (actor.trapped.host != kNoHost) return actor.trapped.host;
   const HostId leader = parts_.hosts.leader();
   if (leader != kNoHost && actor.choices->chance("fault.takes_leader", actor.plan->leader_ppm)) return leader;
   return HostId{1 + actor.choices->choose("fault.node", parts_.hosts.size())};
@@ -294,10 +288,12 @@ bool Nemesis::cut_one_way(Actor& actor) {
 }
 
 bool Nemesis::isolate_leader(Actor& actor) {
-  const HostId leader = actor.trapped != kNoHost ? actor.trapped : parts_.hosts.leader();
+  const HostId leader = actor.trapped.host != kNoHost ? actor.trapped.host : parts_.hosts.leader();
   if (leader == kNoHost || parts_.hosts.size() < 2) return false;
   actor.host = leader;
-  const std::uint64_t way = actor.choices->choose("fault.way", 3);
+  // Aimed at a message it cuts both ways, which lets the others go on without the node. ONE_WAY does the
+  // rest.
+  const std::uint64_t way = actor.trapped.message_type.empty() ? actor.choices->choose("fault.way", 3) : 0;
   for (std::uint64_t n = 1; n <= parts_.hosts.size(); ++n) {
     if (HostId{n} == leader) continue;
     if (way != 1) cut(actor, HostId{n}, leader, Cut::Isolation);
@@ -312,8 +308,9 @@ bool Nemesis::crash(Actor& actor, HostId host, Duration down) {
   const Aim aim = actor.plan->aims[actor.choices->choose("fault.aim", actor.plan->aims.size())];
   const Duration patience =
       milliseconds(1 + static_cast<std::int64_t>(actor.choices->choose("fault.patience", 2000)));
-  parts_.hosts.doom(host, {actor.trapped != kNoHost ? kAimAnyStep : aim, down, parts_.queue.now() + patience,
-                           actor.plan->kind == FaultKind::KillProcess});
+  const Aim trapped_aim = actor.trapped.is_after_sending ? kAimNow : kAimAnyStep;
+  parts_.hosts.doom(host, {actor.trapped.host != kNoHost ? trapped_aim : aim, down,
+                           parts_.queue.now() + patience, actor.plan->kind == FaultKind::KillProcess});
   return true;
 }
 
@@ -396,6 +393,32 @@ bool Nemesis::jump(Actor& actor) {
   parts_.hosts.jump_clock(actor.host,
                           actor.choices->millis("fault.jump", actor.plan->jump_ms, Quiet::Nearest0));
   return true;
+}
+
+/// Those of all nodes, those of the trapped one, or those on one of its links.
+bool Nemesis::hold_messages(Actor& actor, Duration lasts) {
+  const std::uint32_t size = parts_.hosts.size();
+  if (size < 2) return false;
+  const std::uint64_t way = actor.choices->choose("fault.way", 3);
+  const HostId other{1 + (actor.trapped.host.value + actor.choices->choose("fault.other", size - 1)) % size};
+  actor.host = way == 0 ? kNoHost : actor.trapped.host;
+  actor.hold = {actor.trapped.message_type, actor.host, way == 2 ? other : kNoHost,
+                parts_.queue.now() + lasts};
+  parts_.links.hold(actor.hold);
+  return true;
+}
+
+/// Tells the trace what the fault that has just begun has cut or holds, and what it was aimed at.
+void Nemesis::explain(std::uint32_t index) {
+  const Actor& actor = actors_[index];
+  const std::vector<std::string_view>& names = parts_.trace.host_names();
+  std::vector<Story::Link> cuts;
+  cuts.reserve(actor.links.size());
+  for (const auto& [from, to] : actor.links) cuts.push_back({number_of(from), number_of(to)});
+  std::string detail = actor.plan->kind == FaultKind::HoldMessages ? hold_text(actor.hold, names)
+                                                                   : fault_text(cuts, actor.trapped, names);
+  if (!detail.empty())
+    parts_.trace.fault_explained(parts_.queue.now(), index, std::move(detail), std::move(cuts));
 }
 
 bool Nemesis::strike_host(Actor& actor, Duration lasts) {

@@ -69,12 +69,13 @@ class Nemesis {
     std::uint64_t occurrences = 0;
     bool stands = false;
     HostId host;
-    /// While it strikes the host that has reached its coverage point.
-    HostId trapped;
+    /// Set while it strikes the host that has sprung its trap.
+    Traps::Catch trapped;
     /// Of one that leaves: the life that ends with it, and whether it led.
     std::uint64_t life = 0;
     bool did_lead = false;
     std::vector<Link> links;
+    Links::Hold hold;
     std::uint32_t crashes_left = 0;
     /// There is a copy of the host's folder, to be put back.
     bool has_copy = false;
@@ -104,6 +105,8 @@ class Nemesis {
   bool fail_disk(Actor& actor);
   bool reset_connections(Actor& actor);
   bool jump(Actor& actor);
+  bool hold_messages(Actor& actor, Duration lasts);
+  void explain(std::uint32_t index);
   bool strike_host(Actor& actor, Duration lasts);
   void cut(Actor& actor, HostId from, HostId to, Cut why);
   void begin_absence(HostId host, Absence how);

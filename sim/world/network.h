@@ -114,7 +114,10 @@ void Network<S>::plan_delivery(Slot&& slot) {
   const auto to = static_cast<std::uint8_t>(slot.to.value);
   Stream& link = choices(slot.from, slot.to);
   slot.sent = queue_->now();
-  const Duration delay = draw_delay(link);
+  Duration delay = draw_delay(link);
+  if constexpr (requires { S::type_of(slot.message); })
+    if (!S::is_reliable(slot.message))
+      delay = delay + time_held(slot.from, slot.to, S::type_of(slot.message));
   slot.straggles = delay > microseconds(plan_.delay_us.max);
   const std::uint32_t place = store(std::move(slot));
   queue_->plan_in(delay, EventKind::Deliver, to, place, 0);

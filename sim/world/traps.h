@@ -1,20 +1,31 @@
 #pragma once
-// Faults that wait for a node to reach a coverage point.
+// Faults that wait for a node to reach a coverage point, or to send a message of some type.
 
 #include <cstdint>
 #include <functional>
+#include <span>
+#include <string>
 #include <vector>
 
 #include "sim/base/event_queue.h"
 #include "sim/choice/stream.h"
 #include "sim/scenario/plan.h"
+#include "sim/world/message_census.h"
 #include "sim/world/victims.h"
 
 namespace pawl::sim {
 
 class Traps final : public StepObserver {
  public:
-  using Spring = std::function<void(std::uint32_t fault, HostId host)>;
+  /// The step in which a trap has sprung.
+  struct Catch {
+    HostId host;
+    /// Empty at a coverage point.
+    std::string message_type{};
+    /// The step's effects are done.
+    bool is_after_sending = false;
+  };
+  using Spring = std::function<void(std::uint32_t fault, const Catch& caught)>;
 
   Traps(const EventQueue& queue, Spring spring) : queue_(queue), spring_(std::move(spring)) {}
 
@@ -24,6 +35,8 @@ class Traps final : public StepObserver {
 
   void before_step() override;
   void after_step(HostId host) override;
+  void before_sending(HostId host, std::span<const SentMessage> messages) override;
+  void after_sending(HostId host) override;
 
  private:
   struct Trap {
@@ -36,13 +49,22 @@ class Traps final : public StepObserver {
     /// A run may never reach the point, so another one is drawn then.
     SimTime until{};
     std::uint64_t hits_before_step = 0;
+    /// Instead of a point.
+    MessageCensus::TypeSet types = 0;
+    /// Only a message counts whose type its sender has not sent lately.
+    bool needs_fresh_type = false;
+    /// Its host is set from before_sending() to after_sending() of the step that has sprung the trap.
+    Catch caught{};
   };
 
-  void draw_point(Trap& trap) const;
+  void draw_point(Trap& trap);
+  MessageCensus::TypeSet draw_types(const Trap& trap);
+  void spring_caught(HostId host, bool is_after_sending);
 
   const EventQueue& queue_;
   Spring spring_;
   std::vector<Trap> traps_;
+  MessageCensus census_;
 };
 
 }  // namespace pawl::sim

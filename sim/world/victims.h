@@ -2,6 +2,7 @@
 // The hosts as the nemesis sees them: what can be done to them, and just enough of what they are to aim at.
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 #include "core/base/time.h"
@@ -21,12 +22,22 @@ struct Doom {
   bool spares_machine = false;
 };
 
+/// A message of a system that has `type_of(message)`.
+struct SentMessage {
+  std::string_view type;
+  /// Network faults can strike it: it is neither for a client nor reliable.
+  bool is_between_nodes = true;
+};
+
 class StepObserver {
  public:
   virtual ~StepObserver() = default;
   virtual void before_step() = 0;
   /// The effects of the step have not been performed yet.
   virtual void after_step(HostId host) = 0;
+  /// Only if messages have types: a step of a host that faults may strike is about to send these, and has.
+  virtual void before_sending(HostId, std::span<const SentMessage>) {}
+  virtual void after_sending(HostId) {}
 };
 
 class Victims {

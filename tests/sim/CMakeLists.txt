@@ -49,6 +49,15 @@ external_test(sim_runtimes_test runtimes_test.py sim Quick)
 # The step `clients` of ci/test provides the .NET SDK.
 external_test(sim_slow_runtimes_test runtimes_test.py clients Slow)
 
+# Static, because the simulator starts it thousands of times. It runs under the supervisor, so it has no sanitizer.
+find_package(nlohmann_json REQUIRED)
+pawl_program(raft-node external/raft_node.cc LIBS nlohmann_json::nlohmann_json)
+target_compile_options(raft-node PRIVATE -O1 -g0 -fno-sanitize=all)
+target_link_options(raft-node PRIVATE -static -fno-sanitize=all)
+external_test(sim_workloads_test workloads_test.py sim Lies Messages Aiming Maelstrom)
+external_test(sim_workloads_campaign workloads_test.py campaign Slow)
+external_test(sim_raft_campaign raft_campaign.py campaign)
+
 # All nodes restart while only the leader has the entry that removes it, and its checkpoint predates its promotion. It must still
 # campaign. Mutant 529 fails this run.
 add_test(NAME sim_removed_leader_restarts_test

@@ -47,6 +47,13 @@ const PROBES = {
     seen.sideways = document.documentElement.scrollWidth > innerWidth;
   },
   counterexample(seen) { seen.core = calls.filter(it => it.core).map(it => view.from <= it.at && it.end <= view.to); seen.window = [view.from, view.to]; seen.faults = seenFaults.length; },
+  async idles(seen) {
+    const width = it => toX(it.end) - toX(it.at), gap = idle.gaps.at(-1);
+    seen.isCompressed = idle.isCompressed; press('0'); seen.narrow = width(gap);
+    seen.error = Math.max(...flights.map(it => Math.abs(toTime(toX(it.at)) - it.at)));
+    press('i'); await pause(); seen.wide = width(gap);
+    seen.cutOff = faults.map(it => it.cutOff); seen.faults = faults.map(it => it.text); seen.call = calls[0].text;
+  },
   reads(seen) { seen.pale = pale(); seen.isDark = document.documentElement.classList.contains('dark'); },
   async counts(seen) {
     press('0'); setCone(false); await pause();

@@ -247,6 +247,18 @@ def check_counterexample(html):
     assert any("ms earlier" in fact for fact in seen["facts"]), seen
 
 
+def check_idle_time_and_cuts(html):
+    """A long silence is compressed until `i` is pressed, and the smaller side of a partition counts as cut off."""
+    data = json.loads(DATA.search(html).group(2))
+    data["end"] *= 10
+    data["clientPrefix"] = "c"
+    data["faults"] = [[0, 0, 9, "partition", "n2 | n1 n3", [1, 2], [2, 1], [2, 3], [3, 2]], [1, 0, 9, "crash", ""]]
+    seen = look(with_data(html, data), ["idles"], (1280, 900))
+    assert seen["isCompressed"] and seen["narrow"] < 20 and seen["wide"] > 600 and seen["error"] < 1, seen
+    assert seen["cutOff"] == [[2], []] and seen["faults"] == ["partition: n2 | n1 n3", "crash n1"], seen
+    assert re.match(r"c\d+: ", seen["call"]), seen
+
+
 def main():
     pawl_sim = os.path.abspath(sys.argv[1])
     with tempfile.TemporaryDirectory() as folder:
@@ -264,6 +276,7 @@ def main():
     check_step(html)
     check_answer(html)
     check_counterexample(html)
+    check_idle_time_and_cuts(html)
     print(f"the timeline is as expected, {len(html)} bytes")
 
 

@@ -18,8 +18,9 @@ function fit(it) {
   g.setTransform(ratio, 0, 0, ratio, 0, 0);
   return g;
 }
-const toX = us => LEFT + (us - view.from) / (view.to - view.from) * (canvas.clientWidth - LEFT);
-const toTime = x => view.from + (x - LEFT) / (canvas.clientWidth - LEFT) * (view.to - view.from);
+const viewSpan = () => scaled(view.to) - scaled(view.from);
+const toX = us => LEFT + (scaled(us) - scaled(view.from)) / viewSpan() * (canvas.clientWidth - LEFT);
+const toTime = x => unscaled(scaled(view.from) + (x - LEFT) / (canvas.clientWidth - LEFT) * viewSpan());
 const isIn = it => it.end >= view.from && it.at <= view.to;
 /// Of a list that is sorted by time: what touches the view.
 function inView(list) {
@@ -60,11 +61,33 @@ function words(g, text, x, y, room, ink) {
   g.save(); g.beginPath(); g.rect(x, y - 10, room, 20); g.clip();
   g.fillStyle = ink; g.fillText(text, x, y); g.restore();
 }
-function drawAxis(g, w, h) {
-  const span = view.to - view.from, raw = span / Math.max(2, w / 110), unit = Math.pow(10, Math.floor(Math.log10(raw)));
+const gapsInView = () => idle.isCompressed ? idle.gaps.filter(isIn) : [];
+/// The roundest time from one to the other.
+function roundTime(from, to) {
+  for (let unit = 1e10; unit >= 1; unit /= 10) for (const step of [5 * unit, unit]) if (Math.ceil(from / step) * step <= to) return Math.ceil(from / step) * step + 0;
+  return from;
+}
+/// Evenly spaced round times, or on a compressed scale the roundest time about every hundred pixels.
+function ticks(w) {
+  const found = [];
+  if (gapsInView().length) { for (let x = LEFT; x < w; x = toX(found.at(-1)) + 85) found.push(roundTime(toTime(x), toTime(x + 50))); return found; }
+  const raw = (view.to - view.from) / Math.max(2, w / 110), unit = Math.pow(10, Math.floor(Math.log10(raw)));
   const step = [1, 2, 5, 10].map(k => k * unit).find(s => s >= raw);
+  for (let at = Math.ceil(view.from / step) * step; at <= view.to; at += step) found.push(at);
+  return found;
+}
+function drawGaps(g, w) {
+  g.strokeStyle = color.soft; g.beginPath();
+  for (const gap of gapsInView()) {
+    const from = Math.max(LEFT, toX(gap.at)), to = Math.min(w, toX(gap.end));
+    g.moveTo(from, AXIS - 1);
+    for (let x = from + 3, isUp = true; x <= to; x += 3, isUp = !isUp) g.lineTo(x, AXIS - (isUp ? 5 : 1));
+  }
+  g.stroke();
+}
+function drawAxis(g, w, h) {
   g.font = '11px system-ui'; g.textBaseline = 'middle';
-  for (let at = Math.ceil(view.from / step) * step; at <= view.to; at += step) {
+  for (const at of ticks(w)) {
     const x = toX(at);
     g.fillStyle = color.grid; g.fillRect(x, AXIS, 1, h);
     g.fillStyle = color.soft; g.fillText((at / 1000).toLocaleString('en', { maximumFractionDigits: 3 }) + ' ms', x + 3, 12);
@@ -88,6 +111,13 @@ function drawCurve(g, w) {
   if (jump) { g.setLineDash([3, 3]); g.strokeStyle = color.select; g.beginPath(); g.moveTo(curveX(jump[1]), AXIS); g.lineTo(curveX(jump[1]), AXIS + CURVE); g.stroke(); g.setLineDash([]); }
 }
 
+function hatchLane(g, node, from, to) {
+  const top = laneY(node) + 1, height = place.lane - 2;
+  g.save(); g.beginPath(); g.rect(from, top, Math.max(2, to - from), height); g.clip();
+  g.strokeStyle = color['fault-ink']; g.globalAlpha = .22; g.beginPath();
+  for (let x = Math.floor((from - height) / 12) * 12; x < to; x += 12) { g.moveTo(x, top + height); g.lineTo(x + height, top); }
+  g.stroke(); g.restore();
+}
 function drawFaults(g, w) {
   g.font = '11px system-ui';
   const top = place.lanes - place.faultRows * FAULT - 2;
@@ -95,6 +125,7 @@ function drawFaults(g, w) {
     const x = Math.max(LEFT, toX(it.at)), end = Math.min(w, toX(it.end));
     g.fillStyle = color.fault;
     if (it.node) { g.globalAlpha = .3; g.fillRect(x, laneY(it.node) + 1, Math.max(2, end - x), place.lane - 2); g.globalAlpha = 1; }
+    for (const node of it.cutOff) hatchLane(g, node, x, end);
     if (it.row >= FAULT_ROWS) continue;
     const y = top + it.row * FAULT;
     g.globalAlpha = isHit(it) ? 1 : .2;
@@ -208,7 +239,7 @@ function draw() {
   for (let n = 1; n <= HOSTS; n++) { const isBad = culprits.includes(n); if (isBad) { g.fillStyle = color['bad-back']; g.fillRect(0, laneY(n), LEFT - 2, place.lane - 1); } g.fillStyle = isBad ? color.bad : color.ink; g.fillText(who(n), 9, bandY(n) + BAND / 2); }
   g.fillStyle = color.back; g.fillRect(0, 0, w, AXIS - 1); drawAxis(g, w, 0);
   g.fillStyle = color.line; g.fillRect(0, AXIS - 1, w, 1);
-  drawBad(g, w); drawCursor(g, w);
+  drawGaps(g, w); drawBad(g, w); drawCursor(g, w);
 }
 function drawMini() {
   const g = fit(mini), w = mini.clientWidth, h = mini.clientHeight, x = us => us / (data.end || 1) * w, row = (h - 8) / HOSTS;

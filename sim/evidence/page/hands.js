@@ -4,25 +4,30 @@ function drawSoon() {
   if (!queued) { queued = true; requestAnimationFrame(() => { queued = false; draw(); drawMini(); }); }
   clearTimeout(listTimer); listTimer = setTimeout(fillList, 60);
 }
-function show(from, to) {
-  const span = Math.max(20, Math.min(to - from, data.end * 1.2 + 1000));
-  from = Math.max(-data.end * .02 - 500, Math.min(from, data.end * 1.12 + 500 - span));
-  view.from = from; view.to = from + span;
+/// Both ends are distances, as scaled() gives them.
+function showScaled(from, to) {
+  const end = scaled(data.end), span = Math.max(20, Math.min(to - from, end * 1.2 + 1000));
+  from = Math.max(-end * .02 - 500, Math.min(from, end * 1.12 + 500 - span));
+  view.from = unscaled(from); view.to = unscaled(from + span);
   drawSoon();
 }
-function zoom(by, x) { const at = toTime(x); show(at - (at - view.from) * by, at + (view.to - at) * by); }
+/// The margins are shares of the width.
+function show(from, to, left = 0, right = 0) { const span = scaled(to) - scaled(from); showScaled(scaled(from) - span * left, scaled(to) + span * right); }
+function centre(at) { const half = viewSpan() / 2; showScaled(scaled(at) - half, scaled(at) + half); }
+function zoom(by, x) { const at = scaled(toTime(x)); showScaled(at - (at - scaled(view.from)) * by, at + (scaled(view.to) - at) * by); }
+function compressIdle(isOn) { idle.isCompressed = isOn; $('idle').setAttribute('aria-pressed', isOn); drawSoon(); }
 function scrollCalls(top) { view.top = Math.max(0, Math.min(top, scrollMost())); drawSoon(); }
 /// The scrubber stands at this stop, and the view follows.
 function goTo(stop) {
   if (!stops.length) return;
   view.stop = Math.max(0, Math.min(stop, stops.length - 1));
-  const at = stops[view.stop].at, span = view.to - view.from;
-  if (at < view.from || at > view.to) show(at - span / 2, at + span / 2);
+  const at = stops[view.stop].at;
+  if (at < view.from || at > view.to) centre(at);
   fillHosts(); drawSoon();
 }
 function select(it, moves) {
   view.selected = it; view.linked = linksOf(it);
-  if (it && moves && (it.at < view.from || it.at > view.to)) { const half = (view.to - view.from) / 2; show(it.at - half, it.at + half); }
+  if (it && moves && (it.at < view.from || it.at > view.to)) centre(it.at);
   if (it && it.type === 'call') { const y = callY(it); if (y < place.calls || y > canvas.clientHeight - CALL) view.top = it.row * CALL - CALL; }
   if (it && it.type !== 'fault') view.stop = (it.step ?? NONE) >= 0 ? stopOfStep(it.step) : stopAt(it.type === 'call' ? it.end : it.at);
   fillPicked(); fillHosts(); drawSoon();
@@ -40,16 +45,15 @@ function showBad() {
   // After a long silence the last few messages alone are the story.
   let span = Math.min(1e6, Math.max(5e3, since(20) > 12 * since(6) ? 2 * since(6) : since(20)));
   if (core.length) { const begin = Math.min(...core.map(it => it.at)); if (bad.at - begin < 3e6) span = Math.max(span, (bad.at - begin) * 1.06); view.top = Math.max(0, Math.min(...core.map(it => it.row)) * CALL - CALL); }
-  show(bad.at - span, bad.at + span * .09);
+  show(bad.at - span, bad.at, 0, .09);
 }
 /// All calls of the counterexample, and the last fault before their end if the calls stay readable beside it.
 function showCounterexample(core) {
   let from = Math.min(...core.map(it => it.at));
   const reach = Math.max(3e5, 4 * (bad.at - from)), fault = standingFaults().sort(byTime).pop() || earlierFaults()[0];
   if (fault) from = Math.min(from, [fault.at, fault.end].find(at => from - at <= reach) ?? from);
-  const span = Math.max(2e3, bad.at - from);
   view.top = 0;
-  show(from - span * .08, bad.at + span * .12);
+  show(Math.min(from, bad.at - 2e3), bad.at, .08, .12);
 }
 function step(by) { const i = listed.indexOf(view.selected), next = listed[i < 0 ? (by > 0 ? 0 : listed.length - 1) : i + by]; if (next) select(next, true); }
 function nextHit() {
@@ -61,10 +65,10 @@ function countHits() { $('hits').textContent = view.query || view.only ? count(a
 canvas.addEventListener('wheel', e => { e.preventDefault(); e.shiftKey || e.offsetY > place.calls && !e.ctrlKey && scrollMost() > 0 ? scrollCalls(view.top + e.deltaY) : zoom(Math.exp(e.deltaY * .0015), e.offsetX); }, { passive: false });
 let drag = null;
 canvas.addEventListener('pointerdown', e => {
-  drag = { x: e.offsetX, y: e.offsetY, from: view.from, to: view.to, top: view.top, moved: false, ruler: e.offsetY < AXIS };
+  drag = { x: e.offsetX, y: e.offsetY, from: scaled(view.from), to: scaled(view.to), top: view.top, moved: false, ruler: e.offsetY < AXIS };
   canvas.setPointerCapture(e.pointerId);
   if (drag.ruler) goTo(stopAt(toTime(e.offsetX)));
-  if (data.cause.length && e.offsetY > AXIS && e.offsetY < AXIS + CURVE) { const at = (e.offsetX - LEFT) / (canvas.clientWidth - LEFT - 4) * data.end, half = (view.to - view.from) / 2; show(at - half, at + half); goTo(stopAt(at)); }
+  if (data.cause.length && e.offsetY > AXIS && e.offsetY < AXIS + CURVE) { const at = (e.offsetX - LEFT) / (canvas.clientWidth - LEFT - 4) * data.end; centre(at); goTo(stopAt(at)); }
 });
 canvas.addEventListener('pointermove', e => {
   if (!drag) return;
@@ -74,11 +78,11 @@ canvas.addEventListener('pointermove', e => {
   if (!drag.moved) return;
   const by = dx / (canvas.clientWidth - LEFT) * (drag.to - drag.from);
   if (drag.y > place.calls) scrollCalls(drag.top - dy);
-  show(drag.from - by, drag.to - by);
+  showScaled(drag.from - by, drag.to - by);
 });
 canvas.addEventListener('pointerup', e => { if (drag && !drag.moved && !drag.ruler) select(hit(e.offsetX, e.offsetY), false); drag = null; });
 canvas.addEventListener('pointercancel', () => { drag = null; });
-function miniTo(e) { const at = e.offsetX / mini.clientWidth * data.end, half = (view.to - view.from) / 2; show(at - half, at + half); }
+function miniTo(e) { centre(e.offsetX / mini.clientWidth * data.end); }
 mini.addEventListener('pointerdown', e => { miniTo(e); mini.setPointerCapture(e.pointerId); mini.onpointermove = miniTo; });
 mini.addEventListener('pointerup', () => { mini.onpointermove = null; });
 
@@ -106,11 +110,12 @@ function setCone(isOn) {
 }
 function setDark(isDark) { document.documentElement.classList.toggle('dark', isDark); $('theme').textContent = isDark ? 'light' : 'dark'; readColors(); drawSoon(); }
 const flipTheme = () => setDark(!document.documentElement.classList.contains('dark'));
-const middle = () => canvas.clientWidth / 2, move = by => { const d = (view.to - view.from) * by; show(view.from + d, view.to + d); };
+const middle = () => canvas.clientWidth / 2, move = by => { const d = viewSpan() * by; showScaled(scaled(view.from) + d, scaled(view.to) + d); };
 const help = isOn => { $('help').classList.toggle('on', isOn); if (isOn) $('close').focus(); };
 $('toBad').onclick = showBad; $('toAll').onclick = () => show(0, data.end); $('theme').onclick = flipTheme; $('cone').onclick = () => setCone(!view.cone);
+$('idle').onclick = () => compressIdle(!idle.isCompressed); $('toBad').disabled = !bad;
 $('ask').onclick = () => help(true); $('close').onclick = () => help(false); $('help').onclick = e => { if (e.target === $('help')) help(false); };
-const KEYS = { '+': () => zoom(.6, middle()), '=': () => zoom(.6, middle()), '-': () => zoom(1.6, middle()), n: () => step(1), p: () => step(-1), v: showBad, d: flipTheme, c: () => setCone(!view.cone),
+const KEYS = { '+': () => zoom(.6, middle()), '=': () => zoom(.6, middle()), '-': () => zoom(1.6, middle()), n: () => step(1), p: () => step(-1), v: showBad, d: flipTheme, i: () => compressIdle(!idle.isCompressed), c: () => setCone(!view.cone),
   ',': () => goTo(view.stop - 1), '.': () => goTo(view.stop + 1), ArrowLeft: () => move(-.15), ArrowRight: () => move(.15), ArrowUp: () => scrollCalls(view.top - 60), ArrowDown: () => scrollCalls(view.top + 60),
   '0': () => show(0, data.end), '/': () => $('search').focus(), '?': () => help(true), Escape: () => { help(false); select(null, false); } };
 addEventListener('keydown', e => {
@@ -123,5 +128,6 @@ addEventListener('resize', () => { fillHosts(); drawSoon(); });
 const prefersDark = matchMedia('(prefers-color-scheme: dark)');
 prefersDark.addEventListener('change', () => setDark(prefersDark.matches));
 setDark(prefersDark.matches);
+compressIdle(idle.saved > data.end / 2);
 fillHead(); draw(); showBad(); setCone(true); draw(); drawMini(); fillList();
 document.body.dataset.ready = 'yes';

@@ -19,6 +19,7 @@ const VALUES = data.values.map(([name, isPlace]) => ({ name, isPlace }));
 const ms = us => (us / 1000).toLocaleString('en', { minimumFractionDigits: 3, maximumFractionDigits: 3 });
 const count = n => n.toLocaleString('en');
 const who = n => n === 0 ? '' : data.names[n - 1] ?? 'n' + n;
+const clientName = process => (data.clientPrefix || 'p') + process;
 const endOf = us => us === OPEN ? data.end : us;
 /// The place of a step that the story numbers; NONE if it is too old to be kept, or there was none.
 const placeOf = number => number >= data.firstStep ? number - data.firstStep : NONE;
@@ -39,9 +40,9 @@ function fateWords(fate, end, at) {
 const steps = data.steps.map(([node, at, event, isFirst, changes, log]) => ({ node, at, event, isFirst, changes, log, heard: [], made: [] }));
 const calls = data.calls.map(([process, at, end, outcome, core, request, answer], number) => ({
   type: 'call', node: 0, process, at, end: endOf(end), isOpen: end === OPEN, outcome, core: core === 1, request, answer, number, flights: [], entries: [],
-  text: 'process ' + process + ': ' + request + (answer ? ' → ' + answer : ' …') }));
+  text: (data.clientPrefix || 'process ') + process + ': ' + request + (answer ? ' → ' + answer : ' …') }));
 const flights = data.flights.map(([node, to, at, end, kind, fate, sent, heard, call, first, last, words], row) => {
-  const client = call === NONE ? '' : 'p' + (calls[call] ? calls[call].process : '?');
+  const client = call === NONE ? '' : clientName(calls[call] ? calls[call].process : '?');
   const way = kind === REQUEST ? client + ' → ' + who(to) : kind === ANSWER ? '→ ' + client : '→ ' + who(to);
   return { type: 'flight', row, node, to, at, end: endOf(end), kind, fate, step: placeOf(sent), heard: placeOf(heard), call, first, last, text: way + ' ' + words + fateWords(fate, end, at) };
 });
@@ -49,7 +50,13 @@ const writes = data.writes.map(([node, at, end, lost, step, heard, first, last, 
   type: 'write', node, at, end: endOf(end), isDurable: end !== OPEN && !lost, lost: lost === 1, step: placeOf(step), heard: placeOf(heard), first, last,
   text: 'write ' + words + (lost ? ' (lost)' : end === OPEN ? ' (not durable yet)' : ', durable after ' + ms(end - at) + ' ms') }));
 const moments = data.moments.map(([node, at, step, text]) => ({ type: 'moment', node, at, end: at, step: placeOf(step), text, isOutput: text.startsWith('stderr: ') }));
-const faults = data.faults.map(([node, at, end, name]) => ({ type: 'fault', node, at, end: endOf(end), text: name.replaceAll('_', ' ').toLowerCase() + (node ? ' ' + who(node) : '') }));
+/// The hosts at the most cut links: the smaller side of a partition, or the one node of an isolation.
+function cutOffBy(cuts) {
+  const ends = cuts.flat(), linksAt = node => ends.filter(end => end === node).length, most = Math.max(0, ...ends.map(linksAt));
+  return [...new Set(ends)].filter(node => linksAt(node) === most);
+}
+const faults = data.faults.map(([node, at, end, name, detail, ...cuts]) => ({ type: 'fault', node, at, end: endOf(end), cutOff: cutOffBy(cuts),
+  text: name.replaceAll('_', ' ').toLowerCase() + (detail ? ': ' + detail : node ? ' ' + who(node) : '') }));
 const standings = data.standings.map(([node, at, end, role, epoch]) => ({ node, at, end: endOf(end), role, epoch }));
 const entries = data.entries.map(([step, index, number, requests]) => ({ type: 'entry', node: 0, step: placeOf(step), index, number, requests, calls: [],
   text: 'entry ' + index + ' of ' + data.epoch + ' ' + number + ': ' + (requests.length ? requests.join('; ') : 'empty') }));

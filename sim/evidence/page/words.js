@@ -26,21 +26,6 @@ function copyButton(title, text) {
   };
   return it;
 }
-/// Who could hear whom in that time, if not all could: groups between which nothing was heard, or else ways on which all was lost.
-function reachWords(from, to) {
-  const group = Array.from({ length: HOSTS + 1 }, (_, n) => n), sent = new Map(), heard = new Set(), find = n => group[n] === n ? n : find(group[n]);
-  for (const it of flights) {
-    if (it.at < from || it.at > to || !it.node || !it.to) continue;
-    const way = who(it.node) + '→' + who(it.to);
-    sent.set(way, (sent.get(way) || 0) + (it.fate === LOST ? 1 : 0));
-    if (it.heard >= 0) { heard.add(way); group[find(it.node)] = find(it.to); }
-  }
-  const groups = new Map();
-  for (let n = 1; n <= HOSTS; n++) groups.set(find(n), [...(groups.get(find(n)) || []), who(n)]);
-  if (heard.size && groups.size > 1) return '; connected groups: ' + [...groups.values()].map(names => names.join(' ')).join(' | ');
-  const silent = [...sent].filter(([way, lost]) => lost > 1 && !heard.has(way)).map(([way]) => way);
-  return silent.length ? '; all messages lost on ' + silent.slice(0, 6).join(' ') + (silent.length > 6 ? ' …' : '') : '';
-}
 const standingFaults = () => faults.filter(it => it.at <= bad.at && bad.at <= it.end);
 /// The faults that ended before the violation, the latest first.
 const earlierFaults = () => faults.filter(it => it.end < bad.at).sort((a, b) => b.end - a.end);
@@ -53,7 +38,7 @@ function fillFacts() {
   });
   if (!culprits.length) add('', 'the violation concerns the whole run');
   const standing = standingFaults();
-  for (const it of standing) add('fault', link(it.text, () => select(it, true)), ' active since ' + ms(it.at) + ' ms' + reachWords(it.at, bad.at));
+  for (const it of standing) add('fault', link(it.text, () => select(it, true)), ' active since ' + ms(it.at) + ' ms');
   if (!standing.length) add('', 'no fault was active');
   if (isOfHistory) for (const it of earlierFaults().slice(0, 2)) add('fault', link(it.text, () => select(it, true)), ' ended ' + ms(bad.at - it.end) + ' ms earlier');
   const core = calls.filter(it => it.core);
@@ -72,8 +57,8 @@ function fillHead() {
   const about = $('about'), say = (...inside) => about.append(element('span', '', ...inside)), file = name => { const it = element('a', '', name); it.href = name; return it; };
   say(data.title + (bad ? ' · step ' + count(bad.step) + ' at ' + ms(bad.at) + ' ms' : ''));
   // Not every system's history can be judged by a checker.
-  if (data.checker && !(bad && data.checker === bad.detail)) say('checker: ' + data.checker);
-  say(...(data.checker ? [file('history.html'), ' '] : []), file('trace.txt'), ' ', file('sparse.txt'));
+  if (data.checker && !isOfHistory) say('checker: ' + data.checker);
+  say(...(data.hasPlots ? [file('plots.html'), ' '] : []), ...(data.checker ? [file('history.html'), ' '] : []), file('trace.txt'), ' ', file('sparse.txt'));
   about.append(copyButton('copy replay command', data.replay));
   if (data.minimised) about.append(copyButton('copy minimised choices', data.minimised));
   const command = element('code', '', data.replay); command.title = data.replay; about.append(command);
@@ -166,7 +151,7 @@ function fillList() {
     const isLost = it.lost || it.fate === LOST || it.fate === UNHEARD;
     const row = element('div', 'row' + (it.type === 'bad' ? ' bad' : isLost ? ' lost' : '') + (it === view.selected ? ' on' : '') + (isDim(it) ? ' dim' : ''));
     row.style.borderLeftColor = it.type === 'flight' ? color[KINDS[it.kind].tint] : it.type === 'write' ? color.write : it.type === 'call' ? color[CALL_COLORS[it.outcome]] : it.type === 'fault' ? color.fault : 'transparent';
-    for (const text of [ms(it.at), it.type === 'call' ? 'p' + it.process : who(it.node), it.text.replace(/^process \d+: /, '')]) row.append(element('span', '', text));
+    for (const text of [ms(it.at), it.type === 'call' ? clientName(it.process) : who(it.node), it.type === 'call' ? it.text.slice(it.text.indexOf(': ') + 2) : it.text]) row.append(element('span', '', text));
     row.onclick = () => select(it, false);
     it.element = row;
     return row;

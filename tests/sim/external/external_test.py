@@ -48,7 +48,7 @@ class Workloads(SimTest):
         self.fails(f"-w txn-list-append {SHORT} --rate 60 --runs 10", [*NODE, "txn", "seq-kv"], "not linearizable")
 
     def test_refusing_every_cas_is_no_pass(self):
-        self.fails(f"-w lin-kv {SHORT}", [*NODE, "kv", "cas-error-22"], "cas .* \\(failed\\)")
+        self.fails(f"-w lin-kv {SHORT}", [*NODE, "kv", "cas-error-22"], "the cas of c\\d+ did not find")
         self.sim(f"run -w lin-kv {SHORT}", [*NODE, "kv", "cas-error-11"], 2, "no cas call ever succeeded")
         self.fails(f"-w lin-kv {SHORT} --availability total", [*NODE, "kv", "cas-error-11"], "availability.*only")
 
@@ -179,7 +179,7 @@ class Errors(SimTest):
     def test_misbehaving_programs(self):
         for statement, says in (("while True: os.write(1, b'x' * 9999)", "endless output"),
                                 ("while True: os.write(2, b'x\\n')", "endless output"),
-                                ("os.write(1, b'hello \\x1b[2J\\n')", "is not a JSON object: hello  \\[2J"),
+                                ("os.write(1, b'hello \\x1b[2J\\n')", "is not a JSON object: hello \n"),
                                 ("os.write(1, b'[' * 99999 + b'\\n')", "nested more than"),
                                 ("send('n7', {})", 'unknown destination: "n7"'),
                                 ("1 / 0", "n0 exited with status 1: ZeroDivisionError"),
