@@ -1,5 +1,7 @@
-# External nodes: unmodified programs that speak Maelstrom's protocol, as a system under test of pawl-sim.
+# Unmodified programs, which speak Maelstrom's protocol or TCP, as systems under test of pawl-sim.
 find_package(nlohmann_json REQUIRED)
+
+pawl_library(pawl_sim_net net/host_network.cc net/socket.cc net/tcp_connection.cc LIBS pawl_base fmt::fmt)
 
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   find_package(PkgConfig REQUIRED)
@@ -7,9 +9,10 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   find_package(zydis 4 REQUIRED)
   set(supervisor call_filter descriptors files futexes instructions io_waits kernel loader machine memory_map polling processes
                  progress_watch random_sites shared_image signals socket_refusal streams supervisor system_files thread_table
-                 timers tracer transfers virtual_clock)
+                 timers tracer transfers virtual_clock
+                 call_log file_status paths socket_options sockets transfer_call)
   list(TRANSFORM supervisor REPLACE ".+" "supervisor/\\0.cc")
-  pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base fmt::fmt PkgConfig::seccomp Zydis::Zydis)
+  pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp Zydis::Zydis)
 else()
   pawl_library(pawl_supervisor supervisor/unavailable.cc)
 endif()
@@ -28,6 +31,10 @@ pawl_library(pawl_maelstrom
 pawl_library(pawl_sim_external
   all_faults.cc command.cc command_line.cc consistency_models.cc flags.cc program_node.cc scenario.cc system.cc test_verb.cc
   machine_settings.cc storm_watch.cc thread_choices.cc
-  LIBS pawl_maelstrom pawl_sim_disk pawl_supervisor pawl_sim_cli pawl_sim_scenario)
+  servers/antithesis.cc servers/cluster_reader.cc servers/cluster_run.cc servers/driver_history.cc servers/host_machine.cc
+  servers/running_command.cc servers/server_host.cc servers/server_scenario.cc servers/server_system.cc
+  LIBS pawl_maelstrom pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli pawl_sim_scenario)
+# Each system instantiates the simulator's templates, which is most of the compile time.
+set_source_files_properties(system.cc servers/server_system.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # The nodes' processes take nearly all of the time.
 pawl_cold_library(pawl_sim_external)

@@ -5,12 +5,14 @@
 #include <algorithm>
 
 #include "sim/base/strings.h"
+#include "sim/oracle/goals.h"
 
 namespace pawl::sim {
 namespace {
 
 // The name identifies these counts, also in the result files of shards.
 constexpr std::string_view kSuccessCountPrefix = "successful calls: ";
+constexpr std::string_view kGoalCountPrefix = "assertion reached: ";
 
 }  // namespace
 
@@ -18,7 +20,15 @@ Floor success_count(std::string_view kind, std::uint64_t successes) {
   return {intern(fmt::format("{}{}", kSuccessCountPrefix, single_line(kind))), successes, 0};
 }
 
+Floor goal_count(std::string_view message, std::uint64_t hits) {
+  return {intern(fmt::format("{}{}", kGoalCountPrefix, single_line(message))), hits, 0};
+}
+
 std::string never_succeeded(const std::vector<Floor>& floors) {
+  for (const Floor& floor : floors)
+    if (floor.is == 0 && floor.what.starts_with(kGoalCountPrefix))
+      return fmt::format("the assertion \"{}\" was never reached",
+                         floor.what.substr(kGoalCountPrefix.size()));
   for (const Floor& floor : floors)
     if (floor.is == 0 && floor.what.starts_with(kSuccessCountPrefix))
       return fmt::format("no {} call ever succeeded", floor.what.substr(kSuccessCountPrefix.size()));

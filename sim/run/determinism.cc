@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sim/oracle/builtin.h"
+#include "sim/run/system_calls.h"
 
 namespace pawl::sim {
 namespace {
@@ -86,6 +87,32 @@ std::optional<Violation> first_difference(const LoggedRun& a, const LoggedRun& b
       .rule = std::string(kDeterminismRule.text)};
 }
 
+std::vector<std::string> system_calls_until(std::uint64_t event, const Runner& runner, RunSettings settings) {
+  std::vector<std::string> calls;
+  settings.stop_before_event = event + 1;
+  settings.trace = [&](const std::string& line) {
+    if (line.contains(kSystemCallLine)) calls.push_back(line.substr(line.find_first_not_of(' ')));
+  };
+  runner(settings);
+  return calls;
+}
+
+/// Empty if two more runs do not differ up to this event.
+std::string first_differing_call(std::uint64_t event, const Runner& runner, const RunSettings& settings) {
+  const std::vector<std::string> a = system_calls_until(event, runner, settings);
+  const std::vector<std::string> b = system_calls_until(event, runner, settings);
+  const auto [in_a, in_b] = std::ranges::mismatch(a, b);
+  if (in_a == a.end() || in_b == b.end()) return {};
+  std::string text =
+      fmt::format("; first differing system call: `{}` in one run and `{}` in the other", *in_a, *in_b);
+  const auto opened = std::find_if(std::make_reverse_iterator(in_a), a.rend(), [](const std::string& line) {
+    return line.contains("call: open") && line.contains(" of /") && !line.contains(" of /data/");
+  });
+  if (opened != a.rend())
+    text += fmt::format("; a likely cause is the real file that was opened last: `{}`", *opened);
+  return text;
+}
+
 }  // namespace
 
 RunnerSource with_determinism_check(RunnerSource source, std::function<bool(std::uint64_t seed)> is_sampled) {
@@ -104,6 +131,8 @@ RunnerSource with_determinism_check(RunnerSource source, std::function<bool(std:
         difference = first_difference(first, run_logged(source(), again));
       }
       if (difference) {
+        if (first.result.figure(kSystemCallsFigure) > 0)
+          difference->detail += first_differing_call(difference->step, runner, again);
         first.result.violation = std::move(difference);
         first.result.unknown.clear();
         first.result.floors.clear();

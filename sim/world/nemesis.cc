@@ -380,7 +380,7 @@ bool Nemesis::reset_connections(Actor& actor) {
   actor.host = any_host(actor);
   const HostId leader = parts_.hosts.leader();
   if (leader != kNoHost && actor.choices->chance("fault.leader", 500'000)) actor.host = leader;
-  for (std::uint64_t n = 1; n <= parts_.hosts.size(); ++n) {
+  for (std::uint64_t n = 1; n <= parts_.hosts.network_size(); ++n) {
     if (HostId{n} == actor.host) continue;
     parts_.links.hang_up(actor.host, parts_.hosts.life(actor.host), HostId{n});
     parts_.links.hang_up(HostId{n}, parts_.hosts.life(HostId{n}), actor.host);

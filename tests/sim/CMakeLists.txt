@@ -43,8 +43,11 @@ function(external_test name script label)
   add_test(NAME ${name} COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/external/${script} $<TARGET_FILE:pawl-sim> ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 1800 SKIP_RETURN_CODE 77)
 endfunction()
-external_test(sim_supervisor_test supervisor_test.py sim Machine Disk Endings)
+external_test(sim_supervisor_test supervisor_test.py sim Machine Disk)
 external_test(sim_supervisor_campaign supervisor_test.py campaign Slow)
+external_test(sim_servers_test servers_test.py sim Examples Sockets.test_sockets_behave_as_on_linux
+              Sockets.test_the_host_is_simulated Verdicts.test_a_history_finds_lost_writes_and_shrinks)
+external_test(sim_servers_campaign servers_test.py campaign Sockets Verdicts Slow)
 external_test(sim_runtimes_test runtimes_test.py sim Quick)
 # The step `clients` of ci/test provides the .NET SDK.
 external_test(sim_slow_runtimes_test runtimes_test.py clients Slow)

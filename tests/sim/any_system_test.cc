@@ -162,6 +162,22 @@ TEST(AnySystem, AHostComesLateAndGoesForGoodWhateverRestartsTheOthers) {
   EXPECT_GT(*diary.steps[HostId{1}].until, seconds(4));
 }
 
+TEST(AnySystem, AKilledProcessLosesNoWriteWhereACrashDoes) {
+  for (const std::string kind : {"CRASH", "KILL_PROCESS"}) {
+    const Runner run =
+        runner_of("nodes: 2 disk { sync_us { min: 2000000 max: 2000000 } } fault { kind: " + kind +
+                  " aim: NOW every_ms { min: 50 max: 200 } lasts_ms { min: 1 max: 10 } }");
+    std::uint64_t lost = 0;
+    RunSettings settings;
+    for (settings.seed = 1; settings.seed <= 10; ++settings.seed) {
+      const RunResult result = run(settings);
+      EXPECT_GT(result.figure("crashes"), 3U) << kind;
+      lost += result.figure("writes lost");
+    }
+    EXPECT_EQ(lost > 0, kind == "CRASH") << kind;
+  }
+}
+
 TEST(AnySystem, TwoHostsRunCopiesOfOneFolder) {
   tell("nodes: 2 fault { kind: CLONED_FOLDER }");
   EXPECT_TRUE(diary.had_twins);

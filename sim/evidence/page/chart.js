@@ -2,7 +2,10 @@
 const view = { from: 0, to: data.end || 1, top: 0, selected: null, linked: new Set(), query: '', only: 0, cone: false, stop: Math.max(0, stops.length - 1),
   kinds: KINDS.map((_, kind) => kind < REQUEST) };
 const canvas = $('chart'), mini = $('mini');
-const AXIS = 24, LEFT = 36, FAULT = 15, FAULT_ROWS = 4, BAND = 18, CALL = 14, WRITE = 3, CURVE = 50, LANE_LEAST = 38, CROWD = 900;
+// The margin and the list's column of names grow with the longest name.
+const NAME_LETTERS = Math.min(16, Math.max(3, ...data.names.map(name => name.length)));
+document.documentElement.style.setProperty('--name-width', 26 + (NAME_LETTERS - 3) * 8 + 'px');
+const AXIS = 24, LEFT = 36 + (NAME_LETTERS - 3) * 9, FAULT = 15, FAULT_ROWS = 4, BAND = 18, CALL = 14, WRITE = 3, CURVE = 50, LANE_LEAST = 38, CROWD = 900;
 const css = name => getComputedStyle(document.documentElement).getPropertyValue('--' + name).trim();
 const color = {};
 function readColors() {

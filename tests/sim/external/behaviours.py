@@ -154,6 +154,15 @@ def blocked_signals_wait():
 
 
 @case
+def signal_descriptor():
+    mask = struct.pack("Q", 1 << signal.SIGUSR1 - 1) + bytes(120)
+    descriptor, epoll = libc.signalfd(-1, mask, 0), select.epoll()
+    epoll.register(descriptor, select.EPOLLIN)
+    later(signal.pthread_kill, threading.get_ident(), signal.SIGUSR1)
+    return len(epoll.poll()), os.read(descriptor, 128)[0]
+
+
+@case
 def children():
     sleeper = subprocess.Popen(["sleep", "1000"])
     running = sleeper.poll()

@@ -4,6 +4,7 @@ Python, Go and Node.js have the examples, and C and C++ are in supervisor_test.p
 Usage: runtimes_test.py PAWL_SIM [Quick | Slow]
 """
 
+import os
 import shutil
 import subprocess
 import sys
@@ -23,7 +24,7 @@ class RuntimeTest(SimTest):
                  [str(word) for word in command], 0, " 0 violations, 0 unknown")
 
     def build(self, *command):
-        subprocess.run(command, cwd=self.directory, check=True)
+        subprocess.run(command, cwd=self.directory, check=True, env={**os.environ, "DOTNET_CLI_TELEMETRY_OPTOUT": "1"})
 
 
 class Quick(RuntimeTest):

@@ -122,7 +122,7 @@ class Disk(SimTest):
         self.assertTrue(any(after < before for before, after in zip(mixed, mixed[1:])), mixed)
 
 
-class Endings(SimTest):
+class Slow(SimTest):
     def test_a_retry_storm_is_named(self):
         storm = echo("for n in range(10**9): send('lin-kv', {'type': 'read', 'key': 1, 'msg_id': n}); time.sleep(0)")
         self.fails(f"-w echo {ONE}", storm, "n0 floods the network: .*lin-kv")
@@ -145,8 +145,6 @@ class Endings(SimTest):
             sim.send_signal(signal.SIGTERM)
             self.check_interrupted(sim, 143)
 
-
-class Slow(Endings):
     def test_seconds_interrupts_a_run(self):
         for flags in ([], ["--in-process"]):
             with self.subTest(flags), self.endless("--seconds", "1", *flags) as sim:

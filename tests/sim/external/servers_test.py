@@ -1,0 +1,217 @@
+"""Real servers through pawl-sim's command line. Usage: servers_test.py PAWL_SIM [TEST...]"""
+
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+
+sys.dont_write_bytecode = True
+
+from harness import EXAMPLES, HERE, PYTHON, SIM, SimTest, main  # noqa: E402
+
+SERVERS = EXAMPLES / "servers"
+CRASHES = "fault { kind: CRASH every_ms { min: 100 max: 400 } lasts_ms { min: 10 max: 50 } }"
+GREET = "import socket; s = socket.create_connection(('db', 80)); s.send(b'read\\n'); s.recv(9)\n"
+
+
+def block(name, command, more=""):
+    files = [str(HERE / name) for name in ("tcp_programs.py", "behaviours.py", "socket_behaviours.py")]
+    return f"{name} {{ command: {json.dumps(command)} files: {json.dumps(files)} {more} }}\n"
+
+
+def program(arguments):
+    return f"{shlex.join(PYTHON)} tcp_programs.py {arguments}"
+
+
+def python(code):
+    return shlex.join([*PYTHON, "-uc", code])
+
+
+def server(command=program("serve"), more=""):
+    return block("server", command, f'hosts: "db" {more}')
+
+
+def driver(code="", more=""):
+    return block("driver", python(GREET + code), more)
+
+
+def register(arguments="drive"):
+    return block("driver", program(arguments), 'count: 2 model: "register"')
+
+
+class ServerTest(SimTest):
+    def scenario(self, *blocks, faults_ms=1500, warmup_ms=0):
+        (self.directory / "s.textproto").write_text(
+            f'title: "t"\nspan {{ warmup_ms: {warmup_ms} faults_ms: {faults_ms} }}\n' + "\n".join(blocks))
+
+    def replay(self, *blocks, code=0, says="", **options):
+        self.scenario(*blocks, **options)
+        return self.sim("replay s.textproto --no-evidence", (), code, says)
+
+
+class Sockets(ServerTest):
+    def test_sockets_behave_as_on_linux(self):
+        real = subprocess.run([*PYTHON, "-B", HERE / "socket_behaviours.py"], stderr=subprocess.PIPE, text=True,
+                              check=True)
+        trace = self.replay(server(), driver(), block("check", f"{shlex.join(PYTHON)} socket_behaviours.py"))
+        self.assertGreaterEqual(len(real.stderr.splitlines()), 24)
+        self.assertEqual(real.stderr.splitlines(), re.findall("log: (behaviour .*)", trace))
+
+    def test_a_stream_survives_the_network(self):
+        self.replay(server(), block("driver", program("stream")),
+                    "fault { kind: PARTITION every_ms { min: 300 max: 900 } }",
+                    "network { loss_permille: 50 duplicate_permille: 100 straggle_permille: 50 }",
+                    faults_ms=200_000, says="all bytes arrived")
+
+    def test_what_peers_see_of_faults(self):
+        wait = ("import time\ns.setsockopt(1, 9, 1); [s.setsockopt(6, name, 2) for name in (4, 5, 6)]\n"
+                "try: print('sees', s.recv(9))\nexcept OSError as error: print('sees', error)")
+        for kind, lasts, says in (("KILL_PROCESS", 50, "b''"), ("CRASH", 50, ".*reset by peer"),
+                                  ("RESET", 50, ".*reset by peer"),
+                                  ("PARTITION", 20_000, ".*timed out")):
+            with self.subTest(kind):
+                times = f"every_ms {{ min: 900 max: 900 }} lasts_ms {{ min: {lasts} max: {lasts} }}"
+                fault = f"fault {{ kind: {kind} aim: NOW {times} }}"
+                self.replay(server(), driver(wait), fault, faults_ms=30_000, warmup_ms=500, says=f"c1 log: sees {says}")
+
+    def test_the_host_is_simulated(self):
+        look = """
+import errno, os, time
+def refusal(action, *arguments):
+    try: action(*arguments)
+    except OSError as error: return errno.errorcode[error.errno]
+open('/tmp/own', 'w')
+print(socket.gethostname(), s.getpeername(), os.getcwd(), os.path.realpath('../tmp/own'), os.listdir('/tmp'),
+      time.gmtime(os.stat('/tmp/own').st_mtime).tm_year, os.statvfs('.').f_bavail, open('name').read())
+print(refusal(open, OUTSIDE, 'w'), refusal(os.mkdir, '/usr'), refusal(open, '/proc/uptime'),
+      refusal(socket.socket, socket.AF_INET6), refusal(socket.socket, socket.AF_INET, socket.SOCK_DGRAM),
+      refusal(socket.socket().connect, ('10.0.0.3', 80)))
+""".replace("OUTSIDE", repr(str(HERE / "must-not-exist")))
+        (self.directory / "name").write_text("$HOST-$INDEX $HOSTNAME")
+        trace = self.replay(server(), driver(look, 'files: "name"'), "start_time: 1900000000")
+        self.assertIn("c1 ('10.0.0.1', 80) /data /tmp/own ['own'] 2030 8388608 c1-1 $HOSTNAME", trace)
+        self.assertIn("EROFS EEXIST ENOENT EAFNOSUPPORT EAFNOSUPPORT ENETUNREACH", trace)
+
+
+class Verdicts(ServerTest):
+    def test_a_history_finds_lost_writes_and_shrinks(self):
+        self.scenario(server(), register(), CRASHES, CRASHES.replace("CRASH", "KILL_PROCESS"))
+        self.sim("run s.textproto --keep kept", says=" 0 violations, 0 unknown")
+        self.assertIn("serving", (self.directory / "kept/seed-1/db.log").read_text())
+        self.assertTrue((self.directory / "kept/seed-1/db/data/state").exists())
+        self.scenario(server(program("serve no-sync")), register("drive edn"), CRASHES)
+        self.sim("minimize s.textproto --seconds 1 --no-evidence --save small.textproto", code=1)
+        self.sim("replay small.textproto --quiet", code=1, says="not linearizable")
+        page = next(self.directory.glob("pawl-failures/*/timeline.html")).read_text()
+        data = json.loads(re.search(r'type="application/json">(.*?)</script>', page)[1])
+        self.assertEqual(["db", "c1", "c2"], data["names"])
+        self.assertIn("log: serving b'' no-sync", [moment[3] for moment in data["moments"]])
+
+    def test_what_fails(self):
+        def antithesis(**fields):
+            line = json.dumps({"antithesis_assert": {"hit": True, "must_hit": True, "message": "M", **fields}})
+            return driver(f"import os; print({line!r}, file=open(os.environ['ANTITHESIS_SDK_LOCAL_OUTPUT'], 'a'))")
+        for blocks, code, says in (
+                ([server(), driver("raise SystemExit('wrong')")], 1,
+                 "exit-status .*c1 exited with status 1; it last printed: wrong"),
+                ([server(), driver(), block("check", "exit 3")], 1, "check exited with status 3"),
+                ([server(), driver(), block("setup", "sleep 999")], 1, "setup did not end within 90000 ms"),
+                ([server(), driver("import time; time.sleep(999)")], 0, "c1 was killed by SIGTERM"),
+                ([server(), driver("import os, signal; signal.signal(15, lambda *_: os._exit(4)); signal.pause()")], 1,
+                 "status 4"),
+                ([server("echo oops; sleep 1"), driver()], 1, "crash .*db exited with status 0; it last printed: oops"),
+                ([server("echo hm; sleep 99"), driver()], 1,
+                 "db did not become ready within 60000 ms; it last printed: hm"),
+                ([server(more='ready { log: "never" }'), driver()], 1, "db did not become ready"),
+                ([server(more='ready { command: "test -e state" }'), block("driver", "true")], 2,
+                 "no server answered.*serving"),
+                ([server(), driver("print('pawl: {\"violation\": \"V\"}')")], 1, "assertion .*c1 reports: V"),
+                ([server(), driver("print('WARNING: DATA RACE')")], 1, "crash .*c1 has a report of"),
+                ([server(), antithesis(assert_type="always", condition=False)], 1, 'c1 failed the assertion "M"'),
+                ([server(), antithesis(assert_type="reachability", must_hit=False)], 1, 'c1 failed the assertion "M"'),
+                ([server(), antithesis(assert_type="sometimes", condition=True)], 0, "c1 exited with status 0")):
+            with self.subTest(says):
+                self.replay(*blocks, code=code, says=says)
+        self.scenario(server(), antithesis(assert_type="sometimes", condition=False))
+        self.sim("run s.textproto", code=2, says='the assertion "M" was never reached')
+
+    def test_an_operator_acts_while_the_server_is_down(self):
+        restart = json.dumps(program("serve upgraded"))
+        self.replay(server(), driver(),
+                    f'action {{ host: "db" at_ms: 500 command: "echo 7 > state" restart_with: {restart} }}',
+                    says="(?s)db was killed by SIGTERM.*an operator runs.*serving b'7' upgraded")
+        self.replay(server(), register(), 'action { host: "db" at_ms: 700 command: "rm state" }', code=1,
+                    says="not linearizable")
+        self.replay(server(), driver(), 'action { host: "db" at_ms: 0 command: "false" }', code=1,
+                    says="ran an action that")
+
+    def test_runs_that_differ_name_the_call(self):
+        self.scenario(server(), driver("import os; print('x' * (int(os.readlink('/proc/self')) % 5000))"))
+        self.sim("run s.textproto", code=1, says="deterministic .*first differing system call: `.*c1 call: write of")
+
+    def test_what_cannot_be_simulated(self):
+        def history(text):
+            return driver(f"import os; open(os.environ['PAWL_HISTORY'], 'a').write({text!r})", 'model: "register"')
+        for blocks, says in (
+                ([server("no-such-server"), driver()], "db exited with status 127: .*not found"),
+                ([server(), driver("import ctypes; ctypes.CDLL(None).shmget(0, 1, 0)")],
+                 "system call shmget in python"),
+                ([server(), driver("socket.socket(socket.AF_UNIX).bind('name')")], "bind in python.*AF_UNIX"),
+                ([server(), history('{"type": "invoke", "f": "read"}\n{"type": "ok", "f": "read"}\n')],
+                 "flush the file"),
+                ([server(), history("hello\n")], "is not a JSON or EDN map"),
+                ([server(), block("driver", program("drive"))], "no driver block names a model"),
+                ([server(), driver(more='model: "registry"')], "there is no model 'registry'"),
+                ([server(), driver(more='files: "missing"')], "missing is not a file"),
+                ([server(), driver(more="count: 40")], "may have 31 hosts"),
+                ([server(), server(), driver()], "two hosts are called db"),
+                ([server(more='hosts: "../x"'), driver()], "is no host name"),
+                ([server(more="ready { port: 70000 }"), driver()], "port must be between"),
+                ([server(), driver(), 'action { host: "c1" at_ms: 1 }'], "no server has the host"),
+                ([server(), driver(), "nodes: 3"], "do not apply to real servers"),
+                ([server()], "needs a server block and a driver block")):
+            with self.subTest(says):
+                self.scenario(*blocks)
+                self.assertEqual(1, len(self.sim("run s.textproto", (), 65, says).splitlines()))
+        self.scenario(server(), driver())
+        self.sim("run s.textproto --rate 5", (), 65, "flags do not apply to real servers: --rate 5")
+
+
+class Examples(ServerTest):
+    def test_redis_with_a_script(self):
+        shutil.copytree(SERVERS, self.directory, dirs_exist_ok=True)
+        self.sim("run redis-script.textproto --time-limit 2", says=" 0 violations, 0 unknown")
+        scenario = self.directory / "redis-script.textproto"
+        scenario.write_text(scenario.read_text().replace("appendfsync always", "appendfsync no"))
+        self.fails("redis-script.textproto --runs 10", (), "the counter went from")
+
+    def test_etcd(self):
+        self.sim(f"run {SERVERS}/etcd.textproto --time-limit 4.1 --step-timeout 60", says=" 0 violations, 0 unknown")
+
+
+class Slow(ServerTest):
+    def test_the_tutorial(self):
+        found = self.sim(f"run {SERVERS}/sentinel.textproto --runs 20 --stop --minimize", code=1, says="is lost")
+        trace = self.sim(re.findall(r"replay: \S+ (replay .*)", found)[-1] + " --no-evidence", code=1, says="is lost")
+        self.assertIn("+switch-master", trace)
+
+    def test_a_known_bug_of_debians_etcd(self):
+        version = subprocess.run(["etcd", "--version"], capture_output=True, text=True, check=True).stdout
+        if "3.4.23" not in version:
+            self.skipTest("this etcd may have the fix")
+        self.fails(f"{SERVERS}/known-bugs/etcd-17780.textproto --runs 10", (), "the revision went from")
+        self.passes(f"{SERVERS}/known-bugs/etcd-14370.textproto --runs 10", ())
+
+    def test_the_examples_pass_and_repeat(self):
+        self.environment["PATH"] = os.path.dirname(SIM) + ":" + self.environment["PATH"]
+        for name, runs in (("etcd", 10), ("pawld", 10), ("zookeeper", 2)):
+            with self.subTest(name):
+                self.sim(f"run {SERVERS}/{name}.textproto --runs {runs} --rerun-every 1 --step-timeout 60",
+                         says=" 0 violations, 0 unknown")
+
+
+if __name__ == "__main__":
+    main()
