@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/overloaded.h"
+#include "core/machine/locks/lock_table.h"
 #include "core/machine/sequences/sequence.h"
 #include "core/machine/store/version.h"
 #include "core/recovery/suspension.h"
@@ -78,31 +79,44 @@ void raise_counters(std::vector<machine::Row>& rows, std::uint64_t base) {
   for (const std::string& root : roots) rows.emplace_back(machine::Root{root, counter});
 }
 
-void fence_locks(GroupState& state, std::uint64_t base) {
-  std::map<std::string, Duration> leases;
+std::map<std::string, Duration> reservations_of(const GroupState& state) {
+  machine::LockTable locks;
+  std::vector<const machine::Lock*> claims;
   for (const machine::Row& row : state.rows)
-    if (const auto* lock = std::get_if<machine::Lock>(&row))
-      leases[lock->name] = std::max({leases[lock->name], lock->lease, kLeaseMin});
-  // A lock without a lease of its own lasts as long as its session.
-  for (const machine::Row& row : state.rows) {
-    const auto* lock = std::get_if<machine::Lock>(&row);
-    if (lock != nullptr && lock->session && lock->lease == Duration{} && leases.contains(lock->session->lock))
-      leases[lock->name] = std::max(leases[lock->name], leases[lock->session->lock]);
+    if (const auto* lock = std::get_if<machine::Lock>(&row)) locks.restore(*claims.emplace_back(lock));
+
+  std::map<std::string, Duration> reservations;
+  for (const machine::Lock* it : claims) {
+    // A waiter's end is that of its place in the queue.
+    const bool has_own_end = it->ends != machine::kNoEnd && locks.is_holder({it->name, it->token});
+    Duration& longest = reservations[it->name];
+    longest = std::max({longest, machine::with_drift(std::max(it->lease, kLeaseMin)),
+                        has_own_end ? it->ends - state.time : Duration{}});
   }
+  // A lock without a lease of its own lasts as long as its session.
+  for (const machine::Lock* it : claims)
+    if (it->session && it->lease == Duration{} && reservations.contains(it->session->lock))
+      reservations[it->name] = std::max(reservations[it->name], reservations[it->session->lock]);
+  return reservations;
+}
+
+void fence_locks(GroupState& state, std::uint64_t base) {
+  const std::map<std::string, Duration> reservations = reservations_of(state);
   std::erase_if(state.rows, [](const machine::Row& row) {
     const auto* key = std::get_if<machine::StoreRow>(&row);
     return std::holds_alternative<machine::Lock>(row) ||
            (key != nullptr && key->version && key->version->session() != nullptr);
   });
-  for (const auto& [name, lease] : leases) {
+  for (const auto& [name, reservation] : reservations) {
     // etcd clients know no tokens, so they would renew the placeholder and not notice that their keys are
     // gone.
     if (is_etcd_lease(name)) continue;
-    state.rows.emplace_back(machine::Lock{.name = name,
-                                          .owner = "pawld-recover",
-                                          .token = ++base,
-                                          .lease = lease,
-                                          .ends = state.time + machine::with_drift(lease)});
+    state.rows.emplace_back(
+        machine::Lock{.name = name,
+                      .owner = "pawld-recover",
+                      .token = ++base,
+                      .lease = std::clamp(machine::without_drift(reservation), kLeaseMin, kLeaseMax),
+                      .ends = state.time + reservation});
   }
 }
 

@@ -3,6 +3,7 @@
 // is an ordinary state, which needs no support from the state machine.
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -27,8 +28,13 @@ Result<std::uint64_t> choose_counter_base(std::span<const GroupState> states, Wa
 /// sequences keep `base` as their revision.
 void raise_counters(std::vector<machine::Row>& rows, std::uint64_t base);
 
+/// By lock: how long after `state.time` a holder or waiter may still count on it, including the allowance for
+/// drift. That is one lease or the time that a holder has left, whichever is longer: a short renewal does not
+/// cut a long lease.
+std::map<std::string, Duration> reservations_of(const GroupState& state);
+
 /// Replaces the holders and waiters of each lock, whose tokens may have been superseded, with one placeholder
-/// that outlasts their leases. Its token is above `base`; call raise_counters() afterwards. etcd leases
+/// that lasts for its reservation. Its token is above `base`; call raise_counters() afterwards. etcd leases
 /// and the keys of all sessions are removed, so restart_history() must come first.
 void fence_locks(GroupState& state, std::uint64_t base);
 

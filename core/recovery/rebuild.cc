@@ -19,10 +19,8 @@ namespace {
 std::uint64_t longest_lease_ms(std::span<const GroupState> states) {
   Duration longest;
   for (const GroupState& state : states)
-    for (const machine::Row& row : state.rows)
-      if (const auto* lock = std::get_if<machine::Lock>(&row))
-        longest = std::max(longest, machine::with_drift(lock->lease));
-  return static_cast<std::uint64_t>(longest.ns / milliseconds(1).ns);
+    for (const auto& [lock, reservation] : reservations_of(state)) longest = std::max(longest, reservation);
+  return static_cast<std::uint64_t>((longest.ns + milliseconds(1).ns - 1) / milliseconds(1).ns);
 }
 
 bool has_keys_in(std::span<const GroupState> states, std::string_view space) {
