@@ -29,8 +29,7 @@ bool StateMachine::has_room_for_keys(const Request& request, const Quota& quota)
   if (const Transaction* transaction = transaction_in(request))
     for (const Branch branch : kBranches)
       for (const Step& step : steps_of(*transaction, branch)) added += added_by(step);
-  return added == 0 || sequence_bytes() + added <= quota.sequence_bytes ||
-         (request.key && answered_.remembers(request));
+  return added == 0 || sequence_bytes() + added <= quota.sequence_bytes || answered_.is_settled(request);
 }
 
 bool StateMachine::has_room_for(const Request& request, const Quota& quota) const {

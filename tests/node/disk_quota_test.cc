@@ -52,6 +52,46 @@ TEST_F(FullVolume, LittleFreeSpaceStopsGrowthBelowTheQuota) {
   EXPECT_EQ(status_of(take_number("orders")), "ok");
 }
 
+/// The first attempt took effect, so a refusal that says "nothing was changed" would mislead the client.
+TEST(Quotas, ARetryWhoseRecordIsGoneIsToldThatItsKeyHasExpired) {
+  enum class Obstacle : std::uint8_t { Memory, Disk, EphemeralMemory, EphemeralGuard };
+  using enum Obstacle;
+  for (const Obstacle obstacle : {Memory, Disk, EphemeralMemory, EphemeralGuard}) {
+    SCOPED_TRACE(static_cast<int>(obstacle));
+    Options options;
+    options.raft.members.level = kIsolationLevel;
+    options.retention.time = seconds(1);
+    if (obstacle == Memory) options.quota.sequence_bytes = 150'000;
+    if (obstacle == EphemeralMemory) options.ephemeral_bytes_max = 150'000;
+    Nodes nodes = settled(3, options);
+    if (obstacle == Disk) nodes.set_volume({.quota_bytes = 50'000});
+    const auto status_of = [&](const machine::Request& request) {
+      const machine::Outcome outcome = nodes.call(1, request).outcome;
+      return outcome ? "ok" : std::string(name(outcome.error().code));
+    };
+    const bool is_ephemeral = obstacle == EphemeralMemory || obstacle == EphemeralGuard;
+    machine::Request write{
+        "00000000-0001-7000-8000-000000000000",
+        store::operation({store::SetKeyRequest{
+            .key = "a/k", .value = Bytes(std::string(100'000, 'v')), .ephemeral = is_ephemeral}})};
+    if (obstacle == EphemeralGuard) {
+      const machine::Outcome locked =
+          nodes.call(1, machine::Request{{}, machine::LockAcquire{"a/lock", "", seconds(1)}}).outcome;
+      write.guard = {"a/lock", std::get<machine::Locked>(locked.value()).lock.token};
+    }
+    EXPECT_EQ(status_of(write), "ok");
+    nodes.pass(seconds(2));
+    // Any write forgets the records that are due.
+    EXPECT_EQ(
+        status_of(
+            {{}, store::operation({store::DeleteKeyRequest{.key = "a/other", .ephemeral = is_ephemeral}})}),
+        "ok");
+    EXPECT_EQ(status_of(write), "key-expired");
+    write.key.reset();
+    EXPECT_EQ(status_of(write), obstacle == EphemeralGuard ? "fenced" : "quota-exceeded");
+  }
+}
+
 TEST(DiskQuota, ASmallVolumeLimitsHistoryAndIdempotencyRecords) {
   const machine::Retention defaults;
   EXPECT_EQ(fit_to_volume(defaults, 20'000 * kMib), defaults);

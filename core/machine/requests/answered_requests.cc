@@ -127,6 +127,13 @@ bool AnsweredRequests::remembers(const Request& request) const {
   return requests_.find(asked.key, root_in(asked.fingerprint)) != nullptr || former_answer(request);
 }
 
+bool AnsweredRequests::is_settled(const Request& request) const {
+  if (!request.key) return false;
+  const Asked asked = asked_by(request, Edition::Current);
+  const std::optional<WallTime> time = time_of(asked.key);
+  return (time && *time <= expired_to(root_in(asked.fingerprint))) || remembers(request);
+}
+
 std::optional<ClusterTime> AnsweredRequests::oldest_free_form() const {
   const RequestTable::Record* first = requests_.first_free_form();
   return first == nullptr ? std::nullopt : std::optional(first->at);

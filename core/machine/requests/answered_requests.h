@@ -54,6 +54,9 @@ class AnsweredRequests {
   std::optional<Outcome> former_answer(const Request& request) const;
   /// Whether something was answered under the key of the request.
   bool remembers(const Request& request) const;
+  /// Whether the request has an idempotency key that is on record or has expired. It can then never run, so
+  /// no other refusal may tell its client that nothing was changed.
+  bool is_settled(const Request& request) const;
 
   std::uint64_t next_order() const { return next_order_; }
   WallTime keys_expired_to() const { return keys_expired_to_; }

@@ -148,8 +148,9 @@ void EphemeralKeys::execute_confirmed(EphemeralQueue& queue, StepContext& ctx) {
 std::optional<machine::Outcome> EphemeralKeys::refusal_of(const machine::Request& request,
                                                           StepContext& ctx) const {
   const machine::StateMachine& keys = table_->machine;
+  if (keys.answered().is_settled(request)) return std::nullopt;
   const auto& guard = request.guard;
-  if (guard && !is_guard_held(*guard, ctx) && !(request.key && keys.answered().remembers(request))) {
+  if (guard && !is_guard_held(*guard, ctx)) {
     PAWL_SOMETIMES("ephemeral.write-is-fenced");
     return machine::refuse(ErrorCode::Fenced, "nothing was changed: the lock " + guard->lock +
                                                   " is not held under token " + std::to_string(guard->token));

@@ -159,7 +159,7 @@ bool Proposer::reserve_values(const Arrival& arrival, StepContext& ctx) {
   needed.add(ctx.state.machine(), request);
   if (needed.bytes() == 0) return true;
   if (kNeededBytesPerRequest.is_exceeded_by(needed.bytes()) &&
-      !(request.key && ctx.state.machine().answered().remembers(request))) {
+      !ctx.state.machine().answered().is_settled(request)) {
     ctx.refuse(arrival.waiter, ErrorCode::Exhausted,
                "nothing was changed: the request compares or rewrites more than 64 MiB of values in one "
                "group; split it");
