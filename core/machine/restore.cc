@@ -21,9 +21,7 @@ bool StateMachine::restore(const Row& row) {
                                         answered_.restore(request);
                                },
                                [&](const Root& root) { return restore_root(root); },
-                               [&](const StoreRow& it) {
-                                 return commit::Ledger::owns(it) ? ledger_->restore(it) : keys_->restore(it);
-                               },
+                               [&](const StoreRow& it) { return restore_store_row(it); },
                                [&](const Lock& lock) { return restore_lock(lock); },
                                [&](const Sequence& sequence) { return restore_sequence(sequence); }},
                     row);
@@ -55,6 +53,14 @@ bool StateMachine::restore_root(const Root& root) {
   if (!is_possible || roots_.find(root.name) || own_sequence(root.name) != SequenceTable::Place::None)
     return false;
   roots_.restore(root.name, {.counter = root.counter});
+  return true;
+}
+
+bool StateMachine::restore_store_row(const StoreRow& row) {
+  if (commit::Ledger::owns(row)) return ledger_->restore(row);
+  if (!keys_->restore(row)) return false;
+  if (row.version && row.space == store::kSequenceExpiries)
+    stale_expiries_.restored(row.version->key, sequences_, *keys_);
   return true;
 }
 
@@ -90,6 +96,7 @@ bool StateMachine::restore_sequence(const Sequence& sequence) {
   if (!is_possible || sequences_.find(sequence.name) != SequenceTable::Place::None) return false;
   restore_member(Member::Sequence, sequence.name);
   sequences_.restore(sequence);
+  if (stale_expiries_.has_backlog()) stale_expiries_.restored(sequence.name, sequences_, *keys_);
   return true;
 }
 

@@ -50,11 +50,6 @@ StateMachine::StateMachine(StoredState stored, std::uint64_t locks_under_one_max
       head_digest_(digest_of(saved_head_)),
       keys_(store::KeyTable()),
       ledger_(commit::Ledger()) {
-  sort_by_keys(stored.store);
-  for (StoreRow& row : stored.store) {
-    const bool is_valid = restore(std::move(row));
-    PAWL_CHECK(is_valid);
-  }
   PAWL_SOMETIMES("machine.begins-again-with-sequences", stored.sequences.count() > 0);
   for (const Root& root : stored.roots) roots_.restore(root.name, {.counter = root.counter});
   PAWL_CHECK(stored.sequences.last_former_incarnation() < next_incarnation_);
@@ -68,6 +63,12 @@ StateMachine::StateMachine(StoredState stored, std::uint64_t locks_under_one_max
     restore_member(Member::Claim, lock.name);
     PAWL_CHECK(lock.token <= counter_of(root_of(lock.name)));
     locks_.restore(std::move(lock));
+  }
+  // After the sequences, so that their expiries are not taken for stale.
+  sort_by_keys(stored.store);
+  for (StoreRow& row : stored.store) {
+    const bool is_valid = restore(std::move(row));
+    PAWL_CHECK(is_valid);
   }
 }
 

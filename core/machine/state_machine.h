@@ -22,6 +22,7 @@
 #include "core/machine/row.h"
 #include "core/machine/row_changes.h"
 #include "core/machine/sequences/sequence_table.h"
+#include "core/machine/sequences/stale_expiries.h"
 #include "core/machine/stored_state.h"
 
 namespace pawl::machine {
@@ -159,7 +160,7 @@ class StateMachine {
   bool holds(const StoreCondition& condition) const;
   /// Ends overdue leases and keys, faster than so many requests can add them.
   void expire(const ApplyContext& context, std::uint64_t request_count);
-  /// After each request: drops empty partition keys, and the keys of sessions that have ended.
+  /// After each request: drops empty partition keys, stale expiries, and the keys of ended sessions.
   void clean_up(const ApplyContext& context);
   void remove_keys(const std::vector<store::KeyName>& names, const ApplyContext& context);
   // counting.cc
@@ -223,9 +224,11 @@ class StateMachine {
   bool restore_lock(const Lock& lock);
   bool restore_sequence(const Sequence& sequence);
   bool restore_root(const Root& root);
+  bool restore_store_row(const StoreRow& row);
   bool was_counted(std::string_view name, std::uint64_t number) const;
 
   SequenceTable sequences_;
+  StaleExpiries stale_expiries_;
   LockTable locks_;
   std::uint64_t locks_under_one_max_;
   AnsweredRequests answered_;

@@ -180,6 +180,36 @@ TEST_F(Contention, AReleaseWaitsOnlyIfARangeHoldsKeysOfItsSession) {
   EXPECT_EQ(value_of("jobs/{a}"), "missing");
 }
 
+TEST_F(Contention, FromLevelFourAQueuedReadDelaysOnlyNewHolds) {
+  const std::vector<machine::Query> reads{machine::SequenceList{}, operation({store::ScanKeysRequest{}})};
+  for (const machine::Query& read : reads) {
+    for (const FeatureLevel level : {kIsolationLevel, kCleanupLevel}) {
+      story = {};
+      completed.clear();
+      rules.level = level;
+      const Vote vote = prepare(steps({machine::draw("held")}));
+      EXPECT_NE(reply_as<Queued>(send({LoggedRead{read}}).value()), nullptr);
+      EXPECT_TRUE(story.restart());
+      EXPECT_EQ(waits(put("other")), level == kIsolationLevel);
+      EXPECT_TRUE(prepare(steps({put("third")})).busy);
+
+      EXPECT_TRUE(waits(machine::draw("held")));
+      EXPECT_EQ(status_of(finish(vote)), "ok");
+      EXPECT_EQ(completed, std::vector<std::string>(level == kIsolationLevel ? 3 : 2, "ok"));
+    }
+  }
+}
+
+TEST_F(Contention, AWriteLeavesTheQueueBeforeAReadThatStillWaits) {
+  rules.level = kCleanupLevel;
+  prepare(steps({machine::draw("stuck")}));
+  const Vote vote = prepare(steps({put("k", "first")}));
+  EXPECT_NE(reply_as<Queued>(send({LoggedRead{machine::Query(machine::SequenceList{})}}).value()), nullptr);
+  EXPECT_TRUE(waits(put("k", "second")));
+  EXPECT_EQ(status_of(finish(vote)), "ok");
+  EXPECT_EQ(value_of("k"), "second");
+}
+
 TEST_F(Contention, AQueuedRequestHasADeadline) {
   prepare(steps({put("k")}));
   EXPECT_TRUE(waits(put("k", "late")));

@@ -33,7 +33,7 @@ void Ledger::enter(FeatureLevel level) {
   if (head_.last_number == 0) head_.is_isolated = isolates;
   if (!isolates || head_.is_isolated) return;
   set_head({head_.last_number, true, !queue_.empty()});
-  held_ = written_ = queued_ = {};
+  held_ = written_ = queued_writes_ = queued_reads_ = {};
   queued_releases_.clear();
   queued_bytes_ = queued_spans_ = 0;
   for (const auto& [number, hold] : std::exchange(holds_, {})) index_hold(hold.row);
@@ -141,11 +141,15 @@ Claimant<Hold> Ledger::release(std::uint64_t number) {
   return hold;
 }
 
+SpanSet& Ledger::queued_spans_for(const machine::Request& request) {
+  return request_as<LoggedRead>(request) != nullptr ? queued_reads_ : queued_writes_;
+}
+
 bool Ledger::index_queued(const machine::StoreRow& row) {
   const auto& queued = std::get<QueuedRequest>(row.record->value);
   const auto [place, is_new] =
       queue_.try_emplace(queued.ticket, Claimant<QueuedRequest>{row, footprint(*queued.request)});
-  queued_.add(waiting_spans(place->second.spans));
+  queued_spans_for(*queued.request).add(waiting_spans(place->second.spans));
   if (const auto* release = std::get_if<machine::LockRelease>(&queued.request->operation))
     queued_releases_.insert(release->name);
   queued_bytes_ += size_bytes(*queued.request);
@@ -164,13 +168,13 @@ std::uint64_t Ledger::enqueue(LogIndex index, const machine::Request& request, C
 Claimant<QueuedRequest> Ledger::dequeue(std::uint64_t ticket) {
   PAWL_CHECK(queue_.contains(ticket));
   Claimant<QueuedRequest> queued = std::move(queue_.extract(ticket).mapped());
-  queued_.remove(waiting_spans(queued.spans));
+  queued_spans_for(*queued->request).remove(waiting_spans(queued.spans));
   if (const auto* release = std::get_if<machine::LockRelease>(&queued->request->operation))
     queued_releases_.erase(queued_releases_.find(release->name));
   queued_bytes_ -= size_bytes(*queued->request);
   queued_spans_ -= queued.spans.size();
-  PAWL_CHECK(!queue_.empty() ||
-             (queued_.empty() && queued_releases_.empty() && queued_bytes_ + queued_spans_ == 0));
+  PAWL_CHECK(!queue_.empty() || (queued_writes_.empty() && queued_reads_.empty() &&
+                                 queued_releases_.empty() && queued_bytes_ + queued_spans_ == 0));
   rows_.remove(queued.row);
   return queued;
 }

@@ -52,8 +52,9 @@ class Ledger {
   /// The newest hold that may write to the spans at or before the timestamp; 0 if there is none.
   std::uint64_t writer_of(const Spans& spans, std::uint64_t timestamp = UINT64_MAX) const;
   bool holds_whole_root(std::string_view root) const { return held_.has_whole_scope(root); }
-  /// Whether a request with these spans must stay behind a queued one.
-  bool is_queued(const Spans& spans) const { return queued_.overlaps(spans); }
+  /// Whether these spans overlap those of a queued request, or of one that is not a LoggedRead.
+  bool is_queued(const Spans& spans) const { return is_write_queued(spans) || queued_reads_.overlaps(spans); }
+  bool is_write_queued(const Spans& spans) const { return queued_writes_.overlaps(spans); }
   bool is_release_queued(const std::string& lock) const { return queued_releases_.contains(lock); }
   bool is_queue_full() const;
   /// Whether queued requests wait for nothing but another entry.
@@ -91,6 +92,7 @@ class Ledger {
   void set_head(const LedgerHead& head);
   bool index_hold(const machine::StoreRow& row);
   bool index_queued(const machine::StoreRow& row);
+  SpanSet& queued_spans_for(const machine::Request& request);
 
   /// It has a row once a number was taken.
   LedgerHead head_;
@@ -99,7 +101,8 @@ class Ledger {
   SpanSet held_;
   SpanSet written_;
   std::map<std::uint64_t, Claimant<QueuedRequest>> queue_;
-  SpanSet queued_;
+  SpanSet queued_writes_;
+  SpanSet queued_reads_;
   std::multiset<std::string> queued_releases_;
   std::uint64_t queued_bytes_ = 0;
   std::uint64_t queued_spans_ = 0;

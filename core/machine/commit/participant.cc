@@ -43,6 +43,12 @@ bool is_historical_read(const machine::Request& request) {
   return operation != nullptr && store::read_timestamp(*operation) != 0;
 }
 
+/// Only a new hold can starve a queued read. So from feature level 4 on everything else passes it, and a
+/// listing that waits for one transaction does not stop the writes to all names.
+bool waits_for_queued_reads(const machine::Request& request, FeatureLevel level) {
+  return level < kCleanupLevel || request_as<Prepare>(request) != nullptr;
+}
+
 bool names_pending_timestamp(const machine::Transaction& part) {
   const auto names_it = [](const auto& request) {
     if constexpr (requires { request.if_revision; }) return request.if_revision == store::kPendingTimestamp;
@@ -116,7 +122,10 @@ Outcome Participant::admit(const machine::Request& request) {
   const std::uint64_t pin_owner = ledger_.is_isolated() ? 0 : pin_owner_of(request);
   const bool has_priority = pin_owner != 0 && release_all_of({.owner = pin_owner});
   const Spans spans = ledger_.footprint(request);
-  bool is_blocked = meets_a_hold(request, spans) || (!has_priority && ledger_.is_queued(spans));
+  const bool is_behind_others = waits_for_queued_reads(request, context_.rules.level)
+                                    ? ledger_.is_queued(spans)
+                                    : ledger_.is_write_queued(spans);
+  bool is_blocked = meets_a_hold(request, spans) || (!has_priority && is_behind_others);
   // Queued writes will get later timestamps. Waiting here would make a transaction wait for its own pins.
   if (is_blocked && is_historical_read(request))
     is_blocked = ledger_.is_isolated() ? machine_.hold_before(*request_as<LoggedRead>(request)->query) != 0
@@ -194,15 +203,20 @@ void Participant::drain() {
   std::uint64_t allowed = is_limited ? context_.rules.visits_max / kVisitsPerDequeue + 1 : UINT64_MAX;
   bool has_backlog = false;
   SpanSet blocked;
+  SpanSet blocked_reads;
   for (auto next = ledger_.queue().begin(); next != ledger_.queue().end();) {
     const Claimant<QueuedRequest>& waiting = (next++)->second;
-    const bool is_blocked = blocked.overlaps(waiting.spans) || meets_a_hold(*waiting->request, waiting.spans);
+    const bool is_blocked = blocked.overlaps(waiting.spans) ||
+                            meets_a_hold(*waiting->request, waiting.spans) ||
+                            (waits_for_queued_reads(*waiting->request, context_.rules.level) &&
+                             blocked_reads.overlaps(waiting.spans));
     const bool is_deferred =
         !is_blocked && is_limited && (allowed == 0 || (!has_work_to_spare() && is_costly(*waiting->request)));
     has_backlog = has_backlog || is_deferred;
     if (is_deferred && allowed == 0) break;
     if (is_blocked || is_deferred) {
-      blocked.add(ledger_.waiting_spans(waiting.spans));
+      const bool is_read = request_as<LoggedRead>(*waiting->request) != nullptr;
+      (is_read ? blocked_reads : blocked).add(ledger_.waiting_spans(waiting.spans));
       continue;
     }
     --allowed;

@@ -156,6 +156,7 @@ Outcome StateMachine::change(const SequenceDelete& remove, Applying& applying) {
   take_number({What::End, remove.name, place}, applying);
   count_member(Member::Sequence, remove.name, -1);
   sequences_.erase(place);
+  stale_expiries_.note(remove.name, *keys_);
   return Deleted{incarnation};
 }
 
@@ -190,6 +191,7 @@ Outcome StateMachine::change(const SequenceAlter& alter, Applying& applying) {
   next.revision = first_revision(*incarnation, applying.context);
   next.incarnation = *incarnation;
   sequences_.replace(place, next);
+  stale_expiries_.note(alter.name, *keys_);
   return Found{std::move(next)};
 }
 

@@ -70,6 +70,7 @@ bool StateMachine::holds(const Condition& condition) const {
 void StateMachine::expire(const ApplyContext& context, std::uint64_t request_count) {
   locks_.end_due(context.now, 16 + 2 * request_count, held_locks(*ledger_));
   clean_up(context);
+  stale_expiries_.erase_backlog(kKeyExpiriesPerEntry.value(), sequences_, *keys_, context);
   if (keys_->lifetimes().expiring_count() == 0) return;
   const std::size_t held_max = ledger_->is_isolated() ? store::kHeldExpiriesMax.value() : SIZE_MAX;
   const std::vector<store::KeyName> names = keys_->lifetimes().expired(
@@ -80,6 +81,7 @@ void StateMachine::expire(const ApplyContext& context, std::uint64_t request_cou
 
 void StateMachine::clean_up(const ApplyContext& context) {
   drop_empty_roots();
+  stale_expiries_.settle(sequences_, *keys_, context);
   if (keys_->lifetimes().may_have_orphans())
     remove_keys(keys_->lifetimes().orphans(locks_, held_keys(*ledger_)), context);
 }
@@ -90,7 +92,9 @@ void StateMachine::remove_keys(const std::vector<store::KeyName>& names, const A
     store::Writer keys = writer(applying);
     keys.expire(name);
     if (keys.deletes_sequence) std::ignore = change(SequenceDelete{name.key}, applying);
+    if (name.space == store::kSequenceExpiries) stale_expiries_.note(name.key, *keys_);
   }
+  stale_expiries_.settle(sequences_, *keys_, context);
   drop_empty_roots();
 }
 
@@ -100,7 +104,8 @@ bool StateMachine::has_timers() const {
 }
 
 std::optional<ClusterTime> StateMachine::next_expiry() const {
-  if (keys_->is_compacting()) return ClusterTime{};
+  if (keys_->is_compacting() || (rules_.level >= kCleanupLevel && stale_expiries_.has_backlog()))
+    return ClusterTime{};
   std::optional<ClusterTime> next = locks_.next_end(applied_time_, held_locks(*ledger_));
   for (const auto other :
        {keys_->lifetimes().next_expiry(applied_time_, held_keys(*ledger_)), ledger_->next_deadline()})

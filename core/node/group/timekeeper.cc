@@ -33,8 +33,7 @@ Command Timekeeper::begin_command(const StepContext& ctx) const {
                   .is_one_clock = shown.is_one_clock,
                   .outage = outage(ctx)};
   if (ctx.level >= kIsolationLevel)
-    command.rules = {kIsolationLevel, std::min(ctx.options.forward_timeout, kLeaseMax),
-                     ctx.options.visits_max};
+    command.rules = {ctx.level, std::min(ctx.options.forward_timeout, kLeaseMax), ctx.options.visits_max};
   const std::int64_t wall = hybrid_time_of(command);
   command.logical =
       static_cast<std::uint64_t>(clock::HybridClock(newest_hybrid_time(ctx.raft)).tick(wall) - wall);
