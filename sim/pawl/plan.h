@@ -95,6 +95,9 @@ struct ServiceLevels {
   std::int64_t bad_disk_percent = 0;
   Duration store_response{};
   Duration bystander_response{};
+  std::uint64_t entries_per_100 = 0;
+  std::uint64_t messages_per_100 = 0;
+  std::uint64_t peer_bytes_per_100 = 0;
 };
 
 struct Plan : RunPlan {

@@ -17,7 +17,9 @@
 #include "sim/pawl/client/scripts.h"
 #include "sim/pawl/client/session.h"
 #include "sim/pawl/model/roots.h"
+#include "sim/pawl/oracle/cost.h"
 #include "sim/pawl/oracle/judgement.h"
+#include "sim/pawl/oracle/responses.h"
 #include "sim/pawl/oracle/service.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/restore/old_cluster.h"
@@ -331,9 +333,17 @@ Pawl::ClientPlan Pawl::prober() {
 
 void Pawl::probe(PawlSession& me) {
   for (const std::string& name : probe_names(me.run().options.groups)) sim::probe(me, name);
+  // The last minority comes back now.
+  me.oracles().responses().faults_ended();
 }
 
-void Pawl::read_all(PawlSession& me) { sim::read_all(me); }
+void Pawl::read_all(PawlSession& me) {
+  sim::read_all(me);
+  const Responses& responses = me.oracles().responses();
+  for (const SimTime deadline = me.now() + responses.limit(); !responses.is_idle();
+       me.sleep(milliseconds(10)))
+    if (me.now() > deadline) return responses.report_busy();
+}
 
 std::string Pawl::judge(const History& history, const Oracles& oracles, const Plan& plan, Findings& findings,
                         std::vector<Figure>& figures) {
@@ -358,6 +368,11 @@ std::string Pawl::judge(const History& history, const Oracles& oracles, const Pl
     figures.push_back({"store responses", store->responses_checked()});
     figures.push_back({"cross-group commits", store->order().commits_across_groups()});
     figures.push_back({"watch events", store->events_checked()});
+  }
+  if (const Cost* cost = oracles.cost()) {
+    figures.push_back({"entries per 100 responses", cost->entries()});
+    figures.push_back({"messages per 100 responses", cost->messages()});
+    figures.push_back({"peer bytes per 100 responses", cost->bytes()});
   }
   if (const OldCluster* old = oracles.old_cluster()) figures.push_back({"restores", old->restores()});
   return counts.undecided;

@@ -32,7 +32,9 @@ namespace pawl::sim {
 /// Where one group of the run begins: with the sequences that are its own.
 Beginning beginning_of(GroupId group, const Plan& plan);
 
+class Cost;
 class OldCluster;
+class Responses;
 class StoreOracle;
 
 /// Hands what happens to the oracles of pawl.
@@ -57,6 +59,9 @@ class PawlOracles {
   const StoreOracle* store() const { return store_.get(); }
   /// Null unless a script loses the cluster.
   OldCluster* old_cluster() const { return old_cluster_.get(); }
+  Responses& responses() const { return *responses_; }
+  /// Null unless the plan limits it.
+  const Cost* cost() const { return cost_.get(); }
   std::uint64_t compactions() const { return compactions_; }
   /// States of a leader that took the place of a follower's.
   std::uint64_t snapshots() const { return snapshots_; }
@@ -76,6 +81,8 @@ class PawlOracles {
   std::optional<Precedence> precedence_;
   std::shared_ptr<StoreOracle> store_;
   std::shared_ptr<OldCluster> old_cluster_;
+  std::shared_ptr<Responses> responses_;
+  std::shared_ptr<Cost> cost_;
   std::optional<DiskGrowth> disk_growth_;
   DiskImage empty_;
   /// By group and node: what its folder holds.

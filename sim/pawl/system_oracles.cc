@@ -5,6 +5,8 @@
 #include "core/base/check.h"
 #include "core/base/marks.h"
 #include "sim/base/strikes.h"
+#include "sim/pawl/oracle/cost.h"
+#include "sim/pawl/oracle/responses.h"
 #include "sim/pawl/restore/old_cluster.h"
 #include "sim/pawl/store/oracle.h"
 #include "sim/pawl/system.h"
@@ -38,6 +40,8 @@ PawlOracles::PawlOracles(const Plan& plan, Findings& findings) : findings_(&find
   if (groups_.size() > 1) between_.emplace(plan.hosts, plan.options, findings);
   if (plan.uses_store()) store_ = std::make_shared<StoreOracle>(plan, findings);
   if (OldCluster::is_needed_by(plan)) old_cluster_ = std::make_shared<OldCluster>(plan);
+  responses_ = std::make_shared<Responses>(plan, findings);
+  if (Cost::is_limited_by(plan)) cost_ = std::make_shared<Cost>(plan, findings);
   if (plan.disk_quota_bytes != 0) disk_growth_.emplace(plan.hosts, plan.disk_quota_bytes, findings);
   if (plan.sets_priorities) precedence_.emplace(plan.hosts, plan.options, findings);
 }
@@ -67,7 +71,7 @@ void PawlOracles::booted(HostId host, std::uint64_t life, const PawlNode& node, 
 }
 
 void PawlOracles::stepped(const StepSeen<Pawl>& step) {
-  if (store_) store_->stepped(node_of(step.host), step.node.groups());
+  if (store_) store_->stepped(node_of(step.host), step.shown.wall, step.node.groups());
   if (between_) {
     look_at_groups(step);
   } else {
@@ -77,6 +81,11 @@ void PawlOracles::stepped(const StepSeen<Pawl>& step) {
   }
   if (store_)
     for (const Answer<Pawl>& answer : step.effects.answer) store_->answered(answer.reply);
+  responses_->stepped(node_of(step.host), step.node.groups());
+  for (const Answer<Pawl>& answer : step.effects.answer) {
+    responses_->answered(answer.reply.client);
+    if (cost_) cost_->answered(answer.reply);
+  }
   if (old_cluster_) old_cluster_->stepped(step.host, step.node.node(), store_->order());
   if (disk_growth_)
     disk_growth_->stepped(node_of(step.host), step.node.node(),
@@ -91,7 +100,11 @@ void PawlOracles::look_at(GroupId group, const StepSeen<Pawl>& step) {
   const GroupStep& seen = step.node.groups()[group.value];
   const node::Persist* persist = written_by(group, step.effects);
   if (persist != nullptr && persist->log.compact_to) ++compactions_;
-  if (persist != nullptr && persist->log.reset_to && !seen.status.is_hollow) ++snapshots_;
+  if (persist != nullptr && persist->log.reset_to && !seen.status.is_hollow) {
+    ++snapshots_;
+    PAWL_SOMETIMES("oracle.snapshot-has-an-open-transaction", seen.status.store.holds > 0);
+  }
+  if (persist != nullptr && cost_) cost_->wrote(*persist, seen.status.raft);
   if (persist != nullptr && seen.status.raft.role == raft::Role::Leader)
     for (const raft::Entry& entry : persist->log.append) changes_ += entry.members != nullptr ? 1U : 0U;
   groups_[group.value].stepped({.node = node_of(step.host),
@@ -154,6 +167,7 @@ void PawlOracles::look_at_groups(const StepSeen<Pawl>& step) {
 
 void PawlOracles::leaving(HostId host, const Send<Pawl>& sent, const Folder& folder) {
   const std::vector<node::PeerMessage>& parts = sent.message.parts;
+  if (cost_) cost_->sent(sent.message.from, parts);
   if (!between_)
     return groups_.front().leaving(node_of(host), sent.message.to, parts, folder.of(kFirstGroup));
   GroupId group;
@@ -175,12 +189,14 @@ void PawlOracles::became_durable(HostId host, std::uint64_t number) {
 
 void PawlOracles::died(HostId host) {
   phases_.died(node_of(host));
+  responses_->died(node_of(host));
   if (old_cluster_) old_cluster_->died(host);
 }
 
 /// Where there are several groups, their oracles hear of it when the node has brought it to them.
 void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked) {
   const ClientRef client{request.value};
+  responses_->asked(node_of(host), client);
   if (precedence_) precedence_->asked();
   if (store_) store_->asked(node_of(host), client, old_cluster_ ? as_modelled(asked.content) : asked.content);
   if (!between_) return groups_.front().asked(node_of(host), {client, asked.content, asked.when_not_leader});
@@ -191,6 +207,7 @@ void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked
 void PawlOracles::judge_end() const {
   if (between_) between_->repose.judge();
   if (precedence_) precedence_->judge();
+  if (cost_) cost_->judge();
 }
 
 /// A code that no node ever gives to a client is judged by no oracle. Without a default, so that none is left

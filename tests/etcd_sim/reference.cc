@@ -102,7 +102,37 @@ class Reference {
   Expected result_;
 };
 
+/// The operation itself, or those of both its branches.
+void add_leaves(const pb::RequestOp& operation, std::vector<const pb::RequestOp*>& leaves) {
+  if (!operation.has_request_txn()) return leaves.push_back(&operation);
+  for (const auto* branch : {&operation.request_txn().success(), &operation.request_txn().failure()})
+    for (const pb::RequestOp& it : *branch) add_leaves(it, leaves);
+}
+
+bool puts_what_other_writes(const pb::RequestOp& put, const pb::RequestOp& other) {
+  if (!put.has_request_put()) return false;
+  const std::string& key = put.request_put().key();
+  return (other.has_request_put() && other.request_put().key() == key) ||
+         (other.has_request_delete_range() && selects(other.request_delete_range(), key));
+}
+
 }  // namespace
+
+bool has_duplicate_key(const pb::TxnRequest& request) {
+  for (const auto* branch : {&request.success(), &request.failure()}) {
+    std::vector<const pb::RequestOp*> earlier;
+    for (const pb::RequestOp& operation : *branch) {
+      if (operation.has_request_txn() && has_duplicate_key(operation.request_txn())) return true;
+      std::vector<const pb::RequestOp*> leaves;
+      add_leaves(operation, leaves);
+      for (const pb::RequestOp* a : earlier)
+        for (const pb::RequestOp* b : leaves)
+          if (puts_what_other_writes(*a, *b) || puts_what_other_writes(*b, *a)) return true;
+      earlier.insert(earlier.end(), leaves.begin(), leaves.end());
+    }
+  }
+  return false;
+}
 
 Expected run_reference(const History& history, std::int64_t base, const pb::TxnRequest& request) {
   return Reference(history, base).run(request);

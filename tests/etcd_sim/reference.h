@@ -22,6 +22,9 @@ struct Expected {
 /// The result if the request runs right after revision `base`.
 Expected run_reference(const History& history, std::int64_t base, const pb::TxnRequest& request);
 
+/// Whether two operations that can both run write the same key, and one of them is a put. etcd refuses that.
+bool has_duplicate_key(const pb::TxnRequest& request);
+
 void clear_headers(pb::TxnResponse& response);
 
 }  // namespace pawl::etcd_sim

@@ -6,6 +6,14 @@
 #include "sim/world/clock.h"
 
 namespace pawl::etcd_sim {
+namespace {
+
+bool lacks_resources(ErrorCode code) {
+  using enum ErrorCode;
+  return code == Overloaded || code == QuotaExceeded || code == Exhausted || code == KeysFull;
+}
+
+}  // namespace
 
 WallTime SimulatedLoop::wall() const { return {sim::kWallBegin.ns + me_.now().ns}; }
 
@@ -18,6 +26,7 @@ void SimulatedLoop::run_until(const std::function<bool()>& is_done) {
   for (; !is_done(); me_.sleep(milliseconds(1))) {
     std::erase_if(requests_, [&](const auto& request) {
       const std::optional<machine::Outcome>& outcome = me_.outcome_of(request.first);
+      if (outcome && !*outcome && lacks_resources(outcome->error().code)) last_refusal_ = me_.now();
       if (outcome) request.second({*outcome, kNobody, {}, me_.run().options.groups});
       return outcome.has_value();
     });

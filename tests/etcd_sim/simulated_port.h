@@ -29,10 +29,13 @@ class SimulatedLoop final : public real::Loop {
   WallTime wall() const override;
 
   void send(sim::HostId host, node::Ask ask, std::function<void(real::Answered)> done);
+  /// Whether a node has refused a request for lack of resources since that time.
+  bool was_refused_since(sim::SimTime time) const { return last_refusal_ >= time; }
   void run_until(const std::function<bool()>& is_done);
 
  private:
   sim::PawlSession& me_;
+  std::optional<sim::SimTime> last_refusal_;
   std::multimap<Instant, std::function<void()>> work_;
   /// By call number.
   std::map<std::int64_t, std::function<void(real::Answered)>> requests_;

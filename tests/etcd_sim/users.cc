@@ -23,11 +23,6 @@ using google::protobuf::util::MessageDifferencer;
 
 constexpr std::int64_t kLeaseSeconds = 2;
 
-/// Such an error says nothing about the data.
-bool is_unavailable(const Status& status) {
-  return status.code == etcd::Code::Unavailable || status.code == etcd::Code::ResourceExhausted;
-}
-
 void add_values(const pb::TxnRequest& request, std::set<std::string>& values) {
   for (const auto* branch : {&request.success(), &request.failure()})
     for (const pb::RequestOp& it : *branch) {
@@ -67,6 +62,20 @@ class Users {
     return {loop_, milliseconds(1 + draw_.below("etcd.think", longest_ms))};
   }
 
+  /// Such an error says nothing about the data. The store's oracle judges the refusals of the nodes.
+  bool is_unavailable(const Status& status, sim::SimTime sent) const {
+    return status.code == etcd::Code::Unavailable ||
+           (status.code == etcd::Code::ResourceExhausted && loop_.was_refused_since(sent));
+  }
+
+  /// Returns whether the call failed. It reports an error that nothing explains.
+  bool has_failed(const etcd::Message& request, const Status& status, sim::SimTime sent,
+                  bool is_explained = false) {
+    if (!status.ok() && !is_explained && !is_unavailable(status, sent))
+      report("nothing explains the error", request, status, request);
+    return !status.ok();
+  }
+
   void report(const std::string& fault, const etcd::Message& request, const Status& status,
               const etcd::Message& response) {
     if (fault.empty()) return;
@@ -95,7 +104,16 @@ class Users {
     pb::CompactionRequest request;
     request.set_revision(draw_.revision());
     pb::CompactionResponse response;
-    co_return co_await port().call("KV/Compact", request, response);
+    const std::int64_t first = history_.revision();
+    const sim::SimTime sent = me_.now();
+    const Status status = co_await port().call("KV/Compact", request, response);
+    const bool is_explained =
+        (status == etcd::kCompacted && request.revision() <= history_.compacted_revision()) ||
+        (status == etcd::kFutureRevision && request.revision() > first);
+    if (!has_failed(request, status, sent, is_explained) &&
+        request.revision() > history_.compacted_revision())
+      report("the history was not compacted", request, status, response);
+    co_return status;
   }
 
   /// Through the operation's own method, with the response in the form of a Txn's.
@@ -158,7 +176,8 @@ class Users {
 
   std::string check_error(const pb::TxnRequest& request, std::int64_t first, sim::SimTime sent,
                           const Status& status) const {
-    if (is_unavailable(status) || status == etcd::kDuplicateKey) return {};
+    if (is_unavailable(status, sent) || (status == etcd::kDuplicateKey && has_duplicate_key(request)))
+      return {};
     for (std::int64_t base = first; base <= history_.revision(); ++base) {
       const Expected expected = run_reference(history_, base, request);
       const auto reads = [&](const auto& is_selected) {
@@ -212,7 +231,8 @@ class Users {
     const sim::SimTime sent = me_.now();
     const Status status = co_await port().call("Lease/LeaseGrant", request, response);
     if (status.ok()) promises_[request.id()] = {me_.now(), sent + seconds(kLeaseSeconds)};
-    report(status.ok() || is_unavailable(status) ? "" : "a new lease is refused", request, status, response);
+    report(status.ok() || is_unavailable(status, sent) ? "" : "a new lease is refused", request, status,
+           response);
     co_return status;
   }
 
@@ -222,7 +242,7 @@ class Users {
     pb::LeaseKeepAliveResponse response;
     const sim::SimTime sent = me_.now();
     const Status status = co_await port().call("Lease/LeaseKeepAlive", request, response);
-    if (!status.ok()) co_return status;
+    if (has_failed(request, status, sent)) co_return status;
     PAWL_SOMETIMES("etcd.lease-is-renewed", response.ttl() > 0);
     if (response.ttl() > 0 && promises_.contains(lease))
       promises_[lease].until = sent + seconds(response.ttl());
@@ -244,10 +264,12 @@ class Users {
     pb::LeaseRevokeRequest request;
     request.set_id(lease);
     pb::LeaseRevokeResponse response;
-    promises_.erase(lease);
+    const sim::SimTime sent = me_.now();
+    const auto promise = promises_.extract(lease);
     PAWL_SOMETIMES("etcd.lease-with-keys-is-revoked", !keys_of_lease(lease, history_.revision()).empty());
     const Status status = co_await port().call("Lease/LeaseRevoke", request, response);
-    if (!status.ok()) co_return status;
+    const bool may_have_ended = !promise || me_.now() >= promise.mapped().until;
+    if (has_failed(request, status, sent, status == etcd::kLeaseNotFound && may_have_ended)) co_return status;
     revoked_.insert(lease);
     if (!keys_of_lease(lease, response.header().revision()).empty())
       report("the lease still has keys", request, status, response);
@@ -262,7 +284,7 @@ class Users {
     const std::int64_t first = history_.revision();
     const sim::SimTime sent = me_.now();
     const Status status = co_await port().call("Lease/LeaseTimeToLive", request, response);
-    if (!status.ok()) co_return status;
+    if (has_failed(request, status, sent)) co_return status;
     bool was_true = response.ttl() == -1 && may_be_missing(lease, sent);
     for (std::int64_t revision = first; response.ttl() >= 0 && revision <= history_.revision(); ++revision)
       was_true = was_true || std::ranges::equal(keys_of_lease(lease, revision), response.keys());
@@ -298,6 +320,7 @@ class Users {
       check.requested(create);
     } else if (draw_.chance("etcd.cancels_watch", 20)) {
       request.mutable_cancel_request()->set_watch_id(1 + draw_.below("etcd.watch", last_id));
+      check.requested(request.cancel_request());
     } else {
       request.mutable_progress_request();
     }

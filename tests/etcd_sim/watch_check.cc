@@ -40,6 +40,8 @@ std::string WatchCheck::check(const pb::WatchResponse& response) {
   Watch& watch = found->second;
   if (response.canceled()) {
     PAWL_SOMETIMES("etcd.watch-is-compacted", response.compact_revision() != 0);
+    if (response.compact_revision() == 0 && !canceled_.contains(response.watch_id()))
+      return "nobody canceled it";
     const bool is_justified = response.compact_revision() == 0 ||
                               (watch.complete < response.compact_revision() &&
                                response.compact_revision() <= history_.compacted_revision() + 1);

@@ -2,6 +2,7 @@
 // Checks the responses of one watch stream: each watch gets exactly its events, in whole revisions.
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "tests/etcd_sim/history.h"
@@ -16,6 +17,8 @@ class WatchCheck {
   void requested(const pb::WatchCreateRequest& request) {
     watches_[request.watch_id()] = {request, history_.revision()};
   }
+  void requested(const pb::WatchCancelRequest& request) { canceled_.insert(request.watch_id()); }
+
   /// Returns what is wrong, or an empty string.
   std::string check(const pb::WatchResponse& response);
 
@@ -34,6 +37,7 @@ class WatchCheck {
 
   const History& history_;
   std::map<std::int64_t, Watch> watches_;
+  std::set<std::int64_t> canceled_;
 };
 
 }  // namespace pawl::etcd_sim

@@ -287,7 +287,7 @@ Result<ReadStreamReply> execute(const Reader& reader, const ReadStreamRequest& r
   std::size_t bytes = 0;
   partition.for_each_batch(from, [&](const StreamPartition::Batch& it) {
     bytes += it.version.value.size();
-    if (bytes > kPageBytesMax) return false;
+    if (!page.batches.empty() && kPageBytes.is_exceeded_by(bytes)) return false;
     PAWL_SOMETIMES("stream.read-begins-inside-a-batch", it.first < from);
     page.batches.push_back({it.first, page.next_offset - it.first, it.version.timestamp, it.version.value});
     page.next_offset = std::min(it.end, until);

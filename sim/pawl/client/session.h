@@ -44,7 +44,7 @@ class PawlSession final : public Session {
   const std::optional<machine::Outcome>& outcome_of(std::int64_t call) const;
   /// Only for store scripts.
   const StoreOracle& store_oracle() const;
-  /// Only for the scripts that lose the cluster.
+  /// For the scripts that lose the cluster, and for those that end a run.
   const PawlOracles& oracles() const;
   const Chronicle& chronicle() const;
   const ClientPlan& plan() const { return plan_; }

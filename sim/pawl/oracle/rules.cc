@@ -6,7 +6,7 @@ namespace pawl::sim {
 
 std::span<const OracleRule> rules_of_pawl() {
   using namespace oracle;
-  static constexpr std::array<OracleRule, 32> kRules{{
+  static constexpr std::array<OracleRule, 35> kRules{{
       {kInvariant,
        "A node's Raft invariants hold after every step, and the node applies each committed entry once."},
       {kOneLeader,
@@ -81,6 +81,13 @@ std::span<const OracleRule> rules_of_pawl() {
        "An optimistic transaction whose attempts fit into a turn commits after a bounded number of them, and "
        "no write passes a queued one of its partition key."},
       {kWork, "The keys that a request and a log entry visit stay within the budget."},
+      {kResponse, "Once the faults have ended, a node responds to every request in time, without a retry."},
+      {kAccounting,
+       "Counters and quotas equal a recount, and return to their starting values when everything is "
+       "deleted."},
+      {kCost,
+       "Without faults, the log entries, messages and bytes for each response stay within the scenario's "
+       "limits."},
   }};
   return kRules;
 }

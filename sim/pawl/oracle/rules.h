@@ -42,6 +42,9 @@ inline constexpr std::string_view kSerializable = "strictly-serializable";
 inline constexpr std::string_view kBystander = "bystanders-are-served";
 inline constexpr std::string_view kFairness = "contenders-take-turns";
 inline constexpr std::string_view kWork = "bounded-work";
+inline constexpr std::string_view kResponse = "every-request-is-answered";
+inline constexpr std::string_view kAccounting = "counters-add-up";
+inline constexpr std::string_view kCost = "bounded-cost";
 }  // namespace oracle
 
 std::span<const OracleRule> rules_of_pawl();

@@ -19,6 +19,11 @@ struct Rebuilt {
   bool is_from_backup;
   const recovery::RebuildOptions& options;
   const recovery::Recovered& result;
+  /// The data has what was acknowledged before the first time, and nothing from after the second.
+  SimTime complete_until;
+  SimTime taken_until;
+  /// A survivor's log may hold attempts that the old cluster discarded.
+  bool has_uncommitted_entries = false;
 
   GroupId group_of(const std::string& name) const { return old.keys.group_of({"", name}); }
   bool lacks_writes(GroupId group) const { return result.stale.contains(group.value); }

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "core/base/marks.h"
 #include "core/machine/sequences/sequence.h"
 #include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
@@ -132,13 +133,26 @@ class ContentsCheck {
              [&](std::uint64_t serial) { return matches_sequence(name, found, serial); });
   }
 
-  /// Renewals do not wait for a backup's barrier, so a backup can hold one that follows its instant.
-  Duration shortest_lease(const machine::Lock& lock, std::uint64_t serial) const {
-    Duration shortest = lock.lease;
-    for (; rebuilt_.is_from_backup && serial <= window_.last; ++serial)
-      if (const machine::Lock* later = old_.objects[serial].holder({lock.name, lock.token}))
-        shortest = std::min(shortest, later->lease);
-    return shortest;
+  /// Until when the claim needs its lock: for one lease, and a holder for all the time that it has left.
+  ClusterTime needed_until(const machine::Lock& claim, std::uint64_t serial) const {
+    const model::Objects& objects = old_.objects[serial];
+    const machine::Lock* session = claim.session ? objects.holder(*claim.session) : nullptr;
+    const machine::Lock& timed = claim.lease == Duration{} && session != nullptr ? *session : claim;
+    const ClusterTime one_lease = time_of(rebuilt_.group_of(claim.name)) + timed.lease;
+    const bool holds = objects.holder({timed.name, timed.token}) != nullptr && timed.ends != machine::kNoEnd;
+    PAWL_SOMETIMES("restore.holder-has-more-than-a-lease-left",
+                   holds && timed.ends > one_lease + timed.lease + timed.lease);
+    return holds ? std::max(one_lease, timed.ends) : one_lease;
+  }
+
+  /// Renewals do not wait for a backup's barrier, so a backup can hold one that follows its instant. The
+  /// claim then needs at least the time that it had left before.
+  bool is_reserved(const machine::Lock& claim, std::uint64_t serial, ClusterTime until) const {
+    for (std::uint64_t at = serial; at <= (rebuilt_.is_from_backup ? window_.last : serial); ++at)
+      for (const auto& [later, holds] : old_.objects[at].locks.claims())
+        if (later.name == claim.name && later.token == claim.token && until >= needed_until(later, at))
+          return true;
+    return false;
   }
 
   /// `found`: the claims on the lock, in the order of their tokens.
@@ -158,7 +172,7 @@ class ContentsCheck {
       if (may_have_ended(it)) return true;
       if (!rebuilt_.lacks_writes(group))
         return std::ranges::count(found, it.token, &machine::Lock::token) == 1;
-      return found.size() == 1 && found.front()->ends >= time_of(group) + shortest_lease(it, serial);
+      return found.size() == 1 && is_reserved(it, serial, found.front()->ends);
     };
     const auto is_explained = [&](const machine::Lock* it) {
       return rebuilt_.lacks_writes(group) ? it->owner == "pawld-recover"

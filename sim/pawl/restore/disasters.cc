@@ -70,7 +70,9 @@ class Disasters {
     if (chance("restore.etcd_lease", 30)) grant_etcd_lease();
     const std::uint64_t id = (std::uint64_t{me_.number()} << 32U) + ++backups_;
     Window window{std::vector(group_count(), old_.serial())};
+    const SimTime began = me_.now();
     const Captures captures = back_up(id);
+    const SimTime ended = me_.now();
     PAWL_SOMETIMES("restore.backup-fails", captures.empty());
     if (captures.empty()) return;
     window.last = old_.serial();
@@ -85,7 +87,7 @@ class Disasters {
     recovery::RebuildOptions options = draw_options();
     const auto result =
         rebuild(options, [&] { return recovery::restore(states, level(), options, values_); });
-    if (result) check({old_, true, options, *result}, window);
+    if (result) check({old_, true, options, *result, began, ended}, window);
   }
 
   void lose_nodes_and_recover() {
@@ -106,7 +108,9 @@ class Disasters {
     recovery::RebuildOptions options = draw_options();
     options.is_stale = has_old_copies || options.skip.has_value();
     const auto result = rebuild(options, [&] { return recovery::recover(survivors, options, values_); });
-    if (result) check({old_, false, options, *result}, window_of(survivors, *result));
+    if (!result) return;
+    const std::optional<Window> window = window_of(survivors, *result);
+    check({old_, false, options, *result, me_.now(), me_.now(), !window}, window);
   }
 
  private:
@@ -147,6 +151,33 @@ class Disasters {
     return replicas[me_.choices().choose("restore.source", replicas.size())];
   }
 
+  HostId draw_host() { return {1 + me_.choices().choose("restore.host", me_.run().hosts)}; }
+
+  /// Surrounds the barrier with transactions, which make it wait in some groups, and with writes that each
+  /// make a new instant.
+  bool ask_among_writes(const machine::Request& barrier) {
+    constexpr std::uint64_t kWritesBefore = 4;
+    constexpr std::uint64_t kWrites = 16;
+    const auto set = [&](std::uint64_t root) {
+      return store::operation(
+          {store::SetKeyRequest{.key = fmt::format("{{{:c}}}cut", static_cast<char>('a' + root % 4)),
+                                .value = Bytes(std::to_string(++writes_))}});
+    };
+    std::int64_t call = 0;
+    for (std::uint64_t at = 0; at < kWrites; ++at) {
+      machine::Request request{std::nullopt, set(at)};
+      if (at < kWritesBefore && at % 2 == 0)
+        request.operation = machine::Transaction{{}, {set(at), set(at + 1)}};
+      if (at == kWritesBefore) request = barrier;
+      me_.pipe(draw_host(), request);
+      if (at == kWritesBefore) call = me_.newest_call();
+      me_.sleep(milliseconds(1));
+    }
+    for (const SimTime deadline = me_.now() + kBarrierTimeout; !me_.outcome_of(call) && me_.now() < deadline;)
+      me_.sleep(milliseconds(5));
+    return me_.outcome_of(call) && me_.outcome_of(call)->has_value();
+  }
+
   /// The protocol of docs/internals/backup.md. Empty if the attempt fails.
   Captures back_up(std::uint64_t id) {
     Captures captures;
@@ -158,7 +189,10 @@ class Disasters {
     for (const auto kind : {recovery::Barrier::Kind::Cut, recovery::Barrier::Kind::End}) {
       // Other writes get between the barriers if the node's thread is slow.
       me_.sleep(me_.choices().millis("restore.before_barrier", {0, 150}, Quiet::Least));
-      if (!me_.ask_directly(recovery::Barrier(id, kind).request(group_count()), kBarrierTimeout)) return {};
+      const machine::Request barrier = recovery::Barrier(id, kind).request(group_count());
+      const bool is_crowded = group_count() > 1 && chance("restore.writes_at_barrier", 30);
+      if (!(is_crowded ? ask_among_writes(barrier) : me_.ask_directly(barrier, kBarrierTimeout).has_value()))
+        return {};
     }
     const SimTime deadline = me_.now() + kBarrierTimeout;
     for (const auto& capture : captures) {
@@ -294,6 +328,7 @@ class Disasters {
   const model::ClusterState& old_;
   ValuesAside values_;
   std::uint64_t backups_ = 0;
+  std::uint64_t writes_ = 0;
 };
 
 }  // namespace

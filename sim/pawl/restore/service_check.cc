@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/marks.h"
+#include "core/machine/requests/asked.h"
 #include "core/machine/sequences/sequence.h"
 #include "core/machine/store/ephemeral.h"
 #include "core/machine/store/key_table.h"
@@ -26,6 +27,12 @@ namespace {
 
 /// How many of the clients' latest writes come again.
 constexpr std::size_t kRepeatedWrites = 16;
+
+using Wide = __int128_t;
+
+bool is_beyond(Wide value, Wide other, const machine::SequenceParameters& parameters) {
+  return parameters.increment > 0 ? value > other : value < other;
+}
 
 bool has_failed_with(const machine::Outcome& outcome, ErrorCode code) {
   return !outcome && outcome.error().code == code;
@@ -72,9 +79,8 @@ class ServiceCheck {
     check_grants();
     disturb();
     for (const CallRecord* call : latest_) check_retry(*call);
-    // The checks of contents cover the other kinds.
     for (const machine::Sequence& it : sequences_in(old_))
-      if (it.parameters.increment == 1 && !it.parameters.cycle) check_sequence(it);
+      if (!it.parameters.cycle) check_sequence(it);
     send_latest_writes();
     if (is_suspended_) {
       for (const char* it : recovery::kSuspensions) resume(it);
@@ -201,13 +207,29 @@ class ServiceCheck {
     }
   }
 
-  /// Each lock is granted in the end, but not while an old holder may count on its lease.
+  /// By lock: how long its holder may count on what the old cluster told it, if the new cluster starts as
+  /// soon as the data has been taken.
+  std::map<std::string, Duration> promised_leases() const {
+    std::map<std::string, Duration> leases;
+    for (const auto& [name, until] : me_.store_oracle().leases().promised_until(rebuilt_.complete_until)) {
+      // A recovery may have lost the grant. The operator must then wait.
+      const bool is_known = rebuilt_.is_from_backup || !rebuilt_.lacks_writes(rebuilt_.group_of(name));
+      if (is_known && until > rebuilt_.taken_until) leases[name] = until - rebuilt_.taken_until;
+    }
+    return leases;
+  }
+
+  /// Each fenced lock is granted in the end, and none while an old holder may count on its lease.
   void check_grants() {
+    std::map<std::string, Duration> waiting = promised_leases();
+    PAWL_SOMETIMES("restore.old-holder-counts-on-its-lease", !waiting.empty());
+    for (const auto& [name, lease] : fenced_leases_) waiting[name] = std::max(waiting[name], lease);
     Duration longest;
-    for (const auto& [name, lease] : fenced_leases_) longest = std::max(longest, lease);
+    for (const auto& [name, lease] : waiting) longest = std::max(longest, lease);
+    // They are revoked. Only the suspension protects their holders.
+    std::erase_if(waiting, [](const auto& it) { return it.first.starts_with(kEtcdLeasePrefix); });
     const bool resumes = rebuilt_.is_from_backup && chance("restore.resumes_locks", 40);
     if (resumes) resume(recovery::kLockGrants);
-    std::map<std::string, Duration> waiting = fenced_leases_;
     for (const auto& [root, number] : old_.numbers)
       if (const std::string name = root + "/lock"; machine::validate_name(name, {}))
         waiting.try_emplace(name);
@@ -221,7 +243,7 @@ class ServiceCheck {
     const machine::Request acquire{std::nullopt, machine::LockAcquire{name, "", kLeaseMin}};
     const machine::Outcome outcome = send(acquire);
     if (!outcome) {
-      if (node_.uptime() > seconds(10)) fail("a lock stays blocked", acquire, outcome);
+      if (node_.uptime() > not_before + seconds(10)) fail("a lock stays blocked", acquire, outcome);
       return false;
     }
     if (node_.uptime() < not_before) fail("a lock has two holders", acquire, outcome);
@@ -230,14 +252,15 @@ class ServiceCheck {
     return true;
   }
 
-  /// A survivor's log can hold an attempt that the old cluster discarded. Its response is then the stored
-  /// one.
-  bool is_recovered_response(const machine::Outcome& outcome) const {
-    if (rebuilt_.is_from_backup) return false;
+  /// If the acknowledged attempt is lost, a survivor's log can hold an earlier one that the old cluster
+  /// discarded. Its response is then the stored one.
+  bool is_recovered_response(const machine::Request& request, const machine::Outcome& outcome) const {
+    if (!rebuilt_.has_uncommitted_entries || rebuilt_.result.stale.empty()) return false;
+    const machine::RequestKey key = machine::asked_by(request, machine::Edition::Current).key;
     for (const recovery::GroupState& state : rebuilt_.result.states)
       for (const machine::Row& row : state.rows)
         if (const auto* it = std::get_if<machine::RememberedRequest>(&row);
-            it != nullptr && it->answer == outcome)
+            it != nullptr && it->key == key && it->answer == outcome)
           return true;
     return false;
   }
@@ -248,7 +271,7 @@ class ServiceCheck {
     if (!request.key || store::receipt_of(request.operation) != nullptr) return;
     const machine::Outcome outcome = node_.ask(request);
     PAWL_SOMETIMES("restore.lost-write-is-retried", has_failed_with(outcome, ErrorCode::KeyExpired));
-    if (outcome && !model::matches(*call.outcome, outcome) && !is_recovered_response(outcome))
+    if (outcome && !model::matches(*call.outcome, outcome) && !is_recovered_response(request, outcome))
       fail("a retry runs a second time", request, outcome);
   }
 
@@ -265,35 +288,42 @@ class ServiceCheck {
     if (!known_sequences_.contains(was.name) && is_suspended_)
       fail("a sequence that the backup does not know starts over", next, outcome);
     const auto skip = rebuilt_.options.skip;
-    const bool is_allowed = skip && known && std::cmp_less(*skip, was.current - *known);
+    const bool is_allowed =
+        skip && known && Wide{*skip} < (Wide{was.current} - *known) / was.parameters.increment;
     const bool is_ahead_of_clock =
         was.parameters.follows_clock && was.current > machine::microsecond_of(rebuilt_.options.now);
     PAWL_SOMETIMES("restore.skip-is-too-short", is_allowed);
-    if (reserved.incarnation == was.incarnation && reserved.first <= was.current && !is_allowed &&
-        !is_ahead_of_clock)
+    if (reserved.incarnation == was.incarnation && !is_beyond(reserved.first, was.current, was.parameters) &&
+        !is_allowed && !is_ahead_of_clock)
       fail("a number is repeated", next, outcome);
   }
 
   /// As `pawl resume` does. The operator knows what the clients have seen.
   void resume_sequence(const machine::Sequence& was, std::optional<std::int64_t> known) {
     const machine::Outcome found = node_.ask(machine::Query(machine::SequenceGet{was.name}));
-    if (was.current < 0 || was.current == INT64_MAX) return;
-    std::int64_t next = was.current + 1;
-    if (has_failed_with(found, ErrorCode::NotFound))
-      return expect_next(recovery::create_at(was.name, next), was.name, next);
-    if (!found || !known || known == INT64_MAX) return;
+    if (has_failed_with(found, ErrorCode::NotFound)) {
+      // The new sequence has the default parameters.
+      if (was.parameters.increment < 0 || was.current < 0 || was.current == INT64_MAX) return;
+      return expect_next(recovery::create_at(was.name, was.current + 1), was.name, was.current + 1);
+    }
+    if (!found || !known) return;
+    // The backup can hold an earlier sequence of that name, with other parameters.
     const machine::Sequence& sequence = std::get<machine::Found>(*found).sequence;
-    // The backup can hold an earlier sequence of that name.
-    if (sequence.parameters.increment != 1) return;
+    const machine::SequenceParameters& parameters = sequence.parameters;
     const store::Version* mark_key =
         node_.machine(kFirstGroup).keys().find(recovery::kSuspensionSpace, recovery::kKnownSequences);
     const std::uint64_t mark = mark_key == nullptr ? 0 : recovery::parse_mark(mark_key->value.view());
     if (const auto repeat = recovery::resume_at(sequence, mark, *known))
       fail("a sequence resumes at a known number", machine::Request{std::nullopt, *repeat}, found);
-    next = std::max(next, *known + 1);
-    if (rebuilt_.options.skip || next > sequence.parameters.max.value_or(INT64_MAX)) return;
+    const Wide skipped = std::max<Wide>((Wide{was.current} - *known) / parameters.increment, 0);
+    const Wide wanted = *known + (skipped + 1) * parameters.increment;
+    if (rebuilt_.options.skip || wanted > parameters.max.value_or(INT64_MAX) ||
+        wanted < parameters.min.value_or(INT64_MIN))
+      return;
+    const auto next = static_cast<std::int64_t>(wanted);
+    PAWL_SOMETIMES("restore.descending-sequence-is-resumed", parameters.increment < 0);
     if (chance("restore.resumes_with_skip", 50)) {
-      const auto value = recovery::value_after_skip(sequence, static_cast<std::uint64_t>(next - *known - 1));
+      const auto value = recovery::value_after_skip(sequence, static_cast<std::uint64_t>(skipped));
       return expect_next(recovery::restart_of(sequence, value.value_or(0)), was.name, next);
     }
     const auto planned = recovery::resume_at(sequence, mark, next);

@@ -197,7 +197,10 @@ ServiceLevels service_of(const proto::Expect& expect) {
           .lock_news_percent = expect.lock_news_percent(),
           .bad_disk_percent = expect.bad_disk_percent(),
           .store_response = milliseconds(expect.store_response_ms()),
-          .bystander_response = milliseconds(expect.bystander_response_ms())};
+          .bystander_response = milliseconds(expect.bystander_response_ms()),
+          .entries_per_100 = expect.entries_per_100_max(),
+          .messages_per_100 = expect.messages_per_100_max(),
+          .peer_bytes_per_100 = expect.peer_bytes_per_100_max()};
 }
 
 /// What one of the numbers is where an old cluster begins: nothing, or a little before a number that readers

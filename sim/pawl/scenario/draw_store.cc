@@ -32,19 +32,19 @@ void leave_out(const auto& is_unwanted, Plan& plan) {
   }
 }
 
-/// The store's model forgets no idempotency key, and begins with an empty cluster.
+/// The store's model knows only UUIDv7 keys, which never run twice, and begins with an empty cluster.
 void use_defaults_for_the_model(Plan& plan) {
   leave_out([](Script it) { return it == Script::FreeKeys || it == Script::OddKeys; }, plan);
   plan.options.request_limits = {};
-  plan.options.retention.time = machine::Retention().time;
   plan.options.locks_under_one_max = kLocksUnderOneMax;
   plan.beginning = {};
 }
 
 void draw_level(const proto::Cluster& cluster, Stream& choices, Plan& plan) {
   const bool is_old = has("level_2", cluster.level_2_percent(), choices);
-  plan.options.raft.members.level = is_old ? kStoreLevel : kSupportedLevel;
-  plan.upgrades = is_old && has("upgrade", cluster.upgrade_percent(), choices);
+  const bool is_previous = !is_old && has("store_level_3", cluster.store_level_3_percent(), choices);
+  plan.options.raft.members.level = is_old ? kStoreLevel : is_previous ? kIsolationLevel : kSupportedLevel;
+  plan.upgrades = (is_old || is_previous) && has("upgrade", cluster.upgrade_percent(), choices);
 }
 
 }  // namespace

@@ -76,9 +76,16 @@ machine::Outcome read_keys(const StateView& view, const store::GetSpaceRequest& 
 
 machine::Outcome read_keys(const StateView&, const auto&) { return failure(ErrorCode::InvalidArgument); }
 
-/// The sizes of a prepared part count its timestamps at their longest, so they cannot be predicted exactly.
+/// A page must end at its limit of bytes. It may end slightly earlier: the sizes of a prepared part count its
+/// timestamps at their longest.
 void allow_full_page(store::ScanKeysReply& wanted, const store::ScanKeysReply& given) {
   constexpr std::size_t kUncertainBytes = 12;
+  std::size_t exact_bytes = 0;
+  for (std::size_t at = 0; at < wanted.entries.size(); ++at) {
+    exact_bytes += encoded_size(wanted.entries[at]);
+    if (at > 0 && exact_bytes > tunable::value_of("limit.page-bytes"))
+      end_page_at(wanted.entries[at].key, wanted);
+  }
   if (given.entries.empty() || given.entries.size() >= wanted.entries.size()) return;
   std::size_t bytes = 0;
   for (const store::KeyValue& entry : std::span(wanted.entries).first(given.entries.size() + 1))

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "sim/pawl/store/refusals.h"
 
 namespace pawl::sim {
@@ -33,22 +34,23 @@ std::string EphemeralModel::execute(const node::Ask& ask, const machine::Outcome
   erase_if([&](const Name&, const Entry& it) { return it.expires <= now; }, 0);
   const auto failed_with = [&](ErrorCode code) { return !actual && actual.error().code == code; };
   const auto* request = std::get_if<machine::Request>(&ask);
-  // The sequence scenarios check when a key may be refused for its age.
+  // KeyAges judges these.
   if (request != nullptr && request->key &&
       (failed_with(ErrorCode::KeyExpired) || failed_with(ErrorCode::KeysFull)))
     return {};
   if (request != nullptr && remembers(*request)) {
     PAWL_SOMETIMES("oracle.ephemeral-write-is-repeated");
     const machine::Outcome& first = responses_.at(*request->key);
-    const bool is_same =
-        first ? first == actual || is_receipt_of(*first, actual) || failed_with(ErrorCode::AlreadyDone)
-              : failed_with(first.error().code);
+    const bool is_same = first ? first == actual || is_receipt_of(*first, actual) ||
+                                     (failed_with(ErrorCode::AlreadyDone) &&
+                                      may_be_shortened(first, options_->retention.answer_bytes_max))
+                               : failed_with(first.error().code);
     return is_same ? "" : "an earlier attempt in this term had another result";
   }
   const bool is_lock = request != nullptr
                            ? is_lock_request(*request)
                            : !std::holds_alternative<machine::StoreOperation>(std::get<machine::Query>(ask));
-  // The oracle judges the first two. The third depends on the wall clocks.
+  // The oracle, ToldLeases and KeyAges judge these.
   if (request != nullptr &&
       (failed_with(ErrorCode::QuotaExceeded) || (failed_with(ErrorCode::Fenced) && !is_lock) ||
        failed_with(ErrorCode::KeyFromFuture)))
@@ -58,8 +60,10 @@ std::string EphemeralModel::execute(const node::Ask& ask, const machine::Outcome
     responses_.emplace(*request->key, actual);
   if (is_lock)
     return request == nullptr || takes_token(*request, actual) ? "" : "its token is not the highest";
-  if (exceeds_a_shrunk_limit(actual)) return {};
-  if (failed_with(ErrorCode::Compacted)) return changes_.empty() ? "there is no history to compact" : "";
+  if (request != nullptr && failed_with(ErrorCode::Exhausted) &&
+      demand_of(request->operation, data()).exceeds_a_limit(options_->visits_max))
+    return {};
+  if (failed_with(ErrorCode::Compacted)) return may_have_trimmed() ? "" : "the history is within its limit";
 
   const auto* single = request != nullptr ? std::get_if<machine::StoreOperation>(&request->operation)
                                           : &std::get<machine::StoreOperation>(std::get<machine::Query>(ask));
@@ -70,6 +74,31 @@ std::string EphemeralModel::execute(const node::Ask& ask, const machine::Outcome
   for (const auto& [name, entry] : keys_)
     fault += fmt::format(" {}:{}={}@{}", name.first, name.second, entry.value, entry.revision);
   return fault;
+}
+
+DataView EphemeralModel::data() const {
+  DataView view;
+  view.live = [this](const model::KeySet& selected) {
+    std::map<Name, std::uint64_t> sizes;
+    for (const auto& [name, entry] : keys_)
+      if (selected.contains(name, {})) sizes[name] = entry.value.size();
+    return sizes;
+  };
+  view.changes = [this](const model::KeySet& selected) {
+    return static_cast<std::uint64_t>(
+        std::ranges::count_if(changes_, [&](const Change& it) { return selected.contains(it.name, {}); }));
+  };
+  return view;
+}
+
+/// The history takes an eighth of the memory limit (docs/ephemeral.md).
+bool EphemeralModel::may_have_trimmed() const {
+  // A change keeps up to two small versions, and two named spaces may be kept only for their history.
+  constexpr std::uint64_t kChangeBytesMax = 700;
+  constexpr std::uint64_t kSpacesBytes = 2048;
+  const std::uint64_t limit =
+      options_->group_minimum ? options_->group_minimum->ephemeral_bytes : options_->ephemeral_bytes_max;
+  return !changes_.empty() && changes_.size() * kChangeBytesMax + kSpacesBytes > limit / 8;
 }
 
 std::uint64_t EphemeralModel::bytes() const {
@@ -116,13 +145,21 @@ bool EphemeralModel::run(const store::GetKeyRequest& get, const store::GetKeyRep
 
 bool EphemeralModel::run(const store::ScanKeysRequest& scan, const store::ScanKeysReply& actual) const {
   auto given = actual.entries.begin();
+  std::uint64_t bytes = 0;
   for (const auto& [name, entry] : keys_) {
     if (name.first != scan.space || !name.second.starts_with(scan.prefix)) continue;
-    if (given == actual.entries.end() && !actual.entries.empty() && name.second == actual.next) return true;
+    if (given == actual.entries.end() && !actual.entries.empty() && name.second == actual.next) {
+      // The other fields of the next key take at most this much.
+      constexpr std::uint64_t kNumbersBytes = 48;
+      return actual.entries.size() == tunable::value_of("limit.default-page-keys") ||
+             bytes + name.second.size() + entry.value.size() + kNumbersBytes >
+                 tunable::value_of("limit.page-bytes") ||
+             keys_.size() > options_->visits_max;
+    }
     if (given == actual.entries.end() || given->key != name.second || given->value.view() != entry.value ||
         given->revision != entry.revision)
       return false;
-    ++given;
+    bytes += encoded_size(*given++);
   }
   return given == actual.entries.end();
 }

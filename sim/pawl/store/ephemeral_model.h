@@ -9,6 +9,8 @@
 
 #include "core/machine/store/operations.h"
 #include "core/node/ask.h"
+#include "core/node/group/options.h"
+#include "sim/pawl/store/request_limits.h"
 
 namespace pawl::sim {
 
@@ -18,6 +20,8 @@ inline bool is_lock_request(const machine::Request& request) {
 
 class EphemeralModel {
  public:
+  explicit EphemeralModel(const node::Options& options) : options_(&options) {}
+
   /// Executes the request at the leader's time `now`. Returns what is wrong with `actual`, or nothing.
   std::string execute(const node::Ask& ask, const machine::Outcome& actual, Instant now);
 
@@ -63,10 +67,13 @@ class EphemeralModel {
   std::size_t erase_if(const auto& is_selected, std::uint64_t revision);
   bool put(const Name& name, Entry entry, const store::WriteReply& actual);
   bool takes_revision(std::uint64_t revision);
+  DataView data() const;
+  bool may_have_trimmed() const;
   /// A missing key has revision 0.
   Entry find(const Name& name) const;
   Instant expiry_after(std::uint64_t ttl_ms) const;
 
+  const node::Options* options_;
   std::map<Name, Entry> keys_;
   std::vector<Change> changes_;
   std::map<std::string, machine::Outcome> responses_;

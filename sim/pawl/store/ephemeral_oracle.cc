@@ -34,21 +34,15 @@ bool EphemeralOracle::asked(ClientRef client, const node::Ask& ask) {
 void EphemeralOracle::stepped(GroupId id, const node::Group& group, Instant now) {
   if (!group.raft().is_leader()) return;
   const Term term = group.raft().term();
-  const Instant elected = elected_.try_emplace({id, term}, now).first->second;
+  leaderships_.try_emplace({id, term}, Leadership{now});
   for (const auto& [ask, outcome] : group.ephemeral_keys().trace()) {
-    EphemeralModel& model = terms_[id.value][term];
+    EphemeralModel& model = terms_[id.value].try_emplace(term, *options_).first->second;
     const auto* request = std::get_if<machine::Request>(&ask);
     const bool is_new_write = request != nullptr && !model.remembers(*request);
-    // A retry whose record has been evicted meets the quota first.
-    const bool is_forgotten = request != nullptr && !is_new_write && !outcome &&
-                              outcome.error().code == ErrorCode::QuotaExceeded &&
-                              options_->retention.timed_max < machine::Retention().timed_max;
-    std::string fault = is_forgotten ? "" : model.execute(ask, outcome, now);
-    if (!outcome && outcome.error().detail.contains(store::too_much_work().detail) &&
-        options_->visits_max < kVisitsMax)
-      fault.clear();
+    std::string fault = model.execute(ask, outcome, now);
     if (fault.empty() && is_new_write) fault = check_admission(*request, outcome, model, group);
-    if (fault.empty() && is_new_write) fault = check_wait(outcome, now - elected);
+    if (fault.empty() && is_new_write)
+      fault = check_lock(leaderships_.at({id, term}), *request, outcome, now);
     if (fault.empty()) fault = check_loss(id, term, ask, outcome);
     if (!fault.empty())
       return findings_->violated(oracle::kSerializable,
@@ -83,10 +77,25 @@ std::string EphemeralOracle::check_admission(const machine::Request& request, co
                                                                           : "";
 }
 
-std::string EphemeralOracle::check_wait(const machine::Outcome& outcome, Duration since_election) const {
-  const bool waits = !outcome && outcome.error().detail.contains("previous leader");
-  const Duration longest = machine::with_drift(options_->request_limits.ephemeral_lease_max + kLeaseMin);
-  return waits && since_election > longest + milliseconds(1) ? "every earlier lease has ended" : "";
+/// A lock may be refused only while a claim of this term, or a lease of an earlier leader, can be in force.
+std::string EphemeralOracle::check_lock(Leadership& leadership, const machine::Request& request,
+                                        const machine::Outcome& outcome, Instant now) const {
+  if (!is_lock_request(request)) return {};
+  auto& ends = leadership.claim_ends[std::string(machine::sequence_name(request.operation))];
+  if (!outcome) {
+    const Duration longest = machine::with_drift(options_->request_limits.ephemeral_lease_max + kLeaseMin);
+    const bool may_be_held = now - leadership.began <= longest + milliseconds(1) ||
+                             std::ranges::any_of(ends, [&](const auto& it) { return now <= it.second; });
+    return outcome.error().code == ErrorCode::LockHeld && !may_be_held ? "every lease has ended" : "";
+  }
+  // The model does not know when a waiter's turn comes.
+  if (const auto* waiter = std::get_if<machine::InLine>(&*outcome)) ends[waiter->token] = kNever;
+  if (const auto* released = std::get_if<machine::Released>(&*outcome)) ends.erase(released->token);
+  if (const auto* locked = std::get_if<machine::Locked>(&*outcome)) {
+    Instant& end = ends[locked->lock.token];
+    end = std::max(end, now + machine::with_drift(locked->lock.lease));
+  }
+  return {};
 }
 
 std::string EphemeralOracle::check_loss(GroupId id, Term term, const node::Ask& ask,

@@ -52,9 +52,17 @@ class EphemeralOracle {
     std::vector<Term> newest_terms{};
   };
 
+  struct Leadership {
+    /// When the leader took its first step.
+    Instant began;
+    /// By lock and token: when the claim ends at the latest.
+    std::map<std::string, std::map<std::uint64_t, Instant>> claim_ends{};
+  };
+
   std::string check_admission(const machine::Request& request, const machine::Outcome& outcome,
                               const EphemeralModel& model, const node::Group& group) const;
-  std::string check_wait(const machine::Outcome& outcome, Duration since_election) const;
+  std::string check_lock(Leadership& leadership, const machine::Request& request,
+                         const machine::Outcome& outcome, Instant now) const;
   std::string check_loss(GroupId id, Term term, const node::Ask& ask, const machine::Outcome& outcome) const;
   void check_revisions(GroupId id) const;
   void check_count(const node::Ask& ask, const Attempts& attempts) const;
@@ -64,8 +72,7 @@ class EphemeralOracle {
   const node::Options* options_;
   Findings* findings_;
   EphemeralLockOracle locks_;
-  /// When each leader took its first step.
-  std::map<std::pair<GroupId, Term>, Instant> elected_;
+  std::map<std::pair<GroupId, Term>, Leadership> leaderships_;
   /// By group.
   std::vector<std::map<Term, EphemeralModel>> terms_;
   std::map<std::string, Attempts> attempts_;

@@ -107,7 +107,8 @@ std::optional<machine::Guard> StoreGenerator::guard() {
       state_.objects[state_.serial() - std::min(state_.serial(), below("store.age", 3))].locks.claims();
   if (claims.empty()) return std::nullopt;
   const machine::Lock& lock = claims[below("store.guard", claims.size())].lock;
-  return machine::Guard{lock.name, lock.token};
+  // The next token belongs to another lock, to a waiter, or to nobody yet.
+  return machine::Guard{lock.name, lock.token + (chance("store.wrong_token", 5) ? 1 : 0)};
 }
 
 store::KeyValue StoreGenerator::current(const model::KeySet& keys) const {
@@ -178,7 +179,11 @@ store::ExtendKeyRequest StoreGenerator::extend() {
 machine::Step StoreGenerator::sequence_write() {
   using enum machine::OnMissing;
   switch (below("store.sequence_write", 12)) {
-    case 1: return machine::SequenceCreate{sequence(), {.max = 3}};
+    case 1:
+      if (chance("store.counts_down", 25))
+        return machine::SequenceCreate{sequence(), {.initial = 90, .increment = -2, .min = 1}};
+      if (chance("store.counts_by_three", 30)) return machine::SequenceCreate{sequence(), {.increment = 3}};
+      return machine::SequenceCreate{sequence(), {.max = 3}};
     case 2: return machine::SequenceAlter{.name = sequence(), .restart = 1};
     case 3: return machine::SequenceReserve{sequence(), static_cast<std::int64_t>(or_boundary(3)), Refuse};
     case 4: return machine::SequenceReserve{"b/time", 1, CreateFollowingClock};

@@ -25,7 +25,7 @@ class StoreGenerator {
   Bytes value();
   /// A recent revision of the space, or a timestamp for the default space. Some are in the future.
   std::uint64_t revision(const std::string& space);
-  /// The current or a recent holder of some lock, if there is one.
+  /// A current or recent claim on some lock, if there is one. Sometimes its token is wrong.
   std::optional<machine::Guard> guard();
 
   machine::Step write();

@@ -29,6 +29,10 @@ bool is_unavailable(const machine::Outcome& response) {
 }  // namespace
 
 void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask) {
+  if (const auto* request = std::get_if<machine::Request>(&ask)) {
+    key_ages_.asked(client, *request);
+    leases_.asked(client, *request);
+  }
   if (ephemeral_.asked(client, ask)) return;
   Call call{node, ask, findings_->now(), {order_.state().serial()}};
   if (!is_well_formed(ask, *plan_)) {
@@ -58,7 +62,8 @@ ReadStart StoreOracle::start_of(const machine::Query& query) const {
 }
 
 /// A coordinator numbers its transactions in their order of arrival.
-void StoreOracle::stepped(NodeId node, std::span<const GroupStep> groups) {
+void StoreOracle::stepped(NodeId node, WallTime wall, std::span<const GroupStep> groups) {
+  key_ages_.clock_shows(wall);
   std::set<SerialOrder::AttemptId> attempts;
   for (const GroupStep& group : groups) {
     for (const node::FromClient& input : group.asked) {
@@ -96,6 +101,8 @@ void StoreOracle::committed(GroupId group, const LogBook& logs, const node::Stat
 
 void StoreOracle::answered(const node::ClientReply& reply) {
   ++responses_checked_;
+  key_ages_.answered(reply);
+  leases_.answered(reply);
   if (ephemeral_.answered(reply)) return;
   const auto found = calls_.extract(reply.client);
   if (!found) return findings_->violated(oracle::kSerializable, "a response matches no pending request");
@@ -152,7 +159,7 @@ std::string StoreOracle::check_write(const Call& call, const machine::Outcome& r
     if (!response) writes_.count_end(request);
     return {};
   }
-  if (exceeds_a_limit(order_.state(), request, response)) return {};
+  if (exceeds_a_limit(order_.state(), call.start.serial, request, response)) return {};
   // A leader may renew a lease without an entry.
   if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
       renew != nullptr && !request.key)
@@ -176,10 +183,13 @@ bool StoreOracle::may_exceed_quota(const machine::Request& request) const {
 }
 
 void StoreOracle::check_latency(const Call& call) const {
-  const Duration limit = plan_->service.store_response;
-  const Duration taken = findings_->now() - std::max(call.received, SimTime{} + plan_->span.warmup);
+  if (plan_->service.store_response == Duration{}) return;
   const auto* query = std::get_if<machine::Query>(&call.ask);
-  if (limit == Duration{} || taken <= limit || (query != nullptr && machine::may_wait(*query))) return;
+  const bool is_long_poll = query != nullptr && machine::may_wait(*query);
+  const Duration limit =
+      plan_->service.store_response + (is_long_poll ? plan_->options.await_max : Duration{});
+  const Duration taken = findings_->now() - std::max(call.received, SimTime{} + plan_->span.warmup);
+  if (taken <= limit) return;
   findings_->violated(oracle::kService,
                       fmt::format("{} took {} ms; the limit is {} ms", to_text(call.ask),
                                   taken.ns / 1'000'000, limit.ns / 1'000'000),

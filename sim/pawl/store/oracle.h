@@ -8,8 +8,10 @@
 #include "sim/pawl/oracle/step_seen.h"
 #include "sim/pawl/plan.h"
 #include "sim/pawl/store/ephemeral_oracle.h"
+#include "sim/pawl/store/key_ages.h"
 #include "sim/pawl/store/read_checks.h"
 #include "sim/pawl/store/serial_order.h"
+#include "sim/pawl/store/told_leases.h"
 
 namespace pawl::sim {
 
@@ -19,7 +21,9 @@ class StoreOracle {
       : plan_(&plan),
         findings_(&findings),
         ephemeral_(plan, findings),
-        writes_(findings),
+        key_ages_(plan, findings),
+        leases_(findings),
+        writes_(plan.options.retention.answer_bytes_max, findings),
         order_(plan.options.groups, writes_, findings),
         peak_bytes_(plan.options.groups) {
     order_.state().visits_max = plan.options.visits_max;
@@ -30,7 +34,7 @@ class StoreOracle {
   void booted(NodeId node) { uncoordinated_.erase(node); }
   void asked(NodeId node, ClientRef client, const node::Ask& ask);
   // For each step of a node, in this order.
-  void stepped(NodeId node, std::span<const GroupStep> groups);
+  void stepped(NodeId node, WallTime wall, std::span<const GroupStep> groups);
   void committed(GroupId group, const LogBook& logs, const node::Status& status,
                  const SerialOrder::LockObserver& observe);
   void answered(const node::ClientReply& reply);
@@ -39,6 +43,7 @@ class StoreOracle {
   void report(std::string_view oracle, const std::string& what) const { findings_->violated(oracle, what); }
 
   EphemeralOracle& ephemeral() { return ephemeral_; }
+  const ToldLeases& leases() const { return leases_; }
   const SerialOrder& order() const { return order_; }
   std::uint64_t responses_checked() const { return responses_checked_; }
   std::uint64_t events_checked() const { return events_checked_; }
@@ -61,6 +66,8 @@ class StoreOracle {
   const Plan* plan_;
   Findings* findings_;
   EphemeralOracle ephemeral_;
+  KeyAges key_ages_;
+  ToldLeases leases_;
   WriteChecks writes_;
   SerialOrder order_;
   std::map<ClientRef, Call> calls_;

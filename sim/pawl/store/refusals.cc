@@ -3,47 +3,66 @@
 #include "core/base/marks.h"
 #include "core/base/tunable.h"
 #include "core/machine/commit/footprint.h"
+#include "core/machine/requests/request_table.h"
+#include "core/machine/store/cold_value.h"
 #include "core/machine/store/work.h"
 #include "core/machine/store/writer.h"
 #include "core/machine/validate.h"
 #include "sim/pawl/model/roots.h"
+#include "sim/pawl/store/request_limits.h"
 
 namespace pawl::sim {
 namespace {
 
-/// An idempotency record keeps only the code.
-bool may_say(const Error& error, std::string_view detail) {
-  return error.detail.contains(detail) || error.detail.starts_with("an earlier attempt");
+DataView data_at(const model::ClusterState& state, std::uint64_t serial) {
+  DataView data;
+  data.live = [&state, serial](const model::KeySet& keys) {
+    std::map<model::KeyName, std::uint64_t> sizes;
+    for (const model::KeyWrite* it : state.keys.live(keys, {serial}))
+      sizes[{keys.space, it->entry.key}] = it->entry.value.size();
+    return sizes;
+  };
+  data.changes = [&state](const model::KeySet& keys) {
+    std::uint64_t count = 0;
+    for (const auto& [name, log] : state.keys.logs())
+      if (keys.contains(name, log.group)) count += log.writes.size();
+    return count;
+  };
+  for (const auto& [name, stream] : state.objects[serial].streams.all()) {
+    for (const auto& partition : stream.partitions) {
+      ++data.partitions;
+      data.batches += partition.batches.size();
+      data.stream_bytes += partition.bytes();
+    }
+  }
+  return data;
 }
 
 }  // namespace
 
-bool exceeds_a_limit(const model::ClusterState& state, const machine::Request& request,
+bool exceeds_a_limit(const model::ClusterState& state, std::uint64_t first, const machine::Request& request,
                      const machine::Outcome& outcome) {
   if (outcome || outcome.error().code != ErrorCode::Exhausted) return false;
-  std::uint64_t items = 1;
-  if (const auto* it = std::get_if<machine::Transaction>(&request.operation))
-    items = it->conditions.size() + it->steps.size() + steps_of(*it, machine::Branch::Else).size();
-  std::uint64_t keys = state.keys.logs().size();
-  // A partition has a key for each batch, one for its end and one for the consumer.
-  for (const auto& [name, stream] : state.objects.back().streams.all())
-    for (const auto& partition : stream.partitions) keys += partition.batches.size() + 2;
-  const bool is_refused = may_say(outcome.error(), store::too_much_work().detail) &&
-                          items * (keys + items) * kVisitsPerWrite > state.visits_max;
-  PAWL_SOMETIMES("oracle.request-exceeds-its-budget", is_refused);
-  return is_refused || exceeds_a_shrunk_limit(outcome);
+  const bool is_leaders_limit_small = tunable::is_shrunk("limit.value-bytes-per-request");
+  for (std::uint64_t next = state.serial() + 1; next > (is_leaders_limit_small ? 0 : first); --next) {
+    const Demand demand = demand_of(request.operation, data_at(state, next - 1));
+    // A leader checks one limit before it logs the request, on a state that may lag behind the committed one.
+    if (next > first ? demand.exceeds_a_limit(state.visits_max) : demand.needs_too_many_values()) {
+      PAWL_SOMETIMES("oracle.request-exceeds-its-budget", demand.visits > state.visits_max);
+      return true;
+    }
+  }
+  return false;
 }
 
-bool exceeds_a_shrunk_limit(const machine::Outcome& outcome) {
-  if (outcome || outcome.error().code != ErrorCode::Exhausted) return false;
-  const auto is = [&](std::string_view detail, std::string_view limit) {
-    return may_say(outcome.error(), detail) && tunable::is_shrunk(limit);
-  };
-  return is(store::too_many_deletions().detail, "limit.deletions-per-range") ||
-         is(store::response_too_large().detail, "limit.response-bytes") ||
-         is("batches in one group", "limit.batch-deletions") ||
-         is("compares or rewrites more than", "limit.value-bytes-per-request") ||
-         is("would write more than", "limit.bytes-written-by-a-transaction");
+bool may_be_shortened(const machine::Outcome& outcome, std::uint64_t answer_bytes_max) {
+  // The model leaves the revisions of the default space open.
+  constexpr std::uint64_t kRevisionBytes = 11;
+  if (!outcome) return false;
+  const auto* done = std::get_if<machine::Transacted>(&*outcome);
+  const std::uint64_t results = done == nullptr ? 1 : done->answers.size();
+  return machine::RequestTable::bytes_of(outcome) + results * kRevisionBytes > answer_bytes_max ||
+         store::has_large_value(outcome);
 }
 
 bool is_well_formed(const node::Ask& ask, const Plan& plan) {

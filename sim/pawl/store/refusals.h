@@ -7,11 +7,13 @@
 
 namespace pawl::sim {
 
-/// Whether the outcome is a refusal for too much work or too many bytes, which the request can have caused.
-bool exceeds_a_limit(const model::ClusterState& state, const machine::Request& request,
+/// Whether the outcome is Exhausted, and the request can exceed a limit at some place of the serial order
+/// from `first` on.
+bool exceeds_a_limit(const model::ClusterState& state, std::uint64_t first, const machine::Request& request,
                      const machine::Outcome& outcome);
-/// The same for the limits that the run has shrunk, which any request can reach.
-bool exceeds_a_shrunk_limit(const machine::Outcome& outcome);
+
+/// Whether an idempotency record may keep only the revision of this result, so that a retry gets AlreadyDone.
+bool may_be_shortened(const machine::Outcome& outcome, std::uint64_t answer_bytes_max);
 
 /// Otherwise a node must refuse it as InvalidArgument.
 bool is_well_formed(const node::Ask& ask, const Plan& plan);

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "core/base/marks.h"
 #include "core/machine/commit/ledger.h"
@@ -43,19 +44,16 @@ void add_numbers(const machine::Operation& operation, const machine::Outcome& ou
   });
 }
 
-/// Then the group's horizon already shows what the model has yet to execute.
-bool has_compacted(const GroupReplay::Step& step) {
-  const auto is_compaction = [](const GroupReplay::Executed& it) {
-    return it.outcome && store::request_as<store::CompactRequest>(it.request.operation) != nullptr;
+/// The spaces whose horizon already shows a compaction that the model has yet to execute.
+std::set<std::string> compacted_spaces(const GroupReplay::Step& step) {
+  std::set<std::string> spaces;
+  const auto add = [&](const GroupReplay::Executed& it) {
+    const auto* compact = store::request_as<store::CompactRequest>(it.request.operation);
+    if (it.outcome && compact != nullptr && compact->revision != 0) spaces.insert(compact->space);
   };
-  return (step.request && is_compaction(*step.request)) || std::ranges::any_of(step.dequeued, is_compaction);
-}
-
-bool ends_automatic_trimming(const GroupReplay::Step& step, const model::Objects& before) {
-  const auto* compact = step.request && step.request->outcome
-                            ? store::request_as<store::CompactRequest>(step.request->request.operation)
-                            : nullptr;
-  return compact != nullptr && compact->manual == true && before.compaction(compact->space).manual != true;
+  if (step.request) add(*step.request);
+  std::ranges::for_each(step.dequeued, add);
+  return spaces;
 }
 
 }  // namespace
@@ -65,16 +63,18 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
   observe_locks_ = observe;
   expired_claims_ = expired_keys_ = 0;
   if (command != nullptr) state_.transactions_check_kinds = command->rules.level >= kIsolationLevel;
+  const std::uint64_t requests_per_trim = tunable::value_of("limit.requests-per-trim");
+  std::uint64_t steps = 0;
+  std::uint64_t changes = count_history();
   replays_[group.value].apply(command, [&](const GroupReplay::Step& step) {
     for (const machine::StoreRow& row : step.versions)
       stored_[{row.version->moved_revision == 0 ? row.space : "#moved", row.version->key}].push_back(
           row.version);
+    changes += step.versions.size();
     progress_[group.value].observe(step, command->rules);
     if (step.begins_entry && command->outage.ns != 0) extend_leases();
-    if (tunable::is_shrunk("limit.requests-per-trim")) {
-      if (!has_compacted(step)) follow_compactions();
-      if (ends_automatic_trimming(step, state_.objects.back())) may_have_trimmed_before_manual_ = true;
-    }
+    // An entry trims between its requests too, by the settings that were in force before this step.
+    if (steps++ > requests_per_trim) follow_compactions(compacted_spaces(step));
     if (step.request) execute(*step.request);
     check_arrivals(step);
     expire_locks();
@@ -92,8 +92,9 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
     }
   });
   if (command == nullptr) return;
-  follow_compactions();
-  check_history_size();
+  follow_compactions({});
+  check_history_size(changes - std::min(changes, count_history()));
+  check_stale_expiries();
   if (!replay(group).machine().ledger().has_holds()) check_group_without_holds();
 }
 
@@ -167,7 +168,7 @@ void SerialOrder::execute_in_group(const Executed& done) {
         fmt::format("the retry of {} got another result: {}", to_text(node::Ask(request)), to_text(actual)),
         "retry");
 
-  if (exceeds_a_limit(state_, request, actual)) {
+  if (exceeds_a_limit(state_, state_.serial(), request, actual)) {
     writes_->add_result(request, actual);
     return writes_->remember(request, actual);
   }
@@ -207,7 +208,7 @@ void SerialOrder::decide(const commit::Decide& decision) {
   if (writes_->is_remembered(request))
     return findings_->violated(oracle::kSerializable, to_text(node::Ask(request)) + " was decided twice",
                                "decided twice");
-  if (decision.record && exceeds_a_limit(state_, request, *decision.record))
+  if (decision.record && exceeds_a_limit(state_, writes_->first_serial(request), request, *decision.record))
     return writes_->remember(request, *decision.record);
 
   model::ClusterChoices choices{.timestamp = decision.timestamp,

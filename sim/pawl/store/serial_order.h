@@ -27,7 +27,8 @@ class SerialOrder {
         writes_(&writes),
         state_{model::KeyHistory(groups)},
         replays_(groups),
-        progress_(groups, ProgressChecks(findings)) {}
+        progress_(groups, ProgressChecks(findings)),
+        stale_expiries_(groups) {}
 
   /// Stays the same when the coordinator retries at another owner of a range.
   static AttemptId attempt_of(const auto& message) {
@@ -83,8 +84,11 @@ class SerialOrder {
   void check_version(const model::KeyName& name, const store::VersionPtr& version);
   void check_group_without_holds() const;
   void check_claims_without_holds() const;
-  void check_history_size() const;
-  void follow_compactions();
+  void check_stale_expiries();
+  /// The changes in the history of all the group's spaces.
+  std::uint64_t count_history() const;
+  void check_history_size(std::uint64_t dropped_changes) const;
+  void follow_compactions(const std::set<std::string>& except);
   void check_compaction(const std::string& space);
   // stored_streams.cc
   void expire_batches();
@@ -96,6 +100,8 @@ class SerialOrder {
   model::ClusterState state_;
   std::vector<GroupReplay> replays_;
   std::vector<ProgressChecks> progress_;
+  /// By group: the times to live of sequences that are gone, which feature levels below 4 keep.
+  std::vector<std::uint64_t> stale_expiries_;
   std::map<AttemptId, machine::Request> coordinated_;
   /// By group and hold number.
   std::map<std::pair<std::uint64_t, std::uint64_t>, Prepared> prepared_;
@@ -109,8 +115,6 @@ class SerialOrder {
   /// In this entry, which expires only so many.
   std::uint64_t expired_claims_ = 0;
   std::uint64_t expired_keys_ = 0;
-  /// Since follow_compactions(), an entry may have trimmed a space just before it became manual.
-  bool may_have_trimmed_before_manual_ = false;
 };
 
 }  // namespace pawl::sim

@@ -8,10 +8,14 @@
 #include "core/machine/commit/ledger.h"
 #include "core/machine/store/key_table.h"
 #include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/store/accounting.h"
 #include "sim/pawl/store/serial_order.h"
 
 namespace pawl::sim {
 namespace {
+
+/// A counter that has gone wrong stays wrong, so it need not be recounted after every entry.
+constexpr std::uint64_t kEntriesPerRecount = 32;
 
 /// An upper bound. History is discarded in whole revisions, so it can fall that far below its limit.
 std::uint64_t largest_revision_bytes(const std::map<model::KeyName, std::vector<store::VersionPtr>>& stored) {
@@ -93,8 +97,10 @@ void SerialOrder::expire_keys(const GroupReplay::Step& step) {
     const bool expires =
         is_sequence ? live.empty() && expiry.is_due(moment().now)
                     : next_stored(name) == row.version.get() && !live.empty() && is_due(*live.front());
-    // The schedule of a sequence that is already gone also counts against the entry's limit.
-    if (!expires && is_sequence && step.begins_entry) ++expired_keys_;
+    // What an earlier feature level has left also counts against the entry's limit.
+    const bool may_be_stale =
+        stale_expiries_[group_.value] > 0 || replay(group_).context().rules.level < kCleanupLevel;
+    if (!expires && is_sequence && step.begins_entry && may_be_stale) ++expired_keys_;
     if (!expires) continue;
     PAWL_SOMETIMES("oracle.sequence-expires", is_sequence);
     PAWL_SOMETIMES("oracle.key-ends-with-its-session", !expiry.is_due(moment().now));
@@ -150,6 +156,15 @@ void SerialOrder::check_group_without_holds() const {
   const auto is_here = [&](const std::string& name) { return state_.keys.group_of({"", name}) == group_; };
   for (const auto& [name, expiry] : objects.sequence_expiries)
     if (is_here(name) && expiry.is_due(now)) mismatch("a sequence outlived its time to live", {"", name});
+  const auto timed =
+      std::ranges::count_if(objects.sequence_expiries, [&](const auto& it) { return is_here(it.first); });
+  if (std::cmp_not_equal(
+          stored.keys().space(store::kSequenceExpiries).key_count() - stale_expiries_[group_.value], timed))
+    mismatch("the stored times to live of sequences differ from the model's", {});
+  if (replay(group_).context().index.value % kEntriesPerRecount == 0)
+    if (const std::string fault = recount(stored, state_, group_); !fault.empty())
+      findings_->violated(oracle::kAccounting, fmt::format("group {}: {}", group_.value, fault), "recount");
+
   const machine::Query all = machine::SequenceList{.prefix = {}, .limit = kListPageMax};
   auto expected = std::get<machine::Listed>(*objects.sequences.query(all, {})).sequences;
   std::erase_if(expected, [&](const machine::Sequence& it) { return !is_here(it.name); });
@@ -175,23 +190,58 @@ void SerialOrder::check_claims_without_holds() const {
   if (count != stored.count()) mismatch("a claim is stored that the model lacks", {});
 }
 
-void SerialOrder::check_history_size() const {
+/// From feature level 4 on no request leaves one, and each entry erases some of the older ones.
+void SerialOrder::check_stale_expiries() {
+  const machine::StateMachine& stored = replay(group_).machine();
+  std::uint64_t count = 0;
+  std::string name;
+  stored.keys().space(store::kSequenceExpiries).for_each_live({}, [&](const store::VersionPtr& it) {
+    const machine::Outcome found = stored.query(machine::SequenceGet{it->key});
+    if (found && it->value.view() == std::to_string(std::get<machine::Found>(*found).sequence.incarnation))
+      return true;
+    ++count;
+    name = it->key;
+    return true;
+  });
+  const std::uint64_t before = std::exchange(stale_expiries_[group_.value], count);
+  if (replay(group_).context().rules.level < kCleanupLevel) return;
+  PAWL_SOMETIMES("oracle.upgrade-erases-stale-expiries", before > 0);
+  if (count > before - std::min(before, tunable::value_of("limit.key-expiries-per-entry")))
+    findings_->violated(
+        oracle::kAccounting,
+        fmt::format("group {}, entry {}: the time to live of the deleted sequence {} is still stored",
+                    group_.value, replay(group_).context().index.value, name),
+        "stale expiry");
+}
+
+std::uint64_t SerialOrder::count_history() const {
+  const store::KeyTable& keys = replay(group_).machine().keys();
+  std::uint64_t count =
+      keys.space(store::kKeyCounters).history().size() + keys.space(store::kStreamSpace).history().size();
+  for (const auto& [place, horizon] : state_.horizons)
+    if (place.second == group_) count += keys.space(place.first).history().size();
+  return count;
+}
+
+/// History may exceed its limit only behind a hold, or after an entry that dropped as much as one may.
+void SerialOrder::check_history_size(std::uint64_t dropped_changes) const {
   const machine::StateMachine& stored = replay(group_).machine();
   const std::uint64_t limit = replay(group_).context().retention.history_bytes;
   const std::uint64_t bytes = stored.store_usage().history_bytes;
+  PAWL_SOMETIMES("oracle.history-is-trimmed-beside-a-hold",
+                 dropped_changes > 0 && stored.ledger().has_holds());
   if (bytes > limit && !stored.ledger().has_holds() &&
-      !tunable::is_shrunk("limit.versions-dropped-per-entry"))
+      dropped_changes < tunable::value_of("limit.versions-dropped-per-entry"))
     findings_->violated(oracle::kBounds, fmt::format("group {} keeps {} bytes of history; the limit is {}",
                                                      group_.value, bytes, limit));
 }
 
-void SerialOrder::follow_compactions() {
+void SerialOrder::follow_compactions(const std::set<std::string>& except) {
   // A space that has skipped revisions can be compacted before its first write.
   for (const auto& [space, compaction] : state_.objects.back().compactions)
     if (replay(group_).machine().keys().has_space(space)) state_.horizons.try_emplace({space, group_});
   for (const auto& [place, horizon] : state_.horizons)
-    if (place.second == group_) check_compaction(place.first);
-  may_have_trimmed_before_manual_ = false;
+    if (place.second == group_ && !except.contains(place.first)) check_compaction(place.first);
 }
 
 void SerialOrder::check_compaction(const std::string& space) {
@@ -203,7 +253,6 @@ void SerialOrder::check_compaction(const std::string& space) {
                                               {head.first_read, head.first_event, head.dropped_timestamp});
   const store::CompactRequest requested = state_.objects.back().compaction(space);
   if (head.first_event <= std::max(before.first_event, requested.revision)) return;
-  if (may_have_trimmed_before_manual_) return;
   const bool is_old =
       std::cmp_less(head.dropped_timestamp, moment().wall.ns / 1000 - limits.history_time.ns / 1000);
   if (requested.manual == true ||

@@ -81,9 +81,14 @@ Outcome Streams::fetch(const store::ReadStreamRequest& request) const {
   if (from > partition->end) return failure(ErrorCode::FutureRevision);
   const std::uint64_t limit =
       request.limit == 0 ? tunable::value_of("limit.default-page-records") : request.limit;
-  for (const auto& batch : partition->batches)
+  std::uint64_t bytes = 0;
+  for (const auto& batch : partition->batches) {
+    if (batch->records.back().offset < from) continue;
+    bytes += Partition{.batches = {batch}}.bytes();
+    if (!page.records.empty() && bytes > tunable::value_of("limit.page-bytes")) break;
     for (const store::StreamRecord& record : batch->records)
       if (record.offset >= from && page.records.size() < limit) page.records.push_back(record);
+  }
   page.next_offset = from + page.records.size();
   page.stream_id = streams_.at(request.stream).id;
   return store::result({page});

@@ -105,8 +105,28 @@ class WatchClient {
     if (draw_.chance("watch.small_total", 30)) options.total_bytes = 600;
     hub_ = client::WatchHub(groups_, options);
     polls_.clear();
-    for (auto& [id, watch] : std::exchange(watches_, {}))
+    for (auto& [id, watch] : std::exchange(watches_, {})) {
+      if (!watch.spec.cursor.empty()) try_damaged_cursor(watch.spec);
       if (!draw_.chance("watch.closes", 20)) add(std::move(watch));
+    }
+  }
+
+  /// A cursor that was changed, cut or taken from a watch on other keys must be refused.
+  void try_damaged_cursor(client::WatchSpec spec) {
+    const std::size_t at = draw_.below("watch.damage_at", spec.cursor.size());
+    switch (draw_.below("watch.damage", 5)) {
+      case 1: spec.cursor.resize(std::max<std::size_t>(at, 1)); break;
+      case 2: spec.cursor.insert(at, "1"); break;
+      case 3: spec.cursor[at] = '!'; break;
+      case 4: spec.space = spec.space == "a" ? "b" : "a"; break;
+      default: spec.cursor[at] = spec.cursor[at] == '1' ? '2' : '1';
+    }
+    PAWL_SOMETIMES("client.sends-a-damaged-cursor");
+    client::WatchHub hub(groups_);
+    hub.add(last_id_, std::move(spec), now());
+    const client::WatchOutput output = hub.take(now());
+    if (output.ends.size() != 1 || output.ends.front().error.code != ErrorCode::InvalidArgument)
+      me_.blame("a watch accepted a damaged cursor");
   }
 
   void exchange() {

@@ -1,8 +1,12 @@
 #include "sim/pawl/store/workloads.h"
 
+#include <fmt/format.h>
+#include "core/base/marks.h"
 #include "core/base/overloaded.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/validate.h"
+#include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/store/accounting.h"
 #include "sim/pawl/store/generator.h"
 #include "sim/pawl/store/oracle.h"
 
@@ -33,6 +37,9 @@ void submit(PawlSession& me, StoreGenerator& draw, machine::Operation operation)
   if (request.key && draw.chance("store.races_itself", 10)) me.ask_and_go_on(request);
   (void)me.ask(request, kCallTimeout);
   if (!request.key || !draw.chance("store.repeats", 15)) return;
+  if (const Duration kept = me.run().options.retention.time;
+      kept < seconds(1) && draw.chance("store.repeats_late", 50))
+    me.sleep(me.choices().millis("store.late", {0, 2 * kept.ns / 1'000'000}, Quiet::Least));
   // An idempotency key belongs to a partition key, and a sequential key such as job_ has none yet.
   if (const auto* set = store::request_as<store::SetKeyRequest>(request.operation);
       set != nullptr && !machine::sequence_name(request.operation).empty() &&
@@ -42,6 +49,19 @@ void submit(PawlSession& me, StoreGenerator& draw, machine::Operation operation)
       transaction != nullptr && me.run().draws_boundaries && draw.chance("store.reuses_key", 30))
     change_a_comparison(*transaction);
   (void)me.ask(request, kCallTimeout);
+}
+
+/// Deletes or alters a sequence long before its time to live is over.
+void end_timed_sequence(PawlSession& me, StoreGenerator& draw) {
+  const std::string name = draw.root() + "/timed";
+  const machine::StoreOperation expire =
+      store::operation({store::ExtendKeyRequest{.key = name, .ttl_ms = 60'000, .include_sequence = true}});
+  submit(me, draw,
+         machine::Transaction{{}, {machine::SequenceReserve{name, 1, machine::OnMissing::Create}, expire}});
+  if (draw.chance("store.alters", 30))
+    submit(me, draw, machine::SequenceAlter{.name = name, .restart = 1});
+  else
+    submit(me, draw, machine::SequenceDelete{name});
 }
 
 /// Returns the revision that was read; 0 on failure.
@@ -118,6 +138,7 @@ void key_writer_script(PawlSession& me) {
   while (me.goes_on()) {
     me.think();
     if (me.run().draws_boundaries && draw.chance("store.is_malformed", 15)) send_malformed_store_request(me);
+    if (draw.chance("store.ends_timed_sequence", 4)) end_timed_sequence(me, draw);
     if (!draw.chance("store.compacts", 4)) {
       submit(me, draw, std::visit(alone, draw.write()));
       continue;
@@ -169,21 +190,34 @@ void optimistic_script(PawlSession& me) {
 
 void sessions_script(PawlSession& me) {
   StoreGenerator draw(me);
+  const auto draw_lease = [&](std::uint64_t long_percent) {
+    const std::int64_t longest_ms = draw.chance("store.long_lease", long_percent) ? 1500 : 300;
+    return kLeaseMin + me.choices().millis("store.lease", {20, longest_ms}, Quiet::Most);
+  };
+  const auto send = [&](machine::Operation operation) {
+    return me.ask(machine::Request{std::nullopt, std::move(operation)}, kCallTimeout);
+  };
   while (me.goes_on()) {
     me.think();
     const std::string name = draw.root() + "/lock";
-    const Duration lease = kLeaseMin + me.choices().millis("store.lease", {20, 300}, Quiet::Most);
+    Duration lease = draw_lease(30);
+    const Duration wait = draw.chance("store.waits", 40) ? draw_lease(0) : Duration{};
     const machine::Outcome outcome =
-        me.ask(machine::Request{me.fresh_key(), machine::LockAcquire{name, "", lease}}, kCallTimeout);
+        me.ask(machine::Request{me.fresh_key(), machine::LockAcquire{name, "", lease, wait}}, kCallTimeout);
     if (!outcome) continue;
-    const std::uint64_t token = std::get<machine::Locked>(*outcome).lock.token;
+    const auto* waiter = std::get_if<machine::InLine>(&*outcome);
+    const std::uint64_t token =
+        waiter != nullptr ? waiter->token : std::get<machine::Locked>(*outcome).lock.token;
+    PAWL_SOMETIMES("client.session-waits-for-its-lock", waiter != nullptr);
+    if (waiter != nullptr && draw.chance("store.awaits", 50))
+      (void)me.ask(machine::Query(machine::LockAwait{name, token}), kCallTimeout);
     while (me.goes_on() && draw.chance("store.renews", 50)) {
       me.think();
-      (void)me.ask(machine::Request{std::nullopt, machine::LockRenew{name, token, lease}}, kCallTimeout);
+      if (draw.chance("store.changes_lease", 40)) lease = draw_lease(0);
+      (void)send(machine::LockRenew{name, token, lease});
     }
     me.think();
-    if (draw.chance("store.releases", 40))
-      (void)me.ask(machine::Request{std::nullopt, machine::LockRelease{name, token}}, kCallTimeout);
+    if (draw.chance("store.releases", 40)) (void)send(machine::LockRelease{name, token});
   }
 }
 
@@ -193,6 +227,12 @@ void read_whole_store(PawlSession& me) {
   for (const SimTime deadline = me.now() + seconds(60); !order.unfinished_work().empty();
        me.sleep(milliseconds(100)))
     if (me.now() > deadline) return me.blame("a minute after the last request, " + order.unfinished_work());
+  for (GroupId group; group.value < me.run().options.groups; group = group.next()) {
+    std::string fault = recount(order.replay(group).machine(), order.state(), group);
+    if (fault.empty()) fault = delete_everything(order.replay(group), order.state(), group);
+    if (!fault.empty())
+      me.store_oracle().report(oracle::kAccounting, fmt::format("group {}: {}", group.value, fault));
+  }
   for (const char* space : {"", "a", "b"})
     read_revision(me, {store::ScanKeysRequest{.space = space, .limit = 10'000}});
 }

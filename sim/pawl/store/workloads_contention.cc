@@ -111,6 +111,9 @@ class InteractiveClient {
     return result;
   }
 
+  /// As a damaged token can.
+  void name_unknown_group() { transaction_.ticket.groups.insert(GroupId{port_->group_count()}); }
+
   SimulatedPort& port() { return *port_; }
   const std::vector<machine::StepAnswer>& results() const { return results_; }
 
@@ -237,6 +240,7 @@ void abandon_a_retry(PawlSession& me, const Steps& steps) {
   InteractiveClient client(me);
   if (!client.call(&InteractiveCall::begin) || !client.call(&InteractiveCall::execute, steps)) return;
   me.think();
+  if (me.choices().chance("contention.damages_token", 200'000)) client.name_unknown_group();
   if (client.call(&InteractiveCall::retry)) PAWL_SOMETIMES("client.abandons-a-retry");
 }
 
@@ -359,6 +363,7 @@ void hog_script(PawlSession& me) {
   StoreGenerator draw(me);
   while (me.goes_on()) {
     me.think();
+    if (draw.chance("contention.lists", 25)) me.ask_and_go_on(machine::Query(machine::SequenceList{}));
     switch (draw.below("contention.hog", 11)) {
       case 1: abandon_a_retry(me, transfer(draw)); break;
       case 2: abandon_a_retry(me, take_a_job(draw)); break;

@@ -16,6 +16,7 @@ using model::kRangedSpace;
 constexpr Duration kRangeCallTimeout = seconds(1);
 /// Above the keys of all other clients.
 constexpr const char* kFillerPrefix = "z";
+constexpr const char* kWrongList = "the list of ranges differs from the model's";
 
 void change_ranges(PawlSession& me, StoreGenerator& draw, const std::string& key) {
   const auto group = static_cast<std::uint32_t>(draw.below("store.group", me.run().options.groups));
@@ -43,7 +44,7 @@ std::string unfinished_ranges(PawlSession& me, std::size_t fillers) {
     model::KeySet selected{.space = kRangedSpace, .start = range.start, .end = range.end};
     if (keys.group_of({kRangedSpace, range.start}).value != range.group ||
         keys.live(selected).size() != range.keys)
-      return "the list of ranges differs from the model's";
+      return kWrongList;
     selected.prefix = kFillerPrefix;
     if (keys.live(selected).size() == fillers && ranges.size() < tunable::value_of("limit.ranges"))
       return "a range that is too large has not been split";
@@ -59,7 +60,8 @@ bool await_ranges(PawlSession& me, std::size_t fillers) {
     const machine::Request split{{},
                                  store::operation({store::SplitRangeRequest{kRangedSpace, kFillerPrefix}})};
     const machine::Outcome outcome = me.ask(split, seconds(10));
-    if (outcome || outcome.error().code != ErrorCode::QuotaExceeded)
+    // A full quota stops splits and moves.
+    if (work == kWrongList || outcome || outcome.error().code != ErrorCode::QuotaExceeded)
       me.blame("a minute after the last request, " + work);
     return false;
   }

@@ -7,6 +7,7 @@
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/store/cluster_state.h"
+#include "sim/pawl/store/refusals.h"
 
 namespace pawl::sim {
 namespace {
@@ -86,7 +87,7 @@ void WriteChecks::remember_read(const commit::Decide& decision) {
 
 bool WriteChecks::is_replay(const machine::Request& request, const machine::Outcome& response) const {
   const auto is = [&](ErrorCode code) { return !response && response.error().code == code; };
-  // The sequence scenarios check when a key may be refused for its age.
+  // KeyAges judges these.
   if (request.key && (is(ErrorCode::KeyExpired) || is(ErrorCode::KeyFromFuture) || is(ErrorCode::KeysFull)))
     return true;
   if (!is_remembered(request)) return false;
@@ -98,7 +99,8 @@ bool WriteChecks::is_replay(const machine::Request& request, const machine::Outc
   if (!is_same) return is(ErrorCode::KeyReused);
   // The record of a large response keeps only that the request was done.
   if (response && !outcome && outcome.error().code == ErrorCode::AlreadyDone) return true;
-  return model::matches(outcome, response) || (outcome && is(ErrorCode::AlreadyDone));
+  return model::matches(outcome, response) ||
+         (is(ErrorCode::AlreadyDone) && may_be_shortened(outcome, answer_bytes_max_));
 }
 
 }  // namespace pawl::sim

@@ -13,7 +13,8 @@ namespace pawl::sim {
 
 class WriteChecks {
  public:
-  explicit WriteChecks(Findings& findings) : findings_(&findings) {}
+  WriteChecks(std::uint64_t answer_bytes_max, Findings& findings)
+      : findings_(&findings), answer_bytes_max_(answer_bytes_max) {}
 
   /// Returns how many results the same request has had before.
   std::size_t received(const machine::Request& request, std::uint64_t serial);
@@ -61,6 +62,7 @@ class WriteChecks {
   Attempts& attempts_of(const machine::Request& request);
 
   Findings* findings_;
+  std::uint64_t answer_bytes_max_;
   /// By fingerprint, guard token, name and idempotency key.
   std::map<std::tuple<std::uint64_t, std::uint64_t, std::string, std::string>, Attempts> attempts_;
   std::map<std::string, std::pair<machine::Operation, machine::Outcome>> records_;
