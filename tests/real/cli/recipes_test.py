@@ -261,6 +261,7 @@ def feature_flags(place):
     follower = place.start("sh", "-c", "exec follow-flags > flags")
     try:
         wait_until(lambda: place.lines("flags"), "the flags are read")
+        wait_until(lambda: place.deaths or not KILLS_LEADERS, "a leader dies while the flags are followed")
         place.run_all([("pawl", "set", "beta", "on", "--space", "flags")])
         place.run_all([("pawl", "delete", "dark-mode", "--space", "flags")])
         wait_until(lambda: len(place.lines("flags")) >= 3, "the changes arrive")
