@@ -15,6 +15,7 @@ import queue
 import socket
 import subprocess
 import threading
+import time
 
 import grpc
 
@@ -51,6 +52,21 @@ class Call:
         return True
 
 
+# grpcio's reads have no timeout, and a deadline would change the call. So a thread cancels those that hang.
+read_deadlines = {}
+
+
+def cancel_hanging_reads():
+    while True:
+        time.sleep(1)
+        for call, deadline in read_deadlines.copy().items():
+            if time.monotonic() > deadline:
+                call.cancel()
+
+
+threading.Thread(target=cancel_hanging_reads, daemon=True).start()
+
+
 class GrpcioCall(Call):
     def __init__(self, channel, request, timeout, keep_open):
         options = {"timeout": timeout, "metadata": tuple(request.headers.items())}
@@ -66,8 +82,12 @@ class GrpcioCall(Call):
         self.requests.put(None)
 
     def read(self):
-        with contextlib.suppress(StopIteration, grpc.RpcError):
-            return next(self.stream)
+        read_deadlines[self] = time.monotonic() + 2 * TIMEOUT_S
+        try:
+            with contextlib.suppress(StopIteration, grpc.RpcError):
+                return next(self.stream)
+        finally:
+            del read_deadlines[self]
         self.outcome, self.text = self.stream.code().name, self.stream.details() or ""
         return None
 
