@@ -7,6 +7,8 @@ find_package(spdlog REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(Threads REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET GLOBAL libnghttp2)
 
 add_library(pawl_asio INTERFACE)
 target_include_directories(pawl_asio SYSTEM INTERFACE ${Boost_INCLUDE_DIRS})
@@ -35,12 +37,14 @@ pawl_library(pawl_real_disk disk/disk_writer.cc disk/row_snapshot.cc disk/folder
              disk/backend/backend.cc disk/backend/memory_backend.cc disk/backend/rocksdb_backend.cc
              disk/backend/sqlite_backend.cc disk/backend/sqlite_connection.cc disk/backend/sqlite_pages.cc
              LIBS pawl_real_files pawl_real_log pawl_journal pawl_wire pawl_node pawl_base RocksDB::rocksdb-shared SQLite::SQLite3 fmt::fmt Threads::Threads)
+pawl_library(pawl_real_wrong_port net/wrong_port.cc LIBS pawl_base PkgConfig::nghttp2)
+pawl_parses(pawl_real_wrong_port)
 pawl_library(pawl_real_host net/acceptor.cc net/crowds.cc net/descriptors.cc net/queues.cc host/event_text.cc
              host/host.cc net/listener.cc disk/members_file.cc peers/identity_text.cc peers/kept_cluster.cc peers/twins.cc base/memory.cc
              host/clock_watch.cc host/limit_usage.cc host/meter.cc host/orders.cc host/stand_in.cc host/node_status.cc host/thrift.cc peers/mail.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc
              healing/healer.cc healing/outvoted.cc healing/renewal.cc healing/restore_check.cc
              host/disk_quota.cc host/event_log.cc host/history_trimmer.cc host/large_replies.cc host/admission.cc host/readiness.cc host/client_requests.cc host/node_storage.cc host/peer_sender.cc
-             LIBS pawl_real_tls pawl_real_disk pawl_real_config pawl_identity pawl_recovery pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
+             LIBS pawl_real_wrong_port pawl_real_tls pawl_real_disk pawl_real_config pawl_identity pawl_recovery pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
 pawl_library(pawl_real_offline offline/folder_text.cc offline/folder_view.cc offline/directory_values.cc offline/migration.cc
              offline/offline.cc offline/recovery.cc offline/format1/database.cc offline/format1/replay.cc
              offline/format1/wal_check.cc offline/recovered_directory.cc offline/restore.cc

@@ -69,6 +69,7 @@ void PeerReader::read_now() {
 void PeerReader::on_read(std::size_t bytes) {
   end_ += bytes;
   if (buffer_.size() < kBufferBytes && (sender_ || end_ == buffer_.size())) buffer_.resize(kBufferBytes);
+  if (!sender_ && refuse_client()) return;
   while (take_frame()) {
   }
   if (!problem_.empty()) {
@@ -80,6 +81,22 @@ void PeerReader::on_read(std::size_t bytes) {
     end_ -= begin_;
     begin_ = 0;
   }
+}
+
+bool PeerReader::refuse_client() {
+  const std::string_view bytes(buffer_.data(), end_);
+  if (!wrong_port_) {
+    if (!WrongPort::is_http1(bytes) && !WrongPort::is_http2(bytes)) return false;
+    wrong_port_.emplace("--peer", WrongPort::is_http2(bytes));
+    problem_ = "a gRPC or HTTP client connected to the peer port";
+  }
+  const std::optional<std::string> response = wrong_port_->receive(bytes);
+  end_ = 0;
+  boost::system::error_code ignored;
+  if (!response ||
+      (!response->empty() && stream_.write_some(boost::asio::buffer(*response), ignored) < response->size()))
+    end(problem_);
+  return true;
 }
 
 bool PeerReader::take_frame() {
@@ -137,7 +154,8 @@ void PeerReader::take(const wire::FrameHeader& header, std::string_view payload)
 
 void PeerReader::end(const std::string& why) {
   stop();
-  sink_.ended(sender_ ? fmt::format("node {} at {}", sender_->value, remote_) : remote_, why);
+  sink_.ended(sender_ ? fmt::format("node {} at {}", sender_->value, remote_) : remote_,
+              wrong_port_ ? problem_ : why);
 }
 
 }  // namespace pawl::real

@@ -14,6 +14,7 @@
 
 #include "core/base/ids.h"
 #include "core/wire/frame.h"
+#include "real/net/wrong_port.h"
 #include "real/tls/stream.h"
 
 namespace pawl::real {
@@ -43,6 +44,8 @@ class PeerReader : public std::enable_shared_from_this<PeerReader> {
  private:
   void await_bytes();
   void on_read(std::size_t bytes);
+  /// False unless the other side is a gRPC or REST client, which is then told so.
+  bool refuse_client();
   /// Takes one frame from the front of the buffer; false if none is whole. Sets problem_ if it is no good.
   bool take_frame();
   void take(const wire::FrameHeader& header, std::string_view payload);
@@ -54,6 +57,7 @@ class PeerReader : public std::enable_shared_from_this<PeerReader> {
   std::string remote_;
   std::optional<NodeId> sender_;
   std::string problem_;
+  std::optional<WrongPort> wrong_port_;
   std::string buffer_;
   std::size_t begin_ = 0;
   std::size_t end_ = 0;

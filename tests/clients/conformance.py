@@ -39,8 +39,7 @@ UNSUPPORTED = {
 }
 SLOW = {"test_clock_behind_does_not_stop_writes", "test_mirror_misses_no_write_during_its_listing",
         "test_standby_and_mirror_outlast_a_change_of_credentials", "test_contract_release_after_a_change_of_password",
-        "test_contract_renewal_refused_for_good", "test_contract_lock_on_a_name_with_a_frozen_address",
-        "test_contract_other_ports"}
+        "test_contract_renewal_refused_for_good", "test_contract_lock_on_a_name_with_a_frozen_address"}
 # These count retries or connections, or wait for password hashes. So they run after the others, which keep this process
 # and the nodes busy.
 ALONE = {"test_first_retries_are_fast", "test_calls_share_connections",

@@ -220,10 +220,8 @@ class Contract(Case):
         return self.wrong_port(node.grpc if self.driver.language in REST_LANGUAGES else node.rest)
 
     def other_ports(self):
-        """gRPC does not show enough of what the Redis and monitoring ports send."""
-        ports = [self.servers.etcd_port]
-        if self.driver.language in REST_LANGUAGES:
-            ports += self.servers.monitoring_port, self.cluster.nodes[0].resp[1]
+        [node] = self.cluster.nodes
+        ports = self.servers.etcd_port, self.servers.monitoring_port, node.resp[1], node.peer_port
         outcomes = [self.wrong_port(f"{nodes.LOOPBACK}:{port}") for port in ports]
         return next((it for it in outcomes if it != "named at once"), "named at once")
 

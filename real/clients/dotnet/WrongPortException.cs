@@ -11,6 +11,7 @@ internal sealed class WrongPortException(string response) : IOException($"The re
         "only GET and HEAD are served",
         """{"error":"Not Found","code":5,"message":"Not Found"}""",
         "pawl: this method is not implemented",
+        "pawl: this is the port of ",
     ];
 
     /// <summary>HttpClient quotes the Redis port's response, which is not HTTP.</summary>

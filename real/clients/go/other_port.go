@@ -15,6 +15,7 @@ var otherPorts = map[string]otherPort{
 	`{"error":"Not Found","code":5,"message":"Not Found"}`: "an etcd port",
 	"not found; use /livez":                                "the monitoring port",
 	"only GET and HEAD are served":                         "the monitoring port",
+	"pawl: this is the port of --peer":                     "the peer port",
 }
 
 func otherPortOr(response string, otherwise error) error {

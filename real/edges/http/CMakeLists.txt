@@ -1,7 +1,5 @@
 # The HTTP server, and the pages of the monitoring port.
 find_package(absl CONFIG REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 
 pawl_library(pawl_real_http connection.cc exchange.cc grpc_framing.cc http1.cc http2.cc http2_options.cc origin.cc
              request_reader.cc server.cc LIBS pawl_real_port PkgConfig::nghttp2 absl::strings protobuf::libprotobuf)

@@ -5,6 +5,7 @@
 #include "real/edges/http/exchange.h"
 #include "real/edges/http/node_view.h"
 #include "real/edges/http/status_page.h"
+#include "real/net/wrong_port.h"
 
 namespace pawl::real::http {
 namespace {
@@ -45,6 +46,13 @@ HttpResponse MonitoringPort::refusal(const Refusal& refusal) const {
 }
 
 void MonitoringPort::serve(std::shared_ptr<Exchange> exchange) {
+  if (exchange->request.version == HttpRequest::Version::Http2 &&
+      exchange->request.header("content-type").value_or("").starts_with("application/grpc") &&
+      exchange->request.method == "POST")
+    return exchange->respond(
+        {.content_type = "application/grpc",
+         .headers = {{"grpc-status", "12"}, {"grpc-message", wrong_port_message("--http")}},
+         .security_policy = {}});
   if (!exchange->request.is_read() && !probed_page(exchange->request))
     return exchange->refuse({405, "only GET and HEAD are served"});
   if (edge_ != nullptr) {

@@ -66,6 +66,7 @@ Consumed Session::consume(std::string_view bytes) {
 Consumed Session::take(std::string_view bytes) {
   constexpr Consumed kNotNow{0, Progress::NeedsAnswers};
   if (skipper_) return skip(bytes);
+  if (wrong_port_ || WrongPort::is_http2(bytes)) return refuse_grpc(bytes);
   if (bytes.size() < wanted_bytes_) return {};
   if (pipeline_.is_blocked() || (has_long_command_ && responder_->pending_count() > 0)) return kNotNow;
   Command& command = asks_.command();
@@ -95,6 +96,17 @@ Consumed Session::skip(std::string_view bytes) {
   if (skipped.state == ParseState::Malformed) refuse(skipped.problem);
   if (skipped.state == ParseState::Complete) skipper_.reset();
   return {skipped.consumed};
+}
+
+Consumed Session::refuse_grpc(std::string_view bytes) {
+  if (!wrong_port_) wrong_port_ = std::make_unique<WrongPort>("--resp", true);
+  bytes = bytes.substr(0, kBiteBytes);
+  const std::optional<std::string> response = wrong_port_->receive(bytes);
+  if (!response)
+    responder_->end();
+  else if (!response->empty())
+    responder_->say([&](std::string& out) { out += *response; });
+  return {bytes.size()};
 }
 
 void Session::leave_out(const Command& command, std::string_view problem) {

@@ -17,6 +17,7 @@
 #include "real/edges/resp/subscriptions.h"
 #include "real/edges/resp/transaction_commands.h"
 #include "real/edges/resp/turn.h"
+#include "real/net/wrong_port.h"
 
 namespace pawl::real::resp {
 
@@ -68,6 +69,7 @@ class Session {
   /// Takes one command from the beginning of `bytes`, or skips some. Without bytes: why not.
   Consumed take(std::string_view bytes);
   Consumed skip(std::string_view bytes);
+  Consumed refuse_grpc(std::string_view bytes);
   void leave_out(const Command& command, std::string_view problem);
 
   /// False, here and below: not now; the command is to be looked at again.
@@ -94,6 +96,8 @@ class Session {
   bool has_long_command_ = false;
   /// Of a command that was refused for its size.
   std::optional<Skipper> skipper_;
+  /// Set if the client speaks HTTP/2.
+  std::unique_ptr<WrongPort> wrong_port_;
   /// What the commands took that it has answered itself, in this call of consume().
   Duration own_work_;
 };

@@ -79,6 +79,7 @@ class Node:
         peer, grpc, resp = ports
         self.grpc = f"{host}:{grpc}"
         self.resp = (host, resp)
+        self.peer_port = peer
         self.log_path = folder / f"node-{node_id}.log"
         self.data = folder / f"node-{node_id}"
         self.command = [

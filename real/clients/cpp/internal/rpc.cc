@@ -144,8 +144,9 @@ std::optional<Error> Rpc::wrong_port() const {
   if (!state_->has_ended || state_->status.error_code() != grpc::StatusCode::UNIMPLEMENTED)
     return std::nullopt;
   const std::string message = state_->status.error_message();
-  // What gRPC reports of the REST port, and what the etcd port sends.
-  if (!message.ends_with("with status: 404") && message != "pawl: this method is not implemented")
+  // What gRPC reports of the REST port, what the etcd port sends, and what the remaining ports send.
+  if (!message.ends_with("with status: 404") && message != "pawl: this method is not implemented" &&
+      !message.starts_with("pawl: this is the port of "))
     return std::nullopt;
   return Error{ErrorCode::Unsupported,
                "wrong port: " + connection_.address + " is not the address of pawld's --grpc"};

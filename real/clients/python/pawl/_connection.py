@@ -21,8 +21,8 @@ _CHANNEL_OPTIONS = [("grpc.use_local_subchannel_pool", 1), ("grpc.enable_retries
                     ("grpc.max_receive_message_length", -1), ("grpc.max_metadata_size", 1 << 20)]
 # gRPC's messages for a call that got no connection. Any other failure counts as sent.
 _NOT_SENT = ("failed to connect to all addresses", "DNS resolution failed", "errors resolving")
-# What gRPC reports of the REST port, and what the etcd port sends.
-_OTHER_PORTS = ("with status: 404", "pawl: this method is not implemented")
+# What gRPC reports of the REST port, what the etcd port sends, and what the remaining ports send.
+_OTHER_PORTS = ("with status: 404", "pawl: this method is not implemented", "pawl: this is the port of ")
 _BARE_CODES = {"DEADLINE_EXCEEDED": "TIMED_OUT", "UNIMPLEMENTED": "UNSUPPORTED", "RESOURCE_EXHAUSTED": "OVERLOADED",
                "UNAUTHENTICATED": "UNAUTHENTICATED", "PERMISSION_DENIED": "PERMISSION_DENIED",
                "INVALID_ARGUMENT": "INVALID_ARGUMENT", "NOT_FOUND": "UNKNOWN"}
@@ -63,7 +63,7 @@ def _failure(call: Any) -> PawlError:
         return ConnectionFailed("UNREACHABLE", detail)
     if status == "RESOURCE_EXHAUSTED" and "message larger than max" in detail:
         return PawlError("INVALID_ARGUMENT", detail)
-    if status == "UNIMPLEMENTED" and detail.endswith(_OTHER_PORTS):
+    if status == "UNIMPLEMENTED" and any(sign in detail for sign in _OTHER_PORTS):
         return PawlError("UNSUPPORTED", f"wrong port: use the address of pawld's --grpc ({detail})")
     code = _BARE_CODES.get(status, "UNREACHABLE")
     kind = ConnectionFailed if code in ("UNREACHABLE", "TIMED_OUT") else PawlError

@@ -78,8 +78,8 @@ const BARE_STATUSES: Partial<Record<status, ErrorCode>> = {
   [status.UNIMPLEMENTED]: "UNSUPPORTED",
 };
 
-/** What gRPC reports of the REST port, and what the etcd port sends. */
-const OTHER_PORTS = /status code 404$|^pawl: this method is not implemented$/;
+/** What gRPC reports of the REST port, what the etcd port sends, and what the remaining ports send. */
+const OTHER_PORTS = /status code 404$|^pawl: this method is not implemented$|^pawl: this is the port of /;
 
 function unpack(failure: ServiceError): wire.Error | undefined {
   const [encoded] = failure.metadata.get("grpc-status-details-bin");
