@@ -10,7 +10,7 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   set(supervisor call_filter descriptors files futexes instructions io_waits kernel loader machine memory_map polling processes
                  progress_watch random_sites shared_image signals socket_refusal streams supervisor system_files thread_table
                  timers tracer transfers virtual_clock
-                 call_log file_status paths socket_options sockets transfer_call)
+                 call_log file_status paths relocation socket_options sockets transfer_call)
   list(TRANSFORM supervisor REPLACE ".+" "supervisor/\\0.cc")
   pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp Zydis::Zydis)
 else()

@@ -79,13 +79,16 @@ class Sockets(ServerTest):
 
     def test_the_host_is_simulated(self):
         look = """
-import errno, os, time
+import errno, os, pwd, time
 def refusal(action, *arguments):
     try: action(*arguments)
     except OSError as error: return errno.errorcode[error.errno]
 open('/tmp/own', 'w')
 print(socket.gethostname(), s.getpeername(), os.getcwd(), os.path.realpath('../tmp/own'), os.listdir('/tmp'),
       time.gmtime(os.stat('/tmp/own').st_mtime).tm_year, os.statvfs('.').f_bavail, open('name').read())
+os.chown('name', 5, 5)
+print('user', os.getresuid(), os.getegid(), pwd.getpwuid(os.getuid())[0],
+      [os.stat(it).st_uid for it in ('name', '/usr')])
 print(refusal(open, OUTSIDE, 'w'), refusal(os.mkdir, '/usr'), refusal(open, '/proc/uptime'),
       refusal(socket.socket, socket.AF_INET6), refusal(socket.socket, socket.AF_INET, socket.SOCK_DGRAM),
       refusal(socket.socket().connect, ('10.0.0.3', 80)))
@@ -93,6 +96,7 @@ print(refusal(open, OUTSIDE, 'w'), refusal(os.mkdir, '/usr'), refusal(open, '/pr
         (self.directory / "name").write_text("$HOST-$INDEX $HOSTNAME")
         trace = self.replay(server(), driver(look, 'files: "name"'), "start_time: 1900000000")
         self.assertIn("c1 ('10.0.0.1', 80) /data /tmp/own ['own'] 2030 8388608 c1-1 $HOSTNAME", trace)
+        self.assertIn("user (1000, 1000, 1000) 1000 pawl [1000, 0]", trace)
         self.assertIn("EROFS EEXIST ENOENT EAFNOSUPPORT EAFNOSUPPORT ENETUNREACH", trace)
 
 

@@ -56,12 +56,13 @@ class Machine(SimTest):
         self.passes(f"-w echo {ONE}", echo("while -(time.monotonic_ns() - time.monotonic_ns()) <= 5000: pass"))
 
     def test_nodes_have_their_own_address_layouts(self):
-        report = echo("import ctypes\nlibc = ctypes.CDLL(None)\nlibc.sbrk.restype = ctypes.c_void_p\n"
-                      "print('layout', libc.sbrk(0), ctypes.cast(libc.puts, ctypes.c_void_p).value, "
-                      "ctypes.c_void_p.in_dll(libc, '__libc_stack_end').value, file=sys.stderr)")
-        trace = self.sim("replay -w echo --time-limit 1 --nemesis none", report)
-        layouts = dict(re.findall(r"(n\d) stderr: layout (.*)", trace))
-        self.assertEqual([3, 3, 3], [len(set(addresses)) for addresses in zip(*map(str.split, layouts.values()))])
+        for flags in ("-pie", "-static-pie"):
+            with self.subTest(flags):
+                self.compile("gcc", "layout.c", "-fPIE", flags)
+                trace = self.sim("replay -w echo --time-limit 1 --nemesis none",
+                                 ["sh", "-c", f"./node && {shlex.join(echo(''))}"])
+                layouts = dict(re.findall(r"(n\d) stderr: layout (.*)", trace))
+                self.assertEqual([3] * 6, [len(set(it)) for it in zip(*map(str.split, layouts.values()))])
 
     def test_random_device_repeats(self):
         self.compile("g++", "ids.cpp")
