@@ -24,9 +24,13 @@ std::vector<std::size_t> Trials::failing(std::span<const Trial> trials, const Fa
     for (std::size_t i = next++; i < end && !is_over(); i = next++) {
       RunSettings run = settings_of(trials[i], {});
       run.events_max = events_max;
+      // A trial can take much longer than the failing run did.
+      run.should_stop = [this] { return settings_.spent() >= 1; };
       ++run_count_;
+      const RunResult result = runner(run);
+      if (result.was_interrupted) continue;
       ++made_;
-      if (!fails(runner(run), failure)) continue;
+      if (!fails(result, failure)) continue;
       const std::scoped_lock lock(mutex);
       found.push_back(i);
       if (wanted == Wanted::First) end = std::min(end.load(), i);

@@ -50,6 +50,24 @@ TEST(Minimize, WhatIsNeededStays) {
   }
 }
 
+TEST(Trials, OneThatIsUnderWayWhenTheTimeIsOverIsAbandoned) {
+  double spent = 0;
+  const Runner endless = [&](const RunSettings& run) {
+    EXPECT_FALSE(run.should_stop());
+    spent = 1;
+    RunResult result;
+    result.was_interrupted = run.should_stop();
+    return result;
+  };
+  TrialSettings settings;
+  settings.source = [&] { return endless; };
+  settings.spent = [&] { return spent; };
+  Trials trials(settings);
+  EXPECT_TRUE(trials.all_failing(std::vector<Trial>(2), {}, 100).empty());
+  EXPECT_EQ(trials.run_count(), 1U);
+  EXPECT_EQ(trials.made(), 0U);
+}
+
 TEST(Minimize, TheListThatIsLeftMakesTheFailureAgain) {
   const RunnerSource source = toy(300, two_losses);
   const auto minimized = minimize(settings_of(source, failing_seed(source, "lost-twice")));
