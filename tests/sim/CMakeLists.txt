@@ -48,6 +48,8 @@ external_test(sim_supervisor_campaign supervisor_test.py campaign Slow)
 external_test(sim_servers_test servers_test.py sim Examples Sockets.test_sockets_behave_as_on_linux
               Sockets.test_the_host_is_simulated Verdicts.test_a_history_finds_lost_writes_and_shrinks)
 external_test(sim_servers_campaign servers_test.py campaign Sockets Verdicts Slow)
+external_test(sim_servers_acceptance_campaign servers_acceptance_test.py campaign)
+set_tests_properties(sim_servers_acceptance_campaign PROPERTIES TIMEOUT 3600)
 external_test(sim_runtimes_test runtimes_test.py sim Quick)
 # The step `clients` of ci/test provides the .NET SDK.
 external_test(sim_slow_runtimes_test runtimes_test.py clients Slow)

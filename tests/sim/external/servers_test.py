@@ -1,7 +1,6 @@
 """Real servers through pawl-sim's command line. Usage: servers_test.py PAWL_SIM [TEST...]"""
 
 import json
-import os
 import re
 import shlex
 import shutil
@@ -10,7 +9,7 @@ import sys
 
 sys.dont_write_bytecode = True
 
-from harness import EXAMPLES, HERE, PYTHON, SIM, SimTest, main  # noqa: E402
+from harness import EXAMPLES, HERE, PYTHON, SimTest, main  # noqa: E402
 
 SERVERS = EXAMPLES / "servers"
 CRASHES = "fault { kind: CRASH every_ms { min: 100 max: 400 } lasts_ms { min: 10 max: 50 } }"
@@ -210,8 +209,7 @@ class Slow(ServerTest):
         self.passes(f"{SERVERS}/known-bugs/etcd-14370.textproto --runs 10", ())
 
     def test_the_examples_pass_and_repeat(self):
-        self.environment["PATH"] = os.path.dirname(SIM) + ":" + self.environment["PATH"]
-        for name, runs in (("etcd", 10), ("pawld", 10), ("zookeeper", 2)):
+        for name, runs in (("etcd", 10), ("zookeeper", 2)):
             with self.subTest(name):
                 self.sim(f"run {SERVERS}/{name}.textproto --runs {runs} --rerun-every 1 --step-timeout 60",
                          says=" 0 violations, 0 unknown")
