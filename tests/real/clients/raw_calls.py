@@ -15,7 +15,6 @@ import queue
 import socket
 import subprocess
 import threading
-import time
 
 import grpc
 
@@ -52,21 +51,6 @@ class Call:
         return True
 
 
-# grpcio's reads have no timeout, and a deadline would change the call. So a thread cancels those that hang.
-read_deadlines = {}
-
-
-def cancel_hanging_reads():
-    while True:
-        time.sleep(1)
-        for call, deadline in read_deadlines.copy().items():
-            if time.monotonic() > deadline:
-                call.cancel()
-
-
-threading.Thread(target=cancel_hanging_reads, daemon=True).start()
-
-
 class GrpcioCall(Call):
     def __init__(self, channel, request, timeout, keep_open):
         options = {"timeout": timeout, "metadata": tuple(request.headers.items())}
@@ -82,12 +66,8 @@ class GrpcioCall(Call):
         self.requests.put(None)
 
     def read(self):
-        read_deadlines[self] = time.monotonic() + 2 * TIMEOUT_S
-        try:
-            with contextlib.suppress(StopIteration, grpc.RpcError):
-                return next(self.stream)
-        finally:
-            del read_deadlines[self]
+        with contextlib.suppress(StopIteration, grpc.RpcError):
+            return next(self.stream)
         self.outcome, self.text = self.stream.code().name, self.stream.details() or ""
         return None
 
@@ -95,9 +75,10 @@ class GrpcioCall(Call):
 class GrpcioClient:
     def __init__(self, address):
         # Fixed windows make a client that reads nothing hold the server back.
+        # With retries, grpcio 1.51 never ends a call that a GOAWAY has refused, not even if it is canceled.
         self.channel = grpc.insecure_channel(address, [
             ("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1), ("grpc.http2.bdp_probe", 0),
-            ("grpc.http2.lookahead_bytes", 65535)])
+            ("grpc.http2.lookahead_bytes", 65535), ("grpc.enable_retries", 0)])
         self.close = self.channel.close
 
     def start(self, request, timeout=None, keep_open=False):
