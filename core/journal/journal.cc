@@ -22,6 +22,11 @@ Record base(RecordKind kind, GroupId group, const Marks& marks) {
   return {.kind = kind, .group = group, .term = term, .number = index.value, .content = marks.members};
 }
 
+/// Without the name of the segment that comes next, the loss of the newest one would look like a shorter log.
+Record segment_record(BatchNumber oldest, SegmentId successor) {
+  return {.kind = RecordKind::Segment, .term = {successor.value}, .number = oldest.value, .content = {}};
+}
+
 std::size_t bytes_of(const Marks& marks) { return 2 * kRecordHeaderBytes + marks.members.size(); }
 
 }  // namespace
@@ -51,10 +56,11 @@ void Journal::note_highest_id() {
 }
 
 std::vector<SegmentId> Journal::take_surplus(std::size_t keep) {
+  // The first one is named as the successor. The newest name stays too, so that none is ever given twice.
+  keep = std::max<std::size_t>(keep, 2);
   if (free_.size() <= keep) return {};
-  // The newest name stays, so that none is ever given twice.
-  const auto newest = std::ranges::find(free_, highest_id_);
-  if (keep > 0 && newest != free_.end()) std::iter_swap(newest, free_.begin());
+  const auto newest = std::ranges::find(free_.begin() + 1, free_.end(), highest_id_);
+  if (newest != free_.end()) std::iter_swap(newest, free_.begin() + 1);
   const auto kept = free_.begin() + static_cast<std::ptrdiff_t>(keep);
   std::vector<SegmentId> surplus(kept, free_.end());
   free_.erase(kept, free_.end());
@@ -69,7 +75,8 @@ bool Journal::has_room(std::size_t content_bytes) const {
 
 void Journal::seal() {
   PAWL_CHECK(batch_.is_empty());
-  add(hard_state(kFirstGroup, needs_.marks(kFirstGroup)));
+  // A segment that an earlier version began names no successor.
+  add(segment_record(live_.front().first, free_.empty() ? highest_id_.next() : free_.front()));
 }
 
 void Journal::add(const Record& record) {
@@ -114,7 +121,13 @@ std::optional<Journal::Write> Journal::next_write() {
     added_.clear();
   }
   if (batch_.is_empty()) return std::nullopt;
-  if (end_ + batch_bytes(batch_.records_bytes()) > segment_bytes_) return begin_segment();
+  const bool needs_segment = end_ + batch_bytes(batch_.records_bytes()) > segment_bytes_;
+  // A successor exists before any record names it.
+  if (free_.size() < (needs_segment ? 2U : 1U)) {
+    free_.push_back(highest_id_ = highest_id_.next());
+    return Write{.segment = highest_id_, .offset = 0, .bytes = {}, .makes_segment = true};
+  }
+  if (needs_segment) return begin_segment();
   is_batch_placed_ = true;
   return place(batch_, false);
 }
@@ -135,15 +148,10 @@ std::vector<GroupId> Journal::groups_for_head() const {
 /// Its head names the oldest segment that still counts. What it no longer names may be written over when the
 /// head is durable, so not by this segment: until then the one before it is the newest, and names more.
 Journal::Write Journal::begin_segment() {
-  const bool makes_segment = free_.empty();
-  SegmentId id;
-  if (makes_segment) {
-    id = highest_id_ = highest_id_.next();
-  } else {
-    // In turn, so that the log passes over every one of them, and over what a disk damaged there.
-    id = free_.front();
-    free_.erase(free_.begin());
-  }
+  PAWL_CHECK(free_.size() >= 2);
+  // In turn, so that the log passes over every one of them, and over what a disk damaged there.
+  const SegmentId id = free_.front();
+  free_.erase(free_.begin());
   const std::vector<GroupId> repeated = groups_for_head();
   for (const GroupId group : repeated) needs_.repeat_marks(group, last_.next());
   const auto counts = std::ranges::find_if(
@@ -153,14 +161,14 @@ Journal::Write Journal::begin_segment() {
   live_.push_back({.id = id, .first = last_.next()});
 
   head_.clear();
-  head_.add({.kind = RecordKind::Segment, .term = {}, .number = live_.front().first.value, .content = {}});
+  head_.add(segment_record(live_.front().first, free_.front()));
   for (const GroupId group : repeated) {
     head_.add(hard_state(group, needs_.marks(group)));
     head_.add(base(RecordKind::Base, group, needs_.marks(group)));
   }
   PAWL_CHECK(batch_bytes(head_.records_bytes()) == kBlockBytes);
   end_ = 0;
-  return place(head_, makes_segment);
+  return place(head_, false);
 }
 
 Journal::Write Journal::place(Batch& batch, bool makes_segment) {

@@ -58,7 +58,7 @@ class Recovery {
 
   std::expected<Recovered, Damage> run() {
     for (const auto step : {&Recovery::read_heads, &Recovery::choose_live, &Recovery::read_live,
-                            &Recovery::judge_other_heads, &Recovery::finish}) {
+                            &Recovery::judge_other_heads, &Recovery::find_successor, &Recovery::finish}) {
       if (auto done = (this->*step)(); !done) return std::unexpected(damage(std::move(done.error())));
     }
     return std::move(found_);
@@ -173,6 +173,8 @@ class Recovery {
       const auto taken = replays_[record->group].take(*record);
       if (!taken) return damaged(segment.id, sector, taken.error());
       found_.needs.take(*record, segment.first);
+      if (record->kind == RecordKind::Segment && record->term != Term{} && &segment == &found_.live.back())
+        successors_.push_back({record->term.value});
       rest.remove_prefix(kRecordHeaderBytes + record->content.size());
     }
     found_.end += size;
@@ -237,6 +239,18 @@ class Recovery {
     return {};
   }
 
+  /// Nobody knows whether a missing successor was still blank. One that is there must be the next to be used.
+  Step find_successor() {
+    for (const SegmentId id : successors_) {
+      if (std::ranges::count(files_.ids, id) == 0)
+        return std::unexpected("segment " + std::to_string(id.value) +
+                               " is missing, and may have held the newest batches");
+      const auto spare = std::ranges::find(found_.free, id);
+      if (spare != found_.free.end()) std::rotate(found_.free.begin(), spare, spare + 1);
+    }
+    return {};
+  }
+
   Step finish() {
     for (auto& [group, replay] : replays_) {
       auto log = replay.finish();
@@ -250,6 +264,8 @@ class Recovery {
   const SegmentFiles& files_;
   std::vector<Head> heads_;
   BatchNumber oldest_;
+  /// Those that the newest segment names.
+  std::vector<SegmentId> successors_;
   /// The batch that comes next.
   BatchNumber next_;
   std::map<GroupId, Replay> replays_{{kFirstGroup, {}}};

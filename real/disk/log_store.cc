@@ -210,9 +210,7 @@ std::expected<void, Failure> LogStore::write_batch() {
 }
 
 std::expected<void, Failure> LogStore::perform(const journal::Journal::Write& write) {
-  if (write.makes_segment && !files_->has(write.segment)) {
-    if (auto made = files_->make(write.segment); !made) return made;
-  }
+  if (write.makes_segment) return files_->make(write.segment);
   return files_->write(write.segment, write.offset, write.bytes);
 }
 

@@ -28,6 +28,13 @@ Failure failed(std::string_view verb, const std::string& path) {
   return {kExitDisk, fmt::format("cannot {} {}: {}{}", verb, path, std::strerror(errno), advice), lacks_room};
 }
 
+/// Writes to such a file still succeed, and are lost when it is closed.
+bool is_deleted(int descriptor) {
+  struct statx about{};
+  return ::statx(descriptor, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, STATX_NLINK, &about) == 0 &&
+         (about.stx_mask & STATX_NLINK) != 0 && about.stx_nlink == 0;
+}
+
 }  // namespace
 
 SegmentFiles::File::File(File&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
@@ -120,6 +127,10 @@ std::expected<std::string_view, std::string> SegmentFiles::read(journal::Segment
 std::expected<void, Failure> SegmentFiles::write(journal::SegmentId id, std::uint64_t offset,
                                                  std::string_view bytes) {
   const ssize_t count = ::pwrite(files_.at(id).get(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
+  if (count >= 0 && is_deleted(files_.at(id).get()))
+    return std::unexpected(Failure{
+        kExitDisk,
+        fmt::format("{} was deleted while the node was running; treat its disk as lost", path_of(id))});
   if (count == static_cast<ssize_t>(bytes.size())) return {};
   // The rest of a short write has no room.
   if (count >= 0) errno = ENOSPC;

@@ -136,7 +136,7 @@ void LogFiles::finish_batch() {
 }
 
 void LogFiles::perform(const journal::Journal::Write& write) {
-  if (write.makes_segment) make_segment(write.segment);
+  if (write.makes_segment) return make_segment(write.segment);
   std::string& file = files_.at(write.segment);
   const auto batch = journal::batch_of(write.bytes, {write.segment, write.offset / kSectorBytes});
   PAWL_CHECK(batch.has_value());
@@ -244,6 +244,13 @@ bool LogFiles::lose_what_was_cached() const {
 }
 
 bool LogFiles::suffer(Stream& choices) const {
+  if (choices.chance("damage.loses_files", 200'000)) {
+    Files files = files_;
+    std::erase_if(files, [&](const auto&) { return choices.chance("damage.file_is_lost", 400'000); });
+    const bool is_missed = is_noticed(files);
+    PAWL_SOMETIMES("disk.lost-file-is-noticed", is_missed);
+    return is_missed;
+  }
   const auto harm = static_cast<Harm>(choices.choose("damage.kind", 4));
   // Of a write that was lost only a later one tells.
   const bool needs_later = harm == Harm::LostWrite || harm == Harm::MisplacedWrite;

@@ -26,7 +26,10 @@ struct Story {
 
   void write() {
     while (const auto write = journal.next_write()) {
-      if (write->makes_segment) files.make(write->segment);
+      if (write->makes_segment) {
+        files.make(write->segment);
+        continue;
+      }
       made.push_back({write->segment, write->offset, std::string(write->bytes),
                       files.files.at(write->segment).substr(write->offset, write->bytes.size())});
       files.files.at(write->segment).replace(write->offset, write->bytes.size(), write->bytes);
@@ -105,6 +108,53 @@ TEST(Damage, IsToldOfEveryShorterFile) {
     }
     file = whole;
   }
+}
+
+/// Returns the number of sets of files whose loss is damage. The loss of any other set must change nothing.
+std::uint64_t count_missed_sets(const MemoryFiles& whole) {
+  const auto sound = whole.recover();
+  std::uint64_t missed = 0;
+  for (std::uint64_t set = 1; set < 1U << whole.files.size(); ++set) {
+    MemoryFiles rest = whole;
+    std::uint64_t bits = set << 1U;
+    std::erase_if(rest.files, [&](const auto&) { return ((bits >>= 1U) & 1U) != 0; });
+    const auto found = rest.recover();
+    EXPECT_TRUE(!found || (found->logs == sound->logs && found->last == sound->last)) << "set " << set;
+    if (!found) ++missed;
+  }
+  return missed;
+}
+
+TEST(Damage, IsToldOfEverySetOfMissingFiles) {
+  Story told = story();
+  for (std::uint64_t index = 9; index < 30; ++index) {
+    EXPECT_GT(count_missed_sets(told.files), 0U);
+    told.journal.add(entry(index, 3, "one more"));
+    if (index % 6 == 0) told.journal.add(base(index - 1, 3));
+    told.write();
+    for (const SegmentId id : told.journal.take_surplus(0)) told.files.files.erase(id);
+    if (index % 5 != 0) continue;
+    told.journal = Journal(told.files.recover().value(), kSegmentBytes);
+    told.journal.seal();
+    told.write();
+  }
+}
+
+TEST(Damage, IsToldOfAMissingFileOnceAnEarlierVersionsJournalIsSealed) {
+  Story told;
+  told.files.make({1});
+  Batch head;
+  head.add({.kind = RecordKind::Segment, .term = {}, .number = 1, .content = {}});
+  told.files.write({.segment = {1}, .offset = 0, .bytes = head.seal({{1}, 0}, {1})});
+  told.journal = Journal(told.files.recover().value(), kSegmentBytes);
+  told.journal.seal();
+  told.write();
+  told.journal.add(hard(1, 1));
+  told.journal.add(entry(1, 1, std::string(5000, 'x')));
+  told.write();
+  ASSERT_EQ(told.made.back().segment, SegmentId{2});
+  told.files.files.erase({2});
+  EXPECT_FALSE(told.files.recover().has_value());
 }
 
 TEST(Damage, IsToldOfSectorsFromAnotherPlace) {
@@ -227,10 +277,10 @@ TEST(TornWrite, IsNoDamageWhereASegmentBegins) {
   Story told = story();
   // The head of a segment is a write of its own.
   told.journal.add(entry(9, 3, std::string(5000, 'y')));
-  const auto head = told.journal.next_write();
+  auto head = told.journal.next_write();
+  for (; head && head->makes_segment; head = told.journal.next_write()) told.files.make(head->segment);
   ASSERT_TRUE(head.has_value());
   ASSERT_EQ(head->offset, 0U);
-  if (head->makes_segment) told.files.make(head->segment);
   told.made.push_back({head->segment, 0, std::string(head->bytes),
                        told.files.files.at(head->segment).substr(0, head->bytes.size())});
   told.files.files.at(head->segment).replace(0, head->bytes.size(), head->bytes);

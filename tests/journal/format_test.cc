@@ -29,11 +29,13 @@ TEST(Format, OfASegment) {
   journal.add(entry(1, 2, std::string(600, 'x')));
   while (const auto write = journal.next_write()) files.write(*write);
   const std::string& file = files.files.at(SegmentId{1});
+  // The head names the segment that comes next.
+  EXPECT_EQ(wire::read_little(file, 4 + 16, 8), 2U);
   // The second batch: bytes of its records, the first record, the number at the end of its first sector.
   EXPECT_EQ(wire::read_little(file, kBlockBytes, 4), 32U + 32U + 600U);
   EXPECT_EQ(wire::read_little(file, kBlockBytes + 4 + 16, 8), 2U);
   EXPECT_EQ(wire::read_little(file, kBlockBytes + 500, 8), 2U);
-  EXPECT_EQ(Hasher{}.add(std::string_view(file)).finish().low, 0x738d9a986fb05b7bU);
+  EXPECT_EQ(Hasher{}.add(std::string_view(file)).finish().low, 0xf9a36882d9b2d575U);
 }
 
 TEST(Format, OfALaterVersionIsRefused) {
