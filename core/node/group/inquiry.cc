@@ -11,11 +11,26 @@
 namespace pawl::node {
 namespace {
 
+/// The commit index is not stored, so after a start it is that of the checkpoint. But a membership that
+/// another follows in the log is committed too. Without it, members that all restart would await a replaced
+/// one forever.
+raft::MembersSince surely_settled(const raft::Raft& raft) {
+  const raft::MembersSince& settled = raft.settled_members();
+  for (LogIndex index = raft.members_since(); index > settled.since.next();) {
+    index = index.previous();
+    const raft::Entry* entry = raft.view().log->at(index);
+    if (entry == nullptr || entry->members == nullptr) continue;
+    PAWL_SOMETIMES("node.log-shows-a-membership-to-be-committed");
+    return {.since = index, .members = *entry->members};
+  }
+  return settled;
+}
+
 Reached how_far_is(const raft::Raft& raft) {
   const LogIndex durable = raft.status().durable;
   return {.term = raft.term(),
           .last = {raft.term_at(durable).value_or(Term{}), durable},
-          .settled = raft.settled_members(),
+          .settled = surely_settled(raft),
           .newest = {.since = raft.members_since(), .members = raft.members()}};
 }
 
