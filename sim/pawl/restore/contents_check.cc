@@ -114,6 +114,10 @@ class ContentsCheck {
     if (!was) return !found;
     if (!found) return model::StateView{old_, serial, {}}.expiry({"", name}).is_due(time_of(group));
     if (found->incarnation != was->incarnation) return false;
+    if (rebuilt_.lacks_writes(group) && was->parameters.follows_clock &&
+        was->current > machine::microsecond_of(rebuilt_.options.now))
+      return (found->current > was->current || found->current == INT64_MAX) &&
+             found->parameters == was->parameters;
     if (!rebuilt_.lacks_writes(group) || was->parameters.cycle || was->parameters.follows_clock)
       return found->current == was->current && found->parameters == was->parameters;
     if (last_known_value(rebuilt_.result, name) != was->current) return false;
