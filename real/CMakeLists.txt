@@ -47,7 +47,7 @@ pawl_library(pawl_real_host net/acceptor.cc net/crowds.cc net/descriptors.cc net
              LIBS pawl_real_wrong_port pawl_real_tls pawl_real_disk pawl_real_config pawl_identity pawl_recovery pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
 pawl_library(pawl_real_offline offline/folder_text.cc offline/folder_view.cc offline/directory_values.cc offline/migration.cc
              offline/offline.cc offline/recovery.cc offline/format1/database.cc offline/format1/replay.cc
-             offline/format1/wal_check.cc offline/recovered_directory.cc offline/restore.cc
+             offline/format1/wal_check.cc offline/recovered_directory.cc offline/recovery_report.cc offline/restore.cc
              LIBS pawl_real_backup pawl_real_host)
 # What of the Redis edge is pure: parsing, and how answers look.
 pawl_library(pawl_real_resp_text edges/resp/command_answers.cc edges/resp/commands.cc edges/resp/lease_command.cc edges/resp/lock_command.cc

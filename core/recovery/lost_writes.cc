@@ -126,6 +126,20 @@ void expire_unknown_keys(std::vector<machine::Row>& rows, WallTime now) {
       head->keys_expired_to = std::max(head->keys_expired_to, now);
 }
 
+void advance_timestamps(std::vector<machine::Row>& rows, WallTime now) {
+  const std::int64_t present = machine::microsecond_of(now);
+  Duration jump = seconds(3600);
+  for (const machine::Row& row : rows)
+    if (const auto* head = std::get_if<machine::MachineHead>(&row);
+        head != nullptr && head->last_written() != WallTime{})
+      jump = std::max(now - head->last_written(), Duration{}) + seconds(1);
+  for (machine::Row& row : rows) {
+    auto* it = std::get_if<machine::Sequence>(&row);
+    if (it == nullptr || !it->parameters.follows_clock || it->current <= present) continue;
+    it->current += std::min(jump.ns / microseconds(1).ns, INT64_MAX - it->current);
+  }
+}
+
 std::uint64_t find_mark(const GroupState& first_group) {
   std::uint64_t mark = 0;
   // Versions come in the order of their revisions, and a deletion has no value.

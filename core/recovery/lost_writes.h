@@ -41,6 +41,11 @@ void fence_locks(GroupState& state, std::uint64_t base);
 /// Requests under older UUIDv7 keys that are not on record fail instead of running a second time.
 void expire_unknown_keys(std::vector<machine::Row>& rows, WallTime now);
 
+/// A timestamp sequence that is ahead of the clock counts up by one, so it would repeat values. It jumps by
+/// the microseconds since the last write, and one second more. A cluster of one node does not record that
+/// time, so there it jumps by an hour.
+void advance_timestamps(std::vector<machine::Row>& rows, WallTime now);
+
 /// The mark of the sequences that an earlier restore suspended (core/recovery/suspension.h); 0 if there is
 /// none.
 std::uint64_t find_mark(const GroupState& first_group);

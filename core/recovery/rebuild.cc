@@ -42,7 +42,9 @@ Result<> set_suspensions(Recovered& recovered, std::vector<store::SetKeyRequest>
   return {};
 }
 
+/// Lost writes may have used any name, so these hold for all groups even if only one lacks writes.
 Result<> add_suspensions(Recovered& recovered, ValueStore& values) {
+  if (recovered.stale.empty() || recovered.level < kStoreLevel) return {};
   std::vector<store::SetKeyRequest> keys{{.key = kNewSequences}, {.key = kNewSpaces}};
   if (recovered.lease_ms > 0) keys.push_back({.key = kLockGrants, .ttl_ms = recovered.lease_ms});
   if (has_keys_in(recovered.states, store::kKeyCounters)) keys.push_back({.key = kSequentialKeys});
@@ -81,6 +83,7 @@ Result<> prevent_repeats(Recovered& recovered, bool is_one_instant, const Rebuil
     const bool is_stale = recovered.stale.contains(id);
     if (is_stale) fence_locks(state, *base);
     if (is_stale) expire_unknown_keys(state.rows, options.now);
+    if (is_stale) advance_timestamps(state.rows, options.now);
     recovered.last_known += suspension.apply(state.rows, is_stale);
     raise_counters(state.rows, *base);
     // A node that joins gets a snapshot only if the log does not start at the first entry.
@@ -177,6 +180,7 @@ Result<Recovered> recover(std::vector<Survivor> survivors, const RebuildOptions&
     if (const auto added = add_next_group(recovered, survivors, is_stale, values); !added)
       return std::unexpected(added.error());
   survivors.clear();
+  recovered.lease_ms = longest_lease_ms(recovered.states);
   auto holds = settle_holds(recovered.states, recovered.stale, values);
   if (!holds) return std::unexpected(holds.error());
   recovered.holds = *std::move(holds);
@@ -184,8 +188,9 @@ Result<Recovered> recover(std::vector<Survivor> survivors, const RebuildOptions&
   PAWL_SOMETIMES("restore.no-write-is-missing", recovered.stale.empty());
   PAWL_SOMETIMES("restore.only-some-groups-lack-writes",
                  !recovered.stale.empty() && recovered.stale.size() < recovered.states.size());
-  if (const auto safe = prevent_repeats(recovered, /*is_one_instant=*/false, options, values); !safe)
-    return std::unexpected(safe.error());
+  Result<> done = add_suspensions(recovered, values);
+  if (done) done = prevent_repeats(recovered, /*is_one_instant=*/false, options, values);
+  if (!done) return std::unexpected(done.error());
   return recovered;
 }
 

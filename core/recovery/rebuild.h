@@ -39,7 +39,7 @@ struct Recovered {
   /// As SequenceSuspension::apply() returns it, of all groups.
   std::string last_known;
 
-  /// Only from restore(): how long locks are suspended.
+  /// How long locks are suspended, if writes may be missing.
   std::uint64_t lease_ms = 0;
 
   // Only from recover().

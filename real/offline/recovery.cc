@@ -14,15 +14,16 @@
 #include "real/offline/directory_values.h"
 #include "real/offline/folder_view.h"
 #include "real/offline/recovered_directory.h"
+#include "real/offline/recovery_report.h"
 #include "real/options/config.h"
 
 namespace pawl::real {
 namespace {
 
 constexpr std::string_view kHowTo =
-    "usage: pawld recover --into NEW-DIR [--stale] [--skip COUNT] [--epoch N] [--storage S] DIR..., where "
-    "each DIR is a "
-    "surviving data directory of the old cluster\n"
+    "usage: pawld recover --into NEW-DIR [--members LIST] [--stale] [--skip COUNT] [--epoch N] [--storage S] "
+    "DIR..., where each DIR is a surviving data directory of the old cluster\n"
+    "  --members L   the new cluster's --members; NEW-DIR is for the lowest ID [one surviving node alone]\n"
     "  --stale       the directories are backups, which may lack writes even if they cover a majority\n"
     "  --skip COUNT  skip COUNT values of each sequence instead of suspending it; implies --stale\n"
     "  --storage S   back end of NEW-DIR: rocksdb or sqlite [that of the most up-to-date DIR]\n"
@@ -84,7 +85,7 @@ std::vector<recovery::Survivor> take_survivors(std::vector<Source>& sources, Dir
   return survivors;
 }
 
-std::string loss_advice(const Recovered& recovered, const Recovery& recovery) {
+std::string loss_advice(const Recovered& recovered) {
   const auto& absent = recovered.absent_voters;
   const auto& incomplete = recovered.holds.incomplete_groups;
   const std::string cause =
@@ -94,56 +95,28 @@ std::string loss_advice(const Recovered& recovered, const Recovery& recovery) {
       : absent.empty() ? "the data directories may be out of date"
                        : fmt::format("there is no data from the old cluster's {} {}",
                                      absent.size() == 1 ? "voter" : "voters", fmt::join(absent, ", "));
-  const std::string sequences =
-      recovery.skip ? fmt::format("skip {} values each; one that issued more than that will repeat values",
-                                  *recovery.skip)
-                    : "are SUSPENDED and fail with EXHAUSTED. Restart each beyond every value it may have "
-                      "issued (pawl resume sequence NAME NEXT, or pawl alter-sequence NAME --restart N at "
-                      "feature level 1), or recover again with --skip COUNT";
+  const bool may_split_transactions = recovered.level >= kStoreLevel && recovered.states.size() > 1;
   return fmt::format(
-      "Acknowledged writes may be missing: {}.\n"
-      "{} sequences {}. Their last known values are in {}/{}.\n"
-      "Sequences that the missing writes created are unknown and would start over: create them before "
-      "clients reconnect, and run with --resp-create no until then. Cycling sequences continue unchanged.\n"
-      "Known locks are blocked for one lease, and their holders are fenced. Other locks may still be in use: "
-      "keep clients away until your longest lease has passed since the old cluster stopped.\n",
-      cause, std::ranges::count(recovered.last_known, '\n'), sequences, recovery.into, kLastKnownFile);
+      "Acknowledged writes may be missing: {}.\n{}", cause,
+      may_split_transactions ? "A transaction across groups may have survived only in part.\n" : "");
 }
 
-std::string store_advice(const Recovered& recovered) {
-  if (recovered.level < kStoreLevel) return {};
-  std::string text = fmt::format("Recovered {} keys, then settled {} holds of open transactions.\n",
-                                 recovered.keys, recovered.holds.count);
-  if (recovered.counter_base)
-    text += "The history of all keys is compacted: watchers must read their keys again.\n";
-  if (!recovered.stale.empty())
-    text +=
-        "Sequential keys and streams WILL REUSE the numbers and offsets of missing writes: advance each "
-        "prefix with --min-number, and restart the consumers.\n";
-  if (!recovered.stale.empty() && recovered.states.size() > 1)
-    text += "A transaction across groups may have survived only in part.\n";
-  return text;
-}
-
-std::string advice(const Source& best, const Recovery& recovery, const Recovered& recovered) {
+/// What only a recovery has to say: whether its sources are complete.
+std::string completeness_advice(const Recovered& recovered) {
   std::string text =
       recovered.stale.empty()
           ? "No acknowledged write is missing: the data covers a majority of the old cluster's voters. This "
             "holds only if each data directory is as its node last left it; an earlier backup may lack "
             "writes.\n"
-          : loss_advice(recovered, recovery);
+          : loss_advice(recovered);
   if (recovered.has_copies && recovered.stale.size() < recovered.states.size())
     text +=
         "WARNING: some of the data directories are copies. If a node ran after its copy was made, sequence "
         "values will repeat: discard the result and recover again with --stale.\n";
-  if (const auto base = recovered.counter_base)
-    text += fmt::format("Fencing tokens and revisions continue above {} (epoch {}).\n", *base,
-                        *base >> recovery::kEpochShift);
-  return fmt::format(
-      "{}Start the node with: pawld --id {} --data {}{} (and its previous addresses); then add nodes with "
-      "--join and `pawl member add`. Keep the old data directories, but never start a node on them again.",
-      text + store_advice(recovered), best.view.identity.node.value, recovery.into,
-      storage_flag(recovery.storage.value_or(best.view.identity.storage)));
+  if (recovered.level >= kStoreLevel)
+    text += fmt::format("Recovered {} keys, then settled {} holds of open transactions.\n", recovered.keys,
+                        recovered.holds.count);
+  return text;
 }
 
 std::optional<std::uint64_t> parse_count(std::string_view text) {
@@ -178,7 +151,7 @@ std::expected<Recovery, Failure> read_recovery(std::span<const char* const> word
       recovery.storage = parse_storage(++i < words.size() ? words[i] : "");
       if (!recovery.storage || recovery.storage == StorageKind::Memory)
         return wrong("--storage must be rocksdb or sqlite");
-    } else if (word == "--members" && syntax.is_restore) {
+    } else if (word == "--members") {
       const auto members = parse_members({++i < words.size() ? words[i] : ""});
       if (!members) return wrong(members.error());
       if (members->empty()) return wrong("--members requires a list of ID=HOST:PORT");
@@ -240,12 +213,15 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
           : fmt::format("taken from {} at entry {} of term {}", best.path, last.index.value, last.term.value);
   Identity identity = best.view.identity;
   identity.storage = recovery.storage.value_or(identity.storage);
-  const auto done = write_recovered(recovered, recovery.into, identity,
-                                    {{identity.node, best.view.known.addresses.at(identity.node)}}, values);
+  AddressBook members = recovery.members;
+  if (members.empty()) members.emplace(identity.node, best.view.known.addresses.at(identity.node));
+  identity.node = members.begin()->first;
+  const auto done = write_recovered(recovered, recovery.into, identity, members, values);
   if (!done) return std::unexpected(done.error());
-  return fmt::format("{}{} holds {} sequences and {} idempotency records, {}.\n{}", sources->left_out,
+  return fmt::format("{}{} holds {} sequences and {} idempotency records, {}.\n{}{}", sources->left_out,
                      recovery.into, recovered.sequences, recovered.remembered, whence,
-                     advice(best, recovery, recovered));
+                     completeness_advice(recovered),
+                     recovery_report(recovered, recovery, identity, "the surviving data"));
 }
 
 }  // namespace pawl::real

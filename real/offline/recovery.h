@@ -30,7 +30,7 @@ struct Recovery {
   std::optional<std::uint64_t> epoch;
   /// The back end of the new directory.
   std::optional<StorageKind> storage;
-  /// Only for a restore: the members of the new cluster; empty for a single node.
+  /// The members of the new cluster; empty for a single node.
   AddressBook members;
 };
 
@@ -48,7 +48,7 @@ struct RecoverySyntax {
   std::string_view usage;
   /// The error if only options are given.
   std::string_view no_source;
-  /// It takes --members, and - as a source.
+  /// It takes - as a source.
   bool is_restore = false;
 };
 std::expected<Recovery, Failure> read_recovery(std::span<const char* const> words,

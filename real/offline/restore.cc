@@ -5,12 +5,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/recovery/lost_writes.h"
 #include "real/backup/replay.h"
 #include "real/base/defaults.h"
 #include "real/offline/recovered_directory.h"
 #include "real/offline/recovery.h"
-#include "real/options/config.h"
+#include "real/offline/recovery_report.h"
 
 namespace pawl::real {
 namespace {
@@ -29,53 +28,9 @@ constexpr RecoverySyntax kRestoreSyntax{
     .no_source = "no backup file given",
     .is_restore = true};
 
-std::string start_advice(const Recovery& recovery, const Identity& identity) {
-  const std::string flags = fmt::format(
-      "--id {}{} --data {}{}", identity.node.value,
-      identity.cluster == Config().cluster ? "" : fmt::format(" --cluster {}", identity.cluster.value),
-      recovery.into, storage_flag(identity.storage));
-  if (recovery.members.empty())
-    return fmt::format(
-        "Start the node with: pawld {} --peer HOST:PORT; then add nodes with --join and `pawl member add`.",
-        flags);
-  return fmt::format(
-      "Start this node with: pawld {} and the same --members. Start the other members with those and empty "
-      "data directories; they join by themselves.",
-      flags);
-}
-
 std::string describe_backup(const backup::Replayed& replayed) {
   return fmt::format("{} sequences and {} keys in {} groups, as of {}", replayed.sequences, replayed.keys,
                      replayed.states.size(), replayed.contents.time());
-}
-
-std::string restore_advice(const Recovery& recovery, const Identity& identity, std::uint64_t base,
-                           std::uint64_t lease_ms) {
-  const std::string sequences =
-      recovery.skip
-          ? fmt::format("skip {} values each; one that issued more since the backup WILL REPEAT values",
-                        *recovery.skip)
-          : "are SUSPENDED. Continue each beyond every value it may have issued: pawl resume sequence NAME "
-            "NEXT, or pawl resume sequences --skip COUNT";
-  return fmt::format(
-      "Later writes are lost. Keys, including counters in keys, and cycling sequences have their old "
-      "values.\n"
-      "Sequences {0}. Their last known values are in {1}/{2}.\n"
-      "New sequences and spaces are SUSPENDED, because their names may have been used since the backup. Give "
-      "such sequences their next values, then run: pawl resume new-sequences new-spaces\n"
-      "Any sequential keys and streams are SUSPENDED, because they would reissue the numbers and offsets of "
-      "lost writes. "
-      "Advance each prefix with --min-number, restart the consumers, then run: pawl resume sequential-keys "
-      "streams\n"
-      "Lock holders are fenced, and no lock is granted for {3} ms, the longest lease in the backup. If "
-      "clients use longer leases, keep them away until those have ended. etcd leases are revoked, and count "
-      "as locks. Once all old holders have stopped, you can run: pawl resume locks\n"
-      "Fencing tokens and revisions continue above {4} (epoch {5}). If an earlier restore or recovery used "
-      "--epoch {6} or more, restore again with a higher one.\n"
-      "The history of all keys is compacted: watchers must read their keys again.\n"
-      "Stop the old cluster for good. {7}",
-      sequences, recovery.into, kLastKnownFile, lease_ms, base, base >> recovery::kEpochShift,
-      ((base - 1) >> recovery::kEpochShift) + 1, start_advice(recovery, identity));
 }
 
 }  // namespace
@@ -115,8 +70,8 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
                           .storage = recovery->storage.value_or(StorageKind::RocksDb)};
   if (auto written = write_recovered(*recovered, recovery->into, identity, members, spill); !written)
     return std::unexpected(written.error());
-  return fmt::format("{} holds {}.\n{}", recovery->into, description,
-                     restore_advice(*recovery, identity, *recovered->counter_base, recovered->lease_ms));
+  return fmt::format("{} holds {}. Later writes are lost.\n{}", recovery->into, description,
+                     recovery_report(*recovered, *recovery, identity, "the backup"));
 }
 
 }  // namespace pawl::real

@@ -24,6 +24,8 @@ struct Rebuilt {
   SimTime taken_until;
   /// A survivor's log may hold attempts that the old cluster discarded.
   bool has_uncommitted_entries = false;
+  /// The data is from this place in the old cluster's serial order, or a later one.
+  std::uint64_t first_serial = 0;
 
   GroupId group_of(const std::string& name) const { return old.keys.group_of({"", name}); }
   bool lacks_writes(GroupId group) const { return result.stale.contains(group.value); }

@@ -87,7 +87,7 @@ class Disasters {
     recovery::RebuildOptions options = draw_options();
     const auto result =
         rebuild(options, [&] { return recovery::restore(states, level(), options, values_); });
-    if (result) check({old_, true, options, *result, began, ended}, window);
+    if (result) check({old_, true, options, *result, began, ended, false, window.first.front()}, window);
   }
 
   void lose_nodes_and_recover() {
@@ -110,7 +110,9 @@ class Disasters {
     const auto result = rebuild(options, [&] { return recovery::recover(survivors, options, values_); });
     if (!result) return;
     const std::optional<Window> window = window_of(survivors, *result);
-    check({old_, false, options, *result, me_.now(), me_.now(), !window}, window);
+    check({old_, false, options, *result, me_.now(), me_.now(), !window,
+           window ? std::ranges::min(window->first) : 0},
+          window);
   }
 
  private:

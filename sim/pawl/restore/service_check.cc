@@ -55,7 +55,7 @@ class ServiceCheck {
         node_(node),
         me_(me),
         timestamp_(highest_timestamp(me)),
-        is_suspended_(rebuilt.is_from_backup) {
+        is_suspended_(!rebuilt.result.stale.empty() && rebuilt.result.level >= kStoreLevel) {
     for (GroupId group; group.value < rebuilt.result.states.size(); group = group.next()) {
       for (const machine::Sequence& it : sequences_in(node.machine(group))) known_sequences_.insert(it.name);
       for (const auto& [name, log] : rebuilt.old.keys.logs())
@@ -228,14 +228,14 @@ class ServiceCheck {
     for (const auto& [name, lease] : waiting) longest = std::max(longest, lease);
     // They are revoked. Only the suspension protects their holders.
     std::erase_if(waiting, [](const auto& it) { return it.first.starts_with(kEtcdLeasePrefix); });
-    const bool resumes = rebuilt_.is_from_backup && chance("restore.resumes_locks", 40);
+    const bool resumes = is_suspended_ && chance("restore.resumes_locks", 40);
     if (resumes) resume(recovery::kLockGrants);
     for (const auto& [root, number] : old_.numbers)
       if (const std::string name = root + "/lock"; machine::validate_name(name, {}))
         waiting.try_emplace(name);
     for (; !waiting.empty() && fault_.empty(); node_.wait(milliseconds(70)))
       std::erase_if(waiting, [&](const auto& it) {
-        return try_lock(it.first, rebuilt_.is_from_backup && !resumes ? longest : it.second);
+        return try_lock(it.first, is_suspended_ && !resumes ? longest : it.second);
       });
   }
 
@@ -275,6 +275,19 @@ class ServiceCheck {
       fail("a retry runs a second time", request, outcome);
   }
 
+  /// Whether the timestamp sequence was already ahead when the data was taken, and has issued few values
+  /// since.
+  bool counted_on_from_the_data(const machine::Sequence& was) const {
+    constexpr std::int64_t kFew = 1'000'000;
+    const std::int64_t now = machine::microsecond_of(rebuilt_.options.now);
+    return std::ranges::all_of(std::views::iota(rebuilt_.first_serial, rebuilt_.old.serial() + 1),
+                               [&](std::uint64_t serial) {
+                                 const auto then = rebuilt_.old.objects[serial].sequence({"", was.name});
+                                 return then && then->incarnation == was.incarnation && then->current > now &&
+                                        was.current - then->current <= kFew;
+                               });
+  }
+
   void check_sequence(const machine::Sequence& was) {
     const machine::Request next{std::nullopt,
                                 machine::SequenceReserve{was.name, 1, machine::OnMissing::Create}};
@@ -290,8 +303,10 @@ class ServiceCheck {
     const auto skip = rebuilt_.options.skip;
     const bool is_allowed =
         skip && known && Wide{*skip} < (Wide{was.current} - *known) / was.parameters.increment;
-    const bool is_ahead_of_clock =
-        was.parameters.follows_clock && was.current > machine::microsecond_of(rebuilt_.options.now);
+    // The data cannot show that the old clocks went ahead only later, or stayed ahead.
+    const bool is_ahead_of_clock = was.parameters.follows_clock &&
+                                   was.current > machine::microsecond_of(rebuilt_.options.now) &&
+                                   !counted_on_from_the_data(was);
     PAWL_SOMETIMES("restore.skip-is-too-short", is_allowed);
     if (reserved.incarnation == was.incarnation && !is_beyond(reserved.first, was.current, was.parameters) &&
         !is_allowed && !is_ahead_of_clock)

@@ -1,6 +1,6 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-foreach(test restore_test recover_test migrate_test released_store_test startup_test)
+foreach(test restore_test recover_test migrate_test released_store_test startup_test data_loss_test)
   add_test(NAME ${test} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${test}.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(${test} PROPERTIES LABELS "real" TIMEOUT 600)
 endforeach()
@@ -29,3 +29,4 @@ quick_and_long(restore_procedure Long)
 set_tests_properties(restore_procedure_campaign PROPERTIES TIMEOUT 1800)
 quick_and_long(disk_quota SmallVolumes)
 quick_and_long(bad_time Long)
+quick_and_long(lost_files Long)

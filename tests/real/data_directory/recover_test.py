@@ -54,6 +54,8 @@ class Recover(support.Test):
 
         self.assertIn("2 sequences are SUSPENDED", self.recover(stale, stale.data))
         self.assertCountEqual((stale.data / "recovered-sequences").read_text().splitlines(), ["1 orders", "1 shop/a"])
+        subprocess.run([cluster.pawl, "--endpoints", stale.grpc, "--timeout", "60", "resume", "locks", "new-sequences"],
+                       check=True, capture_output=True)
         for name, before in zip(locks, tokens):
             self.assertGreater(token(stale, name), before)
         for name, before in zip(names, revisions):
@@ -91,6 +93,7 @@ class Recover(support.Test):
         node, old, (last,) = self.single_node("LOCK.ACQUIRE job 500")
         for words in (["--stale"], ["--stale"], ["--stale", "--epoch", 1], ["--stale", "--epoch", 30]):
             self.recover(node, *words, old)
+            support.wait_for(lambda: write(node, "LOCK.ACQUIRE other 500") != "-OVERLOADED", "the suspension's end")
             previous, last = last, ask(node, "LOCK.ACQUIRE job 500 WAIT 9000")
             self.assertGreater(last, previous)
         self.assertEqual(last >> 48, 30)

@@ -1,0 +1,86 @@
+#include "real/offline/recovery_report.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "core/recovery/lost_writes.h"
+#include "real/options/config.h"
+
+namespace pawl::real {
+namespace {
+
+std::string sequences_text(const Recovered& recovered, const Recovery& recovery) {
+  const std::string state =
+      recovery.skip
+          ? fmt::format("skip {} values each; one that issued more WILL REPEAT values", *recovery.skip)
+          : fmt::format("are SUSPENDED. Continue each beyond every value it may have issued: {}",
+                        recovered.level < kStoreLevel
+                            ? "pawl alter-sequence NAME --restart NEXT"
+                            : "pawl resume sequence NAME NEXT, or pawl resume sequences --skip COUNT");
+  return fmt::format("{} sequences {}. Their last known values are in {}/{}.\n",
+                     std::ranges::count(recovered.last_known, '\n'), state, recovery.into, kLastKnownFile);
+}
+
+/// Suspensions are keys, which feature level 1 does not have.
+constexpr std::string_view kWithoutSuspensions =
+    "Sequences that the missing writes created are unknown and would start over: create them before clients "
+    "reconnect, and run with --resp-create no until then. Cycling sequences continue unchanged.\n"
+    "Known locks are blocked for one lease, and their holders are fenced. Other locks may still be in use: "
+    "keep clients away until your longest lease has passed since the old cluster stopped.\n";
+
+std::string suspensions_text(const Recovered& recovered, std::string_view source) {
+  return fmt::format(
+      "Keys, including counters in keys, and cycling sequences have their old values.\n"
+      "Users, roles, passwords and tokens are those of {0}: repeat later changes, such as revoking a token.\n"
+      "New sequences and spaces are SUSPENDED, because lost writes may have used their names. Give such "
+      "sequences their next values, then run: pawl resume new-sequences new-spaces\n"
+      "Any sequential keys and streams are SUSPENDED, because they would reissue the numbers and offsets of "
+      "lost writes. Advance each prefix with --min-number, restart the consumers, then run: pawl resume "
+      "sequential-keys streams\n"
+      "Lock holders are fenced, and no lock is granted for {1} ms, the longest lease in {0}. If clients use "
+      "longer leases, keep them away until those have ended. etcd leases are revoked, and count as locks. "
+      "Once all old holders have stopped, you can run: pawl resume locks\n",
+      source, recovered.lease_ms);
+}
+
+std::string counters_text(std::uint64_t base, FeatureLevel level) {
+  return fmt::format(
+      "Fencing tokens and revisions continue above {} (epoch {}). If an earlier restore or recovery used "
+      "--epoch {} or more, repeat this one with a higher epoch.\n{}",
+      base, base >> recovery::kEpochShift, ((base - 1) >> recovery::kEpochShift) + 1,
+      level < kStoreLevel ? ""
+                          : "The history of all keys is compacted: watchers must read their keys again.\n");
+}
+
+std::string start_text(const Recovery& recovery, const Identity& identity) {
+  const std::string flags = fmt::format(
+      "--id {}{} --data {}{}", identity.node.value,
+      identity.cluster == Config().cluster ? "" : fmt::format(" --cluster {}", identity.cluster.value),
+      recovery.into, storage_flag(identity.storage));
+  if (recovery.members.empty())
+    return fmt::format(
+        "Start the node with: pawld {} --peer HOST:PORT; then add nodes with --join and `pawl member add`.",
+        flags);
+  return fmt::format(
+      "Start this node with: pawld {} and the same --members. Start the other members with those and empty "
+      "data directories; they join by themselves.",
+      flags);
+}
+
+}  // namespace
+
+std::string recovery_report(const Recovered& recovered, const Recovery& recovery, const Identity& identity,
+                            std::string_view source) {
+  std::string text;
+  if (!recovered.stale.empty()) {
+    text += sequences_text(recovered, recovery);
+    text += recovered.level < kStoreLevel ? std::string(kWithoutSuspensions)
+                                          : suspensions_text(recovered, source);
+  }
+  if (recovered.counter_base) text += counters_text(*recovered.counter_base, recovered.level);
+  return text + "Stop the old cluster for good, and never start a node on its data directories again. " +
+         start_text(recovery, identity);
+}
+
+}  // namespace pawl::real

@@ -1,0 +1,15 @@
+#pragma once
+// What `pawld restore` and `pawld recover` tell the operator about the new cluster.
+
+#include <string>
+
+#include "real/offline/recovery.h"
+
+namespace pawl::real {
+
+/// What has changed because writes may be missing, what is suspended, and how to start. `source` is what the
+/// data came from, such as "the backup".
+std::string recovery_report(const Recovered& recovered, const Recovery& recovery, const Identity& identity,
+                            std::string_view source);
+
+}  // namespace pawl::real
