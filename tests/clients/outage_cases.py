@@ -70,12 +70,13 @@ class Outages(Case):
         proxy, client = self.proxied(attempt_timeout_ms=TIMEOUT_MS)
         before = self.client("set", key=self.name, value="")["revision"]
         watches = [client.watch(self.name, before) for _ in range(5)]
-        for call in [client.start("increment", key=self.name + "n", delta="1") for _ in range(150)]:
-            call.result()
+        for _ in range(15):
+            for call in [client.start("increment", key=self.name + "n", delta="1") for _ in range(10)]:
+                call.result()
         wait_for(lambda: all(len(it.events) == 150 for it in watches), "missing event")
         if self.driver.language in REST_LANGUAGES:
             # HTTP/1.1 needs one for each watch and running call, and net/http may dial more than it then uses.
-            self.assertLess(len(proxy.accepted), 140)
+            self.assertLess(len(proxy.accepted), 40)
         else:
             self.assertEqual(len(proxy.accepted), 1)
 
