@@ -57,7 +57,8 @@ external_test(sim_slow_runtimes_test runtimes_test.py clients Slow)
 # Static, because the simulator starts it thousands of times. It runs under the supervisor, so it has no sanitizer.
 find_package(nlohmann_json REQUIRED)
 pawl_program(raft-node external/raft_node.cc LIBS nlohmann_json::nlohmann_json)
-target_compile_options(raft-node PRIVATE -O1 -g0 -fno-sanitize=all)
+target_compile_options(raft-node PRIVATE -O1 -g0 -fno-sanitize=all
+                       $<$<BOOL:${PAWL_FUZZ}>:-fno-sanitize-coverage=inline-8bit-counters,pc-table>)
 target_link_options(raft-node PRIVATE -static -fno-sanitize=all)
 external_test(sim_workloads_test workloads_test.py sim Lies Messages Aiming Maelstrom)
 external_test(sim_workloads_campaign workloads_test.py campaign Slow)
