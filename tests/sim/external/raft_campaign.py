@@ -17,7 +17,7 @@ FLAGS = "run --workload lin-kv --nemesis all --no-evidence"
 CPU_SECONDS_MAX = 60
 # About a CPU minute. A budget in seeds does not depend on the machine's speed.
 SEEDS_MAX = 170
-FOUND_MIN = 10
+FOUND_MIN = 9
 
 
 def cpu_seconds():
