@@ -202,5 +202,16 @@ TEST(Inquiry, WhoIsAloneAsksNobody) {
   EXPECT_EQ(next(cluster, 1), 1);
 }
 
+// An answer can name a member that is removed only later.
+TEST(InquiryRounds, ThoseThatHaveAnsweredAreAskedAgainButSeldom) {
+  Inquiry inquiry(7);
+  inquiry.hear(NodeId{2}, {.life = 7, .reached = Reached{}});
+  inquiry.hear(NodeId{3}, {.life = 6, .reached = Reached{}});
+  std::vector<NodeId> asked;
+  for (int round = 0; round < 64; ++round)
+    for (const NodeId member : inquiry.to_ask_again()) asked.push_back(member);
+  EXPECT_EQ(asked, std::vector(4, NodeId{2}));
+}
+
 }  // namespace
 }  // namespace pawl::node
