@@ -1,4 +1,4 @@
-"""Well-known servers in the simulator: they repeat, pawld survives, and an ordinary user can run the installed examples.
+"""Well-known servers in the simulator: they repeat, pawld survives, and the installed examples need no root.
 
 Usage: servers_acceptance_test.py PAWL_SIM [TEST...]
 """
