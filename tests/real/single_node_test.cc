@@ -295,7 +295,11 @@ TEST_F(SingleNode, ClosesStrangersOnThePeerPort) {
         std::string(4096, '\xff')}) {
     RawClient client(peer_port_);
     client.send(bytes);
-    EXPECT_EQ(client.rest(), "");
+    const std::string response = client.rest().value_or("still open");
+    if (bytes.starts_with("GET /"))
+      EXPECT_TRUE(response.ends_with("\r\n\r\npawl: this is the port of --peer\n")) << response;
+    else
+      EXPECT_EQ(response, "");
   }
   EXPECT_TRUE(node_->log_comes_to_hold("closed peer connection (repeats are not logged) remote=127.0.0.1"))
       << node_->log();
