@@ -18,7 +18,7 @@ raft::MembersSince surely_settled(const raft::Raft& raft) {
   const raft::MembersSince& settled = raft.settled_members();
   for (LogIndex index = raft.members_since(); index > settled.since.next();) {
     index = index.previous();
-    const raft::Entry* entry = raft.view().log->at(index);
+    const raft::Entry* entry = raft.entry_at(index);
     if (entry == nullptr || entry->members == nullptr) continue;
     PAWL_SOMETIMES("node.log-shows-a-membership-to-be-committed");
     return {.since = index, .members = *entry->members};
