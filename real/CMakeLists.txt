@@ -44,6 +44,7 @@ pawl_library(pawl_real_host net/acceptor.cc net/crowds.cc net/descriptors.cc net
              host/clock_watch.cc host/limit_usage.cc host/meter.cc host/orders.cc host/stand_in.cc host/node_status.cc host/thrift.cc peers/mail.cc peers/peer_link.cc peers/peer_reader.cc peers/peers.cc
              healing/healer.cc healing/outvoted.cc healing/renewal.cc healing/restore_check.cc
              host/disk_quota.cc host/event_log.cc host/history_trimmer.cc host/large_replies.cc host/admission.cc host/readiness.cc host/client_requests.cc host/node_storage.cc host/peer_sender.cc
+             host/activity.cc host/busy_signal.cc host/deletion_log.cc host/request_summary.cc host/request_tracer.cc base/memory_watch.cc
              LIBS pawl_real_wrong_port pawl_real_tls pawl_real_disk pawl_real_config pawl_identity pawl_recovery pawl_wire pawl_node pawl_asio nlohmann_json::nlohmann_json)
 pawl_library(pawl_real_offline offline/folder_text.cc offline/folder_view.cc offline/directory_values.cc offline/migration.cc
              offline/offline.cc offline/recovery.cc offline/format1/database.cc offline/format1/replay.cc
@@ -62,7 +63,7 @@ pawl_library(pawl_real_resp edges/resp/asks.cc edges/resp/client_command.cc edge
              edges/resp/transaction.cc edges/resp/transaction_commands.cc
              edges/resp/client_access.cc edges/resp/lock_places.cc edges/resp/pipeline.cc edges/resp/subscriptions.cc
              edges/resp/double_read.cc edges/resp/key_answer.cc edges/resp/transfer_window.cc edges/resp/script_commands.cc
-             edges/resp/flush.cc
+             edges/resp/flush.cc edges/resp/slowlog_command.cc
              LIBS pawl_real_api pawl_real_resp_text pawl_real_port)
 pawl_parses(pawl_real_resp)
 

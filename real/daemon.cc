@@ -181,7 +181,7 @@ class NodeRun {
     DiskQuota disk_quota(host, folder, rows.backend(), config_.numbers, log_);
     HistoryTrimmer history_trimmer(host, retention);
     auth::PolicyFeed policy_feed(host, ports_.gateway().access(), config_.data, log_);
-    backup::Source backups(host, rows, state_bytes_per_second(), log_);
+    backup::Source backups(host, folder, rows, state_bytes_per_second(), log_);
     ports_.gateway().serve_backups(backups);
     ports_.attach(host);
     warn_of_open_ports(config_, peer, ports_.gateway().access().policy()->is_enabled, log_);
@@ -221,6 +221,7 @@ class NodeRun {
   void apply_limits(Host& host) {
     ports_.apply_settings();
     host.wait_for_leaders(milliseconds(config_.numbers.ready_ms));
+    host.set_slow_time(milliseconds(config_.numbers.slow_request_ms));
   }
 
   void follow_stop_signals(Shutdown& shutdown) {

@@ -11,6 +11,7 @@
 #include <span>
 
 #include "core/base/check.h"
+#include "real/base/memory_watch.h"
 #include "real/daemon.h"
 #include "real/offline/offline.h"
 #include "real/options/memory_limit.h"
@@ -84,6 +85,7 @@ int main(int argc, char** argv) {
         *memory_limit >> 20U, config->numbers.quota_mb, config->numbers.remembered_keys,
         config->numbers.remembered_free_keys);
   }
+  const std::jthread memory_watch = memory_limit ? watch_memory(*memory_limit, log) : std::jthread();
   const auto ended = run_daemon(*config, [&] { return read_config(argc, argv, defaults); }, log);
   g_log = nullptr;
   if (!ended) log.error("exiting exit_code={} error={}", ended.error().exit_code, ended.error().what);

@@ -4,7 +4,7 @@
 # `waiting_bytes`. The released names must stay, so only this copy renames the field. It keeps its number and JSON name.
 
 set(java_protos ${CMAKE_BINARY_DIR}/java)
-foreach(name auth backup call_options error locks/api pawl store store/keys store/ranges store/rules store/streams
+foreach(name activity auth backup call_options error locks/api pawl store store/keys store/ranges store/rules store/streams
              transactions)
   configure_file(${CMAKE_SOURCE_DIR}/core/wire/${name}.proto ${java_protos}/core/wire/${name}.proto COPYONLY)
 endforeach()

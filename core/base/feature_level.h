@@ -15,7 +15,8 @@ inline constexpr FeatureLevel kStoreLevel = 2;
 /// Adds holds on key intervals, deadlines for queued requests, a budget for the work of a request, grace for
 /// leases after an outage, and absolute expiries that follow the voters' clocks when those go back.
 inline constexpr FeatureLevel kIsolationLevel = 3;
-/// A sequence's time to live is deleted with it, and a queued read delays only transactions across groups.
+/// A sequence's time to live is deleted with it, a queued read delays only transactions across groups, spaces
+/// and sequential prefixes can be deleted, and the history shares values that were appended to or kept.
 inline constexpr FeatureLevel kCleanupLevel = 4;
 /// The highest level that this binary supports.
 inline constexpr FeatureLevel kSupportedLevel = 4;

@@ -171,6 +171,7 @@ void WatchHub::start_poll(Poll poll) {
   last_poll_ = last_poll_.next();
   if (poll.kind == Poll::Kind::CatchUp) ++catch_up_polls_;
   if (poll.kind == Poll::Kind::Feed) feeds_.at(source_of(poll.request)).poll = last_poll_;
+  poll.request.continues = poll.kind == Poll::Kind::Feed || poll.kind == Poll::Kind::CatchUp;
   const bool is_scan = poll.kind == Poll::Kind::Start;
   output_.polls.push_back({last_poll_, is_scan ? store::operation({scan_for_revision(poll.request)})
                                                : store::operation({poll.request})});

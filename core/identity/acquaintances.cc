@@ -46,8 +46,15 @@ std::expected<void, Rebuff> Acquaintances::greeted(Connection connection, wire::
   if (membership_.is_foreign(greeting.birth.record)) {
     // Its nodes have the same numbers as ours, and clients would get the same numbers from both.
     if (membership_.is_alone() && greeting.receiver == self) is_taken_for_member_ = true;
-    return std::unexpected(Rebuff::OtherCluster);
+    const auto place = place_of(greeting.peer_address, host);
+    if (is_taken_for_member_ || !place || speakers_.contains(connection) ||
+        cluster_name(greeting.birth.record) != membership_.known().source)
+      return std::unexpected(Rebuff::OtherCluster);
+    source_.greeted(connection, greeting, *place);
+    listen_anew();
+    return {};
   }
+  if (source_.has(connection)) return std::unexpected(Rebuff::OtherCluster);
   if (membership_.is_kin(greeting.birth.record) && greeting.groups != membership_.known().groups)
     return std::unexpected(Rebuff::OtherGroups);
   PAWL_SOMETIMES("identity.old-version-is-refused", !is_compatible(greeting.levels));
@@ -104,10 +111,24 @@ void Acquaintances::listen_anew() {
     const wire::Greeting& greeting = greetings_.at(node);
     if (greeting.members && membership_.is_kin(greeting.birth.record))
       membership_.hear_members(*greeting.members);
+    if (membership_.known().source.empty() && membership_.is_kin(greeting.birth.record) &&
+        is_cluster_name(greeting.source))
+      membership_.set_source(greeting.source);
     if (is_newcomer(greeting) && keeps_up(greeting, membership_)) newcomers_.push_back(member_at(node));
   }
   std::erase_if(greetings_,
                 [&](const auto& it) { return !is_member(it.first) && !voices_.contains(it.first); });
+  yields_ = !membership_.known().source.empty() && source_.hold_a_quorum(vacant_addresses());
+  PAWL_SOMETIMES("identity.restored-cluster-yields", yields_);
+}
+
+/// A node that only claims the address of a member which is connected is elsewhere.
+AddressBook Acquaintances::vacant_addresses() const {
+  AddressBook vacant = membership_.known().addresses;
+  std::erase_if(vacant, [&](const auto& it) {
+    return it.first == membership_.known().self.node || voices_.contains(it.first);
+  });
+  return vacant;
 }
 
 bool Acquaintances::is_newcomer(const wire::Greeting& greeting) const {
@@ -116,6 +137,7 @@ bool Acquaintances::is_newcomer(const wire::Greeting& greeting) const {
 }
 
 std::optional<Acquaintances::Heard> Acquaintances::hear(Connection connection, const node::FromPeer& said) {
+  if (yields_ || source_.has(connection)) return std::nullopt;
   const Speaker& speaker = speakers_.at(connection);
   const wire::Greeting& greeting = speaker.greeting;
   if (!is_compatible(greeting.levels)) return std::nullopt;
@@ -138,7 +160,7 @@ std::optional<Acquaintances::Heard> Acquaintances::hear(Connection connection, c
 }
 
 void Acquaintances::ended(Connection connection) {
-  if (speakers_.erase(connection) == 0) return;
+  if (speakers_.erase(connection) == 0 && !source_.ended(connection)) return;
   listen_anew();
   adopt_levels();
 }
@@ -194,6 +216,7 @@ wire::Greeting Acquaintances::greeting_to(NodeId node) const {
   greeting.receiver = node;
   greeting.groups = known.groups;
   greeting.levels = own_levels();
+  greeting.source = known.source;
   if (membership_.has_begun()) greeting.members = membership_.told_to_others();
   return greeting;
 }

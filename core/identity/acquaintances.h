@@ -26,14 +26,12 @@
 
 #include "core/identity/command_line.h"
 #include "core/identity/membership.h"
+#include "core/identity/source_nodes.h"
 #include "core/node/effects.h"
 #include "core/raft/raft.h"
 #include "core/wire/frame.h"
 
 namespace pawl::identity {
-
-/// One that another node has opened. A later one has a higher number.
-using Connection = StrongId<struct ConnectionTag>;
 
 /// Why a greeting ends its connection.
 enum class Rebuff : std::uint8_t {
@@ -100,6 +98,12 @@ class Acquaintances {
 
   const Membership& membership() const { return membership_; }
   std::optional<Refusal> refusal() const;
+  /// Nodes of the cluster from which this one was restored that are at the addresses of its members. Their
+  /// connections stay open, but nothing that they say counts.
+  std::vector<NodeId> source_nodes() const { return source_.nodes_at(vacant_addresses()); }
+  bool is_from_source(Connection connection) const { return source_.has(connection); }
+  /// They can serve. Meanwhile this node hears no peer, and its host refuses all requests.
+  bool yields() const { return yields_; }
   /// All other members, and all who call and are answered.
   AddressBook links() const;
   /// `node` is kNobody at a door.
@@ -126,6 +130,8 @@ class Acquaintances {
   bool has_moved(NodeId member) const;
   bool is_newcomer(const wire::Greeting& greeting) const;
   void listen_anew();
+  /// Of the members that are not connected.
+  AddressBook vacant_addresses() const;
   wire::Levels own_levels() const;
   /// None if the member is not connected.
   std::optional<wire::Levels> levels_of(NodeId member) const;
@@ -138,6 +144,8 @@ class Acquaintances {
   std::optional<std::uint64_t> given_groups_;
   FeatureLevel bootstrap_level_ = kBaseLevel;
   bool is_taken_for_member_ = false;
+  SourceNodes source_;
+  bool yields_ = false;
   std::map<Connection, Speaker> speakers_;
   /// Of each node that is connected, the one that is taken for it.
   std::map<NodeId, Connection> voices_;

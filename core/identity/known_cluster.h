@@ -3,6 +3,7 @@
 // change of it before that change is.
 
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include "core/base/address.h"
@@ -30,6 +31,8 @@ struct KnownCluster {
   std::uint64_t groups = 1;
   /// A binary that does not support this level must not open the data directory.
   FeatureLevel level = kBaseLevel;
+  /// The cluster_name() of the cluster from which this one was restored or recovered; otherwise empty.
+  std::string source{};
   bool operator==(const KnownCluster&) const = default;
 };
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/digest_text.h"
 #include "core/base/limits.h"
 #include "core/base/member_id.h"
 #include "core/node/member_order.h"
@@ -25,6 +26,17 @@ bool has_founded(birth::Incarnation folder, const birth::Record& record) {
 }
 
 }  // namespace
+
+std::string cluster_name(const birth::Record& record) {
+  if (!is_settled(record)) return {};
+  Hasher hasher;
+  for (const birth::Incarnation& founder : record.members) hasher.add(founder.node.value).add(founder.number);
+  return hex_of(hasher.finish());
+}
+
+bool is_cluster_name(std::string_view text) {
+  return text.size() == 32 && text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
 
 Membership::Membership(KnownCluster known)
     : known_(std::move(known)), birth_(known_.self, nodes_in(known_.addresses), known_.record) {

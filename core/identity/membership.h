@@ -7,12 +7,19 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
 
 #include "core/birth/birth.h"
 #include "core/identity/known_cluster.h"
 #include "core/raft/memberships.h"
 
 namespace pawl::identity {
+
+/// 32 hexadecimal digits that no other cluster has; empty until its first members are settled.
+std::string cluster_name(const birth::Record& record);
+bool is_cluster_name(std::string_view text);
 
 class Membership {
  public:
@@ -59,6 +66,7 @@ class Membership {
   void follow(const raft::Configuration& newest, raft::MembersSince settled);
   /// Another node of the cluster says who belongs to it for certain.
   void hear_members(const raft::MembersSince& told);
+  void set_source(std::string name) { known_.source = std::move(name); }
   void raise_level(FeatureLevel level) { known_.level = std::max(known_.level, level); }
 
  private:

@@ -54,7 +54,7 @@ class Journal {
     std::uint64_t offset = 0;
     /// Valid until the next call of add() or next_write().
     std::string_view bytes;
-    /// The segment does not exist yet: it is made first, blank (fill_blank) and durable.
+    /// The segment does not exist yet: it is made, blank (fill_blank) and durable. There are no bytes.
     bool makes_segment = false;
   };
   /// The next write that makes what was added durable; nullopt: all of it is. Whoever calls again says that

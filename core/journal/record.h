@@ -23,7 +23,7 @@ enum class RecordKind : std::uint32_t {
              ///< belonged to the group there (core/wire/members.h); empty: those with whom it began
   Truncate = 3,  ///< as number the index from which on no earlier entry counts
   Entry = 4,     ///< term, index, and the entry's bytes (core/wire/entry.h)
-  Segment = 5,   ///< as number the first batch that still counts; the first record of each segment
+  Segment = 5,   ///< as number the first batch that still counts, as term the next segment; begins each one
   Reset = 6,     ///< as Base, and no earlier entry counts: the log begins anew behind that position
 };
 

@@ -15,6 +15,6 @@ pawl_core_library(pawl_machine counting.cc fingerprint.cc quota.cc request_batch
              store/operations.cc store/reader.cc store/row_tracker.cc store/space.cc store/validate.cc store/writer.cc
              store/cold_value.cc store/needed_values.cc store/version_changes.cc
              store/sequential.cc streams/batch.cc streams/requests.cc streams/streams.cc
-             name_kinds.cc store/catalog.cc
+             name_kinds.cc store/catalog.cc entry_run.cc store/growth.cc store/recent_history.cc
              ${generated}
              LIBS pawl_base pawl_generated)

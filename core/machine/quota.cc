@@ -7,7 +7,7 @@
 #include "core/base/overloaded.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/state_machine.h"
-#include "core/machine/store/writer.h"
+#include "core/machine/store/growth.h"
 
 namespace pawl::machine {
 
@@ -21,14 +21,23 @@ const Transaction* transaction_in(const Request& request) {
 }  // namespace
 
 bool StateMachine::has_room_for_keys(const Request& request, const Quota& quota) const {
-  const auto added_by = [&](const auto& step) {
-    const auto* operation = std::get_if<StoreOperation>(&step);
-    return operation == nullptr ? 0 : store::added_bytes(*keys_, *operation);
+  // No request writes more values than this in one group.
+  constexpr std::uint64_t kAddedBytesMax = 16U << 20U;
+  if (sequence_bytes() + kAddedBytesMax <= quota.sequence_bytes) return true;
+  const auto add_to = [](store::Growth& growth, const auto& step) {
+    if (const auto* operation = std::get_if<StoreOperation>(&step)) growth.add(*operation);
+    if (const auto* reserve = std::get_if<SequenceReserve>(&step)) growth.add(*reserve);
   };
-  std::uint64_t added = added_by(request.operation);
-  if (const Transaction* transaction = transaction_in(request))
-    for (const Branch branch : kBranches)
-      for (const Step& step : steps_of(*transaction, branch)) added += added_by(step);
+  store::Growth alone(*keys_, sequences_);
+  add_to(alone, request.operation);
+  std::uint64_t added = alone.bytes();
+  if (const Transaction* transaction = transaction_in(request)) {
+    for (const Branch branch : kBranches) {
+      store::Growth growth(*keys_, sequences_);
+      for (const Step& step : steps_of(*transaction, branch)) add_to(growth, step);
+      added = std::max(added, growth.bytes());
+    }
+  }
   return added == 0 || sequence_bytes() + added <= quota.sequence_bytes || answered_.is_settled(request);
 }
 
@@ -45,7 +54,10 @@ bool StateMachine::has_room_for(const Request& request, const Quota& quota) cons
   const auto fits = Overloaded{
       [&](const SequenceCreate& create) { return is_there(create.name); },
       [&](const SequenceReserve& reserve) {
-        return reserve.on_missing == OnMissing::Refuse || is_there(reserve.name);
+        // has_room_for_keys() judges an addition to a key.
+        return reserve.on_missing == OnMissing::Refuse || is_there(reserve.name) ||
+               (reserve.on_missing == OnMissing::CreateOrAddToKey &&
+                keys_->find("", reserve.name) != nullptr);
       },
       [&](const LockAcquire&) { return takes_locks; },
       [&](const LockRenew& renew) {

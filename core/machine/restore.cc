@@ -101,7 +101,7 @@ bool StateMachine::restore_sequence(const Sequence& sequence) {
 }
 
 bool StateMachine::is_whole() const {
-  return !saved_head_.remembered || *saved_head_.remembered == answered_.count();
+  return (!saved_head_.remembered || *saved_head_.remembered == answered_.count()) && keys_->is_whole();
 }
 
 }  // namespace pawl::machine

@@ -10,7 +10,7 @@
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
 #include "core/base/tunable.h"
-#include "core/machine/commit/participant.h"
+#include "core/machine/entry_run.h"
 #include "core/machine/refuse.h"
 #include "core/machine/responses.h"
 #include "core/machine/store/catalog.h"
@@ -21,8 +21,6 @@
 namespace pawl::machine {
 namespace {
 
-/// Each small append adds a whole value to the history, so one entry can add gigabytes.
-const tunable::Limit kRequestsPerTrim({"limit.requests-per-trim", 64, 1, 3});
 /// A restore tolerates a clock that is less far behind the calendar.
 constexpr Duration kRecordedClockLag = seconds(30);
 
@@ -72,9 +70,24 @@ StateMachine::StateMachine(StoredState stored, std::uint64_t locks_under_one_max
   }
 }
 
-void StateMachine::apply(const ApplyContext& said, const RequestBatch& requests,
+void StateMachine::apply(const ApplyContext& context, const RequestBatch& requests,
                          std::vector<Outcome>& outcomes, const Observer& observe) {
+  Allowance unlimited;
+  const bool is_done = apply(context, requests, outcomes, observe, unlimited);
+  PAWL_CHECK(is_done);
+}
+
+bool StateMachine::apply(const ApplyContext& context, const RequestBatch& requests,
+                         std::vector<Outcome>& outcomes, const Observer& observe, Allowance& allowance) {
+  EntryRun run = run_ ? *std::exchange(run_, nullptr) : EntryRun(*this, context, requests.size());
+  if (!run.advance(*this, requests, outcomes, observe, allowance))
+    run_ = std::make_shared<const EntryRun>(std::move(run));
+  return !run_;
+}
+
+ApplyContext StateMachine::begin_entry(const ApplyContext& said, std::size_t request_count) {
   ApplyContext context = said;
+  deleted_sequences_.clear();
   ledger_->enter(context.rules.level);
   // A new leader may not know yet that the level has risen.
   if (ledger_->is_isolated()) context.rules.level = std::max(context.rules.level, kIsolationLevel);
@@ -88,21 +101,12 @@ void StateMachine::apply(const ApplyContext& said, const RequestBatch& requests,
     if (!context.is_one_clock) calendar_ = context.wall;
   }
   // Twice as fast as records can come, so that what is due never piles up.
-  answered_.forget_due(context, 16 + 2 * requests.size());
-  expire(context, requests.size());
-  commit::Participant participant(*this, context);
-  participant.begin_entry();
-  if (observe) observe();
-  auto request = requests.begin();
-  for (std::size_t at = 0; at < requests.size(); ++at, ++request) {
-    if (at % kForeseen == 0) foresee(requests, at);
-    if (kRequestsPerTrim.is_reached_by(at) && at % kRequestsPerTrim.value() == 0)
-      keys_->settle(context, ledger_->frontier());
-    outcomes.push_back(participant.apply(*request));
-    if (observe) observe();
-  }
-  participant.end_entry();
-  if (observe) observe();
+  answered_.forget_due(context, 16 + 2 * request_count);
+  return context;
+}
+
+void StateMachine::end_entry(const ApplyContext& context) {
+  if (!ledger_->has_holds()) keys_->erase_deleted_spaces(context.now);
   keys_->settle(context, ledger_->frontier());
   sequences_.settle();
   roots_.settle();
@@ -186,26 +190,28 @@ Outcome StateMachine::perform(const ApplyContext& context, const Request& reques
 
 Outcome StateMachine::query(const Query& query, ClusterTime now) const {
   const store::Work::Budget budget(keys_->work(), rules_.visits_max);
-  return read(query, now);
+  return read(query, now, true);
 }
 
-Outcome StateMachine::read(const Query& query, ClusterTime now) const {
-  return std::visit(Overloaded{
-                        [&](const SequenceGet& get) { return look(get); },
-                        [&](const SequenceList& list) -> Outcome { return sequences_.list(list); },
-                        [&](const LockGet& get) { return look(get); },
-                        [&](const LockAwait& await) { return look(await); },
-                        [&](const LockList& list) -> Outcome { return locks_.list(list); },
-                        [&](const StoreOperation& it) -> Outcome {
-                          if (const auto* scan = store::as_catalog_scan(it))
-                            return store::result({store::scan_catalog(*keys_, *ledger_, *scan)});
-                          // Only watches need the frontier, which takes a look at every hold.
-                          const bool is_watch = store::request_as<store::ReadEventsRequest>(it) != nullptr;
-                          const std::uint64_t frontier = is_watch ? ledger_->frontier() : UINT64_MAX;
-                          return store::Reader{*keys_, sequences_, now, frontier}.read(*it.step);
-                        },
-                    },
-                    query);
+Outcome StateMachine::read(const Query& query, ClusterTime now, bool uses_recent_history) const {
+  return std::visit(
+      Overloaded{
+          [&](const SequenceGet& get) { return look(get); },
+          [&](const SequenceList& list) -> Outcome { return sequences_.list(list); },
+          [&](const LockGet& get) { return look(get); },
+          [&](const LockAwait& await) { return look(await); },
+          [&](const LockList& list) -> Outcome { return locks_.list(list); },
+          [&](const StoreOperation& it) -> Outcome {
+            if (const auto* scan = store::as_catalog_scan(it))
+              return store::result({store::scan_catalog(*keys_, *ledger_, *scan)});
+            // Only watches need the frontier, which takes a look at every hold.
+            const bool is_watch = store::request_as<store::ReadEventsRequest>(it) != nullptr;
+            const std::uint64_t frontier = is_watch ? ledger_->frontier() : UINT64_MAX;
+            return store::Reader{*keys_, sequences_, now, frontier, false, uses_recent_history}.read(
+                *it.step);
+          },
+      },
+      query);
 }
 
 std::vector<LockNews> StateMachine::take_lock_news() {
@@ -215,6 +221,7 @@ std::vector<LockNews> StateMachine::take_lock_news() {
 }
 
 RowChanges StateMachine::take_row_changes() {
+  PAWL_CHECK(!is_applying());
   RowChanges changes;
   keys_->take_changes(changes);
   ledger_->take_changes(changes);

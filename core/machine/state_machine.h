@@ -3,9 +3,11 @@
 // same requests at the same index with the same times and so holds the same state; the running digest shows
 // it. A value: copy, compare, print.
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <vector>
@@ -27,6 +29,18 @@
 
 namespace pawl::machine {
 
+class EntryRun;
+
+/// How much more work a group may do in this step of its node, counted as Rules::visits_max.
+struct Allowance {
+  std::uint64_t visits = UINT64_MAX;
+  /// A request cannot pause. If this is false, one that may visit many more keys than it names does not
+  /// begin.
+  bool allows_ranges = true;
+
+  void spend(std::uint64_t work) { visits -= std::min(visits, work); }
+};
+
 class StateMachine {
  public:
   /// The state that was stored. `locks_under_one_max` decides outcomes, so all members have the same.
@@ -46,6 +60,16 @@ class StateMachine {
   /// is valid (validate). The rows that changed wait in take_row_changes.
   void apply(const ApplyContext& context, const RequestBatch& requests, std::vector<Outcome>& outcomes,
              const Observer& observe = nullptr);
+  /// The same in portions (entry_run.h). False if the allowance ended first: then call it again with the same
+  /// entry and outcomes. Until then the state may be half of a request, and must be neither read nor stored.
+  [[nodiscard]] bool apply(const ApplyContext& context, const RequestBatch& requests,
+                           std::vector<Outcome>& outcomes, const Observer& observe, Allowance& allowance);
+  bool is_applying() const { return run_ != nullptr; }
+
+  /// As in store::RecentHistory, which is no part of the replicated state.
+  void expect_readers(ClusterTime now);
+  void limit_recent_history(ClusterTime now, std::uint64_t bytes_max);
+  std::uint64_t recent_history_bytes() const;
 
   /// Whether there is room for what the request may add. To what only changes or ends something it always
   /// says yes, and to what was answered already.
@@ -54,8 +78,10 @@ class StateMachine {
 
   /// Answers a valid query; changes nothing. Remaining times to live count from `now`.
   Outcome query(const Query& query, ClusterTime now = {}) const;
-  /// The same within the caller's store::Work::Budget.
-  Outcome read(const Query& query, ClusterTime now) const;
+  /// The same for a transaction that only reads keys (commit::only_reads) and needs no cold value.
+  Outcome query(const Transaction& transaction, ClusterTime now) const;
+  /// The same within the caller's store::Work::Budget, from the replicated state alone unless told otherwise.
+  Outcome read(const Query& query, ClusterTime now, bool uses_recent_history = false) const;
   /// The hold that the query must wait for; 0 if there is none.
   std::uint64_t hold_before(const Query& query) const;
   /// Whether the query must go through the log, because it needs the hybrid clock advanced.
@@ -81,6 +107,13 @@ class StateMachine {
     std::string keys;
   };
   std::vector<FreedHold> take_freed_holds() { return std::exchange(freed_holds_, {}); }
+
+  struct DeletedSequence {
+    std::string name;
+    std::int64_t last_value = 0;
+  };
+  /// Those that requests of the latest entry deleted, for the node's log.
+  const std::vector<DeletedSequence>& deleted_sequences() const { return deleted_sequences_; }
 
   /// Whether anything may end as time passes, and when the leader must next log an entry for that.
   bool has_timers() const;
@@ -123,6 +156,11 @@ class StateMachine {
 
  private:
   friend class commit::Participant;
+  friend class EntryRun;
+
+  /// Returns the context in which the entry's requests run.
+  ApplyContext begin_entry(const ApplyContext& said, std::size_t request_count);
+  void end_entry(const ApplyContext& context);
 
   /// What of the head takes no time to say.
   MachineHead head_numbers() const;
@@ -146,22 +184,30 @@ class StateMachine {
     std::int64_t last_number = 0;
     /// As store::Writer::own_revision, if it is not the default of the entry's level.
     std::optional<std::uint64_t> own_revision{};
+    /// As store::Writer::number_floor, if it is not the current one.
+    std::optional<std::uint64_t> number_floor{};
   };
+
   /// One group's part of a transaction across groups, while it is tried or applied.
   struct PartRun {
     std::uint64_t timestamp = 0;
     bool is_trial = false;
     std::optional<std::uint64_t> own_revision{};
     std::uint32_t failed_step = 0;
+    std::uint64_t number_floor = 0;
   };
   // store/applying.cc
   store::Writer writer(Applying& applying);
   Outcome change(const StoreOperation& operation, Applying& applying);
   bool holds(const StoreCondition& condition) const;
-  /// Ends overdue leases and keys, faster than so many requests can add them.
-  void expire(const ApplyContext& context, std::uint64_t request_count);
-  /// After each request: drops empty partition keys, stale expiries, and the keys of ended sessions.
+  /// These two end overdue leases and keys, faster than so many requests can add them.
+  void end_leases(const ApplyContext& context, std::uint64_t request_count);
+  void expire_keys(const ApplyContext& context, std::uint64_t request_count);
+  /// After each request: drops empty partition keys and stale expiries, and finds the keys of ended sessions.
+  /// Those must be removed before anything else happens.
   void clean_up(const ApplyContext& context);
+  bool has_orphans() const { return !orphans_.empty(); }
+  void remove_orphans(std::uint64_t count_max = UINT64_MAX);
   void remove_keys(const std::vector<store::KeyName>& names, const ApplyContext& context);
   // counting.cc
   enum class What : std::uint8_t {
@@ -199,6 +245,7 @@ class StateMachine {
   Outcome change(const Transaction& transaction, Applying& applying);
   Outcome run_branch(const Transaction& transaction, Branch branch, const ApplyContext& context,
                      PartRun* part = nullptr);
+  std::expected<Branch, Error> choose_branch(const Transaction& transaction, FeatureLevel level) const;
   bool holds(const SequenceStands& condition) const;
   bool holds(const SequenceCompare& compare) const;
   Outcome look(const SequenceGet& get) const;
@@ -245,6 +292,12 @@ class StateMachine {
   Indirect<commit::Ledger> ledger_;
   std::vector<Completion> completions_;
   std::vector<FreedHold> freed_holds_;
+  std::vector<DeletedSequence> deleted_sequences_;
+  /// Null between entries. It is replaced, never changed, so a copy of the machine can share it.
+  std::shared_ptr<const EntryRun> run_;
+  /// The keys of ended sessions as space and key, the next one last, and the timestamp of their deletion.
+  std::vector<std::pair<std::string, std::string>> orphans_;
+  std::uint64_t orphans_timestamp_ = 0;
   // Of the latest entry since this machine was built. No entry's result depends on them.
   Rules rules_;
   ClusterTime applied_time_;

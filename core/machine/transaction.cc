@@ -19,6 +19,7 @@
 #include "core/machine/name_kinds.h"
 #include "core/machine/responses.h"
 #include "core/machine/state_machine.h"
+#include "core/machine/store/reader.h"
 #include "core/machine/store/writer.h"
 
 namespace pawl::machine {
@@ -161,19 +162,46 @@ void add_step_answer(Answer&& answer, std::vector<StepAnswer>& to) {
       answer);
 }
 
-Outcome StateMachine::change(const Transaction& transaction, Applying& applying) {
-  if (applying.context.rules.level >= kIsolationLevel)
-    if (auto refusal = refuse_other_kind(*this, transaction)) return *std::move(refusal);
+std::expected<Branch, Error> StateMachine::choose_branch(const Transaction& transaction,
+                                                         FeatureLevel level) const {
+  if (level >= kIsolationLevel)
+    if (auto refusal = refuse_other_kind(*this, transaction))
+      return std::unexpected(std::move(refusal->error()));
   for (const Condition& condition : transaction.conditions) {
     const bool is_true = holds(condition);
     if (keys_->work().is_exhausted()) return std::unexpected(store::too_much_work());
     if (is_true) continue;
     PAWL_SOMETIMES("machine.transaction-fails-at-a-later-condition",
                    &condition != transaction.conditions.data());
-    if (!transaction.else_steps) return refuse_condition(condition);
-    return run_branch(transaction, Branch::Else, applying.context);
+    if (!transaction.else_steps) return std::unexpected(refuse_condition(condition).error());
+    return Branch::Else;
   }
-  return run_branch(transaction, Branch::Then, applying.context);
+  return Branch::Then;
+}
+
+Outcome StateMachine::change(const Transaction& transaction, Applying& applying) {
+  auto branch = choose_branch(transaction, applying.context.rules.level);
+  if (!branch) return std::unexpected(std::move(branch.error()));
+  return run_branch(transaction, *branch, applying.context);
+}
+
+Outcome StateMachine::query(const Transaction& transaction, ClusterTime now) const {
+  const store::Work::Budget budget(keys_->work(), rules_.visits_max);
+  auto branch = choose_branch(transaction, kIsolationLevel);
+  if (!branch) return std::unexpected(std::move(branch.error()));
+  const std::span<const Step> steps = steps_of(transaction, *branch);
+  Transacted done{.answers = {}, .branch = *branch};
+  std::int64_t last_number = 0;
+  std::size_t response_bytes = 0;
+  for (const Step& step : steps) {
+    const auto& operation = std::get<StoreOperation>(step);
+    Outcome outcome = store::Reader{*keys_, sequences_, now}.read(*operation.step);
+    account_for(outcome, last_number, response_bytes);
+    if (keys_->work().is_exhausted()) outcome = std::unexpected(store::too_much_work());
+    if (!outcome) return refuse_step(done, steps.size(), operation.name, std::move(outcome.error()));
+    add_step_answer(*std::move(outcome), done.answers);
+  }
+  return done;
 }
 
 Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, const ApplyContext& context,
@@ -182,12 +210,16 @@ Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, 
   Before before(sequences_, roots_);
   std::map<std::string_view, std::uint64_t> numbers;
   Applying applying{context, &numbers, part == nullptr ? 0 : part->timestamp};
-  if (part != nullptr) applying.own_revision = part->own_revision;
+  if (part != nullptr) {
+    applying.own_revision = part->own_revision;
+    applying.number_floor = part->number_floor;
+  }
   const bool is_trial = part != nullptr && part->is_trial;
   std::size_t response_bytes = 0;
   std::size_t written_bytes = 0;
   keys_->begin();
   const std::uint64_t first_incarnation = next_incarnation_;
+  const std::size_t earlier_deletions = deleted_sequences_.size();
   Transacted done{.answers = {}, .branch = branch};
   done.answers.reserve(steps.size());
   for (const Step& step : steps) {
@@ -209,6 +241,7 @@ Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, 
                      branch == Branch::Else && !done.answers.empty());
       before.put_back();
       next_incarnation_ = first_incarnation;
+      deleted_sequences_.resize(earlier_deletions);
       keys_->end(false);
       if (part == nullptr) return refuse_step(done, steps.size(), name, std::move(outcome.error()));
       part->failed_step = static_cast<std::uint32_t>(done.answers.size());
@@ -219,6 +252,7 @@ Outcome StateMachine::run_branch(const Transaction& transaction, Branch branch, 
   }
   keys_->end(!is_trial);
   if (is_trial) before.put_back();
+  if (is_trial) deleted_sequences_.resize(earlier_deletions);
   PAWL_SOMETIMES("machine.transaction-is-done", steps.size() > 1);
   PAWL_SOMETIMES("machine.transaction-does-its-else-steps", branch == Branch::Else && !steps.empty());
   PAWL_SOMETIMES("machine.transaction-takes-an-empty-branch", steps.empty());

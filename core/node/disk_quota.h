@@ -43,6 +43,7 @@ class DiskQuota {
   std::uint64_t data_bytes() const { return total_.data_bytes; }
   /// The data must not grow once it has reached this size.
   std::uint64_t quota_bytes() const;
+  bool is_reached() const { return data_bytes() >= quota_bytes(); }
   DiskAllowance allowance_of(GroupId group) const;
 
  private:

@@ -66,6 +66,7 @@ struct FromClient {
   WhenNotLeader when_not_leader = WhenNotLeader::Refuse;
   /// From this time on the node no longer proposes or forwards it.
   Instant deadline = kNever;
+  ConnectionId connection = kAnyConnection;
 };
 
 /// Every Persist up to this number is durable.
@@ -229,8 +230,13 @@ struct HoldNotice {
   /// Printable.
   std::string keys;
 };
-using Event =
-    std::variant<raft::Event, Applied, Refused, DiskNews, StateDiffers, FolderInQuestion, HoldNotice>;
+/// A request has deleted a sequence.
+struct SequenceDeleted {
+  std::string name;
+  std::int64_t last_value = 0;
+};
+using Event = std::variant<raft::Event, Applied, Refused, DiskNews, StateDiffers, FolderInQuestion,
+                           HoldNotice, SequenceDeleted>;
 
 /// Independent of each other: any order, any delay, in parallel.
 struct Effects {

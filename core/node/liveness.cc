@@ -25,6 +25,12 @@ Reach compare_reach(const Pulse& pulse, std::uint64_t own) {
 
 bool Liveness::hear(NodeId member, Instant now, Pulse pulse) {
   const bool is_news = !is_alive(member, pulse.life);
+  if (pulse.is_busy) {
+    Peer& busy = peers_[member];
+    last_busy_at_ = busy.busy_at = now;
+    if (!is_news) busy.heard_at = now;
+    return false;
+  }
   PAWL_SOMETIMES("node.peer-has-started-again-unnoticed", is_news && is_alive(member));
   // Earlier folders of its node never come back.
   if (!peers_.contains(member))
@@ -39,8 +45,22 @@ bool Liveness::hear(NodeId member, Instant now, Pulse pulse) {
           .is_alive = true,
           .misses_this_node = pulse.misses_receiver,
           .reach = reach,
-          .reach_since = is_news || reach != peer.reach ? now : peer.reach_since};
+          .reach_since = is_news || reach != peer.reach ? now : peer.reach_since,
+          .has_room_since = pulse.is_tight ? kNever : std::min(peer.has_room_since, now),
+          .busy_at = peer.busy_at};
   return is_news;
+}
+
+void Liveness::discount(const Stall& stall) {
+  for (auto& [member, peer] : peers_)
+    if (peer.is_alive && peer.heard_at < stall.until)
+      peer.heard_at = std::min(peer.heard_at + (stall.until - stall.from), stall.until);
+}
+
+bool Liveness::has_tight_peer(Instant now) const {
+  return std::ranges::any_of(peers_, [&](const auto& it) {
+    return it.second.has_room_since == kNever && now < it.second.heard_at + timeout_;
+  });
 }
 
 void Liveness::lose(NodeId member) {

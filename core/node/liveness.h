@@ -20,6 +20,19 @@ struct Pulse {
   bool misses_receiver = false;
   /// As Liveness::reach(). 0: unknown, because the sender is of an older version.
   std::uint64_t reach = 0;
+  /// The sender is in the middle of a long step, so its host speaks for it. Only `life` is set besides.
+  bool is_busy = false;
+  /// Its disk quota is reached, so as a leader it would refuse writes that others may have space for.
+  bool is_tight = false;
+};
+
+/// A host stops speaking for a node whose step has taken this long: that node may never return.
+inline constexpr Duration kBusyMax = seconds(10);
+
+/// One step of a node that took longer than a heartbeat interval.
+struct Stall {
+  Instant from{};
+  Instant until{};
 };
 
 /// How a peer's reach has compared with this node's for some time.
@@ -32,6 +45,8 @@ class Liveness {
 
   /// True if that is news: the member was taken for dead, or it is another process now.
   bool hear(NodeId member, Instant now, Pulse pulse);
+  /// As raft::Raft::discount.
+  void discount(const Stall& stall);
   /// Its connection has ended.
   void lose(NodeId member);
   /// Takes one member for dead whose time is over, and returns it; kNobody: there is none.
@@ -49,6 +64,13 @@ class Liveness {
   /// Since when it has been there and said that it can lead; kNever: it does not.
   Instant can_lead_since(NodeId member) const { return of(member).can_lead_since; }
 
+  /// Since when its disk quota has had room; kNever: it has none.
+  Instant has_room_since(NodeId member) const { return of(member).has_room_since; }
+  bool has_tight_peer(Instant now) const;
+  /// Of its last busy pulse; long ago if there was none.
+  Instant busy_at(NodeId member) const { return of(member).busy_at; }
+  /// The latest of all members.
+  Instant last_busy_at() const { return last_busy_at_; }
   /// Whether those who are alive, with `self`, are a quorum of the members.
   bool has_quorum(const raft::Configuration& members, NodeId self) const;
 
@@ -69,11 +91,14 @@ class Liveness {
     /// By its last pulse, and since when its pulses have said so.
     Reach reach = Reach::Equal;
     Instant reach_since{};
+    Instant has_room_since{INT64_MIN / 2};
+    Instant busy_at{INT64_MIN / 2};
   };
   Peer of(NodeId member) const;
 
   Duration timeout_;
   std::uint64_t reach_ = 0;
+  Instant last_busy_at_{INT64_MIN / 2};
   std::map<NodeId, Peer> peers_;
 };
 

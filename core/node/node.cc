@@ -6,6 +6,7 @@
 #include "core/base/check.h"
 #include "core/base/groups.h"
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/node/commit/coordinator.h"
 
 namespace pawl::node {
@@ -13,6 +14,9 @@ namespace {
 
 /// What an election costs the nodes together, at most.
 constexpr Duration kElectionWork = microseconds(100);
+
+/// What one step spends on applying entries before it lets heartbeats and other groups go on.
+const tunable::Limit kAppliedWorkPerStep({"limit.applied-work-per-step", 32768, 8, 64});
 
 /// Groups neither change their members nor end a change by themselves, but as the steward says.
 Options options_of(GroupId id, Options options) {
@@ -107,18 +111,27 @@ NodeEffects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices, W
   return effects;
 }
 
+void Node::note_step_time(Instant from, Instant until) {
+  if (until - from <= options_.raft.heartbeat_interval) return;
+  PAWL_SOMETIMES("node.step-takes-longer-than-a-heartbeat");
+  stall_ = {from, until};
+  liveness_.discount(stall_);
+}
+
 /// All is meant for it, and its heartbeats say who is alive. Who could lead only pulses say.
 void Node::step_the_only(std::vector<Input>&& inputs, Work& work) {
   Place& place = places_.front();
-  const bool has_priorities = !raft_of(kFirstGroup).settled_members().members.annex.empty();
-  if (has_priorities) {
+  const Instant now = work.now.monotonic;
+  for (const Input& input : inputs) overhear(input, now);
+  const bool has_rounds = !raft_of(kFirstGroup).settled_members().members.annex.empty() ||
+                          disk_quota_.is_reached() || tight_since_ != kNever || liveness_.has_tight_peer(now);
+  if (has_rounds) {
     is_retiring_ = place.group.is_retiring();
-    for (const Input& input : inputs) overhear(input, work.now.monotonic);
     make_rounds(work);
     std::ranges::move(std::exchange(place.inputs, {}), std::back_inserter(inputs));
   }
   step_group(kFirstGroup, std::move(inputs), work);
-  work.effects.wake_at = has_priorities ? std::min(place.wake_at, round_at_) : place.wake_at;
+  work.effects.wake_at = has_rounds ? std::min(place.wake_at, round_at_) : place.wake_at;
 }
 
 void Node::give(GroupId id, Input&& input) {
@@ -200,14 +213,26 @@ void Node::step_group(GroupId id, std::vector<Input>&& inputs, Work& work) {
   Place& place = places_[id.value];
   if (pools_) place.group.set_limits(pools_->limits_of(id));
   if (work.witness != nullptr) work.witness->before_step(id, inputs);
+  machine::Allowance allowance = allowance_of(id, work);
+  const std::uint64_t allowed = allowance.visits;
   const Shared shared{.seq = next_seq_,
                       .liveness = id == kFirstGroup ? nullptr : &liveness_,
                       .level = level_,
                       .clocks = places_.size() == 1 ? nullptr : &clocks_,
-                      .disk_allowance = disk_quota_.allowance_of(id)};
+                      .disk_allowance = disk_quota_.allowance_of(id),
+                      .allowance = &allowance,
+                      .peers = &liveness_,
+                      .stall = stall_};
   Effects did = place.group.step(work.now, std::move(inputs), work.choices.of_group(id), shared);
   if (work.witness != nullptr) work.witness->after_step(id, did);
   place.wake_at = did.wake_at;
+  work.applied_work += allowed - allowance.visits;
+  work.has_given_turn = work.has_given_turn || (place.is_applying && allowance.allows_ranges);
+  if (place.is_applying && (allowance.allows_ranges || !place.group.has_entries_to_apply())) {
+    std::erase(applying_, id);
+    place.is_applying = false;
+  }
+  if (place.group.has_entries_to_apply() && !std::exchange(place.is_applying, true)) applying_.push_back(id);
   waiting_count_ -= std::exchange(place.waiting_count, place.group.count_waiting());
   waiting_count_ += place.waiting_count;
   const raft::Role role = place.group.raft().role();
@@ -219,6 +244,16 @@ void Node::step_group(GroupId id, std::vector<Input>&& inputs, Work& work) {
   level_ = std::max(level_, place.group.raft().members().level);
   coordinator_->observe(id, place.leads, place.group.machine());
   gather(id, std::move(did), work);
+}
+
+/// Every group gets a little, so that none waits for another's large entry.
+machine::Allowance Node::allowance_of(GroupId id, const Work& work) const {
+  const std::uint64_t all = kAppliedWorkPerStep.value();
+  const bool is_next =
+      applying_.empty() ? work.applied_work < all : applying_.front() == id && !work.has_given_turn;
+  kAppliedWorkPerStep.note_use(work.applied_work);
+  if (!is_next) return {.visits = all / 8, .allows_ranges = false};
+  return {.visits = std::max(all - std::min(all, work.applied_work), all / 8)};
 }
 
 /// Values count against the memory quota only up to the size of the cache.

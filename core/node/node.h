@@ -98,6 +98,11 @@ class Node {
   const ValueCache& cache() const { return cache_; }
   /// Takes effect with the next step. A node that is never told has no disk quota.
   void set_volume(const Volume& volume) { disk_quota_.set_volume(volume); }
+  /// The host has measured the last step. If that was long, it counts neither against the peers nor against
+  /// leases.
+  void note_step_time(Instant from, Instant until);
+  /// What the host sends to all members every heartbeat interval of a long step, for at most kBusyMax.
+  Pulse busy_pulse() const { return {.life = options_.life, .is_busy = true}; }
   const DiskQuota& disk_quota() const { return disk_quota_; }
   /// With one group, only the leader hears the other clocks.
   ClockReport clock_report(Now now) const;
@@ -122,6 +127,8 @@ class Node {
     bool leads = false;
     /// Until its timer has run out.
     bool campaigns = false;
+    /// Whether it stands in applying_.
+    bool is_applying = false;
     /// Whether it stands in due_, and in later_.
     bool is_due = false;
     bool is_for_later = false;
@@ -134,6 +141,10 @@ class Node {
     NodeEffects& effects;
     /// What groups other than the first send, as each has it: post() puts it behind their About.
     std::vector<std::pair<GroupId, Envelope>> mail{};
+    /// Spent on applying entries, as machine::Allowance counts it.
+    std::uint64_t applied_work = 0;
+    /// The first of applying_ has had its turn.
+    bool has_given_turn = false;
   };
 
   // node.cc: from groups that are due to effects.
@@ -146,6 +157,7 @@ class Node {
   void find_due(Instant now);
   void step_due(Work& work);
   void step_group(GroupId id, std::vector<Input>&& inputs, Work& work);
+  machine::Allowance allowance_of(GroupId id, const Work& work) const;
   void update_quota(GroupId id);
   void record_usage(GroupId id, std::span<const raft::Entry> appended);
   void gather(GroupId id, Effects&& did, Work& work);
@@ -196,6 +208,8 @@ class Node {
   std::deque<GroupId> later_;
   /// Those whose time to campaign has come (Options::elections_max).
   std::deque<GroupId> restless_;
+  /// Those with committed entries that wait for another step. They take turns at the large allowance.
+  std::deque<GroupId> applying_;
   using Timer = std::pair<Instant, GroupId>;
   /// The earliest first. One that a group no longer wants is passed over when its time comes.
   std::priority_queue<Timer, std::vector<Timer>, std::greater<>> timers_;
@@ -213,6 +227,9 @@ class Node {
   GroupId moving_;
   DiskWatch disk_;
   std::uint64_t room_bytes_ = UINT64_MAX;
+  /// Since when the disk quota has been reached; kNever: it is not.
+  Instant tight_since_ = kNever;
+  Stall stall_;
   Instant round_at_;
   /// The last group that a round has looked at.
   GroupId minded_;

@@ -6,10 +6,12 @@
 namespace pawl::node {
 namespace {
 
-constexpr std::array kResources{
-    &Resources::waiting_requests, &Resources::waiting_bytes, &Resources::sequence_bytes,
-    &Resources::lock_bytes,       &Resources::timed_keys,    &Resources::log_entries,
-    &Resources::log_bytes,        &Resources::history_bytes, &Resources::ephemeral_bytes};
+constexpr std::array kResources{&Resources::waiting_requests,    &Resources::waiting_bytes,
+                                &Resources::sequence_bytes,      &Resources::lock_bytes,
+                                &Resources::timed_keys,          &Resources::log_entries,
+                                &Resources::log_bytes,           &Resources::history_bytes,
+                                &Resources::ephemeral_bytes,     &Resources::ephemeral_history_bytes,
+                                &Resources::recent_history_bytes};
 
 bool log_exceeds(const Resources& usage, const Resources& limits) {
   return usage.log_entries > limits.log_entries || usage.log_bytes > limits.log_bytes;

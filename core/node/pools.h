@@ -21,6 +21,8 @@ struct Resources {
   std::uint64_t log_bytes = 0;
   std::uint64_t history_bytes = 0;
   std::uint64_t ephemeral_bytes = 0;
+  std::uint64_t ephemeral_history_bytes = 0;
+  std::uint64_t recent_history_bytes = 0;
   Resources& operator+=(const Resources& more);
 };
 

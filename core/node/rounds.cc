@@ -43,14 +43,16 @@ void Node::make_rounds(Work& work) {
   if (now < round_at_) return;
   round_at_ = now + options_.raft.heartbeat_interval;
   disk_.look(now);
+  tight_since_ = disk_quota_.is_reached() ? std::min(tight_since_, now) : kNever;
   send_pulses(work);
   follow_placement();
   if (is_retiring_) return;
   const auto state_of = [&](GroupId id) -> const machine::StateMachine& { return group(id).machine(); };
   coordinator_->tick(state_of, liveness_, options_, now);
   pass_on_coordinator_output(work);
-  const Steward steward(raft_of(kFirstGroup), placement_, liveness_,
-                        now - options_.raft.election_timeout * kSteady);
+  const Instant steady_since = now - options_.raft.election_timeout * kSteady;
+  const Steward steward(raft_of(kFirstGroup), placement_, liveness_, steady_since,
+                        tight_since_ <= steady_since);
   mind_the_first(steward, now);
   // A move takes a step in each round. The next one waits until it is over, or waits for who is away.
   const bool goes_on = moving_ != kFirstGroup && places_[moving_.value].leads &&
@@ -62,6 +64,8 @@ void Node::make_rounds(Work& work) {
     minded_ = {minded_.value % others + 1};
     if (minded_ != moving_ && places_[minded_.value].leads && mind(minded_, steward, now)) ++steps;
     if (pools_ && pools_->has_excess_log(minded_)) leave_for_later(minded_);
+    // A quiescent group takes no step for it.
+    if (places_[minded_.value].group.forget_recent_history(now) && pools_) record_usage(minded_, {});
   }
 }
 
@@ -91,7 +95,10 @@ FeatureLevel Node::highest_level() const {
 void Node::send_pulses(Work& work) {
   const raft::Configuration& members = raft_of(kFirstGroup).members();
   liveness_.count_reach(members, options_.raft.self);
-  Pulse pulse{.life = options_.life, .can_lead = can_lead(work.now.monotonic), .reach = liveness_.reach()};
+  Pulse pulse{.life = options_.life,
+              .can_lead = can_lead(work.now.monotonic),
+              .reach = liveness_.reach(),
+              .is_tight = tight_since_ != kNever};
   for (const NodeId member : members.members()) {
     if (member == options_.raft.self) continue;
     std::vector<PeerMessage>& mail = mail_to(member, work.effects.send);

@@ -22,11 +22,13 @@ std::vector<NodeId> staying_members(const raft::Configuration& members) {
 }  // namespace
 
 Steward::Steward(const raft::Raft& first, const Placement& placement, const Liveness& liveness,
-                 Instant steady_since)
+                 Instant steady_since, bool is_tight)
     : first_(first),
       placement_(placement),
       liveness_(liveness),
       self_(first.options().self),
+      steady_since_(steady_since),
+      is_tight_(is_tight),
       wanted_(first.settled_members().members),
       staying_(staying_members(wanted_)) {
   std::ranges::copy_if(wanted_.voters, std::back_inserter(can_lead_), [&](NodeId voter) {
@@ -131,7 +133,7 @@ bool Steward::has_followed(GroupId id, const raft::Raft& group) const {
 /// The groups of who cannot lead are shared out among the others, whose own stay where they are.
 NodeId Steward::successor(GroupId id, const raft::Raft& group) const {
   NodeId best = placement_.leader_of(id);
-  if (best == self_ && !is_outreached_) return kNobody;
+  if (best == self_ && !is_outreached_ && !is_tight_) return kNobody;
   const std::vector<NodeId> able = able_to_lead(id);
   if (able.empty()) return kNobody;
   if (std::ranges::find(able, best) == able.end()) {
@@ -162,11 +164,17 @@ std::vector<NodeId> Steward::able_to_lead(GroupId id) const {
     PAWL_SOMETIMES("node.better-connected-voter-is-preferred");
     std::erase_if(able, [&](NodeId it) { return !reaches_more(it); });
   }
+  // A leader judges writes by its own disk quota.
+  if (std::ranges::any_of(able, [&](NodeId it) { return has_room(it); })) {
+    [[maybe_unused]] const std::size_t tight = std::erase_if(able, [&](NodeId it) { return !has_room(it); });
+    PAWL_SOMETIMES("node.voter-with-disk-space-is-preferred", tight != 0);
+  }
   return able;
 }
 
 bool Steward::is_outranked() const {
   return is_outreached_ || std::ranges::any_of(can_lead_, [&](NodeId it) {
+           if (has_room(it) != has_room(self_)) return has_room(it);
            return placement_.priority_of(it) > placement_.priority_of(self_);
          });
 }

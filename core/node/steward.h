@@ -24,9 +24,10 @@ namespace pawl::node {
 class Steward {
  public:
   /// `first` is this node's Raft of group 0, `placement` that of its settled members. Leadership goes to
-  /// those who could lead since `steady_since`.
-  Steward(const raft::Raft& first, const Placement& placement, const Liveness& liveness,
-          Instant steady_since);
+  /// those who could lead since `steady_since`. `is_tight`: this node's disk quota has been reached since
+  /// then.
+  Steward(const raft::Raft& first, const Placement& placement, const Liveness& liveness, Instant steady_since,
+          bool is_tight = false);
 
   /// For the leader of another group: its members after the next step towards where it is to live; none: it
   /// has to wait, or is there. Unless `may_move`, no move begins that can wait.
@@ -42,7 +43,8 @@ class Steward {
   bool can_take_over(const raft::Raft& group, NodeId member) const;
   /// Whether it is one of those who can lead the group, and none of them outranks it.
   bool may_lead(GroupId id, NodeId member) const;
-  /// Whether a voter can lead that has a higher priority or a greater reach than this node.
+  /// Whether a voter can lead that has a higher priority or a greater reach than this node, or disk space
+  /// that it lacks.
   bool is_outranked() const;
   /// Whether this node is to vote in the group.
   bool stays(GroupId id) const { return votes(self_) && placement_.has(id, self_); }
@@ -50,6 +52,9 @@ class Steward {
  private:
   bool is_alive(NodeId member) const { return member == self_ || liveness_.is_alive(member); }
   bool reaches_more(NodeId member) const { return liveness_.reach_of(member) == Reach::Greater; }
+  bool has_room(NodeId member) const {
+    return member == self_ ? !is_tight_ : liveness_.has_room_since(member) <= steady_since_;
+  }
   /// In group 0.
   bool votes(NodeId member) const;
   bool is_placed(GroupId id, NodeId member) const;
@@ -62,6 +67,8 @@ class Steward {
   const Placement& placement_;
   const Liveness& liveness_;
   NodeId self_;
+  Instant steady_since_;
+  bool is_tight_;
   /// Committed in group 0; of a joint configuration the new half counts.
   const raft::Configuration& wanted_;
   /// Its voters and learners, ascending.

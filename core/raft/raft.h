@@ -197,6 +197,11 @@ class Raft {
   /// knows the same of this node: as if heartbeats had been sent and answered until then.
   void heard_otherwise(Instant now, NodeId member, Instant heard_at);
 
+  /// At `heard_at`, `member` was alive but in a step of its own, and could send nothing. That is no silence.
+  void heard_busy(NodeId member, Instant heard_at);
+  /// This node was in one step of its own between the two instants. The others' silence meanwhile does not
+  /// count.
+  void discount(Instant from, Instant until);
   /// The state machine's durable applied index: entries up to it may be compacted.
   void applied_durably(LogIndex index);
 

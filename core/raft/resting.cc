@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "core/base/check.h"
+#include "core/base/marks.h"
 #include "core/raft/raft.h"
 
 namespace pawl::raft {
@@ -14,6 +15,31 @@ ReadSeq Raft::call_roll() {
   PAWL_CHECK(leader != nullptr);
   leader->reads.begin_empty();
   return leader->reads.newest();
+}
+
+void Raft::heard_busy(NodeId member, Instant heard_at) {
+  if (auto* leader = std::get_if<Leader>(&role_)) {
+    if (Progress* follower = leader->find(member))
+      follower->heard_at = std::max(follower->heard_at, heard_at);
+    return;
+  }
+  auto* follower = std::get_if<Follower>(&role_);
+  if (follower == nullptr || follower->leader != member || heard_at <= follower->heard_at) return;
+  PAWL_SOMETIMES("raft.follower-waits-for-a-busy-leader");
+  follower->heard_at = heard_at;
+  if (election_at_ != kNever) election_at_ = std::max(election_at_, heard_at + patience_);
+}
+
+void Raft::discount(Instant from, Instant until) {
+  advance_now(until);
+  const auto shifted = [&](Instant heard_at) { return std::min(heard_at + (until - from), until); };
+  if (auto* leader = std::get_if<Leader>(&role_)) {
+    for (const Progress& follower : leader->followers)
+      heard_busy(follower.node(), shifted(follower.heard_at));
+  } else if (const auto* follower = std::get_if<Follower>(&role_);
+             follower != nullptr && follower->leader != kNobody) {
+    heard_busy(follower->leader, shifted(follower->heard_at));
+  }
 }
 
 void Raft::heard_otherwise(Instant now, NodeId member, Instant heard_at) {

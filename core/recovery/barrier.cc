@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/digest_text.h"
 #include "core/machine/commit/ledger.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/store/operations.h"
@@ -10,7 +11,8 @@ namespace pawl::recovery {
 
 // The prefix is part of the file format. It has no partition key, so the scan reaches every group.
 Barrier::Barrier(std::uint64_t backup_id, Kind kind)
-    : prefix_("pawl.backup/" + std::to_string(backup_id) + (kind == Kind::Cut ? "/cut" : "/end")) {
+    : prefix_(std::string(commit::kBarrierPrefix) + std::to_string(backup_id) +
+              (kind == Kind::Cut ? "/cut" : "/end")) {
   transaction_.steps.emplace_back(store::operation({store::ScanKeysRequest{.prefix = prefix_, .limit = 1}}));
 }
 
@@ -50,12 +52,6 @@ bool commits_hold(const Command& command, std::uint64_t hold) {
          });
 }
 
-std::string state_hash(const machine::StateMachine& machine) {
-  const Digest digest = machine.digest();
-  std::string text;
-  for (const std::uint64_t half : {digest.high, digest.low})
-    for (unsigned shift = 64; shift > 0; shift -= 4) text += "0123456789abcdef"[(half >> (shift - 4)) & 15U];
-  return text;
-}
+std::string state_hash(const machine::StateMachine& machine) { return hex_of(machine.digest()); }
 
 }  // namespace pawl::recovery

@@ -46,7 +46,7 @@ std::expected<LogCapture::Progress, Error> LogCapture::advance(const FindGroup& 
       work += entry->command->requests.size();
       captured.has_end = captured.has_end || end_.appears_in(*entry->command);
     }
-    if (captured.has_end)
+    if (captured.has_end && !group.is_applying())
       captured.state_hash = state_hash(group.machine());
     else
       progress = Progress::Waiting;

@@ -169,6 +169,15 @@ Result<Recovered> restore(std::vector<GroupState> states, FeatureLevel level, co
   return recovered;
 }
 
+std::vector<raft::Configuration> initial_configurations(const Recovered& recovered, NodeId self,
+                                                        const std::vector<NodeId>& nodes) {
+  std::vector<raft::Configuration> groups(recovered.states.size(),
+                                          {.voters = {self}, .outgoing = {}, .level = recovered.level});
+  for (const NodeId node : nodes)
+    if (node != self) groups.front().learners.push_back(node);
+  return groups;
+}
+
 Result<Recovered> recover(std::vector<Survivor> survivors, const RebuildOptions& options,
                           ValueStore& values) {
   Recovered recovered;

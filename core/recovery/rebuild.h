@@ -58,6 +58,10 @@ struct Recovered {
 Result<Recovered> restore(std::vector<GroupState> states, FeatureLevel level, const RebuildOptions& options,
                           ValueStore& values);
 
+/// By group, for a new cluster whose data is on `self`. The other nodes start empty, and are readmitted like
+/// members with new disks; the other groups follow group 0.
+std::vector<raft::Configuration> initial_configurations(const Recovered& recovered, NodeId self,
+                                                        const std::vector<NodeId>& nodes);
 /// There is at least one survivor, and all are of one cluster.
 Result<Recovered> recover(std::vector<Survivor> survivors, const RebuildOptions& options, ValueStore& values);
 

@@ -46,17 +46,23 @@ void restart_history_at(std::vector<machine::Row>& rows, std::uint64_t revision)
   std::map<std::string, commit::SpaceHead> spaces{{"", {.revision = 1}}};
   // Versions come in the order of their revisions.
   std::map<store::KeyName, store::VersionPtr> newest;
+  commit::StoreHead store_head{revision};
   for (const machine::Row& row : rows) {
+    if (const auto* head = record_in<commit::StoreHead>(row)) {
+      if (head->revision_floor != 0) store_head.revision_floor = store_head.timestamp_floor = revision;
+      store_head.number_floor = std::max(store_head.number_floor, head->number_floor);
+    }
     if (const auto* head = record_in<commit::SpaceHead>(row)) spaces[head->name] = *head;
     if (const auto* it = std::get_if<machine::StoreRow>(&row); it != nullptr && it->version)
       newest[{it->space, it->version->key}] = it->version;
   }
   std::erase_if(rows, [](const machine::Row& row) { return std::holds_alternative<machine::StoreRow>(row); });
-  rows.emplace_back(store::row_of({commit::StoreHead{revision}}));
+  rows.emplace_back(store::row_of({store_head}));
   for (auto& [name, head] : spaces) {
     if (!name.empty()) head.revision = revision;
     head.first_read = head.dropped_revision = head.dropped_timestamp = revision;
     head.first_event = revision + 1;
+    if (head.dropped_ordinal == store::kFloorOrdinal) head.dropped_ordinal = 0;
     rows.emplace_back(store::row_of({head}));
   }
   for (const auto& [name, version] : newest)

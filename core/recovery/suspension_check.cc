@@ -2,6 +2,7 @@
 
 #include <variant>
 
+#include "core/base/member_id.h"
 #include "core/machine/commit/footprint.h"
 #include "core/machine/store/ephemeral.h"
 #include "core/machine/store/key_table.h"
@@ -116,6 +117,11 @@ class SuspensionCheck {
 std::optional<Error> check_suspensions(const node::Node& node, const machine::Request& request,
                                        bool assumes_all) {
   return std::visit(SuspensionCheck(node, assumes_all), request.operation);
+}
+
+bool is_joining(const node::Node& node) {
+  const raft::Raft& first = node.group(kFirstGroup).raft();
+  return node_of(first.options().self) != first.options().self && first.status().commit == LogIndex{};
 }
 
 bool has_suspensions(const node::Node& node) {

@@ -8,6 +8,7 @@
 #include "core/machine/store/ephemeral.h"
 #include "core/machine/store/fields.h"
 #include "core/machine/validate.h"
+#include "core/transactions/step_traits.h"
 
 namespace pawl::transactions {
 namespace {
@@ -32,12 +33,6 @@ Error too_large() {
   return {ErrorCode::Exhausted, "the transaction's writes and the names that it read exceed 2 MiB: split it"};
 }
 
-/// Whether the step is a store operation whose request satisfies the predicate.
-bool has_request(const Step& step, const auto& predicate) {
-  const auto* operation = std::get_if<machine::StoreOperation>(&step);
-  return operation != nullptr && std::visit(predicate, operation->step->value);
-}
-
 machine::Valid check_step(const Step& step) {
   if (store::is_ephemeral(step))
     return machine::invalid(
@@ -56,38 +51,6 @@ machine::Valid check_step(const Step& step) {
   };
   return has_request(step, names_revision) ? machine::invalid("a step cannot read at another revision")
                                            : valid;
-}
-
-bool needs_current(const Step& step) {
-  const auto includes_sequence = [](const auto& it) {
-    if constexpr (requires { it.include_sequence; }) return it.include_sequence;
-    return false;
-  };
-  return !std::holds_alternative<machine::StoreOperation>(step) ||
-         request_as<store::ExtendKeyRequest>(step) != nullptr || has_request(step, includes_sequence);
-}
-
-/// The form in which an applied write is buffered. Validating the reads covers its conditions.
-Step unconditional(const Step& step) {
-  const auto* operation = std::get_if<machine::StoreOperation>(&step);
-  if (operation == nullptr) return step;
-  const auto strip = [](auto request) {
-    if constexpr (requires { request.return_previous; }) request.return_previous = false;
-    if constexpr (requires { request.if_absent; }) request.if_absent = request.if_present = false;
-    if constexpr (requires { request.if_revision; }) request.if_revision.reset();
-    if constexpr (requires { request.if_value; }) request.if_value.reset();
-    return store::operation({std::move(request)});
-  };
-  return std::visit(strip, operation->step->value);
-}
-
-bool overwrites(const Step& write) {
-  if (const auto* set = request_as<store::SetKeyRequest>(write)) return !set->keep_ttl && !set->keep_value;
-  return request_as<store::DeleteKeyRequest>(write) != nullptr;
-}
-
-bool is_blind(const Step& step) {
-  return request_as<store::SetKeyRequest>(step) != nullptr && overwrites(step) && unconditional(step) == step;
 }
 
 machine::Condition comparison(store::KeyCompare keys, store::Target target, std::uint64_t number) {
@@ -375,6 +338,11 @@ void Optimistic::set_content(Record& record, Content content, std::size_t applie
   if (content.entry) content_bytes_ += content.entry->value.size();
   record.content = std::move(content);
   record.applied = applied;
+}
+
+bool Optimistic::holds_sequence(const Name& name) const {
+  const auto record = records_.find(name);
+  return record != records_.end() && record->second.content.sequence.has_value();
 }
 
 machine::Transaction Optimistic::validation(store::Receipt receipt) const {

@@ -69,6 +69,8 @@ class Optimistic {
   bool has_reads() const { return !state_.work.conditions.empty(); }
   bool has_writes() const { return !state_.work.steps.empty(); }
   const State& state() const { return state_; }
+  /// Whether the name is known to hold a sequence after the steps so far.
+  bool holds_sequence(const Name& name) const;
 
  private:
   /// How much of a name has been read, in the order of the reads.

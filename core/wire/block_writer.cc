@@ -70,7 +70,9 @@ void BlockWriter::add_between_blocks(Added added) {
           return encode_version_key(space_, it.position) < *stored;
         };
         count = static_cast<std::size_t>(std::ranges::partition_point(added, is_before) - added.begin());
-        PAWL_CHECK(count > 0);
+        // A version that lends its value is stored again, and its erased row may still be found.
+        PAWL_CHECK(count > 0 || added.front().version->borrowed_size != 0);
+        count = std::max<std::size_t>(count, 1);
       }
     }
     for (std::size_t at = 0; at < count; ++at) {

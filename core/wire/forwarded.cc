@@ -32,6 +32,12 @@ std::size_t write_requests(std::span<const node::PeerMessage> messages, proto::P
   out.set_life(first.life);
   out.set_term(first.term.value);
   write_columns(requests, *out.mutable_requests());
+  const auto connection_of = [](const node::PeerMessage& it) {
+    return std::get<node::ForwardedRequest>(it).connection;
+  };
+  if (std::ranges::any_of(messages.first(requests.size()), connection_of))
+    for (const node::PeerMessage& it : messages.first(requests.size()))
+      out.add_connections(connection_of(it));
   return requests.size();
 }
 
@@ -95,10 +101,14 @@ std::expected<void, WireError> read_batch(proto::ForwardedRequests& from,
   if (count > kBatchCountMax) return wrong("ForwardedRequests: too many requests");
   auto requests = read_columns(*from.mutable_requests());
   if (!requests) return std::unexpected(std::move(requests.error()));
+  const bool has_connections = from.connections_size() != 0;
+  if (has_connections && std::cmp_not_equal(from.connections_size(), requests->size()))
+    return wrong("ForwardedRequests: expected one connection per request");
   std::uint64_t id = from.first_id();
+  int at = 0;
   for (machine::Request& request : std::move(*requests).unpack())
     to.emplace_back(std::in_place_type<node::ForwardedRequest>, id++, from.life(), Term{from.term()},
-                    std::move(request));
+                    std::move(request), has_connections ? from.connections(at++) : node::kAnyConnection);
   return {};
 }
 

@@ -137,6 +137,7 @@ std::string encode_greeting(FrameOrigin origin, const Greeting& greeting) {
     write_members(greeting.members->members, *to.mutable_members());
     to.set_members_since(greeting.members->since.value);
   }
+  to.set_source(greeting.source);
   const Levels& levels = greeting.levels;
   if (levels.supported > kBaseLevel) to.set_supported_level(levels.supported);
   if (levels.directory > kBaseLevel) to.set_directory_level(levels.directory);
@@ -242,7 +243,8 @@ std::expected<Greeting, WireError> decode_greeting(const FrameHeader& header, st
                     .groups = from.further_groups() + 1,
                     .levels = {.supported = std::max(from.supported_level(), kBaseLevel),
                                .directory = std::max(from.directory_level(), kBaseLevel),
-                               .required = std::max(from.required_level(), kBaseLevel)}};
+                               .required = std::max(from.required_level(), kBaseLevel)},
+                    .source = from.source()};
   if (greeting.levels.required > greeting.levels.directory ||
       greeting.levels.directory > greeting.levels.supported)
     return wrong("handshake: inconsistent feature levels");

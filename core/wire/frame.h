@@ -97,6 +97,8 @@ struct Greeting {
   /// How many its cluster has, or is to have.
   std::uint64_t groups = 1;
   Levels levels{};
+  /// As identity::KnownCluster::source.
+  std::string source{};
   bool operator==(const Greeting&) const = default;
 };
 

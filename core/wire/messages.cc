@@ -219,8 +219,11 @@ ReadMessage read_forwarded_request(proto::ForwardedRequest& from) {
   if (!from.has_content()) return wrong("ForwardedRequest.content is missing");
   auto content = read_ask(*from.mutable_content());
   if (!content) return std::unexpected(content.error());
-  return node::ForwardedRequest{
-      .id = from.id(), .life = from.life(), .term = {from.term()}, .content = std::move(*content)};
+  return node::ForwardedRequest{.id = from.id(),
+                                .life = from.life(),
+                                .term = {from.term()},
+                                .content = std::move(*content),
+                                .connection = from.connection()};
 }
 
 ReadMessage read_forwarded_outcome(proto::ForwardedOutcome& from) {
@@ -285,6 +288,7 @@ void write_message(const node::PeerMessage& from, EntryCache& cache, proto::Peer
             out.set_id(request.id);
             out.set_life(request.life);
             out.set_term(request.term.value);
+            out.set_connection(request.connection);
             write_ask(request.content, *out.mutable_content());
           },
           [&](const node::ForwardedOutcome& outcome) {
@@ -313,6 +317,8 @@ void write_message(const node::PeerMessage& from, EntryCache& cache, proto::Peer
             to.mutable_pulse()->set_can_lead(pulse.can_lead);
             to.mutable_pulse()->set_misses_receiver(pulse.misses_receiver);
             to.mutable_pulse()->set_reach(pulse.reach);
+            to.mutable_pulse()->set_is_busy(pulse.is_busy);
+            to.mutable_pulse()->set_is_tight(pulse.is_tight);
           },
           [&](node::HoldOn word) { to.mutable_hold_on()->set_term(word.term.value); },
           [](node::About) {},
@@ -358,7 +364,9 @@ std::expected<node::PeerMessage, WireError> read_message(proto::PeerMessage& fro
       return node::Pulse{.life = from.pulse().life(),
                          .can_lead = from.pulse().can_lead(),
                          .misses_receiver = from.pulse().misses_receiver(),
-                         .reach = from.pulse().reach()};
+                         .reach = from.pulse().reach(),
+                         .is_busy = from.pulse().is_busy(),
+                         .is_tight = from.pulse().is_tight()};
     // Batches are no single messages (forwarded.h).
     case proto::PeerMessage::kForwardedRequests:
     case proto::PeerMessage::kForwardedNumbers:

@@ -102,6 +102,7 @@ void append_version_fields(std::string_view space, const store::Version& from, s
   if (from.session() != nullptr)
     to.always_text(Row::kSessionFieldNumber, serialize<proto::Guard>(*from.session()));
   to.varint(Row::kMovedRevisionFieldNumber, from.moved_revision);
+  to.varint(Row::kBorrowedSizeFieldNumber, from.borrowed_size);
 }
 
 std::expected<machine::StoreOperation, WireError> decode_store_operation(const std::string& bytes) {
@@ -160,6 +161,7 @@ std::expected<machine::StoreRow, WireError> decode_version_row(const std::string
                          .create_revision = from.revision() - from.age(),
                          .count = from.version(),
                          .lifetime = lifetime.share(),
+                         .borrowed_size = from.borrowed_size(),
                          .moved_revision = from.moved_revision()};
   return machine::StoreRow{.space = from.space(),
                            .version = std::make_shared<const store::Version>(std::move(version))};

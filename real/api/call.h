@@ -27,6 +27,9 @@ struct CallContext {
   std::string authorization{};
   /// If set, it stands for the credentials above.
   auth::LoginPtr login{};
+  /// As in Caller.
+  std::string client_address{};
+  node::ConnectionId pipeline = node::kNoPipeline;
 };
 
 inline auth::LoginPtr login_of(const CallContext& context) {

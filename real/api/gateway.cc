@@ -69,9 +69,11 @@ Cancel Gateway::guard(const CallContext& context, Rule rule, std::shared_ptr<Rep
   return worker_->streams.start(context, std::move(rule), std::move(sink), std::move(start));
 }
 
-void Gateway::submit_unchecked(wire::ApiAsk ask, std::function<void(Answered)> done, Instant deadline) const {
+void Gateway::submit_unchecked(wire::ApiAsk ask, std::function<void(Answered)> done, Instant deadline,
+                               CallerPtr caller) const {
   if (Edge* node = edge())
-    return node->submit(std::move(ask.content), ask.when_not_leader, deadline, std::move(done));
+    return node->submit(std::move(ask.content), ask.when_not_leader, deadline, std::move(caller),
+                        std::move(done));
   done({std::unexpected(still_starting()), kNobody, {}});
 }
 
@@ -84,7 +86,8 @@ void Gateway::submit(const CallContext& context, wire::ApiAsk ask, std::function
   const bool is_open = access_.is_open() && !(context.login && context.login->is_busy());
   const auth::LoginPtr login = is_open ? nullptr : login_of(context);
   auto proceed = [this, for_stream, login, ask = std::move(ask), done = std::move(done),
-                  deadline = context.deadline](const auth::Identity& identity) mutable {
+                  deadline = context.deadline, caller = Caller{context.client_address, "", context.pipeline}](
+                     const auth::Identity& identity) mutable {
     if (identity && lists_spaces(ask.content))
       return list_spaces(*this, *identity, deadline, ask.content, std::move(done));
     if (auto denial = access_.authorize(identity, ask.content))
@@ -92,9 +95,12 @@ void Gateway::submit(const CallContext& context, wire::ApiAsk ask, std::function
                    .leader = kNobody,
                    .leader_addresses = {},
                    .is_denial = true});
-    if (for_stream) return submit_stream_request(*this, *for_stream, std::move(ask), std::move(done));
+    if (*identity) caller.user = (*identity)->name;
+    CallerPtr shared = std::make_shared<const Caller>(std::move(caller));
+    if (for_stream)
+      return submit_stream_request(*this, *for_stream, std::move(shared), std::move(ask), std::move(done));
     if (*identity) done = worker_->queued_locks.observe(login, ask.content, std::move(done));
-    submit_unchecked(std::move(ask), std::move(done), deadline);
+    submit_unchecked(std::move(ask), std::move(done), deadline, std::move(shared));
   };
   if (is_open) return proceed(nullptr);
   if (!may_wait && !access_.is_current()) return proceed(std::unexpected(auth::policy_not_current()));

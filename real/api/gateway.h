@@ -54,9 +54,9 @@ class Gateway {
   void require(const CallContext& context, Rule rule, auth::Identified done) const;
   /// Runs a stream for as long as `rule` allows its caller.
   Cancel guard(const CallContext& context, Rule rule, std::shared_ptr<ReplySink> sink, StartStream start);
-  /// For the node's own requests.
-  void submit_unchecked(wire::ApiAsk ask, std::function<void(Answered)> done,
-                        Instant deadline = kNever) const;
+  /// For the node's own requests, and for a caller whose rights have been checked.
+  void submit_unchecked(wire::ApiAsk ask, std::function<void(Answered)> done, Instant deadline = kNever,
+                        CallerPtr caller = nullptr) const;
 
   // As in Edge, with the caller's rights. The status needs none.
   void submit(const CallContext& context, wire::ApiAsk ask, std::function<void(Answered)> done) const;

@@ -43,18 +43,19 @@ Handler audited(const Handler& handler, const std::string& action) {
 }  // namespace
 
 void restrict_access(Method& method) {
-  const std::set<std::string> checked{"Auth",  "Cluster",   "Elections", "Leases",
-                                      "Locks", "Sequencer", "Store"};
+  const std::set<std::string> checked{"Activity", "Auth",  "Cluster",   "Elections",
+                                      "Leases",   "Locks", "Sequencer", "Store"};
   const std::string service(method.descriptor->service()->name());
   if (checked.contains(service)) return;
   const std::string action(method.descriptor->full_name());
+  const Gateway::Rule rule = service == "Backups" ? auth::require_backup_right : auth::require_admin;
   if (method.stream) {
-    method.stream = guard_stream(audited(method.stream, action), auth::require_admin);
+    method.stream = guard_stream(audited(method.stream, action), rule);
   } else if (service == "Scripts" || service == "Transactions") {
     // They do work of their own before their first request.
     method.unary = guard_unary(method.unary, auth::require_user);
   } else {
-    method.unary = guard_unary(audited(method.unary, action), auth::require_admin);
+    method.unary = guard_unary(audited(method.unary, action), rule);
   }
 }
 

@@ -7,10 +7,12 @@
 #include <vector>
 
 #include "core/base/check.h"
+#include "core/wire/activity.pb.h"
 #include "core/wire/auth.pb.h"
 #include "core/wire/backup.pb.h"
 #include "core/wire/store_api.h"
 #include "core/wire/transactions.pb.h"
+#include "real/api/activity.h"
 #include "real/api/cluster.h"
 #include "real/api/lock_stream.h"
 #include "real/api/method_access.h"
@@ -177,6 +179,18 @@ Cancel serve_backup(Gateway& gateway, const CallContext& /*context*/, const Mess
   return [] {};
 }
 
+void serve_backup_record(Gateway& gateway, const CallContext& context, MessagePtr request, Respond respond) {
+  gateway.status(context, [&gateway, cluster = static_cast<v1::RecordBackupRequest&>(*request).cluster_name(),
+                           respond = std::move(respond)](const std::expected<NodeStatus, Error>& status) {
+    const auto refuse = [&](Error error) { respond(std::unexpected(wire::ApiError{std::move(error), {}})); };
+    if (!status || gateway.backups() == nullptr) return refuse(still_starting());
+    if (cluster.empty() || cluster != status->lineage.cluster)
+      return refuse({ErrorCode::InvalidArgument, "cluster_name is not that of this node's cluster"});
+    gateway.backups()->last_backup().record_now();
+    respond(std::make_unique<v1::RecordBackupReply>());
+  });
+}
+
 /// Handlers are found by request type. Only a method that is not a single operation of the node needs its
 /// own.
 UnaryHandler unary_handler(const pb::MethodDescriptor& method) {
@@ -189,6 +203,8 @@ UnaryHandler unary_handler(const pb::MethodDescriptor& method) {
       {v1::StatusRequest::descriptor(), serve_status},
       {v1::RunScriptRequest::descriptor(), serve_script},
       {v1::ListSpacesRequest::descriptor(), serve_list_spaces},
+      {v1::ActivityRequest::descriptor(), serve_activity},
+      {v1::RecordBackupRequest::descriptor(), serve_backup_record},
   };
   const pb::Descriptor* input = method.input_type();
   const pb::Descriptor* output = method.output_type();
@@ -231,7 +247,8 @@ std::span<const pb::ServiceDescriptor* const> table_services() {
                               v1::AuthRequest::descriptor()->file()->FindServiceByName("Auth"),
                               v1::BeginRequest::descriptor()->file()->FindServiceByName("Transactions"),
                               v1::BackupPart::descriptor()->file()->FindServiceByName("Backups"),
-                              v1::RunScriptRequest::descriptor()->file()->FindServiceByName("Scripts")};
+                              v1::RunScriptRequest::descriptor()->file()->FindServiceByName("Scripts"),
+                              v1::ActivityRequest::descriptor()->file()->FindServiceByName("Activity")};
   return all;
 }
 

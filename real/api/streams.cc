@@ -51,19 +51,19 @@ void choose_partitions(machine::Request& request, const std::string& stream, std
 
 /// Looks up the streams one after another. The counts are not cached: with a stale one, two attempts of a
 /// request could go to different partitions.
-void route_appends(const Gateway& gateway, Instant deadline, wire::ApiAsk ask,
+void route_appends(const Gateway& gateway, Instant deadline, const CallerPtr& caller, wire::ApiAsk ask,
                    std::function<void(Answered)> done) {
   const std::string stream = unrouted_stream(std::get<machine::Request>(ask.content));
-  if (stream.empty()) return gateway.submit_unchecked(std::move(ask), std::move(done), deadline);
+  if (stream.empty()) return gateway.submit_unchecked(std::move(ask), std::move(done), deadline, caller);
   // The client cannot know which group's leader to send it to.
   ask.when_not_leader = node::WhenNotLeader::Forward;
-  auto proceed = [&gateway, deadline, stream, ask = std::move(ask),
+  auto proceed = [&gateway, deadline, caller, stream, ask = std::move(ask),
                   done = std::move(done)](Answered found) mutable {
     if (!found.outcome) return done(std::move(found));
     const auto& settings = store::reply_as<store::DescribeStreamReply>(*found.outcome)->settings;
     choose_partitions(std::get<machine::Request>(ask.content), stream,
                       std::max(settings ? settings->partitions : 0, 1U));
-    route_appends(gateway, deadline, std::move(ask), std::move(done));
+    route_appends(gateway, deadline, caller, std::move(ask), std::move(done));
   };
   const machine::Query lookup =
       store::operation({store::DescribeStreamRequest{.stream = stream, .partition = 0}});
@@ -79,8 +79,8 @@ std::uint64_t remaining_wait_ms(const store::ReadStreamRequest& read, Instant be
   return read.wait_ms - std::min(read.wait_ms, waited_ms);
 }
 
-void poll_stream(const Gateway& gateway, const CallContext& context, const wire::ApiAsk& ask,
-                 std::function<void(Answered)> done) {
+void poll_stream(const Gateway& gateway, const CallContext& context, CallerPtr caller,
+                 const wire::ApiAsk& ask, std::function<void(Answered)> done) {
   auto finish = [&gateway, context, ask, done = std::move(done),
                  began = read_monotonic()](Answered answered) {
     if (!answered.outcome) return done(std::move(answered));
@@ -96,7 +96,7 @@ void poll_stream(const Gateway& gateway, const CallContext& context, const wire:
     answered.outcome = store::result({std::move(reply)});
     done(std::move(answered));
   };
-  gateway.submit_unchecked(ask, std::move(finish), context.deadline);
+  gateway.submit_unchecked(ask, std::move(finish), context.deadline, std::move(caller));
 }
 
 }  // namespace
@@ -109,11 +109,11 @@ bool needs_stream_handling(const node::Ask& ask) {
   return !unrouted_stream(*request).empty() && machine::validate(*request);
 }
 
-void submit_stream_request(const Gateway& gateway, const CallContext& context, wire::ApiAsk ask,
-                           std::function<void(Answered)> done) {
+void submit_stream_request(const Gateway& gateway, const CallContext& context, CallerPtr caller,
+                           wire::ApiAsk ask, std::function<void(Answered)> done) {
   if (std::holds_alternative<machine::Query>(ask.content))
-    return poll_stream(gateway, context, ask, std::move(done));
-  route_appends(gateway, context.deadline, std::move(ask), std::move(done));
+    return poll_stream(gateway, context, std::move(caller), ask, std::move(done));
+  route_appends(gateway, context.deadline, caller, std::move(ask), std::move(done));
 }
 
 }  // namespace pawl::real::api

@@ -11,7 +11,7 @@ namespace pawl::real::api {
 /// Whether the request reads a stream, or has an append without a partition.
 bool needs_stream_handling(const node::Ask& ask);
 /// The request is authorized.
-void submit_stream_request(const Gateway& gateway, const CallContext& context, wire::ApiAsk ask,
-                           std::function<void(Answered)> done);
+void submit_stream_request(const Gateway& gateway, const CallContext& context, CallerPtr caller,
+                           wire::ApiAsk ask, std::function<void(Answered)> done);
 
 }  // namespace pawl::real::api

@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "core/base/error.h"
-#include "core/base/time.h"
 #include "real/auth/policy.h"
+#include "real/base/line_budget.h"
 #include "real/base/log.h"
 
 namespace pawl::real::auth {
@@ -22,9 +22,7 @@ class Audit {
  private:
   std::mutex mutex_;
   std::optional<Log> log_;
-  Instant window_end_;
-  int lines_in_window_ = 0;
-  std::uint64_t suppressed_ = 0;
+  LineBudget denials_{10};
 };
 
 }  // namespace pawl::real::auth

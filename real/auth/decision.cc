@@ -147,6 +147,10 @@ class Decision {
   void check(const store::MergeRangesRequest& it) { need(Right::Admin, {.space = it.space}); }
   void check(const store::MoveRangeRequest& it) { need(Right::Admin, {.space = it.space}); }
   void check(const store::CompactRequest& it) { need(Right::Admin, {.space = it.space}); }
+  void check(const store::DeleteSpaceRequest& it) { need(Right::Admin, {.space = it.space}); }
+  void check(const store::DeleteCounterRequest& it) {
+    need(Right::Admin, {.space = it.space, .prefix = it.key});
+  }
   /// Every interactive transaction takes its snapshot from the default space.
   void check(const store::GetSpaceRequest& it) { need_any_right_in_space(it); }
   /// A receipt neither reads nor writes its key, which may be a placeholder. It returns only what the same
@@ -166,7 +170,7 @@ class Decision {
 
   void need_any_right_in_space(const auto& request) {
     const auto fits = [&](const Grant& it) {
-      return request.space.empty() || is_in_space(it, request.space);
+      return it.right != Right::Backup && (request.space.empty() || is_in_space(it, request.space));
     };
     if (system_space(request.space) != nullptr || !has_grant(fits)) need_read(request);
   }
@@ -192,6 +196,14 @@ Denial decide(const User* user, Right right, const Selection& names) {
 Denial require_admin(const User* user) {
   if (user == nullptr || user->is_admin()) return std::nullopt;
   return Error{ErrorCode::PermissionDenied, fmt::format("user {} is not an administrator", user->name)};
+}
+
+Denial require_backup_right(const User* user) {
+  const Grant needed{Right::Backup, std::string(kAllSpaces)};
+  if (!require_admin(user) || user->grants.any([&](const Grant& it) { return it == needed; }))
+    return std::nullopt;
+  return Error{ErrorCode::PermissionDenied,
+               fmt::format("user {} is not an administrator and has no backup right", user->name)};
 }
 
 void scope_idempotency_key(const User& user, machine::Request& request) {

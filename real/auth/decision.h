@@ -19,6 +19,7 @@ using Denial = std::optional<Error>;
 Denial decide(const User* user, const node::Ask& ask);
 Denial decide(const User* user, Right right, const store::Selection& names);
 Denial require_admin(const User* user);
+Denial require_backup_right(const User* user);
 /// Allows everybody who is authenticated.
 inline Denial require_user(const User* /*user*/) { return std::nullopt; }
 

@@ -125,7 +125,10 @@ void Editor::set_rights(const std::string& role, const std::string& rights, cons
   for (const auto word : absl::StrSplit(rights, ',')) {
     const std::string right(word);
     require(parse_right(right).has_value(), ErrorCode::InvalidArgument,
-            "the rights are read, write, allocate, lock and admin, separated by commas");
+            "the rights are read, write, allocate, lock, admin and backup, separated by commas");
+    require(parse_right(right) != Right::Backup || (space == kAllSpaces && prefix.empty()),
+            ErrorCode::InvalidArgument,
+            "a backup holds all data, so the backup right needs the empty prefix and the space *");
     if (error_) return;
     const std::string key = fmt::format("{}{}/{}/{}", path, right, space, prefix);
     if (are_granted) {

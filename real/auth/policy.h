@@ -29,8 +29,9 @@ inline constexpr std::string_view kAllSpaces = "*";
 inline constexpr const char* kAdminRole = "admin";
 inline constexpr const char* kEnabledRecord = "enabled";
 
-enum class Right : std::uint8_t { Read, Write, Allocate, Lock, Admin };
-inline constexpr std::array<std::string_view, 5> kRightNames{"read", "write", "allocate", "lock", "admin"};
+enum class Right : std::uint8_t { Read, Write, Allocate, Lock, Admin, Backup };
+inline constexpr std::array<std::string_view, 6> kRightNames{"read", "write", "allocate",
+                                                             "lock", "admin", "backup"};
 
 inline std::string_view right_name(Right right) { return kRightNames[static_cast<std::size_t>(right)]; }
 std::optional<Right> parse_right(std::string_view name);

@@ -13,8 +13,9 @@ Error shutting_down() { return {ErrorCode::ShuttingDown, "this node is shutting 
 
 }  // namespace
 
-Source::Source(Host& host, const RowStore& rows, std::uint64_t bytes_per_second, const Log& log)
-    : host_(host), rows_(rows), bytes_per_second_(bytes_per_second), log_(log) {
+Source::Source(Host& host, const Folder& folder, const RowStore& rows, std::uint64_t bytes_per_second,
+               const Log& log)
+    : host_(host), rows_(rows), bytes_per_second_(bytes_per_second), log_(log), last_backup_(folder, log) {
   host.add(*this);
 }
 

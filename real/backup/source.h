@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "real/api/call.h"
+#include "real/backup/last_backup.h"
 #include "real/host/host.h"
 
 namespace pawl::real::backup {
@@ -16,7 +17,8 @@ class Transfer;
 class Source final : public TurnHook {
  public:
   /// Adds itself to the host. The rate limits each call; 0 is unlimited.
-  Source(Host& host, const RowStore& rows, std::uint64_t bytes_per_second, const Log& log);
+  Source(Host& host, const Folder& folder, const RowStore& rows, std::uint64_t bytes_per_second,
+         const Log& log);
   ~Source() override { stop(); }
 
   /// `request` is a ReadBackupRequest. Any thread.
@@ -26,6 +28,9 @@ class Source final : public TurnHook {
   /// Also waits for their threads.
   void stop();
 
+  LastBackup& last_backup() { return last_backup_; }
+
+  void add_status(NodeStatus& status) const override { status.last_backup_time = last_backup_.time(); }
   void before_step() override {}
   void after_step(Instant now) override;
   Instant wake_at() const override { return wake_at_; }
@@ -45,6 +50,7 @@ class Source final : public TurnHook {
   const RowStore& rows_;
   std::uint64_t bytes_per_second_;
   Log log_;
+  LastBackup last_backup_;
   Instant wake_at_ = kNever;
   std::mutex mutex_;
   bool is_retired_ = false;

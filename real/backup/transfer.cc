@@ -81,7 +81,7 @@ bool Transfer::send_header() {
 
 bool Transfer::commit(Barrier::Kind kind) {
   host_.submit(Barrier(request_.id(), kind).request(status_.groups.size()), node::WhenNotLeader::Forward,
-               read_monotonic() + seconds(kNodeTimeout.count()),
+               read_monotonic() + seconds(kNodeTimeout.count()), nullptr,
                [self = shared_from_this()](const Answered& answered) {
                  if (answered.outcome) return self->signal(self->has_response_);
                  self->fail({ErrorCode::Overloaded, "the backup's barrier needs a leader in every group: " +

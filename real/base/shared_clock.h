@@ -27,7 +27,8 @@ class SharedClock {
     std::int64_t newest = newest_.load(std::memory_order_relaxed);
     std::int64_t next = 0;
     do {
-      next = clock::HybridClock(newest).tick(now);
+      // Only a clock that was set back is so far behind.
+      next = newest > now + 2 * kAheadMax ? now : clock::HybridClock(newest).tick(now);
     } while (!newest_.compare_exchange_weak(newest, next, std::memory_order_relaxed));
     return next;
   }

@@ -10,6 +10,8 @@
 
 #include "real/backup/file.h"
 #include "real/base/random_choices.h"
+#include "real/cli/backup_rotation.h"
+#include "real/cli/member_calls.h"
 #include "real/cli/output.h"
 #include "real/cli/server_stream.h"
 #include "real/cli/signal_handlers.h"
@@ -21,6 +23,8 @@ namespace {
 /// Longer than a node waits for the barriers, so that its reason arrives first.
 constexpr Duration kBackupIdleTimeout = seconds(45);
 constexpr std::size_t kBackupAttemptsMin = 3;
+/// Attempts that fail after the nodes have begun them.
+constexpr std::size_t kInterruptionsMax = 10;
 
 using BackupResult = std::expected<backup::Contents, Failure>;
 /// The request for each address.
@@ -125,7 +129,8 @@ std::expected<void, Failure> copy_parts(std::list<BackupCall>& calls, backup::Fi
   return {};
 }
 
-BackupResult attempt_backup(const Flags& flags, backup::FileWriter& file, std::size_t attempt) {
+BackupResult attempt_backup(const Flags& flags, backup::FileWriter& file, std::size_t attempt,
+                            bool& has_begun) {
   if (const auto opened = file.open(); !opened) return std::unexpected(opened.error());
   auto plan = plan_backup(flags, attempt);
   if (!plan) return std::unexpected(plan.error());
@@ -144,6 +149,7 @@ BackupResult attempt_backup(const Flags& flags, backup::FileWriter& file, std::s
     BackupCall& call = calls.emplace_front(route, request, flags.timeout, poll);
     if (!call.stream.read(header)) return std::unexpected(call.failure(call.stream.finish()));
   }
+  has_begun = true;
   auto done = file.append(header);
   if (done) done = copy_parts(calls, file);
   if (done) done = file.commit();
@@ -181,30 +187,55 @@ int report_backup(Format format, std::string_view verb, const std::string& path,
                0);
 }
 
-}  // namespace
-
-int run_backup(const Flags& flags, const std::string& path) {
-  const auto report = [&](const BackupResult& result) {
-    return report_backup(flags.format, "saved", path, result, path == backup::kStandardStream);
-  };
-  if (path.empty())
-    return report(std::unexpected(Failure{kExitUsage, "backup needs a file name, or - for standard output"}));
-  const EndNoted end;
-  const SignalHandlers file_size_limit({SIGXFSZ}, [](int) {});
-  const Instant deadline = read_monotonic() + flags.timeout;
+/// The timeout counts only while no attempt can begin. Otherwise one attempt that waits for a paused node
+/// would use it up, and the next ones would all fall into the election that follows. None after a signal.
+std::optional<BackupResult> save_backup(const Flags& flags, const std::string& path) {
+  Instant deadline = read_monotonic() + flags.timeout;
+  std::size_t interruptions = 0;
   std::string last_error;
   for (std::size_t attempt = 0; !EndNoted::is_wanted(); ++attempt) {
     backup::FileWriter file(path);
-    const BackupResult result = attempt_backup(flags, file, attempt);
-    if (result || result.error().exit_code != kExitUnavailable) return report(result);
+    bool has_begun = false;
+    BackupResult result = attempt_backup(flags, file, attempt, has_begun);
+    if (result || result.error().exit_code != kExitUnavailable) return result;
     if (EndNoted::is_wanted()) break;
-    if (!file.can_start_over()) return report(result);
-    if (attempt + 1 >= kBackupAttemptsMin && read_monotonic() > deadline) return report(result);
+    if (has_begun) deadline = read_monotonic() + flags.timeout;
+    if (!file.can_start_over() || (has_begun && ++interruptions == kInterruptionsMax)) return result;
+    if (attempt + 1 >= kBackupAttemptsMin && read_monotonic() > deadline) return result;
     if (std::exchange(last_error, result.error().what) != result.error().what)
       fmt::print(stderr, "pawl: retrying: {}\n", last_error);
     std::this_thread::sleep_for(std::chrono::milliseconds(200));
   }
-  return EndNoted::exit_code();
+  return std::nullopt;
+}
+
+/// For their metrics. One member is enough, so a failure here is none of the backup.
+void tell_members_of(const Flags& flags, const backup::Contents& contents) {
+  v1::RecordBackupRequest request;
+  request.set_cluster_name(contents.header().cluster_name());
+  v1::RecordBackupReply reply;
+  call_each_member(flags, "/pawl.v1.Backups/Record", request, reply, [](std::uint64_t, const auto&) {});
+}
+
+}  // namespace
+
+int run_backup(const Flags& flags, const std::string& target, std::optional<std::uint64_t> keep) {
+  const auto path = keep ? next_backup_path(target) : target;
+  const auto report = [&](const BackupResult& result) {
+    return report_backup(flags.format, "saved", path.value_or(""), result, target == backup::kStandardStream);
+  };
+  if (!path) return report(std::unexpected(path.error()));
+  if (target.empty())
+    return report(std::unexpected(Failure{kExitUsage, "backup needs a file name, or - for standard output"}));
+  const EndNoted end;
+  const SignalHandlers file_size_limit({SIGXFSZ}, [](int) {});
+  const std::optional<BackupResult> result = save_backup(flags, *path);
+  if (!result) return EndNoted::exit_code();
+  if (!*result) return report(*result);
+  tell_members_of(flags, **result);
+  if (const auto deleted = keep ? delete_old_backups(*path, *keep) : std::expected<void, Failure>(); !deleted)
+    return report(std::unexpected(deleted.error()));
+  return report(*result);
 }
 
 int run_verify_backup(const Flags& flags, const std::string& path) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/machine/sequences/sequence.h"
+#include "core/machine/store/cold_value.h"
 #include "core/machine/store/key_table.h"
 #include "core/recovery/recovered_store.h"
 #include "real/backup/replay.h"
@@ -51,8 +52,10 @@ class BackupSelection {
     const auto age_us =
         static_cast<std::int64_t>(command_.as_of == 0 ? 0 : calendar - std::min(calendar, command_.as_of));
     const ClusterTime then{state.time.ns - microseconds(age_us).ns};
-    for (const store::Version* version : live_versions(state, command_.space, command_.as_of))
-      keys_.push_back({version, ttl_at(*version, then)});
+    for (SelectedKey key : live_versions(state, command_.space, command_.as_of)) {
+      key.ttl_ms = ttl_at(*key.version, then);
+      keys_.push_back(key);
+    }
     if (command_.space.empty()) add_sequences(state);
   }
 
@@ -70,13 +73,12 @@ class BackupSelection {
     std::ranges::sort(keys_, {}, [](const SelectedKey& it) { return std::string_view(it.version->key); });
     std::ranges::sort(sequences_, {},
                       [](const SelectedSequence& it) { return std::string_view(it.sequence->name); });
-    for (const auto& [version, ttl_ms] : keys_) {
-      const std::optional<Bytes> value =
-          version->value.is_cold() ? spill.load(version->value) : version->value;
+    for (const auto& [version, holder, ttl_ms] : keys_) {
+      const std::optional<Bytes> value = holder->value.is_cold() ? spill.load(holder->value) : holder->value;
       if (!value) return std::unexpected(spill.failure().value_or(Failure{kExitDisk, "cannot load a value"}));
       const machine::Guard* session = version->session();
-      output.add(
-          ExportedKey{command_.space, version->key, *value, ttl_ms, session != nullptr ? session->lock : ""});
+      output.add(ExportedKey{command_.space, version->key, store::start_of(*value, version->size()), ttl_ms,
+                             session != nullptr ? session->lock : ""});
     }
     for (const auto& [it, ttl_ms] : sequences_)
       output.add(ExportedSequence{it->name, it->parameters, it->current, ttl_ms});
@@ -86,7 +88,9 @@ class BackupSelection {
  private:
   struct SelectedKey {
     const store::Version* version;
-    std::uint64_t ttl_ms;
+    /// Itself, or the later version from which it borrows its value.
+    const store::Version* holder;
+    std::uint64_t ttl_ms = 0;
   };
   struct SelectedSequence {
     const machine::Sequence* sequence;
@@ -101,27 +105,36 @@ class BackupSelection {
 
   /// The keys with the prefix, in order; `as_of` 0 means at the end. A range move is a deletion in one group
   /// and a write in another at the same timestamp, so each key is found in one group.
-  std::vector<const store::Version*> live_versions(const recovery::GroupState& state, std::string_view space,
-                                                   std::uint64_t as_of) const {
+  std::vector<SelectedKey> live_versions(const recovery::GroupState& state, std::string_view space,
+                                         std::uint64_t as_of) const {
     std::vector<const store::Version*> versions;
     for (const machine::Row& row : state.rows) {
       const auto* it = std::get_if<machine::StoreRow>(&row);
-      if (it != nullptr && it->version && it->space == space &&
-          it->version->key.starts_with(command_.prefix) && (as_of == 0 || it->version->timestamp <= as_of))
+      if (it != nullptr && it->version && it->space == space && it->version->key.starts_with(command_.prefix))
         versions.push_back(it->version.get());
     }
     // The newest version of each key comes first.
     std::ranges::sort(versions, [](const store::Version* a, const store::Version* b) {
       return std::tie(a->key, b->position) < std::tie(b->key, a->position);
     });
-    versions.erase(std::ranges::unique(versions, {}, &store::Version::key).begin(), versions.end());
-    std::erase_if(versions, [](const store::Version* it) { return store::if_live(it) == nullptr; });
-    return versions;
+    std::vector<SelectedKey> live;
+    const store::Version* holder = nullptr;
+    const store::Version* found = nullptr;
+    for (const store::Version* version : versions) {
+      if (found != nullptr && found->key == version->key) continue;
+      if (version->borrowed_size == 0) holder = version;
+      if (as_of != 0 && version->timestamp > as_of) continue;
+      found = version;
+      if (store::if_live(version) != nullptr) live.push_back({version, holder});
+    }
+    return live;
   }
 
   /// Sequences have no history, so these are their values at the end.
   void add_sequences(const recovery::GroupState& state) {
-    const std::vector<const store::Version*> expiries = live_versions(state, store::kSequenceExpiries, 0);
+    std::vector<const store::Version*> expiries;
+    for (const SelectedKey& key : live_versions(state, store::kSequenceExpiries, 0))
+      expiries.push_back(key.version);
     for (const machine::Row& row : state.rows) {
       const auto* sequence = std::get_if<machine::Sequence>(&row);
       if (sequence == nullptr || !sequence->name.starts_with(command_.prefix)) continue;

@@ -187,11 +187,11 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Get:
     case Verb::Upgrade:
     case Verb::Inspect:
-    case Verb::Backup:
     case Verb::VerifyBackup:
     case Verb::Alter: return {1, 1};
     case Verb::Help:
     case Verb::List:
+    case Verb::Top:
     case Verb::ListSpaces:
     case Verb::ListLocks: return {0, 1};
     case Verb::Member:
@@ -202,6 +202,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Resume:
     case Verb::Export:
     case Verb::Import:
+    case Verb::Backup:
     case Verb::Status:
     case Verb::Store:
     case Verb::Watch:
@@ -251,7 +252,7 @@ std::expected<Command, std::string> read_command_words(std::span<const std::stri
   if (usage->verb == Verb::Run) return parse_run_command(words.subspan(1), input);
   if (usage->verb == Verb::Transact) return read_transact_words(words.subspan(1), input);
   if (usage->verb == Verb::Resume) return parse_resume_command(words.subspan(1));
-  if (usage->verb == Verb::Export || usage->verb == Verb::Import)
+  if (usage->verb == Verb::Export || usage->verb == Verb::Import || usage->verb == Verb::Backup)
     return parse_transfer_command(*usage, words.subspan(1), input);
   for (const std::string& word : std::span(words.begin(), std::ranges::find(words, "--")))
     if (auto valid = require_utf8(word); !valid && usage->verb != Verb::Inspect) return wrong(valid.error());
@@ -271,6 +272,11 @@ std::expected<Command, std::string> read_command_words(std::span<const std::stri
   if (const auto read = read_admin_words(usage->verb, *arguments)) {
     if (!*read) return std::unexpected(read->error());
     command.member = **read;
+    return command;
+  }
+  if (usage->verb == Verb::Top) {
+    command.count = parse_number("", plain.empty() ? "10" : plain.front()).value_or(0);
+    if (command.count < 1) return wrong("the count must be a positive number; " + how_to(*usage));
     return command;
   }
   if (usage->verb == Verb::Create) {

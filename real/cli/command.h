@@ -41,6 +41,7 @@ enum class Verb : std::uint8_t {
   Group,
   Access,
   Health,
+  Top,
   Upgrade,
   Inspect,
   Backup,
@@ -75,7 +76,7 @@ struct Command {
   machine::SequenceParameters parameters;
   /// Alter; its name stands above.
   machine::SequenceAlter alter;
-  /// Reserve.
+  /// Reserve; Top: the lines of each list.
   std::int64_t count = 1;
   /// Of all that changes something; none: the program makes one.
   std::optional<std::string> key;
@@ -102,6 +103,8 @@ struct Command {
   std::shared_ptr<const ImportCommand> to_import{};
   /// Resume: how many values each suspended sequence skips.
   std::optional<std::int64_t> skip{};
+  /// Backup: how many remain in the directory.
+  std::optional<std::uint64_t> keep{};
   /// For standard error: how words that may have been meant otherwise were read.
   std::vector<std::string> notes{};
 };

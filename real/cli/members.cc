@@ -18,7 +18,9 @@
 #include "real/base/failure.h"
 #include "real/cli/discovery.h"
 #include "real/cli/groups.h"
+#include "real/cli/member_checks.h"
 #include "real/cli/member_list.h"
+#include "real/cli/output.h"
 #include "real/cli/status.h"
 #include "real/grpc/channel.h"
 #include "real/grpc/credentials.h"
@@ -398,8 +400,13 @@ MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
     if (view) {
       if (command.action == MemberAction::List)
         return {0, render_members(flags.format, view->status, survey_cluster(flags))};
+      if (course.first_leader == 0) write_error(growth_warning(view->status, command.action));
       course.look(*view, command.node);
-      const Step step = next_step(*view, command, course);
+      Step step = next_step(*view, command, course);
+      // An old leader knows of no higher level than its own.
+      if (command.action == MemberAction::Finalize && !step.done.empty())
+        if (const std::string old = old_nodes_text(survey_cluster(flags)); !old.empty())
+          step = {.done = {}, .refusal = old, .change = {}, .state = {}};
       if (!step.done.empty()) return answer_of(flags.format, 0, step.done);
       if (!step.refusal.empty()) return answer_of(flags.format, 1, "refused: " + step.refusal);
       state = step.state;

@@ -34,6 +34,7 @@
 #include "real/cli/signal_handlers.h"
 #include "real/cli/status.h"
 #include "real/cli/store_runner.h"
+#include "real/cli/top_command.h"
 #include "real/cli/under_lock.h"
 #include "real/cli/watch.h"
 #include "real/grpc/channel.h"
@@ -115,7 +116,8 @@ int Runner::dispatch(const Command& command) {
       return report(run_list_spaces(std::bind_front(&Runner::execute, this), flags_, command.name));
     case Verb::WatchLock: return run_watch(command);
     case Verb::Inspect: return run_inspect(command);
-    case Verb::Backup: return run_backup(flags_, command.name);
+    case Verb::Backup: return run_backup(flags_, command.name, command.keep);
+    case Verb::Top: return report(run_top(flags_, static_cast<std::size_t>(command.count)));
     case Verb::VerifyBackup: return run_verify_backup(flags_, command.name);
     case Verb::Export:
       return command.to_export->backup ? export_from_backup(*command.to_export)

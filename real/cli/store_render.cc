@@ -178,6 +178,7 @@ bool is_negative(const v1::StepResult& result) {
   return (result.has_get() && !result.get().has_entry()) ||
          (result.has_exists() && !result.exists().exists()) ||
          (result.has_delete_stream() && !result.delete_stream().deleted()) ||
+         (result.has_deleted() && !result.deleted().deleted()) ||
          (result.has_write() && !result.write().applied());
 }
 
@@ -195,6 +196,7 @@ std::string render_store_result(Format format, const v1::StepResult& result) {
     case v1::StepResult::kScan: return page_text(result.scan());
     case v1::StepResult::kCreateStream: return result.create_stream().created() ? "created\n" : "exists\n";
     case v1::StepResult::kDeleteStream: return result.delete_stream().deleted() ? "deleted\n" : "not found\n";
+    case v1::StepResult::kDeleted: return result.deleted().deleted() ? "deleted\n" : "not found\n";
     case v1::StepResult::kListStreams:
     case v1::StepResult::kDescribeStream: return streams_text(result);
     case v1::StepResult::kPartition: return partition_text(result.partition());

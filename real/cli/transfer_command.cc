@@ -90,6 +90,19 @@ std::expected<void, std::string> read_import(const TransferWords& words, Command
   return {};
 }
 
+std::expected<Command, std::string> read_backup(const TransferWords& words) {
+  Command command;
+  command.verb = Verb::Backup;
+  command.name = words.argument;
+  if (const auto text = words.option("--keep")) {
+    const auto count = parse_number("--keep", *text);
+    if (!count) return std::unexpected(count.error());
+    if (*count < 1) return std::unexpected("--keep must be at least 1");
+    command.keep = static_cast<std::uint64_t>(*count);
+  }
+  return command;
+}
+
 }  // namespace
 
 std::expected<Command, std::string> parse_transfer_command(const Usage& usage,
@@ -97,6 +110,7 @@ std::expected<Command, std::string> parse_transfer_command(const Usage& usage,
                                                            StandardInput input) {
   const auto sorted = sort_transfer_words(usage, words);
   if (!sorted) return std::unexpected(sorted.error());
+  if (usage.verb == Verb::Backup) return read_backup(*sorted);
   const bool exports = usage.verb == Verb::Export;
   if (input == StandardInput::Commands && (exports ? sorted->option("--from") : sorted->argument) == "-")
     return std::unexpected("the shell reads its commands from standard input: name a file instead of -");

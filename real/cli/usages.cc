@@ -9,7 +9,7 @@
 namespace pawl::real::cli {
 namespace {
 
-constexpr std::array<Usage, 40> kUsages{{
+constexpr std::array<Usage, 41> kUsages{{
     {Verb::ListSpaces, "list-spaces", "[PREFIX]",
      "list the named spaces in which you have any right, or those that start with PREFIX"},
     {Verb::Create, "create-sequence",
@@ -83,11 +83,14 @@ constexpr std::array<Usage, 40> kUsages{{
      "list | add|passwd|delete NAME | grant|revoke NAME ROLE | add-token|delete-token NAME LABEL",
      "manage users; add and passwd prompt, or take --new-password-file FILE or --no-password"},
     {Verb::Access, "role", "list | add|delete NAME | grant|revoke NAME RIGHTS PREFIX [--space SPACE]",
-     "manage roles; RIGHTS is a list from read,write,allocate,lock,admin"},
+     "manage roles; RIGHTS is a list from read,write,allocate,lock,admin,backup"},
     {Verb::Access, "auth", "status|enable|disable", "show or switch access control"},
     {Verb::Health, "health", "[ID ...]",
      "show whether every group serves and which nodes can be stopped; exits with 0 if the cluster is healthy "
      "or, with IDs, if those nodes can be stopped together"},
+    {Verb::Top, "top", "[COUNT]",
+     "show the COUNT (10) busiest names, users and clients of the last ten seconds, and the latest slow "
+     "requests"},
     {Verb::Member, "member",
      "list | add ID | remove ID | promote ID | replace ID NEW-ID | set-address ID HOST:PORT",
      "list or change the cluster's members; start a new node with --join before adding it"},
@@ -99,7 +102,9 @@ constexpr std::array<Usage, 40> kUsages{{
     {Verb::Upgrade, "upgrade", "status | finalize",
      "show each node's feature level, or raise the cluster's level, which rules out a rollback"},
     {Verb::Inspect, "inspect", "DATA-DIR", "verify the data directory of a stopped node (read-only)"},
-    {Verb::Backup, "backup", "FILE", "save a consistent backup of the running cluster, for pawld restore"},
+    {Verb::Backup, "backup", "FILE [--keep N]",
+     "save a consistent backup of the running cluster, for pawld restore; with --keep, FILE is a directory, "
+     "in which the newest N backups remain"},
     {Verb::VerifyBackup, "verify-backup", "FILE", "check that a backup file is complete and undamaged"},
     {Verb::Resume, "resume",
      "sequence NAME NEXT | sequences --skip COUNT | [new-sequences] [new-spaces] [locks] [sequential-keys] "

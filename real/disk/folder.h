@@ -5,6 +5,8 @@
 //   DIR/identity   text: format, cluster, node, state, checksum; replaced whole
 //   DIR/members    text: the members of its cluster (members_file.h)
 //   DIR/marks      text: where its files lie (folder_marks.h)
+//   DIR/source     text: the cluster from which this one was restored (real/peers/kept_cluster.h)
+//   DIR/backed-up  text: when the last backup was stored (real/backup/last_backup.h)
 //   DIR/log/       the log (core/journal)
 //   DIR/rows/      the rows, in RocksDB or SQLite
 //   DIR/reserve    room that is put by (room.h)

@@ -43,14 +43,6 @@ std::optional<AddressBook> read_book(const Texts& from) {
 
 }  // namespace
 
-std::string cluster_name(const birth::Record& record) {
-  if (!identity::is_settled(record)) return {};
-  Hasher hasher;
-  for (const birth::Incarnation& founder : record.members) hasher.add(founder.node.value).add(founder.number);
-  const Digest digest = hasher.finish();
-  return fmt::format("{:016x}{:016x}", digest.high, digest.low);
-}
-
 std::string write_members_file(const KnownCluster& known) {
   wire::proto::MembersFile file;
   wire::write_incarnation(known.self, *file.mutable_self());

@@ -10,14 +10,12 @@
 #include <string>
 
 #include "core/identity/known_cluster.h"
+#include "core/identity/membership.h"
 
 namespace pawl::real {
 
+using identity::cluster_name;
 using identity::KnownCluster;
-
-/// 32 hexadecimal digits made of the random numbers of a cluster's first folders, so that no two clusters
-/// have the same. Empty while the birth is not settled.
-std::string cluster_name(const birth::Record& record);
 
 std::string write_members_file(const KnownCluster& known);
 /// None if the text is not what write_members_file made.

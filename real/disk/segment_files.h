@@ -38,8 +38,6 @@ class SegmentFiles {
   std::expected<std::string_view, std::string> read(journal::SegmentId id, std::uint64_t offset,
                                                     std::uint64_t bytes);
 
-  bool has(journal::SegmentId id) const { return files_.contains(id); }
-
   /// Durable when it returns. `offset`, size and address are multiples of journal::kBlockBytes. Error
   /// kExitDisk: nobody knows which of these sectors the disk has now. If it only lacked room, the same write
   /// may be made again: nothing that was written to such a file waits in a cache.

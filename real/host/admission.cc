@@ -28,8 +28,7 @@ void screen_requests(ClientRequests& requests, const node::Node& node, NodeId se
   // The core's refusal for a low level is final, which is wrong while the level is unknown or about to rise.
   const bool is_level_unknown = raft.members().level < kSupportedLevel &&
                                 (!raft.members().is_member(self) || directory_level > node.highest_level());
-  // A joining node could forward a request before the snapshot of group 0 has told it of any suspension.
-  const bool is_joining = node_of(self) != self && raft.status().commit == LogIndex{};
+  const bool is_joining = recovery::is_joining(node);
   const bool has_suspensions = is_joining || recovery::has_suspensions(node);
   if (!is_level_unknown && !has_suspensions) return;
   const auto check = [&](const node::Ask& content) -> std::optional<Error> {

@@ -10,7 +10,7 @@ namespace pawl::real {
 
 Error node_has_stopped() { return {ErrorCode::ShuttingDown, "this node has stopped; try another"}; }
 
-void ClientRequests::add_submissions(std::vector<Submission> submissions, Instant now) {
+void ClientRequests::add_submissions(std::vector<Submission> submissions) {
   if (has_submissions()) {
     std::ranges::move(submissions, std::back_inserter(submissions_));
   } else {
@@ -19,8 +19,9 @@ void ClientRequests::add_submissions(std::vector<Submission> submissions, Instan
   }
   while (has_submissions() && !is_full()) {
     Submission& submission = submissions_[next_submission_++];
-    ask({this, keep(std::move(submission.done)), now}, std::move(submission.content),
-        submission.when_not_leader, submission.deadline);
+    const node::ConnectionId pipeline = submission.caller ? submission.caller->pipeline : node::kNoPipeline;
+    ask({this, keep(std::move(submission.done)), submission.submitted_at}, std::move(submission.content),
+        submission.when_not_leader, submission.deadline, {std::move(submission.caller), pipeline});
   }
 }
 
@@ -38,8 +39,9 @@ void ClientRequests::refuse_if(const Check& check, Instant now) {
   asks_ = std::move(admitted);
 }
 
-void ClientRequests::move_to(std::vector<node::Input>& inputs, bool has_several_groups) {
+void ClientRequests::move_to(std::vector<node::Input>& inputs, bool has_several_groups, Instant now) {
   for (node::FromClient& each : asks_) {
+    tracer_.admit(Waiters::slot_of(each.client), now);
     if (has_several_groups && std::holds_alternative<machine::Request>(each.content))
       pacing_.asked(each.client);
     inputs.emplace_back(std::move(each));
@@ -54,6 +56,7 @@ void ClientRequests::respond(node::ClientReply&& reply, Instant now) {
   pacing_.answered(reply.client, now);
   if (!waiter) return;
   if (is_metered) meter_.waited(now - waiter->since);
+  tracer_.end(Waiters::slot_of(reply.client), reply.outcome, now);
   waiter->asker->answered(waiter->token, std::move(reply.outcome), node_of(reply.leader));
 }
 

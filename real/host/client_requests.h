@@ -8,6 +8,7 @@
 #include "real/host/inbox.h"
 #include "real/host/meter.h"
 #include "real/host/pacing.h"
+#include "real/host/request_tracer.h"
 #include "real/host/waiters.h"
 
 namespace pawl::real {
@@ -18,16 +19,20 @@ class ClientRequests final : private Asker {
   using Describe = std::function<Answered(machine::Outcome&&, NodeId leader)>;
   using Check = std::function<std::optional<Error>(const node::Ask&)>;
 
-  ClientRequests(Meter& meter, Pacing& pacing, Describe describe)
-      : meter_(meter), pacing_(pacing), describe_(std::move(describe)) {}
+  ClientRequests(Meter& meter, Pacing& pacing, RequestTracer& tracer, Describe describe)
+      : meter_(meter), pacing_(pacing), tracer_(tracer), describe_(std::move(describe)) {}
 
   /// `waiter.since` is when the request arrived, or kNever to leave it out of the metrics.
-  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader, Instant deadline) {
+  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader, Instant deadline,
+           Origin origin) {
     if (waiter.since != kNever) meter_.asked(content);
-    asks_.emplace_back(waiters_.add(waiter), std::move(content), when_not_leader, deadline);
+    const ClientRef client = waiters_.add(waiter);
+    if (origin.caller)
+      tracer_.begin(Waiters::slot_of(client), std::move(origin.caller), content, origin.count, waiter.since);
+    asks_.emplace_back(client, std::move(content), when_not_leader, deadline, origin.pipeline);
   }
   /// Asks for them in order, as far as this turn has room.
-  void add_submissions(std::vector<Submission> submissions, Instant now);
+  void add_submissions(std::vector<Submission> submissions);
 
   /// The requests that the node has not been given yet.
   std::size_t count() const { return asks_.size(); }
@@ -35,7 +40,7 @@ class ClientRequests final : private Asker {
   bool has_submissions() const { return next_submission_ < submissions_.size(); }
   /// Responds to those for which `check` returns an error.
   void refuse_if(const Check& check, Instant now);
-  void move_to(std::vector<node::Input>& inputs, bool has_several_groups);
+  void move_to(std::vector<node::Input>& inputs, bool has_several_groups, Instant now);
 
   void respond(node::ClientReply&& reply, Instant now);
   /// The node has stopped.
@@ -50,6 +55,7 @@ class ClientRequests final : private Asker {
 
   Meter& meter_;
   Pacing& pacing_;
+  RequestTracer& tracer_;
   Describe describe_;
   Waiters waiters_;
   std::vector<node::FromClient> asks_;

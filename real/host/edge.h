@@ -15,6 +15,7 @@
 #include "core/machine/operation.h"
 #include "core/node/effects.h"
 #include "core/node/group/group.h"
+#include "real/host/caller.h"
 #include "real/host/orders.h"
 
 namespace pawl::real {
@@ -129,6 +130,10 @@ struct NodeStatus {
   std::uint64_t cache_bytes = 0;
   /// As in node::ClockReport.
   Duration timestamps_ahead{};
+  /// Those in force after a restore, as `pawl resume` names them. Static.
+  std::vector<std::string_view> suspensions{};
+  /// In seconds since 1970; 0 if this node was never told of a backup.
+  std::int64_t last_backup_time = 0;
 };
 
 inline std::uint64_t count_groups(const NodeStatus& status, bool GroupStatus::* property) {
@@ -148,6 +153,8 @@ struct Ordered {
   ClientAddresses leader_addresses;
 };
 
+class Activity;
+
 class Edge {
  public:
   virtual ~Edge() = default;
@@ -156,7 +163,9 @@ class Edge {
   /// (then with LeadershipLost or ShuttingDown, by what may have happened). `deadline`: as in
   /// node::FromClient.
   virtual void submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant deadline,
-                      std::function<void(Answered)> done) = 0;
+                      CallerPtr caller, std::function<void(Answered)> done) = 0;
+
+  virtual Activity& activity() = 0;
 
   /// Calls `done` with how the node stands between two of its steps; exactly once.
   virtual void status(std::function<void(NodeStatus)> done) = 0;

@@ -171,6 +171,10 @@ std::optional<EventLine> render(const node::Event& event, NodeId self, LogLevel 
                             nodes_text(it.awaited))};
           },
           [](const node::HoldNotice& it) { return line_of(it); },
+          // DeletionLog reports it at the usual level.
+          [](const node::SequenceDeleted&) {
+            return EventLine{LogLevel::Debug, log_message("applied the deletion of a sequence")};
+          },
           [](const node::StateDiffers& it) {
             return EventLine{LogLevel::Error, log_message("state hash mismatch with a peer peer={} index={}",
                                                           it.other.value, it.index.value)};

@@ -38,7 +38,7 @@ void HistoryTrimmer::after_step(Instant now) {
         (may_shrink_further || (idle > kIdleBeforeTrim && (is_too_large || idle > retention_.history_time)));
     if (!history.was_trimmed) continue;
     history.active_at = now;
-    host_.submit(commit::request(id, {commit::Forget{}}), node::WhenNotLeader::Refuse, kNever,
+    host_.submit(commit::request(id, {commit::Forget{}}), node::WhenNotLeader::Refuse, kNever, nullptr,
                  [](const Answered&) {});
   }
 }

@@ -46,7 +46,7 @@ Host::Host(boost::asio::io_context& loop, HostSettings settings, const node::Opt
       storage_(store, settings_.data_folder, settings_.state_bytes_per_second, cache_, inbox_,
                [this](Failure failure) { fail(std::move(failure)); }),
       sender_({settings_.cluster, settings_.self}, node_, cache_, log),
-      requests_(meter_, pacing_,
+      requests_(meter_, pacing_, tracer_,
                 [this](machine::Outcome&& outcome, NodeId leader) {
                   return Answered{std::move(outcome), leader, client_addresses(leader),
                                   group_count(),      false,  highest_level()};
@@ -88,6 +88,7 @@ bool Host::turn() {
   if (has_left_) return false;
   gather();
   const Now now = read_clocks();
+  node_.note_step_time(woke_at_, now.monotonic);
   const bool has_asks = admit_requests(now.monotonic);
   if (!inputs_.empty() || now.monotonic >= wake_at_) step(now);
   const raft::Status status = raft().status();
@@ -104,8 +105,12 @@ bool Host::turn() {
   level_gate_.update(node_, retire_until_ ? kNever : now.monotonic);
   if (can_serve_ && !(is_alone() && (node_.count_led() < group_count() || level_gate_.is_closed())))
     std::exchange(can_serve_, nullptr)();
-  if (!level_gate_.is_closed()) readiness_.update(node_, meter_, now.monotonic, log_);
+  if (!mail_->yield_reason().empty())
+    meter_.set_caught_up(false);
+  else if (!level_gate_.is_closed())
+    readiness_.update(node_, meter_, now.monotonic, log_);
   for (TurnHook* hook : hooks_) hook->after_step(now.monotonic);
+  node_.note_step_time(now.monotonic, read_monotonic());
   if (!is_retired(now.monotonic)) return true;
   if (failure_) failed_(*failure_);
   leave();
@@ -150,10 +155,12 @@ bool Host::run_handlers() {
 bool Host::admit_requests(Instant now) {
   if (requests_.count() == 0 || level_gate_.is_closed() || pacing_.should_hold(now, requests_.count()))
     return false;
+  if (const std::string& reason = mail_->yield_reason(); !reason.empty())
+    requests_.refuse_if([&](const node::Ask&) { return Error{ErrorCode::NotLeader, reason}; }, now);
   const bool has_all_levels = raft().members().level >= kSupportedLevel;
   screen_requests(requests_, node_, options_.raft.self, has_all_levels ? kSupportedLevel : directory_level(),
                   now);
-  requests_.move_to(inputs_, group_count() > 1);
+  requests_.move_to(inputs_, group_count() > 1, now);
   return true;
 }
 
@@ -167,7 +174,7 @@ void Host::empty_inbox() {
   }
   storage_.take_results(content, options_.state_part_bytes, woke_at_, inputs_);
   if (content.failure) take_failure(*std::move(content.failure));
-  requests_.add_submissions(std::move(content.submissions), woke_at_);
+  requests_.add_submissions(std::move(content.submissions));
   for (const OrderGiven& given : content.orders) given.done(obey(given.order));
   for (const auto& done : content.status_questions) done(status());
 }
@@ -207,7 +214,11 @@ void Host::step(Now now) {
   if (inputs_.empty()) inputs_.emplace_back(node::TimerFired{});
   if (settings_.readmits)
     for (const NodeId guest : mail_->newcomers()) inputs_.emplace_back(node::GuestHeard{guest});
-  node::NodeEffects effects = node_.step(now, std::move(inputs_), choices_);
+  // A connection that signal_busy() finds broken adds an input for the next step.
+  stepping_inputs_.swap(inputs_);
+  busy_signal_.begin_step(now.monotonic);
+  node::NodeEffects effects = node_.step(now, std::move(stepping_inputs_), choices_);
+  busy_signal_.end_step();
   const Instant stepped = read_monotonic();
   meter_.stepped(stepped - now.monotonic, effects);
   meter_.set_commits(node_.commit_counts());
@@ -219,6 +230,11 @@ void Host::step(Now now) {
   wake_at_ = effects.wake_at;
   retention_.check(node_, options_.retention.time, stepped, log_);
   clock_watch_.check(node_, now, log_);
+}
+
+void Host::signal_busy() {
+  for (const NodeId member : followed_.members())
+    if (member != options_.raft.self) sender_.send_pulse(busy_pulse_, member, *mail_);
 }
 
 void Host::note_write(const node::NodeWrite& write) {
@@ -240,6 +256,7 @@ void Host::react_to(const node::GroupEvents& happened) {
     if (differs != nullptr && differs->is_outvoted) take_failure(settings_.outvoted(differs->index));
     if (const auto* lie = std::get_if<raft::Disbelieved>(std::get_if<raft::Event>(&event)))
       mail_->hang_up(lie->node, lie->what);
+    if (const auto* deleted = std::get_if<node::SequenceDeleted>(&event)) deletions_.write(*deleted, now);
     meter_.happened(event, happened.group, now);
     events_.write(event, happened.group, group_count());
   }
@@ -247,7 +264,10 @@ void Host::react_to(const node::GroupEvents& happened) {
 
 NodeStatus Host::status() const {
   NodeStatus status = node_status(node_, options_, settings_, *mail_, meter_);
-  for (const TurnHook* hook : hooks_) hook->add_fills(status.fills);
+  for (const TurnHook* hook : hooks_) {
+    hook->add_fills(status.fills);
+    hook->add_status(status);
+  }
   if (is_shutdown_announced_) {
     status.node.is_retiring = true;
     status.is_ready = false;
@@ -302,9 +322,10 @@ void Host::leave() {
   for (TurnHook* hook : hooks_) hook->after_step(read_monotonic());
 }
 
-void Host::submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant deadline,
+void Host::submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant deadline, CallerPtr caller,
                   std::function<void(Answered)> done) {
-  Submission submission{std::move(content), when_not_leader, std::move(done), deadline};
+  Submission submission{std::move(content), when_not_leader,   std::move(done),
+                        deadline,           std::move(caller), read_monotonic()};
   if (!inbox_.add(submission)) submission.done(has_stopped());
 }
 

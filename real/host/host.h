@@ -19,6 +19,7 @@
 #include "core/wire/frame.h"
 #include "real/base/log.h"
 #include "real/base/random_choices.h"
+#include "real/host/busy_signal.h"
 #include "real/host/client_requests.h"
 #include "real/host/clock_watch.h"
 #include "real/host/edge.h"
@@ -34,6 +35,7 @@
 #include "real/host/pacing.h"
 #include "real/host/peer_sender.h"
 #include "real/host/readiness.h"
+#include "real/host/request_tracer.h"
 
 namespace pawl::real {
 
@@ -51,6 +53,7 @@ class TurnHook {
   virtual bool is_drained() const = 0;
   /// Of its own limits.
   virtual void add_fills(std::vector<Fill>& /*fills*/) const {}
+  virtual void add_status(NodeStatus& /*status*/) const {}
   /// The group's changes so far are on their way to the checkpoint.
   virtual void on_checkpoint(GroupId /*group*/) {}
 };
@@ -84,15 +87,14 @@ class Host final : public Edge {
   void flush_checkpoint(std::function<void()> done) { storage_.flush_checkpoint(std::move(done)); }
 
   /// Asks the node in this turn, or in the next one that pays (Pacing).
-  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader,
-           Instant deadline = kNever) {
+  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader, Origin origin) {
     waiter.since = woke_at_;
-    requests_.ask(waiter, std::move(content), when_not_leader, deadline);
+    requests_.ask(waiter, std::move(content), when_not_leader, kNever, std::move(origin));
   }
   /// A read for the node's own purposes, which the request metrics leave out.
   void ask_unmetered(Waiter waiter, machine::Query query) {
     waiter.since = kNever;
-    requests_.ask(waiter, std::move(query), node::WhenNotLeader::Forward, kNever);
+    requests_.ask(waiter, std::move(query), node::WhenNotLeader::Forward, kNever, {});
   }
   /// Whether so much was asked in this turn that clients should wait for the next.
   bool is_full() const { return requests_.is_full(); }
@@ -124,13 +126,16 @@ class Host final : public Edge {
   const node::DiskQuota& disk_quota() const { return node_.disk_quota(); }
   const Meter& meter() const { return meter_; }
   void wait_for_leaders(Duration patience) { meter_.wait_for_leaders(patience); }
+  /// Requests that take at least so long are kept in activity().
+  void set_slow_time(Duration time) { tracer_.set_slow_time(time); }
   ClientAddresses client_addresses(NodeId member) const {
     return client_addresses_of(member, settings_, *mail_);
   }
 
   // Edge; any thread.
-  void submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant deadline,
+  void submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant deadline, CallerPtr caller,
               std::function<void(Answered)> done) override;
+  Activity& activity() override { return activity_; }
   void status(std::function<void(NodeStatus)> done) override;
   void order(Order order, std::function<void(Ordered)> done) override;
 
@@ -141,6 +146,7 @@ class Host final : public Edge {
   void empty_inbox();
   bool admit_requests(Instant now);
   void step(Now now);
+  void signal_busy();
   void note_write(const node::NodeWrite& write);
   void react_to(const node::GroupEvents& happened);
   void expect_level();
@@ -160,6 +166,8 @@ class Host final : public Edge {
   node::Options options_;
   node::Node node_;
   std::vector<node::Input> inputs_;
+  /// Empty between steps.
+  std::vector<node::Input> stepping_inputs_;
   std::function<void(Failure)> failed_;
   std::optional<Failure> failure_;
   Mail* mail_ = nullptr;
@@ -170,6 +178,9 @@ class Host final : public Edge {
   Inbox inbox_;
   NodeStorage storage_;
   PeerSender sender_;
+  Activity activity_;
+  DeletionLog deletions_{node_, log_};
+  RequestTracer tracer_{meter_, activity_, deletions_};
   ClientRequests requests_;
   EventLog events_;
   bool is_shutdown_announced_ = false;
@@ -190,6 +201,9 @@ class Host final : public Edge {
   ClockWatch clock_watch_;
   /// As it was when the node left; from then on any thread may look at it.
   NodeStatus last_status_;
+  node::Pulse busy_pulse_ = node_.busy_pulse();
+  /// Last, because its thread uses the other members.
+  BusySignal busy_signal_{options_.raft.heartbeat_interval, [this] { signal_busy(); }};
 };
 
 }  // namespace pawl::real

@@ -20,6 +20,8 @@ struct Submission {
   node::WhenNotLeader when_not_leader = node::WhenNotLeader::Refuse;
   std::function<void(Answered)> done;
   Instant deadline = kNever;
+  CallerPtr caller{};
+  Instant submitted_at{};
 };
 
 struct OrderGiven {

@@ -33,6 +33,8 @@ class Mail {
   /// Folders that the cluster does not know, of nodes that are connected now (node::GuestHeard).
   virtual const std::vector<NodeId>& newcomers() const = 0;
   virtual Lineage lineage() const = 0;
+  /// Why this restored node must refuse all requests (Acquaintances::yields); empty if it may serve.
+  virtual const std::string& yield_reason() const = 0;
   virtual std::uint64_t refused_count() const = 0;
   /// See core/identity/finalization.cc. Returns why finalization cannot begin.
   virtual std::optional<Error> begin_finalization() = 0;

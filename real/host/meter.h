@@ -74,11 +74,15 @@ class Meter {
   }
   void happened(const node::Event& event, GroupId group, Instant now);
   /// A write that somebody waits for went to the log; every one up to `seq` became durable.
-  void writes(PersistSeq seq, Instant now) { under_way_.push_back({seq, now}); }
+  void writes(PersistSeq seq, Instant now) {
+    if (under_way_.empty()) disk_busy_since_ = now;
+    under_way_.push_back({seq, now});
+  }
   void persisted(PersistSeq seq, Instant now) {
     for (; !under_way_.empty() && under_way_.front().first <= seq; under_way_.pop_front()) {
       last_write_ = now - under_way_.front().second;
       writes_.add(last_write_);
+      if (under_way_.size() == 1) disk_time_ = disk_time(now);
     }
   }
 
@@ -96,6 +100,10 @@ class Meter {
   /// What the last write took, or the one under way has taken, if that is longer.
   Duration write_time(Instant now) const {
     return under_way_.empty() ? last_write_ : std::max(last_write_, now - under_way_.front().second);
+  }
+  /// For how long, in all, at least one write has been under way.
+  Duration disk_time(Instant now) const {
+    return under_way_.empty() ? disk_time_ : disk_time_ + (now - disk_busy_since_);
   }
   /// Whether a client that comes now can hope for an answer, whichever group it needs.
   bool can_serve(Instant now) const { return leaderless_.empty() || now < *leaderless_.begin() + patience_; }
@@ -123,6 +131,8 @@ class Meter {
   Histogram applies_;
   Histogram writes_;
   Duration last_write_;
+  Duration disk_time_;
+  Instant disk_busy_since_;
   Duration patience_ = seconds(2);
   /// By group; kNever while it has one.
   std::vector<Instant> without_leader_since_;

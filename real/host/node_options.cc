@@ -10,6 +10,7 @@ node::Options node_options(const identity::Membership& membership, const Numbers
   node::Options options;
   options.raft.self = membership.own_member();
   options.raft.members = membership.founders();
+  options.stored_nodes = identity::nodes_in(membership.known().addresses);
   // Nobody asks for what every member has; an entry may hold a megabyte.
   options.raft.compaction_keep = 64;
   // About a thousand requests: so many changes leave at once, in a millisecond.

@@ -4,6 +4,7 @@
 
 #include "core/base/member_id.h"
 #include "core/machine/store/key_table.h"
+#include "core/recovery/suspension.h"
 #include "real/base/clock.h"
 #include "real/host/limit_usage.h"
 #include "real/host/readiness.h"
@@ -87,6 +88,17 @@ void add_replication(const node::Node& node, NodeStatus& status) {
   }
 }
 
+std::vector<std::string_view> suspensions_in(const node::Node& node) {
+  std::vector<std::string_view> found;
+  const auto add = [&](const char* kind) {
+    if (node.group(kFirstGroup).machine().keys().find(recovery::kSuspensionSpace, kind) != nullptr)
+      found.emplace_back(kind);
+  };
+  add(recovery::kKnownSequences);
+  for (const char* kind : recovery::kSuspensions) add(kind);
+  return found;
+}
+
 }  // namespace
 
 NodeStatus node_status(const node::Node& node, const node::Options& options, const HostSettings& settings,
@@ -108,6 +120,7 @@ NodeStatus node_status(const node::Node& node, const node::Options& options, con
                               .priority = node.placement().priority_of(id)});
   }
   status.lineage = mail.lineage();
+  status.suspensions = suspensions_in(node);
   status.peers_refused = mail.refused_count();
   for (const Guest& guest : mail.guests()) {
     status.guests.push_back({.id = guest.node,

@@ -30,6 +30,11 @@ void PeerSender::send_due(Mail& mail, Instant now) {
     encode(large_replies_.take_due(now, [&mail](NodeId to) { return mail.unsent_bytes(to); }), mail, now);
 }
 
+void PeerSender::send_pulse(const node::Pulse& pulse, NodeId to, Mail& mail) {
+  const std::vector<node::PeerMessage> messages{pulse};
+  mail.send(to, wire::encode_envelopes(origin_, messages, cache_, log_.clock().tick()));
+}
+
 Instant PeerSender::wake_at(Instant now) const {
   return std::min(thrift_.wake_at(), has_responses() ? now + milliseconds(1) : kNever);
 }

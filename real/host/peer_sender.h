@@ -22,6 +22,8 @@ class PeerSender {
   /// Large responses that cannot leave by `expiry` are dropped.
   void send(std::vector<node::Envelope>& envelopes, Mail& mail, Instant now, Instant expiry);
   void send_due(Mail& mail, Instant now);
+  /// Does not look at the node, so it may run during a step.
+  void send_pulse(const node::Pulse& pulse, NodeId to, Mail& mail);
   Instant wake_at(Instant now) const;
   bool has_responses() const { return !large_replies_.empty(); }
 

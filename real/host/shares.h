@@ -33,7 +33,9 @@ inline node::Options shared_out(node::Options options, std::uint64_t groups) {
       .log_bytes = std::min(share(options.raft.log_bytes_max, kMebibyte), 4 * kMebibyte),
       // Watchers need time to read a change before it is compacted.
       .history_bytes = share(options.retention.history_bytes, 64U << 10U),
-      .ephemeral_bytes = small_share(options.ephemeral_bytes_max, 4096)};
+      .ephemeral_bytes = small_share(options.ephemeral_bytes_max, 4096),
+      .ephemeral_history_bytes = limits_in(options).ephemeral_history_bytes / groups / 4,
+      .recent_history_bytes = options.recent_history_bytes_max / groups / 4};
   options.raft.inflight_bytes_max = share(options.raft.inflight_bytes_max, kMebibyte / 4);
   options.forwarded_ids_max = share(options.forwarded_ids_max, 4096);
   options.rows_bytes = share(options.rows_bytes, 16U << 10U);

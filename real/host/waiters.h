@@ -9,6 +9,7 @@
 #include "core/base/ids.h"
 #include "core/base/time.h"
 #include "core/machine/operation.h"
+#include "real/host/caller.h"
 
 namespace pawl::real {
 
@@ -29,6 +30,14 @@ struct Waiter {
   Instant since{};
 };
 
+/// Where a request comes from.
+struct Origin {
+  CallerPtr caller{};
+  node::ConnectionId pipeline = node::kAnyConnection;
+  /// The commands that were combined into it.
+  std::uint64_t count = 1;
+};
+
 class Waiters {
  public:
   ClientRef add(Waiter waiter) {
@@ -45,6 +54,8 @@ class Waiters {
     next_serial_ = next_serial_ % (INT64_MAX >> kSlotBits) + 1;
     return {slots_[slot].serial << kSlotBits | slot};
   }
+
+  static std::size_t slot_of(ClientRef ref) { return ref.value & kSlotMask; }
 
   /// Nothing if that one was answered before.
   std::optional<Waiter> take(ClientRef ref) {

@@ -191,4 +191,10 @@ void end_when_gone(boost::asio::ip::tcp::socket& socket, Duration keepalive) {
         {.idle_s = idle_s, .interval_s = idle_s / 3, .count = 3, .unacknowledged_ms = idle_s * 2'000});
 }
 
+std::string remote_address(const boost::asio::ip::tcp::socket& socket) {
+  boost::system::error_code ignored;
+  const auto endpoint = socket.remote_endpoint(ignored);
+  return endpoint.address().to_string() + ":" + std::to_string(endpoint.port());
+}
+
 }  // namespace pawl::real

@@ -70,4 +70,7 @@ void end_when_silent(boost::asio::ip::tcp::socket& socket);
 /// after twice that the connection is over.
 void end_when_gone(boost::asio::ip::tcp::socket& socket, Duration keepalive);
 
+/// "IP:PORT"
+std::string remote_address(const boost::asio::ip::tcp::socket& socket);
+
 }  // namespace pawl::real

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/identity/membership.h"
 #include "real/base/random_choices.h"
 #include "real/disk/durable_file.h"
 #include "real/disk/folder_marks.h"
@@ -33,20 +34,11 @@ identity::KnownCluster with_initial_members(identity::KnownCluster known, const 
   return known;
 }
 
-/// The other groups follow the members of group 0.
-std::vector<raft::Configuration> initial_configurations(const Recovered& recovered, NodeId self,
-                                                        const AddressBook& members) {
-  std::vector<raft::Configuration> groups(recovered.states.size(),
-                                          {.voters = {self}, .outgoing = {}, .level = recovered.level});
-  for (const auto& [node, address] : members)
-    if (node != self) groups.front().learners.push_back(node);
-  return groups;
-}
-
 }  // namespace
 
 std::expected<void, Failure> write_recovered(Recovered& recovered, const std::string& into, Identity identity,
-                                             const AddressBook& members, backup::ValueSpill& values) {
+                                             const AddressBook& members, const std::string& source,
+                                             backup::ValueSpill& values) {
   if (auto owned = become_owner_of(into); !owned) return owned;
   auto folder = Folder::open(into, identity);
   if (!folder) return std::unexpected(folder.error());
@@ -63,12 +55,14 @@ std::expected<void, Failure> write_recovered(Recovered& recovered, const std::st
   auto founded = KeptCluster::open(*folder, alone);
   if (!founded) return std::unexpected(founded.error());
 
-  std::expected<void, Failure> done;
+  identity::KnownCluster known = founded->known();
+  if (identity::is_cluster_name(source)) known.source = source;
   std::vector<raft::Configuration> configurations;
   if (members.size() > 1) {
-    done = founded->keep(with_initial_members(founded->known(), members));
-    configurations = initial_configurations(recovered, identity.node, members);
+    known = with_initial_members(std::move(known), members);
+    configurations = recovery::initial_configurations(recovered, identity.node, identity::nodes_in(members));
   }
+  std::expected<void, Failure> done = founded->keep(known);
   if (done && !recovered.stale.empty()) done = folder->write(kLastKnownFile, recovered.last_known);
   const auto load = [&](const Bytes& cold) -> std::expected<Bytes, Failure> {
     if (auto value = values.load(cold)) return *std::move(value);

@@ -11,6 +11,7 @@
 
 #include "core/recovery/lost_writes.h"
 #include "real/base/clock.h"
+#include "real/disk/members_file.h"
 #include "real/offline/directory_values.h"
 #include "real/offline/folder_view.h"
 #include "real/offline/recovered_directory.h"
@@ -216,7 +217,8 @@ std::expected<std::string, Failure> recover(const Recovery& recovery, ProgressRe
   AddressBook members = recovery.members;
   if (members.empty()) members.emplace(identity.node, best.view.known.addresses.at(identity.node));
   identity.node = members.begin()->first;
-  const auto done = write_recovered(recovered, recovery.into, identity, members, values);
+  const auto done = write_recovered(recovered, recovery.into, identity, members,
+                                    cluster_name(best.view.known.record), values);
   if (!done) return std::unexpected(done.error());
   return fmt::format("{}{} holds {} sequences and {} idempotency records, {}.\n{}{}", sources->left_out,
                      recovery.into, recovered.sequences, recovered.remembered, whence,

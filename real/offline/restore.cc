@@ -68,7 +68,9 @@ std::expected<std::string, Failure> restore(std::span<const char* const> words, 
   const Identity identity{.cluster = ClusterId{header.cluster_id()},
                           .node = members.begin()->first,
                           .storage = recovery->storage.value_or(StorageKind::RocksDb)};
-  if (auto written = write_recovered(*recovered, recovery->into, identity, members, spill); !written)
+  if (auto written =
+          write_recovered(*recovered, recovery->into, identity, members, header.cluster_name(), spill);
+      !written)
     return std::unexpected(written.error());
   return fmt::format("{} holds {}. Later writes are lost.\n{}", recovery->into, description,
                      recovery_report(*recovered, *recovery, identity, "the backup"));

@@ -46,6 +46,7 @@ struct Numbers {
   std::uint32_t connection_age_seconds = 0;
   std::uint32_t drain_seconds = 0;
   std::uint32_t ready_ms = 2000;
+  std::uint32_t slow_request_ms = 100;
   std::uint32_t half_sent_seconds = 5;
   std::uint32_t keepalive_seconds = 60;
   std::uint32_t grpc_calls = 100'000;
@@ -163,6 +164,8 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"ready-ms", &Numbers::ready_ms, 100, 600'000,
      "report not ready (/readyz, gRPC health, PING) when a group has no known leader for this long",
      Holds::AtOnce},
+    {"slow-request-ms", &Numbers::slow_request_ms, 1, 600'000,
+     "keep requests that take at least this long for `pawl top` and SLOWLOG", Holds::AtOnce},
     {"half-sent-seconds", &Numbers::half_sent_seconds, 1, 3600,
      "timeout for disconnecting a Redis client that stops sending in the middle of a command", Holds::AtOnce},
     {"keepalive-seconds", &Numbers::keepalive_seconds, 5, 7200,

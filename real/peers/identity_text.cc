@@ -144,4 +144,16 @@ std::string waiting_text(const identity::Membership& membership) {
   return membership.is_guest() ? guest_text(membership) : birth_text(membership);
 }
 
+std::string yield_text(const std::vector<NodeId>& source_nodes, const std::string& source) {
+  std::string nodes;
+  for (const NodeId node : source_nodes) nodes += fmt::format("{}{}", nodes.empty() ? "" : ", ", node.value);
+  return fmt::format(
+      "this node was restored from cluster {}, which still runs on nodes {} and has lost no write. To keep "
+      "that "
+      "cluster, stop this node and start it with an empty data directory. To keep the restored one, do that "
+      "with "
+      "those nodes",
+      source, nodes);
+}
+
 }  // namespace pawl::real

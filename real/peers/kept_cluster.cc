@@ -13,6 +13,15 @@ namespace pawl::real {
 namespace {
 
 constexpr const char* kFile = "members";
+/// Not a field of `members`, which an earlier release could then no longer read after a rollback.
+constexpr const char* kSourceFile = "source";
+
+/// Empty without a valid file. The other members then report the source again.
+std::string read_source(const Folder& folder) {
+  std::string name = read_file(folder.path_of(kSourceFile)).value_or(std::nullopt).value_or("");
+  if (name.ends_with('\n')) name.pop_back();
+  return identity::is_cluster_name(name) ? name : "";
+}
 
 identity::CommandLine line_of(const Config& config) {
   return {.id = config.id,
@@ -35,6 +44,7 @@ std::expected<KeptCluster, Failure> KeptCluster::open(Folder& folder, const Conf
     // A damaged file is that of no node.
     kept.known_ = read_members_file(*text).value_or(KnownCluster{});
     kept.known_.level = folder.level();
+    kept.known_.source = read_source(folder);
   }
   const auto known =
       folder.is_new() ? identity::first_start(kept.line_, std::max<std::uint64_t>(1, RandomChoices::fresh()))
@@ -66,6 +76,8 @@ Failure KeptCluster::failure_of(identity::Refusal refusal) const {
 std::expected<void, Failure> KeptCluster::keep(const KnownCluster& known) {
   if (known == known_) return {};
   if (auto raised = folder_->raise_level(known.level); !raised) return raised;
+  if (known.source != known_.source)
+    if (auto written = folder_->write(kSourceFile, known.source + "\n"); !written) return written;
   known_ = known;
   return write();
 }

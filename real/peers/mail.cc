@@ -15,7 +15,7 @@ Lineage Peers::lineage() const {
   return {.cluster = cluster_name(kept_.known().record),
           .incarnation = kept_.known().self.number,
           .life = life_,
-          .waiting = logged_birth_,
+          .waiting = yield_reason_.empty() ? logged_birth_ : yield_reason_,
           .directory_level = kept_.known().level};
 }
 

@@ -186,8 +186,13 @@ void PeerLink::watch() {
 void PeerLink::reconnect(const boost::system::error_code& error) {
   if (is_stopped_) return;
   if (says_gone(error)) gone_();
-  is_unwanted_ = is_connected_ && !is_held_;
-  if (!has_complained_ || (tls::is_tls_error(error) && error != logged_error_)) complain(error);
+  const bool is_cut_short = is_connected_ && !is_held_;
+  // A peer that crashes also ends a new connection, but does not accept the next one.
+  const bool was_rejected = std::exchange(is_rejected_, is_cut_short && is_unwanted_);
+  is_unwanted_ = is_cut_short;
+  if (!has_complained_ || (is_rejected_ && !was_rejected) ||
+      (tls::is_tls_error(error) && error != logged_error_))
+    complain(error);
   is_connected_ = false;
   is_held_ = false;
   stream_.close();
@@ -202,9 +207,9 @@ void PeerLink::reconnect(const boost::system::error_code& error) {
 
 void PeerLink::complain(const boost::system::error_code& error) {
   const std::string_view what = !is_connected_ ? "cannot reach peer"
-                                : is_held_     ? "lost connection to peer"
-                                               : "rejected by peer";
-  log_.warn("{}: retrying{} peer={} address={} error={}", what, is_unwanted_ ? " (see the peer's log)" : "",
+                                : is_rejected_ ? "rejected by peer"
+                                               : "lost connection to peer";
+  log_.warn("{}: retrying{} peer={} address={} error={}", what, is_rejected_ ? " (see the peer's log)" : "",
             who_, text_of(address_), error.message());
   has_complained_ = true;
   logged_error_ = error;

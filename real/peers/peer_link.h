@@ -73,6 +73,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   bool is_connected_ = false;
   bool is_held_ = false;      // connected, for long enough to count
   bool is_unwanted_ = false;  // the connection before was closed before it counted
+  bool is_rejected_ = false;  // and so was the one before that
   bool is_waiting_for_room_ = false;
   bool is_stopped_ = false;
   bool has_complained_ = false;

@@ -96,13 +96,18 @@ std::expected<void, std::string> Peers::greeted(Connection connection, const wir
     do_what_follows();
     return std::unexpected(std::move(why));
   }
-  note_process(speaker, greeting);
-  look_for_stranger(speaker, greeting);
+  if (others_.is_from_source(connection)) {
+    speaker.is_from_source = true;
+  } else {
+    note_process(speaker, greeting);
+    look_for_stranger(speaker, greeting);
+  }
   do_what_follows();
   return {};
 }
 
 void Peers::received(Connection connection, wire::ReceivedEnvelope envelope) {
+  if (readers_.at(connection).is_from_source) return;
   look_for_twins(readers_.at(connection));
   const auto heard = others_.hear(connection, envelope.input);
   if (!heard) return;
@@ -117,7 +122,7 @@ void Peers::received(Connection connection, wire::ReceivedEnvelope envelope) {
 void Peers::ended(Connection connection, const std::string& remote, const std::string& why) {
   const auto speaker = readers_.find(connection);
   if (speaker == readers_.end()) return;
-  const bool has_greeted = speaker->second.node != kNobody;
+  const bool has_greeted = speaker->second.node != kNobody || speaker->second.is_from_source;
   if (speaker->second.connection->has_said_nonsense()) ++refused_count_;
   readers_.erase(speaker);
   others_.ended(connection);
@@ -159,6 +164,7 @@ void Peers::do_what_follows() {
   if (membership.has_begun() && !std::exchange(has_begun_, true))
     host_.begin(membership.own_member(), membership.founders(), membership.known().groups);
   log_birth();
+  log_source_nodes();
   if (!refusal || std::exchange(has_left_, true)) return;
   log_.warn("{}", kept_.failure_of(*refusal).what);
   host_.retire();
@@ -197,6 +203,24 @@ std::string Peers::greeting_to(NodeId node) {
 void Peers::tell_news() {
   for (const auto& [node, link] : links_)
     if (link->is_connected() && told_[node] != others_.greeting_to(node)) link->send({greeting_to(node)});
+}
+
+void Peers::log_source_nodes() {
+  const std::vector<NodeId> nodes = others_.source_nodes();
+  const std::string& source = kept_.known().source;
+  std::string reason = others_.yields() ? yield_text(nodes, source) : "";
+  if (reason != yield_reason_ && !reason.empty()) log_.error("refusing all requests reason={}", reason);
+  if (reason.empty() && !yield_reason_.empty())
+    log_.info("the source cluster has lost its quorum: serving again");
+  yield_reason_ = std::move(reason);
+  for (const NodeId node : nodes)
+    if (std::ranges::count(source_nodes_, node) == 0)
+      log_.warn(
+          "a node of the cluster from which this one was restored runs at a member's address peer={} "
+          "source={} "
+          "remedy=\"stop it, move its data directory aside, and start it with an empty one\"",
+          node.value, source);
+  source_nodes_ = nodes;
 }
 
 void Peers::log_birth() {

@@ -50,6 +50,7 @@ class Peers final : public Mail {
   std::vector<Guest> guests() const override { return others_.guests(); }
   const std::vector<NodeId>& newcomers() const override { return others_.newcomers(); }
   Lineage lineage() const override;
+  const std::string& yield_reason() const override { return yield_reason_; }
   std::uint64_t refused_count() const override { return refused_count_; }
   std::optional<Error> begin_finalization() override;
   std::optional<raft::Configuration> continue_finalization() override;
@@ -69,6 +70,8 @@ class Peers final : public Mail {
     /// Which process of which node speaks there; kNobody: it has not greeted.
     NodeId node{};
     std::uint64_t life = 0;
+    /// See Acquaintances::source_nodes(); `node` is then kNobody.
+    bool is_from_source = false;
   };
   /// The newest process that said to be a node.
   struct Newest {
@@ -89,6 +92,7 @@ class Peers final : public Mail {
   std::string greeting_to(NodeId node);
   void tell_news();
   void log_birth();
+  void log_source_nodes();
 
   // twins.cc: what people are told of two machines with one number.
   void note_process(Reader& speaker, const wire::Greeting& greeting);
@@ -122,6 +126,9 @@ class Peers final : public Mail {
   std::map<NodeId, Newest> newest_;
   Seldom seldom_;
   std::string logged_birth_;
+  std::string yield_reason_;
+  /// As last logged.
+  std::vector<NodeId> source_nodes_;
   /// What was refused and why, so that each is logged once.
   std::set<std::string> complaints_;
 };

@@ -12,8 +12,8 @@ namespace pawl::real::scripts {
 
 class Attempt {
  public:
-  Attempt(const Job& job, Backend& backend, Budget& budget)
-      : job_(job), backend_(backend), budget_(budget), guard_(job.guard) {}
+  Attempt(const Job& job, Backend& backend, Budget& budget, transactions::Optimistic& work)
+      : job_(job), backend_(backend), budget_(budget), optimistic_(work), guard_(job.guard) {}
 
   Reply run(const Script& script);
   /// The steps of one command. A failed read also stops the budget, so that a script cannot catch it.
@@ -40,7 +40,7 @@ class Attempt {
   const Job& job_;
   Backend& backend_;
   Budget& budget_;
-  transactions::Optimistic optimistic_;
+  transactions::Optimistic& optimistic_;
   std::optional<machine::Guard> guard_;
   /// A command failed after some of its writes. The script must fail even if it caught the error.
   std::optional<Error> partial_failure_;

@@ -16,8 +16,11 @@ std::int64_t read_ns(clockid_t clock) {
 
 }  // namespace
 
-Budget::Budget(Controls& controls, Instant deadline)
-    : controls_(controls), deadline_(deadline), cpu_start_ns_(read_ns(CLOCK_THREAD_CPUTIME_ID)) {}
+Budget::Budget(Controls& controls, Instant deadline, std::function<bool()> may_become_heavy)
+    : controls_(controls),
+      deadline_(deadline),
+      may_become_heavy_(std::move(may_become_heavy)),
+      cpu_start_ns_(read_ns(CLOCK_THREAD_CPUTIME_ID)) {}
 
 Budget::~Budget() {
   if (kills_seen_) --controls_.heavy_runs;
@@ -66,7 +69,7 @@ void Budget::check_time() {
 void Budget::become_heavy() {
   if (kills_seen_) return;
   kills_seen_ = controls_.kills;
-  if (++controls_.heavy_runs > kHeavyRunsMax)
+  if (++controls_.heavy_runs > kHeavyRunsMax || (may_become_heavy_ && !may_become_heavy_()))
     stop({ErrorCode::Overloaded, "this node is running too many long or large scripts; try again"});
 }
 

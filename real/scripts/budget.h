@@ -2,6 +2,7 @@
 // What one run may still use. Once it has stopped it stays stopped, so catching the error gains nothing.
 
 #include <atomic>
+#include <functional>
 #include <optional>
 #include <string>
 
@@ -21,7 +22,8 @@ struct Controls {
 /// Belongs to the thread that creates it. The charge methods return whether the run may continue.
 class Budget {
  public:
-  Budget(Controls& controls, Instant deadline);
+  /// `may_become_heavy` is called once if the run turns out to be heavy. The run stops if it returns false.
+  Budget(Controls& controls, Instant deadline, std::function<bool()> may_become_heavy = nullptr);
   ~Budget();
   Budget(const Budget&) = delete;
   Budget& operator=(const Budget&) = delete;
@@ -44,6 +46,7 @@ class Budget {
 
   Controls& controls_;
   Instant deadline_;
+  std::function<bool()> may_become_heavy_;
   std::int64_t cpu_start_ns_;
   std::int64_t checked_at_ns_ = 0;
   std::uint64_t instructions_ = 0;

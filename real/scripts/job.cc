@@ -1,7 +1,9 @@
 #include "real/scripts/job.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "core/transactions/batch.h"
 #include "real/base/clock.h"
 #include "real/base/random_choices.h"
 #include "real/scripts/attempt.h"
@@ -9,9 +11,10 @@
 namespace pawl::real::scripts {
 namespace {
 
-transactions::Draft run_once(const Job& job, Backend& backend, Controls& controls) {
-  Budget budget(controls, backend.deadline());
-  Attempt attempt(job, backend, budget);
+transactions::Draft run_once(const Job& job, Backend& backend, Controls& controls,
+                             transactions::Optimistic& work, std::function<bool()> may_become_heavy) {
+  Budget budget(controls, backend.deadline(), std::move(may_become_heavy));
+  Attempt attempt(job, backend, budget, work);
   Reply reply = budget.charge_instructions(0) ? job.body(attempt) : Reply();
   const std::optional<Error>& stop_reason = budget.stop_reason();
   if (stop_reason) reply = std::unexpected(*stop_reason);
@@ -21,6 +24,11 @@ transactions::Draft run_once(const Job& job, Backend& backend, Controls& control
           .has_exceeded_limit = stop_reason && stop_reason->code == ErrorCode::ScriptFailed,
           .was_killed = budget.was_killed(),
           .has_several_reads = attempt.read_count() > 1};
+}
+
+bool updates(const machine::Transaction& work, const std::string& key) {
+  const auto names_key = [&](const auto& item) { return transactions::name_of(item).key == key; };
+  return std::ranges::any_of(work.conditions, names_key) && std::ranges::any_of(work.steps, names_key);
 }
 
 }  // namespace
@@ -42,16 +50,37 @@ Job job_for(Script script) {
   return job;
 }
 
-JobResult run_job(const Job& job, Backend& backend, Controls& controls) {
-  return transactions::run_until_committed({.run = [&] { return run_once(job, backend, controls); },
-                                            .watched = job.watched,
-                                            .idempotency_key = job.idempotency_key,
-                                            .first_key = job.first_key,
-                                            .fingerprint = job.fingerprint.finish().low,
-                                            .began = read_wall(),
-                                            .id = RandomChoices::fresh(),
-                                            .scope = job.scope},
-                                           backend);
+BatchResult run_jobs(std::span<const JobRun> runs, Controls& controls,
+                     const std::function<void()>& turns_heavy) {
+  const Job& job = runs.front().job;
+  BatchResult batch;
+  bool is_heavy = false;
+  const auto become_heavy = [&] {
+    if (!std::exchange(is_heavy, true)) turns_heavy();
+    return true;
+  };
+  std::vector<transactions::BatchedScript> scripts;
+  for (const JobRun& run : runs) {
+    scripts.emplace_back(
+        [&, is_first = scripts.empty()](transactions::Optimistic& work) -> transactions::Draft {
+          if (!is_first && is_heavy)
+            return {std::unexpected(Error{ErrorCode::Overloaded, "it has left the batch"})};
+          transactions::Draft draft =
+              run_once(run.job, run.backend, controls, work, [&] { return is_first && become_heavy(); });
+          batch.updates_first_key = batch.updates_first_key || updates(draft.transaction, job.first_key);
+          return draft;
+        });
+  }
+  batch.results = transactions::run_batch({.run = {},
+                                           .watched = job.watched,
+                                           .idempotency_key = job.idempotency_key,
+                                           .first_key = job.first_key,
+                                           .fingerprint = job.fingerprint.finish().low,
+                                           .began = read_wall(),
+                                           .id = RandomChoices::fresh(),
+                                           .scope = job.scope},
+                                          scripts, runs.front().backend);
+  return batch;
 }
 
 }  // namespace pawl::real::scripts

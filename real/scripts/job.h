@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -36,6 +37,8 @@ struct Job {
   std::string first_key{};
   Hasher fingerprint{};
   std::size_t size_bytes = 0;
+  /// Set if the job may share a commit with other jobs of this user, which then have one timestamp.
+  std::optional<std::string> batch_user{};
 
   /// Accounts for a script that `body` runs.
   void declare(const Script& script);
@@ -46,6 +49,21 @@ Job job_for(Script script);
 /// The reply is one RESP value.
 using JobResult = std::expected<transactions::Committed, Error>;
 
-JobResult run_job(const Job& job, Backend& backend, Controls& controls);
+struct JobRun {
+  const Job& job;
+  Backend& backend;
+};
+
+struct BatchResult {
+  /// Of the first jobs, at least one. The others have changed nothing.
+  std::vector<JobResult> results;
+  /// They read and wrote their first key, so they would conflict with others of their kind.
+  bool updates_first_key = false;
+};
+
+/// See core/transactions/batch.h. `turns_heavy` is called if the first job does. The others are not touched
+/// after that, and neither are they run if they are heavy.
+BatchResult run_jobs(std::span<const JobRun> runs, Controls& controls,
+                     const std::function<void()>& turns_heavy);
 
 }  // namespace pawl::real::scripts

@@ -29,6 +29,9 @@ inline constexpr int kHeavyRunsMax = 4;
 
 // One node.
 inline constexpr std::size_t kWorkersMax = 64;
+/// For the scripts of one first key, unless they update it; then they get one.
+inline constexpr std::size_t kWorkersPerKeyMax = 32;
+inline constexpr std::size_t kBatchJobsMax = 128;
 inline constexpr std::size_t kQueueBytesMax = 64U << 20U;
 inline constexpr std::size_t kCacheBytesMax = 32U << 20U;
 

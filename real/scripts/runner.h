@@ -3,13 +3,13 @@
 // started on demand and outnumber the cores. Thread-safe.
 
 #include <condition_variable>
-#include <deque>
 #include <memory>
 #include <mutex>
 #include <thread>
 
 #include "real/scripts/cache.h"
 #include "real/scripts/job.h"
+#include "real/scripts/key_queues.h"
 
 namespace pawl::real::scripts {
 
@@ -31,21 +31,18 @@ class Runner {
   Cache& cache() { return cache_; }
 
  private:
-  struct Task {
-    Job job;
-    std::unique_ptr<Backend> backend;
-    Done done;
-  };
-
+  // These two require the mutex.
+  std::optional<Error> start_worker();
   std::optional<Error> admit(const Job& job);
-  std::optional<Task> next_task();
+  /// Empty once the runner has stopped.
+  std::vector<QueuedJob> next_batch();
+  void run(std::vector<QueuedJob>& batch);
 
   Cache cache_;
   Controls controls_;
   std::mutex mutex_;
   std::condition_variable has_work_;
-  std::deque<Task> queue_;
-  std::size_t queued_bytes_ = 0;
+  KeyQueues queues_;
   std::size_t idle_workers_ = 0;
   std::vector<std::jthread> workers_;
 };

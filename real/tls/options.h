@@ -32,6 +32,8 @@ struct Options {
 struct Identity {
   std::string common_name;
   bool is_node = false;
+  /// "IP:PORT", also without a certificate. Only the HTTP ports set it.
+  std::string address{};
 };
 
 class Credentials;

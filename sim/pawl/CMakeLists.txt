@@ -18,10 +18,11 @@ pawl_library(pawl_under_test
   store/stored_streams.cc store/stream_model.cc store/stream_workloads.cc
   scenario/draw.cc scenario/draw_store.cc scenario/scenario.cc scenario/validate.cc
   restore/contents_check.cc restore/disasters.cc restore/old_cluster.cc restore/restored_node.cc restore/service_check.cc
+  restore/source_return.cc
   oracle/cost.cc oracle/responses.cc store/accounting.cc store/key_ages.cc store/request_limits.cc store/told_leases.cc
   store/range_moves.cc store/workloads_ranges.cc
   store/progress.cc store/workloads_contention.cc store/workloads_malformed.cc
-  LIBS pawl_sim pawl_sim_scenario pawl_node pawl_client pawl_transactions pawl_wire pawl_journal pawl_recovery pawl_scenario_proto)
+  LIBS pawl_sim pawl_sim_scenario pawl_node pawl_client pawl_transactions pawl_wire pawl_journal pawl_identity pawl_recovery pawl_scenario_proto)
 
 add_subdirectory(explore)
 add_subdirectory(site)

@@ -6,6 +6,7 @@
 
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/machine/store/key_table.h"
 #include "sim/pawl/impatient_operator.h"
 #include "sim/pawl/system.h"
 #include "sim/pawl/wire/lies.h"
@@ -42,6 +43,8 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
   if (disk_quota_bytes_ != 0)
     node_.set_volume(
         {.free_bytes = std::min(room_bytes_, node::Volume().free_bytes), .quota_bytes = disk_quota_bytes_});
+  if (const auto stall = std::exchange(stall_, std::nullopt)) node_.note_step_time(stall->from, stall->until);
+  const std::uint64_t work_before = slow_step_ppm_ == 0 ? 0 : work_done();
   steps_.begin();
   node::NodeEffects did = node_.step(now, std::move(taken), choices, &steps_);
   steps_.end(node_, std::move(did.events));
@@ -49,8 +52,48 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
   rows_.note(did.write);
   Effects<Pawl> effects = effects_of(std::move(did));
   greet(now, effects);
+  if (slow_step_ppm_ != 0)
+    charge_time(now.monotonic, work_done() - std::min(work_done(), work_before), effects, choices);
   if (has_ordered_links_)
     for (Send<Pawl>& sent : effects.send) sent.message.number = ++sent_;
+  return effects;
+}
+
+std::uint64_t PawlNode::work_done() const {
+  std::uint64_t visits = 0;
+  for (GroupId id; id.value < node_.group_count(); id = id.next())
+    visits += node_.group(id).machine().keys().work().done();
+  return visits;
+}
+
+/// A few keys stand for many: a write takes longer than an election timeout.
+void PawlNode::charge_time(Instant now, std::uint64_t work, Effects<Pawl>& effects, Choices& choices) {
+  constexpr Duration kTimePerVisit = milliseconds(60);
+  constexpr Duration kStepMax = milliseconds(1500);
+  constexpr Duration kSlowTimeMax = seconds(3);
+  if (work == 0 || slow_time_ >= kSlowTimeMax || !choices.chance("node.slow_step", slow_step_ppm_)) return;
+  stall_ = {now, now + std::min(kTimePerVisit * static_cast<std::int64_t>(work), kStepMax)};
+  slow_time_ = slow_time_ + (stall_->until - now);
+  busy_pulse_at_ = now + first().options().heartbeat_interval;
+  effects.wake_at = std::min({effects.wake_at, busy_pulse_at_, stall_->until});
+}
+
+std::optional<Effects<Pawl>> PawlNode::while_busy(Instant now) {
+  if (!stall_ || now >= stall_->until) return std::nullopt;
+  Effects<Pawl> effects;
+  if (now >= busy_pulse_at_) {
+    busy_pulse_at_ = now + first().options().heartbeat_interval;
+    const NodeId self = first().options().self;
+    for (const NodeId member : first().members().members())
+      if (member != self)
+        effects.send.push_back({host_of(member),
+                                {.from = self,
+                                 .to = member,
+                                 .life = life_,
+                                 .parts = {node_.busy_pulse()},
+                                 .number = has_ordered_links_ ? ++sent_ : 0}});
+  }
+  effects.wake_at = std::min(busy_pulse_at_, stall_->until);
   return effects;
 }
 
@@ -59,7 +102,7 @@ void PawlNode::take(Instant now, Input<Pawl>&& input, std::vector<node::Input>& 
                         [&](Requested<Pawl>& it) {
                           taken.emplace_back(std::in_place_type<node::FromClient>,
                                              ClientRef{it.request.value}, std::move(it.content.content),
-                                             it.content.when_not_leader);
+                                             it.content.when_not_leader, kNever, it.content.connection);
                         },
                         // A reply to who has gone is dropped by the host; the core would only search for it.
                         [&](GaveUp&) { taken.emplace_back(node::TimerFired{}); },

@@ -46,6 +46,7 @@ struct PawlMessage {
 struct PawlRequest {
   node::Ask content;
   node::WhenNotLeader when_not_leader = node::WhenNotLeader::Refuse;
+  node::ConnectionId connection = node::kNoPipeline;
 };
 
 /// A node with what its newest step told.
@@ -68,10 +69,15 @@ class PawlNode {
         upgrades_(plan.upgrades),
         has_ordered_links_(plan.has_ordered_links),
         disk_quota_bytes_(plan.disk_quota_bytes),
+        slow_step_ppm_(plan.slow_step_ppm),
         steps_(node_) {}
 
   Effects<Pawl> step(Now now, std::vector<Input<Pawl>>&& inputs, Choices& choices);
 
+  /// What its host does while the last step is still taking its time; none once that is over.
+  std::optional<Effects<Pawl>> while_busy(Instant now);
+  /// Of all such steps of this process so far.
+  Duration slow_time() const { return slow_time_; }
   const node::Node& node() const { return node_; }
   /// By group.
   std::span<const GroupStep> groups() const { return steps_.all(); }
@@ -92,6 +98,8 @@ class PawlNode {
   void note(Instant now, const node::Input& input);
   Effects<Pawl> effects_of(node::NodeEffects&& did) const;
   const raft::Raft& first() const { return node_.group(kFirstGroup).raft(); }
+  std::uint64_t work_done() const;
+  void charge_time(Instant now, std::uint64_t work, Effects<Pawl>& effects, Choices& choices);
   void greet(Now now, Effects<Pawl>& effects);
   void hear_lies(Received<Pawl>& received, Choices& choices) const;
   void lose_view(node::RowsRead& read, Choices& choices) const;
@@ -132,6 +140,11 @@ class PawlNode {
   bool upgrades_ = false;
   bool has_ordered_links_ = false;
   std::uint64_t disk_quota_bytes_ = 0;
+  std::uint64_t slow_step_ppm_ = 0;
+  /// The slow step that is under way, and when its host next tells the others.
+  std::optional<node::Stall> stall_;
+  Instant busy_pulse_at_;
+  Duration slow_time_;
   std::uint64_t sent_ = 0;
   /// By sender and its start: the highest message number received.
   std::map<std::pair<HostId, std::uint64_t>, std::uint64_t> received_;

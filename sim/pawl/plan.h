@@ -95,6 +95,8 @@ struct ServiceLevels {
   std::int64_t bad_disk_percent = 0;
   Duration store_response{};
   Duration bystander_response{};
+  /// After the warm-up no node campaigns or steps down.
+  bool keeps_leaders = false;
   std::uint64_t entries_per_100 = 0;
   std::uint64_t messages_per_100 = 0;
   std::uint64_t peer_bytes_per_100 = 0;
@@ -121,6 +123,8 @@ struct Plan : RunPlan {
   std::uint64_t ill_timed_orders_ppm = 0;
   /// 0: nodes have no disk quota.
   std::uint64_t disk_quota_bytes = 0;
+  /// Of the steps that visit keys: those that take time for it.
+  std::uint64_t slow_step_ppm = 0;
   std::uint64_t cached_bytes_max = 1U << 20U;
   std::uint64_t frame_bytes_max = kFrameBytesMax;
   /// Only where logs are bytes: so many further groups rest in the journal of each first folder.

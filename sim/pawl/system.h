@@ -123,6 +123,7 @@ struct Pawl {
     return std::holds_alternative<machine::Query>(request.content);
   }
   static PawlNode boot(const Boot<Pawl>& boot, Choices& choices);
+  static std::optional<Effects<Pawl>> while_busy(PawlNode& node, Instant now) { return node.while_busy(now); }
   /// In group 0.
   static Standing standing(const PawlNode& node);
   static std::optional<Digest> settled(const PawlNode& node);

@@ -34,7 +34,8 @@ PawlOracles::PawlOracles(const Plan& plan, Findings& findings) : findings_(&find
   groups_.reserve(plan.options.groups);
   for (GroupId group; group.value < plan.options.groups; group = group.next()) {
     groups_.emplace_back(plan.hosts, plan.options, beginning_of(group, plan), findings, group,
-                         Assumptions{plan.clock.drift_ppm_max, plan.has_ordered_links, plan.uses_store()});
+                         Assumptions{plan.clock.drift_ppm_max, plan.has_ordered_links, plan.uses_store(),
+                                     plan.service.keeps_leaders ? SimTime{} + plan.span.warmup : kSimNever});
     disks_.emplace_back(plan.hosts, &empty_);
   }
   if (groups_.size() > 1) between_.emplace(plan.hosts, plan.options, findings);
@@ -118,7 +119,8 @@ void PawlOracles::look_at(GroupId group, const StepSeen<Pawl>& step) {
                                 .replies = replies_,
                                 .wake_at = seen.wake_at,
                                 .room_bytes = step.node.room_bytes(),
-                                .pulses = step.node.pulses()},
+                                .pulses = step.node.pulses(),
+                                .slow_time = step.node.slow_time()},
                                disks_[group.value]);
   if (!store_) return;
   if (seen.is_new) store_->ephemeral().stepped(group, step.node.node().group(group), step.shown.monotonic);

@@ -272,6 +272,13 @@ void Hosts<S>::turn(Host& host) {
   const SimTime now = parts_.queue.now();
   if (host.wake_at <= now) host.inbox.emplace_back(Woken{});
   if (host.inbox.empty()) return;
+  // A system can charge time for a step. Until that is over its node takes no input.
+  if constexpr (requires { S::while_busy(*host.node, Instant{}); }) {
+    if (auto busy = S::while_busy(*host.node, host.clock.read(now).monotonic)) {
+      plan_wake(host, busy->wake_at);
+      return perform(host, *std::move(busy));
+    }
+  }
   PAWL_SOMETIMES("host.many-inputs-are-one-step", host.inbox.size() > 1);
   const Now shown = host.clock.read(now);
   if (step_observer() != nullptr) step_observer()->before_step();

@@ -93,7 +93,7 @@ Task<etcd::Status> SimulatedPort::call(std::string method, const etcd::Message& 
 }
 
 void SimulatedPort::submit(node::Ask content, node::WhenNotLeader /*when_not_leader*/, Instant /*deadline*/,
-                           std::function<void(real::Answered)> done) {
+                           real::CallerPtr /*caller*/, std::function<void(real::Answered)> done) {
   loop_.send(host_, std::move(content), std::move(done));
 }
 

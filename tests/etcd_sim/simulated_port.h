@@ -1,6 +1,7 @@
 #pragma once
 // The etcd port without sockets: calls go to the adapter's handlers, and its requests to a simulated node.
 
+#include <cstdlib>
 #include <deque>
 #include <functional>
 #include <map>
@@ -86,8 +87,9 @@ class SimulatedPort final : private real::Edge {
 
  private:
   void submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant deadline,
-              std::function<void(real::Answered)> done) override;
-  // The simulated methods need neither.
+              real::CallerPtr caller, std::function<void(real::Answered)> done) override;
+  // The simulated methods need none of these.
+  real::Activity& activity() override { std::abort(); }
   void status(std::function<void(real::NodeStatus)> /*done*/) override { PAWL_CHECK(false); }
   void order(real::Order /*order*/, std::function<void(real::Ordered)> /*done*/) override {
     PAWL_CHECK(false);

@@ -46,6 +46,26 @@ TEST_F(FullVolume, TheQuotaCountsAllGroupsAndLetsEverythingButGrowthPass) {
   EXPECT_EQ(set(4), "ok");
 }
 
+TEST_F(FullVolume, ANodeAtItsQuotaHandsOverItsGroupsUntilItHasRoom) {
+  EXPECT_EQ(set(1), "ok");
+  const Leaderships before = leaderships(nodes);
+  nodes.set_volume(2, {.quota_bytes = 1000});
+  nodes.pass(seconds(10));
+  EXPECT_FALSE(leaderships(nodes).contains(2));
+  for (std::uint64_t group = 0; group < kGroups; ++group) EXPECT_EQ(set(group), "ok");
+  nodes.set_volume(2, {.quota_bytes = 100 * kMib});
+  nodes.pass(seconds(10));
+  EXPECT_EQ(leaderships(nodes), before);
+}
+
+TEST_F(FullVolume, FullDisksServeAScanOfAllGroups) {
+  EXPECT_EQ(set(1), "ok");
+  for (std::uint64_t id = 1; id <= 3; ++id) nodes.give(id, DiskRoom{DiskLimits{}.room_least_bytes / 2});
+  nodes.pass(seconds(3));
+  EXPECT_EQ(set(2), "overloaded");
+  EXPECT_EQ(status_of(machine::Query(store::operation({store::ScanKeysRequest{.prefix = "name-"}}))), "ok");
+}
+
 TEST_F(FullVolume, LittleFreeSpaceStopsGrowthBelowTheQuota) {
   nodes.set_volume({.directory_bytes = 1000 * kMib, .free_bytes = 60 * kMib, .quota_bytes = 500 * kMib});
   EXPECT_EQ(set(1), "quota-exceeded");
@@ -88,6 +108,8 @@ TEST(Quotas, ARetryWhoseRecordIsGoneIsToldThatItsKeyHasExpired) {
         "ok");
     EXPECT_EQ(status_of(write), "key-expired");
     write.key.reset();
+    write.operation = store::operation({store::SetKeyRequest{
+        .key = "a/k", .value = Bytes(std::string(200'000, 'v')), .ephemeral = is_ephemeral}});
     EXPECT_EQ(status_of(write), obstacle == EphemeralGuard ? "fenced" : "quota-exceeded");
   }
 }

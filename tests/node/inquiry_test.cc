@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <memory>
 #include <string>
 
 #include "tests/node/cluster.h"
@@ -200,6 +201,35 @@ TEST(Inquiry, WhoIsAloneAsksNobody) {
   cluster.put_back(1);
   EXPECT_EQ(cluster.elect(), 1U);
   EXPECT_EQ(next(cluster, 1), 1);
+}
+
+// All nodes restart after node 4 has replaced node 3, and their checkpoints are from before that.
+TEST(Inquiry, AReplacedMemberIsNotAwaited) {
+  const NodeId one{1}, two{2}, three{3}, four{4};
+  const auto awaited = [&](const std::vector<raft::Configuration>& changes,
+                           std::vector<NodeId> stored_nodes) {
+    Options options;
+    options.raft.self = one;
+    options.raft.members.voters = {one, two, three};
+    options.raft.may_be_old = true;
+    Boot boot{};
+    boot.raft.hard.term = Term{1};
+    for (const raft::Configuration& members : changes)
+      boot.raft.log.push_back({.term = Term{1},
+                               .index = LogIndex{boot.raft.log.size() + 1},
+                               .command = nullptr,
+                               .members = std::make_shared<const raft::Configuration>(members)});
+    FixedChoices choices(0);
+    const Group group(options, std::move(boot), Now{Instant{1}, WallTime{1}}, choices);
+    return Inquiry(1, std::move(stored_nodes)).awaited(group.raft());
+  };
+  const raft::Configuration joint{.voters = {one, two, four}, .outgoing = {one, two, three}};
+  const raft::Configuration replaced{.voters = {one, two, four}, .outgoing = {}};
+  const raft::Configuration later{.voters = {one, two, four}, .outgoing = {}, .learners = {NodeId{5}}};
+  EXPECT_EQ(awaited({joint, replaced}, {one, two, three, four}), (std::vector{two, three, four}))
+      << "it may be uncommitted";
+  EXPECT_EQ(awaited({joint, replaced}, {one, two, four}), (std::vector{two, four}));
+  EXPECT_EQ(awaited({joint, replaced, later}, {}), (std::vector{two, four}));
 }
 
 // An answer can name a member that is removed only later.

@@ -49,6 +49,7 @@ class Nodes {
   void set_volume(const Volume& volume) {
     for (auto& [id, place] : places_) place.node.set_volume(volume);
   }
+  void set_volume(std::uint64_t id, const Volume& volume) { places_.at({id}).node.set_volume(volume); }
 
   /// For its next step.
   void give(std::uint64_t id, Input input) { places_.at({id}).inputs.push_back(std::move(input)); }

@@ -11,6 +11,7 @@
 #include "core/machine/state_machine.h"
 #include "real/edges/resp/asks.h"
 #include "real/edges/resp/session.h"
+#include "real/host/activity.h"
 
 namespace pawl::real::resp {
 
@@ -107,7 +108,9 @@ class Conversation final : private NodeSide, private Clients, private Touched, p
     it.waiter.asker->answered(it.waiter.token, std::move(outcome), view.node.raft.leader);
   }
 
-  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader) override {
+  Activity& activity() override { return activity_; }
+  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader,
+           Origin /*origin*/) override {
     asked.push_back({waiter, std::move(content), when_not_leader});
   }
   NodeStatus status() const override { return view; }
@@ -124,7 +127,8 @@ class Conversation final : private NodeSide, private Clients, private Touched, p
   scripts::Runner& script_runner() override { return script_runner_; }
   void run_script(scripts::Job job, scripts::Runner::Done done) override {
     scripts::Controls controls;
-    done(scripts::run_job(job, *this, controls));
+    const scripts::JobRun run{job, *this};
+    done(scripts::run_jobs({&run, 1}, controls, [] {}).results.front());
   }
 
   machine::Outcome submit(node::Ask content) override {
@@ -149,6 +153,7 @@ class Conversation final : private NodeSide, private Clients, private Touched, p
   }
   void touched() override {}
 
+  Activity activity_;
   machine::StateMachine machine_;
   machine::ApplyContext context_;
   ClientCounts counts_;

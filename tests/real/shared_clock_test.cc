@@ -16,6 +16,13 @@ TEST(SharedClock, NoTwoTimesAreEqualWhateverTheWallSays) {
   EXPECT_EQ(clock.tick(200), 200);
 }
 
+TEST(SharedClock, ItFollowsAClockThatWasCorrected) {
+  SharedClock clock;
+  clock.tick(7200 * SharedClock::kAheadMax);
+  EXPECT_EQ(clock.tick(100), 100);
+  EXPECT_EQ(clock.tick(100), 101);
+}
+
 TEST(SharedClock, WhatFollowsOnAMessageIsLater) {
   SharedClock slow;
   slow.tick(100);

@@ -65,6 +65,9 @@ GroupId group_of_root(std::string_view root, std::uint64_t groups) {
 FeatureLevel level_of_step(const auto& step) {
   const auto* reserve = std::get_if<machine::SequenceReserve>(&step);
   if (reserve != nullptr && reserve->on_missing == machine::OnMissing::CreateOrAddToKey) return kStoreLevel;
+  if (store::request_as<store::DeleteSpaceRequest>(step) != nullptr ||
+      store::request_as<store::DeleteCounterRequest>(step) != nullptr)
+    return kCleanupLevel;
   const auto* offset = store::request_as<store::CommitOffsetRequest>(step);
   if (offset != nullptr && offset->if_stream_id != 0) return kIsolationLevel;
   const auto* compact = store::request_as<store::CompactRequest>(step);

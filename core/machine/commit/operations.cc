@@ -77,6 +77,28 @@ bool releases_holds(const machine::Request& request) {
          request_as<LoggedRead>(request) == nullptr && request_as<Probe>(request) == nullptr;
 }
 
+bool only_reads(const machine::Request& request) {
+  if (request_as<LoggedRead>(request) != nullptr) return true;
+  const auto* prepare = request_as<Prepare>(request);
+  const machine::Transaction* transaction = prepare != nullptr && prepare->part
+                                                ? &*prepare->part
+                                                : std::get_if<machine::Transaction>(&request.operation);
+  if (transaction == nullptr || request.key || (prepare != nullptr && prepare->transfer)) return false;
+  const auto reads_keys = [](const machine::Step& step) {
+    const auto* operation = std::get_if<machine::StoreOperation>(&step);
+    return operation != nullptr && !store::writes(*operation);
+  };
+  return !transaction->steps.empty() && std::ranges::all_of(transaction->steps, reads_keys) &&
+         std::ranges::all_of(steps_of(*transaction, machine::Branch::Else), reads_keys);
+}
+
+bool is_barrier(const machine::Transaction& transaction) {
+  const auto* scan = transaction.steps.size() == 1
+                         ? store::request_as<store::ScanKeysRequest>(transaction.steps.front())
+                         : nullptr;
+  return scan != nullptr && scan->prefix.starts_with(kBarrierPrefix);
+}
+
 bool is_unlogged_read(const machine::Request& request) {
   if (const auto* it = request_as<Decide>(request))
     return it->number == 0 && it->others.empty() && it->timestamp == 0 && !it->record;

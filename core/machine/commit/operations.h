@@ -2,6 +2,7 @@
 // Making, inspecting and validating the messages of core/wire/commit.proto.
 
 #include <string>
+#include <string_view>
 #include <variant>
 
 #include "core/machine/commit/messages.h"
@@ -33,6 +34,13 @@ bool releases_holds(const machine::Request& request);
 /// Whether a leader answers it from memory, behind a read barrier: a Probe, or a Decide that only asks for
 /// the stored response.
 bool is_unlogged_read(const machine::Request& request);
+
+/// Whether the request needs an entry only to order a read, and leaves no idempotency record.
+bool only_reads(const machine::Request& request);
+
+/// A backup finds its place in a log by a transaction that scans a prefix which begins like this.
+inline constexpr std::string_view kBarrierPrefix = "pawl.backup/";
+bool is_barrier(const machine::Transaction& transaction);
 
 /// The first keys of a part, for the log. Unprintable bytes are escaped.
 std::string describe_keys(const Prepare& prepare);

@@ -9,6 +9,7 @@
 #include "core/base/marks.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/commit/probe.h"
+#include "core/machine/commit/request_traits.h"
 #include "core/machine/commit/value_cost.h"
 #include "core/machine/ranges/routing.h"
 #include "core/machine/ranges/transfer.h"
@@ -24,43 +25,6 @@ using machine::Outcome;
 
 /// An entry runs one queued request for each so many visits of its budget.
 constexpr std::uint64_t kVisitsPerDequeue = 1024;
-
-std::uint64_t pin_owner_of(const machine::Request& request) {
-  if (const auto* prepare = request_as<Prepare>(request)) return prepare->pin_owner;
-  const store::Receipt* receipt = store::receipt_of(request.operation);
-  return receipt == nullptr ? 0 : receipt->pin_owner;
-}
-
-std::optional<Abandon> owner_of(const machine::Request& request) {
-  if (const auto* it = request_as<Prepare>(request)) return Abandon{it->node, it->boot_id, it->owner};
-  if (const auto* pin = request_as<Pin>(request)) return Abandon{.owner = pin->owner};
-  return std::nullopt;
-}
-
-bool is_historical_read(const machine::Request& request) {
-  const auto* read = request_as<LoggedRead>(request);
-  const auto* operation = read == nullptr ? nullptr : std::get_if<machine::StoreOperation>(&*read->query);
-  return operation != nullptr && store::read_timestamp(*operation) != 0;
-}
-
-/// Only a new hold can starve a queued read. So from feature level 4 on everything else passes it, and a
-/// listing that waits for one transaction does not stop the writes to all names.
-bool waits_for_queued_reads(const machine::Request& request, FeatureLevel level) {
-  return level < kCleanupLevel || request_as<Prepare>(request) != nullptr;
-}
-
-bool names_pending_timestamp(const machine::Transaction& part) {
-  const auto names_it = [](const auto& request) {
-    if constexpr (requires { request.if_revision; }) return request.if_revision == store::kPendingTimestamp;
-    return false;
-  };
-  for (const machine::Branch branch : machine::kBranches)
-    for (const machine::Step& step : steps_of(part, branch))
-      if (const auto* it = std::get_if<machine::StoreOperation>(&step);
-          it != nullptr && std::visit(names_it, it->step->value))
-        return true;
-  return false;
-}
 
 Outcome aborted() {
   return machine::refuse(
@@ -89,26 +53,26 @@ void Participant::begin_entry() {
                   machine::refuse(ErrorCode::Overloaded,
                                   "nothing was changed: the request waited too long for a transaction"));
   }
-  after_request();
 }
 
-Outcome Participant::apply(const machine::Request& request) {
-  Outcome outcome = admit(request);
-  after_request();
-  return outcome;
+void Participant::after_release() {
+  progress_.must_drain = true;
+  if (ledger_.is_isolated()) return;
+  while (drain_next()) machine_.remove_orphans();
 }
 
-void Participant::after_request() {
-  if (!std::exchange(has_released_, false)) return;
-  // Expiry goes first, so that a stream of transactions cannot keep a lease or a key alive.
-  machine_.expire(context_, 1);
-  must_drain_ = true;
-  if (!ledger_.is_isolated()) drain();
+bool Participant::may_be_long(const machine::Request& request) const {
+  const auto* decide = request_as<Decide>(request);
+  const auto* finish = request_as<Finish>(request);
+  if (decide == nullptr && finish == nullptr) return has_ranges(request);
+  const auto hold = ledger_.holds().find(decide != nullptr ? decide->number : finish->number);
+  return hold != ledger_.holds().end() && has_ranges(*hold->second->prepare->part);
 }
 
-void Participant::end_entry() {
-  if (must_drain_ || ledger_.has_backlog()) drain();
-  PAWL_CHECK(ledger_.queue().empty() || ledger_.has_holds() || ledger_.has_backlog());
+bool Participant::may_drain_long() const {
+  if (!progress_.pass) return false;
+  const auto next = ledger_.queue().lower_bound(progress_.pass->next_ticket);
+  return next != ledger_.queue().end() && has_ranges(*next->second->request);
 }
 
 Outcome Participant::admit(const machine::Request& request) {
@@ -166,7 +130,7 @@ bool Participant::meets_a_hold(const machine::Request& request, const Spans& spa
 }
 
 bool Participant::has_work_to_spare() const {
-  return work_done_ + value_bytes_ / kBytesPerVisit < context_.rules.visits_max;
+  return progress_.work_done + progress_.value_bytes / kBytesPerVisit < context_.rules.visits_max;
 }
 
 bool Participant::is_costly(const machine::Request& request) const {
@@ -178,7 +142,7 @@ bool Participant::is_costly(const machine::Request& request) const {
 Outcome Participant::run(const machine::Request& request) {
   if (ranges::is_direct_write(request) && !ranges::owns_key(*machine_.keys_, request))
     return std::unexpected(ranges::moved());
-  value_bytes_ += value_cost(*machine_.keys_, request).rewritten;
+  progress_.value_bytes += value_cost(*machine_.keys_, request).rewritten;
   store::Work& work = machine_.keys_->work();
   const std::uint64_t before = work.done();
   const auto execute_request = [&] {
@@ -192,48 +156,55 @@ Outcome Participant::run(const machine::Request& request) {
   };
   Outcome outcome = execute_request();
   machine_.clean_up(context_);
-  work_done_ += work.done() - before;
-  value_bytes_ += returned_bytes(outcome);
+  progress_.work_done += work.done() - before + machine_.orphans_.size() * kVisitsPerWrite;
+  progress_.value_bytes += returned_bytes(outcome);
   return outcome;
 }
 
-void Participant::drain() {
-  must_drain_ = false;
+bool Participant::drain_next() {
   const bool is_limited = ledger_.is_isolated();
-  std::uint64_t allowed = is_limited ? context_.rules.visits_max / kVisitsPerDequeue + 1 : UINT64_MAX;
-  bool has_backlog = false;
-  SpanSet blocked;
-  SpanSet blocked_reads;
-  for (auto next = ledger_.queue().begin(); next != ledger_.queue().end();) {
-    const Claimant<QueuedRequest>& waiting = (next++)->second;
-    const bool is_blocked = blocked.overlaps(waiting.spans) ||
-                            meets_a_hold(*waiting->request, waiting.spans) ||
-                            (waits_for_queued_reads(*waiting->request, context_.rules.level) &&
-                             blocked_reads.overlaps(waiting.spans));
-    const bool is_deferred =
-        !is_blocked && is_limited && (allowed == 0 || (!has_work_to_spare() && is_costly(*waiting->request)));
-    has_backlog = has_backlog || is_deferred;
-    if (is_deferred && allowed == 0) break;
-    if (is_blocked || is_deferred) {
-      const bool is_read = request_as<LoggedRead>(*waiting->request) != nullptr;
-      (is_read ? blocked_reads : blocked).add(ledger_.waiting_spans(waiting.spans));
-      continue;
-    }
-    --allowed;
-    const Claimant<QueuedRequest> ready = ledger_.dequeue(waiting->ticket);
-    machine_.completions_.push_back({ready->ticket, run(*ready->request)});
+  if (!progress_.pass) {
+    if (std::exchange(progress_.must_drain, false) || ledger_.has_backlog())
+      progress_.pass = {.allowed =
+                            is_limited ? context_.rules.visits_max / kVisitsPerDequeue + 1 : UINT64_MAX};
+    PAWL_CHECK(progress_.pass || ledger_.queue().empty() || ledger_.has_holds());
+    return progress_.pass.has_value();
   }
-  PAWL_SOMETIMES("commit.queue-is-drained-over-several-entries", has_backlog);
-  ledger_.set_backlog(has_backlog);
+  QueuePass& pass = *progress_.pass;
+  const auto next = ledger_.queue().lower_bound(pass.next_ticket);
+  if (next == ledger_.queue().end()) {
+    PAWL_SOMETIMES("commit.queue-is-drained-over-several-entries", pass.has_backlog);
+    ledger_.set_backlog(pass.has_backlog);
+    progress_.pass.reset();
+    return false;
+  }
+  const Claimant<QueuedRequest>& waiting = next->second;
+  const bool is_blocked = pass.blocked.overlaps(waiting.spans) ||
+                          meets_a_hold(*waiting->request, waiting.spans) ||
+                          (waits_for_queued_reads(*waiting->request, context_.rules.level) &&
+                           pass.blocked_reads.overlaps(waiting.spans));
+  const bool is_deferred = !is_blocked && is_limited &&
+                           (pass.allowed == 0 || (!has_work_to_spare() && is_costly(*waiting->request)));
+  pass.has_backlog = pass.has_backlog || is_deferred;
+  pass.next_ticket = is_deferred && pass.allowed == 0 ? UINT64_MAX : waiting->ticket + 1;
+  if (is_blocked || is_deferred) {
+    const bool is_read = request_as<LoggedRead>(*waiting->request) != nullptr;
+    (is_read ? pass.blocked_reads : pass.blocked).add(ledger_.waiting_spans(waiting.spans));
+    return true;
+  }
+  --pass.allowed;
+  const Claimant<QueuedRequest> ready = ledger_.dequeue(waiting->ticket);
+  machine_.completions_.push_back({ready->ticket, run(*ready->request)});
+  return true;
 }
 
 void Participant::refuse_queued(std::uint64_t ticket, Outcome outcome) {
   machine_.completions_.push_back({ledger_.dequeue(ticket)->ticket, std::move(outcome)});
-  has_released_ = true;
+  progress_.has_released = true;
 }
 
 Claimant<Hold> Participant::release(std::uint64_t number) {
-  has_released_ = true;
+  progress_.has_released = true;
   machine_.keys_->lifetimes().hold_released();
   // Watches may have been waiting at this hold's timestamp.
   machine_.keys_->add_news("");
@@ -260,7 +231,8 @@ Hold Participant::new_hold(const Prepare& prepare) {
             .wall_ns = context_.wall.ns,
             .timestamp = machine_.keys_->next_timestamp(context_.wall),
             .is_isolated = ledger_.is_isolated(),
-            .wall_lead_ns = context_.wall_lead.ns};
+            .wall_lead_ns = context_.wall_lead.ns,
+            .number_floor = machine_.keys_->number_floor()};
   std::set<std::string_view> roots;
   for (const machine::Branch branch : machine::kBranches)
     for (const machine::Step& step : steps_of(*prepare.part, branch))
@@ -307,6 +279,7 @@ Vote Participant::vote_on(const Hold& hold) {
       vote.fenced = machine::StateMachine::refuse_unguarded(*prepare.guard, standing);
     // The guard check may have ended a session, whose keys must be gone before the part is tried.
     machine_.clean_up(context_);
+    machine_.remove_orphans();
   }
   const auto& conditions = prepare.part->conditions;
   for (std::uint32_t at = 0; at < conditions.size() && !vote.failed_condition; ++at)
@@ -332,7 +305,8 @@ Trial Participant::run_part(const Hold& hold, machine::Branch branch, std::uint6
   as_prepared.wall = {hold.wall_ns};
   as_prepared.wall_lead = {hold.wall_lead_ns};
   machine::StateMachine::PartRun part{.timestamp = timestamp,
-                                      .is_trial = timestamp == store::kPendingTimestamp};
+                                      .is_trial = timestamp == store::kPendingTimestamp,
+                                      .number_floor = hold.number_floor};
   // At level 2 a trial let the pending timestamp match its own writes, so the Finish must too.
   if (!hold.is_isolated) part.own_revision = store::kPendingTimestamp;
   Outcome outcome = machine_.run_branch(*hold.prepare->part, branch, as_prepared, &part);

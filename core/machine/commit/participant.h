@@ -7,19 +7,48 @@
 
 namespace pawl::commit {
 
+/// One pass over the queue, in the order of the tickets.
+struct QueuePass {
+  std::uint64_t next_ticket = 0;
+  /// How many more requests may run.
+  std::uint64_t allowed = 0;
+  bool has_backlog = false;
+  /// Of the requests that stay.
+  SpanSet blocked{};
+  SpanSet blocked_reads{};
+};
+
 class Participant {
  public:
-  Participant(machine::StateMachine& machine, const machine::ApplyContext& context)
-      : machine_(machine), ledger_(*machine.ledger_), context_(context) {}
+  /// What it remembers while one entry is applied.
+  struct Progress {
+    /// Since the last request, and since the queue was drained.
+    bool has_released = false;
+    bool must_drain = false;
+    /// By the requests of this entry.
+    std::uint64_t work_done = 0;
+    std::uint64_t value_bytes = 0;
+    std::optional<QueuePass> pass;
+  };
+
+  Participant(machine::StateMachine& machine, const machine::ApplyContext& context, Progress& progress)
+      : machine_(machine), ledger_(*machine.ledger_), context_(context), progress_(progress) {}
 
   /// Ends the pins and queued requests whose time is over.
   void begin_entry();
   /// The request's outcome, or Queued.
-  machine::Outcome apply(const machine::Request& request);
-  void end_entry();
+  machine::Outcome admit(const machine::Request& request);
+  /// After a request or begin_entry() has released something, and what was due has expired.
+  void after_release();
+  /// At the end of the entry: looks at one more queued request, and runs it if released holds no longer block
+  /// it. False when there is none left.
+  bool drain_next();
+
+  /// Whether the request, or the one for drain_next(), may visit many more keys than it names.
+  bool may_be_long(const machine::Request& request) const;
+  bool may_drain_long() const;
 
  private:
-  machine::Outcome admit(const machine::Request& request);
   machine::Outcome run(const machine::Request& request);
   machine::Outcome enqueue(const machine::Request& request);
   /// Whether a hold is in the way of the request, which has these spans.
@@ -27,9 +56,6 @@ class Participant {
   bool has_work_to_spare() const;
   /// Whether the request must wait for an entry that has work to spare.
   bool is_costly(const machine::Request& request) const;
-  void after_request();
-  /// Runs the queued requests that released holds no longer block.
-  void drain();
   void refuse_queued(std::uint64_t ticket, machine::Outcome outcome);
   Claimant<Hold> release(std::uint64_t number);
   /// True if there was any.
@@ -55,12 +81,7 @@ class Participant {
   machine::StateMachine& machine_;
   Ledger& ledger_;
   const machine::ApplyContext& context_;
-  /// Since the last request, and since the queue was drained.
-  bool has_released_ = false;
-  bool must_drain_ = false;
-  /// By the requests of this entry.
-  std::uint64_t work_done_ = 0;
-  std::uint64_t value_bytes_ = 0;
+  Progress& progress_;
 };
 
 }  // namespace pawl::commit

@@ -141,6 +141,10 @@ class SpanBuilder {
                   true);
   }
 
+  void add_keys(const std::string& name, const store::DeleteCounterRequest& /*request*/) {
+    add_partition_of(name, true);
+  }
+
   template <class Request>
   void add_stream(const std::string& name, const Request& request) {
     if constexpr (std::is_same_v<Request, store::ListStreamsRequest>) {
@@ -182,7 +186,8 @@ Spans build(const auto& source, SpanBuilder::Extent extent = SpanBuilder::Extent
 bool is_range_step(const machine::StoreOperation& operation) {
   const auto is_range = []<class Request>(const Request&) {
     return requires(Request it) { it.prefix; } || std::is_same_v<Request, store::DeleteStreamRequest> ||
-           std::is_same_v<Request, store::TrimStreamRequest>;
+           std::is_same_v<Request, store::TrimStreamRequest> ||
+           std::is_same_v<Request, store::DeleteSpaceRequest>;
   };
   return std::visit(is_range, operation.step->value);
 }
@@ -245,6 +250,8 @@ bool has_ranges(const machine::Request& request) {
   const auto* read = request_as<LoggedRead>(request);
   return read != nullptr && has_ranges(*read->query);
 }
+
+bool has_ranges(const machine::Transaction& transaction) { return has_range_parts(transaction); }
 
 bool has_ranges(const machine::Query& query) {
   return store::request_as<store::ScanKeysRequest>(query) != nullptr;

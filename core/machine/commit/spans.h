@@ -33,5 +33,6 @@ Spans spans_of_claims(const Claims& claims);
 /// Whether the request can visit many more keys than it names.
 bool has_ranges(const machine::Request& request);
 bool has_ranges(const machine::Query& query);
+bool has_ranges(const machine::Transaction& transaction);
 
 }  // namespace pawl::commit

@@ -56,7 +56,7 @@ RangeTable::RangeTable(const store::KeyTable& keys, std::string_view space)
 std::vector<Range> RangeTable::overlapping(const store::KeyRange& keys, std::uint64_t timestamp) const {
   std::vector<Range> found;
   records_.for_each({"0" + keys.start + '\0', ""}, [&](const store::VersionPtr& newest) {
-    const store::Version* version = store::Space::at_revision(newest.get(), timestamp);
+    const store::Version* version = records_.at_revision(newest.get(), timestamp);
     if (version == nullptr) return true;
     found.push_back(decode_record(*version));
     return keys.end.empty() || found.back().end < keys.end;

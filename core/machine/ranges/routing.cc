@@ -23,6 +23,14 @@ machine::Valid validate_ranged(const store::CompactRequest& /*request*/) {
   return machine::invalid("the history of a ranged space is compacted only automatically");
 }
 
+machine::Valid validate_ranged(const store::DeleteSpaceRequest& /*request*/) {
+  return machine::invalid("a ranged space cannot be deleted");
+}
+
+machine::Valid validate_ranged(const store::DeleteCounterRequest& /*request*/) {
+  return machine::invalid("a ranged space has no sequential keys");
+}
+
 machine::Valid validate_ranged(const store::MoveRangeRequest& move) {
   return move.group.has_value() != move.cancel ? machine::Valid{}
                                                : machine::invalid("give either group or cancel");

@@ -153,6 +153,7 @@ Outcome StateMachine::change(const SequenceDelete& remove, Applying& applying) {
   PAWL_SOMETIMES("machine.delete-finds-nothing", !is_there);
   if (!is_there) return refuse_to_delete_missing();
   const std::uint64_t incarnation = sequences_[place].incarnation;
+  deleted_sequences_.push_back({remove.name, sequences_[place].current});
   take_number({What::End, remove.name, place}, applying);
   count_member(Member::Sequence, remove.name, -1);
   sequences_.erase(place);

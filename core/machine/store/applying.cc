@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 #include <utility>
 
 #include "core/base/tunable.h"
@@ -28,6 +29,16 @@ LockTable::IsFrozen held_locks(const commit::Ledger& ledger) {
   return [&ledger](std::string_view name) { return ledger.holds_whole_root(root_of(name)); };
 }
 
+/// As StateMachine::orphans_.
+std::vector<std::pair<std::string, std::string>> next_orphans(store::KeyTable& keys, const LockTable& locks,
+                                                              const commit::Ledger& ledger) {
+  std::vector<std::pair<std::string, std::string>> orphans;
+  std::vector<store::KeyName> names = keys.lifetimes().orphans(locks, held_keys(ledger));
+  for (store::KeyName& it : std::views::reverse(names))
+    orphans.emplace_back(std::move(it.space), std::move(it.key));
+  return orphans;
+}
+
 }  // namespace
 
 store::Writer StateMachine::writer(Applying& applying) {
@@ -41,7 +52,9 @@ store::Writer StateMachine::writer(Applying& applying) {
           context.voters_clock(),
           applying.timestamp,
           applying.last_number,
-          can_name_timestamp ? applying.timestamp : applying.own_revision};
+          can_name_timestamp ? applying.timestamp : applying.own_revision,
+          context.rules.level >= kCleanupLevel,
+          applying.number_floor.value_or(keys_->number_floor())};
 }
 
 Outcome StateMachine::change(const StoreOperation& operation, Applying& applying) {
@@ -67,9 +80,12 @@ bool StateMachine::holds(const Condition& condition) const {
   return std::visit([&](const auto& it) { return holds(it); }, condition);
 }
 
-void StateMachine::expire(const ApplyContext& context, std::uint64_t request_count) {
+void StateMachine::end_leases(const ApplyContext& context, std::uint64_t request_count) {
   locks_.end_due(context.now, 16 + 2 * request_count, held_locks(*ledger_));
   clean_up(context);
+}
+
+void StateMachine::expire_keys(const ApplyContext& context, std::uint64_t request_count) {
   stale_expiries_.erase_backlog(kKeyExpiriesPerEntry.value(), sequences_, *keys_, context);
   if (keys_->lifetimes().expiring_count() == 0) return;
   const std::size_t held_max = ledger_->is_isolated() ? store::kHeldExpiriesMax.value() : SIZE_MAX;
@@ -82,16 +98,34 @@ void StateMachine::expire(const ApplyContext& context, std::uint64_t request_cou
 void StateMachine::clean_up(const ApplyContext& context) {
   drop_empty_roots();
   stale_expiries_.settle(sequences_, *keys_, context);
-  if (keys_->lifetimes().may_have_orphans())
-    remove_keys(keys_->lifetimes().orphans(locks_, held_keys(*ledger_)), context);
+  PAWL_CHECK(!has_orphans());
+  if (!keys_->lifetimes().may_have_orphans()) return;
+  orphans_ = next_orphans(*keys_, locks_, *ledger_);
+  orphans_timestamp_ = keys_->next_timestamp(context.wall);
 }
+
+void StateMachine::remove_orphans(std::uint64_t count_max) {
+  for (; count_max > 0 && has_orphans(); --count_max) {
+    keys_->erase(orphans_.back().first, std::move(orphans_.back().second), orphans_timestamp_);
+    orphans_.pop_back();
+    if (!has_orphans()) orphans_ = next_orphans(*keys_, locks_, *ledger_);
+  }
+}
+
+void StateMachine::expect_readers(ClusterTime now) { keys_->recent().expect_readers(now); }
+
+void StateMachine::limit_recent_history(ClusterTime now, std::uint64_t bytes_max) {
+  keys_->recent().limit(now, bytes_max);
+}
+
+std::uint64_t StateMachine::recent_history_bytes() const { return keys_->recent().bytes(); }
 
 void StateMachine::remove_keys(const std::vector<store::KeyName>& names, const ApplyContext& context) {
   Applying applying{context};
   for (const store::KeyName& name : names) {
     store::Writer keys = writer(applying);
     keys.expire(name);
-    if (keys.deletes_sequence) std::ignore = change(SequenceDelete{name.key}, applying);
+    if (keys.deletes_sequence && change(SequenceDelete{name.key}, applying)) deleted_sequences_.pop_back();
     if (name.space == store::kSequenceExpiries) stale_expiries_.note(name.key, *keys_);
   }
   stale_expiries_.settle(sequences_, *keys_, context);

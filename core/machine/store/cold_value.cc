@@ -14,6 +14,14 @@ constexpr std::string_view kResidentSpacePrefix = "pawl.auth.";
 
 }  // namespace
 
+Bytes start_of(const Bytes& value, std::size_t size) {
+  if (size >= value.size()) return value;
+  if (!value.is_cold()) return Bytes(value.view().substr(0, size));
+  const ColdValue& whole = cold_part(value);
+  return Bytes::cold(std::make_shared<const ColdValue>(
+      ColdValue{Bytes::Placeholder(size), whole.digest, whole.row, whole.owner, whole_of(value)}));
+}
+
 Digest value_digest(const Bytes& value) {
   return value.is_cold() ? cold_part(value).digest : Hasher().add(value.view()).finish();
 }

@@ -20,11 +20,20 @@ struct ColdValue : Bytes::Placeholder {
   Digest digest;
   machine::StoreRowKey row;
   std::weak_ptr<const Version> owner;
+  /// Set if this stands for the start of that cold value, which the other fields describe.
+  Bytes whole{};
 };
 
 /// The value must be cold.
 inline const ColdValue& cold_part(const Bytes& value) {
   return static_cast<const ColdValue&>(value.placeholder());
+}
+
+/// The first `size` bytes of the value, which may be cold.
+Bytes start_of(const Bytes& value, std::size_t size);
+/// What must be loaded for a cold value.
+inline const Bytes& whole_of(const Bytes& cold) {
+  return cold_part(cold).whole.empty() ? cold : cold_part(cold).whole;
 }
 
 /// The same whether the value is cold or not.

@@ -36,7 +36,10 @@ std::optional<std::uint64_t> rank_of(const Space& space) {
 
 const Space& KeyTable::space(std::string_view name) const {
   const auto found = spaces_.find(name);
-  return found == spaces_.end() ? empty_ : found->second.space;
+  if (found != spaces_.end()) return found->second.space;
+  const bool has_floor =
+      revision_floor() != 0 && is_named_space(name) && !is_ranged(name) && !is_system_space(name);
+  return has_floor ? floor_ : empty_;
 }
 
 std::vector<std::string> KeyTable::ranged_spaces() const {
@@ -58,7 +61,8 @@ std::set<std::string> KeyTable::named_spaces(const KeyRange& range, std::size_t 
     // The suffix sorts before every character of a name, so removing it keeps the order.
     const std::string_view name = without_range_suffix(it->first);
     if (!range.end.empty() && name >= range.end) break;
-    if (is_named_space(name) && range.contains(name)) names.emplace(name);
+    if (is_named_space(name) && range.contains(name) && !it->second.space.head().is_deleted)
+      names.emplace(name);
   }
   return names;
 }
@@ -74,7 +78,7 @@ Space& KeyTable::modify(const std::string& name) {
   modified_.insert(name);
   auto found = spaces_.find(name);
   if (found == spaces_.end()) {
-    commit::SpaceHead head = empty_.head();
+    commit::SpaceHead head = space(name).head();
     head.name = name;
     found = spaces_.emplace(name, Tracked{Space(std::move(head))}).first;
   }
@@ -94,6 +98,7 @@ std::uint64_t KeyTable::add(const std::string& name, Version version) {
   const bool was_new = clock_before_ && !has_space(name);
   Space& target = modify(name);
   const std::uint64_t before = target.head().revision;
+  const bool was_deleted = std::exchange(target.head().is_deleted, false);
   const auto& history = target.history();
   if (!spans_groups(name) &&
       (history.empty() || !keeps_history(name) || history.back().current->timestamp != version.timestamp))
@@ -104,37 +109,114 @@ std::uint64_t KeyTable::add(const std::string& name, Version version) {
   advance_clock(version.timestamp);
   Change change = target.add(std::move(version));
   lifetimes_.update(name, change.current.get(), change.previous.get());
-  rows_.add(name, change.current);
   ++write_count_;
   work_.charge(kVisitsPerWrite);
-  if (clock_before_) undo_.push_back({name, std::move(change), before, was_new});
+  if (clock_before_) {
+    undo_.push_back({name, std::move(change), before, was_new, was_deleted});
+  } else {
+    target.restore_order();
+    rows_.add(name, std::move(change.current));
+  }
   return written;
 }
 
 void KeyTable::compact(const CompactRequest& request) {
   commit::SpaceHead& head = modify(request.space).head();
+  head.is_deleted = false;
   head.revision = std::max(head.revision, request.skip_to);
   head.manual = request.manual.value_or(head.manual);
   head.first_read = std::max(head.first_read, request.revision);
   head.first_event = std::max(head.first_event, request.revision);
 }
 
+void KeyTable::note_shared_value(const std::string& name, std::string_view key) {
+  shared_values_.emplace_back(name, find(name, key)->position);
+}
+
+void KeyTable::share_values() {
+  std::map<std::string, std::vector<VersionPtr>> borrowers;
+  for (const auto& [name, position] : std::exchange(shared_values_, {})) {
+    PAWL_SOMETIMES("store.history-shares-a-value");
+    auto [before, borrower] = modify(name).share_value(position);
+    rows_.remove(name, *before);
+    borrowers[name].push_back(std::move(borrower));
+  }
+  for (auto& [name, versions] : borrowers) rows_.add(name, std::move(versions));
+}
+
+void KeyTable::mark_deleted(const std::string& name) {
+  Space& target = modify(name);
+  PAWL_CHECK(target.key_count() == 0);
+  target.head().is_deleted = true;
+  target.head().manual = false;
+}
+
+void KeyTable::set_floor(std::uint64_t revision, std::uint64_t timestamp) {
+  if (revision == 0) return;
+  floor_.head() = {.revision = revision,
+                   .first_read = revision,
+                   .first_event = revision + 1,
+                   .dropped_revision = revision,
+                   .dropped_ordinal = kFloorOrdinal,
+                   .dropped_timestamp = timestamp};
+}
+
+void KeyTable::erase_deleted_spaces(ClusterTime now) {
+  for (std::uint64_t left = kExtraDrops.value(); left > 0 && !erasable_.empty(); --left) {
+    PAWL_SOMETIMES("store.deleted-space-is-erased");
+    const auto erased = spaces_.extract(erasable_.extract(erasable_.begin()).value());
+    const Tracked& tracked = erased.mapped();
+    const commit::SpaceHead& head = tracked.space.head();
+    PAWL_CHECK(head.is_deleted && tracked.space.history().empty() && !tracked.rank);
+    recent_.on_erase(tracked.space, revision_floor(), now);
+    set_floor(std::max(revision_floor(), head.revision),
+              std::max(floor_.head().dropped_timestamp, head.dropped_timestamp));
+    usage_.history_bytes -= tracked.counted.history_bytes;
+    if (tracked.saved) rows_.remove(row_of({*tracked.saved}));
+    modified_.erase(erased.key());
+  }
+}
+
+void KeyTable::begin() {
+  clock_before_ = clock_;
+  shared_values_before_ = shared_values_.size();
+}
+
+/// Only now, so that a trial hashes nothing.
+void KeyTable::store_transaction() {
+  std::map<std::string, std::vector<VersionPtr>> written;
+  for (Undo& it : undo_) written[it.space].push_back(std::move(it.change.current));
+  for (auto& [name, versions] : written) {
+    modify(name).restore_order();
+    rows_.add(name, std::move(versions));
+  }
+}
+
 void KeyTable::end(bool keep) {
   PAWL_CHECK(clock_before_.has_value());
   PAWL_SOMETIMES("store.writes-are-rolled-back", !keep && !undo_.empty());
+  std::set<std::string> touched;
   for (; !keep && !undo_.empty(); undo_.pop_back()) {
     const Undo& last = undo_.back();
     Space& target = modify(last.space);
     target.undo(last.change);
     target.head().revision = last.revision;
+    target.head().is_deleted = last.was_deleted;
     lifetimes_.update(last.space, last.change.previous.get(), last.change.current.get());
-    rows_.remove(last.space, *last.change.current);
     --write_count_;
+    touched.insert(last.space);
     if (!last.was_new) continue;
     spaces_.erase(last.space);
     modified_.erase(last.space);
+    touched.erase(last.space);
   }
-  if (!keep) clock_ = *clock_before_;
+  for (const std::string& name : touched) modify(name).restore_order();
+  if (keep) {
+    store_transaction();
+  } else {
+    clock_ = *clock_before_;
+    shared_values_.resize(shared_values_before_);
+  }
   clock_before_.reset();
   undo_.clear();
 }
@@ -143,9 +225,14 @@ void KeyTable::recount(Tracked& tracked) {
   const Space& it = tracked.space;
   const commit::SpaceHead& head = it.head();
   machine::StoreUsage now{.keys = head.name.contains('#') ? 0 : it.key_count(), .bytes = it.key_bytes()};
-  // Only its history keeps an ephemeral space without keys.
+  // Only its history keeps a deleted space, or an ephemeral one without keys.
   if (!head.name.empty())
-    (is_ephemeral_ && it.key_count() == 0 ? now.history_bytes : now.bytes) += kSpaceBytes;
+    (head.is_deleted || (is_ephemeral_ && it.key_count() == 0) ? now.history_bytes : now.bytes) +=
+        kSpaceBytes;
+  if (head.is_deleted && it.history().empty())
+    erasable_.insert(head.name);
+  else if (!erasable_.empty())
+    erasable_.erase(head.name);
   (head.manual ? now.bytes : now.history_bytes) += it.history_bytes();
   usage_.keys += now.keys - tracked.counted.keys;
   usage_.bytes += now.bytes - tracked.counted.bytes;
@@ -161,12 +248,8 @@ void KeyTable::recount(Tracked& tracked) {
 }
 
 void KeyTable::settle(const machine::ApplyContext& context, std::uint64_t frontier) {
-  PAWL_CHECK(!clock_before_ && undo_.empty());
-  for (const std::string& name : modified_) {
-    recount(spaces_.at(name));
-    add_news(name);
-  }
-  trim(context, frontier);
+  trim(context, frontier, UINT64_MAX);
+  drops_left_.reset();
   if (is_ephemeral_) {
     for (const std::string& name : modified_) drop_if_empty(name);
     return modified_.clear();
@@ -178,10 +261,14 @@ void KeyTable::settle(const machine::ApplyContext& context, std::uint64_t fronti
     rows_.add(row_of({tracked.saved.emplace(tracked.space.head())}));
   }
   modified_.clear();
-  if (clock_ == saved_clock_) return;
-  if (saved_clock_ != kFirstRevision) rows_.remove(row_of({commit::StoreHead{saved_clock_}}));
-  rows_.add(row_of({commit::StoreHead{clock_}}));
-  saved_clock_ = clock_;
+  if (head() == saved_head_) return;
+  if (saved_head_ != commit::StoreHead{kFirstRevision}) rows_.remove(row_of({saved_head_}));
+  saved_head_ = head();
+  rows_.add(row_of({saved_head_}));
+}
+
+commit::StoreHead KeyTable::head() const {
+  return {clock_, revision_floor(), floor_.head().dropped_timestamp, number_floor_};
 }
 
 void KeyTable::drop_if_empty(const std::string& name) {
@@ -193,21 +280,43 @@ void KeyTable::drop_if_empty(const std::string& name) {
   spaces_.erase(name);
 }
 
-void KeyTable::trim(const machine::ApplyContext& context, std::uint64_t frontier) {
+std::uint64_t KeyTable::trim(const machine::ApplyContext& context, std::uint64_t frontier,
+                             std::uint64_t count) {
+  PAWL_CHECK(!clock_before_ && undo_.empty());
+  if (!drops_left_) {
+    if (!shared_values_.empty()) share_values();
+    for (const std::string& name : modified_) {
+      recount(spaces_.at(name));
+      add_news(name);
+    }
+    drops_left_ = kExtraDrops.value() + 2 * std::exchange(write_count_, 0);
+  }
   const std::uint64_t now = timestamp_of(context.wall);
   const std::uint64_t age_max = timestamp_of({context.retention.history_time.ns});
-  for (std::uint64_t drops = kExtraDrops.value() + 2 * std::exchange(write_count_, 0); drops > 0; --drops) {
+  const std::uint64_t recent_age_max = std::min(age_max, timestamp_of({kRecentHistoryTime.ns}));
+  std::uint64_t dropped = 0;
+  for (; dropped < count && *drops_left_ > 0; ++dropped) {
     auto oldest = oldest_.begin();
     while (oldest != oldest_.end() && spans_groups(oldest->second) && oldest->first >= frontier) ++oldest;
-    if (oldest == oldest_.end()) return;
     // Ephemeral timestamps are not times.
-    const bool is_too_old = oldest->first == 0 || (!is_ephemeral_ && oldest->first + age_max < now);
-    if (!is_too_old && usage_.history_bytes <= context.retention.history_bytes) return;
+    const bool is_due =
+        oldest != oldest_.end() && (oldest->first == 0 || (!is_ephemeral_ && oldest->first + age_max < now) ||
+                                    usage_.history_bytes > context.retention.history_bytes);
+    if (!is_due) {
+      drops_left_ = 0;
+      break;
+    }
     PAWL_FAULT_POINT("store.history-is-trimmed");
-    drop_oldest(modify(oldest->second));
-    recount(spaces_.at(oldest->second));
+    Tracked& tracked = spaces_.at(oldest->second);
+    Space& space = modify(oldest->second);
+    const bool is_recent = !is_ephemeral_ && !space.head().name.contains('#') &&
+                           space.history().front().current->timestamp + recent_age_max >= now;
+    recent_.on_drop(space, is_recent, context.now);
+    drop_oldest(space);
+    recount(tracked);
+    if (--*drops_left_ == 0) kExtraDrops.note_use(kExtraDrops.value());
   }
-  kExtraDrops.note_use(kExtraDrops.value());
+  return dropped;
 }
 
 void KeyTable::drop_oldest(Space& space) {
@@ -222,10 +331,23 @@ bool KeyTable::restore(const machine::StoreRow& row) {
   if (row.version) return restore_version(row.space, *row.version);
   if (const auto* head = std::get_if<commit::SpaceHead>(&row.record->value)) return restore_space(*head);
   const auto* head = std::get_if<commit::StoreHead>(&row.record->value);
-  if (head == nullptr || clock_ != kFirstRevision || head->clock <= clock_ || head->clock > kTimestampMax)
+  const commit::StoreHead unused{kFirstRevision};
+  if (head == nullptr || saved_head_ != unused || *head == unused || head->clock < clock_ ||
+      std::max({head->clock, head->revision_floor, head->timestamp_floor}) > kTimestampMax ||
+      head->number_floor > kNumberMax || (head->revision_floor == 0 && head->timestamp_floor != 0))
     return false;
-  clock_ = saved_clock_ = head->clock;
+  saved_head_ = *head;
+  clock_ = head->clock;
+  number_floor_ = head->number_floor;
+  set_floor(head->revision_floor, head->timestamp_floor);
   return true;
+}
+
+bool KeyTable::is_whole() const {
+  return std::ranges::all_of(spaces_, [](const auto& it) {
+    const Space& space = it.second.space;
+    return space.is_whole() && (!space.head().is_deleted || space.key_count() == 0);
+  });
 }
 
 bool KeyTable::restore_space(const commit::SpaceHead& head) {
@@ -246,7 +368,7 @@ bool KeyTable::restore_version(const std::string& name, const Version& version) 
   const bool has_valid_sizes =
       !version.key.empty() &&
       version.key.size() <= kKeySizeMax + (name.ends_with(kRangeTableSuffix) ? 1 : 0) &&
-      version.value.size() <= kValueBytesMax;
+      version.size() <= kValueBytesMax;
   const bool has_valid_numbers = version.position.revision <= revision(name) && version.timestamp <= clock_ &&
                                  version.count <= kNumberMax && version.expires().ns >= 0;
   if (tracked == spaces_.end() || !has_valid_sizes || !has_valid_numbers ||
@@ -262,7 +384,7 @@ bool KeyTable::restore_version(const std::string& name, const Version& version) 
 }
 
 void KeyTable::append_rows(std::vector<machine::StoreRow>& rows) const {
-  if (clock_ != kFirstRevision) rows.push_back(row_of({commit::StoreHead{clock_}}));
+  if (head() != commit::StoreHead{kFirstRevision}) rows.push_back(row_of({head()}));
   for (const auto& [name, tracked] : spaces_) {
     rows.push_back(row_of({tracked.space.head()}));
     const auto append_live = [&](const VersionPtr& version) {

@@ -13,6 +13,7 @@
 
 #include "core/machine/apply_context.h"
 #include "core/machine/store/lifetimes.h"
+#include "core/machine/store/recent_history.h"
 #include "core/machine/store/row_tracker.h"
 #include "core/machine/store/space.h"
 
@@ -30,6 +31,8 @@ inline bool keeps_history(std::string_view space) { return space != kKeyCounters
 /// Neither the default space nor a hidden one.
 inline bool is_named_space(std::string_view name) { return !name.empty() && !name.contains('#'); }
 
+/// Those of pawl itself and of its ports. They cannot be deleted.
+inline bool is_system_space(std::string_view name) { return name.starts_with("pawl.") || name == "etcd"; }
 /// After the name of a ranged space, names the hidden space of its ranges::RangeTable.
 inline constexpr std::string_view kRangeTableSuffix = "#ranges";
 
@@ -65,14 +68,29 @@ class KeyTable {
   /// As put(), or as erase() if the count is 0.
   std::uint64_t add(const std::string& name, Version version);
   void compact(const CompactRequest& request);
+  /// The key's newest value begins with its previous one. The next settle() lets the two share it.
+  void note_shared_value(const std::string& name, std::string_view key);
+
+  /// The space has no keys. It stops counting against the quota, and is erased with the last of its history.
+  void mark_deleted(const std::string& name);
+  /// What deleted spaces and sequential prefixes have used. New ones start above it.
+  std::uint64_t revision_floor() const { return floor_.head().first_read; }
+  std::uint64_t number_floor() const { return number_floor_; }
+  void set_number_floor(std::uint64_t number) { number_floor_ = number; }
 
   /// Changes between begin() and end() are undone unless `keep` is set.
-  void begin() { clock_before_ = clock_; }
+  void begin();
   void end(bool keep);
 
   /// After each entry: trims the history, but not from revision `frontier` on where revisions are timestamps,
   /// and brings the digest and the usage up to date.
   void settle(const machine::ApplyContext& context, std::uint64_t frontier);
+  /// Does the trimming of the next settle() in portions. Returns how many changes it dropped, which is less
+  /// than `count` once it is done.
+  std::uint64_t trim(const machine::ApplyContext& context, std::uint64_t frontier, std::uint64_t count);
+  /// At the end of an entry, before settle(), while no transaction is prepared: a part that was tried in a
+  /// new space must get the same revision when it commits.
+  void erase_deleted_spaces(ClusterTime now);
   /// Whether a requested compaction needs further entries.
   bool is_compacting() const { return !oldest_.empty() && oldest_.begin()->first == 0; }
 
@@ -81,6 +99,8 @@ class KeyTable {
 
   Lifetimes& lifetimes() { return lifetimes_; }
   const Lifetimes& lifetimes() const { return lifetimes_; }
+  RecentHistory& recent() { return recent_; }
+  const RecentHistory& recent() const { return recent_; }
   const machine::StoreUsage& usage() const { return usage_; }
 
   /// The spaces that may have new events since the last call.
@@ -89,6 +109,7 @@ class KeyTable {
 
   /// Rows come in the order of their keys. False if the table cannot contain the row.
   [[nodiscard]] bool restore(const machine::StoreRow& row);
+  bool is_whole() const;
   Digest digest() const { return rows_.digest(); }
   void take_changes(machine::RowChanges& changes) { rows_.take_changes(changes); }
   void append_rows(std::vector<machine::StoreRow>& rows) const;
@@ -108,22 +129,32 @@ class KeyTable {
     Change change;
     std::uint64_t revision = 0;
     bool was_new = false;
+    bool was_deleted = false;
   };
 
   Space& modify(const std::string& name);
   void recount(Tracked& tracked);
-  void trim(const machine::ApplyContext& context, std::uint64_t frontier);
+  void share_values();
+  void store_transaction();
   void drop_oldest(Space& space);
+  void set_floor(std::uint64_t revision, std::uint64_t timestamp);
+  commit::StoreHead head() const;
   void drop_if_empty(const std::string& name);
   bool restore_space(const commit::SpaceHead& head);
   bool restore_version(const std::string& name, const Version& version);
 
   std::map<std::string, Tracked, std::less<>> spaces_;
   Space empty_{{.revision = kFirstRevision}};
+  /// Stands for the unknown spaces that could have been deleted.
+  Space floor_{{.revision = kFirstRevision}};
+  std::uint64_t number_floor_ = 0;
+  /// Deleted spaces without history.
+  std::set<std::string> erasable_;
   std::uint64_t clock_ = kFirstRevision;
-  std::uint64_t saved_clock_ = kFirstRevision;
+  commit::StoreHead saved_head_{kFirstRevision};
   bool is_ephemeral_ = false;
   Lifetimes lifetimes_;
+  RecentHistory recent_;
   RowTracker rows_;
   mutable Work work_;
   machine::StoreUsage usage_;
@@ -133,8 +164,12 @@ class KeyTable {
   // Since the last settle().
   std::set<std::string> modified_;
   std::uint64_t write_count_ = 0;
+  std::vector<std::pair<std::string, Position>> shared_values_;
+  /// Set once trimming has begun.
+  std::optional<std::uint64_t> drops_left_;
   // Since begin().
   std::optional<std::uint64_t> clock_before_;
+  std::size_t shared_values_before_ = 0;
   std::vector<Undo> undo_;
 };
 

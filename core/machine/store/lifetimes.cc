@@ -8,6 +8,13 @@ namespace pawl::store {
 
 const tunable::Limit kHeldExpiriesMax({"limit.held-expiries", 256, 1, 2});
 
+namespace {
+
+/// Lifetimes::orphans() returns about so many, and the next ones once those are deleted.
+const tunable::Limit kOrphansPerSearch({"limit.orphans-per-search", 1024, 1, 2});
+
+}  // namespace
+
 void Lifetimes::update(const std::string& space, const Version* added, const Version* removed) {
   if (removed != nullptr && removed->lifetime) {
     const bool was_timed = by_expiry_.erase({removed->expires(), {space, removed->key}}) != 0;
@@ -71,14 +78,20 @@ bool Lifetimes::has_session_key(std::string_view root, const KeyRange& range) co
 
 std::vector<KeyName> Lifetimes::orphans(const machine::LockTable& locks, const IsHeld& is_held) {
   std::vector<KeyName> names;
-  for (const machine::LockRowKey& session : std::exchange(unchecked_, {})) {
+  // The next search passes the held keys again, so this one finds at least as many others.
+  std::size_t held = 0;
+  for (; !unchecked_.empty(); unchecked_.erase(unchecked_.begin())) {
+    const machine::LockRowKey& session = *unchecked_.begin();
     const auto keys = by_session_.find(session);
     if (keys == by_session_.end() || locks.find(session) != nullptr) continue;
     for (const KeyName& name : keys->second) {
-      if (is_held(name))
+      if (names.size() > held && kOrphansPerSearch.is_reached_by(names.size())) return names;
+      if (is_held(name)) {
         held_sessions_.insert(session);
-      else
+        ++held;
+      } else {
         names.push_back(name);
+      }
     }
   }
   PAWL_FAULT_POINT("store.keys-of-an-ended-lease-are-deleted", !names.empty());

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <compare>
 #include <iterator>
+#include <optional>
+#include <ranges>
 #include <utility>
 
 #include "core/base/marks.h"
@@ -13,6 +15,7 @@
 #include "core/machine/ranges/routing.h"
 #include "core/machine/refuse.h"
 #include "core/machine/store/decimal.h"
+#include "core/machine/store/past_view.h"
 #include "core/machine/streams/streams.h"
 
 namespace pawl::store {
@@ -22,17 +25,18 @@ const tunable::Limit kEventsPerPage({"limit.events-per-page", 2048, 1, 4});
 /// Bounds the work of a poll whose range matches few changes.
 const tunable::Limit kChangesPerPage({"limit.changes-per-page", 16384, 1, 8});
 
-/// Without a time to live, which would make a historical read unrepeatable.
-KeyValue past_entry(const Version& version, bool with_value = true) {
-  if (with_value) version.was_read = true;
-  return {.key = version.key,
-          .value = with_value ? version.value : Bytes(),
-          .revision = version.revision(),
-          .create_revision = version.create_revision,
-          .version = version.count,
-          .timestamp = version.written_at(),
-          .session = version.lifetime ? version.lifetime->session : std::nullopt,
-          .size = version.value.size()};
+/// The changes after the timestamp that the space has dropped, if the recent history has all of them. A
+/// compaction that a client asked for is final.
+KeptChanges dropped_since(const Reader& reader, std::string_view name, std::uint64_t as_of) {
+  const RecentHistory::Tail* tail = reader.uses_recent_history ? reader.keys.recent().find(name) : nullptr;
+  const commit::SpaceHead& head = reader.keys.space(name).head();
+  if (tail == nullptr || as_of == 0 || as_of < tail->lost_timestamp ||
+      head.first_read != head.dropped_revision)
+    return {};
+  const auto is_earlier = [&](const RecentHistory::Kept& it) {
+    return it.change.current->timestamp <= as_of;
+  };
+  return {std::ranges::partition_point(tail->changes, is_earlier), tail->changes.end()};
 }
 
 std::uint64_t ttl_of(const Version& version, ClusterTime now) {
@@ -60,23 +64,39 @@ Result<std::uint64_t> revision_to_read(const KeyTable& keys, std::string_view na
   return revision;
 }
 
+Result<PastView> view_for(const Reader& reader, const auto& read) {
+  const Space& space = reader.keys.space(read.space);
+  const auto revision = revision_to_read(reader.keys, read.space, read.revision, read.as_of);
+  if (revision) return PastView{space, *revision};
+  const bool has_timestamps = spans_groups(read.space);
+  const std::uint64_t as_of = has_timestamps ? std::max(read.as_of, read.revision) : read.as_of;
+  const KeptChanges dropped = dropped_since(reader, read.space, as_of);
+  if (revision.error().code != ErrorCode::Compacted || dropped.empty())
+    return std::unexpected(revision.error());
+  PAWL_SOMETIMES("store.read-uses-the-recent-history");
+  return PastView{space, has_timestamps ? as_of : dropped.front().change.current->position.revision - 1,
+                  dropped};
+}
+
 bool meets_sequence(const Reader& reader, const auto& request) {
   return !reader.overlooks_sequences && request.space.empty() &&
          reader.sequences.find(request.key) != machine::SequenceTable::Place::None;
 }
 
 Result<GetKeyReply> execute(const Reader& reader, const GetKeyRequest& get) {
-  const auto revision = revision_to_read(reader.keys, get.space, get.revision, get.as_of);
-  if (!revision) return std::unexpected(revision.error());
+  const auto view = view_for(reader, get);
+  if (!view) return std::unexpected(view.error());
   const bool is_current = get.revision == 0 && get.as_of == 0;
-  GetKeyReply reply{.revision = *revision};
-  if (const Version* version = Space::at_revision(reader.keys.space(get.space).newest(get.key), *revision))
-    reply.entry =
-        is_current ? reader.entry_of(*version, !get.omit_value) : past_entry(*version, !get.omit_value);
+  GetKeyReply reply{.revision = view->revision};
+  const Found found = view->find(get.key, reader.keys.work());
+  if (found.version != nullptr)
+    reply.entry = is_current ? reader.entry_of(*found.version, !get.omit_value)
+                             : found.entry(view->space, !get.omit_value);
   else if (get.include_sequence && is_current)
     reply.entry = reader.sequence_entry(get.space, get.key);
   else if (is_current && meets_sequence(reader, get))
     return std::unexpected(Error{ErrorCode::WrongType, machine::kNameIsSequence});
+  if (found.version != nullptr && !reply.entry) return view->value_is_gone();
   return reply;
 }
 
@@ -87,31 +107,33 @@ Result<KeyExistsReply> execute(const Reader& reader, const KeyExistsRequest& req
 }
 
 Result<ScanKeysReply> execute(const Reader& reader, const ScanKeysRequest& scan) {
-  const auto revision = revision_to_read(reader.keys, scan.space, scan.revision, scan.as_of);
-  if (!revision) return std::unexpected(revision.error());
-  ScanKeysReply page{.revision = scan.ephemeral ? 0 : *revision};
+  const auto view = view_for(reader, scan);
+  if (!view) return std::unexpected(view.error());
+  ScanKeysReply page{.revision = scan.ephemeral ? 0 : view->revision};
   std::size_t bytes = 0;
-  const Space& space = reader.keys.space(scan.space);
   const KeyRange range = range_of(scan);
   Work& work = reader.keys.work();
-  if (scan.count) page.count = space.count_at(range, *revision, work);
+  if (scan.count) page.count = view->count(range, work);
   if (work.is_exhausted()) return std::unexpected(too_much_work());
-  space.for_each_at(range, *revision, work, [&](const VersionPtr& newest) {
+  bool lacks_value = false;
+  view->for_each(range, work, [&](const std::string& key, Found found) {
     // The page ends early among many keys that did not exist at the revision.
-    if (!work.charge() && newest->key != range.start) {
-      page.next = newest->key;
+    if (!work.charge() && key != range.start) {
+      page.next = key;
       return false;
     }
-    const Version* version = Space::at_revision(newest.get(), *revision);
-    if (version == nullptr) return true;
-    KeyValue entry = past_entry(*version, !scan.omit_values);
-    bytes += encoded_size(entry);
+    if (found.version == nullptr) return true;
+    std::optional<KeyValue> entry = found.entry(view->space, !scan.omit_values);
+    lacks_value = !entry;
+    if (lacks_value) return false;
+    bytes += encoded_size(*entry);
     if (is_page_full(scan, page.entries.size(), bytes))
-      page.next = version->key;
+      page.next = key;
     else
-      page.entries.push_back(std::move(entry));
+      page.entries.push_back(*std::move(entry));
     return page.next.empty();
   });
+  if (lacks_value) return view->value_is_gone();
   PAWL_SOMETIMES("store.scan-has-another-page", !page.next.empty());
   return page;
 }
@@ -120,13 +142,32 @@ Result<SpaceReply> execute(const Reader& reader, const GetSpaceRequest& request)
   return reader.describe(request.space);
 }
 
-Event event_of(const Change& change, bool with_previous) {
+/// None if the recent history has given up a value.
+std::optional<Event> event_of(const Space& space, const Change& change, bool is_kept, bool with_previous) {
   const Version& version = *change.current;
-  Event event{
-      .deleted = version.count == 0, .entry = past_entry(version), .ordinal = version.position.ordinal};
-  if (with_previous && if_live(change.previous.get()) != nullptr)
-    event.previous = past_entry(*change.previous);
+  Event event{.deleted = version.count == 0,
+              .entry = Found{&version, is_kept}.entry(space),
+              .ordinal = version.position.ordinal};
+  const Found previous{with_previous ? if_live(change.previous.get()) : nullptr, is_kept};
+  if (previous.version != nullptr) event.previous = previous.entry(space);
+  if (!event.entry || (previous.version != nullptr && !event.previous)) return std::nullopt;
   return event;
+}
+
+/// The changes from `from` on that the space has dropped. None if some of them are lost.
+std::optional<KeptChanges> dropped_events(const Reader& reader, const ReadEventsRequest& poll,
+                                          Position from) {
+  const Space& space = reader.keys.space(poll.space);
+  if (poll.revision >= space.head().first_event) return KeptChanges{};
+  // An ephemeral space leaves no trace of what it has dropped.
+  if (!poll.continues || !reader.uses_recent_history || reader.keys.is_ephemeral() ||
+      from <= reader.keys.recent().last_lost(poll.space, space))
+    return std::nullopt;
+  PAWL_SOMETIMES("store.watch-outlives-a-compaction");
+  const RecentHistory::Tail* tail = reader.keys.recent().find(poll.space);
+  if (tail == nullptr) return KeptChanges{};
+  const auto is_earlier = [&](const RecentHistory::Kept& it) { return it.change.current->position < from; };
+  return KeptChanges{std::ranges::partition_point(tail->changes, is_earlier), tail->changes.end()};
 }
 
 Result<ReadEventsReply> read_events(const Reader& reader, const ReadEventsRequest& poll) {
@@ -134,25 +175,36 @@ Result<ReadEventsReply> read_events(const Reader& reader, const ReadEventsReques
   Position end{reader.keys.revision(poll.space) + 1, 0};
   if (spans_groups(poll.space)) end.revision = std::min(end.revision, reader.frontier);
   if (poll.revision == 0) return ReadEventsReply{.revision = end.revision};
-  if (poll.revision < space.head().first_event) return std::unexpected(compacted(space.head().first_event));
   const Position from{poll.revision, poll.ordinal};
+  const std::optional<KeptChanges> dropped = dropped_events(reader, poll, from);
+  if (!dropped) return std::unexpected(compacted(space.head().first_event));
   const KeyRange range = range_of(poll);
   ReadEventsReply page;
   Position next = std::max(from, end);
   std::size_t bytes = 0;
   std::size_t seen = 0;
-  for (auto it = space.history_from(from); it != space.history().end() && it->current->position < end; ++it) {
+  bool lacks_value = false;
+  const auto add = [&](const Change& change, bool is_kept) {
+    if (page.more || lacks_value || change.current->position >= end) return false;
     std::optional<Event> event;
-    if (range.contains(it->current->key) && it->current->moved_revision == 0)
-      bytes += encoded_size(event.emplace(event_of(*it, poll.with_previous)));
+    if (range.contains(change.current->key) && change.current->moved_revision == 0) {
+      event = event_of(space, change, is_kept, poll.with_previous);
+      lacks_value = !event;
+      if (event) bytes += encoded_size(*event);
+    }
     page.more = kChangesPerPage.is_exceeded_by(++seen) || kEventsPerPage.is_reached_by(page.events.size()) ||
                 (kPageBytes.is_exceeded_by(bytes) && !page.events.empty());
-    if (page.more) {
-      next = it->current->position;
-      break;
-    }
-    if (event) page.events.push_back(*std::move(event));
-  }
+    if (page.more)
+      next = change.current->position;
+    else if (event)
+      page.events.push_back(*std::move(event));
+    return true;
+  };
+  for (const RecentHistory::Kept& it : *dropped)
+    if (!add(it.change, true)) break;
+  for (const Change& it : std::ranges::subrange(space.history_from(from), space.history().end()))
+    if (!add(it, false)) break;
+  if (lacks_value) return std::unexpected(compacted(space.head().first_event));
   page.revision = next.revision;
   page.ordinal = next.ordinal;
   return page;
@@ -280,7 +332,8 @@ bool Reader::holds(const KeyCompare& compare) const {
 }
 
 KeyValue Reader::entry_of(const Version& version, bool with_value) const {
-  KeyValue entry = past_entry(version, with_value);
+  if (with_value) version.was_read = true;
+  KeyValue entry = past_entry(version, with_value ? version.value : Bytes());
   entry.ttl_ms = ttl_of(version, now);
   return entry;
 }

@@ -20,6 +20,8 @@ struct Reader {
   std::uint64_t frontier = UINT64_MAX;
   /// Below feature level 3, a step of a transaction reads a sequence as a missing key.
   bool overlooks_sequences = false;
+  /// Never within an entry, because the replicas keep different recent histories.
+  bool uses_recent_history = false;
 
   /// The operation is valid and does not write.
   machine::Outcome read(const Step& step) const;

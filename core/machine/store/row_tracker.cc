@@ -40,6 +40,7 @@ Digest digest_of_version(std::string_view space, const store::Version& it) {
       .add(it.count)
       .add(it.expires().ns);
   if (it.moved_revision != 0) hasher.add(it.moved_revision);
+  if (it.borrowed_size != 0) hasher.add(std::string_view("borrowed")).add(std::uint64_t{it.borrowed_size});
   if (it.session() != nullptr) add_to_hash(hasher, *it.session());
   return hasher.finish();
 }
@@ -113,6 +114,19 @@ void RowTracker::add(const std::string& space, VersionPtr version) {
   digest_ = digest_.plus(machine::digest_of_version(space, *version));
   const Position position = version->position;
   versions_of(space).add({position, std::move(version)});
+}
+
+void RowTracker::add(const std::string& space, std::vector<VersionPtr> versions) {
+  std::vector<VersionChanges::Added> added;
+  added.reserve(versions.size());
+  for (VersionPtr& version : versions) {
+    digest_ = digest_.plus(machine::digest_of_version(space, *version));
+    const Position position = version->position;
+    added.push_back({position, std::move(version)});
+  }
+  if (!std::ranges::is_sorted(added, {}, &VersionChanges::Added::position))
+    std::ranges::sort(added, {}, &VersionChanges::Added::position);
+  versions_of(space).merge(std::move(added));
 }
 
 void RowTracker::remove(const std::string& space, const Version& version) {

@@ -20,6 +20,8 @@ class RowTracker {
   void add(machine::StoreRow row);
   void remove(const machine::StoreRow& row);
   void add(const std::string& space, VersionPtr version);
+  /// Takes linear time, also where the versions precede those that were added before.
+  void add(const std::string& space, std::vector<VersionPtr> versions);
   void remove(const std::string& space, const Version& version);
   /// For a row that is already on disk.
   void restore(const machine::StoreRow& row) { digest_ = digest_.plus(digest_of(row)); }

@@ -22,14 +22,32 @@ machine::Valid validate_sequential(const SetKeyRequest& set) {
 std::string take_sequential_key(Writer& writer, const SetKeyRequest& set) {
   constexpr std::uint32_t kDefaultDigits = 10;
   std::string counter = counter_key(set);
+  const Version* last = writer.keys.find(kKeyCounters, counter);
   const std::uint64_t number =
-      std::max(number_at(writer.keys.find(kKeyCounters, counter), 0) + 1, set.min_number);
+      std::max((last == nullptr ? writer.number_floor : number_at(last, 0)) + 1, set.min_number);
   PAWL_SOMETIMES("store.sequential-key-spans-groups", set.number_only);
   writer.keys.put(
       kKeyCounters,
       {.key = std::move(counter), .value = Bytes(encode_numbers({number})), .timestamp = writer.timestamp});
   return numbered_key({.key = set.key, .digits = set.digits == 0 ? kDefaultDigits : set.digits},
                       static_cast<std::int64_t>(number));
+}
+
+bool delete_counters(Writer& writer, const KeyRange& range) {
+  const Space& counters = writer.keys.space(kKeyCounters);
+  if (!writer.keys.work().can_afford(counters.live_keys().count(range.start, range.end) * kVisitsPerWrite))
+    return false;
+  std::vector<VersionPtr> found;
+  counters.for_each_live(range, [&](const VersionPtr& it) {
+    found.push_back(it);
+    return true;
+  });
+  for (const VersionPtr& counter : found) {
+    PAWL_SOMETIMES("store.sequential-prefix-is-deleted");
+    writer.keys.set_number_floor(std::max(writer.keys.number_floor(), number_at(counter.get(), 0)));
+    writer.keys.erase(kKeyCounters, counter->key, writer.timestamp);
+  }
+  return true;
 }
 
 SetKeyRequest numbering_half(const SetKeyRequest& set) {

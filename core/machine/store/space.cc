@@ -21,9 +21,11 @@ constexpr std::uint64_t kChangeBytes = 32;
 /// Every page of a historical scan may read this much of the history to find deleted keys.
 const tunable::Limit kChangesPerScanMax({"limit.changes-per-scan", 16384, 0, 3});
 
+/// A historical read passes at most twice this many versions of a key.
+const tunable::Limit kLandmarkDistance({"limit.versions-per-landmark", 64, 2, 4});
+
 std::uint64_t memory_of(const Version& version) {
-  return kVersionBytes + version.key.size() + version.value.size() +
-         (version.lifetime ? kLifetimeBytes + version.key.size() : 0);
+  return key_memory(version.key.size(), version.value.size(), version.lifetime != nullptr);
 }
 
 /// What dropping the change frees.
@@ -34,6 +36,10 @@ std::uint64_t memory_of(const Change& change) {
 }
 
 }  // namespace
+
+std::uint64_t key_memory(std::uint64_t key_bytes, std::uint64_t value_bytes, bool has_lifetime) {
+  return kVersionBytes + key_bytes + value_bytes + (has_lifetime ? kLifetimeBytes + key_bytes : 0);
+}
 
 std::deque<Change>::const_iterator Space::history_from(Position position) const {
   if (history_.empty() || history_.back().current->position < position) return history_.end();
@@ -126,9 +132,32 @@ bool Space::has_change_after(const KeyRange& range, std::uint64_t timestamp, Wor
   return false;
 }
 
-const Version* Space::at_revision(const Version* newest, std::uint64_t revision) {
-  while (newest != nullptr && newest->position.revision > revision) newest = newest->previous;
+const Version* Space::at_revision(const Version* newest, std::uint64_t revision) const {
+  for (std::uint64_t passed = 0; newest != nullptr && newest->position.revision > revision; ++passed) {
+    if (passed == kLandmarkDistance.value()) {
+      kLandmarkDistance.note_use(passed);
+      const auto first = landmarks_.lower_bound({newest->key, {revision + 1, 0}});
+      if (first != landmarks_.end() && first->first == newest->key && first->second < newest->position)
+        newest = history_from(first->second)->current.get();
+    }
+    newest = newest->previous;
+  }
   return if_live(newest);
+}
+
+const Version& Space::holder_of(const Version& version) const {
+  if (version.borrowed_size == 0) return version;
+  const auto holder = holders_.lower_bound({version.key, version.position});
+  PAWL_CHECK(holder != holders_.end() && holder->first.first == version.key);
+  return *holder->second;
+}
+
+Bytes Space::value_of(const Version& version) const {
+  const Version& holder = holder_of(version);
+  PAWL_SOMETIMES("store.read-finds-a-borrowed-value", &holder != &version);
+  PAWL_SOMETIMES("store.borrowed-value-is-cold", &holder != &version && holder.value.is_cold());
+  holder.was_read = true;
+  return &holder == &version ? version.value : start_of(holder.value, version.borrowed_size);
 }
 
 void Space::account(const Version* added, const Version* removed) {
@@ -154,10 +183,17 @@ Change Space::index(Version version, bool is_stored) {
     version.count = before == nullptr ? 1 : before->count + 1;
     version.create_revision = before == nullptr ? version.position.revision : before->create_revision;
   }
+  version.depth = static_cast<std::uint8_t>(
+      version.previous == nullptr ? 1 : (version.previous->depth + 1U) % kLandmarkDistance.value());
+  if (version.depth == 0) landmarks_.emplace(version.key, version.position);
   account(&version, version.previous);
   all_evictable_ += evictable_bytes(head_.name, version);
   auto added = std::make_shared<const Version>(std::move(version));
   return {added, exchange_newest(added->previous, added)};
+}
+
+void Space::remove_landmark(const Version& version) {
+  if (version.depth == 0) landmarks_.erase({version.key, version.position});
 }
 
 VersionPtr Space::exchange_newest(const Version* former, VersionPtr next) {
@@ -173,22 +209,67 @@ VersionPtr Space::exchange_newest(const Version* former, VersionPtr next) {
 
 Change Space::add(Version version) {
   // A transaction across groups can commit below revisions that other keys have taken meanwhile.
-  const auto place = history_from({version.position.revision + 1, 0});
-  const Position before = place == history_.begin() ? Position{} : std::prev(place)->current->position;
+  if (const auto later = history_from({version.position.revision + 1, 0}); later != history_.end()) {
+    PAWL_CHECK(postponed_.empty());
+    postponed_.assign(later, history_.cend());
+    history_.erase(later, history_.end());
+  }
+  const Position before = history_.empty() ? Position{} : history_.back().current->position;
   version.position.ordinal = before.revision == version.position.revision ? before.ordinal + 1 : 0;
-  const Change& change = *history_.insert(place, index(std::move(version), false));
+  const Change& change = history_.emplace_back(index(std::move(version), false));
   history_bytes_ += memory_of(change);
   return change;
 }
 
+void Space::restore_order() {
+  if (postponed_.empty()) return;
+  PAWL_CHECK(history_.empty() || history_.back().current->position < postponed_.front().current->position);
+  for (Change& change : std::exchange(postponed_, {})) history_.push_back(std::move(change));
+}
+
+Change& Space::change_at(Position position) {
+  const auto found = history_from(position);
+  PAWL_CHECK(found != history_.end() && found->current->position == position);
+  return history_[static_cast<std::size_t>(found - history_.cbegin())];
+}
+
+std::pair<VersionPtr, VersionPtr> Space::share_value(Position position) {
+  Change& change = change_at(position);
+  const VersionPtr before = change.previous;
+  PAWL_CHECK(if_live(before.get()) != nullptr && before->borrowed_size == 0);
+  PAWL_CHECK(before->size() <= change.current->value.size());
+  Version borrower = *before;
+  borrower.borrowed_size = static_cast<std::uint32_t>(std::exchange(borrower.value, {}).size());
+  history_bytes_ -= memory_of(change);
+  change.previous = std::make_shared<const Version>(std::move(borrower));
+  history_bytes_ += memory_of(change);
+  all_evictable_ -= evictable_bytes(head_.name, *before);
+  change.current->previous = change.previous.get();
+  if (before->position > Position{head_.dropped_revision, head_.dropped_ordinal})
+    change_at(before->position).current = change.previous;
+  holders_.erase({before->key, before->position});
+  holders_.emplace(KeyPosition{before->key, position}, change.current.get());
+  return {before, change.previous};
+}
+
 std::optional<Change> Space::restore(Version version) {
-  if (history_from(version.position) != history_.end()) return std::nullopt;
-  if (version.position <= Position{head_.dropped_revision, head_.dropped_ordinal}) {
-    if (version.count == 0 || newest(version.key) != nullptr) return std::nullopt;
-    return index(std::move(version), true);
+  const Version* before = newest(version.key);
+  const std::size_t lent = before == nullptr ? 0 : before->borrowed_size;
+  const bool borrows = version.borrowed_size != 0;
+  if (history_from(version.position) != history_.end() || version.size() < lent ||
+      (borrows && !version.value.empty()) ||
+      (version.count == 0 && version.size() != 0 && (borrows || lent != 0)))
+    return std::nullopt;
+  const bool is_dropped = version.position <= Position{head_.dropped_revision, head_.dropped_ordinal};
+  if (is_dropped && (version.count == 0 || before != nullptr)) return std::nullopt;
+  Change change = index(std::move(version), true);
+  if (borrows && lent == 0) ++waiting_borrowers_;
+  if (!borrows && lent != 0) {
+    --waiting_borrowers_;
+    holders_.emplace(KeyPosition{change.current->key, change.current->position}, change.current.get());
   }
-  history_bytes_ += memory_of(history_.emplace_back(index(std::move(version), true)));
-  return history_.back();
+  if (!is_dropped) history_bytes_ += memory_of(history_.emplace_back(change));
+  return change;
 }
 
 void Space::undo(const Change& change) {
@@ -196,6 +277,7 @@ void Space::undo(const Change& change) {
   const auto recorded = history_from(change.current->position);
   PAWL_CHECK(recorded != history_.end() && recorded->current == change.current);
   history_.erase(recorded);
+  remove_landmark(*change.current);
   account(change.previous.get(), change.current.get());
   all_evictable_ -= evictable_bytes(head_.name, *change.current);
   const VersionPtr undone = exchange_newest(change.current.get(), change.previous);
@@ -210,6 +292,8 @@ Change Space::drop_oldest() {
   PAWL_CHECK(history_.empty() == (history_bytes_ == 0));
   if (change.previous) all_evictable_ -= evictable_bytes(head_.name, *change.previous);
   const Version& dropped = *change.current;
+  remove_landmark(dropped);
+  if (change.previous && change.previous->borrowed_size != 0) holders_.erase({dropped.key, dropped.position});
   if (dropped.count == 0 && deleted_.find(dropped.key) == &dropped) deleted_.erase(dropped.key);
   head_.dropped_revision = dropped.position.revision;
   head_.dropped_ordinal = dropped.position.ordinal;

@@ -6,8 +6,12 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
+#include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/machine/commit/messages.h"
 #include "core/machine/store/key_index.h"
@@ -22,6 +26,12 @@ struct Change {
   /// Null or a deletion if the key was created.
   VersionPtr previous;
 };
+
+/// What a key counts for in the quota and in the history.
+std::uint64_t key_memory(std::uint64_t key_bytes, std::uint64_t value_bytes, bool has_lifetime);
+
+/// As SpaceHead::dropped_ordinal: the space has lost no change of its own, but starts at the group's floor.
+inline constexpr std::uint32_t kFloorOrdinal = UINT32_MAX;
 
 class Space {
  public:
@@ -59,11 +69,24 @@ class Space {
   /// Whether the history has a change in the range after the timestamp.
   bool has_change_after(const KeyRange& range, std::uint64_t timestamp, Work& work) const;
   /// The key at a revision that is not compacted; null if it did not exist.
-  static const Version* at_revision(const Version* newest, std::uint64_t revision);
+  const Version* at_revision(const Version* newest, std::uint64_t revision) const;
+  /// Of a version of this space. It may be cold.
+  Bytes value_of(const Version& version) const;
+  /// The version that holds the bytes: itself, unless it borrows them.
+  const Version& holder_of(const Version& version) const;
+  /// False while a restored version borrows from one that has not been restored.
+  bool is_whole() const { return waiting_borrowers_ == 0; }
 
   /// Adds a version that is newer than the key's others, and fills in its ordinal, count and create revision.
   /// Beforehand, `count` only tells a write from a deletion.
+  /// Changes with later revisions leave the history until restore_order(), so that a transaction across
+  /// groups that commits late moves them once, not for each of its writes.
   Change add(Version version);
+  void restore_order();
+  /// The value written at this position begins with the previous one, which now borrows it. Returns the
+  /// previous version as it was and as it is. Call it within the entry of the write, in the order of the
+  /// writes.
+  std::pair<VersionPtr, VersionPtr> share_value(Position position);
   /// Adds a stored version, in the order of positions. None if the space cannot contain it.
   std::optional<Change> restore(Version version);
   /// Takes back the last add(), which returned this change.
@@ -72,7 +95,11 @@ class Space {
   Change drop_oldest();
 
  private:
+  using KeyPosition = std::pair<std::string, Position>;
+
+  Change& change_at(Position position);
   Change index(Version version, bool is_stored);
+  void remove_landmark(const Version& version);
   /// Either may be null. Returns `former`.
   VersionPtr exchange_newest(const Version* former, VersionPtr next);
   KeyIndex& index_of(const Version& version) { return version.count != 0 ? live_ : deleted_; }
@@ -83,6 +110,13 @@ class Space {
   /// The keys whose newest version is a deletion in the history.
   KeyIndex deleted_;
   std::deque<Change> history_;
+  /// The end of the history between add() and restore_order().
+  std::vector<Change> postponed_;
+  /// Every so many changes of a key in the history.
+  std::set<KeyPosition> landmarks_;
+  /// The versions that lend their value to the one before them.
+  std::map<KeyPosition, const Version*> holders_;
+  std::uint64_t waiting_borrowers_ = 0;
   std::uint64_t payload_bytes_ = 0;
   std::uint64_t key_count_ = 0;
   std::uint64_t key_bytes_ = 0;

@@ -7,6 +7,7 @@
 #include "core/machine/store/catalog.h"
 #include "core/machine/store/decimal.h"
 #include "core/machine/store/ephemeral.h"
+#include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/store/sequential.h"
 
@@ -53,6 +54,11 @@ Valid validate_fields(const store::CompactRequest& compact) {
   return compact.revision != 0 || compact.manual || compact.skip_to != 0
              ? Valid{}
              : invalid("give revision, manual or skip_to");
+}
+
+Valid validate_fields(const store::DeleteSpaceRequest& request) {
+  return store::is_system_space(request.space) ? invalid("a space of pawl itself cannot be deleted")
+                                               : Valid{};
 }
 
 Valid validate_session(const StoreOperation& operation, const Guard& session, const RequestLimits& limits) {

@@ -42,15 +42,22 @@ struct Version {
   /// Writes since the key was created; 0 for a deletion.
   std::uint64_t count = 0;
   std::shared_ptr<const Lifetime> lifetime{};
-  /// Valid only while this version's change is in the history, which owns the previous version.
-  const Version* previous = nullptr;
+  /// Valid only while this version's change is in the history, which owns the previous version. It changes
+  /// only within the entry that wrote this version (Space::share_value).
+  mutable const Version* previous = nullptr;
   /// Since the cache last looked.
   mutable bool was_read = false;
+  /// The key's versions since its last landmark; 0 for a landmark (Space::at_revision).
+  std::uint8_t depth = 1;
+  /// Not 0 if a later version has kept this value or appended to it. The value is then this many bytes from
+  /// the start of that one, and `value` is empty (Space::value_of).
+  std::uint32_t borrowed_size = 0;
   /// Not 0 if a range move added or deleted the key, which clients do not see as a change: the key's
   /// revision before the move.
   std::uint64_t moved_revision = 0;
 
   // As clients see them.
+  std::size_t size() const { return borrowed_size != 0 ? borrowed_size : value.size(); }
   std::uint64_t revision() const { return moved_revision != 0 ? moved_revision : position.revision; }
   std::uint64_t written_at() const { return moved_revision != 0 ? moved_revision : timestamp; }
   ClusterTime expires() const { return lifetime ? lifetime->expires : ClusterTime{}; }

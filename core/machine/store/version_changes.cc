@@ -1,6 +1,7 @@
 #include "core/machine/store/version_changes.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "core/base/check.h"
@@ -9,14 +10,35 @@ namespace pawl::store {
 
 void VersionChanges::add(Added version) {
   if (added.empty() || added.back().position < version.position) return added.push_back(std::move(version));
-  // A transaction across groups commits late, or a rollback has freed the position.
-  const auto place = std::ranges::lower_bound(added, version.position, {}, &Added::position);
-  if (place->position == version.position) {
-    PAWL_CHECK(place->version == nullptr);
-    *place = std::move(version);
-  } else {
-    added.insert(place, std::move(version));
+  merge({std::move(version)});
+}
+
+/// A transaction across groups commits late, and a version that lends its value takes its own place.
+void VersionChanges::merge(std::vector<Added> versions) {
+  const auto known = static_cast<std::ptrdiff_t>(added.size());
+  for (Added& version : versions) {
+    const auto end = added.begin() + known;
+    const bool is_newest = known == 0 || std::prev(end)->position < version.position;
+    const auto place =
+        is_newest ? end
+                  : std::ranges::lower_bound(added.begin(), end, version.position, {}, &Added::position);
+    if (place == end || place->position != version.position) {
+      added.push_back(std::move(version));
+    } else {
+      PAWL_CHECK(place->version == nullptr);
+      *place = std::move(version);
+    }
   }
+  const auto middle = added.begin() + known;
+  if (middle == added.end()) return;
+  const auto first = std::ranges::lower_bound(added.begin(), middle, middle->position, {}, &Added::position);
+  if (first == middle) return;
+  std::vector<Added> merged;
+  merged.reserve(static_cast<std::size_t>(added.end() - first));
+  std::merge(std::move_iterator(first), std::move_iterator(middle), std::move_iterator(middle),
+             std::move_iterator(added.end()), std::back_inserter(merged),
+             [](const Added& a, const Added& b) { return a.position < b.position; });
+  std::ranges::move(merged, first);
 }
 
 void VersionChanges::remove(Position position) {
@@ -29,7 +51,7 @@ void VersionChanges::remove(Position position) {
 
 void VersionChanges::append(const VersionChanges& later) {
   for (const Position position : later.removed) remove(position);
-  for (const Added& version : later.added) add(version);
+  merge(later.added);
 }
 
 void VersionChanges::normalize() {

@@ -19,10 +19,12 @@ struct VersionChanges {
   std::string space;
   /// Ordered by position.
   std::vector<Added> added{};
-  /// Versions of earlier checkpoints.
+  /// Versions of earlier checkpoints. A position in both lists is removed first.
   std::vector<Position> removed{};
 
   void add(Added version);
+  /// Adds versions that are ordered by position.
+  void merge(std::vector<Added> versions);
   /// A version that was added here is freed, and never reaches the disk.
   void remove(Position position);
   /// Continues with the changes of a later checkpoint.

@@ -8,6 +8,8 @@
 #include "core/base/tunable.h"
 #include "core/machine/name_kinds.h"
 #include "core/machine/ranges/directory.h"
+#include "core/machine/roots.h"
+#include "core/machine/store/cold_value.h"
 #include "core/machine/store/decimal.h"
 #include "core/machine/store/sequential.h"
 #include "core/machine/streams/streams.h"
@@ -59,6 +61,15 @@ class KeyUpdate {
                                                 .timestamp = writer_.timestamp,
                                                 .lifetime = std::move(lifetime)});
     return applied();
+  }
+
+  /// The value begins with the current one.
+  WriteReply put_extended(Bytes value, std::shared_ptr<const Lifetime> lifetime) {
+    const bool is_shared =
+        writer_.shares_values && current_ != nullptr && current_->size() > kSmallValueBytesMax;
+    WriteReply reply = put(std::move(value), std::move(lifetime));
+    if (is_shared) writer_.keys.note_shared_value(space_, key_);
+    return reply;
   }
 
   WriteReply erase() {
@@ -135,8 +146,9 @@ Result<WriteReply> execute(Writer& writer, const SetKeyRequest& set) {
   if (has_wrong_presence || !update.matches(set.if_revision, set.if_value)) return update.reply();
   if (set.keep_value && update.current() == nullptr) return failure(ErrorCode::NotFound, "no such key");
   if (lifetime->expires.ns < 0) return update.erase();
-  return update.put(set.keep_value ? update.current()->value : set.value,
-                    set.keep_ttl ? update.lifetime() : lifetime->share());
+  auto kept = set.keep_ttl ? update.lifetime() : lifetime->share();
+  return set.keep_value ? update.put_extended(update.current()->value, std::move(kept))
+                        : update.put(set.value, std::move(kept));
 }
 
 Result<WriteReply> execute(Writer& writer, const DeleteKeyRequest& request) {
@@ -169,7 +181,7 @@ Result<WriteReply> execute(Writer& writer, const ExtendKeyRequest& extend) {
   if (!update.reply().existed || !allows_expiry(extend, before, lifetime.expires)) return update.reply();
   if (lifetime.expires.ns < 0) return update.erase();
   if (update.current() == nullptr) return update.schedule_deletion(lifetime.expires);
-  return update.put(update.current()->value, lifetime.share());
+  return update.put_extended(update.current()->value, lifetime.share());
 }
 
 Result<std::string> sum_of(const Bytes& value, const IncrementKeyRequest& increment) {
@@ -203,9 +215,11 @@ Result<WriteReply> execute(Writer& writer, const AppendKeyRequest& append) {
   if (offset + append.value.size() > kValueBytesMax)
     return failure(ErrorCode::Exhausted,
                    "the value would exceed the maximum of " + std::to_string(kValueBytesMax) + " bytes");
+  const bool keeps_start = offset >= value.size();
   value.resize(std::max(value.size(), offset));
   update.reply().size = value.replace(offset, append.value.size(), append.value.view()).size();
-  return update.put(Bytes(value), update.lifetime());
+  return keeps_start ? update.put_extended(Bytes(value), update.lifetime())
+                     : update.put(Bytes(value), update.lifetime());
 }
 
 Result<DeleteRangeReply> execute(Writer& writer, const DeleteRangeRequest& request) {
@@ -236,7 +250,7 @@ Result<DeleteRangeReply> execute(Writer& writer, const DeleteRangeRequest& reque
 
 Result<SpaceReply> execute(Writer& writer, const CompactRequest& request) {
   const commit::SpaceHead& head = writer.keys.space(request.space).head();
-  if (request.skip_to > head.revision && head.revision != 1)
+  if (request.skip_to > head.revision && head.revision != 1 && writer.keys.has_space(request.space))
     return failure(ErrorCode::Conflict, "nothing was changed: only a new space can skip revisions");
   if (request.revision > std::max(head.revision, request.skip_to))
     return std::unexpected(future_revision(head.revision));
@@ -244,6 +258,30 @@ Result<SpaceReply> execute(Writer& writer, const CompactRequest& request) {
     return std::unexpected(compacted(head.first_read));
   writer.keys.compact(request);
   return writer.reader.describe(request.space);
+}
+
+Result<DeletedReply> execute(Writer& writer, const DeleteSpaceRequest& request) {
+  const Space& space = writer.keys.space(request.space);
+  if (space.key_count() != 0)
+    return failure(ErrorCode::Conflict, "nothing was changed: the space still has keys; delete them first");
+  const bool exists = writer.keys.has_space(request.space) && !space.head().is_deleted;
+  if (!delete_counters(writer, range_of(request.space + '\0', {}, {})))
+    return std::unexpected(too_much_work());
+  if (exists) writer.keys.mark_deleted(request.space);
+  return DeletedReply{exists};
+}
+
+Result<DeletedReply> execute(Writer& writer, const DeleteCounterRequest& request) {
+  // Keys whose number is part of their partition key lie in all groups.
+  const bool has_keys_here = !request.space.empty() || !machine::is_root(request.key);
+  const KeyRange keys = range_of(request.key, {}, {});
+  if (has_keys_here && writer.keys.space(request.space).live_keys().count(keys.start, keys.end) != 0)
+    return failure(ErrorCode::Conflict,
+                   "nothing was changed: keys with that prefix exist; delete them first");
+  const std::string counter = counter_key({.space = request.space, .key = request.key});
+  const bool exists = writer.keys.find(kKeyCounters, counter) != nullptr;
+  if (!delete_counters(writer, {counter, counter + '\0'})) return std::unexpected(too_much_work());
+  return DeletedReply{exists};
 }
 
 Result<ReceiptReply> execute(Writer& writer, const Receipt& receipt) {
@@ -281,29 +319,6 @@ void Writer::expire(const KeyName& name) {
     deletes_sequence = sequence && sequence->ttl_ms != 0;
   }
   keys.erase(name.space, name.key, timestamp);
-}
-
-std::uint64_t added_bytes(const KeyTable& keys, const machine::StoreOperation& operation) {
-  using Count = std::uint64_t;
-  const auto estimate = Overloaded{
-      [](const DeleteKeyRequest&) -> Count { return 0; },
-      [](const DeleteRangeRequest&) -> Count { return 0; }, [](const Receipt&) -> Count { return 0; },
-      [](const DeleteStreamRequest&) -> Count { return 0; },
-      [](const TrimStreamRequest&) -> Count { return 0; },
-      [&](const CommitOffsetRequest& it) -> Count {
-        return replaces_offset(keys, it) ? 0 : encoded_size(it);
-      },
-      // Only manually compacted history counts against the quota.
-      [&](const ExtendKeyRequest& it) -> Count {
-        return keys.space(it.space).head().manual ? it.key.size() : 0;
-      },
-      [&](const CompactRequest& it) -> Count { return keys.has_space(it.space) ? 0 : it.space.size(); },
-      [](const SetKeyRequest& it) -> Count { return it.key.size() + it.value.size(); },
-      [](const AppendKeyRequest& it) -> Count {
-        return it.key.size() + it.offset.value_or(0) + it.value.size();
-      },
-      []<class Request>(const Request& it) -> Count { return Request::kWrites ? encoded_size(it) : 0; }};
-  return std::visit(estimate, operation.step->value);
 }
 
 Error too_many_deletions() {

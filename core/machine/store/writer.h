@@ -20,6 +20,10 @@ struct Writer {
   std::int64_t last_number = 0;
   /// Where revisions are timestamps: the `if_revision` that matches a key which this request has written.
   std::optional<std::uint64_t> own_revision{};
+  /// From feature level 4 on, the history does not copy a value that is kept or appended to.
+  bool shares_values = false;
+  /// As KeyTable::number_floor(), when the request was tried.
+  std::uint64_t number_floor = 0;
   /// Output: the caller must delete the sequence that the operation names.
   bool deletes_sequence = false;
 
@@ -31,8 +35,6 @@ struct Writer {
   void expire(const KeyName& name);
 };
 
-/// How many bytes the operation may add to what the quota limits.
-std::uint64_t added_bytes(const KeyTable& keys, const machine::StoreOperation& operation);
 Error response_too_large();
 Error too_many_deletions();
 

@@ -48,7 +48,7 @@ void Admission::receive(FromClient& input, StepContext& ctx) {
     if (const auto valid = ranges::validate_groups(*operation, ctx.options.groups); !valid)
       return ctx.respond(waiter, std::unexpected(valid.error()));
   ctx.arrivals.emplace_back(waiter, std::move(input.content), input.when_not_leader, Term{}, kNever,
-                            input.deadline);
+                            input.deadline, input.connection);
 }
 
 void Admission::admit(const Dependencies& deps, StepContext& ctx) {

@@ -13,25 +13,37 @@
 
 namespace pawl::node {
 
-void AppliedState::apply(const raft::Entry& entry, Now now, std::vector<machine::Outcome>& outcomes,
-                         Effects& effects, const machine::StateMachine::Observer& observe) {
+bool AppliedState::apply(const raft::Entry& entry, Now now, std::vector<machine::Outcome>& outcomes,
+                         Effects& effects, const machine::StateMachine::Observer& observe,
+                         machine::Allowance& allowance) {
   PAWL_CHECK(entry.index == index_.next());
   outcomes.clear();
   if (entry.command != nullptr) {
     PAWL_CHECK(entry.command->now >= time_);
+    if (is_applying())
+      outcomes = std::exchange(outcomes_, {});
+    else
+      digest_before_ = machine_.digest();
+    outcomes.reserve(entry.command->requests.size());
+    if (!machine_.apply(context_of(entry.index, *entry.command), entry.command->requests, outcomes, observe,
+                        allowance)) {
+      outcomes_ = std::exchange(outcomes, {});
+      return false;
+    }
     time_ = entry.command->now;
     stamp_ = {entry.term, entry.index};
-    outcomes.reserve(entry.command->requests.size());
-    machine_.apply(context_of(entry.index, *entry.command), entry.command->requests, outcomes, observe);
     PAWL_CHECK(outcomes.size() == entry.command->requests.size());
     effects.events.push_back(Applied{entry.index, entry.command->requests.size()});
     report_holds(effects);
+    for (const auto& [name, last_value] : machine_.deleted_sequences())
+      effects.events.emplace_back(SequenceDeleted{name, last_value});
   }
   PAWL_SOMETIMES("node.applies-a-no-op", entry.command == nullptr);
   index_ = entry.index;
   term_ = entry.term;
   if (unwritten_bytes_ == 0) unwritten_since_ = now.monotonic;
   unwritten_bytes_ += std::max<std::uint64_t>(entry.bytes, kEntryBytesLeast);
+  return true;
 }
 
 Duration AppliedState::oldest_hold() const {
@@ -68,7 +80,7 @@ void AppliedState::clear(LogIndex index, const Options& options, Effects& effect
 }
 
 bool AppliedState::is_checkpoint_due(Instant now, const Options& options, bool is_quiescent) const {
-  if (unwritten_bytes_ == 0) return false;
+  if (!is_dirty()) return false;
   if (unwritten_bytes_ >= options.rows_bytes || is_quiescent) return true;
   const bool are_old = now - unwritten_since_ >= options.rows_age;
   PAWL_SOMETIMES("node.rows-wait-for-more-changes", !are_old);

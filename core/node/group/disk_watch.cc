@@ -22,6 +22,7 @@ std::optional<DiskNews> DiskWatch::persisted(Instant now, PersistSeq seq) {
 }
 
 std::optional<DiskNews> DiskWatch::has_room(std::uint64_t bytes) {
+  room_bytes_ = bytes;
   const Room before = room_;
   const std::uint64_t enough_again = limits_.room_least_bytes + limits_.room_least_bytes / 4;
   const bool is_full = bytes < (before == Room::None ? enough_again : limits_.room_least_bytes);

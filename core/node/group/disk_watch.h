@@ -60,6 +60,8 @@ class DiskWatch {
 
   /// No changes may be taken: there is too little room, or too much waits for the disk.
   bool is_full() const { return room_ == Room::None; }
+  /// A read that needs an entry is short, and may use what a full disk has in reserve.
+  bool has_room_for_reads() const { return room_bytes_ >= limits_.room_least_bytes / 8; }
   bool is_behind() const { return unwritten_bytes_ >= limits_.unwritten_bytes_max; }
   bool hangs() const { return hangs_; }
   /// Whether another node had better lead.
@@ -84,6 +86,7 @@ class DiskWatch {
   std::uint64_t unwritten_bytes_ = 0;
   bool hangs_ = false;
   Room room_ = Room::Enough;
+  std::uint64_t room_bytes_ = UINT64_MAX;
 };
 
 }  // namespace pawl::node

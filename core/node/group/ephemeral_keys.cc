@@ -19,8 +19,6 @@ namespace pawl::node {
 namespace {
 
 constexpr Duration kEphemeralRetention = seconds(600);
-/// The history for watches takes this part of the memory limit in addition.
-constexpr std::uint64_t kEphemeralHistoryShare = 8;
 /// Locks count as in use for this many of the longest leases after a request.
 constexpr std::int64_t kIdleLeases = 6;
 constexpr const char* kPreviousHolder = "(a client of the previous leader)";
@@ -238,7 +236,7 @@ machine::ApplyContext EphemeralKeys::apply_context(const StepContext& ctx) const
   // An outage of the log does not extend these leases.
   context.outage = {};
   machine::Retention& retention = context.retention;
-  retention.history_bytes = ctx.options.ephemeral_bytes_max / kEphemeralHistoryShare;
+  retention.history_bytes = limits_in(ctx.options).ephemeral_history_bytes;
   retention.time = std::min(retention.time, kEphemeralRetention);
   // These records come on top of those in the replicated state.
   retention.timed_max = retention.timed_max / 4 + 1;

@@ -45,6 +45,7 @@ void Forwarder::forward(Arrival& arrival, const raft::Status& status, StepContex
   const Instant now = ctx.now.monotonic;
   mail.emplace_back(outgoing_.begin(now, std::min(now, arrival.since), arrival.waiter.client, status.leader,
                                     status.term, std::move(arrival.content), arrival.deadline));
+  std::get<ForwardedRequest>(mail.back()).connection = arrival.connection;
 }
 
 void Forwarder::on_request(ForwardedRequest& request, NodeId from, const LeaderTracker& leader,
@@ -59,7 +60,8 @@ void Forwarder::on_request(ForwardedRequest& request, NodeId from, const LeaderT
     return ctx.refuse(waiter, ErrorCode::LeadershipLost,
                       "the leader restarted; the request may have taken effect");
   }
-  ctx.arrivals.emplace_back(waiter, std::move(request.content), WhenNotLeader::Refuse, ctx.raft.term());
+  ctx.arrivals.emplace_back(waiter, std::move(request.content), WhenNotLeader::Refuse, ctx.raft.term(),
+                            kNever, kNever, request.connection);
 }
 
 void Forwarder::on_response(ForwardedOutcome& response, QueryResponder& queries, const Leases& leases,

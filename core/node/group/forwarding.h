@@ -31,6 +31,7 @@ struct ForwardedRequest {
   /// The leadership that is asked; no other may take it up.
   Term term;
   Ask content;
+  ConnectionId connection = kAnyConnection;
 };
 
 /// The leader's answer on its way back.

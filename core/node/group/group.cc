@@ -9,6 +9,7 @@
 
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/machine/store/operations.h"
 #include "core/node/group/readmission.h"
 
 namespace pawl::node {
@@ -16,6 +17,14 @@ namespace pawl::node {
 namespace {
 /// A step with more inputs than this consists mostly of client requests.
 constexpr std::size_t kFewInputs = 8;
+
+/// A watch's poll, or the first or a later read of a transaction.
+bool may_need_recent_history(const Arrival& arrival) {
+  const auto* read = std::get_if<machine::StoreOperation>(std::get_if<machine::Query>(&arrival.content));
+  return read != nullptr &&
+         (store::request_as<store::ReadEventsRequest>(*read) != nullptr ||
+          store::request_as<store::GetSpaceRequest>(*read) != nullptr || store::read_timestamp(*read) != 0);
+}
 }  // namespace
 
 Group::Group(const Options& options, Boot boot, Now now, Choices& choices)
@@ -31,7 +40,8 @@ Group::Group(const Options& options, Boot boot, Now now, Choices& choices)
       disk_(options.disk),
       divergence_(options),
       recovery_(options),
-      quiescence_(now.monotonic) {}
+      quiescence_(now.monotonic),
+      excused_until_(now.monotonic) {}
 
 Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shared shared) {
   Effects effects;
@@ -52,8 +62,10 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
   if (inputs.size() > kFewInputs) ctx.arrivals.reserve(inputs.size());
   for (Input& input : inputs) dispatch(input, shared.liveness, choices, ctx);
   inputs.clear();
+  excuse_slow_work(shared, ctx);
   advance(shared.liveness, choices, ctx);
-  finish(ctx);
+  machine::Allowance unlimited;
+  finish(shared.allowance != nullptr ? *shared.allowance : unlimited, ctx);
   // A leader without followers has no heartbeat timer to trigger the step in which it quiesces.
   if (shared.liveness != nullptr && !quiescence_.is_quiescent() && raft_.is_leader() &&
       raft_.followers().empty())
@@ -145,6 +157,22 @@ void Group::dispatch_raft(const raft::Message& message, NodeId from, Choices& ch
   ctx.effects.events.emplace_back(raft::Disbelieved{.node = from, .what = error});
 }
 
+/// Slow work, here or on a peer, is no reason for an election, and ends no lease.
+void Group::excuse_slow_work(const Shared& shared, StepContext& ctx) {
+  const Instant now = ctx.now.monotonic;
+  if (shared.stall.until > excused_until_) {
+    excused_until_ = shared.stall.until;
+    raft_.discount(shared.stall.from, shared.stall.until);
+    time_.note_stall(shared.stall, ctx);
+  }
+  if (state_.is_applying() && now - applying_since_ > options_.raft.heartbeat_interval)
+    time_.note_stall({applying_since_, now}, ctx);
+  if (shared.peers == nullptr || now > shared.peers->last_busy_at() + options_.raft.election_timeout * 2)
+    return;
+  for (const NodeId member : raft_.members().members())
+    raft_.heard_busy(member, shared.peers->busy_at(member));
+}
+
 /// Runs timers, reacts to leader changes and admits requests.
 void Group::advance(const Liveness* liveness, Choices& choices, StepContext& ctx) {
   const Instant now = ctx.now.monotonic;
@@ -171,6 +199,7 @@ void Group::advance(const Liveness* liveness, Choices& choices, StepContext& ctx
 
   leases_.refresh(ctx);
   if (!ctx.arrivals.empty()) quiescence_.on_requests(ctx);
+  if (std::ranges::any_of(ctx.arrivals, may_need_recent_history)) state_.expect_readers(time_.read(now));
   admission_.admit(admission_dependencies(), ctx);
   leases_.expire(disk(), ctx);
   ephemeral_.advance(pending_.ephemeral(), disk(), ctx);
@@ -179,11 +208,12 @@ void Group::advance(const Liveness* liveness, Choices& choices, StepContext& ctx
   PAWL_SOMETIMES("node.leaving-waits-for-its-last-answers", lifecycle_.is_retiring && pending_.has_entries());
   if (lifecycle_.is_retiring && !pending_.has_entries()) raft_.transfer_leadership(now);
   if (liveness == nullptr) return quiescence_.wake_up();
-  quiescence_.update(*liveness, leader_, count_waiting() > 0 || transfer_.is_planned(), ctx);
+  const bool has_work = count_waiting() > 0 || transfer_.is_planned() || has_entries_to_apply();
+  quiescence_.update(*liveness, leader_, has_work, ctx);
 }
 
 /// Turns Raft's output into messages, responses, a disk write and the next timer.
-void Group::finish(StepContext& ctx) {
+void Group::finish(machine::Allowance& allowance, StepContext& ctx) {
   raft::Output output = raft_.take_output(writes_.next_seq());
   send(output, ctx);
   ctx.effects.events.reserve(ctx.effects.events.size() + output.events.size() + output.committed.size());
@@ -191,13 +221,14 @@ void Group::finish(StepContext& ctx) {
   snapshots_.on_raft_output(output, ctx);
 
   loader_.resume(output.committed, ctx);
-  if (!output.committed.empty()) apply(output.committed, ctx);
+  if (!output.committed.empty()) apply(output.committed, allowance, ctx);
   loader_.filter_reads(output.reads, ctx);
   queries_.continue_blocked(leases_, ctx);
   // Runs before this step's reads, which already see the changes.
   if (!output.committed.empty() || queries_.count() > 0) queries_.answer_due(state_, leases_, ctx);
   if (!output.reads.empty()) pending_.on_reads_ready(output.reads, queries_, leases_, ctx);
   pending_.fail_if_leadership_lost(ctx);
+  state_.limit_recent_history(time_.read(ctx.now.monotonic), options_.recent_history_bytes_max);
   ephemeral_.serve(pending_.ephemeral(), ctx);
   // Entries proposed in this step carry the current time.
   if (!output.write.append.empty()) time_.sync_with_log(ctx);
@@ -232,16 +263,23 @@ void Group::send(raft::Output& output, StepContext& ctx) const {
   }
 }
 
-void Group::apply(const std::vector<raft::Entry>& committed, StepContext& ctx) {
+void Group::apply(const std::vector<raft::Entry>& committed, machine::Allowance& allowance,
+                  StepContext& ctx) {
   std::vector<machine::Outcome> outcomes;
   for (const raft::Entry& entry : committed) {
-    if (loader_.defer({&entry, committed.data() + committed.size()}, ctx)) return;
+    const std::span<const raft::Entry> rest(&entry, committed.data() + committed.size());
+    if (loader_.defer(rest, ctx)) return;
+    const bool is_resumed = state_.is_applying();
+    if (!is_resumed) applying_since_ = ctx.now.monotonic;
     // Requests forwarded to the previous leader wait for the first commit of this term.
     if (state_.term() != entry.term && raft_.is_leader()) queries_.request_commit_broadcast();
     machine::StateMachine::Observer observe;
     if (queries_.waits_for_holds() && raft_.is_leader())
       observe = [&] { queries_.evaluate_released(leases_, ctx); };
-    state_.apply(entry, ctx.now, outcomes, ctx.effects, observe);
+    if (!state_.apply(entry, ctx.now, outcomes, ctx.effects, observe, allowance)) {
+      PAWL_FAULT_POINT("node.entry-is-applied-over-several-steps");
+      return loader_.postpone(rest);
+    }
     // Check for divergence before responding from this state.
     divergence_.on_applied(lifecycle_, ctx);
     if (entry.command != nullptr) forwarder_.on_applied(*entry.command, outcomes, queries_, leases_, ctx);
@@ -252,11 +290,20 @@ void Group::apply(const std::vector<raft::Entry>& committed, StepContext& ctx) {
       // A follower that has seen the ticket in its log waits there for the outcome too.
       if (raft_.is_leader() && (!waiter || waiter->peer != kNobody)) queries_.request_commit_broadcast();
     }
+    // Reads and checkpoints have waited for a step that ends between two entries.
+    if (is_resumed || allowance.visits == 0) return loader_.postpone(rest.subspan(1));
   }
+}
+
+bool Group::forget_recent_history(Instant now) {
+  if (state_.machine().recent_history_bytes() == 0) return false;
+  state_.limit_recent_history(time_.read(now), options_.recent_history_bytes_max);
+  return true;
 }
 
 Instant Group::wake_at(Instant raft_timer, const StepContext& ctx) {
   const Instant now = ctx.now.monotonic;
+  if (has_entries_to_apply()) return now + microseconds(1);
   // An expiry can be overdue, because one entry ends only a limited number of leases.
   const Instant expiry = std::max(leases_.next_expiry(disk(), ctx), now + milliseconds(1));
   return std::min({quiescence_.is_quiescent() ? kNever : raft_timer, transfer_.wake_at(pending_, now),
@@ -284,7 +331,9 @@ Resources Group::usage() const {
           .log_entries = raft_.last_index().value - raft_.log().base().index.value,
           .log_bytes = raft_.log().bytes(),
           .history_bytes = state_.machine().store_usage().history_bytes,
-          .ephemeral_bytes = ephemeral_.bytes()};
+          .ephemeral_bytes = ephemeral_.bytes(),
+          .ephemeral_history_bytes = ephemeral_.usage().history_bytes,
+          .recent_history_bytes = state_.machine().recent_history_bytes()};
 }
 
 Status Group::status() const {
@@ -292,7 +341,7 @@ Status Group::status() const {
       .raft = raft_.status(),
       .applied = state_.index(),
       .applied_time = state_.time(),
-      .digest = state_.machine().digest(),
+      .digest = state_.digest(),
       .waiting_requests = count_waiting(),
       .waiting_bytes = pending_.bytes() + admission_.held_bytes(),
       .forwarded_waiting = forwarder_.outgoing().waiting_count(),
@@ -314,7 +363,8 @@ Status Group::status() const {
       .disk_is_behind = disk().is_behind(),
       .store = state_.machine().store_usage(),
       .ephemeral_keys = ephemeral_.usage().keys,
-      .oldest_hold = state_.oldest_hold()};
+      .oldest_hold = state_.oldest_hold(),
+      .is_applying = state_.is_applying()};
 }
 
 }  // namespace pawl::node

@@ -50,6 +50,12 @@ struct Shared {
   /// The members' clocks as the node knows them. A quiescent group hears none. Null: the group's own count.
   const Calendar* clocks = nullptr;
   DiskAllowance disk_allowance{};
+  /// For applying entries. Null: no limit.
+  machine::Allowance* allowance = nullptr;
+  /// Tells which members are busy. Null: none is.
+  const Liveness* peers = nullptr;
+  /// The node's latest.
+  Stall stall{};
 };
 
 class Group {
@@ -64,8 +70,13 @@ class Group {
   Status status() const;
   const raft::Raft& raft() const { return raft_; }
   const machine::StateMachine& machine() const { return state_.machine(); }
-  /// Below the commit index while an entry waits for cold values.
+  /// Below the commit index while an entry waits for cold values, or for another step.
   LogIndex applied() const { return state_.index(); }
+  /// The next entry is partly applied. No client may see machine() until this is false.
+  bool is_applying() const { return state_.is_applying(); }
+  bool has_entries_to_apply() const { return loader_.has_ready_entries(); }
+  /// Between steps. False if there was nothing to forget.
+  bool forget_recent_history(Instant now);
   const DiskWatch& disk() const { return disk_.watch(); }
   const Calendar& clocks() const { return time_.calendar(); }
   const EphemeralKeys& ephemeral_keys() const { return ephemeral_; }
@@ -90,9 +101,10 @@ class Group {
   void dispatch_peer(FromPeer& input, Choices& choices, StepContext& ctx);
   void dispatch_raft(const raft::Message& message, NodeId from, Choices& choices, StepContext& ctx);
   void advance(const Liveness* liveness, Choices& choices, StepContext& ctx);
-  void finish(StepContext& ctx);
+  void excuse_slow_work(const Shared& shared, StepContext& ctx);
+  void finish(machine::Allowance& allowance, StepContext& ctx);
   void send(raft::Output& output, StepContext& ctx) const;
-  void apply(const std::vector<raft::Entry>& committed, StepContext& ctx);
+  void apply(const std::vector<raft::Entry>& committed, machine::Allowance& allowance, StepContext& ctx);
   Instant wake_at(Instant raft_timer, const StepContext& ctx);
   Admission::Dependencies admission_dependencies();
 
@@ -117,6 +129,10 @@ class Group {
   DivergenceDetector divergence_;
   Recovery recovery_;
   Quiescence quiescence_;
+  /// The end of the node's latest stall that this group has allowed for.
+  Instant excused_until_;
+  /// Since when the entry that is partly applied has been.
+  Instant applying_since_;
 };
 
 }  // namespace pawl::node

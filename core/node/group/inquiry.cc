@@ -79,6 +79,13 @@ std::vector<NodeId> Inquiry::awaited(const raft::Raft& raft) const {
   add(*settled);
   add(own.newest);
   for (const auto& [member, reached] : answers_) add(reached.newest);
+  std::erase_if(awaited, [&](NodeId member) {
+    const bool is_removed = !stored_nodes_.empty() &&
+                            std::ranges::count(stored_nodes_, node_of(member)) == 0 &&
+                            own.settled.members.is_voter(member) && !own.newest.members.is_member(member);
+    PAWL_SOMETIMES("node.removed-member-is-not-awaited", is_removed);
+    return is_removed;
+  });
   std::ranges::sort(awaited);
   awaited.erase(std::ranges::unique(awaited).begin(), awaited.end());
   return awaited;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "core/base/ids.h"
@@ -48,7 +49,9 @@ struct FolderInQuestion {
 
 class Inquiry {
  public:
-  explicit Inquiry(std::uint64_t life) : life_(life) {}
+  /// `stored_nodes`: as in Options.
+  explicit Inquiry(std::uint64_t life, std::vector<NodeId> stored_nodes = {})
+      : life_(life), stored_nodes_(std::move(stored_nodes)) {}
 
   /// Everybody has answered. What this member's earlier processes acknowledged may have counted until then,
   /// for entries that were still on their way to the disks of those who answered first; from now on it does
@@ -75,6 +78,7 @@ class Inquiry {
 
  private:
   std::uint64_t life_;
+  std::vector<NodeId> stored_nodes_;
   bool is_second_round_ = false;
   std::uint64_t times_asked_ = 0;
   std::map<NodeId, Reached> answers_;

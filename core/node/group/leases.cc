@@ -67,7 +67,7 @@ void Leases::expire(const DiskWatch& disk, StepContext& ctx) {
 
 Instant Leases::next_expiry(const DiskWatch& disk, const StepContext& ctx) const {
   const Instant now = ctx.now.monotonic;
-  if (!ctx.state.machine().has_timers() && book_.count() == 0) return kNever;
+  if (ctx.state.is_applying() || (!ctx.state.machine().has_timers() && book_.count() == 0)) return kNever;
   // A full disk or an exhausted log index allows no further entries.
   if (!ctx.raft.is_leader() || disk.is_full() || ctx.raft.last_index().value >= kRequestIndexMax)
     return kNever;

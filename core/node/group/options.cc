@@ -11,7 +11,10 @@ Resources limits_in(const Options& options) {
           .log_entries = options.raft.log_entries_max,
           .log_bytes = options.raft.log_bytes_max,
           .history_bytes = options.retention.history_bytes,
-          .ephemeral_bytes = options.ephemeral_bytes_max};
+          .ephemeral_bytes = options.ephemeral_bytes_max,
+          .ephemeral_history_bytes =
+              options.ephemeral_history_bytes_max.value_or(options.ephemeral_bytes_max / 8),
+          .recent_history_bytes = options.recent_history_bytes_max};
 }
 
 void set_limits_in(Options& options, const Resources& limits) {
@@ -23,6 +26,8 @@ void set_limits_in(Options& options, const Resources& limits) {
   options.raft.log_bytes_max = limits.log_bytes;
   options.retention.history_bytes = limits.history_bytes;
   options.ephemeral_bytes_max = limits.ephemeral_bytes;
+  options.ephemeral_history_bytes_max = limits.ephemeral_history_bytes;
+  options.recent_history_bytes_max = limits.recent_history_bytes;
 }
 
 }  // namespace pawl::node

@@ -57,6 +57,9 @@ struct Options {
   Duration await_max = milliseconds(700);
   /// Tells this life of the node from its earlier ones; the host draws it at random at each start.
   std::uint64_t life = 0;
+  /// The nodes that the host has stored as the cluster's. It forgets one only when its removal is committed,
+  /// which the log cannot show after a restart. Empty: unknown.
+  std::vector<NodeId> stored_nodes{};
   DiskLimits disk;
   /// After so many entries the members compare the digests of their states; 0: never.
   std::uint64_t digest_every = 1024;
@@ -91,6 +94,10 @@ struct Options {
   Duration lease_checkpoint_interval{};
   /// The memory of a leader's ephemeral keys and locks; writes beyond it are refused as QuotaExceeded.
   std::uint64_t ephemeral_bytes_max = 128U << 20U;
+  /// For their history, in addition. None: an eighth of that.
+  std::optional<std::uint64_t> ephemeral_history_bytes_max{};
+  /// For changes that have just left the history (core/machine/store/recent_history.h).
+  std::uint64_t recent_history_bytes_max = 64U << 20U;
   /// Revisions and tokens of ephemeral data that one log entry reserves; at least kEphemeralBlockMin.
   std::uint64_t ephemeral_block = 1'000'000;
   /// Keys that one request may visit. The reads of one step, and the requests of one entry, share as many.

@@ -47,6 +47,14 @@ bool has_new_free_form_key(const machine::Request& request, const machine::State
          !state.answered().remembers(request);
 }
 
+/// In a pipeline, the log keeps a read in order with the writes. So does it for a backup's barrier.
+bool needs_no_entry(const Arrival& arrival, const StepContext& ctx) {
+  const auto& request = std::get<machine::Request>(arrival.content);
+  return arrival.connection == kNoPipeline && ctx.level >= kIsolationLevel && !request.guard &&
+         commit::only_reads(request) &&
+         !commit::is_barrier(std::get<machine::Transaction>(request.operation));
+}
+
 /// A condition that can never hold again needs neither an entry nor a read barrier: the applied state is
 /// committed, and has the idempotency record of any copy of the request that made the condition false.
 std::optional<machine::Outcome> early_refusal(const machine::Request& request, const StepContext& ctx) {
@@ -130,6 +138,13 @@ void Proposer::add_write(Arrival& arrival, StepContext& ctx) {
   if (commit::is_unlogged_read(request))
     return add_query({arrival.waiter, {}, std::get<machine::CommitOperation>(request.operation).request},
                      ctx);
+  if (auto* transaction = std::get_if<machine::Transaction>(&request.operation);
+      transaction != nullptr && needs_no_entry(arrival, ctx)) {
+    PAWL_SOMETIMES("node.transaction-only-reads-and-needs-no-entry");
+    auto probe = std::make_shared<const commit::CommitRequest>(
+        commit::CommitRequest{commit::Probe{.part = std::move(*transaction)}});
+    return add_query({arrival.waiter, {}, std::move(probe), true}, ctx);
+  }
   if (auto refusal = early_refusal(request, ctx)) return ctx.respond(arrival.waiter, *std::move(refusal));
   const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
   const machine::Lock* holder = renew == nullptr ? nullptr : leases_.find_holder(*renew, ctx);
@@ -172,7 +187,10 @@ bool Proposer::reserve_values(const Arrival& arrival, StepContext& ctx) {
 
 bool Proposer::refuse_for_limits(const Arrival& arrival, std::uint64_t bytes, StepContext& ctx) const {
   const auto& request = std::get<machine::Request>(arrival.content);
-  if (disk_.is_full() || disk_.is_behind()) {
+  const bool reads_on_full_disk =
+      disk_.is_full() && disk_.has_room_for_reads() && commit::only_reads(request);
+  PAWL_SOMETIMES("node.read-is-logged-on-a-full-disk", reads_on_full_disk);
+  if ((disk_.is_full() && !reads_on_full_disk) || disk_.is_behind()) {
     PAWL_SOMETIMES("node.refuses-changes-its-disk-is-full", disk_.is_full());
     PAWL_SOMETIMES("node.refuses-changes-its-disk-is-behind", disk_.is_behind());
     ctx.refuse(arrival.waiter, ErrorCode::Overloaded,

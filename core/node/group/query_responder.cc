@@ -13,6 +13,7 @@
 #include "core/machine/commit/probe.h"
 #include "core/machine/commit/value_cost.h"
 #include "core/machine/store/key_table.h"
+#include "core/machine/store/needed_values.h"
 #include "core/node/group/timekeeper.h"
 
 namespace pawl::node {
@@ -39,8 +40,19 @@ bool visits_ranges(const WaitingQuery& query) {
   return commit::has_ranges(machine::Request{{}, machine::CommitOperation{{}, query.message}});
 }
 
-machine::Outcome answer_message(const commit::CommitRequest& message, const StepContext& ctx) {
+machine::Request transaction_in(const WaitingQuery& query) { return {{}, *probe_in(query)->part}; }
+
+bool needs_cold_values(const WaitingQuery& query, const machine::StateMachine& state) {
+  if (!query.is_transaction || state.keys().usage().evictable_bytes == 0) return false;
+  store::NeededValues needed;
+  needed.add(state, transaction_in(query));
+  return std::ranges::any_of(needed.values(), [](const auto& it) { return it.second.is_cold(); });
+}
+
+machine::Outcome answer_message(const WaitingQuery& query, const StepContext& ctx) {
   const machine::StateMachine& state = ctx.state.machine();
+  const commit::CommitRequest& message = *query.message;
+  if (query.is_transaction) return state.query(*probe_in(query)->part, ctx.time.read(ctx.now.monotonic));
   if (const auto* probe = std::get_if<commit::Probe>(&message.value))
     return commit::answer_probe(state, *probe, ctx.time.read(ctx.now.monotonic));
   const auto& decide = std::get<commit::Decide>(message.value);
@@ -53,8 +65,10 @@ machine::Outcome answer_message(const commit::CommitRequest& message, const Step
 void send_through_log(WaitingQuery query, StepContext& ctx) {
   PAWL_SOMETIMES("commit.read-goes-through-the-log");
   const WhenNotLeader when = query.waiter.peer == kNobody ? WhenNotLeader::Forward : WhenNotLeader::Refuse;
-  ctx.logged_reads.emplace_back(
-      query.waiter, commit::request({}, {commit::LoggedRead{std::move(query.query)}}), when, ctx.raft.term());
+  machine::Request request = query.is_transaction
+                                 ? transaction_in(query)
+                                 : commit::request({}, {commit::LoggedRead{std::move(query.query)}});
+  ctx.logged_reads.emplace_back(query.waiter, std::move(request), when, ctx.raft.term());
 }
 
 }  // namespace
@@ -73,8 +87,8 @@ std::optional<machine::Outcome> QueryResponder::evaluate(BlockedReads::Read& rea
   WaitingQuery& query = read.query;
   const std::uint64_t hold = hold_before(query, state);
   const bool gives_up = hold != 0 && kHoldsPerRead.is_exceeded_by(++read.holds);
-  if (query.message && gives_up) return commit::reply({commit::Vote{.busy = true}});
-  if (!query.message && (gives_up || state.is_ahead_of_clock(query.query))) {
+  if (query.message && !query.is_transaction && gives_up) return commit::reply({commit::Vote{.busy = true}});
+  if (gives_up || (query.message ? needs_cold_values(query, state) : state.is_ahead_of_clock(query.query))) {
     send_through_log(std::move(query), ctx);
   } else if (hold != 0) {
     PAWL_SOMETIMES("commit.read-waits-for-a-hold");
@@ -85,8 +99,7 @@ std::optional<machine::Outcome> QueryResponder::evaluate(BlockedReads::Read& rea
   } else {
     const bool has_work_to_spare = ctx.read_visits < ctx.options.visits_max;
     const std::uint64_t before = state.keys().work().done();
-    machine::Outcome outcome =
-        query.message ? answer_message(*query.message, ctx) : leases.evaluate(query.query, ctx);
+    machine::Outcome outcome = query.message ? answer_message(query, ctx) : leases.evaluate(query.query, ctx);
     ctx.read_visits += state.keys().work().done() - before;
     // An outcome shares its values with the store, so only sending it costs their bytes.
     const std::uint64_t bytes = commit::returned_bytes(outcome);
@@ -105,7 +118,9 @@ void QueryResponder::evaluate_released(const Leases& leases, StepContext& ctx) {
 }
 
 void QueryResponder::continue_blocked(const Leases& leases, StepContext& ctx) {
-  for (auto& [query, outcome] : std::exchange(evaluated_, {})) ctx.respond(query.waiter, std::move(outcome));
+  if (!ctx.state.is_applying())
+    for (auto& [query, outcome] : std::exchange(evaluated_, {}))
+      ctx.respond(query.waiter, std::move(outcome));
   if (blocked_.count() == 0) return;
   // A former leader may have given up its replica, or never learn the end of the hold.
   if (!ctx.raft.is_leader() || ctx.lifecycle.is_retiring) {
@@ -113,7 +128,8 @@ void QueryResponder::continue_blocked(const Leases& leases, StepContext& ctx) {
       ctx.refuse(read.query.waiter, ErrorCode::NotLeader, "the leader changed; try again");
     return;
   }
-  for (BlockedReads::Read& read : blocked_.take_deferred()) run(std::move(read), leases, ctx);
+  if (!ctx.state.is_applying())
+    for (BlockedReads::Read& read : blocked_.take_deferred()) run(std::move(read), leases, ctx);
   for (const BlockedReads::Read& read : blocked_.take_expired(ctx.now.monotonic))
     ctx.refuse(read.query.waiter, ErrorCode::TimedOut, "the read is waiting for a transaction; try again");
 }
@@ -161,7 +177,9 @@ void QueryResponder::relay(const ForwardedOut::Unanswered& request, ForwardedOut
 
 void QueryResponder::answer_due(AppliedState& state, const Leases& leases, StepContext& ctx) {
   const Instant now = ctx.now.monotonic;
-  for (const machine::LockNews& news : state.take_lock_changes()) {
+  const std::vector<machine::LockNews> changes =
+      state.is_applying() ? std::vector<machine::LockNews>() : state.take_lock_changes();
+  for (const machine::LockNews& news : changes) {
     // Otherwise followers would learn of the commit only with the next heartbeat.
     if (ctx.raft.is_leader() && now < parked_elsewhere_until_) must_broadcast_ = true;
     std::vector<Awaiting::Kept> kept = parked_.take(news, ctx.state.index());

@@ -35,7 +35,7 @@ class QueryResponder {
   void broadcast_commit_if_requested(StepContext& ctx);
 
   Instant wake_at(Instant now) const;
-  std::uint64_t count() const { return parked_.count() + blocked_.count(); }
+  std::uint64_t count() const { return parked_.count() + blocked_.count() + evaluated_.size(); }
 
  private:
   /// None if the read goes on waiting, or goes through the log.

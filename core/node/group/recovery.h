@@ -12,7 +12,7 @@ namespace pawl::node {
 
 class Recovery {
  public:
-  explicit Recovery(const Options& options) : inquiry_(options.life) {}
+  explicit Recovery(const Options& options) : inquiry_(options.life, options.stored_nodes) {}
 
   void on_peer_seen(NodeId peer, const StepContext& ctx);
   void on_message(const HowFar& message, NodeId from, StepContext& ctx);

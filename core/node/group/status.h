@@ -50,6 +50,8 @@ struct Status {
   std::uint64_t ephemeral_keys = 0;
   /// As of the last applied entry; zero without holds.
   Duration oldest_hold{};
+  /// The entry after `applied` is partly applied. The digest is from before it; the counts are not.
+  bool is_applying = false;
 };
 
 /// Transactions across groups that this process has coordinated.

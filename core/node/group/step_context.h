@@ -36,6 +36,7 @@ struct Arrival {
   /// If it is a retry: when this node first forwarded it.
   Instant since = kNever;
   Instant deadline = kNever;
+  ConnectionId connection = kAnyConnection;
 };
 
 struct StepContext {
@@ -73,7 +74,10 @@ struct StepContext {
   bool leader_stepped_down = false;
 
   std::vector<PeerMessage>& mail_to(NodeId peer) { return node::mail_to(peer, effects.send); }
-  bool has_applied(LogIndex index) const { return state.index() >= index && !raft.is_hollow(); }
+  /// Whether the state can be read, and includes that entry.
+  bool has_applied(LogIndex index) const {
+    return state.index() >= index && !state.is_applying() && !raft.is_hollow();
+  }
   /// Responds to a local client, or to the peer that forwarded the request. A ticket or a cold value
   /// makes it wait on.
   void respond(const Waiter& waiter, machine::Outcome&& outcome);

@@ -48,7 +48,22 @@ Duration Timekeeper::outage(const StepContext& ctx) const {
   if (newest.entry.term != ctx.raft.term()) return gap;
   // The process was paused, or a full or hung disk kept it from logging the time.
   const Duration interval = ctx.options.lease_checkpoint_interval;
-  return interval != Duration{} && gap > interval + ctx.options.raft.election_timeout ? gap : Duration{};
+  const bool was_silent = interval != Duration{} && gap > interval + ctx.options.raft.election_timeout;
+  const Duration stall = newest.time < stalled_until_ ? stalled_until_ - stalled_from_ : Duration{};
+  // An entry long after the stall must not revive the leases that have ended since.
+  const Duration since_stall = read(ctx.now.monotonic) - stalled_until_;
+  const bool follows_stall = stall > Duration{} && since_stall <= ctx.options.raft.heartbeat_interval;
+  PAWL_SOMETIMES("node.slow-work-extends-leases", follows_stall);
+  return std::max(was_silent ? gap : Duration{}, follows_stall ? stall + since_stall : Duration{});
+}
+
+void Timekeeper::note_stall(const Stall& stall, const StepContext& ctx) {
+  if (!ctx.raft.is_leader()) return;
+  const ClusterTime now = read(ctx.now.monotonic);
+  const ClusterTime from = now - (ctx.now.monotonic - stall.from);
+  // The entries so far have ended the leases that were over.
+  if (from > stalled_until_) stalled_from_ = std::max(from, newest_stamp(ctx).time);
+  stalled_until_ = std::max(stalled_until_, now - (ctx.now.monotonic - stall.until));
 }
 
 void Timekeeper::sync_with_log(const StepContext& ctx) { clock_.heard(ctx.now.monotonic, newest_stamp(ctx)); }

@@ -6,6 +6,7 @@
 #include "core/node/group/calendar.h"
 #include "core/node/group/cluster_clock.h"
 #include "core/node/group/step_context.h"
+#include "core/node/liveness.h"
 
 namespace pawl::node {
 
@@ -19,8 +20,11 @@ class Timekeeper {
   Command begin_command(const StepContext& ctx) const;
   /// On a leader: for how long the group has not served, if an entry made now is the first after an outage;
   /// otherwise zero. That is the time since the newest timestamp in the log, if an earlier leader wrote it or
-  /// if this one has missed the lease checkpoint by an election timeout.
+  /// if this one has missed the lease checkpoint by an election timeout. Slow work is an outage too, for all
+  /// entries up to the first one after it.
   Duration outage(const StepContext& ctx) const;
+  /// The group answered no renewal in that time: its node was in one step, or it was applying one entry.
+  void note_stall(const Stall& stall, const StepContext& ctx);
   /// Call whenever the log may have a newer timestamp.
   void sync_with_log(const StepContext& ctx);
 
@@ -34,6 +38,8 @@ class Timekeeper {
   ClusterClock clock_;
   Calendar calendar_;
   Instant report_at_;
+  ClusterTime stalled_from_;
+  ClusterTime stalled_until_;
 };
 
 /// The newest timestamp in the log, applied or not.

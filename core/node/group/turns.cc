@@ -17,7 +17,7 @@ namespace {
 
 /// Every change looks at all of them.
 const tunable::Limit kTurnsMax({"limit.turns", 1024, 1, 4});
-const tunable::Limit kSpansPerTurnMax({"limit.spans-per-turn", 256, 1, 2});
+const tunable::Limit kTurnSpansMax({"limit.spans-of-turns", 65536, 1, 8});
 /// For finding out which of a Pin's conditions are out of date.
 const tunable::Limit kPinVisitsMax({"limit.visits-per-pin", 4096, 1, 8});
 
@@ -91,7 +91,8 @@ void Turns::order(bool may_delay, StepContext& ctx) {
     } else if (const auto* abandon = commit::request_as<commit::Abandon>(request)) {
       end_turn(abandon->owner, ctx);
       ctx.respond(arrival.waiter, commit::reply({commit::Done{}}));
-    } else if (may_delay && !kTurnsMax.is_reached_by(line_.size() + turns_.size())) {
+    } else if (may_delay && !kTurnsMax.is_reached_by(line_.size() + turns_.size()) &&
+               !kTurnSpansMax.is_reached_by(count_spans())) {
       join_line(*commit::request_as<commit::Pin>(request), arrival.waiter, ctx);
     } else {
       ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many transactions are waiting for a turn");
@@ -111,17 +112,13 @@ void Turns::join_line(const commit::Pin& pin, const Waiter& waiter, StepContext&
             .waiter = waiter,
             // Long enough for the oldest to see the current turn end.
             .deadline = ctx.now.monotonic + longest_turn(ctx.options) + settling_time(ctx.options)};
-  std::uint64_t covered = 0;
   // Release 0.1 sends claims instead, and gets no turn.
   for (const machine::Condition& condition :
        pin.reads ? std::span(pin.reads->conditions) : std::span<const machine::Condition>()) {
-    if (kSpansPerTurnMax.is_reached_by(covered)) break;
     const commit::Spans spans = commit::key_spans_of(condition);
     if (pin.covers_all || reserved_.overlaps(spans) || state.ledger().conflicts(spans) ||
-        !is_known_to_hold(condition, state)) {
-      covered += spans.size();
+        !is_known_to_hold(condition, state))
       add_turn_spans(condition, spans, turn.spans);
-    }
   }
   if (turn.spans.empty()) return ctx.respond(waiter, commit::reply({commit::Done{}}));
   has_line_changed_ = true;
@@ -158,8 +155,9 @@ void Turns::route(Arrival arrival, bool may_delay, StepContext& ctx) {
   commit::Spans written = prepare != nullptr ? commit::spans_of(*request) : commit::key_spans_of(*request);
   std::erase_if(written, [](const commit::Span& it) { return !it.writes; });
   // Only a pipeline has an order to keep, and it has neither Prepares nor reruns.
-  commit::Spans order = prepare == nullptr && owner == 0 ? commit::spans_of(*request) : commit::Spans{};
-  if (!must_wait(written, owner) && !delayed_order_.overlaps(order)) {
+  const bool has_order = prepare == nullptr && owner == 0 && arrival.connection != kNoPipeline;
+  commit::Spans order = has_order ? commit::spans_of(*request) : commit::Spans{};
+  if (!must_wait(written, owner) && !is_behind_delayed(arrival, order)) {
     if (turns_.contains(owner)) end_turn(owner, ctx);
     return ctx.arrivals.push_back(std::move(arrival));
   }
@@ -172,9 +170,29 @@ void Turns::route(Arrival arrival, bool may_delay, StepContext& ctx) {
   PAWL_SOMETIMES("turns.write-is-delayed");
   order = commit::in_waiting_order(std::move(order));
   delayed_writes_.add(written);
-  delayed_order_.add(order);
+  DelayedOrder& of_node = delayed_order_[arrival.waiter.peer];
+  of_node.by_connection[arrival.connection].add(order);
+  of_node.all.add(order);
   delayed_bytes_ += bytes;
-  delayed_.push_back({std::move(arrival), std::move(written), std::move(order)});
+  delayed_.push_back(std::move(arrival));
+}
+
+bool Turns::is_behind_delayed(const Arrival& arrival, const commit::Spans& order) const {
+  const auto of_node = delayed_order_.find(arrival.waiter.peer);
+  if (of_node == delayed_order_.end() || !of_node->second.all.overlaps(order)) return false;
+  const auto has_delayed = [&](ConnectionId connection) {
+    const auto found = of_node->second.by_connection.find(connection);
+    return found != of_node->second.by_connection.end() && found->second.overlaps(order);
+  };
+  return arrival.connection == kAnyConnection || has_delayed(kAnyConnection) ||
+         has_delayed(arrival.connection);
+}
+
+std::uint64_t Turns::count_spans() const {
+  std::uint64_t count = 0;
+  for (const auto& [owner, turn] : turns_) count += turn.spans.size();
+  for (const auto& [rank, turn] : line_) count += turn.spans.size();
+  return count;
 }
 
 /// A transaction that has a turn waits only for older ones, so two never wait for each other.
@@ -190,9 +208,10 @@ bool Turns::must_wait(const commit::Spans& written, std::uint64_t owner) const {
 }
 
 void Turns::retry_delayed(StepContext& ctx) {
-  delayed_writes_ = delayed_order_ = {};
+  delayed_writes_ = {};
+  delayed_order_.clear();
   delayed_bytes_ = 0;
-  for (DelayedWrite& write : std::exchange(delayed_, {})) route(std::move(write.arrival), true, ctx);
+  for (Arrival& write : std::exchange(delayed_, {})) route(std::move(write), true, ctx);
   PAWL_CHECK(delayed_.empty() || !turns_.empty() || has_turn_ended_);
 }
 
@@ -246,10 +265,7 @@ std::vector<Arrival> Turns::clear(StepContext& ctx) {
   };
   for (const auto& [owner, turn] : all.turns_) refuse(turn);
   for (const auto& [rank, turn] : all.line_) refuse(turn);
-  std::vector<Arrival> writes;
-  writes.reserve(all.delayed_.size());
-  for (DelayedWrite& write : all.delayed_) writes.push_back(std::move(write.arrival));
-  return writes;
+  return std::move(all.delayed_);
 }
 
 Instant Turns::wake_at(const StepContext& ctx) const {

@@ -48,11 +48,12 @@ class Turns {
     /// The entries up to here may still change the keys.
     LogIndex after{};
   };
-  struct DelayedWrite {
-    Arrival arrival;
-    commit::Spans written;
-    /// Keeps later requests of its partition keys behind it.
-    commit::Spans order;
+
+  /// The partition keys of one node's delayed writes, which keep later requests of their pipelines behind
+  /// them.
+  struct DelayedOrder {
+    std::map<ConnectionId, commit::SpanSet> by_connection;
+    commit::SpanSet all;
   };
 
   void join_line(const commit::Pin& pin, const Waiter& waiter, StepContext& ctx);
@@ -60,6 +61,8 @@ class Turns {
   /// Adds the write to the step's arrivals, or delays it, or answers it.
   void route(Arrival arrival, bool may_delay, StepContext& ctx);
   bool must_wait(const commit::Spans& written, std::uint64_t owner) const;
+  bool is_behind_delayed(const Arrival& arrival, const commit::Spans& order) const;
+  std::uint64_t count_spans() const;
   void retry_delayed(StepContext& ctx);
   static bool is_ready(const Turn& turn, const StepContext& ctx);
 
@@ -68,9 +71,9 @@ class Turns {
   commit::SpanSet reserved_;
   std::uint64_t untold_ = 0;
   std::map<Rank, Turn> line_;
-  std::vector<DelayedWrite> delayed_;
+  std::vector<Arrival> delayed_;
   commit::SpanSet delayed_writes_;
-  commit::SpanSet delayed_order_;
+  std::map<NodeId, DelayedOrder> delayed_order_;
   std::uint64_t delayed_bytes_ = 0;
   /// Since the delayed writes and the line were last looked at.
   bool has_turn_ended_ = false;

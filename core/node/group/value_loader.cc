@@ -75,8 +75,9 @@ void ValueLoader::filter_reads(std::vector<raft::ReadReady>& reads, const StepCo
   // The queries of an earlier term have been refused.
   std::erase_if(reads_, [&](const raft::ReadReady& it) { return it.ticket.term != ctx.raft.term(); });
   reads_.insert(reads_.end(), reads.begin(), reads.end());
-  const auto blocked =
-      std::ranges::find_if(reads_, [&](const raft::ReadReady& it) { return it.index > ctx.state.index(); });
+  const auto blocked = std::ranges::find_if(reads_, [&](const raft::ReadReady& it) {
+    return it.index > ctx.state.index() || ctx.state.is_applying();
+  });
   PAWL_SOMETIMES("cache.read-waits-for-a-deferred-entry", blocked != reads_.end());
   reads.assign(reads_.begin(), blocked);
   reads_.erase(reads_.begin(), blocked);
@@ -112,8 +113,9 @@ void ValueLoader::start_read(StepContext& ctx) {
   for (auto it = parked_.begin(); it != parked_.end() && !kValueReadBytes.is_reached_by(bytes);
        ++it, ++served_by_read_) {
     visit_payloads(it->outcome, [&](const Bytes& value) {
-      if (value.is_cold() && reading_.emplace(store::cold_part(value).row, Load{value}).second)
-        bytes += value.size();
+      if (value.is_cold() &&
+          reading_.emplace(store::cold_part(value).row, Load{store::whole_of(value)}).second)
+        bytes += store::whole_of(value).size();
     });
   }
   for (const auto& [row, load] : reading_) ctx.effects.load.push_back(load.cold);
@@ -132,7 +134,7 @@ void ValueLoader::on_values_read(const ValuesRead& input, StepContext& ctx) {
   for (; served_by_read_ > 0; --served_by_read_, parked_.pop_front()) {
     auto& [waiter, outcome] = parked_.front();
     replace_payloads(outcome, [&](Bytes& value) {
-      if (value.is_cold()) value = loads.at(store::cold_part(value).row).value;
+      if (value.is_cold()) value = store::start_of(loads.at(store::cold_part(value).row).value, value.size());
     });
     ctx.respond(waiter, std::move(outcome));
   }

@@ -27,6 +27,9 @@ class ValueLoader {
   void resume(std::vector<raft::Entry>& committed, StepContext& ctx);
   /// Defers the entries if the first one needs a cold value.
   [[nodiscard]] bool defer(std::span<const raft::Entry> entries, const StepContext& ctx);
+  /// Keeps the entries for the next step, because this one has done enough.
+  void postpone(std::span<const raft::Entry> entries) { entries_.assign(entries.begin(), entries.end()); }
+  bool has_ready_entries() const { return !entries_.empty() && missing_.empty(); }
   /// Leaves those confirmed reads, from this step or earlier ones, whose entries are applied.
   void filter_reads(std::vector<raft::ReadReady>& reads, const StepContext& ctx);
 

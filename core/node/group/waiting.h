@@ -34,6 +34,8 @@ struct WaitingQuery {
   machine::Query query;
   /// If set, it replaces the query: a commit message that needs no entry (commit::is_unlogged_read).
   std::shared_ptr<const commit::CommitRequest> message{};
+  /// The message is a Probe that stands for a whole transaction, and gets that one's response.
+  bool is_transaction = false;
 };
 
 /// The queries of one step: one barrier serves them all.

@@ -22,7 +22,7 @@ set(describe protobuf::protoc --proto_path=${CMAKE_SOURCE_DIR} --include_imports
 add_custom_command(
   OUTPUT ${outputs}
   COMMAND ${describe} ${wire}/commit.proto --descriptor_set_out=all.pb
-  COMMAND ${describe} ${wire}/auth.proto ${wire}/backup.proto ${wire}/transactions.proto
+  COMMAND ${describe} ${wire}/activity.proto ${wire}/auth.proto ${wire}/backup.proto ${wire}/transactions.proto
           --include_source_info --descriptor_set_out=api.pb
   COMMAND pawl-generator types all.pb ${CMAKE_BINARY_DIR} store Step StepResult KeyCompare WatchRequest WatchReply
   COMMAND pawl-generator types all.pb ${CMAKE_BINARY_DIR} commit CommitRequest CommitReply Record

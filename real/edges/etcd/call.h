@@ -17,6 +17,7 @@ struct Metadata {
   std::string certificate_name;
   /// The client prefers an error to waiting for a leader.
   bool requires_leader = false;
+  std::string client_address{};
 };
 
 class Call {

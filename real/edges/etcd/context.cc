@@ -44,10 +44,14 @@ Task<machine::Outcome> Context::submit(node::Ask ask) {
   const Instant start = backend.loop.monotonic();
   bool is_in_doubt = false;
   bool is_safe_to_repeat = true;
+  const CallerPtr caller =
+      call == nullptr
+          ? nullptr
+          : std::make_shared<const Caller>(Caller{call->metadata().client_address, user ? user->name : ""});
   while (!is_canceled()) {
     Completion<Answered> completion(backend.loop);
     backend.gateway.submit_unchecked({ask, node::WhenNotLeader::Forward}, completion.callback(),
-                                     start + timeout);
+                                     start + timeout, caller);
     Answered answered = co_await completion.get();
     group_count = std::max(group_count, answered.groups);
     if (answered.outcome) co_return std::move(answered.outcome);

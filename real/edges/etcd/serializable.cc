@@ -21,7 +21,9 @@ machine::Outcome query_applied_state(const Host& host, const NodeStatus& status,
                                      const machine::Query& query) {
   if (auto valid = machine::validate(query); !valid) return std::unexpected(valid.error());
   const GroupId group = group_of_slot(machine::slot_of_root(kSpace), host.group_count());
-  if (status.groups.at(group.value).is_elsewhere) return needs_leader();
+  if (status.groups.at(group.value).is_elsewhere || host.group(group).is_applying() ||
+      !status.lineage.waiting.empty())
+    return needs_leader();
   machine::Outcome outcome = host.group(group).machine().query(query);
   return store::has_cold_value(outcome) ? needs_leader() : std::move(outcome);
 }

@@ -261,7 +261,9 @@ Task<Status> run_optimistically(Context& context, const pb::TxnRequest& request,
   const Instant start = context.backend.loop.monotonic();
   transactions::Ticket ticket{.age = transactions::age_at(context.backend.loop.wall()), .conflicts = 1};
   std::vector<machine::Condition> reads;
-  while (true) {
+  // One stall of the cluster can use up the time before the transaction has had its turn.
+  constexpr int kAttemptsMin = 3;
+  for (int attempts = 1;; ++attempts) {
     response.Clear();
     context.memory.set(0);
     TxnAttempt attempt(context, ticket.owner);
@@ -270,7 +272,8 @@ Task<Status> run_optimistically(Context& context, const pb::TxnRequest& request,
       context.backend.gateway.submit_unchecked({std::move(end), node::WhenNotLeader::Forward},
                                                [](const Answered&) {});
     if (status) co_return *status;
-    if (context.backend.loop.monotonic() - start >= context.timeout) co_return kTooManyRequests;
+    if (attempts >= kAttemptsMin && context.backend.loop.monotonic() - start >= context.timeout)
+      co_return kTooManyRequests;
     for (const machine::Condition& read : attempt.reads()) {
       store::KeyCompare keys = *std::get<machine::StoreCondition>(read).compare;
       keys.target = store::Target::UnchangedSince;

@@ -1,5 +1,5 @@
 #pragma once
-// Passes calls of the Cluster service on to the member named in their kMemberHeader, so that an operator who
+// Passes calls that concern one node on to the member named in their kMemberHeader, so that an operator who
 // reaches one node can manage all. A call is relayed at most once, and only to a member's advertised address.
 // Belongs to the port's thread.
 

@@ -107,7 +107,8 @@ Task<bool> Server::dispatch(std::shared_ptr<http::Exchange> exchange, const Hand
 Task<bool> Server::serve_unary(GrpcCall& call, const Method& method) {
   MessagePtr request = method.new_request();
   bool is_wanted = co_await call.read_only_request(*request);
-  if (is_wanted && method.descriptor->service()->name() == "Cluster")
+  const auto& service = method.descriptor->service()->name();
+  if (is_wanted && (service == "Cluster" || service == "Activity" || service == "Backups"))
     is_wanted = co_await relay_.route(call, method, *request);
   if (!is_wanted) co_return false;
   // A page can take a megabyte.

@@ -50,7 +50,8 @@ wire::ApiError no_memory() { return {{ErrorCode::Overloaded, buffers_full().reas
 
 api::CallContext call_context(const Exchange& exchange) {
   return {.certificate_name = exchange.identity.common_name,
-          .authorization = std::string(exchange.request.header("authorization").value_or(""))};
+          .authorization = std::string(exchange.request.header("authorization").value_or("")),
+          .client_address = exchange.identity.address};
 }
 
 Task<auth::Denial> require_login(Exchange& exchange, api::Gateway& gateway, api::CallContext& context) {

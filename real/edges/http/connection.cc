@@ -6,6 +6,7 @@
 #include <boost/asio/write.hpp>
 
 #include "real/base/clock.h"
+#include "real/net/acceptor.h"
 
 namespace pawl::real::http {
 
@@ -59,7 +60,9 @@ void Connection::detect_version(std::string_view bytes) {
 
 void Connection::begin_session(bool is_http2) {
   const auto make_session = is_http2 ? http2_session : http1_session;
-  session_ = make_session({port_, stream_.identity(), [this] { schedule_flush(); }});
+  tls::Identity client = stream_.identity();
+  client.address = remote_address(stream_.socket());
+  session_ = make_session({port_, std::move(client), [this] { schedule_flush(); }});
   state_ = State::Serving;
   state_since_ = read_monotonic();
   if (is_asked_to_leave_) session_->ask_to_leave();

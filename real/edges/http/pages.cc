@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 
+#include "core/recovery/suspension.h"
 #include "real/base/memory.h"
 #include "real/edges/http/process_metrics.h"
 #include "real/edges/http/status_page.h"
@@ -55,6 +56,9 @@ constexpr std::array kFigures = std::to_array<Figure>({
      [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.node.disk_is_full; }},
     {"pawl_disk_stalled", "gauge", "1 if writes to this node's disk hang, otherwise 0.",
      [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.node.disk_hangs; }},
+    {"pawl_last_backup_timestamp_seconds", "gauge",
+     "When the last backup that this node knows of was stored; 0 if none.",
+     [](const NodeStatus& it, const Meter&) { return static_cast<std::uint64_t>(it.last_backup_time); }},
     {"pawl_feature_level", "gauge", "Lowest committed feature level of any Raft group.",
      [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.level; }},
     {"pawl_feature_level_supported", "gauge", "Highest feature level that this binary supports.",
@@ -229,6 +233,16 @@ void add_groups(std::string& text, const NodeStatus& status) {
       &GroupStatus::applied, true);
 }
 
+void add_suspensions(std::string& text, const NodeStatus& status) {
+  constexpr std::string_view kName = "pawl_suspended";
+  add_head(text, kName, "gauge", "1 while this is suspended after a restore, otherwise 0.");
+  const auto add = [&](std::string_view kind) {
+    text += fmt::format("{}{{what=\"{}\"}} {}\n", kName, kind, std::ranges::count(status.suspensions, kind));
+  };
+  add(recovery::kKnownSequences);
+  for (const char* kind : recovery::kSuspensions) add(kind);
+}
+
 void add_members(std::string& text, const NodeStatus& status) {
   constexpr std::string_view kName = "pawl_member_connected";
   add_head(text, kName, "gauge", "1 if this node is connected to the member, otherwise 0.");
@@ -260,6 +274,7 @@ std::string metrics_text(const NodeStatus& status, const Meter& meter) {
   add_asks(text, meter);
   add_answers(text, meter);
   add_members(text, status);
+  add_suspensions(text, status);
   add_lags(text, status);
   add_replication_lags(text, status);
   add_clock_offsets(text, status);

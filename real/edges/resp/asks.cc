@@ -41,6 +41,18 @@ std::string_view name_of(const node::Ask& ask) {
   return std::visit([](const auto& it) { return machine::first_name(it); }, ask);
 }
 
+/// Combined commands count for one of their clients, each in proportion to its commands. `seed` varies.
+Origin origin_of(const Group& group, std::uint64_t seed) {
+  constexpr std::uint64_t kGoldenRatio = 0x9e37'79b9'7f4a'7c15;
+  std::uint64_t count = 0;
+  for (const Share& share : group.shares) count += share.count;
+  PAWL_CHECK(count > 0);
+  auto share = group.shares.begin();
+  for (std::uint64_t chosen = (seed * kGoldenRatio >> 32U) % count; chosen >= share->count; ++share)
+    chosen -= share->count;
+  return {.caller = share->responder->access().caller(), .count = count};
+}
+
 }  // namespace
 
 void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_leader) {
@@ -59,8 +71,10 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
     single.slot = slot_to_tell(name_of(content));
     when_not_leader = way_of(name_of(content), when_not_leader);
   }
+  const CallerPtr& caller = single.responder->access().caller();
+  Origin origin{caller, caller->pipeline};
   node_.ask({this, token_of(Of::Single, singles_.add(std::move(single)))}, std::move(content),
-            when_not_leader);
+            when_not_leader, std::move(origin));
 }
 
 void Asks::look_among_changes(std::string_view name, node::WhenNotLeader when_not_leader,
@@ -92,21 +106,25 @@ void Asks::seal() {
             ? look_in_log(group.name, has_store())
             : machine::Request{{}, machine::SequenceReserve{group.name, group.total, on_missing()}};
     const node::WhenNotLeader when_not_leader = way_of(group.name, group.when_not_leader);
+    Origin origin = origin_of(group, command_count());
     if (!group.has_looks) {
       node_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(request),
-                when_not_leader);
+                when_not_leader, std::move(origin));
       continue;
     }
     machine::Request look = look_in_log(group.name, has_store());
     const std::uint64_t slot = mixed_.add({.group = std::move(group)});
-    node_.ask({this, token_of(Of::NumbersOfMixed, slot)}, std::move(request), when_not_leader);
-    node_.ask({this, token_of(Of::LookOfMixed, slot)}, std::move(look), when_not_leader);
+    node_.ask({this, token_of(Of::NumbersOfMixed, slot)}, std::move(request), when_not_leader,
+              std::move(origin));
+    node_.ask({this, token_of(Of::LookOfMixed, slot)}, std::move(look), when_not_leader, {});
   }
   for (Group& group : looks_.take()) {
     machine::Query query =
         has_store() ? machine::Query(value_read(group.name)) : machine::SequenceGet{group.name};
     const node::WhenNotLeader when_not_leader = way_of(group.name, group.when_not_leader);
-    node_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(query), when_not_leader);
+    Origin origin = origin_of(group, command_count());
+    node_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(query), when_not_leader,
+              std::move(origin));
   }
 }
 
@@ -208,7 +226,7 @@ void Asks::ask_one_by_one(const Group& group, const Share& share) {
       single.then = std::make_shared<KeyAnswer>(replies::last_reserved, "");
     }
     node_.ask({this, token_of(Of::Single, singles_.add(single))}, std::move(request),
-              way_of(group.name, group.when_not_leader));
+              way_of(group.name, group.when_not_leader), {});
   }
 }
 

@@ -15,7 +15,7 @@ constexpr const char* kWrongPassword = "WRONGPASS invalid username-password pair
 constexpr const char* kPolicyLoading = "LOADING this node has not caught up with a leader: try again";
 /// They show or affect other users' connections and scripts.
 constexpr auto kAdminCommands = std::to_array<std::string_view>(
-    {"client|list", "client|kill", "script|flush", "script|kill", "config|resetstat"});
+    {"client|list", "client|kill", "script|flush", "script|kill", "config|resetstat", "slowlog|reset"});
 
 bool uses_data(const CommandFacts& facts, Database database) {
   if (facts.name == "dbsize") return !database.is_default();
@@ -78,6 +78,24 @@ std::string ClientAccess::user_name() {
   if (is_open()) return "default";
   refresh();
   return identity_ && *identity_ ? (*identity_)->name : "default";
+}
+
+auth::UserPtr ClientAccess::user() {
+  if (is_open()) return nullptr;
+  refresh();
+  return identity_.value_or(nullptr);
+}
+
+void ClientAccess::set_address(std::string address) {
+  caller_ = std::make_shared<const Caller>(Caller{std::move(address), caller_->user, caller_->pipeline});
+}
+
+const CallerPtr& ClientAccess::caller() {
+  const auth::UserPtr current = user();
+  const std::string_view name = current ? std::string_view(current->name) : "";
+  if (name != caller_->user)
+    caller_ = std::make_shared<const Caller>(Caller{caller_->address, std::string(name), caller_->pipeline});
+  return caller_;
 }
 
 bool ClientAccess::has_right(auth::Right right, std::string_view name) {

@@ -3,6 +3,7 @@
 
 #include "real/auth/access.h"
 #include "real/edges/resp/commands.h"
+#include "real/host/caller.h"
 
 namespace pawl::real::resp {
 
@@ -40,6 +41,11 @@ class ClientAccess {
 
   const auth::LoginPtr& login() const { return login_; }
   std::string user_name();
+  /// Null while access control is off, and before a login.
+  auth::UserPtr user();
+  void set_address(std::string address);
+  /// With the current user.
+  const CallerPtr& caller();
 
  private:
   void adopt(auth::LoginPtr login);
@@ -56,6 +62,7 @@ class ClientAccess {
   auth::Access* access_ = nullptr;
   std::string certificate_name_;
   auth::LoginPtr login_;
+  CallerPtr caller_ = std::make_shared<const Caller>(Caller{"", "", new_pipeline()});
   // As of this generation of Access.
   std::uint64_t generation_ = 0;
   auth::Identity identity_;

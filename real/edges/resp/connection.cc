@@ -1,4 +1,5 @@
 #include "real/edges/resp/connection.h"
+#include "real/net/acceptor.h"
 
 #include <fmt/format.h>
 #include <linux/sockios.h>
@@ -46,6 +47,7 @@ Connection::Connection(tls::Stream stream, Asks& asks, ConnectionTable& table, S
       buffer_(kFirstBufferBytes, '\0'),
       began_(surroundings.now),
       heard_at_(surroundings.now) {
+  session_->responder().access().set_address(remote_address(stream_.socket()));
   if (stream_.is_encrypted())
     session_->responder().access().set_certificate_name(stream_.identity().common_name);
   request_memory_.emplace(asks.budget().buffers().requests);

@@ -48,7 +48,7 @@ class LeftLines final : public Asker {
   void ask(std::uint64_t number, Place& place) {
     place.is_asked = true;
     node_.ask({this, number}, machine::Request{.key = {}, .operation = place.release},
-              node::WhenNotLeader::Forward);
+              node::WhenNotLeader::Forward, {});
   }
 
   NodeSide& node_;

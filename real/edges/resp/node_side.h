@@ -18,7 +18,9 @@ namespace pawl::real::resp {
 class NodeSide {
  public:
   /// Is answered later, never within the call.
-  virtual void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader) = 0;
+  virtual void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader,
+                   Origin origin) = 0;
+  virtual Activity& activity() = 0;
   virtual NodeStatus status() const = 0;
   virtual std::uint64_t group_count() const = 0;
   /// kNobody if this node does not know.
@@ -39,7 +41,8 @@ class NodeSide {
   virtual auth::Access* access() { return nullptr; }
   /// Runs `task` later on the loop's thread. Thread-safe.
   virtual void post(const std::function<void()>& /*task*/) {}
-  virtual void run_script_as(const auth::LoginPtr& /*login*/, scripts::Job job, scripts::Runner::Done done) {
+  virtual void run_script_as(const auth::LoginPtr& /*login*/, const Caller& /*caller*/, scripts::Job job,
+                             scripts::Runner::Done done) {
     run_script(std::move(job), std::move(done));
   }
 

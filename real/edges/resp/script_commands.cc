@@ -62,8 +62,10 @@ bool ScriptCommands::run(const Command& command, const CommandFacts& facts,
   if (facts.name != "script") {
     auto script = read_script(command, facts.name);
     if (!script) return transactions.complain(script.error());
-    return transactions.is_open() ? transactions.queue(*std::move(script))
-                                  : start(scripts::job_for(*std::move(script)));
+    if (transactions.is_open()) return transactions.queue(*std::move(script));
+    scripts::Job job = scripts::job_for(*std::move(script));
+    job.batch_user = responder_.access().caller()->user;
+    return start(std::move(job));
   }
   const CommandFacts* subcommand = find_subcommand(facts, command[1]);
   if (subcommand == nullptr) return transactions.complain(wrong_words(facts));
@@ -159,7 +161,7 @@ bool ScriptCommands::start(scripts::Job job, const char* failure_prefix) {
   job.scope.space = responder_.database().space();
   job.incr_creates_key = asks_.incr_creates_key() && job.scope.is_default();
   // The reference is weak so that no worker thread destroys the responder.
-  asks_.node().run_script_as(responder_.access().login(), std::move(job),
+  asks_.node().run_script_as(responder_.access().login(), *responder_.access().caller(), std::move(job),
                              [weak = responder_.weak_from_this(), number = pipeline_.block(),
                               failure_prefix](const scripts::JobResult& result) {
                                if (const auto responder = weak.lock())

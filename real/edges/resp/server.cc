@@ -74,18 +74,20 @@ void Server::change(const Settings& settings) {
 scripts::Runner& Server::script_runner() { return gateway_.script_runner(); }
 
 void Server::run_script(scripts::Job job, scripts::Runner::Done done) {
-  run_script_as(nullptr, std::move(job), std::move(done));
+  run_script_as(nullptr, {}, std::move(job), std::move(done));
 }
 
 auth::Access* Server::access() { return &gateway_.access(); }
 
 void Server::post(const std::function<void()>& task) { boost::asio::post(loop_, task); }
 
-void Server::run_script_as(const auth::LoginPtr& login, scripts::Job job, scripts::Runner::Done done) {
-  gateway_.run_script(
-      {.login = login}, std::move(job), [loop = loop_, done = std::move(done)](scripts::JobResult result) {
-        boost::asio::post(loop, [done, result = std::move(result)]() mutable { done(std::move(result)); });
-      });
+void Server::run_script_as(const auth::LoginPtr& login, const Caller& caller, scripts::Job job,
+                           scripts::Runner::Done done) {
+  gateway_.run_script({.login = login, .client_address = caller.address}, std::move(job),
+                      [loop = loop_, done = std::move(done)](scripts::JobResult result) {
+                        boost::asio::post(
+                            loop, [done, result = std::move(result)]() mutable { done(std::move(result)); });
+                      });
 }
 
 void Server::on_accepted(tls::Stream stream, ConnectionTable& table) {

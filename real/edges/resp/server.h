@@ -63,9 +63,10 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   bool end(std::uint64_t id) override;
 
  private:
-  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader) override {
-    host_.ask(waiter, std::move(content), when_not_leader);
+  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader, Origin origin) override {
+    host_.ask(waiter, std::move(content), when_not_leader, std::move(origin));
   }
+  Activity& activity() override { return host_.activity(); }
   NodeStatus status() const override { return host_.status(); }
   std::uint64_t group_count() const override { return host_.group_count(); }
   NodeId leader_of(GroupId group) const override { return host_.leader_of(group); }
@@ -75,7 +76,8 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   std::optional<std::size_t> value_size(std::string_view space, std::string_view key) const override;
   scripts::Runner& script_runner() override;
   void run_script(scripts::Job job, scripts::Runner::Done done) override;
-  void run_script_as(const auth::LoginPtr& login, scripts::Job job, scripts::Runner::Done done) override;
+  void run_script_as(const auth::LoginPtr& login, const Caller& caller, scripts::Job job,
+                     scripts::Runner::Done done) override;
   auth::Access* access() override;
   void post(const std::function<void()>& task) override;
 

@@ -5,6 +5,7 @@
 #include "real/edges/resp/client_command.h"
 #include "real/edges/resp/connection_commands.h"
 #include "real/edges/resp/sequence_command.h"
+#include "real/edges/resp/slowlog_command.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -210,6 +211,7 @@ bool Session::dispatch_own(const Command& command, std::string_view name) {
   if (name == "auth") return run_auth(command, *responder_);
   if (name == "select") return run_select(command, *responder_, asks_);
   if (name == "seq.redirect") return run_redirect(command, *responder_);
+  if (name == "slowlog") return run_slowlog(command, *responder_, asks_.node().activity());
   if (name == "client") return ClientCommand(asks_, *responder_, client_, turn_).run(command);
   if (name.ends_with("unsubscribe")) return subscriptions_.unsubscribe(command);
   if (name.ends_with("subscribe")) return subscriptions_.subscribe(command);

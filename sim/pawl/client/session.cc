@@ -173,7 +173,8 @@ void PawlSession::ask_and_go_on(node::Ask ask) {
 
 void PawlSession::pipe(HostId host, node::Ask ask) {
   const std::size_t record = begin_unawaited(ask);
-  send_unawaited(record, host, {std::move(ask), node::WhenNotLeader::Forward});
+  const auto connection = static_cast<node::ConnectionId>(node::kNoPipeline + 1 + number());
+  send_unawaited(record, host, {std::move(ask), node::WhenNotLeader::Forward, connection});
 }
 
 std::size_t PawlSession::begin_unawaited(const node::Ask& ask) {

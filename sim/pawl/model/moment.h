@@ -22,6 +22,8 @@ struct Moment {
   Duration outage{};
   /// From feature level 3 on: the voters' clocks, which unlike `wall` can go back.
   std::optional<WallTime> clock{};
+  /// The highest number of a sequential prefix that the group has deleted.
+  std::uint64_t number_floor = 0;
 };
 
 }  // namespace pawl::sim::model

@@ -29,6 +29,7 @@ Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginn
       seen_(nodes + 1),
       begin_(beginning.index),
       room_least_bytes_(options.disk.room_least_bytes),
+      keeps_leaders_from_(assumptions.keeps_leaders_from),
       checks_answers_(!assumptions.uses_store) {
   states_.reserve(4096);
   if (assumptions.has_ordered_links) pipelines_.emplace(findings);
@@ -122,6 +123,13 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
         elections_.push_back({findings_->now(), step.node});
         leases_.leader_elected();
       }
+    const auto* role = std::get_if<raft::RoleChanged>(raft_event);
+    if (findings_->now() >= keeps_leaders_from_ &&
+        (std::holds_alternative<raft::QuorumLost>(*raft_event) ||
+         (role != nullptr && role->to == raft::Role::PreCandidate)))
+      findings_->violated(
+          oracle::kLeaderKept,
+          fmt::format("node {} gives up on its peers although there is no fault", step.node.value));
     check_alarm(step, *raft_event, disks);
   }
   check_invariants(step);

@@ -31,6 +31,7 @@ struct Assumptions {
   std::int64_t drift_ppm_max = 0;
   bool has_ordered_links = false;
   bool uses_store = false;
+  SimTime keeps_leaders_from = kSimNever;
 };
 
 class Oracles {
@@ -106,6 +107,7 @@ class Oracles {
   std::map<std::uint64_t, Term> old_in_;
   LogIndex begin_;
   std::uint64_t room_least_bytes_;
+  SimTime keeps_leaders_from_;
   /// Otherwise StoreOracle does.
   bool checks_answers_;
   /// By applied index, from that of the beginning on: the state of the first node that stood there.

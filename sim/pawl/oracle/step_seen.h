@@ -58,6 +58,8 @@ struct NodeStep {
   std::uint64_t room_bytes = 0;
   /// What its node has heard so far.
   std::span<const PulseHeard> pulses{};
+  /// What the slow steps of its process have taken so far.
+  Duration slow_time{};
 };
 
 /// A group as its newest step left it.

@@ -19,6 +19,7 @@
 #include "core/wire/request_page.h"
 #include "sim/pawl/restore/checks.h"
 #include "sim/pawl/restore/old_cluster.h"
+#include "sim/pawl/restore/source_return.h"
 #include "sim/pawl/store/oracle.h"
 #include "sim/world/clock.h"
 
@@ -305,23 +306,29 @@ class Disasters {
 
   void check(const Rebuilt& rebuilt, const std::optional<Window>& window) {
     cluster_.count_restore();
+    const std::uint64_t nodes = chance("restore.into_three_nodes", 20) ? 3 : 1;
     const auto node =
-        std::make_unique<RestoredNode>(rebuilt.result, values_, rebuilt.options.now, me_.choices());
+        std::make_unique<RestoredNode>(rebuilt.result, values_, rebuilt.options.now, me_.choices(), nodes);
     if (!node->has_valid_checkpoints()) return report("a joining node would refuse the new state");
     PAWL_SOMETIMES("restore.uncommitted-entries-are-applied", !window);
     if (window) report(check_contents(rebuilt, *window, *node));
-    report(check_service(rebuilt, *node, me_, [&] { disturb(*node, rebuilt.options); }));
+    report(check_service(rebuilt, *node, me_, [&] { disturb(*node, rebuilt); }));
+    if (!node->await_all_voters()) report("the other nodes of the restored cluster do not join it");
+    report(check_return_of_source(me_));
   }
 
-  /// Suspensions must outlast a crash, and a second recovery that loses nothing.
-  void disturb(RestoredNode& node, const recovery::RebuildOptions& first) {
+  /// Suspensions must outlast a crash, a recovery that loses nothing, and another restore.
+  void disturb(RestoredNode& node, const Rebuilt& first) {
     const std::uint64_t how = me_.choices().choose("restore.disturbance", 4);
     if (how == 1) node.crash_and_restart();
-    if (how != 2) return;
-    recovery::RebuildOptions options{.now = node.wall() + kDowntime};
-    if (first.epoch) options.epoch = *first.epoch + 1;
+    // A second restore suspends everything, so it follows a first one that did.
+    const bool is_restore = how == 3 && first.is_from_backup && !first.options.skip;
+    if (how != 2 && !is_restore) return;
+    PAWL_SOMETIMES("restore.restored-cluster-is-restored", is_restore);
+    recovery::RebuildOptions options{.now = node.wall() + kDowntime, .is_stale = is_restore};
+    if (first.options.epoch) options.epoch = *first.options.epoch + 1;
     const auto result =
-        rebuild(options, [&] { return recovery::recover({node.survivor()}, options, values_); });
+        rebuild(options, [&] { return recovery::recover(node.survivors(), options, values_); });
     if (result) node = RestoredNode(*result, values_, options.now, me_.choices());
   }
 

@@ -136,6 +136,8 @@ void draw_groups(const proto::Cluster& cluster, Stream& choices, node::Options& 
   knobs.draw_limit("follow_requests", cluster.has_follow_requests(), cluster.follow_requests(),
                    options.follow_requests);
   knobs.draw_time("follow_for", cluster.has_follow_ms(), cluster.follow_ms(), options.follow_for);
+  options.recent_history_bytes_max =
+      std::min(options.recent_history_bytes_max, 4 * options.retention.history_bytes);
   if (!cluster.pooled_limits()) return;
   const auto part = [&](std::uint64_t all) { return std::max<std::uint64_t>(all / options.groups, 1); };
   const node::Resources all = node::limits_in(options);
@@ -147,7 +149,9 @@ void draw_groups(const proto::Cluster& cluster, Stream& choices, node::Options& 
                            .log_entries = part(all.log_entries),
                            .log_bytes = part(all.log_bytes),
                            .history_bytes = part(all.history_bytes),
-                           .ephemeral_bytes = part(all.ephemeral_bytes)};
+                           .ephemeral_bytes = part(all.ephemeral_bytes),
+                           .ephemeral_history_bytes = part(all.ephemeral_bytes) / 8,
+                           .recent_history_bytes = part(all.recent_history_bytes)};
 }
 
 // One draw a statement: compilers differ in the order in which they evaluate what stands in one.
@@ -198,6 +202,7 @@ ServiceLevels service_of(const proto::Expect& expect) {
           .bad_disk_percent = expect.bad_disk_percent(),
           .store_response = milliseconds(expect.store_response_ms()),
           .bystander_response = milliseconds(expect.bystander_response_ms()),
+          .keeps_leaders = expect.keeps_leaders(),
           .entries_per_100 = expect.entries_per_100_max(),
           .messages_per_100 = expect.messages_per_100_max(),
           .peer_bytes_per_100 = expect.peer_bytes_per_100_max()};
@@ -292,6 +297,7 @@ Plan Scenario::draw(Stream& choices) const {
       .draw_limit("steps_per_change", cluster.has_steps_per_change(), cluster.steps_per_change(),
                   plan.steps_per_change);
   draw_outer_limits(cluster, choices, plan);
+  plan.slow_step_ppm = ppm_one_of("slow_step", cluster.slow_step_permille(), choices, 0);
   plan.lies_ppm = std::uint64_t{cluster.lies_permille()} * 1'000;
   plan.lost_view_ppm = std::uint64_t{cluster.lost_view_permille()} * 1'000;
   plan.turn_us = one_of("turn", cluster.turn_us(), plan.turn_us, choices);

@@ -61,6 +61,11 @@ std::vector<machine::Operation> deletions_for(const machine::StateMachine& store
   for (const auto& [name, log] : state.keys.logs())
     if (log.group == group)
       all.emplace_back(store::operation({store::DeleteKeyRequest{name.first, name.second}}));
+  for (const auto& [name, last] : objects.key_counters)
+    all.emplace_back(store::operation({store::DeleteCounterRequest{name.first, name.second}}));
+  for (const auto& [space, is_deleted] : objects.spaces)
+    if (!store::is_system_space(space))
+      all.emplace_back(store::operation({store::DeleteSpaceRequest{space}}));
   for (const auto& [name, stream] : objects.streams.all())
     all.emplace_back(store::operation({store::DeleteStreamRequest{name}}));
   for (const machine::Row& row : stored.rows())
@@ -69,7 +74,7 @@ std::vector<machine::Operation> deletions_for(const machine::StateMachine& store
   return all;
 }
 
-/// Spaces, the counters of sequential keys, and the directories of ranges.
+/// Hidden, ranged and system spaces, and the directories of ranges.
 std::uint64_t permanent_bytes(const machine::StateMachine& machine) {
   constexpr std::uint64_t kSpaceOverhead = 1024;
   std::uint64_t bytes = 0;
@@ -78,10 +83,11 @@ std::uint64_t permanent_bytes(const machine::StateMachine& machine) {
     const auto* head = stored != nullptr && stored->record
                            ? std::get_if<commit::SpaceHead>(&stored->record->value)
                            : nullptr;
-    if (head == nullptr || head->name.empty()) continue;
+    if (head == nullptr ||
+        (!head->name.contains('#') && !store::is_ranged(head->name) && !store::is_system_space(head->name)))
+      continue;
     bytes += kSpaceOverhead;
-    if (head->name == store::kKeyCounters || head->name.ends_with(store::kRangeTableSuffix))
-      bytes += machine.keys().space(head->name).key_bytes();
+    if (head->name.ends_with(store::kRangeTableSuffix)) bytes += machine.keys().space(head->name).key_bytes();
   }
   return bytes;
 }

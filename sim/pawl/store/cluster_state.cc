@@ -176,6 +176,9 @@ store::CompactRequest Objects::compaction(const std::string& space) const {
 Horizon ClusterState::horizon(const KeySet& selected) const {
   const std::optional<GroupId> group = selected.group ? selected.group : keys.only_group(selected);
   Horizon highest;
+  if (group && !has_timestamp_revisions(selected.space) && floors.contains(*group) &&
+      !objects.back().spaces.contains(selected.space))
+    highest = floors.at(*group);
   for (const auto& [place, it] : horizons) {
     // The history of ownership is needed too.
     const bool is_needed = place.first == selected.space || place.first == selected.space + "#ranges";

@@ -30,6 +30,9 @@ struct Objects {
   Streams streams{};
   /// The last number of each prefix of sequential keys.
   std::map<KeyName, std::uint64_t> key_counters{};
+  std::map<GroupId, std::uint64_t> number_floors{};
+  /// The named spaces that were written or compacted, and have not been erased since. True: it is deleted.
+  std::map<std::string, bool> spaces{};
 
   std::optional<machine::Sequence> sequence(const KeyName& name) const;
   const machine::Lock* holder(const machine::Guard& guard) const { return locks.holder(guard); }
@@ -48,6 +51,8 @@ struct ClusterState {
   /// After each request of the serial order.
   std::deque<Objects> objects{Objects{}};
   std::map<std::pair<std::string, GroupId>, Horizon> horizons{};
+  /// By group: that of a space which starts above deleted ones.
+  std::map<GroupId, Horizon> floors{};
   /// Below feature level 3, a transaction takes a name of the other kind for missing.
   bool transactions_check_kinds = true;
   std::uint64_t visits_max = kVisitsMax;

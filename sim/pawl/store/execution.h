@@ -79,7 +79,13 @@ class Execution {
   Outcome write(const store::AppendKeyRequest& append);
   Outcome write(const store::DeleteRangeRequest& request);
   Outcome write(const store::CompactRequest& request);
+  Outcome write(const store::DeleteSpaceRequest& request);
+  Outcome write(const store::DeleteCounterRequest& request);
   Outcome write(const store::Receipt& receipt) const;
+  /// The space exists from now on, and is not deleted.
+  void use_space(const std::string& space);
+  /// Returns whether there was any.
+  bool delete_counters(const std::function<bool(const KeyName&)>& is_chosen);
   /// SerialOrder does not pass on changes of the range directory.
   template <class Request>
     requires std::is_same_v<typename Request::Reply, store::RangeChangeReply>

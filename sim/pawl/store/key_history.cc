@@ -66,8 +66,12 @@ std::uint64_t KeyHistory::last_timestamp(const KeySet& keys, ReadPoint point) co
 
 std::uint64_t KeyHistory::revision(const std::string& space, ReadPoint point) const {
   std::uint64_t last = 1;
-  if (const auto skip = skips_.find(space); skip != skips_.end() && skip->second.first <= point.serial)
-    last = std::min(skip->second.second, point.revision);
+  for (auto [skip, end] = skips_.equal_range(space); skip != end; ++skip)
+    if (skip->second.first <= point.serial)
+      last = std::max(last, std::min(skip->second.second, point.revision));
+  for (const Floor& it : floors_)
+    if (it.serial <= point.serial && it.group == group_of({space, ""}) && !it.existing.contains(space))
+      last = std::max(last, std::min(it.revision, point.revision));
   for (const KeyWrite* write : newest({space}, point)) last = std::max(last, write->entry.revision);
   return last;
 }

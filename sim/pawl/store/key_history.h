@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -104,7 +105,12 @@ class KeyHistory {
 
   /// From this place of the serial order on, the named space has at least that revision.
   void skip(const std::string& space, std::uint64_t serial, std::uint64_t revision) {
-    skips_[space] = {serial, revision};
+    skips_.emplace(space, std::pair(serial, revision));
+  }
+  /// The same for all named spaces of the group but those that exist.
+  void raise_floor(GroupId group, std::set<std::string> existing, std::uint64_t serial,
+                   std::uint64_t revision) {
+    floors_.push_back({group, std::move(existing), serial, revision});
   }
 
   /// Somebody has seen the keys as of this timestamp, so later writes to them need a larger one.
@@ -117,7 +123,14 @@ class KeyHistory {
   std::vector<std::pair<KeySet, GroupId>> moves_;
   std::uint64_t last_move_ = 0;
   std::map<KeySet, std::uint64_t> seals_;
-  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> skips_;
+  std::multimap<std::string, std::pair<std::uint64_t, std::uint64_t>> skips_;
+  struct Floor {
+    GroupId group;
+    std::set<std::string> existing;
+    std::uint64_t serial = 0;
+    std::uint64_t revision = 0;
+  };
+  std::vector<Floor> floors_;
 };
 
 }  // namespace pawl::sim::model

@@ -145,6 +145,7 @@ Outcome Execution::put(Target& target, const std::optional<Bytes>& value) {
   reply.revision = has_timestamp_revisions(space) ? std::max<std::uint64_t>(reply.timestamp, 1)
                                                   : state_.keys.revision(space, {state_.serial() - 1}) + 1;
   if (!has_timestamp_revisions(space)) touched_.push_back({space});
+  use_space(space);
   KeyWrite added{.entry = {.key = key, .revision = reply.revision, .timestamp = reply.timestamp},
                  .serial = state_.serial(),
                  .group = state_.keys.group_of(target.name)};
@@ -167,7 +168,9 @@ void Execution::erase(const KeyName& name) {
 }
 
 Outcome Execution::write_sequential(store::SetKeyRequest set) {
-  std::uint64_t& counter = objects_.key_counters[{set.space, set.key}];
+  const KeyName prefix{set.space, set.key};
+  std::uint64_t& counter =
+      objects_.key_counters.try_emplace(prefix, moment(prefix).number_floor).first->second;
   counter = std::max(counter + 1, set.min_number);
   set.key += fmt::format("{:0{}}", counter, set.digits == 0 ? 10 : set.digits);
   set.sequential = false;
@@ -275,7 +278,8 @@ Outcome Execution::write(const store::DeleteRangeRequest& request) {
 Outcome Execution::write(const store::CompactRequest& request) {
   store::CompactRequest& current = objects_.compactions[request.space];
   const std::uint64_t newest = state_.keys.revision(request.space);
-  if (request.skip_to > newest && newest != 1) return failure(ErrorCode::Conflict);
+  if (request.skip_to > newest && newest != 1 && objects_.spaces.contains(request.space))
+    return failure(ErrorCode::Conflict);
   if (request.revision > std::max(newest, request.skip_to)) return failure(ErrorCode::FutureRevision);
   if (request.revision != 0) {
     if (request.revision <= std::max(current.revision, state_.horizon({request.space}).first_read))
@@ -284,7 +288,39 @@ Outcome Execution::write(const store::CompactRequest& request) {
   }
   if (request.skip_to > newest) state_.keys.skip(request.space, state_.serial(), request.skip_to);
   if (request.manual) current.manual = request.manual;
+  use_space(request.space);
   return view({}).read(store::operation({store::GetSpaceRequest{request.space}}));
+}
+
+void Execution::use_space(const std::string& space) {
+  if (!has_timestamp_revisions(space)) objects_.spaces[space] = false;
+}
+
+bool Execution::delete_counters(const std::function<bool(const KeyName&)>& is_chosen) {
+  return std::erase_if(objects_.key_counters, [&](const auto& it) {
+           if (!is_chosen(it.first)) return false;
+           std::uint64_t& floor = objects_.number_floors[state_.keys.group_of(it.first)];
+           floor = std::max(floor, it.second);
+           return true;
+         }) != 0;
+}
+
+Outcome Execution::write(const store::DeleteSpaceRequest& request) {
+  if (!state_.keys.live({request.space}).empty()) return failure(ErrorCode::Conflict);
+  delete_counters([&](const KeyName& it) { return it.first == request.space; });
+  const auto space = objects_.spaces.find(request.space);
+  const bool exists = space != objects_.spaces.end() && !std::exchange(space->second, true);
+  if (exists) objects_.compactions[request.space].manual = false;
+  return store::result({store::DeletedReply{exists}});
+}
+
+Outcome Execution::write(const store::DeleteCounterRequest& request) {
+  const bool has_keys_here = !request.space.empty() || root_of(request.key) != request.key;
+  if (has_keys_here && !state_.keys.live({.space = request.space, .prefix = request.key}).empty())
+    return failure(ErrorCode::Conflict);
+  const KeyName prefix{request.space, request.key};
+  return store::result(
+      {store::DeletedReply{delete_counters([&](const KeyName& it) { return it == prefix; })}});
 }
 
 Outcome Execution::write(const store::Receipt& receipt) const {

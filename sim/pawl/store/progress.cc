@@ -5,7 +5,9 @@
 #include <algorithm>
 
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/commit/operations.h"
+#include "core/machine/commit/spans.h"
 #include "core/machine/commit/value_cost.h"
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/fields.h"
@@ -62,20 +64,25 @@ std::uint64_t point_visits(const machine::Request& request) {
   return visits;
 }
 
-/// Completing a transaction takes what its vote took, and a lock takes the keys of its session with it. A
-/// stream's deletions have their own limit.
-bool is_exempt_from_budget(const machine::Request& request) {
-  const auto deletes_batches = [](const auto& it) {
-    return store::request_as<store::DeleteStreamRequest>(it) != nullptr ||
-           store::request_as<store::TrimStreamRequest>(it) != nullptr;
-  };
-  const machine::Transaction* transaction = transaction_of(request);
-  if (transaction != nullptr ? std::ranges::any_of(transaction->steps, deletes_batches)
-                             : deletes_batches(request.operation))
-    return true;
+/// Others wait for it, so it runs although its entry has used up its budget.
+bool completes_a_transaction(const machine::Request& request) {
   const auto* prepare = commit::request_as<commit::Prepare>(request);
-  return commit::releases_holds(request) || (prepare != nullptr && prepare->replaces != 0) ||
-         std::holds_alternative<machine::LockRelease>(request.operation);
+  return commit::releases_holds(request) || (prepare != nullptr && prepare->replaces != 0);
+}
+
+/// Outside a transaction, the deletions of a stream have a limit of their own.
+std::uint64_t budget_of(const machine::Request& request, std::uint64_t visits_max) {
+  const bool deletes_batches = store::request_as<store::DeleteStreamRequest>(request.operation) != nullptr ||
+                               store::request_as<store::TrimStreamRequest>(request.operation) != nullptr;
+  return deletes_batches ? visits_max + tunable::value_of("limit.batch-deletions") * kVisitsPerWrite
+                         : visits_max;
+}
+
+/// The most that expiry can visit before a pause: the keys that it has deleted, unless those are more than an
+/// entry's.
+std::uint64_t expiry_visits(const GroupReplay::Step& step) {
+  const std::uint64_t limit = 3 * tunable::value_of("limit.key-expiries-per-entry") + 2 * step.entry_requests;
+  return std::min<std::uint64_t>(step.versions.size(), limit) * kVisitsPerWrite;
 }
 
 std::uint64_t produced_bytes(const machine::Outcome& outcome) {
@@ -148,7 +155,7 @@ void ProgressChecks::check_order(const GroupReplay::Executed& done) const {
 
 /// Once an entry has produced its budget of bytes, only cheap requests may follow.
 void ProgressChecks::check_bytes(const GroupReplay::Executed& done, std::uint64_t visits_max) {
-  if (is_exempt_from_budget(done.request)) return;
+  if (completes_a_transaction(done.request)) return;
   const std::uint64_t bytes = produced_bytes(done.outcome);
   const std::uint64_t budget = visits_max * commit::kBytesPerVisit;
   if (bytes_ >= budget && bytes > commit::cheap_bytes_max(visits_max))
@@ -161,31 +168,36 @@ void ProgressChecks::check_bytes(const GroupReplay::Executed& done, std::uint64_
   PAWL_SOMETIMES("oracle.entry-uses-up-its-bytes", bytes_ >= budget);
 }
 
-/// An entry begins a request with ranges only while it has budget left, and that request has its own.
+/// No request keeps a node busy for longer than its budget, whatever it is: the node can pause before and
+/// after each, and within the deletion of a session's keys. An entry begins a request with ranges only while
+/// it has budget left.
 void ProgressChecks::check_work(const GroupReplay::Step& step, std::uint64_t visits_max) {
-  if (step.begins_entry) {
-    visits_ = allowance_ = bytes_ = 0;
-    return;
-  }
-  if (step.request) check_bytes(*step.request, visits_max);
-  for (const GroupReplay::Executed& done : step.dequeued) check_bytes(done, visits_max);
-  bool is_exempt = step.request && is_exempt_from_budget(step.request->request);
-  if (step.request) allowance_ += point_visits(step.request->request);
-  for (const GroupReplay::Executed& done : step.dequeued) {
-    allowance_ += point_visits(done.request);
-    is_exempt = is_exempt || is_exempt_from_budget(done.request);
-  }
-  if (is_exempt) return;
-  visits_ += step.visits;
-  if (step.request && step.visits > visits_max + point_visits(step.request->request))
+  if (step.begins_entry) visits_ = bytes_ = 0;
+  // Expiry ends a limited number of keys at once, which stand in no request.
+  const bool has_expired =
+      step.begins_entry || (step.request && completes_a_transaction(step.request->request));
+  std::uint64_t most = std::max(visits_max, has_expired ? expiry_visits(step) : 0);
+  const auto add = [&](const GroupReplay::Executed& done, bool is_first) {
+    check_bytes(done, visits_max);
+    most = std::max(most, budget_of(done.request, visits_max) + point_visits(done.request));
+    const auto* vote = done.outcome ? commit::reply_as<commit::Vote>(*done.outcome) : nullptr;
+    const bool has_run = done.outcome && (vote == nullptr || !vote->busy);
+    if (is_first && has_run && visits_ >= visits_max && commit::has_ranges(done.request))
+      findings_->violated(oracle::kWork,
+                          fmt::format("{} began after its entry had visited {} keys; the budget is {}",
+                                      to_text(node::Ask(done.request)), visits_, visits_max),
+                          "entry");
+  };
+  if (step.request) add(*step.request, true);
+  for (const GroupReplay::Executed& done : step.dequeued)
+    add(done, !step.request && &done == step.dequeued.data());
+  if (step.unpaused_visits > most)
     findings_->violated(oracle::kWork,
-                        fmt::format("{} visited {} keys; the budget is {}",
-                                    to_text(node::Ask(step.request->request)), step.visits, visits_max),
+                        fmt::format("a node visited {} keys without a pause; the budget is {}",
+                                    step.unpaused_visits, visits_max),
                         "request");
-  if (visits_ > 2 * visits_max + allowance_)
-    findings_->violated(oracle::kWork,
-                        fmt::format("an entry visited {} keys; the budget is {}", visits_, visits_max),
-                        "entry");
+  // What follows the release of a hold may be expiry, which an entry's budget leaves out.
+  if (step.request && !completes_a_transaction(step.request->request)) visits_ += step.visits;
 }
 
 }  // namespace pawl::sim

@@ -31,9 +31,8 @@ class ProgressChecks {
   Findings* findings_;
   /// By ticket.
   std::map<std::uint64_t, machine::Request> queued_;
-  /// Of the current entry: what its requests visited, and how much of that is not for ranges.
+  /// Of the current entry: what its requests visited.
   std::uint64_t visits_ = 0;
-  std::uint64_t allowance_ = 0;
   /// And the bytes of large values that they returned or produced by appending.
   std::uint64_t bytes_ = 0;
 };

@@ -30,19 +30,31 @@ void GroupReplay::apply(const Command* command, const std::function<void(const S
   const std::vector<machine::Request> requests = command->requests.unpack();
   std::size_t reported = 0;
   bool has_begun = false;
-  visits_ = machine_.keys().work().done();
-  machine_.apply(logged, command->requests, outcomes, [&] {
+  paused_at_ = visits_ = machine_.keys().work().done();
+  const machine::StateMachine::Observer report = [&] {
+    note_pause();
     std::optional<Executed> request;
     if (reported < outcomes.size()) request = Executed{requests[reported++], outcomes.back()};
     Step step = collect(std::move(request));
     step.begins_entry = !std::exchange(has_begun, true);
+    step.entry_requests = requests.size();
     observe(step);
-    visits_ = machine_.keys().work().done();
-  });
+    paused_at_ = visits_ = machine_.keys().work().done();
+  };
+  // The nodes rarely pause and this replica always does, so their digests show that it makes no difference.
+  for (machine::Allowance least{1}; !machine_.apply(logged, command->requests, outcomes, report, least);
+       least = {1})
+    note_pause();
+}
+
+void GroupReplay::note_pause() {
+  const std::uint64_t visits = machine_.keys().work().done();
+  unpaused_visits_ = std::max(unpaused_visits_, visits - std::exchange(paused_at_, visits));
 }
 
 GroupReplay::Step GroupReplay::collect(std::optional<Executed> request) {
-  Step step{.visits = machine_.keys().work().done() - visits_};
+  Step step{.visits = machine_.keys().work().done() - visits_,
+            .unpaused_visits = std::exchange(unpaused_visits_, 0)};
   if (const auto* queued =
           request && request->outcome ? commit::reply_as<commit::Queued>(*request->outcome) : nullptr) {
     request->ticket = queued->ticket;
@@ -58,7 +70,9 @@ GroupReplay::Step GroupReplay::collect(std::optional<Executed> request) {
   machine::RowChanges changes;
   const_cast<store::KeyTable&>(machine_.keys()).take_changes(changes);
   for (const store::VersionChanges& it : changes.versions())
-    for (const auto& added : it.added) step.versions.push_back({it.space, added.version});
+    for (const auto& added : it.added)
+      // A version that borrows its value was reported when it was written.
+      if (added.version->borrowed_size == 0) step.versions.push_back({it.space, added.version});
   return step;
 }
 

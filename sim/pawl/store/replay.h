@@ -26,10 +26,13 @@ class GroupReplay {
     std::optional<Executed> queued{};
     std::vector<Executed> dequeued{};
     bool begins_entry = false;
+    std::uint64_t entry_requests = 0;
     /// With `queued`: the barrier of a backup holds the group, or waits for it.
     bool holds_whole_group = false;
     /// Keys that it visited.
     std::uint64_t visits = 0;
+    /// The most of them without a pause.
+    std::uint64_t unpaused_visits = 0;
     /// New versions of keys, in their order within each space.
     std::vector<machine::StoreRow> versions{};
   };
@@ -44,12 +47,16 @@ class GroupReplay {
   std::optional<WallTime> clock() const { return clock_; }
 
  private:
+  void note_pause();
   Step collect(std::optional<Executed> request);
 
   machine::StateMachine machine_;
   machine::ApplyContext context_{};
   std::optional<WallTime> clock_;
   std::uint64_t visits_ = 0;
+  /// The count at the last pause, and the most between two pauses of this step.
+  std::uint64_t paused_at_ = 0;
+  std::uint64_t unpaused_visits_ = 0;
   /// By ticket.
   std::map<std::uint64_t, machine::Request> queued_;
 };

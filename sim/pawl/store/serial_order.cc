@@ -92,6 +92,7 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
     }
   });
   if (command == nullptr) return;
+  follow_erased_spaces();
   follow_compactions({});
   check_history_size(changes - std::min(changes, count_history()));
   check_stale_expiries();
@@ -100,12 +101,14 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
 
 model::Moment SerialOrder::moment() const {
   const machine::ApplyContext& context = replay(group_).context();
+  const auto& floors = state_.objects.back().number_floors;
   return {.group = group_,
           .index = {},
           .now = context.now,
           .wall = context.wall,
           .outage = context.outage,
-          .clock = replay(group_).clock()};
+          .clock = replay(group_).clock(),
+          .number_floor = floors.contains(group_) ? floors.at(group_) : 0};
 }
 
 /// A token that is still to come has not ended: the refusal of its request is remembered.

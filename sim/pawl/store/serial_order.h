@@ -88,6 +88,7 @@ class SerialOrder {
   /// The changes in the history of all the group's spaces.
   std::uint64_t count_history() const;
   void check_history_size(std::uint64_t dropped_changes) const;
+  void follow_erased_spaces();
   void follow_compactions(const std::set<std::string>& except);
   void check_compaction(const std::string& space);
   // stored_streams.cc
@@ -102,6 +103,8 @@ class SerialOrder {
   std::vector<ProgressChecks> progress_;
   /// By group: the times to live of sequences that are gone, which feature levels below 4 keep.
   std::vector<std::uint64_t> stale_expiries_;
+  /// By group: the revision above which its new spaces start.
+  std::map<GroupId, std::uint64_t> revision_floors_;
   std::map<AttemptId, machine::Request> coordinated_;
   /// By group and hold number.
   std::map<std::pair<std::uint64_t, std::uint64_t>, Prepared> prepared_;

@@ -236,6 +236,36 @@ void SerialOrder::check_history_size(std::uint64_t dropped_changes) const {
                                                      group_.value, bytes, limit));
 }
 
+/// The group chooses when a deleted space goes. New spaces then start above all revisions that it had, and no
+/// higher.
+void SerialOrder::follow_erased_spaces() {
+  const store::KeyTable& stored = replay(group_).machine().keys();
+  std::uint64_t& floor = revision_floors_[group_];
+  std::set<std::string> existing;
+  std::vector<std::string> erased;
+  for (const auto& [space, is_deleted] : state_.objects.back().spaces) {
+    if (state_.keys.group_of({space, ""}) != group_) continue;
+    // A transaction that has committed may not have been applied here yet.
+    if (!is_deleted || stored.has_space(space))
+      existing.insert(space);
+    else
+      erased.push_back(space);
+  }
+  for (const std::string& space : erased) floor = std::max(floor, state_.keys.revision(space));
+  if (floor != stored.revision_floor()) mismatch("new spaces do not start just above the deleted ones", {});
+  if (erased.empty()) return;
+  const commit::SpaceHead& head = stored.space(erased.front()).head();
+  state_.floors[group_] = {head.first_read, head.first_event, head.dropped_timestamp};
+  model::Execution execution(state_, {});
+  for (const std::string& space : erased) {
+    state_.objects.back().spaces.erase(space);
+    state_.objects.back().compactions.erase(space);
+    state_.horizons[{space, group_}] = state_.floors[group_];
+  }
+  state_.keys.raise_floor(group_, std::move(existing), state_.serial(), floor);
+  commit(execution, nullptr);
+}
+
 void SerialOrder::follow_compactions(const std::set<std::string>& except) {
   // A space that has skipped revisions can be compacted before its first write.
   for (const auto& [space, compaction] : state_.objects.back().compactions)
@@ -252,7 +282,9 @@ void SerialOrder::check_compaction(const std::string& space) {
   const model::Horizon before = std::exchange(state_.horizons.at({space, group_}),
                                               {head.first_read, head.first_event, head.dropped_timestamp});
   const store::CompactRequest requested = state_.objects.back().compaction(space);
-  if (head.first_event <= std::max(before.first_event, requested.revision)) return;
+  const bool starts_at_floor =
+      head.dropped_ordinal == store::kFloorOrdinal && head.first_event <= revision_floors_[group_] + 1;
+  if (starts_at_floor || head.first_event <= std::max(before.first_event, requested.revision)) return;
   const bool is_old =
       std::cmp_less(head.dropped_timestamp, moment().wall.ns / 1000 - limits.history_time.ns / 1000);
   if (requested.manual == true ||

@@ -29,7 +29,9 @@ void change_a_comparison(machine::Transaction& transaction) {
 /// Sends the operation, sometimes with a guard, and sometimes twice under one idempotency key.
 void submit(PawlSession& me, StoreGenerator& draw, machine::Operation operation) {
   machine::Request request{std::nullopt, std::move(operation)};
-  const bool may_have_guard = store::request_as<store::CompactRequest>(request.operation) == nullptr;
+  const bool may_have_guard = store::request_as<store::CompactRequest>(request.operation) == nullptr &&
+                              store::request_as<store::DeleteSpaceRequest>(request.operation) == nullptr &&
+                              store::request_as<store::DeleteCounterRequest>(request.operation) == nullptr;
   if (may_have_guard && draw.chance("store.guarded", 25)) request.guard = draw.guard();
   if (draw.chance("store.idempotent", 60)) request.key = me.fresh_key();
   if (const auto valid = machine::validate(request); !valid && !me.run().draws_boundaries)
@@ -62,6 +64,23 @@ void end_timed_sequence(PawlSession& me, StoreGenerator& draw) {
     submit(me, draw, machine::SequenceAlter{.name = name, .restart = 1});
   else
     submit(me, draw, machine::SequenceDelete{name});
+}
+
+/// Empties a space or a prefix of sequential keys, and deletes it.
+void delete_space_or_prefix(PawlSession& me, StoreGenerator& draw) {
+  const auto& counters = me.store_oracle().order().state().objects.back().key_counters;
+  if (!counters.empty() && draw.chance("store.deletes_prefix", 50)) {
+    const auto [space, prefix] =
+        std::next(counters.begin(), static_cast<std::ptrdiff_t>(draw.below("store.prefix", counters.size())))
+            ->first;
+    submit(me, draw, store::operation({store::DeleteRangeRequest{.space = space, .prefix = prefix}}));
+    return submit(me, draw, store::operation({store::DeleteCounterRequest{space, prefix}}));
+  }
+  const std::string space = draw.space();
+  submit(me, draw,
+         store::operation({store::DeleteRangeRequest{.space = space, .start = std::string(1, '\0')}}));
+  submit(me, draw, store::operation({store::DeleteSpaceRequest{space}}));
+  if (draw.chance("store.leaves_space_alone", 50)) me.sleep(milliseconds(300));
 }
 
 /// Returns the revision that was read; 0 on failure.
@@ -139,6 +158,7 @@ void key_writer_script(PawlSession& me) {
     me.think();
     if (me.run().draws_boundaries && draw.chance("store.is_malformed", 15)) send_malformed_store_request(me);
     if (draw.chance("store.ends_timed_sequence", 4)) end_timed_sequence(me, draw);
+    if (draw.chance("store.deletes_space", 5)) delete_space_or_prefix(me, draw);
     if (!draw.chance("store.compacts", 4)) {
       submit(me, draw, std::visit(alone, draw.write()));
       continue;

@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <set>
 
 #include "core/base/marks.h"
+#include "core/transactions/batch.h"
 #include "core/transactions/interactive.h"
 #include "core/transactions/rerun.h"
 #include "sim/pawl/oracle/rules.h"
@@ -80,7 +82,7 @@ class SimulatedPort final : public transactions::Port, public transactions::Back
  private:
   bool has_turns_for_all() const {
     return me_.run().options.raft.members.level >= kIsolationLevel &&
-           std::ranges::none_of(std::array{"limit.turns", "limit.spans-per-turn"}, tunable::is_shrunk);
+           std::ranges::none_of(std::array{"limit.turns", "limit.spans-of-turns"}, tunable::is_shrunk);
   }
 
   PawlSession& me_;
@@ -156,6 +158,36 @@ void check_sum(PawlSession& me, const std::vector<machine::StepAnswer>& balances
     if (const auto& entry = store::reply_as<store::GetKeyReply>(answer)->entry)
       sum += std::stoll(std::string(entry->value.view()));
   if (sum != 0) me.blame(fmt::format("a snapshot of the accounts sums up to {}", sum));
+}
+
+/// Scripts that wait for one name: each takes a number, some also transfer, and some fail half-way through.
+void run_waiting_scripts(PawlSession& me, StoreGenerator& draw) {
+  SimulatedPort port(me);
+  const auto read = [&](machine::Query query) { return port.submit(std::move(query)); };
+  const auto script_of = [&](const Steps& steps, bool fails) -> transactions::BatchedScript {
+    return [&me, &read, steps, fails](transactions::Optimistic& work) -> transactions::Draft {
+      if (!me.goes_on()) return {std::unexpected(Error{ErrorCode::ShuttingDown, "the run is over"})};
+      std::string number;
+      for (const machine::Step& step : std::span(steps).first(steps.size() - (fails ? 1 : 0))) {
+        const auto answer = work.run(step, wall_of(me), read);
+        if (!answer) return {std::unexpected(answer.error()), work.state().work};
+        if (const auto* reserved = std::get_if<machine::Reserved>(&*answer))
+          number = std::to_string(reserved->first);
+      }
+      if (fails) return {std::unexpected(Error{ErrorCode::ScriptFailed, "it fails"}), work.state().work};
+      return {.reply = number, .transaction = work.state().work, .has_several_reads = true};
+    };
+  };
+  std::vector<transactions::BatchedScript> scripts;
+  for (std::uint64_t count = 2 + draw.below("contention.batch", 3); count > 0; --count) {
+    Steps steps = draw.chance("contention.batch_transfers", 50) ? transfer(draw) : Steps{};
+    steps.insert(steps.begin(), machine::SequenceReserve{"{p}tickets", 1, machine::OnMissing::Create});
+    scripts.push_back(script_of(steps, draw.chance("contention.batch_fails", 20)));
+  }
+  std::set<std::string> numbers;
+  for (const auto& result :
+       transactions::run_batch({.run = {}, .began = wall_of(me), .id = port.fresh_id()}, scripts, port))
+    if (result && !numbers.insert(result->reply).second) me.blame("two scripts of a batch got one number");
 }
 
 /// Returns the outcome of the last commit, or the error that came before it.
@@ -255,10 +287,12 @@ class Bystander {
   void act(StoreGenerator& draw) {
     keep_lock();
     const std::string key = root_ + "/key";
-    switch (draw.below("bystander.action", 4)) {
+    switch (draw.below("bystander.action", 5)) {
       case 1: return write(machine::SequenceReserve{root_, 1, machine::OnMissing::Create});
       case 2: return write(store::operation({store::SetKeyRequest{space_, "k", draw.value()}}));
       case 3: std::ignore = ask(machine::Query(store::operation({store::GetKeyRequest{.key = key}}))); return;
+      // Beside the contended accounts, under their partition key.
+      case 4: return write(store::operation({store::SetKeyRequest{"", "{p}~" + root_, draw.value()}}));
       default: return write(store::operation({store::SetKeyRequest{"", key, draw.value()}}));
     }
   }
@@ -348,6 +382,7 @@ void contender_script(PawlSession& me) {
         std::ignore = run_interactively(me, [&] { return take_a_job(draw); }, thinking, std::nullopt);
         break;
       case 4: book_twice(me, thinking); break;
+      case 5: run_waiting_scripts(me, draw); break;
       default: {
         const Steps steps = transfer(draw);
         if (draw.chance("contention.script", 40))

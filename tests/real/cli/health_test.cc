@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "real/cli/member_checks.h"
 #include "real/cli/member_list.h"
 
 namespace pawl::real::cli {
@@ -54,6 +55,21 @@ class HealthTest : public testing::Test {
 
   std::vector<NodeAnswer> answers_;
 };
+
+TEST_F(HealthTest, AnUpgradeIsNotFinalWhileTheLeaderIsOld) {
+  EXPECT_EQ(old_nodes_text(survey()), "");
+  status(2).set_supported_level(3);
+  status(3).set_supported_level(3);
+  EXPECT_EQ(old_nodes_text(survey()), "node 1 does not support feature level 3; upgrade it");
+}
+
+TEST_F(HealthTest, GrowingASingleGroupWarns) {
+  status(1).mutable_members()->DeleteSubrange(1, 2);
+  EXPECT_EQ(growth_warning(status(1), MemberAction::Add), "");
+  status(1).set_group_count(1);
+  EXPECT_TRUE(growth_warning(status(1), MemberAction::Add).contains("permanent"));
+  EXPECT_EQ(growth_warning(status(1), MemberAction::Remove), "");
+}
 
 TEST_F(HealthTest, OneOfThreeCanStop) {
   EXPECT_EQ(exit_code(), 0);

@@ -4,7 +4,7 @@ find_program(PAWL_SYSTEM_PYTHON python3 HINTS /usr/bin REQUIRED)
 
 foreach(name cli_usability name_kinds generated_client locked_command one_endpoint redis_databases redis_differential redis_masters redis_strings
              script streams access access_matrix conformance lua lua_sandbox rest rest_http run_command store_cli store_grpc
-             transactions watch)
+             transactions watch activity freeing)
   add_test(NAME clients_${name}_test
            COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${CMAKE_BINARY_DIR}/bin)
   set_tests_properties(clients_${name}_test PROPERTIES LABELS real TIMEOUT 300)
@@ -68,3 +68,12 @@ add_test(NAME ranges_test COMMAND ${ranges_test} Quick)
 add_test(NAME ranges_campaign COMMAND ${ranges_test} UnderLoad LargeValues Recovery)
 set_tests_properties(ranges_test PROPERTIES LABELS real TIMEOUT 300)
 set_tests_properties(ranges_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 600)
+
+# valgrind cannot run a program with a sanitizer.
+if(PAWL_SANITIZE STREQUAL "")
+  set(cost_table_test ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/cost_table_test.py ${CMAKE_BINARY_DIR}/bin)
+  add_test(NAME cost_table_test COMMAND ${cost_table_test} Short)
+  add_test(NAME cost_table_campaign COMMAND ${cost_table_test} Full)
+  set_tests_properties(cost_table_test PROPERTIES LABELS real TIMEOUT 900)
+  set_tests_properties(cost_table_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 3600)
+endif()

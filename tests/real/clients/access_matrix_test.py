@@ -10,7 +10,7 @@ import grpc
 from google.protobuf import json_format, symbol_database
 
 from access_fixture import POLICY_SPACE, AccessTest, bearer
-from api_fixture import b64, generated_modules, protos, send
+from api_fixture import all_methods, b64, protos, send
 
 # What each user has on app/. "user" is any login, "some" any right anywhere, and "all" a right on all names.
 DATA = "read write allocate lock"
@@ -18,7 +18,7 @@ ROLES = {
     "anonymous": "", "forged": "", "nobody": "user", "other-prefix": "user some", "other-space": "user some",
     **{right: f"user some {right}" for right in DATA.split()},
     "editor": "user some read write", "keeper": "user some write lock", "owner": f"user some {DATA}",
-    "root": f"user some {DATA} all admin",
+    "archivist": "user backup", "root": f"user some {DATA} all admin",
 }
 KEY, PREFIX, NAME = {"key": b"app/k"}, {"prefix": b"app/"}, {"name": "app/s"}
 CLAIM = {"name": "app/l", "token": 1}
@@ -53,6 +53,8 @@ METHODS = {
     "Store.GetSpace": [("some", {}), ("all", {"space": "third"}), ("never", {"space": POLICY_SPACE})],
     "Store.ListSpaces": [("user", {})],
     "Store.Compact": [("admin", {"space": "third"}), ("never", {"space": POLICY_SPACE})],
+    "Store.DeleteSpace": [("admin", {"space": "third"}), ("never", {"space": POLICY_SPACE})],
+    "Store.DeleteCounter": [("admin", KEY | {"space": "third"}), ("never", KEY | {"space": POLICY_SPACE})],
     **{f"Store.{verb}Stream": [("write", STREAM)] for verb in ("Create", "Delete", "Trim")},
     **{f"Store.{verb}Stream": [("read", STREAM)] for verb in ("Describe", "Read")},
     "Store.AppendStream": [("write", STREAM | {"values": [b"v"]})],
@@ -74,7 +76,9 @@ METHODS = {
                              ("all", {"transaction": "empty", "steps": [{"set": {"key": b"z"}}]})],
     "Transactions.Commit": [("write read", {"transaction": "filled"})],
     "Transactions.Rollback": [("user", {"transaction": "empty"})],
-    "Backups.Read": [("admin", {"id": 1})],
+    "Backups.Read": [("admin|backup", {"id": 1})],
+    "Backups.Record": [("admin|backup", {})],
+    "Activity.Get": [("user", {})],
     "Scripts.Run": [("user", {"source": "return 1"}), ("read", {"source": "return redis.call('GET', 'app/k')"}),
                     ("write read", {"source": "redis.pcall('GETSET', 'app/k', 1)"})],
     "Sequencer.Create": [("allocate", NAME)],
@@ -122,7 +126,7 @@ COMMANDS = {
     "read|lock": "lock.get L, lock.info L, lease.ttl L, lock.list PREFIX app/, lease.list PREFIX app/",
     "all": "dbsize, flushdb, keys *, scan 0, mget K z, mset K 1 z 1, del K z, cluster countkeysinslot 1,"
            "cluster getkeysinslot 1 1",
-    "admin": "client list, client kill ID 999999, script flush, script kill, config resetstat",
+    "admin": "client list, client kill ID 999999, script flush, script kill, config resetstat, slowlog reset",
     "user": "seq.redirect OFF, discard, unwatch, evalsha 0 0, evalsha_ro 0 0, script load return, script exists 0,"
             "ping, echo x, hello, select 0, subscribe x, psubscribe x, unsubscribe, punsubscribe, info, config get x,"
             "time, role, readonly, readwrite, asking, client setname x, client getname, client id, client info,"
@@ -131,7 +135,7 @@ COMMANDS = {
             "command info get, command docs get, command getkeys get x, cluster slots, cluster shards, cluster nodes,"
             "cluster info, cluster myid, cluster keyslot x, sentinel get-master-addr-by-name x, sentinel masters,"
             "sentinel master x, sentinel replicas x, sentinel slaves x, sentinel sentinels x, sentinel ckquorum x,"
-            "sentinel myid",
+            "sentinel myid, slowlog get, slowlog len",
 }
 DENIALS = ("UNAUTHENTICATED", "PERMISSION_DENIED")
 
@@ -139,11 +143,6 @@ DENIALS = ("UNAUTHENTICATED", "PERMISSION_DENIED")
 def expected(role, needs):
     has = set(ROLES[role].split())
     return "allowed" if any(set(option.split()) <= has for option in needs.split("|")) else DENIALS["user" in has]
-
-
-def all_methods():
-    return {f"{service.name}.{method.name}": method for module in generated_modules().values()
-            for service in module.DESCRIPTOR.services_by_name.values() for method in service.methods}
 
 
 def wrap(wrapper, message):
@@ -169,6 +168,7 @@ class Matrix(AccessTest):
         super().setUpClass()
         grants = {"nobody": [""], "other-prefix": ["admin", "apple"], "other-space": ["admin", "", "other"],
                   "editor": ["read,write"], "keeper": ["write,lock"], "owner": ["admin"],
+                  "archivist": ["backup", "", "*"],
                   **{right: [right] for right in DATA.split()}}
         cls.tokens = {"anonymous": None, "forged": "pawl_0",
                       "root": cls.manage("POST /v1/users/root:add-token", label="main")["token"],

@@ -78,6 +78,11 @@ def generated_modules():
         return {name: importlib.import_module(f"core.wire.{name}_pb2") for name in names}
 
 
+def all_methods():
+    return {f"{service.name}.{method.name}": method for module in generated_modules().values()
+            for service in module.DESCRIPTOR.services_by_name.values() for method in service.methods}
+
+
 def error_in(call):
     """The pawl.v1.Error of a failed gRPC call, and the name of its code."""
     api = protos()[0]

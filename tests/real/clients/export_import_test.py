@@ -121,6 +121,18 @@ class Contents(Transfer):
         self.assertEqual(self.load(exported), {"keys_written": len(BINARY)})
         self.assertEqual(self.redis.ask("MGET", *BINARY), [value[:1000] for value in BINARY.values()])
 
+    def test_a_backup_has_the_earlier_values_of_a_key_that_was_appended_to(self):
+        times = {}
+        for command in "APPEND log " + "a" * 1000, "APPEND log b", "EXPIRE log 9999", "APPEND log c":
+            self.redis.pipeline(command)
+            times[self.now()] = self.redis.ask("GET", "log").decode()
+        self.redis.ask("DEL", "log")
+        backup = self.backup()
+        for then, value in times.items():
+            for source in "", f"--from {backup}":
+                [line] = lines_of(self.cli(f"export log --as-of {then} {source}"))
+                self.assertEqual(line["value"], value)
+
     def test_times_to_live_and_sessions(self):
         self.cli("", b"set app/timed 1 --ttl 1h\nlock app/s 1h\nset app/owned 1 --session app/s\n")
         self.redis.pipeline("INCR app/rate", "EXPIRE app/rate 3600")

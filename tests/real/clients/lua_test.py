@@ -1,12 +1,13 @@
 """Scripts as transactions on a cluster, through every front end."""
 
 import hashlib
+import select
 import subprocess
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from api_fixture import ApiTest, b64
+from api_fixture import ApiTest, b64, next_event
 from fixture import BIN
 from resp_client import Client
 
@@ -75,6 +76,33 @@ class Scripts(ApiTest):
         for client in clients:
             client.send([["EVAL", ADD, 1, "a"]] * 2)
         self.assertCountEqual([client.read() for client in clients * 2], range(1, 201))
+
+    def test_scripts_that_wait_for_one_key_keep_their_own_results_and_events(self):
+        source = ("local n = redis.call('incr', KEYS[1]) "
+                  "if ARGV[1] == 'write' then redis.call('set', 'a', n) end "
+                  "if ARGV[1] == 'fail' then redis.call('set', 'b', n) error('no') end "
+                  "if ARGV[1] == 'refused' then redis.call('set', KEYS[2], n) end return n")
+        self.client.ask("INCR", "other-sequence")
+        first = int(self.rest("PUT /v1/keys/a", b"0")["revision"])
+        kinds = ["count", "write", "count", "fail", "count", "refused"] * 10
+        clients = [self.connect() for _ in kinds]
+        for client, kind in zip(clients, kinds):
+            client.send([["EVAL", source, 2, "s", "other-sequence", kind]])
+        replies = [client.read() for client in clients]
+        self.assertEqual([isinstance(it, int) for it in replies], [it in ("count", "write") for it in kinds], replies)
+        self.assertEqual(sorted(it for it in replies if isinstance(it, int)), list(range(1, 41)))
+        self.assertEqual(self.client.ask("MGET", "s", "b"), [b"40", None])
+        watch, values = self.stream("GET /v1/watch", key="a", from_revision=first + 1, encoding="text"), []
+        while len(values) < 10:
+            values += [int(it["entry"]["value"]) for it in next_event(watch)["data"]["events"]]
+        self.assertEqual(values, sorted(it for it, kind in zip(replies, kinds) if kind == "write"))
+
+    def test_an_endless_script_does_not_hold_up_its_key(self):
+        endless = self.connect()
+        endless.send([["EVAL", "redis.call('get', KEYS[1]) while true do string.rep('x', 1e5) end", 1, "a"]])
+        while self.client.ask("EVAL", ADD, 1, "a") < 3 or self.client.ask("SCRIPT", "KILL") != "+OK":
+            self.assertEqual(select.select([endless.socket], [], [], 0)[0], [], "it has run to its limit")
+        self.assertIn("SCRIPT KILL", endless.read())
 
     def test_a_script_finishes_against_constant_increments(self):
         done, numbers = threading.Event(), []

@@ -9,7 +9,7 @@ import time
 import support
 from backup_test import BackupTest
 from restore_procedure_test import etcd, serve_etcd
-from support import ask, flag, wait_for, write
+from support import ask, ask_once, flag, metric, wait_for, write
 
 WRONG_CLOCK = support.BIN / "wrong_clock.so"
 # What the old cluster did after the data was taken: the same command, the suspension that refuses it, and its error.
@@ -35,6 +35,7 @@ class DataLoss(BackupTest):
         cluster = self.cluster(size)
         first = cluster.nodes[0]
         report = self.pawld(command, "--into", first.data, "--members", flag(first, "--members"), *source)
+        support.serve_metrics(first)
         cluster.start()
         ask(first, "SEQ.LIST")
         return cluster, report
@@ -66,10 +67,12 @@ class DataLoss(BackupTest):
                 health = self.pawl(node, "health")
                 for line, suspension, error in REPEATS:
                     self.assertIn(f"warning: {suspension} are suspended", health)
+                    self.assertEqual(metric(node, f'pawl_suspended{{what="{suspension}"}}'), 1)
                     self.assertIn(error, cluster.ask("--timeout", "1", *line.split()).stdout, line)
                 self.pawl(node, "resume", "sequences", "--skip", 10)
                 self.assertEqual(self.pawl(node, "resume", *(it[1] for it in REPEATS[1:])), "suspended: none\n")
-                for line, _, _ in REPEATS:
+                for line, suspension, _ in REPEATS:
+                    wait_for(lambda: metric(node, f'pawl_suspended{{what="{suspension}"}}') == 0, "the metric")
                     self.pawl(node, *line.split())
                 self.assertEqual(write(node, "SEQ.NEXT known"), 13)
                 self.assertEqual(write(node, "LOCK.ACQUIRE held 1000"), "-LOCKHELD")
@@ -96,6 +99,34 @@ class DataLoss(BackupTest):
             with self.subTest(command):
                 first = ask(self.rebuilt(command, source)[0].nodes[0], "TS.NEXT events")
                 self.assertTrue(last < first <= last + 3600e6, (last, first))
+
+    def test_the_new_cluster_yields_to_its_source(self):
+        cluster = self.started(3, "--groups", "2")
+        first, second, third = cluster.nodes
+        ask(first, "SET owner old")
+        sources = self.take_data(first)
+        cluster.kill()
+        for command, source in sources.items():
+            with self.subTest(command):
+                shutil.rmtree(first.data)
+                self.pawld(command, "--into", first.data, "--members", flag(first, "--members"), *source)
+                first.log_path.write_text("")
+                first.start()
+                self.assertEqual(ask(first, "SET owner new"), "OK")
+                second.start()
+                wait_for(lambda: "runs at a member's address peer=2" in first.log_path.read_text(), "the warning")
+                self.assertEqual(ask(first, "GET owner"), "new")
+                third.start()
+                for _ in range(2):
+                    wait_for(lambda: ask_once(first, "GET owner") == "-NOTLEADER"
+                             and "still runs on nodes 2, 3" in self.pawl(first, "status"), "the new cluster to yield")
+                    self.assertEqual(ask(second, "GET owner"), "old")
+                    first.kill()
+                    first.start()
+                second.kill()
+                third.kill()
+                self.assertEqual(ask(first, "GET owner"), "new")
+                first.kill()
 
     def test_a_recovery_that_lost_nothing_suspends_nothing(self):
         old = self.started(1).nodes[0]

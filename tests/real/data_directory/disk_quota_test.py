@@ -1,6 +1,7 @@
 """A store that is filled through the API can be emptied through it, and serves sequences and locks meanwhile."""
 
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -67,7 +68,7 @@ class Quick(QuotaTest):
 
 
 class SmallVolumes(QuotaTest):
-    def fill_and_empty(self, storage):
+    def on_small_volumes(self, storage=None):
         cluster = self.cluster(3)
         cluster.use_storage(storage)
         for node in cluster.nodes:
@@ -75,6 +76,30 @@ class SmallVolumes(QuotaTest):
             subprocess.run(["mount", "-t", "tmpfs", "-o", "size=512m", "tmpfs", node.data], check=True)
             self.addCleanup(subprocess.run, ["umount", "--lazy", node.data], check=True)
         cluster.start()
+        return cluster
+
+    def leave_free(self, node, mib):
+        with (node.data / "other-files").open("ab") as file:
+            os.posix_fallocate(file.fileno(), file.tell(), shutil.disk_usage(node.data).free - mib * MIB)
+
+    def test_a_tight_disk_hands_over_and_full_disks_serve_reads(self):
+        cluster = self.on_small_volumes()
+        first, second, _ = cluster.nodes
+        for count in range(40):
+            self.assertEqual(ask(first, f"SET blob/{count} {VALUE}"), "OK")
+        self.leave_free(second, 110)
+        wait_for(lambda: "disk quota reached" in second.log_path.read_text(), "the quota")
+        wait_for(lambda: set(cluster.group_leaders()) == {1, 3}, "the others to lead")
+        self.assertEqual({ask(second, f"SET setting-{number} on") for number in range(40)}, {"OK"})
+        for node in cluster.nodes:
+            self.leave_free(node, 50)
+        wait_for(lambda: all("disk full" in node.log_path.read_text() for node in cluster.nodes), "full disks")
+        self.assertEqual(len(self.pawl(first, "scan", "setting-").splitlines()), 40)
+        self.assertEqual(ask(first, "MGET setting-1 setting-2"), ["on", "on"])
+        self.pawl(first, "backup", self.file)
+
+    def fill_and_empty(self, storage):
+        cluster = self.on_small_volumes(storage)
         self.assertGreater(self.fill(cluster.nodes, 512), 64)
         self.check_way_out(cluster.nodes)
         # The history keeps about 20 MiB of the 80.

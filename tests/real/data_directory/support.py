@@ -1,5 +1,7 @@
 """Shared by the tests in this directory. Each is run as: NAME_test.py BIN_DIR [TEST...]"""
 
+import contextlib
+import http.client
 import os
 import pathlib
 import subprocess
@@ -83,6 +85,17 @@ def set_flag(node, name, value):
         del node.command[at:at + 2]
     if value is not None:
         node.command += [name, str(value)]
+
+
+def serve_metrics(node):
+    set_flag(node, "--http", f"{nodes.LOOPBACK}:{nodes.free_ports(1)[0]}")
+
+
+def metric(node, name):
+    with contextlib.closing(http.client.HTTPConnection(flag(node, "--http"), timeout=60)) as connection:
+        connection.request("GET", "/metrics")
+        lines = connection.getresponse().read().decode().splitlines()
+    return float(dict(line.rsplit(" ", 1) for line in lines)[name])
 
 
 def new_cluster(directory, size):

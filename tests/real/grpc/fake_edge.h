@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "real/host/activity.h"
 #include "real/host/edge.h"
 
 namespace pawl::real::api::test {
@@ -17,7 +18,9 @@ class FakeEdge : public Edge {
 
   explicit FakeEdge(Answer answer) : answer_(std::move(answer)) {}
 
-  void submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant deadline,
+  Activity& activity() override { return activity_; }
+
+  void submit(node::Ask content, node::WhenNotLeader when_not_leader, Instant deadline, CallerPtr /*caller*/,
               std::function<void(Answered)> done) override {
     last_deadline = deadline;
     if (is_silent) {
@@ -56,6 +59,7 @@ class FakeEdge : public Edge {
   std::vector<Order> orders;
 
  private:
+  Activity activity_;
   Answer answer_;
   std::mutex mutex_;
   std::vector<std::function<void(Answered)>> unanswered_;

@@ -10,6 +10,7 @@ ExchangeCall::ExchangeCall(std::shared_ptr<http::Exchange> exchange, bool is_str
   for (const std::string_view name : {"authorization", "grpc-metadata-token", "token"})
     if (const auto value = request.header(name)) metadata_.token = *value;
   metadata_.certificate_name = exchange_->identity.common_name;
+  metadata_.client_address = exchange_->identity.address;
   metadata_.requires_leader =
       request.header("hasleader") == "true" || request.header("grpc-metadata-hasleader") == "true";
   exchange_->is_canceled_by_end_of_input = true;

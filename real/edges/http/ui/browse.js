@@ -1,10 +1,11 @@
-// Pages through sequences, locks, keys and streams with the public REST routes, which check the user's rights.
+// Lists sequences, locks, keys, streams and requests with the public REST routes, which check the user's rights.
 
 import { authorizationOf, get } from "./api.js";
 import { byId, column, element, numberColumn, onSubmit, renderTable, setText } from "./dom.js";
-import { count, escaped, percentEncoded, size, timeSpan, unescaped, utf8 } from "./format.js";
+import { count, duration, escaped, percentEncoded, rounded, size, timeSpan, unescaped, utf8 } from "./format.js";
 
 const PAGE_SIZE = 50;
+const BUSIEST_SHOWN = 15;
 const PREVIEW_BYTES = 96;
 const EXPANDED_BYTES = 65536;
 
@@ -59,6 +60,11 @@ function valueCell(bytes) {
   details.addEventListener("toggle", expand, { once: true });
   return details;
 }
+
+/** The node has already escaped the text. */
+const subjectCell = (text, space) => element("code", {}, (text || "–") + (space ? ` in space ${space}` : ""));
+const stageColumn = (title, field) => numberColumn(title, (request) => duration(request[field] * 1000));
+const busiest = (kind, rates) => rates.slice(0, BUSIEST_SHOWN).map((rate) => ({ kind, ...rate }));
 
 // By route. Integers arrive as strings and are shown unchanged. `next` gives the query of the following page, and
 // `complete` adds to an item what the listing omits.
@@ -115,6 +121,36 @@ const LISTINGS = {
       numberColumn("Records", ({ states }) => (states ? count(total(states, recordCount)) : "–")),
       numberColumn("Size", ({ states }) => (states ? size(total(states, (state) => state.bytes)) : "–")),
       numberColumn("Retention", retention),
+    ],
+  },
+  busiest: {
+    title: "Busiest on this node in the last 10 seconds",
+    isActivity: true,
+    items: (page) => [...busiest("Name", page.names), ...busiest("User", page.users), ...busiest("Client", page.clients)],
+    next: () => null,
+    columns: [
+      column("Kind", (rate) => rate.kind),
+      column("Subject", (rate) => subjectCell(rate.subject, rate.space)),
+      numberColumn("Requests per second", (rate) => rounded(rate.requests_per_minute / 60)),
+    ],
+  },
+  slow: {
+    title: "Slow requests on this node",
+    isActivity: true,
+    field: "slow_requests",
+    next: () => null,
+    columns: [
+      column("Time", (request) => new Date(Number(request.time_ms)).toLocaleTimeString()),
+      column("Operation", (request) => request.operation),
+      column("Name", (request) => subjectCell(request.name, request.space)),
+      column("User", (request) => subjectCell(request.user, "")),
+      column("Client", (request) => subjectCell(request.client, "")),
+      column("Outcome", (request) => request.outcome),
+      stageColumn("Total", "total_us"),
+      stageColumn("Queued", "queued_us"),
+      stageColumn("Computing", "computing_us"),
+      stageColumn("Disk", "disk_us"),
+      stageColumn("Waiting", "waiting_us"),
     ],
   },
 };
@@ -174,10 +210,10 @@ async function load(newCursors) {
   showStatus("muted", "Loading…");
   const space = listing.hasSpaces ? utf8(filter.space.trim()) : "";
   const limit = listing.hasFixedPages ? "" : String(PAGE_SIZE);
-  const query = { limit, prefix: unescaped(filter.prefix), space, ...cursors.at(-1) };
+  const query = listing.isActivity ? { limit } : { limit, prefix: unescaped(filter.prefix), space, ...cursors.at(-1) };
   try {
-    const page = await get(`/v1/${route}`, { query, authorization });
-    const items = page[listing.field].slice(0, PAGE_SIZE);
+    const page = await get(`/v1/${listing.isActivity ? "activity" : route}`, { query, authorization });
+    const items = (listing.items?.(page) ?? page[listing.field]).slice(0, PAGE_SIZE);
     if (listing.complete) await Promise.all(items.map(listing.complete));
     const summary = listing.hasSpaces ? await describeSpace(space) : "";
     if (thisLoad !== latestLoad) return;
@@ -193,6 +229,7 @@ export const isListing = (view) => Object.hasOwn(LISTINGS, view);
 export function openListing(view) {
   route = view;
   setText("data-title", LISTINGS[view].title);
+  byId("filter").hidden = Boolean(LISTINGS[view].isActivity);
   byId("space-field").hidden = !LISTINGS[view].hasSpaces;
   load([]);
 }

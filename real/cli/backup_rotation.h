@@ -1,0 +1,19 @@
+#pragma once
+// A directory of backups that are named after their times, for `pawl backup DIRECTORY --keep N`.
+
+#include <cstdint>
+#include <expected>
+#include <string>
+
+#include "real/base/failure.h"
+
+namespace pawl::real::cli {
+
+/// The path for a backup that begins now. The directory must exist.
+std::expected<std::string, Failure> next_backup_path(const std::string& directory);
+
+/// Deletes the oldest backups beside `newest` until `keep` are left, including that one. Files with other
+/// names are not touched.
+std::expected<void, Failure> delete_old_backups(const std::string& newest, std::uint64_t keep);
+
+}  // namespace pawl::real::cli

@@ -1,0 +1,23 @@
+#pragma once
+// Makes one call to every member that responds, directly or through a node that is reachable.
+
+#include <google/protobuf/message.h>
+
+#include <cstdint>
+#include <expected>
+#include <functional>
+#include <string>
+
+#include "core/base/error.h"
+#include "real/cli/flags.h"
+
+namespace pawl::real::cli {
+
+using MemberResult = std::function<void(std::uint64_t node, const std::expected<void, Error>&)>;
+
+/// `method` is a gRPC path. `reply` holds a member's response while `take` runs for it. Members that do not
+/// respond are reported too, unless none does.
+void call_each_member(const Flags& flags, const std::string& method, const google::protobuf::Message& request,
+                      google::protobuf::Message& reply, const MemberResult& take);
+
+}  // namespace pawl::real::cli

@@ -1,0 +1,25 @@
+#include "real/cli/member_checks.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace pawl::real::cli {
+
+std::string growth_warning(const v1::StatusReply& leader, MemberAction action) {
+  if (action != MemberAction::Add || leader.group_count() != 1 || leader.members_size() != 1) return {};
+  return "pawl: warning: this cluster has one Raft group, and that count is permanent: one node will lead "
+         "all writes, "
+         "and every node will hold all data. For more, create a new cluster with --groups\n";
+}
+
+std::string old_nodes_text(const Survey& survey) {
+  std::uint32_t highest = 0;
+  for (const auto& [id, node] : survey.nodes) highest = std::max(highest, node.status.supported_level());
+  for (const auto& [id, node] : survey.nodes)
+    if (node.responds && node.status.supported_level() < highest)
+      return fmt::format("node {} does not support feature level {}; upgrade it", id, highest);
+  return {};
+}
+
+}  // namespace pawl::real::cli

@@ -1,0 +1,86 @@
+#include "real/host/request_summary.h"
+
+#include <array>
+#include <variant>
+
+#include "core/machine/store/operations.h"
+
+namespace pawl::real {
+namespace {
+
+/// In the order of store::Step.
+constexpr auto kStoreOperationNames = std::to_array<std::string_view>(
+    {"get",           "exists",        "set",         "delete",          "extend",
+     "increment",     "append",        "scan",        "delete-range",    "get-space",
+     "compact",       "read-events",   "receipt",     "delete-space",    "delete-counter",
+     "stream create", "stream delete", "stream list", "stream describe", "stream append",
+     "stream read",   "stream commit", "stream trim", "range list",      "range split",
+     "range merge",   "range move"});
+static_assert(kStoreOperationNames.size() == std::variant_size_v<decltype(store::Step::value)>);
+
+template <class Request>
+RequestSummary summarize_store_request(const Request& request) {
+  RequestSummary summary{};
+  if constexpr (requires { request.stream; }) {
+    summary.name = request.stream;
+  } else if constexpr (store::StreamRequest<Request>) {
+    summary.name = request.prefix;
+  } else {
+    const store::Selection names = store::selection_of(request);
+    summary.space = names.space;
+    summary.name = !names.key.empty() ? names.key : !names.prefix.empty() ? names.prefix : names.start;
+  }
+  if constexpr (requires { request.wait; }) summary.waits = request.wait;
+  if constexpr (requires { request.wait_ms; }) summary.waits = request.wait_ms != 0;
+  return summary;
+}
+
+struct Summarizer {
+  RequestSummary operator()(const machine::SequenceCreate& it) const {
+    return {"create-sequence", "", it.name};
+  }
+  RequestSummary operator()(const machine::SequenceReserve& it) const {
+    return {"reserve-sequence", "", it.name};
+  }
+  RequestSummary operator()(const machine::SequenceDelete& it) const {
+    return {"delete-sequence", "", it.name};
+  }
+  RequestSummary operator()(const machine::SequenceAlter& it) const {
+    return {"alter-sequence", "", it.name};
+  }
+  RequestSummary operator()(const machine::SequenceGet& it) const { return {"get-sequence", "", it.name}; }
+  RequestSummary operator()(const machine::SequenceList& it) const {
+    return {"list-sequences", "", it.prefix};
+  }
+  RequestSummary operator()(const machine::LockAcquire& it) const { return {"lock", "", it.name}; }
+  RequestSummary operator()(const machine::LockRenew& it) const { return {"extend-lock", "", it.name}; }
+  RequestSummary operator()(const machine::LockRelease& it) const { return {"unlock", "", it.name}; }
+  RequestSummary operator()(const machine::LockGet& it) const { return {"get-lock", "", it.name}; }
+  RequestSummary operator()(const machine::LockAwait& it) const { return {"watch-lock", "", it.name, true}; }
+  RequestSummary operator()(const machine::LockList& it) const { return {"list-locks", "", it.prefix}; }
+  /// Clients cause no other commit operation.
+  RequestSummary operator()(const machine::CommitOperation& /*pin*/) const { return {"turn"}; }
+
+  RequestSummary operator()(const machine::StoreOperation& it) const {
+    RequestSummary summary =
+        std::visit([](const auto& request) { return summarize_store_request(request); }, it.step->value);
+    summary.operation = kStoreOperationNames[it.step->value.index()];
+    return summary;
+  }
+
+  RequestSummary operator()(const machine::Transaction& it) const {
+    const auto steps = steps_of(it, it.steps.empty() ? machine::Branch::Else : machine::Branch::Then);
+    const RequestSummary first = steps.empty() ? RequestSummary{} : std::visit(*this, steps.front());
+    return {"transact", first.space, first.name};
+  }
+};
+
+}  // namespace
+
+RequestSummary summarize(const node::Ask& ask) {
+  if (const auto* request = std::get_if<machine::Request>(&ask))
+    return std::visit(Summarizer{}, request->operation);
+  return std::visit(Summarizer{}, std::get<machine::Query>(ask));
+}
+
+}  // namespace pawl::real

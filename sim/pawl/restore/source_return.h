@@ -1,0 +1,14 @@
+#pragma once
+// Nodes of the old cluster come back, and call at the restored node.
+
+#include <string>
+
+#include "sim/pawl/client/session.h"
+
+namespace pawl::sim {
+
+/// Draws which of them do. The restored cluster must yield just while they can serve a group. Returns what is
+/// wrong, or an empty string.
+std::string check_return_of_source(PawlSession& me);
+
+}  // namespace pawl::sim
