@@ -16,7 +16,22 @@ LeaseGrace::LeaseGrace(const node::Options& options, LogIndex begin, Findings& f
       silence_max_(options.lease_checkpoint_interval == Duration{}
                        ? Duration{}
                        : options.lease_checkpoint_interval + options.raft.election_timeout),
+      heartbeat_(options.raft.heartbeat_interval),
       index_(begin) {}
+
+void LeaseGrace::stepped(const NodeStep& step) {
+  Duration applying{};
+  if (const auto known = applying_.find(step.node); known != applying_.end()) {
+    applying = step.now - known->second.second;
+    if (!step.status.is_applying || known->second.first != step.status.applied) applying_.erase(known);
+  }
+  if (step.status.is_applying) applying_.try_emplace(step.node, step.status.applied, step.now);
+  if (step.status.raft.role != raft::Role::Leader || (step.slow_time == Duration{} && applying <= heartbeat_))
+    return;
+  auto& [steps, entries] = slow_steps_and_entries_[step.status.raft.term];
+  steps = step.slow_time;
+  entries = std::max(entries, applying);
+}
 
 void LeaseGrace::read_log(const LogBook& logs, LogIndex last) {
   while (gives_grace_ && index_ < last) {
@@ -32,7 +47,11 @@ void LeaseGrace::begin_entry(Term term, const Command& command) {
   const Duration gap = now_ - before;
   const Duration outage =
       is_new_leader || (silence_max_ != Duration{} && gap > silence_max_) ? gap : Duration{};
-  if (command.outage > outage)
+  const auto slow = slow_steps_and_entries_.find(term);
+  const Duration slow_work = slow == slow_steps_and_entries_.end()
+                                 ? Duration{}
+                                 : slow->second.first + slow->second.second + heartbeat_;
+  if (command.outage > std::max(outage, slow_work))
     findings_->violated(
         oracle::kLeaseGrace,
         fmt::format("entry {} extends leases for an outage of {} us; the log shows one of {} us",

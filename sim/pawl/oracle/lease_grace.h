@@ -11,6 +11,7 @@
 #include "sim/oracle/findings.h"
 #include "sim/pawl/oracle/committed_entry.h"
 #include "sim/pawl/oracle/log_book.h"
+#include "sim/pawl/oracle/step_seen.h"
 
 namespace pawl::sim {
 
@@ -19,6 +20,8 @@ class LeaseGrace {
   /// The log begins behind `begin`.
   LeaseGrace(const node::Options& options, LogIndex begin, Findings& findings);
 
+  /// Slow work is an outage too, which the log does not show.
+  void stepped(const NodeStep& step);
   /// Reads the committed log up to `last`. What the earlier entries did to locks has been reported.
   void read_log(const LogBook& logs, LogIndex last);
   void committed(const LogBook& logs, const CommittedEntry& entry);
@@ -42,6 +45,11 @@ class LeaseGrace {
   bool gives_grace_;
   /// A leader that logs nothing for longer while a lease runs is not serving; zero: no limit.
   Duration silence_max_;
+  Duration heartbeat_;
+  /// By node: since when it has been applying one entry.
+  std::map<NodeId, std::pair<LogIndex, Instant>> applying_;
+  /// By term: the slow work of its leader.
+  std::map<Term, std::pair<Duration, Duration>> slow_steps_and_entries_;
   LogIndex index_;
   /// Of the latest entry with a command.
   Term term_;

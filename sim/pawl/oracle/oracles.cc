@@ -66,6 +66,7 @@ void Oracles::booted(NodeId node, std::uint64_t life, const node::Group& machine
 
 void Oracles::stepped(const NodeStep& step, std::span<const DiskImage* const> disks) {
   const DiskImage& disk = *disks[step.node.value - 1];
+  grace_.stepped(step);
   if (has_changed(step))
     check_change(step, disks);
   else if (const auto broken = raft::broken_leading(step.machine.raft(), step.status.raft))
