@@ -49,7 +49,7 @@ std::uint64_t unseen_max(const NodeStep& step, LogIndex before, std::uint64_t st
 
 void ClaimsKept::stepped(const NodeStep& step) {
   const raft::Status& raft = step.status.raft;
-  if (raft.role != raft::Role::Leader) return;
+  if (raft.role != raft::Role::Leader || step.status.is_applying) return;
   Leader& leader = leaders_[step.node.value];
   const bool is_first = leader.life != step.life || leader.term != raft.term;
   if (is_first) leader = {.life = step.life, .term = raft.term};

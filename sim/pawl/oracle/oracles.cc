@@ -198,7 +198,8 @@ void Oracles::check_invariants(const NodeStep& step) {
 void Oracles::check_applied(const NodeStep& step) {
   Seen& seen = seen_[step.node.value];
   const LogIndex applied = step.status.applied;
-  if (applied == seen.applied) return;
+  // The counts of a half-applied entry belong to no index.
+  if (applied == seen.applied || step.status.is_applying) return;
   if (applied < seen.applied)
     findings_->violated(oracle::kInvariant, fmt::format("node {} applied {} after {}", step.node.value,
                                                         applied.value, seen.applied.value));
