@@ -3,6 +3,7 @@
 // StoreOracle checks that nothing else is refused.
 
 #include <cstdint>
+#include <map>
 #include <vector>
 
 #include "core/node/node.h"
@@ -24,6 +25,7 @@ class DiskGrowth {
   std::uint64_t quota_bytes_;
   /// By node and group, after the node's latest step.
   std::vector<std::vector<std::uint64_t>> data_bytes_;
+  std::map<std::pair<NodeId, GroupId>, LogIndex> applied_;
 };
 
 }  // namespace pawl::sim

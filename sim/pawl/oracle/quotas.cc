@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/overloaded.h"
+#include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
 #include "core/node/command.h"
 #include "sim/pawl/model/branches.h"
@@ -38,11 +39,18 @@ bool lengthens_owner(const machine::Operation& operation, const machine::LockTab
   return claim != nullptr && renew->owner->size() > claim->owner.size();
 }
 
-bool is_new_set(const machine::Request& request) {
-  return !request.key && store::request_as<store::SetKeyRequest>(request.operation) != nullptr;
-}
-
 }  // namespace
+
+bool is_growing_set(const machine::Request& request, const machine::StateMachine& state) {
+  const auto* set = store::request_as<store::SetKeyRequest>(request.operation);
+  if (set == nullptr || request.key) return false;
+  const store::Version* before = set->sequential ? nullptr : state.keys().find(set->space, set->key);
+  if (before == nullptr || state.keys().space(set->space).head().manual) return true;
+  const bool gets_lifetime = set->ttl_ms != 0 || set->expire_at_ms != 0 || set->session;
+  const std::size_t size = set->keep_value ? before->value.size() : set->value.size();
+  if (set->keep_ttl || gets_lifetime == (before->lifetime != nullptr)) return size > before->value.size();
+  return gets_lifetime && size >= before->value.size();
+}
 
 bool may_add_sequence(const machine::Operation& operation) { return !makes(operation).empty(); }
 
@@ -57,12 +65,14 @@ std::uint64_t Quotas::resident_bytes(const NodeStep& step) const {
 
 void Quotas::stepped(const NodeStep& step) {
   const bool shows_what_it_saw =
-      std::exchange(applied_[step.node.value], step.status.applied) == step.status.applied;
+      std::exchange(applied_[step.node.value], step.status.applied) == step.status.applied &&
+      !step.status.is_applying;
   if (step.persist == nullptr || step.status.raft.role != raft::Role::Leader) return;
   for (const raft::Entry& entry : step.persist->log.append) {
     if (entry.command == nullptr || entry.term != step.status.raft.term) continue;
     for (const machine::Request& request : entry.command->requests) {
-      if (shows_what_it_saw && is_new_set(request) && resident_bytes(step) >= quota_.sequence_bytes)
+      if (shows_what_it_saw && is_growing_set(request, step.machine.machine()) &&
+          resident_bytes(step) >= quota_.sequence_bytes)
         object(step, "a value", resident_bytes(step), quota_.sequence_bytes);
       const bool renews = std::holds_alternative<machine::LockRenew>(request.operation);
       if (!renews && !may_add_claim(request.operation) && !may_add_sequence(request.operation)) continue;
@@ -80,8 +90,10 @@ void Quotas::look_at(const NodeStep& step, const machine::Request& request) {
   if (machine.locks().bytes() >= quota_.lock_bytes && lengthens_owner(request.operation, machine.locks()))
     return object(step, "a longer lock owner name", machine.locks().bytes(), quota_.lock_bytes);
   if (resident_bytes(step) < quota_.sequence_bytes) return;
+  // The name of a key becomes no sequence.
   const auto is_missing = [&](std::string_view name) {
-    return !machine.query(machine::SequenceGet{std::string(name)});
+    return !machine.query(machine::SequenceGet{std::string(name)}) &&
+           machine.keys().find("", name) == nullptr;
   };
   if (std::ranges::any_of(makes(request.operation), is_missing))
     object(step, "a new sequence", resident_bytes(step), quota_.sequence_bytes);

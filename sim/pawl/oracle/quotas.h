@@ -20,6 +20,9 @@ namespace pawl::sim {
 bool may_add_sequence(const machine::Operation& operation);
 bool may_add_claim(const machine::Operation& operation);
 
+/// Whether it makes the data larger for certain. A request with an idempotency key may be a retry.
+bool is_growing_set(const machine::Request& request, const machine::StateMachine& state);
+
 class Quotas {
  public:
   /// `quota` is that of every node. If nodes evict values, it does not limit those that can stay on disk.

@@ -172,7 +172,12 @@ bool StoreOracle::may_exceed_quota(const machine::Request& request) const {
   if (store::request_as<store::DeleteKeyRequest>(request.operation) != nullptr ||
       store::request_as<store::DeleteRangeRequest>(request.operation) != nullptr)
     return false;
-  const bool may_write_keys = std::holds_alternative<machine::StoreOperation>(request.operation) ||
+  const auto* reserve = std::get_if<machine::SequenceReserve>(&request.operation);
+  const bool may_add_to_key = reserve != nullptr &&
+                              reserve->on_missing == machine::OnMissing::CreateOrAddToKey &&
+                              order_.state().keys.logs().contains({"", reserve->name});
+  const bool may_write_keys = may_add_to_key ||
+                              std::holds_alternative<machine::StoreOperation>(request.operation) ||
                               std::holds_alternative<machine::Transaction>(request.operation);
   if (may_write_keys && plan_->disk_quota_bytes != 0 &&
       std::accumulate(peak_bytes_.begin(), peak_bytes_.end(), std::uint64_t{0}) >= plan_->disk_quota_bytes)
