@@ -47,8 +47,11 @@ bool holds_a_time_of_standing_by(const raft::Raft& raft, LogIndex needless) {
   return false;
 }
 
-bool only_releases_holds(const Command& command) {
-  return !command.requests.empty() && std::ranges::all_of(command.requests, commit::releases_holds);
+/// A full disk still completes transactions and serves reads.
+bool adds_no_data(const Command& command) {
+  return !command.requests.empty() && std::ranges::all_of(command.requests, [](const machine::Request& it) {
+    return commit::releases_holds(it) || commit::only_reads(it);
+  });
 }
 
 /// What a node may keep beyond its limits: the messages that complete transactions, and clients whose
@@ -106,8 +109,7 @@ void Bounds::check_entries(const NodeStep& step) const {
   if (step.persist == nullptr) return;
   for (const raft::Entry& entry : step.persist->log.append) {
     if (entry.command == nullptr) continue;
-    if (step.status.disk_is_full && entry.term == step.status.raft.term &&
-        !only_releases_holds(*entry.command))
+    if (step.status.disk_is_full && entry.term == step.status.raft.term && !adds_no_data(*entry.command))
       findings_->violated(oracle::kBounds,
                           fmt::format("node {} accepted a write although its disk is full", step.node.value));
     const machine::RequestBatch& requests = entry.command->requests;
