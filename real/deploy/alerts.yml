@@ -150,3 +150,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: The clock of member {{ $labels.member }} differs from the voters' median by 5 seconds or more.
+
+      - alert: PawlSuspendedAfterRestore
+        expr: pawl_suspended == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A restore has suspended {{ $labels.what }}; `pawl resume` gives the remedy.
+
+      - alert: PawlBackupTooOld
+        expr: time() - max by (job, namespace) (pawl_last_backup_timestamp_seconds) > 26 * 3600
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: No backup has been stored in the last 26 hours.

@@ -277,3 +277,28 @@ tests:
         exp_alerts:
           - exp_labels: {instance: a, member: "2", severity: warning}
             exp_annotations: {summary: "The clock of member 2 differs from the voters' median by 5 seconds or more."}
+
+  - interval: 1m
+    input_series:
+      - {series: 'pawl_suspended{instance="good",what="locks"}', values: '0+0x30'}
+      - {series: 'pawl_suspended{instance="bad",what="locks"}', values: '1+0x30'}
+    alert_rule_test:
+      - {alertname: PawlSuspendedAfterRestore, eval_time: 4m}
+      - alertname: PawlSuspendedAfterRestore
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {instance: bad, severity: warning, what: locks}
+            exp_annotations: {summary: "A restore has suspended locks; `pawl resume` gives the remedy."}
+
+  - interval: 5m
+    input_series:
+      - {series: 'pawl_last_backup_timestamp_seconds{job="good",instance="a"}', values: '0+0x360'}
+      - {series: 'pawl_last_backup_timestamp_seconds{job="good",instance="b"}', values: '0+300x360'}
+      - {series: 'pawl_last_backup_timestamp_seconds{job="bad",instance="c"}', values: '60+0x360'}
+    alert_rule_test:
+      - {alertname: PawlBackupTooOld, eval_time: 26h}
+      - alertname: PawlBackupTooOld
+        eval_time: 28h
+        exp_alerts:
+          - exp_labels: {job: bad, severity: warning}
+            exp_annotations: {summary: "No backup has been stored in the last 26 hours."}

@@ -1,5 +1,6 @@
 """Renders the Helm chart, and runs its pods' command lines and probes as processes."""
 
+import re
 import subprocess
 
 import yaml
@@ -112,7 +113,8 @@ class Helm(machines.MachineTest):
 
     def test_bad_values_are_refused(self):
         for setting, cause in (("initialMembers=0", "initialMembers"), ("tls.secretname=a", "secretname"),
-                               ("image.repository=", "set image.repository to")):
+                               ("image.repository=", "set image.repository to"),
+                               ("backup.schedule=@hourly", "set backup.claimName to")):
             with self.assertRaisesRegex(AssertionError, f"(?s)exited with.*{cause}"):
                 render(setting)
 
@@ -168,6 +170,56 @@ class Helm(machines.MachineTest):
         eventually(lambda: self.assertIn("tolerated: 1", first.pawl("health")))
         first.pawl("resume sequences --skip 100")
         self.assertIn("next orders 601", others[1].pawl("next-sequence orders"))
+
+    def test_recover(self):
+        first, lost, survivor = pods = self.grown_cluster(3, 0)
+        survivor.pawl("reserve-sequence orders 500 --create")
+        eventually(lambda: first.pawl("health"))
+
+        def reinstall(*settings):
+            for pod in pods:
+                pod.machine.stop()
+                pod.configure(render(*settings))
+            for pod in pods:
+                pod.start()
+
+        for pod in first, lost:
+            pod.machine.stop()
+            pod.machine.shell("rm -r /var/lib/pawl/*")
+        reinstall("recover=true")
+        [manual] = shell_blocks("docs/containers.md", "Recover from quorum loss")
+        send, receive, recover = [it.split() for it in re.findall(r" -- (sh \S+pod.sh \w+)", manual)]
+
+        def run(pod, command, status=0, data=None):
+            done = subprocess.run(pod.command_of({"exec": {"command": command}}), input=data, stdout=subprocess.PIPE,
+                                  timeout=120)
+            self.assertEqual(status, done.returncode)
+            return done.stdout
+
+        survivor.expect_waiting_script()
+        run(lost, send, 64)
+        archive = run(survivor, send)
+        run(first, receive, 2, archive[:len(archive) // 2])
+        run(first, receive, 0, archive)
+        run(survivor, recover, 64)
+        self.assertIn(b"suspended", run(first, recover))
+        run(first, recover, 64)
+        reinstall()
+        eventually(lambda: self.assertIn("tolerated: 1", first.pawl("health")))
+        first.pawl("resume sequences --skip 100")
+        self.assertIn("next orders 601", survivor.pawl("next-sequence orders"))
+
+    def test_scheduled_backup(self):
+        first, *_ = self.grown_cluster(3, 0)
+        objects = render("backup.schedule=@hourly", "backup.claimName=backups", "backup.keep=1")
+        template = objects["CronJob", "pawl-backup"]["jobTemplate"]["spec"]["template"]
+        self.assertNotEqual(objects["Service", "pawl"]["selector"], template["metadata"]["labels"])
+        [job] = template["spec"]["containers"]
+        [directory] = [mount["mountPath"] for mount in job["volumeMounts"]]
+        first.machine.shell(f"mkdir {directory}; touch {directory}/pawl-20000101T000000Z.backup")
+        first.machine.run(*job["command"], *job["args"])
+        [name] = first.machine.run("ls", directory).split()
+        self.assertIn("verified", first.pawl(f"verify-backup {directory}/{name}"))
 
     def test_pods_stay_ready_while_some_groups_serve(self):
         first, *others = self.grown_cluster(3, 2)

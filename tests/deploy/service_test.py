@@ -60,6 +60,13 @@ class Service(ServiceTest):
             node.shell("systemctl start pawld")
             workstation.wait_for(TERMINAL + "pawl health")
 
+    def test_scheduled_backups(self):
+        nodes, workstation = self.secured_cluster()
+        for block in shell_blocks("docs/recovery.md", "Scheduled backups"):
+            (workstation if block.startswith("# On the workstation") else nodes[0]).shell(TERMINAL + block)
+        self.assertIn("pawl-backup.service", nodes[0].shell("systemctl list-timers"))
+        self.assertIn("verified", nodes[0].shell("pawl verify-backup /var/lib/pawl-backups/*"))
+
     def test_life_cycle_keeps_the_data(self):
         node = self.node("a")
         install, allocate = "dpkg -i pawl_*.deb", "pawl next-sequence orders --create"

@@ -1,11 +1,14 @@
 # shellcheck shell=sh
-# The container's command, readiness probe and preStop hook, and the restore of a backup.
+# The container's command, readiness probe and preStop hook, and the restore or recovery of a cluster.
 # Usage: sh pod.sh start FLAG... | ready | wait-to-stop SECONDS | restore [FLAG...] <BACKUP
+#        sh pod.sh send >ARCHIVE | receive <ARCHIVE | recover [FLAG...]
 set -eu
 
 id=$((${POD_NAME##*-} + 1))
 data=/var/lib/pawl/data
 members_file=$data/members
+# During a recovery, the data directories of the old cluster.
+old=/var/lib/pawl/old
 
 host_of() { echo "${POD_NAME%-*}-$(($1 - 1)).$POD_DOMAIN"; }
 
@@ -50,6 +53,7 @@ must_join() {
 start() {
   # Process 1 ignores signals for which it has no handler.
   trap 'exit 0' TERM
+  while [ -n "${AWAIT_RECOVERY:-}" ]; do pause "for a recovery: reinstall without recover=true when it is done"; done
   if [ "$id" = 1 ] && [ -n "${AWAIT_RESTORE:-}" ]; then
     # A restore writes this file last, and holds the lock until it exits.
     until [ -e $data/marks ] && flock -n $data/LOCK true; do pause "for a backup: run pod.sh restore in this pod"; done
@@ -65,12 +69,53 @@ start() {
   exec pawld --id="$id" --peer="$own:7421" ${peers:+"--join=$peers"} "$@"
 }
 
+refuse() {
+  echo "pod.sh: $*" >&2
+  exit 64
+}
+
 restore() {
   if [ "$id" != 1 ] || [ -z "${AWAIT_RESTORE:-}" ]; then
-    echo "pod.sh: run this in pod ${POD_NAME%-*}-0 of a release with restore=true" >&2
-    exit 64
+    refuse "run this in pod ${POD_NAME%-*}-0 of a release with restore=true"
   fi
   exec pawld restore --into $data --members "$(initial_members)" "$@" -
+}
+
+# Sets this pod's data aside, so that it later joins the recovered cluster with an empty directory.
+begin_recovery() {
+  [ -n "${AWAIT_RECOVERY:-}" ] || refuse "run this in a release with recover=true"
+  if [ -e $old/recovered ] || { [ -e $members_file ] && [ -e "$old/node-$id" ]; }; then
+    refuse "$old is left from an earlier recovery; remove it first"
+  fi
+  mkdir -p $old
+  [ ! -e $members_file ] || mv $data "$old/node-$id"
+}
+
+send() {
+  [ "$id" != 1 ] || refuse "this pod's data is already in place; run pod.sh recover"
+  begin_recovery
+  [ -d "$old/node-$id" ] || refuse "this pod has no data"
+  exec tar -C $old -cf - "node-$id"
+}
+
+begin_recovery_in_first_pod() {
+  [ "$id" = 1 ] || refuse "run this in pod ${POD_NAME%-*}-0"
+  begin_recovery
+}
+
+# A directory gets its name only when it has arrived completely.
+receive() {
+  begin_recovery_in_first_pod
+  rm -rf $old/incoming
+  mkdir $old/incoming
+  tar -C $old/incoming -xf -
+  mv $old/incoming/node-* $old/
+}
+
+recover() {
+  begin_recovery_in_first_pod
+  pawld recover --into $data --members "$(initial_members)" "$@" $old/node-*
+  touch $old/recovered
 }
 
 # /readyz fails on every node when one group has no leader, although the other groups still serve.
@@ -111,6 +156,9 @@ case $action in
   start) start "$@" ;;
   ready) ready ;;
   restore) restore "$@" ;;
+  send) send ;;
+  receive) receive ;;
+  recover) recover "$@" ;;
   wait-to-stop) wait_to_stop "$1" ;;
-  *) echo "pod.sh: unknown action $action" >&2 && exit 64 ;;
+  *) refuse "unknown action $action" ;;
 esac

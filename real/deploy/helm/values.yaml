@@ -12,6 +12,8 @@ initialMembers: 3
 addedMembers: 0
 # The first pod waits for a backup instead of bootstrapping; see containers.md.
 restore: false
+# No pod starts its node, so that you can recover from a lost quorum; see containers.md.
+recover: false
 # How long a terminating pod keeps running while a group needs it for its quorum.
 stopWaitSeconds: 3600
 # More flags for pawld, such as --groups=4.
@@ -25,6 +27,16 @@ tls:
 etcd:
   # Serves the etcd v3 API on port 2379.
   enabled: false
+
+backup:
+  # A cron schedule, such as "0 * * * *". Empty disables backups.
+  schedule: ""
+  # How many backups remain.
+  keep: 48
+  # Required with a schedule: an existing volume claim for the files.
+  claimName: ""
+  # A secret whose key `token` is the token of a user with the backup right. Empty without authentication.
+  tokenSecretName: ""
 
 storage:
   size: 10Gi

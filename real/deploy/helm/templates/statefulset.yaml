@@ -74,6 +74,9 @@ spec:
             {{- if .Values.restore }}
             - {name: AWAIT_RESTORE, value: "yes"}
             {{- end }}
+            {{- if .Values.recover }}
+            - {name: AWAIT_RECOVERY, value: "yes"}
+            {{- end }}
             # For `kubectl exec POD -- pawl ...`.
             - {name: PAWL_ENDPOINTS, value: "$(POD_NAME).{{ $domain }}:7420"}
             {{- if .Values.tls.secretName }}
@@ -96,7 +99,7 @@ spec:
             httpGet: {path: /livez, port: 7423, scheme: {{ $scheme }}}
             periodSeconds: 2
             timeoutSeconds: 2
-            failureThreshold: {{ if .Values.restore }}43200{{ else }}300{{ end }}
+            failureThreshold: {{ if or .Values.restore .Values.recover }}43200{{ else }}300{{ end }}
             terminationGracePeriodSeconds: 30
           # /livez needs no quorum, and responds while the node loads its data.
           livenessProbe:
