@@ -202,7 +202,7 @@ class Helm(machines.MachineTest):
         run(first, receive, 2, archive[:len(archive) // 2])
         run(first, receive, 0, archive)
         run(survivor, recover, 64)
-        self.assertIn(b"suspended", run(first, recover))
+        self.assertIn(b"Acknowledged writes may be missing", run(first, recover))
         run(first, recover, 64)
         reinstall()
         eventually(lambda: self.assertIn("tolerated: 1", first.pawl("health")))

@@ -383,5 +383,7 @@ def back_up(d):
 
 @load("across groups")
 def show_the_activity(d):
+    d.pipe(("GET", name) for name in d.names(d.prefix + "k"))
     yield
+    d.redis.ask("GET", "latest")
     assert d.call("Activity.Get").names
