@@ -20,6 +20,17 @@ machine::StoreOperation revision_marker() {
   return marker;
 }
 
+/// The marker of a transaction that cannot write, which then needs no log entry.
+machine::StoreOperation reading_marker() {
+  static const auto marker = store::operation(
+      {store::GetKeyRequest{.space = kSpace, .key = std::string(1, '\0'), .omit_value = true}});
+  return marker;
+}
+
+bool cannot_write(const pb::TxnRequest& request) {
+  return only_reads(request.success()) && only_reads(request.failure());
+}
+
 /// A put always takes the next revision, so it can stand in for the marker.
 bool needs_marker(const Operations& branch) { return branch.empty() || !branch[0].has_request_put(); }
 
@@ -35,8 +46,9 @@ machine::StoreOperation store_step(const pb::RequestOp& operation, bool with_pre
   return store::operation({std::move(deletion)});
 }
 
-bool add_direct_steps(const Operations& branch, std::vector<machine::Step>& steps) {
-  if (needs_marker(branch)) steps.emplace_back(revision_marker());
+bool add_direct_steps(const Operations& branch, const machine::StoreOperation& marker,
+                      std::vector<machine::Step>& steps) {
+  if (needs_marker(branch)) steps.emplace_back(marker);
   for (const pb::RequestOp& operation : branch) {
     // etcd checks these options against the state before the transaction.
     if (operation.has_request_txn() || operation.request_range().revision() > 0 ||
@@ -54,8 +66,10 @@ std::optional<machine::Transaction> direct_transaction(const pb::TxnRequest& req
     if (!condition) return std::nullopt;
     transaction.conditions.emplace_back(store::condition(*std::move(condition)));
   }
-  if (!add_direct_steps(request.success(), transaction.steps)) return std::nullopt;
-  if (!request.compare().empty() && !add_direct_steps(request.failure(), transaction.else_steps.emplace()))
+  const machine::StoreOperation marker = cannot_write(request) ? reading_marker() : revision_marker();
+  if (!add_direct_steps(request.success(), marker, transaction.steps)) return std::nullopt;
+  if (!request.compare().empty() &&
+      !add_direct_steps(request.failure(), marker, transaction.else_steps.emplace()))
     return std::nullopt;
   return transaction;
 }
@@ -292,8 +306,7 @@ Task<Status> run_optimistically(Context& context, const pb::TxnRequest& request,
 
 Task<machine::Outcome> submit_direct(Context& context, const pb::TxnRequest& request,
                                      machine::Transaction& direct) {
-  if (only_reads(request.success()) && only_reads(request.failure()))
-    return context.write_repeatable(std::move(direct));
+  if (cannot_write(request)) return context.write_repeatable(std::move(direct));
   return context.write(std::move(direct));
 }
 

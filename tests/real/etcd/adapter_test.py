@@ -46,6 +46,16 @@ class OneNode(WithFlags):
         host, port = self.address.split(":")
         return self.enterContext(socket.create_connection((host, int(port)), timeout=30))
 
+    def test_a_txn_that_only_reads_is_not_logged(self):
+        self.start()
+        revision = self.grpc.Put(key=b"a", value=b"1").header.revision
+        reads = [{"request_range": {"key": key}} for key in (b"a", b"b")]
+        shapes = [{"success": reads}, {}, {"compare": [{"key": b"a", "version": 7}], "failure": reads}]
+        before = self.grpc.Status().raftIndex
+        for shape in shapes * 50:
+            self.assertEqual(self.grpc.Txn(**shape).header.revision, revision)
+        self.assertLess(self.grpc.Status().raftIndex - before, 20)
+
     def test_txn_on_a_busy_key_commits(self):
         self.start()
         stop = threading.Event()
