@@ -24,6 +24,16 @@ void Raft::heard_busy(NodeId member, Instant heard_at) {
     return;
   }
   auto* follower = std::get_if<Follower>(&role_);
+  // During an election, a voter waits for its candidate, and the candidate for the votes that it lacks.
+  const auto* candidate = std::get_if<Candidate>(&role_);
+  const bool awaits_vote =
+      candidate != nullptr && members().is_voter(member) && candidate->ballots.of(member) == Ballot::Missing;
+  const bool awaits_result = follower != nullptr && follower->leader == kNobody &&
+                             hard_.voted_for == member && log_.last().term != hard_.term;
+  if ((awaits_vote || awaits_result) && election_at_ < heard_at + patience_) {
+    PAWL_SOMETIMES("raft.election-waits-for-a-busy-member");
+    election_at_ = heard_at + patience_;
+  }
   if (follower == nullptr || follower->leader != member || heard_at <= follower->heard_at) return;
   PAWL_SOMETIMES("raft.follower-waits-for-a-busy-leader");
   follower->heard_at = heard_at;
