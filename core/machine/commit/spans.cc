@@ -141,8 +141,10 @@ class SpanBuilder {
                   true);
   }
 
-  void add_keys(const std::string& name, const store::DeleteCounterRequest& /*request*/) {
+  void add_keys(const std::string& name, const store::DeleteCounterRequest& request) {
     add_partition_of(name, true);
+    // It fails while keys have the prefix.
+    add_selection(name, {request.space, {}, request.key}, false);
   }
 
   template <class Request>
