@@ -385,5 +385,36 @@ TEST_F(Contention, ARecreatedStreamRefusesAStaleOffset) {
   EXPECT_EQ(commit_offset(new_id), "ok");
 }
 
+TEST_F(Contention, DeletingACounterOrASpaceWaitsForAPreparedDeletionOfItsKeys) {
+  rules.level = kCleanupLevel;
+  const std::vector<std::pair<std::string, machine::StoreOperation>> cases{
+      {"", operation({store::DeleteCounterRequest{.key = "q/t"}})},
+      {"s", operation({store::DeleteCounterRequest{.space = "s", .key = "q/t"}})},
+      {"s", operation({store::DeleteSpaceRequest{.space = "s"}})}};
+  for (const auto& [space, deletion] : cases) {
+    completed.clear();
+    ASSERT_TRUE(run(operation({store::SetKeyRequest{.space = space, .key = "q/t", .sequential = true}})));
+    const Vote vote = prepare(steps({operation({store::DeleteRangeRequest{.space = space, .prefix = "q"}})}));
+    EXPECT_TRUE(waits(deletion)) << space;
+    ASSERT_TRUE(finish(vote));
+    EXPECT_EQ(completed, std::vector<std::string>{"ok"}) << space;
+  }
+}
+
+TEST_F(Contention, TheEndOfADeletedSpaceTakesNobodysHistory) {
+  rules.level = kCleanupLevel;
+  ASSERT_TRUE(run(operation({store::SetKeyRequest{.space = "s", .key = "k"}})));
+  ASSERT_TRUE(run(operation({store::DeleteKeyRequest{.space = "s", .key = "k"}})));
+  ASSERT_TRUE(run(operation({store::DeleteSpaceRequest{.space = "s"}})));
+  ASSERT_TRUE(run(put("other")));
+  // Only the space's own changes have to go: its record is larger than the other key's change.
+  std::vector<Outcome> outcomes;
+  machine::ApplyContext context{.index = LogIndex{5}, .now = story.now, .wall = story.wall, .rules = rules};
+  context.retention.history_bytes = 1000;
+  story.machine.apply(context, {}, outcomes);
+  EXPECT_FALSE(story.machine.keys().has_space("s"));
+  EXPECT_EQ(story.machine.keys().space("").history().size(), 1U);
+}
+
 }  // namespace
 }  // namespace pawl::commit

@@ -162,7 +162,7 @@ void KeyTable::set_floor(std::uint64_t revision, std::uint64_t timestamp) {
 }
 
 void KeyTable::erase_deleted_spaces(ClusterTime now) {
-  for (std::uint64_t left = kExtraDrops.value(); left > 0 && !erasable_.empty(); --left) {
+  while (!erasable_.empty()) {
     PAWL_SOMETIMES("store.deleted-space-is-erased");
     const auto erased = spaces_.extract(erasable_.extract(erasable_.begin()).value());
     const Tracked& tracked = erased.mapped();
@@ -298,10 +298,12 @@ std::uint64_t KeyTable::trim(const machine::ApplyContext& context, std::uint64_t
   for (; dropped < count && *drops_left_ > 0; ++dropped) {
     auto oldest = oldest_.begin();
     while (oldest != oldest_.end() && spans_groups(oldest->second) && oldest->first >= frontier) ++oldest;
+    // These spaces are about to go, so nobody's history has to make room for them.
+    const std::uint64_t bytes = usage_.history_bytes - erasable_.size() * kSpaceBytes;
     // Ephemeral timestamps are not times.
     const bool is_due =
         oldest != oldest_.end() && (oldest->first == 0 || (!is_ephemeral_ && oldest->first + age_max < now) ||
-                                    usage_.history_bytes > context.retention.history_bytes);
+                                    bytes > context.retention.history_bytes);
     if (!is_due) {
       drops_left_ = 0;
       break;
