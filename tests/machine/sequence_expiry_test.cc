@@ -36,14 +36,11 @@ class SequenceExpiry : public testing::Test {
   FeatureLevel level = kCleanupLevel;
 };
 
-TEST_F(SequenceExpiry, EndsWithItsIncarnation) {
+TEST_F(SequenceExpiry, EndsWithItsSequence) {
   const SequenceDelete remove{"s"};
   const std::vector<Operation> endings{
-      remove,
-      SequenceAlter{.name = "s", .restart = 7},
-      operation({store::DeleteKeyRequest{.key = "s", .include_sequence = true}}),
-      Transaction{{}, {remove}},
-      Transaction{{}, {remove, draw("s")}},
+      remove, operation({store::DeleteKeyRequest{.key = "s", .include_sequence = true}}),
+      Transaction{{}, {remove}}, Transaction{{}, {remove, draw("s")}},
       Transaction{{}, {remove, operation({store::SetKeyRequest{.key = "s"}})}}};
   for (std::size_t at = 0; at < endings.size(); ++at) {
     story = {};
@@ -52,6 +49,28 @@ TEST_F(SequenceExpiry, EndsWithItsIncarnation) {
     EXPECT_EQ(expiries(), 0U) << at;
     EXPECT_FALSE(story.machine.next_expiry()) << at;
     EXPECT_TRUE(story.restart()) << at;
+  }
+}
+
+/// `pawl resume` alters a sequence, which must not make a counter of a rate limiter permanent.
+TEST_F(SequenceExpiry, SurvivesAnAlterationFromLevelFourOn) {
+  const SequenceAlter alter{.name = "s", .restart = 7};
+  const std::vector<Operation> alterations{alter, SequenceAlter{.name = "s", .increment = 2},
+                                           Transaction{{}, {alter, draw("s"), alter}},
+                                           Transaction{{}, {alter, SequenceReserve{"missing"}}}};
+  for (const FeatureLevel it : {kIsolationLevel, kCleanupLevel}) {
+    for (const Operation& alteration : alterations) {
+      story = {};
+      level = it;
+      create_with_ttl("s");
+      const bool is_altered = run(alteration).has_value();
+      ASSERT_TRUE(story.restart());
+      story.now = story.now + seconds(59);
+      EXPECT_TRUE(run(SequenceReserve{"s"}));
+      story.now = story.now + seconds(2);
+      EXPECT_EQ(run(SequenceReserve{"s"}).has_value(), is_altered && level < kCleanupLevel);
+      EXPECT_EQ(expiries(), 0U);
+    }
   }
 }
 

@@ -190,8 +190,16 @@ Outcome StateMachine::change(const SequenceAlter& alter, Applying& applying) {
   PAWL_SOMETIMES("machine.alters");
   next.current = parameters.initial;
   next.revision = first_revision(*incarnation, applying.context);
-  next.incarnation = *incarnation;
+  const std::uint64_t previous = std::exchange(next.incarnation, *incarnation);
   sequences_.replace(place, next);
+  if (applying.context.rules.level >= kCleanupLevel && keys_->has_space(store::kSequenceExpiries))
+    if (const auto* expiry = store::Reader{*keys_, sequences_, {}}.expiry_of(alter.name, previous)) {
+      PAWL_SOMETIMES("machine.altered-sequence-keeps-its-time-to-live");
+      keys_->put(store::kSequenceExpiries, {.key = alter.name,
+                                            .value = Bytes(std::to_string(*incarnation)),
+                                            .timestamp = writer(applying).timestamp,
+                                            .lifetime = expiry->lifetime});
+    }
   stale_expiries_.note(alter.name, *keys_);
   return Found{std::move(next)};
 }

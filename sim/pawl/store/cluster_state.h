@@ -55,6 +55,8 @@ struct ClusterState {
   std::map<GroupId, Horizon> floors{};
   /// Below feature level 3, a transaction takes a name of the other kind for missing.
   bool transactions_check_kinds = true;
+  /// Below feature level 4, an altered sequence loses its time to live.
+  bool alter_keeps_expiry = true;
   std::uint64_t visits_max = kVisitsMax;
 
   std::uint64_t serial() const { return objects.size() - 1; }

@@ -54,8 +54,7 @@ Outcome Execution::apply(const SequenceChange& change) {
       if (change.on_missing == machine::OnMissing::CreateOrAddToKey) return add_to_key(change);
     return failure(ErrorCode::WrongType);
   }
-  // A scheduled deletion belongs to one incarnation.
-  if (kDeletes || std::is_same_v<SequenceChange, machine::SequenceAlter>)
+  if (kDeletes || (std::is_same_v<SequenceChange, machine::SequenceAlter> && !state_.alter_keeps_expiry))
     objects_.sequence_expiries.erase(change.name);
   Counters counters(before);
   return objects_.sequences.apply(moment({"", change.name}), change, counters);
