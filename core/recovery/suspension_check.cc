@@ -2,10 +2,15 @@
 
 #include <variant>
 
+#include "core/base/groups.h"
+#include "core/base/marks.h"
 #include "core/base/member_id.h"
 #include "core/machine/commit/footprint.h"
+#include "core/machine/requests/asked.h"
+#include "core/machine/slot.h"
 #include "core/machine/store/ephemeral.h"
 #include "core/machine/store/key_table.h"
+#include "core/node/commit/transaction_driver.h"
 #include "core/recovery/suspension.h"
 
 namespace pawl::recovery {
@@ -112,11 +117,30 @@ class SuspensionCheck {
   bool assumes_all_;
 };
 
+/// Whether the request's idempotency key is on record or has expired.
+bool cannot_run_again(const node::Node& node, const machine::Request& request) {
+  if (const auto group = commit::group_of(request, node.group_count()))
+    return node.group(*group).machine().answered().is_settled(request);
+  const std::string root = node::record_root(request);
+  const node::Group& home = node.group(group_of_slot(machine::slot_of_root(root), node.group_count()));
+  const machine::Asked asked{machine::request_key(root, *request.key),
+                             machine::asked_by(request, machine::Edition::Current).fingerprint};
+  const auto known =
+      home.machine().answered().recognise({.index = {}, .now = {}, .wall = home.machine().calendar()}, asked);
+  return known && (*known || (known->error().code != ErrorCode::KeyFromFuture &&
+                              known->error().code != ErrorCode::KeysFull));
+}
+
 }  // namespace
 
 std::optional<Error> check_suspensions(const node::Node& node, const machine::Request& request,
                                        bool assumes_all) {
-  return std::visit(SuspensionCheck(node, assumes_all), request.operation);
+  auto refusal = std::visit(SuspensionCheck(node, assumes_all), request.operation);
+  if (!refusal || !request.key || assumes_all) return refusal;
+  // A refusal says that nothing was done, which is wrong for a retry.
+  const bool is_retry = cannot_run_again(node, request);
+  PAWL_SOMETIMES("restore.retry-passes-a-suspension", is_retry);
+  return is_retry ? std::nullopt : refusal;
 }
 
 bool is_joining(const node::Node& node) {

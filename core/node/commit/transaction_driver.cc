@@ -41,8 +41,13 @@ Error not_committed(const Error& cause) {
           "nothing was changed: a group of the transaction did not respond in time; try again"};
 }
 
-/// The partition key of the idempotency record: that of the first name. A retry must find the record after a
-/// range has moved, so records for a ranged space are hashed over the groups by the first step's key.
+machine::Request without_barrier(const machine::Request& request) {
+  const auto* barrier = commit::request_as<commit::Prepare>(request);
+  return barrier == nullptr ? request : machine::Request{{}, *barrier->part};
+}
+
+}  // namespace
+
 std::string record_root(const machine::Request& request) {
   std::string root(machine::root_of(machine::first_name(request)));
   if (!store::is_ranged(root)) return root;
@@ -53,13 +58,6 @@ std::string record_root(const machine::Request& request) {
   if (first == nullptr || !store::is_ranged(*first)) return root;
   return root + ':' + std::to_string(Hasher{}.add(store::selection_of(*first->step).key).finish().low);
 }
-
-machine::Request without_barrier(const machine::Request& request) {
-  const auto* barrier = commit::request_as<commit::Prepare>(request);
-  return barrier == nullptr ? request : machine::Request{{}, *barrier->part};
-}
-
-}  // namespace
 
 TransactionDriver::TransactionDriver(machine::Request request, const Options& options, std::uint64_t owner,
                                      const RangeCache& cache, TransactionPlan::Settings settings)

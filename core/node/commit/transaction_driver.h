@@ -7,12 +7,17 @@
 #include <cstdint>
 #include <optional>
 #include <set>
+#include <string>
 
 #include "core/node/commit/task.h"
 #include "core/node/commit/transaction_plan.h"
 #include "core/node/group/options.h"
 
 namespace pawl::node {
+
+/// The partition key of the idempotency record: that of the first name. A retry must find the record after a
+/// range has moved, so records for a ranged space are hashed over the groups by the first step's key.
+std::string record_root(const machine::Request& request);
 
 class TransactionDriver {
  public:

@@ -151,7 +151,12 @@ class ServiceCheck {
     const auto* written = store::reply_as<store::WriteReply>(result);
     if (set == nullptr || written == nullptr || !written->applied || written->timestamp == 0) return nullptr;
     // A key whose time has passed is not written.
-    if (set->expire_at_ms != 0) return nullptr;
+    if (set->expire_at_ms != 0) {
+      const machine::Outcome read = node_.ask(machine::Query(store::operation(
+          {store::GetKeyRequest{set->space, written->key.empty() ? set->key : written->key}})));
+      const auto* found = read ? store::reply_as<store::GetKeyReply>(*read) : nullptr;
+      if (found == nullptr || !found->entry) return nullptr;
+    }
     if (is_suspended_ && set->sequential && set->min_number == 0)
       return "a sequential key reuses numbers before it is resumed";
     if (rebuilt_.result.counter_base && written->timestamp <= timestamp_) return "a timestamp is repeated";
@@ -271,8 +276,11 @@ class ServiceCheck {
     if (!request.key || store::receipt_of(request.operation) != nullptr) return;
     const machine::Outcome outcome = node_.ask(request);
     PAWL_SOMETIMES("restore.lost-write-is-retried", has_failed_with(outcome, ErrorCode::KeyExpired));
-    if (outcome && !model::matches(*call.outcome, outcome) && !is_recovered_response(request, outcome))
-      fail("a retry runs a second time", request, outcome);
+    if (has_failed_with(outcome, ErrorCode::KeyExpired) || has_failed_with(outcome, ErrorCode::AlreadyDone))
+      return;
+    if (!model::matches(*call.outcome, outcome) && !is_recovered_response(request, outcome))
+      fail(outcome ? "a retry runs a second time" : "the retry of a write that took effect is refused",
+           request, outcome);
   }
 
   /// Whether the timestamp sequence was already ahead when the data was taken, and has issued few values
