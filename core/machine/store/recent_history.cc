@@ -79,6 +79,10 @@ void RecentHistory::on_drop(const Space& space, bool is_recent, ClusterTime now)
   PAWL_SOMETIMES("store.dropped-change-is-kept-for-readers");
   const Change& oldest = space.history().front();
   Tail& tail = tail_of(space, now);
+  // Only running watches still get what a requested compaction has removed.
+  const std::uint64_t revision = oldest.current->position.revision;
+  if (revision <= space.head().first_read && revision != space.head().dropped_revision)
+    tail.lost_timestamp = std::max(tail.lost_timestamp, oldest.current->timestamp);
   tail.changes.push_back(
       {{owning_copy(space, oldest.current), owning_copy(space, oldest.previous)}, tail.until});
   const std::uint64_t bytes = kept_bytes(tail.changes.back().change);
