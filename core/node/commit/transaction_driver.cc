@@ -186,12 +186,15 @@ void TransactionDriver::on_outcome(GroupId group, machine::Outcome outcome, Task
   if (proposed_) return on_decision(std::move(outcome), out);
   PAWL_CHECK(outstanding_ > 0);
   const auto* vote = outcome ? commit::reply_as<commit::Vote>(*outcome) : nullptr;
-  if (!outcome) {
+  // A part that replaces another cannot wait, so it is aborted if its new key is busy.
+  const bool is_new_key_busy = !outcome && outcome.error().code == ErrorCode::Overloaded &&
+                               phase_ == Phase::PreparingAgain && !settings_.reserves_all_groups;
+  if (!outcome && !is_new_key_busy) {
     const ErrorCode code = outcome.error().code;
     const bool is_final = code == ErrorCode::Conflict || code == ErrorCode::Exhausted;
     if (is_final && !votes_.contains(group)) engaged_.erase(group);
     failure_ = is_final ? outcome.error() : not_committed(outcome.error());
-  } else if (vote != nullptr && vote->busy) {
+  } else if (is_new_key_busy || (vote != nullptr && vote->busy)) {
     busy_ = std::min(busy_.value_or(group), group);
   } else if (vote != nullptr) {
     votes_[group] = *vote;
