@@ -287,11 +287,17 @@ void SerialOrder::check_compaction(const std::string& space) {
   if (starts_at_floor || head.first_event <= std::max(before.first_event, requested.revision)) return;
   const bool is_old =
       std::cmp_less(head.dropped_timestamp, moment().wall.ns / 1000 - limits.history_time.ns / 1000);
-  if (requested.manual == true ||
-      (!is_old && bytes + largest_revision_bytes(stored_) <= limits.history_bytes))
+  // A deleted space counts as history until its last change is discarded.
+  constexpr std::uint64_t kSpaceBytes = 1024;
+  const auto floor = state_.floors.find(group_);
+  const bool erased_a_space_since =
+      floor != state_.floors.end() && floor->second.dropped_timestamp >= head.dropped_timestamp;
+  const std::uint64_t last_drop = largest_revision_bytes(stored_) + (erased_a_space_since ? kSpaceBytes : 0);
+  if (requested.manual == true || (!is_old && bytes + last_drop <= limits.history_bytes))
     findings_->violated(
         oracle::kSerializable,
-        fmt::format("group {} discarded history of space {:?} that it should keep", group_.value, space));
+        fmt::format("group {} discarded history of space {:?} that it should keep; {} of {} bytes are in use",
+                    group_.value, space, bytes, limits.history_bytes));
 }
 
 std::string SerialOrder::unfinished_work() const {
