@@ -33,7 +33,7 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
     take(now.monotonic, std::move(input), taken);
   }
   if (now.monotonic < guests_until_) tell_of_guests(now.monotonic, taken);
-  if (bytes_ || is_left_alone_at_last() || ill_timed_orders_ppm_ != 0 || upgrades_)
+  if (bytes_ || is_left_alone_at_last() || ill_timed_orders_ppm_ != 0 || upgrades_ || slow_step_ppm_ != 0)
     for (const node::Input& input : taken) note(now.monotonic, input);
   if (steps_per_change_ != 0 && first().is_leader()) change_members(now.monotonic, taken, choices);
   if (upgrades_ && first().is_leader() && now.monotonic < operator_until_) upgrade(taken, choices);
