@@ -75,12 +75,14 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
     if (step.begins_entry && command->outage.ns != 0) extend_leases();
     // An entry trims between its requests too, by the settings that were in force before this step.
     if (steps++ > requests_per_trim) follow_compactions(compacted_spaces(step));
+    upcoming_ = step.dequeued;
     if (step.request) execute(*step.request);
     check_arrivals(step);
     expire_locks();
     expire_batches();
     expire_keys(step);
     for (const Executed& done : step.dequeued) {
+      upcoming_ = upcoming_.subspan(1);
       execute(done);
       expire_keys(step);
     }
@@ -113,9 +115,17 @@ model::Moment SerialOrder::moment() const {
 
 /// A token that is still to come has not ended: the refusal of its request is remembered.
 bool SerialOrder::has_ended(const std::optional<machine::Guard>& guard) const {
-  if (!guard || state_.objects.back().locks.has_claim(*guard)) return false;
-  return guard->token <=
-         replay(state_.keys.group_of({"", guard->lock})).machine().counter_of(model::root_of(guard->lock));
+  const model::Objects& objects = state_.objects.back();
+  if (!guard || objects.locks.has_claim(*guard)) return false;
+  const std::string root(model::root_of(guard->lock));
+  // The group's counter already includes the numbers that the rest of this step takes.
+  model::ClusterChoices later;
+  for (const Executed& it : upcoming_) add_numbers(it.request.operation, it.outcome, later);
+  const std::uint64_t issued = objects.numbers.contains(root) ? objects.numbers.at(root) : 0;
+  const auto is_new = [&](std::uint64_t number) { return number > issued && number <= guard->token; };
+  for (const auto& [name, numbers] : later.numbers)
+    if (model::root_of(name) == root && std::ranges::any_of(numbers, is_new)) return false;
+  return guard->token <= replay(state_.keys.group_of({"", guard->lock})).machine().counter_of(root);
 }
 
 void SerialOrder::execute(const Executed& done) {

@@ -115,6 +115,8 @@ class SerialOrder {
   // During apply().
   GroupId group_;
   LockObserver observe_locks_;
+  /// The requests of the current step that the group has executed and the model has not.
+  std::span<const Executed> upcoming_;
   /// In this entry, which expires only so many.
   std::uint64_t expired_claims_ = 0;
   std::uint64_t expired_keys_ = 0;
