@@ -25,7 +25,12 @@ class DiskGrowth {
   std::uint64_t quota_bytes_;
   /// By node and group, after the node's latest step.
   std::vector<std::vector<std::uint64_t>> data_bytes_;
-  std::map<std::pair<NodeId, GroupId>, LogIndex> applied_;
+  struct State {
+    LogIndex applied;
+    bool is_applying = false;
+    machine::StateMachine machine;
+  };
+  std::map<std::pair<NodeId, GroupId>, State> states_;
 };
 
 }  // namespace pawl::sim

@@ -20,17 +20,26 @@ LeaseGrace::LeaseGrace(const node::Options& options, LogIndex begin, Findings& f
       index_(begin) {}
 
 void LeaseGrace::stepped(const NodeStep& step) {
-  Duration applying{};
-  if (const auto known = applying_.find(step.node); known != applying_.end()) {
-    applying = step.now - known->second.second;
-    if (!step.status.is_applying || known->second.first != step.status.applied) applying_.erase(known);
+  const raft::Status& raft = step.status.raft;
+  Process& process = processes_[step.node];
+  if (process.life != step.life) process = {.life = step.life};
+  const auto add_slow_work = [&](Instant from, Instant until) {
+    process.slow_from = from > process.slow_until + heartbeat_ ? from : std::min(process.slow_from, from);
+    process.slow_until = std::max(process.slow_until, until);
+  };
+  if (process.applying) {
+    const auto [applied, since] = *process.applying;
+    if (step.now - since > heartbeat_) add_slow_work(since, step.now);
+    if (!step.status.is_applying || applied != step.status.applied) process.applying.reset();
   }
-  if (step.status.is_applying) applying_.try_emplace(step.node, step.status.applied, step.now);
-  if (step.status.raft.role != raft::Role::Leader || (step.slow_time == Duration{} && applying <= heartbeat_))
-    return;
-  auto& [steps, entries] = slow_steps_and_entries_[step.status.raft.term];
-  steps = step.slow_time;
-  entries = std::max(entries, applying);
+  if (step.status.is_applying && !process.applying) process.applying = {step.status.applied, step.now};
+  // The group takes part in a slow step, or learns of it in its next one.
+  const Duration slow_step = step.slow_time - std::exchange(process.slow_time, step.slow_time);
+  if (slow_step > Duration{}) add_slow_work(step.now, step.now + slow_step);
+  const LogIndex before = std::exchange(process.last, raft.last);
+  if (raft.role == raft::Role::Leader && step.now <= process.slow_until + heartbeat_)
+    for (LogIndex index = before.next(); index <= raft.last; index = index.next())
+      slow_work_before_[{raft.term, index}] = process.slow_until - process.slow_from + heartbeat_;
 }
 
 void LeaseGrace::read_log(const LogBook& logs, LogIndex last) {
@@ -47,10 +56,8 @@ void LeaseGrace::begin_entry(Term term, const Command& command) {
   const Duration gap = now_ - before;
   const Duration outage =
       is_new_leader || (silence_max_ != Duration{} && gap > silence_max_) ? gap : Duration{};
-  const auto slow = slow_steps_and_entries_.find(term);
-  const Duration slow_work = slow == slow_steps_and_entries_.end()
-                                 ? Duration{}
-                                 : slow->second.first + slow->second.second + heartbeat_;
+  const auto slow = slow_work_before_.extract({term, index_});
+  const Duration slow_work = slow.empty() ? Duration{} : slow.mapped();
   if (command.outage > std::max(outage, slow_work))
     findings_->violated(
         oracle::kLeaseGrace,

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -27,6 +28,16 @@ class LeaseGrace {
   void committed(const LogBook& logs, const CommittedEntry& entry);
 
  private:
+  struct Process {
+    std::uint64_t life = 0;
+    LogIndex last{};
+    Duration slow_time{};
+    /// The applied index while an entry is half applied, and since when.
+    std::optional<std::pair<LogIndex, Instant>> applying{};
+    /// Its latest uninterrupted slow work.
+    Instant slow_from{};
+    Instant slow_until{INT64_MIN / 2};
+  };
   using Claim = std::pair<std::string, std::uint64_t>;
   struct Holder {
     /// The shortest one that it has asked for.
@@ -46,10 +57,9 @@ class LeaseGrace {
   /// A leader that logs nothing for longer while a lease runs is not serving; zero: no limit.
   Duration silence_max_;
   Duration heartbeat_;
-  /// By node: since when it has been applying one entry.
-  std::map<NodeId, std::pair<LogIndex, Instant>> applying_;
-  /// By term: the slow work of its leader.
-  std::map<Term, std::pair<Duration, Duration>> slow_steps_and_entries_;
+  std::map<NodeId, Process> processes_;
+  /// For the entries that a leader appended during or just after slow work: how long that work took.
+  std::map<std::pair<Term, LogIndex>, Duration> slow_work_before_;
   LogIndex index_;
   /// Of the latest entry with a command.
   Term term_;

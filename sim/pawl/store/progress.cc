@@ -112,7 +112,9 @@ void ProgressChecks::observe(const GroupReplay::Step& step, const machine::Rules
     check_order(done);
     queued_.erase(done.ticket);
   }
-  if (rules.level >= kIsolationLevel) check_work(step, rules.visits_max);
+  if (rules.level < kIsolationLevel) return;
+  check_work(step, rules.visits_max);
+  check_total_work(step, rules.visits_max);
 }
 
 void ProgressChecks::check_bystander(const machine::Request& queued, FeatureLevel level) const {
@@ -198,6 +200,35 @@ void ProgressChecks::check_work(const GroupReplay::Step& step, std::uint64_t vis
                         "request");
   // What follows the release of a hold may be expiry, which an entry's budget leaves out.
   if (step.request && !completes_a_transaction(step.request->request)) visits_ += step.visits;
+}
+
+/// An entry has one budget, and the last request that it begins has another. Beyond those it may only visit
+/// the keys that requests name, repeat the work of a vote, and delete what has expired or lost its session.
+void ProgressChecks::check_total_work(const GroupReplay::Step& step, std::uint64_t visits_max) {
+  if (step.begins_entry) {
+    total_visits_ = 0;
+    total_visits_max_ = 2 * visits_max;
+  }
+  bool ends_keys = step.begins_entry;
+  const auto add = [&](const machine::Request& request) {
+    const bool completes = completes_a_transaction(request);
+    total_visits_max_ += point_visits(request) + budget_of(request, completes ? visits_max : 0);
+    // A request ends the overdue holders of the locks that it names.
+    ends_keys = ends_keys || completes || request.guard ||
+                std::visit([]<class T>(const T&) { return machine::kChangesLocks<T>; }, request.operation);
+  };
+  if (step.request) add(step.request->request);
+  for (const GroupReplay::Executed& done : step.dequeued) add(done.request);
+  const auto is_deletion = [](const machine::StoreRow& it) { return it.version->count == 0; };
+  if (ends_keys)
+    total_visits_max_ +=
+        static_cast<std::uint64_t>(std::ranges::count_if(step.versions, is_deletion)) * kVisitsPerWrite;
+  total_visits_ += step.visits;
+  if (total_visits_ > total_visits_max_)
+    findings_->violated(oracle::kWork,
+                        fmt::format("an entry visited {} keys; its requests and deletions explain {}",
+                                    total_visits_, total_visits_max_),
+                        "total");
 }
 
 }  // namespace pawl::sim

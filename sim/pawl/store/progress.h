@@ -27,6 +27,7 @@ class ProgressChecks {
   void check_order(const GroupReplay::Executed& done) const;
   void check_bytes(const GroupReplay::Executed& done, std::uint64_t visits_max);
   void check_work(const GroupReplay::Step& step, std::uint64_t visits_max);
+  void check_total_work(const GroupReplay::Step& step, std::uint64_t visits_max);
 
   Findings* findings_;
   /// By ticket.
@@ -35,6 +36,9 @@ class ProgressChecks {
   std::uint64_t visits_ = 0;
   /// And the bytes of large values that they returned or produced by appending.
   std::uint64_t bytes_ = 0;
+  /// All that it has visited, expiry included, and the most that it may have.
+  std::uint64_t total_visits_ = 0;
+  std::uint64_t total_visits_max_ = 0;
 };
 
 }  // namespace pawl::sim
