@@ -181,6 +181,7 @@ void Answers::check_count(const Content& content, const machine::Request& reques
 }
 
 void Answers::stepped(const NodeStep& step) {
+  has_any_node_retired_ = has_any_node_retired_ || step.status.is_retiring;
   for (const node::ClientReply* reply : step.replies) judge(step, *reply);
   const std::uint64_t steps = seen_[step.node.value].steps + 1;
   seen_[step.node.value] = {.steps = steps,
@@ -266,7 +267,7 @@ void Answers::judge_refusal(const NodeStep& step, const Attempt& attempt, const 
                   limit_of(&node::Resources::waiting_requests, options_, step)));
       break;
     case ErrorCode::ShuttingDown:
-      if (!step.status.is_retiring && !attempt.forwards)
+      if (!step.status.is_retiring && !(attempt.forwards && has_any_node_retired_))
         wrong(oracle::kModel, attempt, reply.outcome, "the node is not shutting down");
       break;
     case ErrorCode::NotLeader: judge_guidance(step, attempt, reply); break;

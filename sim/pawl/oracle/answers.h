@@ -100,6 +100,7 @@ class Answers {
   std::vector<std::map<Digest, Content>> contents_{256};
   std::vector<Seen> seen_;
   std::uint64_t judged_ = 0;
+  bool has_any_node_retired_ = false;
 };
 
 }  // namespace pawl::sim

@@ -106,13 +106,11 @@ void Repose::judge_shares() const {
     const auto holds = [&](const Group& group) { return !group.nodes[node_of(voter).value - 1].is_hollow; };
     held.push_back(std::ranges::count_if(groups_, holds));
   }
-  if (const auto [fewest, most] = std::ranges::minmax(held); most > fewest + 1) {
-    if (was_moved_) return;
+  if (const auto [fewest, most] = std::ranges::minmax(held); most > fewest + 1 && !was_moved_)
     return findings_->violated(
         oracle::kSteward,
         fmt::format("replicas are unbalanced at the end of the run: voters hold {} to {} groups each", fewest,
                     most));
-  }
   const auto [least, most] = std::ranges::minmax(shares);
   if (all != groups_.size() - 1 || (are_equals_ && !had_ephemeral_keys_ && most > least + 1))
     findings_->violated(oracle::kSteward, fmt::format("leaders are unbalanced at the end of the run: voters "

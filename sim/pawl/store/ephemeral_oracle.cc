@@ -81,16 +81,28 @@ std::string EphemeralOracle::check_admission(const machine::Request& request, co
 std::string EphemeralOracle::check_lock(Leadership& leadership, const machine::Request& request,
                                         const machine::Outcome& outcome, Instant now) const {
   if (!is_lock_request(request)) return {};
-  auto& ends = leadership.claim_ends[std::string(machine::sequence_name(request.operation))];
+  const std::string name(machine::sequence_name(request.operation));
+  auto& ends = leadership.claim_ends[name];
+  auto& waiters = leadership.waiters[name];
+  // A waiter's lease has begun, if at all, when the leader first sees that its wait is over.
+  std::erase_if(waiters, [&](const auto& it) {
+    const auto& [wait_ends, lease] = it.second;
+    if (now >= wait_ends) ends[it.first] = std::max(ends[it.first], now + machine::with_drift(lease));
+    return now >= wait_ends;
+  });
   if (!outcome) {
     const Duration longest = machine::with_drift(options_->request_limits.ephemeral_lease_max + kLeaseMin);
-    const bool may_be_held = now - leadership.began <= longest + milliseconds(1) ||
+    const bool may_be_held = now - leadership.began <= longest + milliseconds(1) || !waiters.empty() ||
                              std::ranges::any_of(ends, [&](const auto& it) { return now <= it.second; });
     return outcome.error().code == ErrorCode::LockHeld && !may_be_held ? "every lease has ended" : "";
   }
-  // The model does not know when a waiter's turn comes.
-  if (const auto* waiter = std::get_if<machine::InLine>(&*outcome)) ends[waiter->token] = kNever;
-  if (const auto* released = std::get_if<machine::Released>(&*outcome)) ends.erase(released->token);
+  const auto* acquire = std::get_if<machine::LockAcquire>(&request.operation);
+  if (const auto* waiter = std::get_if<machine::InLine>(&*outcome); waiter != nullptr && acquire != nullptr)
+    waiters[waiter->token] = {now + machine::with_drift(acquire->wait), acquire->lease};
+  if (const auto* released = std::get_if<machine::Released>(&*outcome)) {
+    ends.erase(released->token);
+    waiters.erase(released->token);
+  }
   if (const auto* locked = std::get_if<machine::Locked>(&*outcome)) {
     Instant& end = ends[locked->lock.token];
     end = std::max(end, now + machine::with_drift(locked->lock.lease));

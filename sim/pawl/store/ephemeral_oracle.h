@@ -57,6 +57,8 @@ class EphemeralOracle {
     Instant began;
     /// By lock and token: when the claim ends at the latest.
     std::map<std::string, std::map<std::uint64_t, Instant>> claim_ends{};
+    /// By lock and token: when a waiter's wait ends, and its lease.
+    std::map<std::string, std::map<std::uint64_t, std::pair<Instant, Duration>>> waiters{};
   };
 
   std::string check_admission(const machine::Request& request, const machine::Outcome& outcome,

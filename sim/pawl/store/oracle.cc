@@ -6,6 +6,7 @@
 #include <numeric>
 
 #include "core/base/check.h"
+#include "core/base/tunable.h"
 #include "core/machine/commit/footprint.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/ranges/routing.h"
@@ -66,6 +67,7 @@ void StoreOracle::stepped(NodeId node, WallTime wall, std::span<const GroupStep>
   key_ages_.clock_shows(wall);
   std::set<SerialOrder::AttemptId> attempts;
   for (const GroupStep& group : groups) {
+    has_any_node_retired_ = has_any_node_retired_ || group.status.is_retiring;
     for (const node::FromClient& input : group.asked) {
       const auto* request = std::get_if<machine::Request>(&input.content);
       const auto* prepare = request == nullptr ? nullptr : commit::request_as<commit::Prepare>(*request);
@@ -103,6 +105,9 @@ void StoreOracle::answered(const node::ClientReply& reply) {
   ++responses_checked_;
   key_ages_.answered(reply);
   leases_.answered(reply);
+  if (const std::string fault = check_refusal(reply.outcome); !fault.empty())
+    findings_->violated(oracle::kRefused, fmt::format("{}, but {}", to_text(reply.outcome), fault),
+                        "no cause");
   if (ephemeral_.answered(reply)) return;
   const auto found = calls_.extract(reply.client);
   if (!found) return findings_->violated(oracle::kSerializable, "a response matches no pending request");
@@ -185,6 +190,17 @@ bool StoreOracle::may_exceed_quota(const machine::Request& request) const {
   const node::Options& options = plan_->options;
   return std::ranges::max(peak_bytes_) + machine::size_bytes(request) >
          (options.group_minimum ? options.group_minimum->sequence_bytes : options.quota.sequence_bytes);
+}
+
+std::string StoreOracle::check_refusal(const machine::Outcome& response) const {
+  if (response) return {};
+  const ErrorCode code = response.error().code;
+  if (code == ErrorCode::ShuttingDown && !has_any_node_retired_) return "no node is shutting down";
+  // Only these runs are known to stay far from every limit.
+  const auto is_shrunk = [](const tunable::Definition& it) { return tunable::is_shrunk(it.name); };
+  const bool is_quiet = plan_->service.store_response != Duration{} && plan_->faults.empty() &&
+                        std::ranges::none_of(tunable::definitions(), is_shrunk);
+  return code == ErrorCode::Overloaded && is_quiet ? "no limit has been reached" : "";
 }
 
 void StoreOracle::check_latency(const Call& call) const {

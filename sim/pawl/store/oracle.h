@@ -61,6 +61,7 @@ class StoreOracle {
   std::string check(const Call& call, const machine::Outcome& response);
   std::string check_write(const Call& call, const machine::Outcome& response);
   bool may_exceed_quota(const machine::Request& request) const;
+  std::string check_refusal(const machine::Outcome& response) const;
   void check_latency(const Call& call) const;
 
   const Plan* plan_;
@@ -71,6 +72,7 @@ class StoreOracle {
   WriteChecks writes_;
   SerialOrder order_;
   std::map<ClientRef, Call> calls_;
+  bool has_any_node_retired_ = false;
   /// Each node's transactions across groups whose first Prepare or Probe has not appeared yet.
   std::map<NodeId, std::deque<machine::Request>> uncoordinated_;
   /// The most that each group has counted against the quotas.

@@ -1,9 +1,15 @@
 // Follows the moves of ranges. In the model, a move changes only which group must store a key.
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "core/base/marks.h"
+#include "core/base/tunable.h"
 #include "core/machine/store/key_table.h"
+#include "core/machine/store/operations.h"
+#include "sim/pawl/oracle/rules.h"
+#include "sim/pawl/render.h"
 #include "sim/pawl/store/serial_order.h"
 
 namespace pawl::sim {
@@ -14,8 +20,45 @@ bool SerialOrder::accept_range_command(const Executed& done) {
   };
   const auto* operation = std::get_if<machine::StoreOperation>(&done.request.operation);
   if (operation == nullptr || !std::visit(is_command, operation->step->value)) return false;
+  if (!is_range_result_allowed(done.request, done.outcome))
+    findings_->violated(oracle::kSerializable,
+                        fmt::format("{} had the result {}, which contradicts the earlier splits and merges",
+                                    to_text(node::Ask(done.request)), to_text(done.outcome)),
+                        "range command");
   writes_->add_result(done.request, done.outcome);
   return true;
+}
+
+/// The model knows the splits. Each part of a move that was prepared may have left one more boundary.
+bool SerialOrder::is_range_result_allowed(const machine::Request& request, const machine::Outcome& outcome) {
+  // KeyAges judges the refusals of a key, and a retry repeats the first result.
+  if (writes_->is_replay(request, outcome)) return true;
+  if (request.key && !range_command_keys_.insert(*request.key).second) return true;
+  const auto* split = store::request_as<store::SplitRangeRequest>(request.operation);
+  const auto* merge = store::request_as<store::MergeRangesRequest>(request.operation);
+  const auto* move = store::request_as<store::MoveRangeRequest>(request.operation);
+  std::set<std::string>& splits = splits_[split != nullptr   ? split->space
+                                          : merge != nullptr ? merge->space
+                                                             : move->space];
+  const auto parts = static_cast<std::uint64_t>(std::ranges::count_if(
+      prepared_, [](const auto& it) { return it.second.prepare.transfer.has_value(); }));
+  if (outcome) {
+    if (split != nullptr) splits.insert(split->key);
+    if (merge != nullptr && splits.erase(merge->key) == 0 && parts == 0) return false;
+    const std::uint64_t ranges = store::reply_as<store::RangeChangeReply>(*outcome)->ranges;
+    return ranges > splits.size() && ranges <= splits.size() + 1 + parts;
+  }
+  const std::uint64_t most = splits.size() + 1 + parts;
+  const bool moves = move != nullptr || (split != nullptr && split->group);
+  switch (outcome.error().code) {
+    case ErrorCode::NotFound: return merge != nullptr && !splits.contains(merge->key);
+    case ErrorCode::Conflict: return merge != nullptr && (splits.contains(merge->key) || parts > 0);
+    case ErrorCode::Exhausted:
+      return (split != nullptr && most >= tunable::value_of("limit.ranges")) ||
+             (moves && most + 1 >= tunable::value_of("limit.ranges-with-interrupted-moves"));
+    case ErrorCode::Fenced: return request.guard.has_value();
+    default: return false;
+  }
 }
 
 void SerialOrder::move_range(const commit::RangeTransfer& transfer, std::span<const commit::HoldId> holds,

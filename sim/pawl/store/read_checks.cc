@@ -38,10 +38,17 @@ struct ReadCheck {
 
   bool failed_with(ErrorCode code) const { return !response && response.error().code == code; }
 
-  /// A scan visits each key and each later change at most once.
-  bool may_use_up_visits() const {
+  /// A scan visits each key of its range, and each later change of its space, at most twice.
+  bool may_use_up_visits(const machine::Query& query) const {
+    const auto* scan = store::request_as<store::ScanKeysRequest>(query);
+    if (scan == nullptr) return false;
+    const model::KeySet keys = model::keys_of(*scan);
+    const bool reads_a_snapshot = scan->as_of != 0 || scan->revision != 0 || !state.keys.only_group(keys);
     std::uint64_t visits = 0;
-    for (const auto& [name, log] : state.keys.logs()) visits += 1 + log.writes.size();
+    for (const auto& [name, log] : state.keys.logs()) {
+      if (keys.contains(name, log.group)) ++visits;
+      if (reads_a_snapshot && name.first == scan->space) visits += log.writes.size();
+    }
     return 2 * visits > state.visits_max;
   }
 
@@ -50,7 +57,7 @@ struct ReadCheck {
     for (std::uint64_t serial = first;; ++serial) {
       machine::Outcome expected = model::StateView{state, serial, start.time}.read(query);
       allow_shorter_ttl(expected, response);
-      if (state.visits_max < kVisitsMax && may_use_up_visits()) allow_shorter_page(expected, response);
+      if (state.visits_max < kVisitsMax && may_use_up_visits(query)) allow_shorter_page(expected, response);
       if (model::matches(expected, response)) return {};
       if (serial == state.serial())
         return "that was never true during the request; the model now has " + to_text(expected);
@@ -70,7 +77,7 @@ struct ReadCheck {
                          : read.revision != 0 && read.revision < horizon.first_read)
         return {};
     }
-    if (failed_with(ErrorCode::Exhausted) && keys.key.empty() && may_use_up_visits()) return {};
+    if (failed_with(ErrorCode::Exhausted) && may_use_up_visits(query)) return {};
     if (failed_with(ErrorCode::FutureRevision) && timestamp > state.objects[start.serial].timestamp)
       return {};
     const auto* reply = response ? store::reply_as<typename Read::Reply>(*response) : nullptr;

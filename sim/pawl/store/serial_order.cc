@@ -62,7 +62,10 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
   group_ = group;
   observe_locks_ = observe;
   expired_claims_ = expired_keys_ = 0;
-  if (command != nullptr) state_.transactions_check_kinds = command->rules.level >= kIsolationLevel;
+  if (command != nullptr) {
+    state_.transactions_check_kinds = command->rules.level >= kIsolationLevel;
+    state_.alter_keeps_expiry = command->rules.level >= kCleanupLevel;
+  }
   const std::uint64_t requests_per_trim = tunable::value_of("limit.requests-per-trim");
   std::uint64_t steps = 0;
   std::uint64_t changes = count_history();

@@ -68,6 +68,7 @@ class SerialOrder {
   // range_moves.cc
   /// Accepts the result of a split, merge or move command, which changes no key. False for other requests.
   bool accept_range_command(const Executed& done);
+  bool is_range_result_allowed(const machine::Request& request, const machine::Outcome& outcome);
   void move_range(const commit::RangeTransfer& transfer, std::span<const commit::HoldId> holds,
                   std::uint64_t timestamp);
   void check_arrivals(const GroupReplay::Step& step);
@@ -111,6 +112,10 @@ class SerialOrder {
   std::map<model::KeyName, std::vector<store::VersionPtr>> stored_;
   /// Keys that their new owner has yet to store, with the time that they have left.
   std::map<model::KeyName, std::optional<Duration>> in_transit_;
+  /// By space: where ranges were split and not merged again.
+  std::map<std::string, std::set<std::string>> splits_;
+  /// The idempotency keys of the range commands that have run.
+  std::set<std::string> range_command_keys_;
   std::uint64_t commits_across_groups_ = 0;
   // During apply().
   GroupId group_;

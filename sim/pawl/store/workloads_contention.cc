@@ -44,8 +44,10 @@ class SimulatedPort final : public transactions::Port, public transactions::Back
     const auto* request = std::get_if<machine::Request>(&ask);
     const bool is_pin = request != nullptr && commit::request_as<commit::Pin>(*request) != nullptr;
     machine::Outcome outcome = me_.ask_directly(std::move(ask), me_.run().options.forward_timeout * 2);
+    // An attempt without a turn counts, unless the limit on waiting transactions has refused it one.
     const bool is_expected =
-        outcome || outcome.error().code == (is_pin ? ErrorCode::Overloaded : ErrorCode::Conflict);
+        outcome || (is_pin ? outcome.error().code == ErrorCode::Overloaded && !has_small_turn_limit()
+                           : outcome.error().code == ErrorCode::Conflict);
     has_met_a_fault_ = has_met_a_fault_ || !is_expected;
     if (is_pin) turn_began_ = std::min(turn_began_, outcome ? me_.now() : kSimNever);
     return outcome;
@@ -75,14 +77,13 @@ class SimulatedPort final : public transactions::Port, public transactions::Back
     // Each older transaction needs two turns at most: one on its contended keys, and one on all.
     std::uint64_t rivals = 0;
     for (const ClientPlan& it : me_.run().clients) rivals += it.script == Script::Bystander ? 0 : it.count;
-    if (attempts_ > 2 * rivals + 2 && has_turns_for_all())
+    if (attempts_ > 2 * rivals + 2 && me_.run().options.raft.members.level >= kIsolationLevel)
       me_.store_oracle().report(oracle::kFairness, "a transaction keeps conflicting although it takes turns");
   }
 
  private:
-  bool has_turns_for_all() const {
-    return me_.run().options.raft.members.level >= kIsolationLevel &&
-           std::ranges::none_of(std::array{"limit.turns", "limit.spans-of-turns"}, tunable::is_shrunk);
+  static bool has_small_turn_limit() {
+    return std::ranges::any_of(std::array{"limit.turns", "limit.spans-of-turns"}, tunable::is_shrunk);
   }
 
   PawlSession& me_;
