@@ -90,6 +90,7 @@ class Environment {
   void members(const Command& command);
   void transfer(const Command& command);
   void hang_up(const Command& command);
+  void busy(const Command& command);
   void status(const Command& command);
   void log(const Command& command);
   void disk(const Command& command);

@@ -75,7 +75,8 @@ const std::map<std::string, Environment::Verb>& Environment::verbs() {
       {"status", &Environment::status},     {"log", &Environment::log},
       {"disk", &Environment::disk},         {"followers", &Environment::followers},
       {"network", &Environment::network},   {"back-up", &Environment::back_up},
-      {"put-back", &Environment::put_back}, {"inquire", &Environment::inquire}};
+      {"put-back", &Environment::put_back}, {"inquire", &Environment::inquire},
+      {"busy", &Environment::busy}};
   return table;
 }
 
@@ -349,6 +350,16 @@ void Environment::transfer(const Command& command) {
     return say(node, fmt::format("refuses: {}", why));
   }
   settle(node);
+}
+
+/// `busy 1`: all others hear that node 1 is in a long step.
+void Environment::busy(const Command& command) {
+  const NodeId member = first_node(command);
+  for (auto& [node, it] : machines_) {
+    if (node == member || !it.raft) continue;
+    it.raft->heard_busy(member, it.now);
+    settle(node);
+  }
 }
 
 /// `hang-up 1 [to=2,3]`: all others, or these, see their connection to node 1 end.
