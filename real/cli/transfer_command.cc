@@ -96,8 +96,7 @@ std::expected<Command, std::string> read_backup(const TransferWords& words) {
   command.name = words.argument;
   if (const auto text = words.option("--keep")) {
     const auto count = parse_number("--keep", *text);
-    if (!count) return std::unexpected(count.error());
-    if (*count < 1) return std::unexpected("--keep must be at least 1");
+    if (!count || *count < 1) return std::unexpected("--keep must be a number of backups, at least 1");
     command.keep = static_cast<std::uint64_t>(*count);
   }
   return command;

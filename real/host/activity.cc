@@ -87,7 +87,7 @@ ActivityReport Activity::report(const Visibility& visibility, std::size_t limit,
   for (auto& [label, at, weight] : samples) {
     hide_from(visibility, label);
     const Caller& caller = *label.caller;
-    names[{label.space, label.name}] += weight;
+    if (!label.space.starts_with("pawl.")) names[{label.space, label.name}] += weight;
     users[{"", caller.user}] += weight;
     clients[{"", caller.address.substr(0, caller.address.rfind(':'))}] += weight;
   }
