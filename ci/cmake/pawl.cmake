@@ -141,6 +141,13 @@ function(pawl_random_cases_test program cases)
   set_tests_properties(${program} PROPERTIES TIMEOUT 1800 LABELS "fuzz;all-cases")
 endfunction()
 
+# pawl_exhaustive_case(TEST CASE): moves one case of a pawl_test to the second tier, as the ctest entry TEST_exhaustive.
+function(pawl_exhaustive_case test case)
+  set_property(TEST ${test} APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-${case})
+  add_test(NAME ${test}_exhaustive COMMAND ${test} --gtest_filter=${case} WORKING_DIRECTORY ${CMAKE_BINARY_DIR})
+  set_tests_properties(${test}_exhaustive PROPERTIES LABELS all-cases TIMEOUT 2700 FAIL_REGULAR_EXPRESSION "Running 0 tests")
+endfunction()
+
 # pawl_fuzzer(NAME SOURCES... [LIBS libs...]): a libFuzzer target; exists only where PAWL_FUZZ is on.
 # `ci/fuzz` builds and runs all of them (target `fuzzers`).
 function(pawl_fuzzer name)

@@ -13,6 +13,8 @@ set_tests_properties(sim_model_test PROPERTIES ENVIRONMENT "RC_PARAMS=max_succes
 pawl_test(sim_runs_test runs_test.cc COMPUTES LIBS pawl_under_test LABELS sim)
 pawl_test(sim_any_system_test any_system_test.cc LIBS pawl_sim pawl_sim_scenario LABELS sim)
 pawl_test(sim_whole_files_test whole_files_test.cc COMPUTES LIBS pawl_under_test LABELS sim)
+pawl_exhaustive_case(sim_runs_test Runs.EveryShippedScenarioIsCleanAndNotEmpty)
+pawl_exhaustive_case(sim_whole_files_test WholeFiles.NoFlippedBitTakesAnythingAway)
 pawl_test(sim_search_test search/cause_test.cc search/minimize_test.cc LIBS pawl_under_test LABELS sim threads)
 pawl_test(sim_program_test program_test.cc LIBS pawl_under_test LABELS sim threads)
 if(NOT PAWL_SANITIZE)
