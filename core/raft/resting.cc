@@ -21,6 +21,15 @@ void Raft::heard_busy(NodeId member, Instant heard_at) {
   if (auto* leader = std::get_if<Leader>(&role_)) {
     if (Progress* follower = leader->find(member))
       follower->heard_at = std::max(follower->heard_at, heard_at);
+    // A successor that has been told will campaign. After further entries it would depose this node and lose.
+    auto& transfer = leader->transfer;
+    if (transfer && transfer->told && transfer->target == member &&
+        transfer->deadline < heard_at + options_.election_timeout) {
+      PAWL_SOMETIMES("raft.hand-over-waits-for-a-busy-successor");
+      transfer->deadline = heard_at + options_.election_timeout;
+      // If the first order was lost, a successor that is often busy must not keep this node waiting.
+      send(member, CampaignNow{.term = hard_.term});
+    }
     return;
   }
   auto* follower = std::get_if<Follower>(&role_);

@@ -170,7 +170,13 @@ void Group::excuse_slow_work(const Shared& shared, StepContext& ctx) {
   if (shared.peers == nullptr || now > shared.peers->last_busy_at() + options_.raft.election_timeout * 2)
     return;
   for (const NodeId member : raft_.members().members())
-    raft_.heard_busy(member, shared.peers->busy_at(member));
+    // A transfer does not wait for a successor that will decline.
+    if (!raft_.status().is_handing_over || shared.peers->can_lead_since(member) != kNever)
+      raft_.heard_busy(member, shared.peers->busy_at(member));
+  // A candidate that is alive may be waiting for the votes of busy members.
+  if (const NodeId candidate = raft_.status().voted_for;
+      raft_.leader() == kNobody && shared.peers->is_alive(candidate))
+    raft_.heard_busy(candidate, shared.peers->last_busy_at());
 }
 
 /// Runs timers, reacts to leader changes and admits requests.

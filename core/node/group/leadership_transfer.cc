@@ -65,6 +65,9 @@ void LeadershipTransfer::advance(const PendingRequests& pending, StepContext& ct
       ctx.raft.transfer_leadership_to(now, plan_->successor);
     }
   }
+  // The transfer lasts longer while the successor is busy, and Raft takes no entry meanwhile.
+  if (leads && ctx.raft.status().is_handing_over)
+    hold_until_ = std::max(hold_until_, now + ctx.options.raft.election_timeout * 2);
   if (leads && (plan_->stage != Stage::HandsOver || ctx.raft.status().is_handing_over)) return;
   plan_.reset();
   hold_term_ = {};
