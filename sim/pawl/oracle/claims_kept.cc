@@ -49,8 +49,12 @@ std::uint64_t unseen_max(const NodeStep& step, LogIndex before, std::uint64_t st
 
 void ClaimsKept::stepped(const NodeStep& step) {
   const raft::Status& raft = step.status.raft;
-  if (raft.role != raft::Role::Leader || step.status.is_applying) return;
+  if (raft.role != raft::Role::Leader) return;
   Leader& leader = leaders_[step.node.value];
+  // A leader does not look at its leases while an entry is paused.
+  for (auto& [at, count] : leader.ended)
+    if (step.status.is_applying || at == kNever) at = step.status.is_applying ? kNever : step.now;
+  if (step.status.is_applying) return;
   const bool is_first = leader.life != step.life || leader.term != raft.term;
   if (is_first) leader = {.life = step.life, .term = raft.term};
   note_renewals(step, leader);
