@@ -114,8 +114,16 @@ class InteractiveClient {
     return result;
   }
 
-  /// As a damaged token can.
-  void name_unknown_group() { transaction_.ticket.groups.insert(GroupId{port_->group_count()}); }
+  /// Changes one of the fields that a client can change in its token.
+  void damage_token(Choices& choices) {
+    transactions::Ticket& ticket = transaction_.ticket;
+    switch (choices.choose("contention.damaged_field", 4)) {
+      case 0: ticket.groups.insert(GroupId{port_->group_count()}); break;
+      case 1: ticket.conflicts = UINT32_MAX; break;
+      case 2: ticket.age = UINT64_MAX; break;
+      default: ticket.owner = port_->fresh_id(); ticket.groups.insert(kFirstGroup);
+    }
+  }
 
   SimulatedPort& port() { return *port_; }
   const std::vector<machine::StepAnswer>& results() const { return results_; }
@@ -273,7 +281,7 @@ void abandon_a_retry(PawlSession& me, const Steps& steps) {
   InteractiveClient client(me);
   if (!client.call(&InteractiveCall::begin) || !client.call(&InteractiveCall::execute, steps)) return;
   me.think();
-  if (me.choices().chance("contention.damages_token", 200'000)) client.name_unknown_group();
+  if (me.choices().chance("contention.damages_token", 200'000)) client.damage_token(me.choices());
   if (client.call(&InteractiveCall::retry)) PAWL_SOMETIMES("client.abandons-a-retry");
 }
 
