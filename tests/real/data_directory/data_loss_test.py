@@ -47,10 +47,16 @@ class DataLoss(BackupTest):
         for line in ("next-sequence known --create", "set jobs/j_ x --sequential", "stream create events", "set k v"):
             self.pawl(old, *line.split())
         held = write(old, "LOCK.ACQUIRE held 3600000")
+        retries = [["--idempotency-key", support.uuid7(), *line.split()]
+                   for line in ("set jobs/j_ x --sequential", "stream append events x", "next-sequence timed --create")]
+        responses = [self.pawl(old, *it) for it in retries]
+        self.assertEqual(ask(old, "EXPIRE timed 3600"), 1)
         sources = self.take_data(old)
         old.start()
         lost_key = support.uuid7()
         ask(old, f"SEQ.NEXT known KEY {lost_key}")
+        lost_write = ["--idempotency-key", support.uuid7(), "set", "--space", "lost", "k", "v"]
+        self.pawl(old, *lost_write)
         revision = int(json.loads(self.pawl(old, "--format", "json", "set", "k", "lost"))["revision"])
         token = write(old, "LOCK.ACQUIRE later 1000")
         old.kill()
@@ -62,6 +68,8 @@ class DataLoss(BackupTest):
                 wait_for(lambda: json.loads(cluster.ask("health").stdout).get("failures_tolerated") == 1, "all voters")
                 self.assertEqual(ask(cluster.nodes[2], "GET k"), "v")
                 self.assertEqual(ask(node, f"SEQ.NEXT known KEY {lost_key}"), "-KEYEXPIRED")
+                self.assertEqual([self.pawl(node, *it) for it in retries], responses)
+                self.assertIn("idempotency key has expired", cluster.ask(*lost_write).stdout)
                 self.assertEqual(ask(node, f"LOCK.RENEW held {held} 1000"), "-FENCED")
                 self.assertIn("COMPACTED", cluster.ask("get", "k", "--revision", str(revision)).stdout.upper())
                 health = self.pawl(node, "health")
@@ -75,6 +83,7 @@ class DataLoss(BackupTest):
                     wait_for(lambda: metric(node, f'pawl_suspended{{what="{suspension}"}}') == 0, "the metric")
                     self.pawl(node, *line.split())
                 self.assertEqual(write(node, "SEQ.NEXT known"), 13)
+                self.assertGreater(ask(node, "TTL timed"), 0)
                 self.assertEqual(write(node, "LOCK.ACQUIRE held 1000"), "-LOCKHELD")
                 self.assertGreater(write(node, "LOCK.ACQUIRE later 1000"), token)
                 self.assertGreater(int(json.loads(self.pawl(node, "--format", "json", "set", "k", "v"))["revision"]),
