@@ -43,9 +43,12 @@ void LeadershipTransfer::expect_new_leader(const StepContext& ctx) {
 }
 
 void LeadershipTransfer::advance(const PendingRequests& pending, StepContext& ctx) {
+  const Instant now = ctx.now.monotonic;
+  // A transfer lasts longer while the successor is busy, and Raft takes no entry meanwhile.
+  if (ctx.raft.is_leader() && now >= hold_until_ && ctx.raft.status().is_handing_over)
+    hold_until_ = now + ctx.options.raft.election_timeout;
   if (!plan_) return;
   using Stage = Parting::Stage;
-  const Instant now = ctx.now.monotonic;
   const bool leads = ctx.raft.is_leader() && ctx.raft.term() == plan_->term;
   const bool is_late = now >= plan_->until;
   // Forwarded requests precede their sender's acknowledgement and must be admitted first.
@@ -65,9 +68,6 @@ void LeadershipTransfer::advance(const PendingRequests& pending, StepContext& ct
       ctx.raft.transfer_leadership_to(now, plan_->successor);
     }
   }
-  // The transfer lasts longer while the successor is busy, and Raft takes no entry meanwhile.
-  if (leads && ctx.raft.status().is_handing_over)
-    hold_until_ = std::max(hold_until_, now + ctx.options.raft.election_timeout * 2);
   if (leads && (plan_->stage != Stage::HandsOver || ctx.raft.status().is_handing_over)) return;
   plan_.reset();
   hold_term_ = {};
