@@ -8,11 +8,19 @@
 
 namespace pawl::sim {
 
+namespace {
+
+/// Slow steps are the one fault that goes on until the end of a run. They stop a process for at most this
+/// long.
+constexpr Duration kSlowStepsMax = milliseconds(4500);
+
+}  // namespace
+
 /// A request may wait for elections, for the recovery of a hold, for its own timeout, and as a long poll.
 Responses::Responses(const Plan& plan, Findings& findings)
     : findings_(&findings),
       limit_(plan.options.raft.election_timeout * 4 + plan.options.forward_timeout * 4 +
-             plan.options.await_max),
+             plan.options.await_max + (plan.slow_step_ppm != 0 ? kSlowStepsMax : Duration{})),
       counted_(plan.hosts + 1) {}
 
 void Responses::asked(NodeId node, ClientRef client) { pending_[client] = {node, findings_->now()}; }
