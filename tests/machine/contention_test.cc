@@ -11,6 +11,7 @@
 #include "core/machine/commit/operations.h"
 #include "core/machine/commit/probe.h"
 #include "core/machine/store/key_table.h"
+#include "core/node/commit/commit_recovery.h"
 #include "tests/machine/store_story.h"
 
 namespace pawl::commit {
@@ -435,6 +436,23 @@ TEST_F(Contention, TheRecentHistoryDoesNotUndoARequestedCompaction) {
   };
   EXPECT_EQ(read_at(timestamps[1]).error_or(Error{}).code, ErrorCode::Compacted);
   EXPECT_TRUE(read_at(timestamps[2]));
+}
+
+TEST_F(Contention, AHoldIsRecoveredAlthoughNoLeaderStaysForLong) {
+  prepare(steps({put("k")}));
+  node::Options options;
+  options.raft.self = NodeId{1};
+  const node::Liveness liveness(seconds(1));
+  const auto a_new_leader_recovers_after = [&](Duration wait) {
+    story.wall = story.wall + wait;
+    entry({});
+    return !node::CommitRecovery()
+                .inspect(
+                    {kFirstGroup, story.machine.ledger(), liveness, options, {}, story.machine.calendar()})
+                .empty();
+  };
+  EXPECT_FALSE(a_new_leader_recovers_after(options.forward_timeout * 2));
+  EXPECT_TRUE(a_new_leader_recovers_after(options.forward_timeout));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "core/node/commit/commit_recovery.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/base/marks.h"
@@ -30,7 +31,9 @@ std::vector<Delivery> CommitRecovery::inspect(const View& view) {
   std::vector<Delivery> deliveries;
   for (const auto& [number, hold] : view.ledger.holds()) {
     if (hold->expires_ns != 0) continue;
-    if (is_due({view.group.value, number}, timeout * kHoldTimeouts,
+    // A new leader must not start the wait again, or frequent changes would keep the hold for good.
+    const Duration age = std::max(view.calendar - WallTime{hold->wall_ns}, Duration{});
+    if (is_due({view.group.value, number}, std::max(timeout * kHoldTimeouts - age, Duration{}),
                !is_coordinator_alive(*hold->prepare, view)))
       deliveries.push_back({{hold->prepare->home}, {commit::Resolve{view.group.value, number}}});
   }

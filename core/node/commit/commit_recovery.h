@@ -21,6 +21,8 @@ class CommitRecovery {
     const Liveness& liveness;
     const Options& options;
     Instant now;
+    /// Of the group's last applied entry.
+    WallTime calendar;
   };
 
   /// Called once in a heartbeat interval.

@@ -174,7 +174,9 @@ void Coordinator::tick(const std::function<const machine::StateMachine&(GroupId)
     for (const RangeBalancer::Job& job : balancer.inspect(state_of(group).keys(), options))
       start_job(group, job, options);
   for (auto& [group, recovery] : recoveries_) {
-    for (Delivery& delivery : recovery.inspect({group, state_of(group).ledger(), liveness, options, now})) {
+    const machine::StateMachine& state = state_of(group);
+    for (Delivery& delivery :
+         recovery.inspect({group, state.ledger(), liveness, options, now, state.calendar()})) {
       ++counts_.recoveries;
       if (delivery.group.value < options.groups) deliver(std::move(delivery));
     }
