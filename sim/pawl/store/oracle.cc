@@ -105,7 +105,11 @@ void StoreOracle::answered(const node::ClientReply& reply) {
   ++responses_checked_;
   key_ages_.answered(reply);
   leases_.answered(reply);
-  if (const std::string fault = check_refusal(reply.outcome); !fault.empty())
+  // A request for a turn is part of a client's call, which goes on without one.
+  const auto pending = calls_.find(reply.client);
+  const auto* asked = pending == calls_.end() ? nullptr : std::get_if<machine::Request>(&pending->second.ask);
+  const bool is_for_a_turn = asked != nullptr && commit::request_as<commit::Pin>(*asked) != nullptr;
+  if (const std::string fault = check_refusal(reply.outcome); !fault.empty() && !is_for_a_turn)
     findings_->violated(oracle::kRefused, fmt::format("{}, but {}", to_text(reply.outcome), fault),
                         "no cause");
   if (ephemeral_.answered(reply)) return;
