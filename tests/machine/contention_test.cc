@@ -434,7 +434,8 @@ TEST_F(Contention, TheRecentHistoryDoesNotUndoARequestedCompaction) {
     return story.machine.query(
         operation({store::GetKeyRequest{.space = "s", .key = "k", .as_of = timestamp}}));
   };
-  EXPECT_EQ(read_at(timestamps[1]).error_or(Error{}).code, ErrorCode::Compacted);
+  const Outcome refused = read_at(timestamps[1]);
+  EXPECT_TRUE(!refused && refused.error().code == ErrorCode::Compacted);
   EXPECT_TRUE(read_at(timestamps[2]));
 }
 
