@@ -8,6 +8,7 @@ import pathlib
 import re
 import subprocess
 import tempfile
+import time
 import unittest
 
 import cost_loads
@@ -30,10 +31,12 @@ class CountedNode:
         cleanup.callback(cluster.kill)
         [self.node] = cluster.nodes
         self.node.etcd = f"{nodes.LOOPBACK}:{nodes.free_ports(1)[0]}"
+        # Under valgrind a large request takes longer than the default forwarding timeout.
         self.node.command = ["valgrind", "--tool=none", "--fair-sched=yes", self.pipes, *self.node.command,
-                             "--etcd", self.node.etcd, "--state-mb-per-second", "0"]
+                             "--etcd", self.node.etcd, "--state-mb-per-second", "0", "--forward-ms", "60000"]
         self.node.start()
         self.size, self.cleanup, self.drivers = size, cleanup, {}
+        self.waits_until_idle = False
 
     def await_service(self):
         def serves():
@@ -50,7 +53,14 @@ class CountedNode:
         done = subprocess.run(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120)
         return int(re.search(r"scheduler: ([\d,]+) event checks", done.stdout)[1].replace(",", ""))
 
+    def is_idle(self):
+        before = self.blocks()
+        time.sleep(0.2)
+        return self.blocks() - before < 5 * NOISE_BLOCKS
+
     def cost_of(self, work):
+        if self.waits_until_idle:
+            wait_for(self.is_idle, "the node stays busy", 600)
         before = self.blocks()
         work()
         return self.blocks() - before
@@ -74,7 +84,10 @@ class CostTable:
 
     def compare(self, row, ratio, measure):
         costs = [float("inf")] * 2
-        for _ in range(ATTEMPTS):
+        for attempt in range(ATTEMPTS):
+            # The checkpoint of earlier writes may be what disturbed the first attempt.
+            for node in self.nodes:
+                node.waits_until_idle = attempt > 0
             costs = [min(cost, measure(node)) for cost, node in zip(costs, self.nodes)]
             if costs[1] <= ratio * costs[0] + NOISE_BLOCKS:
                 break
