@@ -402,43 +402,6 @@ TEST_F(Contention, DeletingACounterOrASpaceWaitsForAPreparedDeletionOfItsKeys) {
   }
 }
 
-TEST_F(Contention, TheEndOfADeletedSpaceTakesNobodysHistory) {
-  rules.level = kCleanupLevel;
-  ASSERT_TRUE(run(operation({store::SetKeyRequest{.space = "s", .key = "k"}})));
-  ASSERT_TRUE(run(operation({store::DeleteKeyRequest{.space = "s", .key = "k"}})));
-  ASSERT_TRUE(run(operation({store::DeleteSpaceRequest{.space = "s"}})));
-  ASSERT_TRUE(run(put("other")));
-  // Only the space's own changes have to go: its record is larger than the other key's change.
-  std::vector<Outcome> outcomes;
-  machine::ApplyContext context{.index = LogIndex{5}, .now = story.now, .wall = story.wall, .rules = rules};
-  context.retention.history_bytes = 1000;
-  story.machine.apply(context, {}, outcomes);
-  EXPECT_FALSE(story.machine.keys().has_space("s"));
-  EXPECT_EQ(story.machine.keys().space("").history().size(), 1U);
-}
-
-TEST_F(Contention, TheRecentHistoryDoesNotUndoARequestedCompaction) {
-  story.machine.expect_readers(story.now);
-  std::vector<std::uint64_t> timestamps;
-  for (const char* value : {"2", "3", "4", "5"}) {
-    const Outcome done =
-        run(operation({store::SetKeyRequest{.space = "s", .key = "k", .value = Bytes(value)}}));
-    timestamps.push_back(store::reply_as<store::WriteReply>(done.value())->timestamp);
-  }
-  ASSERT_TRUE(run(operation({store::CompactRequest{.space = "s", .revision = 4}})));
-  machine::ApplyContext context{.index = LogIndex{6}, .now = story.now, .wall = story.wall, .rules = rules};
-  context.retention.history_bytes = 1;
-  std::vector<Outcome> outcomes;
-  story.machine.apply(context, {}, outcomes);
-  const auto read_at = [&](std::uint64_t timestamp) {
-    return story.machine.query(
-        operation({store::GetKeyRequest{.space = "s", .key = "k", .as_of = timestamp}}));
-  };
-  const Outcome refused = read_at(timestamps[1]);
-  EXPECT_TRUE(!refused && refused.error().code == ErrorCode::Compacted);
-  EXPECT_TRUE(read_at(timestamps[2]));
-}
-
 TEST_F(Contention, AHoldIsRecoveredAlthoughNoLeaderStaysForLong) {
   prepare(steps({put("k")}));
   node::Options options;

@@ -47,7 +47,7 @@ class DataLoss(BackupTest):
         for line in ("next-sequence known --create", "set jobs/j_ x --sequential", "stream create events", "set k v"):
             self.pawl(old, *line.split())
         held = write(old, "LOCK.ACQUIRE held 3600000")
-        retries = [["--idempotency-key", support.uuid7(), *line.split()]
+        retries = [[*line.split(), "--idempotency-key", support.uuid7()]
                    for line in ("set jobs/j_ x --sequential", "stream append events x", "next-sequence timed --create")]
         responses = [self.pawl(old, *it) for it in retries]
         self.assertEqual(ask(old, "EXPIRE timed 3600"), 1)
@@ -55,7 +55,7 @@ class DataLoss(BackupTest):
         old.start()
         lost_key = support.uuid7()
         ask(old, f"SEQ.NEXT known KEY {lost_key}")
-        lost_write = ["--idempotency-key", support.uuid7(), "set", "--space", "lost", "k", "v"]
+        lost_write = ["set", "--space", "lost", "k", "v", "--idempotency-key", support.uuid7()]
         self.pawl(old, *lost_write)
         revision = int(json.loads(self.pawl(old, "--format", "json", "set", "k", "lost"))["revision"])
         token = write(old, "LOCK.ACQUIRE later 1000")
