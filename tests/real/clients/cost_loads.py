@@ -294,7 +294,10 @@ def long_script(d):
 
 @load("one group")
 def flush_a_database(d):
+    """The history is kept, or only the larger node would also trim it. Trimming has its own row."""
     d.pipe([("SELECT", 1), *(("SET", name, 1) for name in d.names("k"))])
+    space = next(it for it in d.call("Store.ListSpaces").spaces if it.endswith("1") and not it.startswith("space-"))
+    d.call("Store.Compact", space=space, manual=True)
     yield
     d.called.add("flushdb")
     d.pipe([("FLUSHDB",), ("SELECT", 0)])
