@@ -238,6 +238,9 @@ class Limits(Transfer):
         for _ in range(100):
             self.assertEqual(self.redis.ask("SET", "k", "v" * 200_000), "+OK")
         backup = self.backup()
+        # A leader keeps dropped changes for another 30 seconds.
+        read = [BIN / "pawl", "--endpoints", self.node.grpc, "get", "k", "--as-of", str(first)]
+        wait_for(lambda: subprocess.run(read, capture_output=True).returncode != 0, "the old value remains", 120)
         for options, message in ((f"--as-of {first}", b"compacted"),
                                  (f"--as-of {first} --from {backup}", b"history begins"),
                                  (f"--as-of 2200-01-01T00:00:00Z --from {backup}", b"backup ends")):

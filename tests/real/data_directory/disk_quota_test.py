@@ -87,12 +87,14 @@ class SmallVolumes(QuotaTest):
         first, second, _ = cluster.nodes
         for count in range(40):
             self.assertEqual(ask(first, f"SET blob/{count} {VALUE}"), "OK")
-        self.leave_free(second, 110)
+        # A file in the data directory would count as room for data, so the volume shrinks instead.
+        size = shutil.disk_usage(second.data).used + 150 * MIB
+        subprocess.run(["mount", "-o", f"remount,size={size}", second.data], check=True)
         wait_for(lambda: "disk quota reached" in second.log_path.read_text(), "the quota")
         wait_for(lambda: set(cluster.group_leaders()) == {1, 3}, "the others to lead")
         self.assertEqual({ask(second, f"SET setting-{number} on") for number in range(40)}, {"OK"})
         for node in cluster.nodes:
-            self.leave_free(node, 50)
+            self.leave_free(node, 16)
         wait_for(lambda: all("disk full" in node.log_path.read_text() for node in cluster.nodes), "full disks")
         self.assertEqual(len(self.pawl(first, "scan", "setting-").splitlines()), 40)
         self.assertEqual(ask(first, "MGET setting-1 setting-2"), ["on", "on"])
