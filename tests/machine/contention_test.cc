@@ -419,5 +419,24 @@ TEST_F(Contention, AHoldIsRecoveredAlthoughNoLeaderStaysForLong) {
   EXPECT_TRUE(a_new_leader_recovers_after(options.forward_timeout));
 }
 
+TEST_F(Contention, TheEndOfASessionPausesBetweenItsKeys) {
+  const std::uint64_t token = lock("{s}lock");
+  for (int i = 0; i < 100; ++i)
+    ASSERT_TRUE(run(operation({store::SetKeyRequest{.key = "{s}" + std::to_string(i),
+                                                    .session = machine::Guard{"{s}lock", token}}})));
+  const machine::RequestBatch release(
+      std::vector<machine::Request>{{{}, machine::LockRelease{"{s}lock", token}}});
+  const machine::ApplyContext context{
+      .index = LogIndex{102}, .now = story.now, .wall = story.wall, .rules = rules};
+  std::vector<Outcome> outcomes;
+  for (bool is_done = false; !is_done;) {
+    const std::uint64_t before = story.machine.keys().space("").key_count();
+    machine::Allowance least{1};
+    is_done = story.machine.apply(context, release, outcomes, nullptr, least);
+    EXPECT_LE(before - story.machine.keys().space("").key_count(), 1U);
+  }
+  EXPECT_EQ(story.machine.keys().space("").key_count(), 0U);
+}
+
 }  // namespace
 }  // namespace pawl::commit
