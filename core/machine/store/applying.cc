@@ -53,8 +53,9 @@ store::Writer StateMachine::writer(Applying& applying) {
           applying.timestamp,
           applying.last_number,
           can_name_timestamp ? applying.timestamp : applying.own_revision,
-          context.rules.level >= kCleanupLevel,
-          applying.number_floor.value_or(keys_->number_floor())};
+          context.rules.level,
+          applying.number_floor.value_or(keys_->number_floor()),
+          applying.numbers != nullptr};
 }
 
 Outcome StateMachine::change(const StoreOperation& operation, Applying& applying) {

@@ -66,7 +66,7 @@ class KeyUpdate {
   /// The value begins with the current one.
   WriteReply put_extended(Bytes value, std::shared_ptr<const Lifetime> lifetime) {
     const bool is_shared =
-        writer_.shares_values && current_ != nullptr && current_->size() > kSmallValueBytesMax;
+        writer_.level >= kCleanupLevel && current_ != nullptr && current_->size() > kSmallValueBytesMax;
     WriteReply reply = put(std::move(value), std::move(lifetime));
     if (is_shared) writer_.keys.note_shared_value(space_, key_);
     return reply;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/base/feature_level.h"
 #include "core/machine/store/reader.h"
 
 namespace pawl::store {
@@ -20,10 +21,12 @@ struct Writer {
   std::int64_t last_number = 0;
   /// Where revisions are timestamps: the `if_revision` that matches a key which this request has written.
   std::optional<std::uint64_t> own_revision{};
-  /// From feature level 4 on, the history does not copy a value that is kept or appended to.
-  bool shares_values = false;
+  /// Of the entry.
+  FeatureLevel level = kBaseLevel;
   /// As KeyTable::number_floor(), when the request was tried.
   std::uint64_t number_floor = 0;
+  /// A transaction is rolled back if it exceeds its budget of work, so a step may stop halfway.
+  bool is_in_transaction = false;
   /// Output: the caller must delete the sequence that the operation names.
   bool deletes_sequence = false;
 

@@ -41,8 +41,15 @@ void put_numbers(Writer& writer, std::string key, std::initializer_list<std::uin
       {.key = std::move(key), .value = Bytes(encode_numbers(numbers)), .timestamp = writer.timestamp});
 }
 
+/// Whether further work would only be rolled back. Earlier feature levels did it all the same, and the work
+/// of an entry decides which of its requests have to wait.
+bool is_doomed(const Writer& writer) {
+  return writer.is_in_transaction && writer.level >= kCleanupLevel && writer.keys.work().is_exhausted();
+}
+
 void erase_stream_keys(Writer& writer, const std::vector<const Version*>& versions) {
   for (const Version* version : versions) {
+    if (is_doomed(writer)) return;
     PAWL_CHECK(version->count != 0);
     writer.keys.erase(kStreamSpace, version->key, writer.timestamp);
   }
@@ -113,10 +120,10 @@ class StreamPartition {
         });
   }
 
-  std::vector<const Version*> oldest_while(const auto& is_selected) const {
+  std::vector<const Version*> oldest_while(const Writer& writer, const auto& is_selected) const {
     std::vector<const Version*> found;
     for_each_batch(0, [&](const Batch& it) {
-      if (!is_selected(it)) return false;
+      if (!is_selected(it) || is_doomed(writer)) return false;
       found.push_back(&it.version);
       return !kBatchDeletionsMax.is_reached_by(found.size());
     });
@@ -143,7 +150,7 @@ class StreamPartition {
 void limit_size(Writer& writer, const StreamPartition& partition, std::uint64_t bytes_max) {
   const std::uint64_t end = partition.end();
   const std::uint64_t appended = partition.appended_bytes();
-  const auto excess = partition.oldest_while([&](const StreamPartition::Batch& it) {
+  const auto excess = partition.oldest_while(writer, [&](const StreamPartition::Batch& it) {
     return it.end < end && appended - it.bytes_before > bytes_max;
   });
   PAWL_SOMETIMES("stream.trimmed-by-size", !excess.empty());
@@ -169,6 +176,7 @@ Result<DeleteStreamReply> execute(Writer& writer, const DeleteStreamRequest& req
   std::size_t batches = 0;
   for_each_stream_key(writer.keys, range_of(partition_prefix(request.stream), "", ""),
                       [&](const Version& it) {
+                        if (is_doomed(writer)) return false;
                         found.push_back(&it);
                         return !it.key.contains("}b") || ++batches <= kBatchDeletionsMax.value();
                       });
@@ -236,8 +244,9 @@ Result<PartitionState> execute(Writer& writer, const TrimStreamRequest& trim) {
     return std::unexpected(found.error());
   const StreamPartition partition(writer.keys, trim.stream, trim.partition);
   if (trim.offset > partition.end()) return beyond_end(partition.end());
-  erase_stream_keys(writer, partition.oldest_while(
-                                [&](const StreamPartition::Batch& it) { return it.end <= trim.offset; }));
+  erase_stream_keys(writer, partition.oldest_while(writer, [&](const StreamPartition::Batch& it) {
+    return it.end <= trim.offset;
+  }));
   return partition.state("");
 }
 

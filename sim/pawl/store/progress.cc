@@ -70,16 +70,10 @@ bool completes_a_transaction(const machine::Request& request) {
   return commit::releases_holds(request) || (prepare != nullptr && prepare->replaces != 0);
 }
 
-/// The deletions of a stream have a limit of their own. A transaction ends with the step that exceeds the
-/// budget.
+/// Outside a transaction, the deletions of a stream have a limit of their own.
 std::uint64_t budget_of(const machine::Request& request, std::uint64_t visits_max) {
-  const auto is_deletion = [](const auto& it) {
-    return store::request_as<store::DeleteStreamRequest>(it) != nullptr ||
-           store::request_as<store::TrimStreamRequest>(it) != nullptr;
-  };
-  const machine::Transaction* transaction = transaction_of(request);
-  const bool deletes_batches = transaction != nullptr ? std::ranges::any_of(transaction->steps, is_deletion)
-                                                      : is_deletion(request.operation);
+  const bool deletes_batches = store::request_as<store::DeleteStreamRequest>(request.operation) != nullptr ||
+                               store::request_as<store::TrimStreamRequest>(request.operation) != nullptr;
   return deletes_batches ? visits_max + tunable::value_of("limit.batch-deletions") * kVisitsPerWrite
                          : visits_max;
 }
