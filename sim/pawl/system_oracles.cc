@@ -82,7 +82,7 @@ void PawlOracles::stepped(const StepSeen<Pawl>& step) {
   }
   if (store_)
     for (const Answer<Pawl>& answer : step.effects.answer) store_->answered(answer.reply);
-  responses_->stepped(node_of(step.host), step.node.groups());
+  responses_->stepped(node_of(step.host), step.node.groups(), step.node.slow_time());
   for (const Answer<Pawl>& answer : step.effects.answer) {
     responses_->answered(answer.reply.client);
     if (cost_) cost_->answered(answer.reply);

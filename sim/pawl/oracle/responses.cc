@@ -3,24 +3,18 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "sim/pawl/oracle/rules.h"
 
 namespace pawl::sim {
 
-namespace {
-
-/// Slow steps are the one fault that goes on until the end of a run. They stop a process for at most this
-/// long.
-constexpr Duration kSlowStepsMax = milliseconds(4500);
-
-}  // namespace
-
 /// A request may wait for elections, for the recovery of a hold, for its own timeout, and as a long poll.
 Responses::Responses(const Plan& plan, Findings& findings)
     : findings_(&findings),
       limit_(plan.options.raft.election_timeout * 4 + plan.options.forward_timeout * 4 +
-             plan.options.await_max + (plan.slow_step_ppm != 0 ? kSlowStepsMax : Duration{})),
+             plan.options.await_max),
+      slow_times_(plan.hosts + 1),
       counted_(plan.hosts + 1) {}
 
 void Responses::asked(NodeId node, ClientRef client) { pending_[client] = {node, findings_->now()}; }
@@ -28,7 +22,7 @@ void Responses::asked(NodeId node, ClientRef client) { pending_[client] = {node,
 void Responses::answered(ClientRef client) {
   const auto found = pending_.extract(client);
   if (!found || calm_since_ == kSimNever) return;
-  const Duration taken = findings_->now() - std::max(found.mapped().asked, calm_since_);
+  const Duration taken = findings_->now() - std::max({found.mapped().asked, calm_since_, slow_until_});
   if (taken > limit_)
     findings_->violated(
         oracle::kResponse,
@@ -37,7 +31,9 @@ void Responses::answered(ClientRef client) {
         "late");
 }
 
-void Responses::stepped(NodeId node, std::span<const GroupStep> groups) {
+void Responses::stepped(NodeId node, std::span<const GroupStep> groups, Duration slow_time) {
+  if (const Duration step = slow_time - std::exchange(slow_times_[node.value], slow_time); step > Duration{})
+    slow_until_ = std::max(slow_until_, findings_->now() + step);
   std::uint64_t sum = 0;
   for (const GroupStep& it : groups)
     sum += it.status.waiting_requests + it.status.waiting_bytes + it.status.forwarded_waiting +
@@ -48,6 +44,7 @@ void Responses::stepped(NodeId node, std::span<const GroupStep> groups) {
 void Responses::died(NodeId node) {
   std::erase_if(pending_, [&](const auto& it) { return it.second.node == node; });
   counted_[node.value] = 0;
+  slow_times_[node.value] = {};
 }
 
 bool Responses::is_idle() const { return pending_.empty() && std::ranges::max(counted_) == 0; }

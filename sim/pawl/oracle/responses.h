@@ -19,7 +19,8 @@ class Responses {
 
   void asked(NodeId node, ClientRef client);
   void answered(ClientRef client);
-  void stepped(NodeId node, std::span<const GroupStep> groups);
+  /// `slow_time` is the sum of the slow steps of the node's process, including this one.
+  void stepped(NodeId node, std::span<const GroupStep> groups, Duration slow_time);
   /// A crash breaks the connections, which ends the node's requests.
   void died(NodeId node);
   /// Every node is reachable again. From now on requests have a deadline.
@@ -41,6 +42,9 @@ class Responses {
   Findings* findings_;
   Duration limit_;
   SimTime calm_since_ = kSimNever;
+  /// A slow step is a fault, and may come after all others have ended.
+  SimTime slow_until_;
+  std::vector<Duration> slow_times_;
   std::map<ClientRef, Pending> pending_;
   /// By node: the sum of its counters of pending requests and their bytes.
   std::vector<std::uint64_t> counted_;
