@@ -110,7 +110,8 @@ void Answers::asked(NodeId node, const node::FromClient& input, const LogBook& l
                   .since = logs.committed_last(),
                   .ask = input.content,
                   .forwards = input.when_not_leader == node::WhenNotLeader::Forward,
-                  .step = seen_[node.value].steps};
+                  .step = seen_[node.value].steps,
+                  .arrived = steps_};
   attempt.is_valid =
       std::visit([&](const auto& it) { return model::is_valid(it, options_.request_limits); }, input.content);
   if (const auto* request = std::get_if<machine::Request>(&input.content)) {
@@ -182,6 +183,8 @@ void Answers::check_count(const Content& content, const machine::Request& reques
 
 void Answers::stepped(const NodeStep& step) {
   has_any_node_retired_ = has_any_node_retired_ || step.status.is_retiring;
+  ++steps_;
+  if (!waiting_.empty()) note_shortages(step);
   for (const node::ClientReply* reply : step.replies) judge(step, *reply);
   const std::uint64_t steps = seen_[step.node.value].steps + 1;
   seen_[step.node.value] = {.steps = steps,
@@ -189,6 +192,7 @@ void Answers::stepped(const NodeStep& step) {
                             .leader = step.status.raft.leader,
                             .waiting_requests = step.status.waiting_requests,
                             .waiting_bytes = step.status.waiting_bytes,
+                            .forwarded_bytes = step.status.forwarded_bytes,
                             .lock_bytes = step.machine.machine().locks().bytes(),
                             .sequence_bytes = step.machine.machine().sequence_bytes()};
 }
@@ -253,13 +257,12 @@ void Answers::judge_query(const Attempt& attempt, const machine::Outcome& outcom
 
 void Answers::judge_refusal(const NodeStep& step, const Attempt& attempt, const node::ClientReply& reply) {
   const ErrorCode code = reply.outcome.error().code;
-  const bool has_unfit_disk = step.status.disk_is_full || step.status.disk_is_behind;
   switch (code) {
     case ErrorCode::InvalidArgument:
       if (attempt.is_valid) wrong(oracle::kModel, attempt, reply.outcome, "the request is valid");
       break;
     case ErrorCode::Overloaded:
-      if (!may_be_full(step) && !may_lack_room(step, attempt) && !has_unfit_disk && !attempt.forwards)
+      if (!has_met_shortage(attempt))
         wrong(oracle::kModel, attempt, reply.outcome,
               fmt::format(
                   "no limit has been reached: {} requests waited before the step and {} after it, of {}",
@@ -304,23 +307,36 @@ bool Answers::may_be_full(const NodeStep& step) const {
       before.waiting_requests + step.status.waiting_requests + static_cast<std::uint64_t>(served);
   return most >= limit_of(&node::Resources::waiting_requests, options_, step) ||
          most >= tunable::value_of("limit.requests-held-for-an-election") ||
-         before.waiting_bytes + step.status.waiting_bytes + kRequestBytesMax >
+         before.waiting_bytes + step.status.waiting_bytes + before.forwarded_bytes +
+                 step.status.forwarded_bytes + kRequestBytesMax >
              limit_of(&node::Resources::waiting_bytes, options_, step);
 }
 
-/// Whether memory for another sequence or claim on a lock can have been short: before the step or after it.
-bool Answers::may_lack_room(const NodeStep& step, const Attempt& attempt) const {
+/// Memory can have been short before the step or after it.
+void Answers::note_shortages(const NodeStep& step) {
+  const Seen& before = seen_[step.node.value];
+  const machine::StateMachine& now = step.machine.machine();
+  const auto is_short = [&](std::uint64_t node::Resources::* resource, std::uint64_t used) {
+    return used >= limit_of(resource, options_, step);
+  };
+  if (step.status.disk_is_full || step.status.disk_is_behind || may_be_full(step))
+    shortages_.queue_or_disk = steps_;
+  if (is_short(&node::Resources::lock_bytes, std::max(before.lock_bytes, now.locks().bytes())))
+    shortages_.locks = steps_;
+  if (is_short(&node::Resources::sequence_bytes, std::max(before.sequence_bytes, now.sequence_bytes())))
+    shortages_.sequences = steps_;
+}
+
+/// A forwarded request may have been refused by any node since it arrived; another one only in this step.
+bool Answers::has_met_shortage(const Attempt& attempt) const {
+  const std::uint64_t since = attempt.forwards ? attempt.arrived : steps_ - 1;
+  if (shortages_.queue_or_disk > since) return true;
   const auto* request = std::get_if<machine::Request>(&attempt.ask);
   if (request == nullptr) return false;
   const auto* renew = std::get_if<machine::LockRenew>(&request->operation);
   const bool claims = may_add_claim(request->operation) || (renew != nullptr && renew->owner);
-  const Seen& before = seen_[step.node.value];
-  const machine::StateMachine& now = step.machine.machine();
-  return (claims && std::max(before.lock_bytes, now.locks().bytes()) >=
-                        limit_of(&node::Resources::lock_bytes, options_, step)) ||
-         (may_add_sequence(request->operation) &&
-          std::max(before.sequence_bytes, now.sequence_bytes()) >=
-              limit_of(&node::Resources::sequence_bytes, options_, step));
+  return (claims && shortages_.locks > since) ||
+         (may_add_sequence(request->operation) && shortages_.sequences > since);
 }
 
 void Answers::leave(const Attempt& attempt) {

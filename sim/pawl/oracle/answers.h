@@ -62,6 +62,8 @@ class Answers {
     bool forwards = false;
     /// The node's step that takes it up.
     std::uint64_t step = 0;
+    /// Answers::steps_ when it arrived.
+    std::uint64_t arrived = 0;
     /// Null: it is a query.
     Content* content = nullptr;
   };
@@ -72,8 +74,16 @@ class Answers {
     NodeId leader;
     std::uint64_t waiting_requests = 0;
     std::uint64_t waiting_bytes = 0;
+    std::uint64_t forwarded_bytes = 0;
     std::uint64_t lock_bytes = 0;
     std::uint64_t sequence_bytes = 0;
+  };
+
+  /// The last steps, of any node, in which each kind of limit can have been reached.
+  struct Shortages {
+    std::uint64_t queue_or_disk = 0;
+    std::uint64_t locks = 0;
+    std::uint64_t sequences = 0;
   };
 
   Content& content_of(const machine::Request& request);
@@ -85,7 +95,8 @@ class Answers {
   void judge_refusal(const NodeStep& step, const Attempt& attempt, const node::ClientReply& reply);
   void judge_guidance(const NodeStep& step, const Attempt& attempt, const node::ClientReply& reply);
   bool may_be_full(const NodeStep& step) const;
-  bool may_lack_room(const NodeStep& step, const Attempt& attempt) const;
+  void note_shortages(const NodeStep& step);
+  bool has_met_shortage(const Attempt& attempt) const;
   void check_count(const Content& content, const machine::Request& request);
   void leave(const Attempt& attempt);
   [[gnu::cold]] void wrong(std::string_view oracle, const Attempt& attempt, const machine::Outcome& outcome,
@@ -99,6 +110,9 @@ class Answers {
   /// By a hash of all that a request says: some bits of it choose the map, so that each is shallow.
   std::vector<std::map<Digest, Content>> contents_{256};
   std::vector<Seen> seen_;
+  /// Of all nodes together.
+  std::uint64_t steps_ = 0;
+  Shortages shortages_;
   std::uint64_t judged_ = 0;
   bool has_any_node_retired_ = false;
 };
