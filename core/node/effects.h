@@ -22,6 +22,7 @@
 #include "core/node/group/parting.h"
 #include "core/node/group/rest.h"
 #include "core/node/liveness.h"
+#include "core/node/read_round.h"
 #include "core/node/state_part.h"
 #include "core/node/value_cache.h"
 #include "core/raft/event.h"
@@ -35,7 +36,7 @@ struct About {
 };
 
 using PeerMessage = std::variant<raft::Message, ForwardedRequest, ForwardedOutcome, StateDigest, ClockReading,
-                                 HowFar, Rest, Pulse, About, HoldOn>;
+                                 HowFar, Rest, Pulse, About, HoldOn, ReadRound>;
 
 /// Everything for one peer from one step.
 struct Envelope {
@@ -53,11 +54,14 @@ struct FromPeer {
   std::vector<PeerMessage> messages;
 };
 
-/// What a node that does not lead does with a client's request.
+/// What a node that does not lead does with a client's request. With Forward, a replica answers most reads
+/// itself (group/local_reads.h).
 enum class WhenNotLeader : std::uint8_t {
   Refuse,    ///< answer NotLeader with a hint where to go
   Forward,   ///< send it to the leader and bring the answer back
   Redirect,  ///< as Refuse, but it waits out an election: for who cannot go on without the hint
+  /// Any replica answers a read from the state that it has, which may be out of date; otherwise NotLeader.
+  ReadStale,
 };
 
 struct FromClient {

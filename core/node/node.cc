@@ -93,6 +93,7 @@ NodeEffects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices, W
   Work work{.now = now, .choices = choices, .witness = witness, .effects = effects};
   if (places_.size() == 1) {
     step_the_only(std::move(inputs), work);
+    post(work);
   } else {
     for (Input& input : inputs) route(input, work);
     inputs.clear();
@@ -222,7 +223,9 @@ void Node::step_group(GroupId id, std::vector<Input>&& inputs, Work& work) {
                       .disk_allowance = disk_quota_.allowance_of(id),
                       .allowance = &allowance,
                       .peers = &liveness_,
-                      .stall = stall_};
+                      .stall = stall_,
+                      .group = id,
+                      .read_mail = &work.read_mail};
   Effects did = place.group.step(work.now, std::move(inputs), work.choices.of_group(id), shared);
   if (work.witness != nullptr) work.witness->after_step(id, did);
   place.wake_at = did.wake_at;
@@ -311,6 +314,7 @@ void Node::gather(GroupId id, Effects&& did, Work& work) {
 
 /// Messages are large and may be thousands: each is moved once, to where there is room for all.
 void Node::post(Work& work) {
+  for (auto& [peer, round] : work.read_mail) mail_to(peer, work.effects.send).emplace_back(std::move(round));
   std::map<NodeId, std::size_t> counts;
   for (const auto& [id, envelope] : work.mail) counts[envelope.to] += 1 + envelope.messages.size();
   for (const auto& [peer, count] : counts) {

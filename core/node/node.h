@@ -141,6 +141,7 @@ class Node {
     NodeEffects& effects;
     /// What groups other than the first send, as each has it: post() puts it behind their About.
     std::vector<std::pair<GroupId, Envelope>> mail{};
+    ReadMail read_mail{};
     /// Spent on applying entries, as machine::Allowance counts it.
     std::uint64_t applied_work = 0;
     /// The first of applying_ has had its turn.
@@ -168,6 +169,7 @@ class Node {
   void overhear(const Input& input, Instant now);
   void route(Input& input, Work& work);
   void route(FromPeer& input, Work& work);
+  void route(NodeId from, const ReadRound& round, Work& work);
   void route(FromClient& input, Work& work);
   std::optional<GroupId> group_for(const Ask& content) const;
   bool may_span_roots(const machine::Request& request) const;

@@ -49,6 +49,8 @@ void Node::route(FromPeer& input, Work& work) {
       hear(input.from, work.now.monotonic, *pulse);
     } else if (const auto* reading = std::get_if<ClockReading>(&message)) {
       clocks_.heard(input.from, work.now.monotonic, *reading);
+    } else if (const auto* round = std::get_if<ReadRound>(&message)) {
+      route(input.from, *round, work);
     } else if (const auto* about = std::get_if<About>(&message)) {
       hand_on();
       // Of one that there is not, group 0 says what is to be said.
@@ -64,6 +66,29 @@ void Node::route(FromPeer& input, Work& work) {
     }
   }
   hand_on();
+}
+
+/// A group takes a step only if it has to wait for something, or has waited.
+void Node::route(NodeId from, const ReadRound& round, Work& work) {
+  const Instant now = work.now.monotonic;
+  const auto exists = [&](const auto& it) { return it.group.value < places_.size(); };
+  const auto pass_on = [&](GroupId id, ReadRound part) {
+    FromPeer input{from, {}};
+    input.messages.emplace_back(std::move(part));
+    give(id, std::move(input));
+  };
+  for (const TermCheck& it : round.term_requests)
+    if (exists(it)) answer_term_check(raft_of(it.group), from, it, work.read_mail);
+  for (const TermCheck& it : round.term_responses)
+    if (exists(it) && group(it.group).awaits_confirmation()) pass_on(it.group, {.term_responses = {it}});
+  for (const IndexResponse& it : round.index_responses)
+    if (exists(it)) pass_on(it.group, {.index_responses = {it}});
+  for (const IndexRequest& it : round.index_requests) {
+    if (!exists(it)) continue;
+    count_request(it.group, from, now);
+    if (!places_[it.group.value].group.answer_index_request(now, from, it, work.read_mail))
+      pass_on(it.group, {.index_requests = {it}});
+  }
 }
 
 /// A lock ends with its session in one entry, so both need the same partition key.

@@ -116,7 +116,9 @@ void Raft::confirm_reads(Leader& leader) {
   PAWL_SOMETIMES("raft.reads-wait-for-the-no-op", leader.reads.has_waiting() && commit_ < leader.no_op);
   if (!leader.reads.has_waiting() || commit_ < leader.no_op) return;
   const std::uint64_t answered = committed_position(members(), [&](NodeId node) {
-    return node == options_.self ? leader.reads.newest().value : leader.find(node)->read_acked.value;
+    if (node == options_.self) return leader.reads.newest().value;
+    const Progress& follower = *leader.find(node);
+    return std::max(follower.read_acked, follower.read_confirmed).value;
   });
   leader.reads.confirmed(hard_.term, ReadSeq{answered}, output_.reads);
 }
@@ -212,8 +214,8 @@ void Raft::replicate_to(const Leader& leader, Progress& follower) {
   if (follower.mode() == Progress::Mode::Snapshot) send_part(leader, follower);
   const bool is_silent = now_ >= follower.sent_at + options_.heartbeat_interval;
   PAWL_SOMETIMES("raft.request-goes-out-for-reads-alone",
-                 !follower.request_due && !is_silent && follower.read_sent < leader.reads.newest());
-  if (follower.request_due || is_silent || follower.read_sent < leader.reads.newest())
+                 !follower.request_due && !is_silent && follower.read_sent < leader.reads.urgent());
+  if (follower.request_due || is_silent || follower.read_sent < leader.reads.urgent())
     send_append(leader, follower, {});
 }
 

@@ -93,6 +93,8 @@ class Progress {
   /// The newest read barrier that was sent, and that was answered.
   ReadSeq read_sent;
   ReadSeq read_acked;
+  /// The newest one that it has confirmed outside Raft's messages (Raft::confirm_read).
+  ReadSeq read_confirmed;
   /// It takes a state, or what was written meanwhile: until then that is kept for it beyond the log's limit.
   std::optional<Instant> spared_until;
 

@@ -119,14 +119,14 @@ std::optional<LogIndex> Raft::propose(Instant now, std::shared_ptr<const Command
   return append_own(std::move(command), bytes);
 }
 
-std::optional<ReadTicket> Raft::begin_read(Instant now) {
+std::optional<ReadTicket> Raft::begin_read(Instant now, Confirmation how) {
   advance_now(now);
   auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr) return std::nullopt;
   // Raft thesis 6.4, step 1: before the no-op is committed, the commit index may lie behind what an earlier
   // leader committed. All of that lies before the no-op.
   PAWL_SOMETIMES("raft.read-must-see-the-no-op", commit_ < leader->no_op);
-  const ReadSeq seq = leader->reads.begin(std::max(commit_, leader->no_op));
+  const ReadSeq seq = leader->reads.begin(std::max(commit_, leader->no_op), how);
   confirm_reads(*leader);
   return ReadTicket{hard_.term, seq};
 }

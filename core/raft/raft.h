@@ -159,7 +159,16 @@ class Raft {
   /// Begins a linearizable read (Raft thesis 6.4): the ticket comes back in Output::reads once a quorum has
   /// confirmed this leader after now. nullopt if this node does not lead. Tickets of a lost leadership never
   /// come back.
-  std::optional<ReadTicket> begin_read(Instant now);
+  std::optional<ReadTicket> begin_read(Instant now, Confirmation how = Confirmation::ByAppend);
+  /// Whether this member is in `term`, and so has voted in no later one. That is all that a read needs of it.
+  bool supports(Term term) const { return hard_.term == term && !is_silent_ && !is_hollow(); }
+  /// `member` supported the ticket's term after the read began.
+  void confirm_read(NodeId member, ReadTicket ticket);
+  /// The index for a read that arrived at `member` before it last supported `term`, if that member and this
+  /// leader are a quorum. Otherwise the read needs begin_read().
+  std::optional<LogIndex> read_index_with(NodeId member, Term term) const;
+  /// The leader of `term` has committed `index`.
+  void learn_commit(NodeId leader, Term term, LogIndex index);
 
   /// Hands leadership to the most caught-up voter; proposals are refused until it is done or an election
   /// timeout has passed (Raft thesis 3.10). Does nothing if this node does not lead or is alone.

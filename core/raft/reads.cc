@@ -3,8 +3,9 @@
 
 namespace pawl::raft {
 
-ReadSeq ReadBarriers::begin(LogIndex index) {
+ReadSeq ReadBarriers::begin(LogIndex index, Confirmation how) {
   newest_ = newest_.next();
+  if (how == Confirmation::ByAppend) urgent_ = newest_;
   waiting_.push_back({newest_, index});
   return newest_;
 }

@@ -20,7 +20,7 @@ target_link_libraries(pawl_wire_proto PUBLIC protobuf::libprotobuf)
 
 add_library(pawl_wire_objects OBJECT api_calls.cc api_answers.cc birth.cc columns.cc crc32c.cc entry.cc entry_cache.cc
             forwarded.cc frame.cc locks/api.cc locks/operations.cc members.cc
-            messages.cc operations.cc outcomes.cc request_page.cc row.cc sequences/api.cc sequences/operations.cc
+            messages.cc operations.cc outcomes.cc read_round.cc request_page.cc row.cc sequences/api.cc sequences/operations.cc
             state_part.cc utf8.cc block_directory.cc block_reader.cc block_writer.cc version_block.cc
             embedded.cc store_api.cc store_codec.cc ${CMAKE_CURRENT_BINARY_DIR}/store_messages.cc
             ${CMAKE_CURRENT_BINARY_DIR}/commit_messages.cc ${CMAKE_CURRENT_BINARY_DIR}/api_descriptors.cc)

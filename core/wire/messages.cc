@@ -9,6 +9,7 @@
 #include "core/wire/members.h"
 #include "core/wire/operations.h"
 #include "core/wire/outcomes.h"
+#include "core/wire/read_round.h"
 #include "core/wire/state_part.h"
 
 namespace pawl::wire {
@@ -321,6 +322,7 @@ void write_message(const node::PeerMessage& from, EntryCache& cache, proto::Peer
             to.mutable_pulse()->set_is_tight(pulse.is_tight);
           },
           [&](node::HoldOn word) { to.mutable_hold_on()->set_term(word.term.value); },
+          [&](const node::ReadRound& round) { write_read_round(round, *to.mutable_read_round()); },
           [](node::About) {},
       },
       from);
@@ -360,6 +362,7 @@ std::expected<node::PeerMessage, WireError> read_message(proto::PeerMessage& fro
       return node::Rest{
           .term = {from.rest().term()}, .last = {from.rest().last()}, .life = from.rest().life()};
     case proto::PeerMessage::kHoldOn: return node::HoldOn{.term = {from.hold_on().term()}};
+    case proto::PeerMessage::kReadRound: return read_read_round(from.read_round());
     case proto::PeerMessage::kPulse:
       return node::Pulse{.life = from.pulse().life(),
                          .can_lead = from.pulse().can_lead(),

@@ -184,6 +184,20 @@ std::string results_text(const machine::Transacted& done) {
   return text;
 }
 
+std::string read_round_text(const node::ReadRound& round) {
+  std::string text = "reads:";
+  for (const node::IndexRequest& it : round.index_requests)
+    text += fmt::format(" group {} term {} asks for index #{};", it.group.value, it.term.value, it.id);
+  for (const node::IndexResponse& it : round.index_responses)
+    text += fmt::format(" group {} index #{} is {};", it.group.value, it.id, it.index.value);
+  for (const node::TermCheck& it : round.term_requests)
+    text += fmt::format(" group {} checks term {};", it.group.value, it.ticket.term.value);
+  for (const node::TermCheck& it : round.term_responses)
+    text += fmt::format(" group {} confirms term {};", it.group.value, it.ticket.term.value);
+  text.pop_back();
+  return text;
+}
+
 }  // namespace
 
 std::string label_of(GroupId group) {
@@ -245,6 +259,7 @@ std::string to_text(const node::PeerMessage& message) {
                                m.misses_receiver ? ", misses the receiver" : "",
                                m.can_lead ? "" : ", cannot lead");
           },
+          [](const node::ReadRound& m) { return read_round_text(m); },
           [](node::About m) { return fmt::format("for group {}", m.group.value); },
           [](const node::HowFar& m) {
             return m.reached ? fmt::format("is in term {}, its log ends at {}", m.reached->term.value,

@@ -121,6 +121,12 @@ void add(const node::Rest& rest, Hasher& hasher) { hasher.add(rest.term.value).a
 
 void add(const node::HoldOn& word, Hasher& hasher) { hasher.add(word.term.value); }
 
+void add(const node::ReadRound& round, Hasher& hasher) {
+  for (const node::IndexRequest& it : round.index_requests) hasher.add(it.group.value).add(it.id);
+  for (const node::IndexResponse& it : round.index_responses) hasher.add(it.id).add(it.index.value);
+  hasher.add(std::uint64_t{round.term_requests.size()}).add(std::uint64_t{round.term_responses.size()});
+}
+
 void add(const node::Pulse& pulse, Hasher& hasher) {
   hasher.add(pulse.life)
       .add(std::uint64_t{pulse.can_lead})

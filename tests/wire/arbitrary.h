@@ -342,7 +342,7 @@ inline raft::SnapshotRequest any_snapshot() {
 
 inline node::PeerMessage any_message() {
   const raft::Round round = any_bool() ? raft::Round::PreVote : raft::Round::Vote;
-  switch (*rc::gen::inRange(0, 19)) {
+  switch (*rc::gen::inRange(0, 20)) {
     case 0:
       return raft::VoteRequest{
           .term = {any_unsigned()},
@@ -393,6 +393,17 @@ inline node::PeerMessage any_message() {
     case 16:
       return raft::StandingBy{.term = {any_unsigned()}, .base = {any_unsigned()}, .read = {any_unsigned()}};
     case 17: return node::HoldOn{.term = {any_unsigned()}};
+    case 18:
+      return node::ReadRound{
+          {{{any_unsigned()}, {any_unsigned()}, any_unsigned(), any_unsigned(), any_bool(), any_bool()}},
+          {{{any_unsigned()},
+            {any_unsigned()},
+            any_unsigned(),
+            any_unsigned(),
+            {any_unsigned()},
+            {any_signed()}}},
+          {{{any_unsigned()}, {{any_unsigned()}, {any_unsigned()}}}},
+          {{{any_unsigned()}, {{any_unsigned()}, {any_unsigned()}}}}};
     default: return any_append();
   }
 }

@@ -128,6 +128,7 @@ inline bool same(const node::PeerMessage& a, const node::PeerMessage& b) {
             return x.life == y.life && x.can_lead == y.can_lead && x.misses_receiver == y.misses_receiver &&
                    x.reach == y.reach;
           },
+          [&](const node::ReadRound& x) { return x == std::get<node::ReadRound>(b); },
           [&](node::About x) { return x.group == std::get<node::About>(b).group; },
           [&](const node::HowFar& x) {
             const auto& y = std::get<node::HowFar>(b);

@@ -1,5 +1,6 @@
 #pragma once
-// Decides whether a request is proposed, forwarded, refused, or held until there is a new leader.
+// Decides whether a request is proposed, read locally, forwarded, refused, or held until there is a new
+// leader.
 
 #include <cstdint>
 #include <vector>
@@ -9,6 +10,7 @@
 #include "core/node/group/leader_tracker.h"
 #include "core/node/group/leadership_transfer.h"
 #include "core/node/group/leases.h"
+#include "core/node/group/local_reads.h"
 #include "core/node/group/pending_requests.h"
 #include "core/node/group/query_responder.h"
 #include "core/node/group/step_context.h"
@@ -22,6 +24,7 @@ class Admission {
     PendingRequests& pending;
     Leases& leases;
     Forwarder& forwarder;
+    LocalReads& local_reads;
     const QueryResponder& queries;
     const EphemeralKeys& ephemeral;
     const LeaderTracker& leader;

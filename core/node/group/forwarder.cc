@@ -10,7 +10,8 @@
 
 namespace pawl::node {
 
-void Forwarder::forward(Arrival& arrival, const raft::Status& status, StepContext& ctx) {
+void Forwarder::forward(Arrival& arrival, const raft::Status& status, LocalReads::Load local,
+                        StepContext& ctx) {
   const bool can_forward = arrival.when_not_leader == WhenNotLeader::Forward && status.leader != kNobody &&
                            arrival.waiter.peer == kNobody;
   if (!can_forward) {
@@ -30,8 +31,8 @@ void Forwarder::forward(Arrival& arrival, const raft::Status& status, StepContex
     ctx.respond(arrival.waiter, std::unexpected(valid.error()));
     return;
   }
-  if (outgoing_.waiting_count() >= ctx.options.waiting_count_max ||
-      outgoing_.waiting_bytes() + bytes_of(arrival.content) > ctx.options.waiting_bytes_max) {
+  if (local.count + outgoing_.waiting_count() >= ctx.options.waiting_count_max ||
+      local.bytes + outgoing_.waiting_bytes() + bytes_of(arrival.content) > ctx.options.waiting_bytes_max) {
     PAWL_SOMETIMES("node.refuses-to-forward-too-many-wait");
     ++ctx.refused;
     ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");

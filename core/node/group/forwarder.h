@@ -6,6 +6,7 @@
 
 #include "core/node/group/forwarding.h"
 #include "core/node/group/leader_tracker.h"
+#include "core/node/group/local_reads.h"
 #include "core/node/group/query_responder.h"
 #include "core/node/group/step_context.h"
 
@@ -17,7 +18,7 @@ class Forwarder {
       : outgoing_(options.life, options.forward_timeout), incoming_(options.forwarded_ids_max) {}
 
   /// On a node that does not lead: forwards the request or refuses it.
-  void forward(Arrival& arrival, const raft::Status& status, StepContext& ctx);
+  void forward(Arrival& arrival, const raft::Status& status, LocalReads::Load local, StepContext& ctx);
   /// Adds a peer's request to the step's arrivals, unless it is stale or a duplicate.
   void on_request(ForwardedRequest& request, NodeId from, const LeaderTracker& leader, StepContext& ctx);
   void on_response(ForwardedOutcome& response, QueryResponder& queries, const Leases& leases,

@@ -9,7 +9,6 @@
 
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
-#include "core/machine/store/operations.h"
 #include "core/node/group/readmission.h"
 
 namespace pawl::node {
@@ -17,14 +16,6 @@ namespace pawl::node {
 namespace {
 /// A step with more inputs than this consists mostly of client requests.
 constexpr std::size_t kFewInputs = 8;
-
-/// A watch's poll, or the first or a later read of a transaction.
-bool may_need_recent_history(const Arrival& arrival) {
-  const auto* read = std::get_if<machine::StoreOperation>(std::get_if<machine::Query>(&arrival.content));
-  return read != nullptr &&
-         (store::request_as<store::ReadEventsRequest>(*read) != nullptr ||
-          store::request_as<store::GetSpaceRequest>(*read) != nullptr || store::read_timestamp(*read) != 0);
-}
 }  // namespace
 
 Group::Group(const Options& options, Boot boot, Now now, Choices& choices)
@@ -56,7 +47,9 @@ Effects Group::step(Now now, std::vector<Input>&& inputs, Choices& choices, Shar
                   .loader = loader_,
                   .level = std::max(shared.level, raft_.members().level),
                   .node_clocks = shared.clocks,
-                  .disk_allowance = shared.disk_allowance};
+                  .disk_allowance = shared.disk_allowance,
+                  .group = shared.group,
+                  .read_mail = shared.read_mail};
   writes_.advance_to(shared.seq);
   if (shared.liveness != nullptr) quiescence_.credit_heartbeats(*shared.liveness, ctx);
   if (inputs.size() > kFewInputs) ctx.arrivals.reserve(inputs.size());
@@ -128,9 +121,32 @@ void Group::dispatch_peer(FromPeer& input, Choices& choices, StepContext& ctx) {
                    [&](ClockReading it) { time_.on_reading(input.from, ctx.now.monotonic, it); },
                    [&](const HowFar& it) { recovery_.on_message(it, input.from, ctx); },
                    [&](const Rest& it) { quiescence_.on_rest(it, input.from, ctx); },
-                   [&](HoldOn it) { transfer_.on_hold(it, input.from, ctx); }, [](Pulse) {}, [](About) {}},
+                   [&](HoldOn it) { transfer_.on_hold(it, input.from, ctx); },
+                   [&](const ReadRound& it) { dispatch_reads(it, input.from, ctx); }, [](Pulse) {},
+                   [](About) {}},
         message);
   }
+}
+
+void Group::dispatch_reads(const ReadRound& round, NodeId from, StepContext& ctx) {
+  if (ctx.read_mail == nullptr) return;
+  for (const TermCheck& it : round.term_requests)
+    if (it.group == ctx.group) answer_term_check(raft_, from, it, *ctx.read_mail);
+  for (const TermCheck& it : round.term_responses)
+    if (it.group == ctx.group) raft_.confirm_read(from, it.ticket);
+  for (const IndexResponse& it : round.index_responses)
+    if (it.group == ctx.group) local_reads_.on_response(it, from, ctx);
+  for (const IndexRequest& it : round.index_requests) {
+    if (it.group != ctx.group || answer_index_request(ctx.now.monotonic, from, it, *ctx.read_mail)) continue;
+    read_indexes_.begin(from, it, ctx);
+    quiescence_.on_requests(ctx);
+  }
+}
+
+bool Group::answer_index_request(Instant now, NodeId from, const IndexRequest& request, ReadMail& mail) {
+  if (request.awaits_changes) queries_.expect_parked_elsewhere(now, options_);
+  if (request.reads_history) state_.expect_readers(time_.read(now));
+  return node::answer_index_request(raft_, from, request, time_.read(now), mail);
 }
 
 void Group::dispatch_raft(const raft::Message& message, NodeId from, Choices& choices, StepContext& ctx) {
@@ -188,6 +204,7 @@ void Group::advance(const Liveness* liveness, Choices& choices, StepContext& ctx
     recovery_.advance(choices, ctx);
     quiescence_.defer_probe(recovery_.retry_at());
   }
+  local_reads_.learn_commit(ctx);
   time_.sync_with_log(ctx);
   if (!ctx.guests.empty()) readmit_guests(ctx);
 
@@ -207,6 +224,7 @@ void Group::advance(const Liveness* liveness, Choices& choices, StepContext& ctx
   if (!ctx.arrivals.empty()) quiescence_.on_requests(ctx);
   if (std::ranges::any_of(ctx.arrivals, may_need_recent_history)) state_.expect_readers(time_.read(now));
   admission_.admit(admission_dependencies(), ctx);
+  ReadIndexes::ask_voters(ctx);
   leases_.expire(disk(), ctx);
   ephemeral_.advance(pending_.ephemeral(), disk(), ctx);
   queries_.broadcast_commit_if_requested(ctx);
@@ -214,7 +232,8 @@ void Group::advance(const Liveness* liveness, Choices& choices, StepContext& ctx
   PAWL_SOMETIMES("node.leaving-waits-for-its-last-answers", lifecycle_.is_retiring && pending_.has_entries());
   if (lifecycle_.is_retiring && !pending_.has_entries()) raft_.transfer_leadership(now);
   if (liveness == nullptr) return quiescence_.wake_up();
-  const bool has_work = count_waiting() > 0 || transfer_.is_planned() || has_entries_to_apply();
+  const bool has_work =
+      count_waiting() > 0 || read_indexes_.has_waiting() || transfer_.is_planned() || has_entries_to_apply();
   quiescence_.update(*liveness, leader_, has_work, ctx);
 }
 
@@ -226,6 +245,7 @@ void Group::finish(machine::Allowance& allowance, StepContext& ctx) {
   for (raft::Event& event : output.events) ctx.effects.events.emplace_back(std::move(event));
   snapshots_.on_raft_output(output, ctx);
 
+  read_indexes_.respond(output.reads, ctx);
   loader_.resume(output.committed, ctx);
   if (!output.committed.empty()) apply(output.committed, allowance, ctx);
   loader_.filter_reads(output.reads, ctx);
@@ -233,6 +253,7 @@ void Group::finish(machine::Allowance& allowance, StepContext& ctx) {
   // Runs before this step's reads, which already see the changes.
   if (!output.committed.empty() || queries_.count() > 0) queries_.answer_due(state_, leases_, ctx);
   if (!output.reads.empty()) pending_.on_reads_ready(output.reads, queries_, leases_, ctx);
+  if (local_reads_.load().count > 0) local_reads_.serve(queries_, ctx);
   pending_.fail_if_leadership_lost(ctx);
   state_.limit_recent_history(time_.read(ctx.now.monotonic), options_.recent_history_bytes_max);
   ephemeral_.serve(pending_.ephemeral(), ctx);
@@ -315,12 +336,12 @@ Instant Group::wake_at(Instant raft_timer, const StepContext& ctx) {
   return std::min({quiescence_.is_quiescent() ? kNever : raft_timer, transfer_.wake_at(pending_, now),
                    forwarder_.outgoing().next_deadline(), disk_.wake_at(ctx), queued_.next_deadline(),
                    admission_.wake_at(admission_dependencies(), ctx), expiry, queries_.wake_at(now),
-                   ephemeral_.wake_at(pending_.ephemeral(), disk(), ctx),
+                   ephemeral_.wake_at(pending_.ephemeral(), disk(), ctx), local_reads_.wake_at(ctx),
                    raft_.is_silent() ? recovery_.retry_at() : kNever});
 }
 
 Admission::Dependencies Group::admission_dependencies() {
-  return {pending_, leases_, forwarder_, queries_, ephemeral_, leader_, transfer_, disk()};
+  return {pending_, leases_, forwarder_, local_reads_, queries_, ephemeral_, leader_, transfer_, disk()};
 }
 
 void Group::set_limits(const Resources& limits) {
@@ -350,8 +371,8 @@ Status Group::status() const {
       .digest = state_.digest(),
       .waiting_requests = count_waiting(),
       .waiting_bytes = pending_.bytes() + admission_.held_bytes(),
-      .forwarded_waiting = forwarder_.outgoing().waiting_count(),
-      .forwarded_bytes = forwarder_.outgoing().waiting_bytes(),
+      .forwarded_waiting = forwarded().count,
+      .forwarded_bytes = forwarded().bytes,
       .forwarded_ids = forwarder_.incoming().most_ids(),
       .sequences = raft_.is_hollow() ? snapshots_.remote_sequences() : state_.machine().sequence_count(),
       .timed_keys = state_.machine().answered().timed_count(),

@@ -17,10 +17,12 @@
 #include "core/node/group/leader_tracker.h"
 #include "core/node/group/leadership_transfer.h"
 #include "core/node/group/leases.h"
+#include "core/node/group/local_reads.h"
 #include "core/node/group/options.h"
 #include "core/node/group/pending_requests.h"
 #include "core/node/group/query_responder.h"
 #include "core/node/group/quiescence.h"
+#include "core/node/group/read_indexes.h"
 #include "core/node/group/recovery.h"
 #include "core/node/group/snapshot_transfer.h"
 #include "core/node/group/status.h"
@@ -56,6 +58,9 @@ struct Shared {
   const Liveness* peers = nullptr;
   /// The node's latest.
   Stall stall{};
+  GroupId group{};
+  /// Null: reads use only Raft's messages and forwarding.
+  ReadMail* read_mail = nullptr;
 };
 
 class Group {
@@ -77,19 +82,22 @@ class Group {
   bool has_entries_to_apply() const { return loader_.has_ready_entries(); }
   /// Between steps. False if there was nothing to forget.
   bool forget_recent_history(Instant now);
+  /// Needs no step. False if the request has to be given to the group as an input instead.
+  bool answer_index_request(Instant now, NodeId from, const IndexRequest& request, ReadMail& mail);
   const DiskWatch& disk() const { return disk_.watch(); }
   const Calendar& clocks() const { return time_.calendar(); }
   const EphemeralKeys& ephemeral_keys() const { return ephemeral_; }
   bool is_retiring() const { return lifecycle_.is_retiring; }
   bool has_waiting_reads() const { return pending_.has_reads(); }
+  bool awaits_confirmation() const { return pending_.has_reads() || read_indexes_.has_waiting(); }
   /// Status::waiting_requests.
   std::uint64_t count_waiting() const {
     return pending_.count() + queries_.count() + queued_.count() + admission_.held_count() +
-           forwarder_.outgoing().waiting_count() + loader_.count() + ephemeral_.parked_count();
+           forwarded().count + loader_.count() + ephemeral_.parked_count();
   }
   /// Of the requests that wait here, as Resources::waiting_bytes.
   std::uint64_t waiting_bytes() const {
-    return std::max(pending_.bytes() + admission_.held_bytes(), forwarder_.outgoing().waiting_bytes());
+    return std::max(pending_.bytes() + admission_.held_bytes(), forwarded().bytes);
   }
   bool rests() const { return quiescence_.is_quiescent(); }
   Resources usage() const;
@@ -100,6 +108,12 @@ class Group {
   void dispatch(Input& input, const Liveness* liveness, Choices& choices, StepContext& ctx);
   void dispatch_peer(FromPeer& input, Choices& choices, StepContext& ctx);
   void dispatch_raft(const raft::Message& message, NodeId from, Choices& choices, StepContext& ctx);
+  void dispatch_reads(const ReadRound& round, NodeId from, StepContext& ctx);
+  /// What waits for the leader.
+  LocalReads::Load forwarded() const {
+    return {forwarder_.outgoing().waiting_count() + local_reads_.load().count,
+            forwarder_.outgoing().waiting_bytes() + local_reads_.load().bytes};
+  }
   void advance(const Liveness* liveness, Choices& choices, StepContext& ctx);
   void excuse_slow_work(const Shared& shared, StepContext& ctx);
   void finish(machine::Allowance& allowance, StepContext& ctx);
@@ -120,6 +134,8 @@ class Group {
   QueuedWaiters queued_;
   ValueLoader loader_;
   Forwarder forwarder_;
+  LocalReads local_reads_;
+  ReadIndexes read_indexes_;
   Leases leases_;
   EphemeralKeys ephemeral_;
   LeadershipTransfer transfer_;

@@ -47,14 +47,6 @@ bool has_new_free_form_key(const machine::Request& request, const machine::State
          !state.answered().remembers(request);
 }
 
-/// In a pipeline, the log keeps a read in order with the writes. So does it for a backup's barrier.
-bool needs_no_entry(const Arrival& arrival, const StepContext& ctx) {
-  const auto& request = std::get<machine::Request>(arrival.content);
-  return arrival.connection == kNoPipeline && ctx.level >= kIsolationLevel && !request.guard &&
-         commit::only_reads(request) &&
-         !commit::is_barrier(std::get<machine::Transaction>(request.operation));
-}
-
 /// A condition that can never hold again needs neither an entry nor a read barrier: the applied state is
 /// committed, and has the idempotency record of any copy of the request that made the condition false.
 std::optional<machine::Outcome> early_refusal(const machine::Request& request, const StepContext& ctx) {
@@ -135,15 +127,10 @@ void Proposer::add_write(Arrival& arrival, StepContext& ctx) {
     ctx.respond(arrival.waiter, std::unexpected(std::move(valid.error())));
     return;
   }
-  if (commit::is_unlogged_read(request))
-    return add_query({arrival.waiter, {}, std::get<machine::CommitOperation>(request.operation).request},
-                     ctx);
-  if (auto* transaction = std::get_if<machine::Transaction>(&request.operation);
-      transaction != nullptr && needs_no_entry(arrival, ctx)) {
-    PAWL_SOMETIMES("node.transaction-only-reads-and-needs-no-entry");
-    auto probe = std::make_shared<const commit::CommitRequest>(
-        commit::CommitRequest{commit::Probe{.part = std::move(*transaction)}});
-    return add_query({arrival.waiter, {}, std::move(probe), true}, ctx);
+  if (is_unlogged(arrival, ctx)) {
+    PAWL_SOMETIMES("node.transaction-only-reads-and-needs-no-entry",
+                   std::holds_alternative<machine::Transaction>(request.operation));
+    return add_query(query_for(arrival.waiter, std::move(request)), ctx);
   }
   if (auto refusal = early_refusal(request, ctx)) return ctx.respond(arrival.waiter, *std::move(refusal));
   const auto* renew = std::get_if<machine::LockRenew>(&request.operation);
@@ -275,10 +262,8 @@ void Proposer::propose(StepContext& ctx) {
 }
 
 void Proposer::begin_read(StepContext& ctx) {
-  const auto ticket = ctx.raft.begin_read(ctx.now.monotonic);
-  PAWL_CHECK(ticket.has_value());
   PAWL_SOMETIMES("node.queries-share-a-barrier", queries_.size() > 1);
-  pending_.add(WaitingReads{*ticket, std::move(queries_), ephemeral_calls_});
+  pending_.add(WaitingReads{ctx.begin_read(), std::move(queries_), ephemeral_calls_});
 }
 
 std::uint64_t Proposer::count_waiting() const {

@@ -1,6 +1,7 @@
 #include "core/node/group/query_responder.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -49,17 +50,40 @@ bool needs_cold_values(const WaitingQuery& query, const machine::StateMachine& s
   return std::ranges::any_of(needed.values(), [](const auto& it) { return it.second.is_cold(); });
 }
 
-machine::Outcome answer_message(const WaitingQuery& query, const StepContext& ctx) {
+machine::Outcome answer_message(const WaitingQuery& query, ClusterTime time, const StepContext& ctx) {
   const machine::StateMachine& state = ctx.state.machine();
   const commit::CommitRequest& message = *query.message;
-  if (query.is_transaction) return state.query(*probe_in(query)->part, ctx.time.read(ctx.now.monotonic));
+  if (query.is_transaction) return state.query(*probe_in(query)->part, time);
   if (const auto* probe = std::get_if<commit::Probe>(&message.value))
-    return commit::answer_probe(state, *probe, ctx.time.read(ctx.now.monotonic));
+    return commit::answer_probe(state, *probe, time);
   const auto& decide = std::get<commit::Decide>(message.value);
   if (!decide.request_key) return commit::reply({commit::Decided{}});
   const machine::Asked asked{machine::request_key(decide.root, *decide.request_key), decide.fingerprint};
   return commit::reply({commit::Decided{
       state.answered().recognise(context_of(ctx.state.index(), ctx.time.begin_command(ctx)), asked)}});
+}
+
+/// None if the read has to wait for a step with work to spare.
+std::optional<machine::Outcome> within_budget(const WaitingQuery& query, StepContext& ctx, const auto& read) {
+  const bool has_work_to_spare = ctx.read_visits < ctx.options.visits_max;
+  if (!has_work_to_spare && visits_ranges(query)) {
+    PAWL_SOMETIMES("store.read-waits-for-a-step-with-work-to-spare");
+    return std::nullopt;
+  }
+  const store::Work& work = ctx.state.machine().keys().work();
+  const std::uint64_t before = work.done();
+  machine::Outcome outcome = read();
+  ctx.read_visits += work.done() - before;
+  // An outcome shares its values with the store, so only sending it costs their bytes.
+  const std::uint64_t bytes = commit::returned_bytes(outcome);
+  ctx.read_visits += bytes / commit::kBytesPerVisit;
+  if (has_work_to_spare || bytes <= commit::cheap_bytes_max(ctx.options.visits_max)) return outcome;
+  PAWL_SOMETIMES("store.large-read-waits-for-a-step-with-work-to-spare");
+  return std::nullopt;
+}
+
+bool needs_entry(const WaitingQuery& query, const machine::StateMachine& state) {
+  return query.message ? needs_cold_values(query, state) : state.is_ahead_of_clock(query.query);
 }
 
 void send_through_log(WaitingQuery query, StepContext& ctx) {
@@ -72,6 +96,62 @@ void send_through_log(WaitingQuery query, StepContext& ctx) {
 }
 
 }  // namespace
+
+/// In a pipeline, the log keeps a read in order with the writes. So does it for a backup's barrier.
+bool is_unlogged(const Arrival& arrival, const StepContext& ctx) {
+  const auto& request = std::get<machine::Request>(arrival.content);
+  const auto* transaction = std::get_if<machine::Transaction>(&request.operation);
+  if (transaction == nullptr) return commit::is_unlogged_read(request);
+  return arrival.connection == kNoPipeline && ctx.level >= kIsolationLevel && !request.guard &&
+         commit::only_reads(request) && !commit::is_barrier(*transaction);
+}
+
+WaitingQuery query_for(const Waiter& waiter, machine::Request request) {
+  auto* transaction = std::get_if<machine::Transaction>(&request.operation);
+  if (transaction == nullptr)
+    return {waiter, {}, std::get<machine::CommitOperation>(request.operation).request};
+  commit::CommitRequest probe{commit::Probe{.part = std::move(*transaction)}};
+  return {waiter, {}, std::make_shared<const commit::CommitRequest>(std::move(probe)), true};
+}
+
+QueryResponder::Local QueryResponder::answer_locally(Arrival& read, ClusterTime time, StepContext& ctx) {
+  const machine::StateMachine& state = ctx.state.machine();
+  const bool may_be_stale = read.when_not_leader == WhenNotLeader::ReadStale;
+  auto* asked = std::get_if<machine::Query>(&read.content);
+  WaitingQuery query = asked != nullptr ? WaitingQuery{read.waiter, std::move(*asked)}
+                                        : query_for(read.waiter, std::get<machine::Request>(read.content));
+  const auto leave = [&](Local why) {
+    if (asked != nullptr) *asked = std::move(query.query);
+    return why;
+  };
+  // A held key may have a committed write that is not applied. The leader learns first when the hold ends.
+  if (!may_be_stale && (hold_before(query, state) != 0 || needs_entry(query, state))) {
+    PAWL_SOMETIMES("reads.local-read-meets-a-hold", hold_before(query, state) != 0);
+    return leave(Local::NeedsLeader);
+  }
+  auto outcome = within_budget(query, ctx, [&] {
+    return query.message ? answer_message(query, time, ctx) : state.query(query.query, time);
+  });
+  if (!outcome) return leave(Local::NeedsAnotherStep);
+  // The leader's recent history may go further back.
+  if (!may_be_stale && !*outcome && outcome->error().code == ErrorCode::Compacted)
+    return leave(Local::NeedsLeader);
+  auto news = query.message ? std::nullopt : machine::StateMachine::awaited(query.query, *outcome);
+  PAWL_SOMETIMES("reads.local-poll-waits-for-a-change", news.has_value());
+  if (news && !ctx.lifecycle.is_retiring)
+    park_on_follower(*std::move(news),
+                     {read.waiter, std::move(query.query), *std::move(outcome), ctx.state.index()}, ctx);
+  else
+    ctx.respond(read.waiter, *std::move(outcome));
+  return Local::Taken;
+}
+
+void QueryResponder::park_on_follower(machine::LockNews news, Awaiting::Kept kept, StepContext& ctx) {
+  if (std::holds_alternative<machine::StoreOperation>(kept.query) &&
+      parked_.count() >= ctx.options.waiting_count_max)
+    return ctx.refuse(kept.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
+  parked_.add(ctx.now.monotonic + ctx.options.await_max, std::move(news), std::move(kept));
+}
 
 void QueryResponder::answer(WaitingQuery query, const Leases& leases, StepContext& ctx) {
   run({std::move(query), ctx.now.monotonic + ctx.options.forward_timeout}, leases, ctx);
@@ -88,24 +168,17 @@ std::optional<machine::Outcome> QueryResponder::evaluate(BlockedReads::Read& rea
   const std::uint64_t hold = hold_before(query, state);
   const bool gives_up = hold != 0 && kHoldsPerRead.is_exceeded_by(++read.holds);
   if (query.message && !query.is_transaction && gives_up) return commit::reply({commit::Vote{.busy = true}});
-  if (gives_up || (query.message ? needs_cold_values(query, state) : state.is_ahead_of_clock(query.query))) {
+  if (gives_up || needs_entry(query, state)) {
     send_through_log(std::move(query), ctx);
   } else if (hold != 0) {
     PAWL_SOMETIMES("commit.read-waits-for-a-hold");
     blocked_.wait_for_hold(hold, std::move(read));
-  } else if (ctx.read_visits >= ctx.options.visits_max && visits_ranges(query)) {
-    PAWL_SOMETIMES("store.read-waits-for-a-step-with-work-to-spare");
-    blocked_.wait_for_step(std::move(read));
   } else {
-    const bool has_work_to_spare = ctx.read_visits < ctx.options.visits_max;
-    const std::uint64_t before = state.keys().work().done();
-    machine::Outcome outcome = query.message ? answer_message(query, ctx) : leases.evaluate(query.query, ctx);
-    ctx.read_visits += state.keys().work().done() - before;
-    // An outcome shares its values with the store, so only sending it costs their bytes.
-    const std::uint64_t bytes = commit::returned_bytes(outcome);
-    ctx.read_visits += bytes / commit::kBytesPerVisit;
-    if (has_work_to_spare || bytes <= commit::cheap_bytes_max(ctx.options.visits_max)) return outcome;
-    PAWL_SOMETIMES("store.large-read-waits-for-a-step-with-work-to-spare");
+    auto outcome = within_budget(query, ctx, [&] {
+      return query.message ? answer_message(query, ctx.time.read(ctx.now.monotonic), ctx)
+                           : leases.evaluate(query.query, ctx);
+    });
+    if (outcome) return outcome;
     blocked_.wait_for_step(std::move(read));
   }
   return std::nullopt;
@@ -145,7 +218,7 @@ void QueryResponder::respond(WaitingQuery query, machine::Outcome outcome, StepC
     return parked_.add(now + ctx.options.await_max, *std::move(news),
                        {waiter, std::move(query.query), std::move(outcome), ctx.state.index()});
   }
-  parked_elsewhere_until_ = now + ctx.options.await_max * 2;
+  expect_parked_elsewhere(now, ctx.options);
   ctx.mail_to(waiter.peer)
       .emplace_back(std::in_place_type<ForwardedOutcome>, waiter.forwarded_id, waiter.forwarded_life,
                     std::move(outcome), ctx.state.index());
@@ -162,14 +235,10 @@ void QueryResponder::relay(const ForwardedOut::Unanswered& request, ForwardedOut
     PAWL_SOMETIMES("node.follower-is-behind-what-it-is-told-of-a-lock", ctx.state.index() < response.as_of);
     if (ctx.has_applied(response.as_of.next())) response.outcome = leases.evaluate(*query, ctx);
     if (auto news = machine::StateMachine::awaited(*query, response.outcome)) {
-      if (std::holds_alternative<machine::StoreOperation>(*query) &&
-          parked_.count() >= ctx.options.waiting_count_max)
-        return ctx.refuse({.client = request.client}, ErrorCode::Overloaded,
-                          "too many pending requests; retry later");
       PAWL_SOMETIMES("node.follower-keeps-who-waits-for-a-lock");
-      return parked_.add(
-          ctx.now.monotonic + ctx.options.await_max, *std::move(news),
-          {Waiter{.client = request.client}, *query, std::move(response.outcome), response.as_of});
+      return park_on_follower(
+          *std::move(news),
+          {Waiter{.client = request.client}, *query, std::move(response.outcome), response.as_of}, ctx);
     }
   }
   ctx.respond(Waiter{.client = request.client}, std::move(response.outcome));

@@ -13,10 +13,23 @@
 
 namespace pawl::node {
 
+/// Whether the arrival, a valid machine::Request, only reads and needs no entry.
+bool is_unlogged(const Arrival& arrival, const StepContext& ctx);
+/// Of such a request.
+WaitingQuery query_for(const Waiter& waiter, machine::Request request);
+
 class QueryResponder {
  public:
   /// On the leader: answers or parks a query whose read barrier is confirmed.
   void answer(WaitingQuery query, const Leases& leases, StepContext& ctx);
+  enum class Local : std::uint8_t { Taken, NeedsAnotherStep, NeedsLeader };
+  /// On a replica that has applied the read's index: answers or parks it as of `time`. Unless it is Taken,
+  /// the read is left as it was.
+  Local answer_locally(Arrival& read, ClusterTime time, StepContext& ctx);
+  /// On the leader: a query may be parked at a follower from now on.
+  void expect_parked_elsewhere(Instant now, const Options& options) {
+    parked_elsewhere_until_ = now + options.await_max * 2;
+  }
   /// On a follower: passes the leader's response to the client, or parks a long poll that has no change yet.
   void relay(const ForwardedOut::Unanswered& request, ForwardedOutcome& response, const Leases& leases,
              StepContext& ctx);
@@ -41,6 +54,8 @@ class QueryResponder {
   /// None if the read goes on waiting, or goes through the log.
   std::optional<machine::Outcome> evaluate(BlockedReads::Read& read, const Leases& leases, StepContext& ctx);
   void respond(WaitingQuery query, machine::Outcome outcome, StepContext& ctx);
+  /// Unless too many wait already.
+  void park_on_follower(machine::LockNews news, Awaiting::Kept kept, StepContext& ctx);
   void run(BlockedReads::Read read, const Leases& leases, StepContext& ctx);
   /// Any state committed since a query arrived gives a linearizable response.
   static void answer_parked(std::vector<Awaiting::Kept> kept, const Leases& leases, StepContext& ctx);

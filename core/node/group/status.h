@@ -18,7 +18,7 @@ struct Status {
   Digest digest;
   std::uint64_t waiting_requests = 0;
   std::uint64_t waiting_bytes = 0;
-  /// Of the waiting ones: those that were forwarded to the leader.
+  /// Of the waiting ones: those that were forwarded to the leader, or wait for its read index.
   std::uint64_t forwarded_waiting = 0;
   /// Their bytes, which are not among `waiting_bytes`.
   std::uint64_t forwarded_bytes = 0;

@@ -3,12 +3,20 @@
 #include <string>
 #include <utility>
 
+#include "core/base/check.h"
 #include "core/base/marks.h"
 #include "core/machine/commit/operations.h"
 #include "core/machine/store/cold_value.h"
 #include "core/node/group/value_loader.h"
 
 namespace pawl::node {
+
+raft::ReadTicket StepContext::begin_read() {
+  read_ticket = raft.begin_read(
+      now.monotonic, shares_confirmations() ? raft::Confirmation::ByCaller : raft::Confirmation::ByAppend);
+  PAWL_CHECK(read_ticket.has_value());
+  return read_ticket.value_or(raft::ReadTicket{});
+}
 
 void StepContext::respond(const Waiter& waiter, machine::Outcome&& outcome) {
   if (lifecycle.has_diverged) {

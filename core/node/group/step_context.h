@@ -33,7 +33,7 @@ struct Arrival {
   WhenNotLeader when_not_leader;
   /// If a peer forwarded it: the only term in which it may run.
   Term term{};
-  /// If it is a retry: when this node first forwarded it.
+  /// If it is a retry: when this node first turned to a leader for it.
   Instant since = kNever;
   Instant deadline = kNever;
   ConnectionId connection = kAnyConnection;
@@ -53,9 +53,11 @@ struct StepContext {
   /// As in Shared.
   const Calendar* node_clocks = nullptr;
   DiskAllowance disk_allowance{};
+  GroupId group{};
+  ReadMail* read_mail = nullptr;
 
   std::vector<Arrival> arrivals{};
-  /// Queries that must go through the log, for the next step.
+  /// Reads that must go through the log or to the leader, for the next step.
   std::vector<Arrival> logged_reads{};
   /// Handled after all inputs, because a peer's last responses may arrive in the same step.
   std::vector<NodeId> disconnected{};
@@ -65,6 +67,8 @@ struct StepContext {
   std::uint64_t refused = 0;
   /// Keys that this step's reads have visited.
   std::uint64_t read_visits = 0;
+  /// The newest read barrier of this step.
+  std::optional<raft::ReadTicket> read_ticket{};
   /// The snapshot chunks to persist.
   std::optional<StateWrite> snapshot{};
   bool has_installed_snapshot = false;
@@ -74,6 +78,12 @@ struct StepContext {
   bool leader_stepped_down = false;
 
   std::vector<PeerMessage>& mail_to(NodeId peer) { return node::mail_to(peer, effects.send); }
+  /// Whether every member understands a ReadRound.
+  bool has_read_rounds() const { return read_mail != nullptr && level >= kCleanupLevel; }
+  /// With one group, its own messages are as good.
+  bool shares_confirmations() const { return has_read_rounds() && options.groups > 1; }
+  /// On the leader.
+  raft::ReadTicket begin_read();
   /// Whether the state can be read, and includes that entry.
   bool has_applied(LogIndex index) const {
     return state.index() >= index && !state.is_applying() && !raft.is_hollow();

@@ -29,6 +29,7 @@ class ValueLoader {
   [[nodiscard]] bool defer(std::span<const raft::Entry> entries, const StepContext& ctx);
   /// Keeps the entries for the next step, because this one has done enough.
   void postpone(std::span<const raft::Entry> entries) { entries_.assign(entries.begin(), entries.end()); }
+  bool has_entries() const { return !entries_.empty(); }
   bool has_ready_entries() const { return !entries_.empty() && missing_.empty(); }
   /// Leaves those confirmed reads, from this step or earlier ones, whose entries are applied.
   void filter_reads(std::vector<raft::ReadReady>& reads, const StepContext& ctx);

@@ -53,6 +53,8 @@ struct Bounds {
   bool answers_old_terms = false;
   /// Who is to vote no more stays as a learner, and so becomes a voter again. Otherwise it is removed.
   bool keeps_learners = false;
+  /// A follower may ask for a read index at any time, and its request may take any time.
+  bool has_follower_reads = false;
   /// Logs are compacted as soon as they may be.
   bool compacts = false;
   /// Bytes of entries in one request; one entry always goes. A proposal has one byte and a no-op none, so by

@@ -79,6 +79,10 @@ NodeFacts facts_of(const Node& node) {
   if (const auto* leader = std::get_if<raft::Leader>(view.role))
     facts.is_handing_over = leader->transfer.has_value();
   facts.has_election_timer = node.raft().status().election_at != kNever;
+  facts.supports_term = node.raft().supports(view.hard.term);
+  for (NodeId member{1}; member.value <= kNodesMax; member = member.next())
+    facts.read_indexes.at(member.value) =
+        small(node.raft().read_index_with(member, view.hard.term).value_or(LogIndex{}).value);
   const LogIndex base = view.log->base().index;
   facts.log = slots_of(base, view.log->range(base.next(), view.log->last_index()));
   facts.disk = slots_of(node.disk().base.index, node.disk().log);

@@ -46,6 +46,10 @@ struct NodeFacts {
   bool is_handing_over = false;
   /// Who does not vote has none.
   bool has_election_timer = true;
+  /// As Raft::supports() of its own term.
+  bool supports_term = false;
+  /// By member: Raft::read_index_with() in its own term; 0 if that gives none.
+  std::array<std::uint8_t, kNodesMax + 1> read_indexes{};
   Slots log;
   Slots disk;
 };

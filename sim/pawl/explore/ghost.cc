@@ -138,6 +138,23 @@ std::string observe_reads(Ghost& ghost, const Seen& seen) {
   return {};
 }
 
+/// The index that a leader gives a follower without asking other voters covers the follower's latest read.
+std::string observe_follower_reads(Ghost& ghost, const Seen& seen) {
+  for (const NodeFacts* it : seen.nodes)
+    if (it->supports_term) ghost.follower_floors.at(it->self).at(it->term) = ghost.committed_count;
+  for (const NodeFacts* leader : seen.nodes) {
+    for (const NodeFacts* follower : seen.nodes) {
+      const std::uint8_t index = leader->read_indexes.at(follower->self);
+      const std::uint8_t floor = ghost.follower_floors.at(follower->self).at(leader->term);
+      if (follower != leader && index != 0 && index < floor)
+        return fmt::format(
+            "read: node {} may give node {} the read index {}, but {} was committed when the read arrived",
+            leader->self, follower->self, index, floor);
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 Digest canonical(const Ghost& ghost, const Names& names) {
@@ -160,6 +177,13 @@ Digest canonical(const Ghost& ghost, const Names& names) {
                            .add(std::uint64_t{it.floor})
                            .finish());
   }
+  for (std::size_t node = 1; node < ghost.follower_floors.size(); ++node) {
+    const auto& floors = ghost.follower_floors.at(node);
+    if (std::ranges::max(floors) == 0) continue;
+    Hasher of_node;
+    for (const std::uint8_t floor : floors) of_node.add(std::uint64_t{floor});
+    reads = reads.plus(of_node.add(std::uint64_t{names.at(node)}).finish());
+  }
   return hasher.add(reads.high).add(reads.low).finish();
 }
 
@@ -171,6 +195,8 @@ std::string observe(Ghost& ghost, const Seen& seen) {
   for (const IndexedSlot& it : seen.committed)
     if (std::string wrong = observe_commit(ghost, seen, it); !wrong.empty()) return wrong;
   if (std::string wrong = observe_disk(ghost, seen); !wrong.empty()) return wrong;
+  if (seen.has_follower_reads)
+    if (std::string wrong = observe_follower_reads(ghost, seen); !wrong.empty()) return wrong;
   return observe_reads(ghost, seen);
 }
 

@@ -33,6 +33,9 @@ struct Ghost {
   std::array<Committed, kLogMax + 1> committed{};
   std::uint8_t read_count = 0;
   std::array<Read, kReadsMax> reads{};
+  /// By node and term: what was committed when the node last supported the term. A read may have arrived
+  /// there at that moment, and its request for an index may reach the leader at any later one.
+  std::array<std::array<std::uint8_t, kTermsMax + 1>, kNodesMax + 1> follower_floors{};
 
   bool operator==(const Ghost&) const = default;
 };
@@ -62,6 +65,8 @@ struct Seen {
   std::uint8_t began = 0;
   /// The voters before any change.
   NodeSet founders = UINT8_MAX;
+  /// Remembering what they need multiplies the states.
+  bool has_follower_reads = false;
 };
 
 /// Remembers what happened. Returns what is wrong, `oracle: what`, by an arithmetic of its own; empty if

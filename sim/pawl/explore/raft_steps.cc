@@ -106,7 +106,8 @@ Step RaftWorld::step(std::uint8_t name, Cause cause, bool is_copy) {
                                         .committed = done.committed,
                                         .ready = done.ready,
                                         .began = done.began,
-                                        .founders = universe_->bounds().founders()});
+                                        .founders = universe_->bounds().founders(),
+                                        .has_follower_reads = universe_->bounds().has_follower_reads});
     if (!wrong.empty()) wrong_ = universe_->number_of_wrong(std::move(wrong));
     if (ghost != universe_->ghost(ghost_)) ghost_ = universe_->number_of_ghost(ghost);
   }

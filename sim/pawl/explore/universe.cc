@@ -118,7 +118,7 @@ Universe::Record Universe::run(Number node, Cause cause) {
   const NodeFacts& after = node_facts_[record.node];
   record.is_news = before.role != after.role || before.term != after.term || before.log != after.log ||
                    before.disk != after.disk || record.committed_count != 0 || record.ready_count != 0 ||
-                   record.began != 0;
+                   record.began != 0 || before.read_indexes != after.read_indexes;
   return record;
 }
 

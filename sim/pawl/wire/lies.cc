@@ -62,13 +62,23 @@ void add(raft::Message& message, Numbers& numbers) {
       message);
 }
 
+void add(node::ReadRound& round, Numbers& numbers) {
+  for (node::IndexRequest& it : round.index_requests)
+    numbers.insert(numbers.end(), {&it.group.value, &it.term.value, &it.life, &it.id});
+  for (node::IndexResponse& it : round.index_responses)
+    numbers.insert(numbers.end(), {&it.group.value, &it.term.value, &it.life, &it.id, &it.index.value});
+  for (auto* checks : {&round.term_requests, &round.term_responses})
+    for (node::TermCheck& it : *checks)
+      numbers.insert(numbers.end(), {&it.group.value, &it.ticket.term.value, &it.ticket.seq.value});
+}
+
 Numbers numbers_of(node::PeerMessage& part) {
   Numbers numbers;
   std::visit(Overloaded{[&](raft::Message& it) { add(it, numbers); },
                         [&](node::ForwardedRequest& it) { numbers = {&it.id, &it.life, &it.term.value}; },
                         [&](node::ForwardedOutcome& it) { numbers = {&it.id, &it.life}; },
                         [&](node::StateDigest& it) { numbers = {&it.index.value, &it.digest.low}; },
-                        [](node::ClockReading&) {},
+                        [](node::ClockReading&) {}, [&](node::ReadRound& it) { add(it, numbers); },
                         [&](node::Rest& it) { numbers = {&it.term.value, &it.last.value, &it.life}; },
                         [&](node::HoldOn& it) { numbers = {&it.term.value}; },
                         [&](node::Pulse& it) { numbers = {&it.life, &it.reach}; },
