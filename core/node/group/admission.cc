@@ -54,8 +54,8 @@ void Admission::receive(FromClient& input, StepContext& ctx) {
 void Admission::admit(const Dependencies& deps, StepContext& ctx) {
   if (ctx.arrivals.empty() && held_.empty() && turns_.is_idle()) return;
   const ForwardedOut& outgoing = deps.forwarder.outgoing();
-  const LocalReads::Load forwarded{outgoing.waiting_count(), outgoing.waiting_bytes()};
-  deps.local_reads.take_stale(forwarded, ctx);
+  const LocalReads::Load others{outgoing.waiting_count() + count_parked(deps, ctx), outgoing.waiting_bytes()};
+  deps.local_reads.take_stale(others, ctx);
   const raft::Status status = ctx.raft.status();
   const bool gives_turns =
       status.role == raft::Role::Leader && !ctx.lifecycle.is_retiring && !must_hold(status, deps, ctx);
@@ -80,7 +80,7 @@ void Admission::admit(const Dependencies& deps, StepContext& ctx) {
     Proposer(deps.pending, deps.leases, deps.disk, backlog).admit(ctx);
     turns_.start_turns(ctx);
   } else {
-    deps.local_reads.take(forwarded, ctx);
+    deps.local_reads.take(others, ctx);
     for (Arrival& arrival : ctx.arrivals)
       deps.forwarder.forward(arrival, status, deps.local_reads.load(), ctx);
   }

@@ -16,6 +16,16 @@ namespace pawl::node {
 namespace {
 /// A step with more inputs than this consists mostly of client requests.
 constexpr std::size_t kFewInputs = 8;
+
+/// Reads that the replica gives up join the `waiting` requests that are held here, and share their limit.
+void refuse_excess_retries(std::size_t kept, std::uint64_t waiting, StepContext& ctx) {
+  std::vector<Arrival>& retries = ctx.logged_reads;
+  for (; retries.size() > kept && waiting + retries.size() > ctx.options.waiting_count_max;
+       retries.pop_back()) {
+    ++ctx.refused;
+    ctx.refuse(retries.back().waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
+  }
+}
 }  // namespace
 
 Group::Group(const Options& options, Boot boot, Now now, Choices& choices)
@@ -253,7 +263,11 @@ void Group::finish(machine::Allowance& allowance, StepContext& ctx) {
   // Runs before this step's reads, which already see the changes.
   if (!output.committed.empty() || queries_.count() > 0) queries_.answer_due(state_, leases_, ctx);
   if (!output.reads.empty()) pending_.on_reads_ready(output.reads, queries_, leases_, ctx);
-  if (local_reads_.load().count > 0) local_reads_.serve(queries_, ctx);
+  if (local_reads_.load().count > 0) {
+    const std::size_t others = ctx.logged_reads.size();
+    local_reads_.serve(queries_, ctx);
+    refuse_excess_retries(others, count_waiting() - forwarded().count, ctx);
+  }
   pending_.fail_if_leadership_lost(ctx);
   state_.limit_recent_history(time_.read(ctx.now.monotonic), options_.recent_history_bytes_max);
   ephemeral_.serve(pending_.ephemeral(), ctx);

@@ -16,6 +16,7 @@
 #include "core/machine/store/key_table.h"
 #include "core/machine/store/needed_values.h"
 #include "core/node/group/timekeeper.h"
+#include "core/node/group/value_loader.h"
 
 namespace pawl::node {
 
@@ -148,7 +149,7 @@ QueryResponder::Local QueryResponder::answer_locally(Arrival& read, ClusterTime 
 
 void QueryResponder::park_on_follower(machine::LockNews news, Awaiting::Kept kept, StepContext& ctx) {
   if (std::holds_alternative<machine::StoreOperation>(kept.query) &&
-      parked_.count() >= ctx.options.waiting_count_max)
+      parked_.count() + ctx.loader.count() >= ctx.options.waiting_count_max)
     return ctx.refuse(kept.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
   parked_.add(ctx.now.monotonic + ctx.options.await_max, std::move(news), std::move(kept));
 }
