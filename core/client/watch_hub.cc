@@ -119,6 +119,9 @@ void WatchHub::add(WatchId id, WatchSpec spec, Instant now) {
     lane.feed = &feed->second;
     lane.feed->watchers.insert(id);
     lane.feed->index.add(id, watcher.spec);
+    lane.feed->stale_readers += watcher.spec.may_read_stale ? 1 : 0;
+    if (watcher.spec.may_read_stale) lane.feed->read_stale_at = now;
+    if (is_new) lane.feed->answered_at = now;
     if (is_new) poll_feed(feed->first, feed->second, now);
     watcher.behind.push_back(lane.group);
     if (!needs_start)
@@ -137,6 +140,7 @@ void WatchHub::remove(WatchId id) {
   for (const Lane& lane : watcher->lanes) {
     lane.feed->index.remove(id, watcher->spec);
     lane.feed->watchers.erase(id);
+    lane.feed->stale_readers -= watcher->spec.may_read_stale ? 1 : 0;
     if (lane.feed->watchers.empty()) feeds_.erase(source_of(watcher->spec, lane.group));
   }
   lane_count_ -= watcher->lanes.size();
@@ -173,8 +177,10 @@ void WatchHub::start_poll(Poll poll) {
   if (poll.kind == Poll::Kind::Feed) feeds_.at(source_of(poll.request)).poll = last_poll_;
   poll.request.continues = poll.kind == Poll::Kind::Feed || poll.kind == Poll::Kind::CatchUp;
   const bool is_scan = poll.kind == Poll::Kind::Start;
-  output_.polls.push_back({last_poll_, is_scan ? store::operation({scan_for_revision(poll.request)})
-                                               : store::operation({poll.request})});
+  output_.polls.push_back(
+      {last_poll_,
+       is_scan ? store::operation({scan_for_revision(poll.request)}) : store::operation({poll.request}),
+       poll.may_be_stale});
   polls_.emplace(last_poll_, std::move(poll));
 }
 
@@ -182,7 +188,6 @@ void WatchHub::poll_feed(const EventSource& key, Feed& feed, Instant now) {
   store::ReadEventsRequest request = read_from(key, feed.position);
   request.with_previous = true;
   request.wait = feed.position.revision != 0;
-  feed.answered_at = now;
   start_poll({Poll::Kind::Feed, {}, std::move(request), now});
 }
 
@@ -210,6 +215,7 @@ void WatchHub::polled(PollId id, const machine::Outcome& outcome, Instant now) {
   if (!is_transient(page.error().code)) return fail(watcher, page.error());
   if (now - poll.started_at >= options_.unavailable_timeout)
     return fail(watcher, group_unavailable({poll.request.group}));
+  poll.may_be_stale = watcher.spec.may_read_stale && !poll.may_be_stale;
   retry_later(id, std::move(poll), now);
 }
 
@@ -231,8 +237,11 @@ void WatchHub::feed_polled(const Poll& poll, const std::expected<Page, Error>& p
   } else {
     if (!is_transient(page.error().code))
       for (const WatchId id : feed.watchers) fail(watchers_.at(id), page.error());
-    return retry_later(feed.poll, poll, now);
+    Poll again = poll;
+    again.may_be_stale = feed.stale_readers > 0 && !poll.may_be_stale;
+    return retry_later(feed.poll, std::move(again), now);
   }
+  (poll.may_be_stale ? feed.read_stale_at : feed.answered_at) = now;
   poll_feed(key, feed, now);
 }
 
@@ -395,7 +404,10 @@ void WatchHub::sweep(Instant now) {
     if (is_wanted(id, poll)) start_poll(std::move(poll));
   for (auto& [key, feed] : feeds_) {
     if (now - feed.answered_at < options_.unavailable_timeout) continue;
-    for (const WatchId id : feed.watchers) fail(watchers_.at(id), group_unavailable(key.group));
+    const bool has_replica = now - feed.read_stale_at < options_.unavailable_timeout;
+    for (const WatchId id : feed.watchers)
+      if (Watcher& it = watchers_.at(id); !it.spec.may_read_stale || !has_replica)
+        fail(it, group_unavailable(key.group));
   }
   // Stalled watchers must not keep the budget from the others for long.
   const Duration unread_timeout = held_bytes_ < options_.total_bytes

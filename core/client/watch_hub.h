@@ -47,6 +47,8 @@ struct WatchOptions {
 struct WatchPoll {
   PollId id;
   machine::Query query;
+  /// Submit it with WhenNotLeader::ReadStale instead.
+  bool may_be_stale = false;
 };
 
 /// Send it to the watcher, then call WatchHub::acknowledge(). A watcher's first batch has no events.
@@ -111,7 +113,11 @@ class WatchHub {
     std::set<WatchId> watchers;
     WatchIndex index;
     PollId poll;
+    /// The last response that a quorum stood behind.
     Instant answered_at;
+    /// Watchers with WatchSpec::may_read_stale, and when one last joined or was served without a quorum.
+    std::size_t stale_readers = 0;
+    Instant read_stale_at;
   };
 
   /// A watcher's state in one group.
@@ -161,6 +167,7 @@ class WatchHub {
     WatchId watcher;
     store::ReadEventsRequest request;
     Instant started_at;
+    bool may_be_stale = false;
   };
 
   struct Page;

@@ -27,6 +27,8 @@ struct WatchSpec {
   std::string cursor{};
   bool with_previous = false;
   bool ephemeral = false;
+  /// Not in WatchRequest. Without a quorum, the watch goes on with what this node's replica has.
+  bool may_read_stale = false;
 };
 
 /// One history of changes.

@@ -19,7 +19,8 @@ void WatchDriver::flush() {
         hub().polled(id, outcome, loop_.monotonic());
       });
     };
-    gateway_.submit_unchecked({std::move(poll.query), node::WhenNotLeader::Forward}, done);
+    const auto way = poll.may_be_stale ? node::WhenNotLeader::ReadStale : node::WhenNotLeader::Forward;
+    gateway_.submit_unchecked({std::move(poll.query), way}, done);
   }
   if (hub_.wake_at() >= timer_at_) return;
   timer_at_ = hub_.wake_at();

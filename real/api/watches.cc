@@ -20,7 +20,15 @@ std::expected<std::uint64_t, Error> final_group_count(const std::expected<NodeSt
   return std::unexpected(Error{ErrorCode::NotLeader, "this node has not joined its cluster yet"});
 }
 
+StreamReplyPtr event_message(const store::Event& event) {
+  v1::Event message;
+  wire::to_proto(event, message);
+  return stream_reply(std::move(message));
+}
+
 }  // namespace
+
+Watches::Watches(Gateway& gateway, Loop& loop) : gateway_(gateway), loop_(loop), events_(event_message) {}
 
 Cancel Watches::start(client::WatchSpec spec, std::shared_ptr<ReplySink> sink) {
   const client::WatchId id{++last_id_};
@@ -72,9 +80,8 @@ void Watches::send(client::WatchBatch batch) {
   // Watchers of the same keys that keep up get equal batches, one after the other.
   if (!last_reply_ || batch.cursor != last_batch_.cursor || batch.events != last_batch_.events) {
     v1::WatchReply reply;
-    for (const store::Event& event : batch.events) wire::to_proto(event, *reply.add_events());
     reply.set_cursor(batch.cursor);
-    last_reply_ = stream_reply(std::move(reply));
+    last_reply_ = stream_reply(std::move(reply), events_.messages_of(batch.events));
     last_batch_ = std::move(batch);
   }
   sinks_.at(id)->write(last_reply_,

@@ -5,13 +5,14 @@
 #include <map>
 #include <optional>
 
+#include "real/api/shared_events.h"
 #include "real/api/watch_driver.h"
 
 namespace pawl::real::api {
 
 class Watches {
  public:
-  Watches(Gateway& gateway, Loop& loop) : gateway_(gateway), loop_(loop) {}
+  Watches(Gateway& gateway, Loop& loop);
 
   Cancel start(client::WatchSpec spec, std::shared_ptr<ReplySink> sink);
   void change(const client::WatchOptions& options);
@@ -29,6 +30,7 @@ class Watches {
   /// Made once the number of groups is known.
   std::optional<WatchDriver> driver_;
   std::map<client::WatchId, std::shared_ptr<ReplySink>> sinks_;
+  SharedEvents events_;
   client::WatchBatch last_batch_;
   StreamReplyPtr last_reply_;
   bool is_retired_ = false;

@@ -67,7 +67,7 @@ void SimulatedCall::finish(const etcd::Status& status) {
 }
 
 SimulatedPort::SimulatedPort(SimulatedLoop& loop, sim::HostId host, Choices& choices)
-    : loop_(loop), host_(host), backend_{loop, gateway_, nullptr, budget_, choices, {}} {
+    : loop_(loop), host_(host), backend_{loop, gateway_, budget_, choices, {}} {
   constexpr std::uint64_t kBudgetBytes = 64U << 20U;
   budget_.set_limit(kBudgetBytes);
   backend_.watch_budget.set_limit(kBudgetBytes);

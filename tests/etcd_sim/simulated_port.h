@@ -57,6 +57,12 @@ class SimulatedCall final : public etcd::Call {
   const etcd::Metadata& metadata() const override { return metadata_; }
   Input try_read(etcd::Message& request) override;
   void send(const etcd::Message& response) override;
+  void send_events(const real::api::StreamReply& response) override {
+    const std::unique_ptr<etcd::Message> whole(response.message().New());
+    const bool is_valid = whole->ParseFromString(response.encoded());
+    PAWL_CHECK(is_valid);
+    send(*whole);
+  }
   void finish(const etcd::Status& status) override;
   bool is_open() const override { return is_open_; }
   bool is_congested() const override { return is_congested_; }

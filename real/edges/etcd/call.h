@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "real/api/stream_reply.h"
 #include "real/base/task.h"
 #include "real/edges/etcd/status.h"
 
@@ -29,8 +30,9 @@ class Call {
   virtual const Metadata& metadata() const = 0;
   /// A malformed request finishes the call.
   virtual Input try_read(Message& request) = 0;
-  /// These two do nothing unless the call is open.
+  /// These three do nothing unless the call is open.
   virtual void send(const Message& response) = 0;
+  virtual void send_events(const api::StreamReply& response) = 0;
   virtual void finish(const Status& status) = 0;
   /// Neither finished nor canceled.
   virtual bool is_open() const = 0;

@@ -78,7 +78,7 @@ Task<Status> follow_events(Context& context, const store::KeyRange& range, std::
                            const EventVisitor& visit) {
   Call& call = *context.call;
   Subscriber subscriber(context.backend.feed, call.changed());
-  subscriber.add(range, revision + 1, false);
+  subscriber.add(range, revision + 1, false, false);
   while (call.is_open()) {
     if (subscriber.has_overflowed()) co_return kTooManyRequests;
     const std::optional<Delivery> delivery = call.is_congested() ? std::nullopt : subscriber.take();

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/client/request_key.h"
-#include "real/edges/etcd/serializable.h"
 
 namespace pawl::real::etcd {
 namespace {
@@ -27,8 +26,15 @@ machine::Outcome unknown_outcome() { return std::unexpected(Error{ErrorCode::Tim
 }  // namespace
 
 Task<machine::Outcome> Context::query(machine::Query query) {
-  if (reads_replica) return read_replica(backend, std::move(query));
+  if (reads_replica) return read_replica(std::move(query));
   return submit(std::move(query));
+}
+
+Task<machine::Outcome> Context::read_replica(machine::Query query) {
+  Completion<Answered> completion(backend.loop);
+  backend.gateway.submit_unchecked({std::move(query), node::WhenNotLeader::ReadStale}, completion.callback());
+  Answered answered = co_await completion.get();
+  co_return std::move(answered.outcome);
 }
 
 Task<machine::Outcome> Context::write(machine::Operation operation) {

@@ -10,14 +10,9 @@
 #include "real/api/gateway.h"
 #include "real/disk/reclaim_space.h"
 #include "real/edges/etcd/call.h"
-#include "real/edges/etcd/event_response.h"
 #include "real/edges/etcd/keys.h"
 #include "real/edges/etcd/watch_feed.h"
 #include "real/edges/port/budget.h"
-
-namespace pawl::real {
-class Host;
-}
 
 namespace pawl::real::etcd {
 
@@ -25,14 +20,11 @@ namespace pawl::real::etcd {
 struct Backend {
   Loop& loop;
   api::Gateway& gateway;
-  /// The node behind the gateway, for serializable reads. Null in the simulator.
-  Host* host;
   Budget& budget;
   Choices& choices;
   Address advertised;
   bool uses_tls = false;
   WatchFeed feed{loop, gateway};
-  EventResponse event_response{};
   /// For the watches themselves, and their incomplete revisions.
   Budget watch_budget{budget.total()};
   /// The fields of a response header other than the revision.
@@ -94,6 +86,7 @@ class Context {
 
  private:
   Task<machine::Outcome> submit(node::Ask ask);
+  Task<machine::Outcome> read_replica(machine::Query query);
 };
 
 /// The node guarantees that an answer has the reply type of its request.

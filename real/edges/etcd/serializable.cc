@@ -1,12 +1,8 @@
 #include "real/edges/etcd/serializable.h"
 
-#include <thread>
 #include <utility>
 
-#include "core/machine/slot.h"
-#include "core/machine/store/cold_value.h"
 #include "real/edges/etcd/kv.h"
-#include "real/host/host.h"
 
 namespace pawl::real::etcd {
 namespace {
@@ -14,32 +10,24 @@ namespace {
 /// How long a serializable read waits for a leader that may be gone.
 constexpr Duration kLinearizableAttemptTimeout = seconds(1);
 
-machine::Outcome needs_leader() { return std::unexpected(Error{ErrorCode::NotLeader, ""}); }
-
-/// On the node's thread.
-machine::Outcome query_applied_state(const Host& host, const NodeStatus& status,
-                                     const machine::Query& query) {
-  if (auto valid = machine::validate(query); !valid) return std::unexpected(valid.error());
-  const GroupId group = group_of_slot(machine::slot_of_root(kSpace), host.group_count());
-  if (status.groups.at(group.value).is_elsewhere || host.group(group).is_applying() ||
-      !status.lineage.waiting.empty())
-    return needs_leader();
-  machine::Outcome outcome = host.group(group).machine().query(query);
-  return store::has_cold_value(outcome) ? needs_leader() : std::move(outcome);
-}
-
 bool lacks_leader(const Status& status) { return status == kNoLeader || status == kTimedOut; }
 
 }  // namespace
 
-Task<machine::Outcome> read_replica(Backend& backend, machine::Query query) {
-  Completion<machine::Outcome> completion(backend.loop);
-  backend.host->status([&host = *backend.host, &query, caller = std::this_thread::get_id(),
-                        done = completion.callback()](const NodeStatus& status) {
-    // A stopped node calls back on the caller's thread.
-    done(std::this_thread::get_id() == caller ? needs_leader() : query_applied_state(host, status, query));
-  });
-  co_return co_await completion.get();
+/// An election is waited out, so that a watch from "now" then misses nothing and repeats nothing.
+Task<Status> read_space_for_watch(Context& context, store::SpaceReply& space, bool& is_stale) {
+  is_stale = false;
+  if (context.call->metadata().requires_leader) co_return co_await context.read_space(space);
+  Context attempt(context.backend, context.call);
+  attempt.timeout = kLinearizableAttemptTimeout;
+  const Instant deadline = context.backend.loop.monotonic() + context.timeout;
+  Status status;
+  do {
+    is_stale = attempt.reads_replica = context.backend.is_leaderless && !attempt.reads_replica;
+    status = co_await attempt.read_space(space);
+  } while (lacks_leader(status) && !context.is_canceled() && !context.backend.is_retired &&
+           context.backend.loop.monotonic() < deadline);
+  co_return status;
 }
 
 Task<Status> serve_range(Context& context, const pb::RangeRequest& request, pb::RangeResponse& response) {

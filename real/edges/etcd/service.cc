@@ -20,11 +20,10 @@ constexpr Duration kMaintenanceRetryInterval = seconds(5);
 
 class StoreService final : public Service {
  public:
-  StoreService(Loop& loop, api::Gateway& gateway, Host& host, Budget& budget, const Settings& settings,
+  StoreService(Loop& loop, api::Gateway& gateway, Budget& budget, const Settings& settings,
                const ReclaimSpace& reclaim_space)
       : backend_{loop,
                  gateway,
-                 &host,
                  budget,
                  choices_,
                  settings.advertised.value_or(settings.http.address),
@@ -154,9 +153,9 @@ class StoreService final : public Service {
 
 }  // namespace
 
-std::unique_ptr<Service> Service::create(Loop& loop, api::Gateway& gateway, Host& host, Budget& budget,
+std::unique_ptr<Service> Service::create(Loop& loop, api::Gateway& gateway, Budget& budget,
                                          const Settings& settings, const ReclaimSpace& reclaim_space) {
-  return std::make_unique<StoreService>(loop, gateway, host, budget, settings, reclaim_space);
+  return std::make_unique<StoreService>(loop, gateway, budget, settings, reclaim_space);
 }
 
 }  // namespace pawl::real::etcd

@@ -9,10 +9,6 @@
 #include "real/edges/etcd/settings.h"
 #include "real/edges/port/budget.h"
 
-namespace pawl::real {
-class Host;
-}
-
 namespace pawl::real::api {
 class Gateway;
 }
@@ -25,8 +21,8 @@ inline constexpr const char* kClusterVersion = "3.5.0";
 
 class Service {
  public:
-  /// The gateway must be open, to `host`.
-  static std::unique_ptr<Service> create(Loop& loop, api::Gateway& gateway, Host& host, Budget& budget,
+  /// The gateway must be open.
+  static std::unique_ptr<Service> create(Loop& loop, api::Gateway& gateway, Budget& budget,
                                          const Settings& settings, const ReclaimSpace& reclaim_space);
   virtual ~Service() = default;
 

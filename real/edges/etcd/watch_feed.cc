@@ -4,6 +4,18 @@
 
 namespace pawl::real::etcd {
 
+namespace {
+
+api::StreamReplyPtr event_message(const store::Event& event) {
+  pb::Event message;
+  message.set_type(event.deleted ? pb::Event::DELETE : pb::Event::PUT);
+  *message.mutable_kv() = key_value(*event.entry);
+  if (event.previous) *message.mutable_prev_kv() = key_value(*event.previous);
+  return api::stream_reply(std::move(message));
+}
+
+}  // namespace
+
 /// The node routes the polls of a named space, so the real number of groups does not matter.
 WatchFeed::WatchFeed(Loop& loop, api::Gateway& gateway)
     : loop_(loop),
@@ -16,18 +28,20 @@ WatchFeed::WatchFeed(Loop& loop, api::Gateway& gateway)
           [this](const client::WatchEnd& end) {
             if (const auto found = subscribers_.find(end.watcher); found != subscribers_.end())
               found->second->deliver({{.watcher = end.watcher, .events = {}, .cursor = {}}, end.error});
-          }) {}
+          }),
+      events_(event_message) {}
 
 Subscriber::~Subscriber() {
   while (!ids_.empty()) remove(*ids_.begin());
 }
 
-client::WatchId Subscriber::add(const store::KeyRange& range, std::uint64_t from_revision,
-                                bool with_previous) {
+client::WatchId Subscriber::add(const store::KeyRange& range, std::uint64_t from_revision, bool with_previous,
+                                bool may_read_stale) {
   const client::WatchId id = feed_.last_id_ = feed_.last_id_.next();
   auto spec = request_for<client::WatchSpec>(range);
   spec.from_revision = from_revision;
   spec.with_previous = with_previous;
+  spec.may_read_stale = may_read_stale;
   ids_.insert(id);
   feed_.subscribers_.emplace(id, this);
   feed_.driver_.hub().add(id, std::move(spec), feed_.loop_.monotonic());

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 
+#include "real/api/shared_events.h"
 #include "real/api/watch_driver.h"
 
 namespace pawl::real::etcd {
@@ -17,12 +18,16 @@ class WatchFeed {
   WatchFeed(Loop& loop, api::Gateway& gateway);
 
   void set_options(const client::WatchOptions& options) { driver_.hub().set_options(options); }
+  std::vector<api::StreamReplyPtr> messages_of(std::span<const store::Event> events) {
+    return events_.messages_of(events);
+  }
 
  private:
   friend class Subscriber;
 
   Loop& loop_;
   api::WatchDriver driver_;
+  api::SharedEvents events_;
   std::map<client::WatchId, Subscriber*> subscribers_;
   client::WatchId last_id_;
 };
@@ -41,7 +46,8 @@ class Subscriber {
   Subscriber& operator=(const Subscriber&) = delete;
   ~Subscriber();
 
-  client::WatchId add(const store::KeyRange& range, std::uint64_t from_revision, bool with_previous);
+  client::WatchId add(const store::KeyRange& range, std::uint64_t from_revision, bool with_previous,
+                      bool may_read_stale);
   void remove(client::WatchId id);
   /// Every watch gets a batch, even an empty one.
   void request_progress();

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "real/edges/etcd/logins.h"
+#include "real/edges/etcd/serializable.h"
 #include "real/edges/etcd/task_group.h"
 
 namespace pawl::real::etcd {
@@ -84,8 +85,8 @@ class WatchStream {
     bool wants_fragments = false;
     /// All events up to this revision are sent.
     std::uint64_t complete = 0;
-    /// The start revision, if it was in the future. No progress is reported before it.
-    std::uint64_t future_start = 0;
+    /// As the client gave it. No progress is reported before it.
+    std::uint64_t start_revision = 0;
     /// Events that wait for the rest of their revision.
     std::vector<store::Event> partial;
     Reservation memory;
@@ -113,11 +114,13 @@ class WatchStream {
         requests.emplace_back().Swap(&next);
       } while (requests.size() < kWatchRequestsPerRead && call_.try_read(next) == Call::Input::Ready);
       store::SpaceReply space;
-      if (Status status = co_await context_.read_space(space); !status.ok()) co_return status;
+      bool is_stale = false;
+      if (Status status = co_await read_space_for_watch(context_, space, is_stale); !status.ok())
+        co_return status;
       const Status identity = co_await identify(context_);
       if (!identity.ok() && !is_denial(identity)) co_return identity;
       for (const pb::WatchRequest& request : requests) {
-        if (request.has_create_request()) create(request.create_request(), space, identity);
+        if (request.has_create_request()) create(request.create_request(), space, identity, is_stale);
         if (request.has_cancel_request())
           cancel(watch_response(request.cancel_request().watch_id(), space.revision));
         if (request.has_progress_request()) request_progress(space.revision);
@@ -138,7 +141,8 @@ class WatchStream {
     return {};
   }
 
-  void create(const pb::WatchCreateRequest& request, const store::SpaceReply& space, const Status& identity) {
+  void create(const pb::WatchCreateRequest& request, const store::SpaceReply& space, const Status& identity,
+              bool is_stale) {
     const store::KeyRange range =
         key_range(std::max(request.key(), std::string(1, '\0')), request.range_end());
     pb::WatchResponse response = watch_response(kNoWatchId, space.revision);
@@ -153,7 +157,7 @@ class WatchStream {
     const std::uint64_t start = request.start_revision() == 0
                                     ? space.revision + 1
                                     : static_cast<std::uint64_t>(request.start_revision());
-    const client::WatchId feed_id = subscriber_.add(range, start, request.prev_kv());
+    const client::WatchId feed_id = subscriber_.add(range, start, request.prev_kv(), is_stale);
     Watch& watch = watches_.try_emplace(feed_id, context_.backend.watch_budget).first->second;
     watch.id = request.watch_id() != 0 ? request.watch_id() : take_free_id();
     watch.range = range;
@@ -162,11 +166,12 @@ class WatchStream {
     watch.wants_progress = request.progress_notify();
     watch.wants_fragments = request.fragment();
     watch.complete = start - 1;
-    watch.future_start = start > space.revision + 1 ? start : 0;
+    watch.start_revision = static_cast<std::uint64_t>(request.start_revision());
     watch.memory.set(watch.base_bytes());
     feed_ids_.emplace(watch.id, feed_id);
     response.set_watch_id(watch.id);
-    send(watch, response);
+    note_sent(watch, space.revision);
+    context_.send(response);
   }
 
   std::int64_t take_free_id() {
@@ -228,7 +233,7 @@ class WatchStream {
     std::erase_if(events, [&](const store::Event& it) {
       return !(it.deleted ? watch.wants_deletions : watch.wants_puts);
     });
-    const bool is_progress_due = watch.wants_progress && watch.complete >= watch.future_start &&
+    const bool is_progress_due = watch.wants_progress && watch.complete >= watch.start_revision &&
                                  context_.backend.loop.monotonic() - watch.sent_at >= kNotifyInterval;
     if (!events.empty() || is_progress_due) send_batch(watch, events);
     watch.memory.set(watch.base_bytes());
@@ -239,19 +244,19 @@ class WatchStream {
   void send_batch(Watch& watch, std::span<const store::Event> events) {
     do {
       const std::size_t count = watch.wants_fragments ? fragment_length(events) : events.size();
-      pb::WatchResponse& response = context_.backend.event_response.with(events.first(count));
+      auto messages = context_.backend.feed.messages_of(events.first(count));
       events = events.subspan(count);
-      response.set_watch_id(watch.id);
-      response.set_fragment(!events.empty());
-      set_revision(response, watch.complete);
-      send(watch, response);
+      auto response = std::make_unique<pb::WatchResponse>(watch_response(watch.id, watch.complete));
+      response->set_fragment(!events.empty());
+      response->mutable_header()->MergeFrom(context_.backend.header);
+      note_sent(watch, watch.complete);
+      call_.send_events(api::StreamReply(std::move(response), std::move(messages)));
     } while (!events.empty());
   }
 
-  void send(Watch& watch, pb::WatchResponse& response) {
+  void note_sent(Watch& watch, std::uint64_t revision) {
     watch.sent_at = context_.backend.loop.monotonic();
-    newest_sent_ = std::max(newest_sent_, revision_of(response));
-    context_.send(response);
+    newest_sent_ = std::max(newest_sent_, revision);
   }
 
   void request_progress(std::uint64_t revision) {
@@ -265,6 +270,9 @@ class WatchStream {
   void report_progress() {
     for (; !progress_requests_.empty(); progress_requests_.pop_front()) {
       const std::uint64_t revision = std::max(progress_requests_.front(), newest_sent_);
+      // As on etcd, such a request gets no response.
+      if (std::ranges::any_of(watches_, [&](const auto& it) { return revision < it.second.start_revision; }))
+        continue;
       if (std::ranges::any_of(watches_, [&](const auto& it) { return it.second.complete < revision; }))
         return;
       pb::WatchResponse response = watch_response(kNoWatchId, revision);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "core/base/check.h"
 #include "core/wire/store.pb.h"
 #include "real/edges/rest/json.h"
 #include "real/edges/rest/json_printer.h"
@@ -70,11 +71,19 @@ HttpResponse make_response(const HttpRequest& request, Presentation presentation
   return json_response(*reply, presentation);
 }
 
-std::string format_event(const api::Message& message, Encoding encoding) {
+std::string format_event(const api::StreamReply& reply, Encoding encoding) {
+  const api::Message& message = reply.message();
   const FieldDescriptor* cursor = message.GetDescriptor()->FindFieldByName("cursor");
   const std::string id =
       cursor != nullptr ? "id: " + message.GetReflection()->GetString(message, cursor) + '\n' : "";
-  return id + "data: " + message_json(message, encoding) + "\n\n";
+  const auto print = [&](const api::Message& it) { return message_json(it, encoding); };
+  std::string json = print(message);
+  if (!reply.events().empty()) {
+    constexpr std::string_view kStart = R"({"events":[)";
+    PAWL_CHECK(json.starts_with(kStart));
+    json.insert(kStart.size(), reply.events_text(static_cast<std::size_t>(encoding), print));
+  }
+  return id + "data: " + json + "\n\n";
 }
 
 std::string format_error_event(const wire::ApiError& error) {

@@ -102,7 +102,7 @@ Task<OrRefusal<BoundRequest>> RestPort::bind(const Route& route, const HttpReque
 
 const std::string& RestPort::event_text(const api::StreamReplyPtr& reply, Encoding encoding) {
   if (last_event_.reply != reply || last_event_.encoding != encoding)
-    last_event_ = {reply, encoding, format_event(reply->message(), encoding)};
+    last_event_ = {reply, encoding, format_event(*reply, encoding)};
   return last_event_.text;
 }
 

@@ -259,7 +259,7 @@ class OneNode(WithFlags):
 
 
 class NoQuorum(WithFlags):
-    def test_serializable_reads_come_from_the_replica(self):
+    def test_serializable_reads_and_new_watches_use_the_replica(self):
         self.start("--groups 1", 3)
         revisions = [self.grpc.Put(key=b"k/%d" % i, value=MEGABYTE).header.revision for i in range(3)]
         expected = self.grpc.Range(**prefix(b"k/")).kvs
@@ -274,6 +274,9 @@ class NoQuorum(WithFlags):
         self.assertEqual(self.grpc.Range(serializable=True, revision=revisions[0], **prefix(b"k/")).count, 1)
         self.assertEqual([self.gateway.raw("GET", path)[0] for path in ("/health", "/health?serializable=true")],
                          [503, 200])
+        for client in self.grpc, self.gateway:
+            watch = self.watch(client, key=b"k/1", start_revision=revisions[0])
+            self.assertEqual([event.kv.mod_revision for event in watch.read().events], revisions[1:2])
 
     def applied_by_leader(self):
         with Grpc(self.servers.addresses[self.servers.leader()]) as leader:

@@ -206,6 +206,19 @@ class Quick(OnThreeNodes):
             count += len(response.events)
         self.assertEqual(count, 1500)
 
+    @pawl_only
+    def test_no_progress_before_the_start_revision(self):
+        for ahead in 1, 3:
+            start = self.grpc.Put(key=self.key).header.revision + ahead
+            watch = self.watch(self.grpc, key=self.key, start_revision=start)
+            watch.send(progress_request={})
+            # Requests are handled in order, so this response comes after any to the last one.
+            watch.send(create_request={"key": b"a", "range_end": b"a"})
+            self.assertTrue(watch.read().created)
+            for _ in range(ahead):
+                self.grpc.Put(key=self.key)
+            self.assertEqual([event.kv.mod_revision for event in watch.read().events], [start])
+
     def test_half_close(self):
         watch, keeper = self.watch(self.grpc, key=self.key), self.grpc.open("LeaseKeepAlive", ID=self.lease())
         watch.half_close()

@@ -14,6 +14,9 @@ class GrpcCall final : public ExchangeCall {
   using ExchangeCall::ExchangeCall;
 
   void send(const Message& response) override { http::send_grpc_message(*exchange_, response); }
+  void send_events(const api::StreamReply& response) override {
+    http::send_grpc_bytes(*exchange_, response.encoded());
+  }
   void finish(const Status& status) override { http::finish_grpc(*exchange_, status); }
 
  private:

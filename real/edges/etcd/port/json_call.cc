@@ -49,20 +49,34 @@ http::HttpResponse json_error(unsigned http_status, const Status& status) {
                               static_cast<int>(status.code))};
 }
 
+/// Empty if the message is too large.
+std::string to_json(const Message& message) {
+  google::protobuf::util::JsonPrintOptions options;
+  options.preserve_proto_field_names = true;
+  std::string text;
+  if (message.ByteSizeLong() > INT32_MAX / 2 ||
+      !google::protobuf::util::MessageToJsonString(message, &text, options).ok())
+    return {};
+  return text;
+}
+
 class JsonCall final : public ExchangeCall {
  public:
   using ExchangeCall::ExchangeCall;
 
   void send(const Message& response) override {
-    google::protobuf::util::JsonPrintOptions options;
-    options.preserve_proto_field_names = true;
-    std::string text;
-    if (response.ByteSizeLong() > INT32_MAX / 2 ||
-        !google::protobuf::util::MessageToJsonString(response, &text, options).ok())
-      return finish(kResponseTooLarge);
+    std::string text = to_json(response);
+    if (text.empty()) return finish(kResponseTooLarge);
     if (!is_stream_) return exchange_->respond({.body = std::move(text)});
-    exchange_->begin({});
-    exchange_->write("{\"result\":" + text + "}\n");
+    send_result(text);
+  }
+
+  void send_events(const api::StreamReply& response) override {
+    std::string text = to_json(response.message());
+    // It has a header, and the events are its last field.
+    if (!response.events().empty())
+      text.insert(text.size() - 1, R"(,"events":[)" + response.events_text(0, to_json) + ']');
+    send_result(text);
   }
 
   void finish(const Status& status) override {
@@ -78,6 +92,11 @@ class JsonCall final : public ExchangeCall {
   }
 
  private:
+  void send_result(const std::string& text) {
+    exchange_->begin({});
+    exchange_->write("{\"result\":" + text + "}\n");
+  }
+
   std::expected<bool, Status> parse(Message& request) override {
     const auto invalid = [](std::string why) {
       return std::unexpected(Status{Code::InvalidArgument, std::move(why)});

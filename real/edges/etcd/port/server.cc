@@ -31,7 +31,7 @@ void EtcdPort::start(Host& host, const ReclaimSpace& reclaim_space) {
   host_ = &host;
   http::Port& port = server_.port();
   settings_.http.address.port = server_.address().port;
-  service_ = Service::create(port.loop, gateway_, host, port.buffers.responses, settings_, reclaim_space);
+  service_ = Service::create(port.loop, gateway_, port.buffers.responses, settings_, reclaim_space);
   port.loop.post([this] { tick(); });
   server_.start();
 }
