@@ -51,10 +51,10 @@ pawl_library(pawl_real_offline offline/folder_text.cc offline/folder_view.cc off
              offline/format1/wal_check.cc offline/recovered_directory.cc offline/recovery_report.cc offline/restore.cc
              LIBS pawl_real_backup pawl_real_host)
 # What of the Redis edge is pure: parsing, and how answers look.
-pawl_library(pawl_real_resp_text edges/resp/command_answers.cc edges/resp/commands.cc edges/resp/lease_command.cc edges/resp/lock_command.cc
-             edges/resp/parser.cc edges/resp/reply.cc edges/resp/sequence_command.cc edges/resp/shape.cc
-             edges/resp/syntax.cc edges/resp/tracking.cc edges/resp/command_table.cc edges/resp/key_arguments.cc
-             edges/resp/key_command.cc edges/resp/key_replies.cc edges/resp/lcs.cc edges/resp/database.cc
+pawl_library(pawl_real_resp_text redis/command_answers.cc redis/commands.cc redis/lease_command.cc redis/lock_command.cc
+             redis/parser.cc redis/reply.cc redis/sequence_command.cc redis/shape.cc
+             redis/syntax.cc redis/tracking.cc redis/command_table.cc redis/key_arguments.cc
+             redis/key_command.cc redis/key_replies.cc redis/lcs.cc redis/database.cc
              LIBS pawl_machine pawl_base)
 pawl_parses(pawl_real_resp_text)
 pawl_library(pawl_real_resp edges/resp/asks.cc edges/resp/client_command.cc edges/resp/combiner.cc
@@ -62,7 +62,7 @@ pawl_library(pawl_real_resp edges/resp/asks.cc edges/resp/client_command.cc edge
              edges/resp/server_commands.cc edges/resp/server_facts.cc edges/resp/session.cc edges/resp/topology.cc
              edges/resp/transaction.cc edges/resp/transaction_commands.cc
              edges/resp/client_access.cc edges/resp/lock_places.cc edges/resp/pipeline.cc edges/resp/subscriptions.cc
-             edges/resp/double_read.cc edges/resp/key_answer.cc edges/resp/transfer_window.cc edges/resp/script_commands.cc
+             edges/resp/key_answer.cc edges/resp/transfer_window.cc edges/resp/script_commands.cc
              edges/resp/flush.cc edges/resp/slowlog_command.cc
              LIBS pawl_real_api pawl_real_resp_text pawl_real_port)
 pawl_parses(pawl_real_resp)

@@ -74,7 +74,7 @@ Campaign::Campaign(Gateway& gateway, const CallContext& context, std::shared_ptr
                    machine::Request request)
     : LockStream(gateway, context, std::move(sink)),
       request_(std::move(request)),
-      wanted_(std::get<machine::LockAcquire>(request_.operation)),
+      wait_(request_),
       // Under a key the place may be an old one, of which little is left.
       place_until_(request_.key ? Instant{} : read_monotonic() + kPlace) {
   std::get<machine::LockAcquire>(request_.operation).wait = kPlace;
@@ -84,62 +84,33 @@ void Campaign::go_on() {
   if (stage_ == Stage::IsTold) return end();
   if (is_cancelled()) return leave();
   const Instant now = read_monotonic();
-  if (stage_ == Stage::IsTurn) {
-    // Its lease began when its turn came, which may have been a while ago.
-    return renew(wanted_.lease);
-  }
-  if (now + nanoseconds(kPlace.ns / 2) < place_until_)
-    return ask(machine::Query{machine::LockAwait{wanted_.name, token_, wanted_.in_memory}});
+  if (wait_.needs_renewal()) return ask(wait_.renewal());
+  if (now + nanoseconds(kPlace.ns / 2) < place_until_) return ask(wait_.await());
   renewed_at_ = now;
-  renew(kPlace);
-}
-
-void Campaign::renew(Duration lease) {
-  ask(machine::Request{
-      .key = {},
-      .operation = machine::LockRenew{
-          .name = wanted_.name, .token = token_, .lease = lease, .in_memory = wanted_.in_memory}});
-}
-
-machine::LockRelease Campaign::release(bool only_in_line) const {
-  return {
-      .name = wanted_.name, .token = token_, .only_in_line = only_in_line, .in_memory = wanted_.in_memory};
+  ask(wait_.renewal(kPlace));
 }
 
 void Campaign::answered(const Answered& told) {
+  using State = client::LockWait::State;
   if (stage_ == Stage::Leaves) return end();
-  if (token_ != 0) {
-    if (auto denial = check_rights(request_))
-      return release_and_fail(release(!has_waited_), *std::move(denial));
+  const bool is_first = wait_.token() == 0;
+  if (!is_first) {
+    if (auto denial = check_rights(request_)) return release_and_fail(wait_.revocation(), *std::move(denial));
   }
   const std::optional<Instant> renewed_at = std::exchange(renewed_at_, std::nullopt);
-  if (!told.outcome && told.outcome.error().code == ErrorCode::AlreadyDone) {
-    token_ = told.outcome.error().revision;
-    return go_on();
-  }
-  if (!told.outcome) {
+  const State state = wait_.on_outcome(told.outcome);
+  if (state == State::Failed) {
     // A first request that may have been taken must not be made again: a key is what its client needs for
     // that.
-    if (token_ == 0) return fail(told);
+    if (is_first) return fail(told);
     if (goes_on_after(told)) pause(kPause);
     return;
   }
-  const bool is_first = token_ == 0;
-  if (const auto* in_line = std::get_if<machine::InLine>(&*told.outcome)) {
-    token_ = in_line->token;
-    has_waited_ = !is_first || !request_.key;
+  if (state == State::Queued && told.outcome) {
     if (renewed_at) place_until_ = *renewed_at + kPlace;
-    return is_first ? tell(*told.outcome) : go_on();
+    if (is_first) return tell(*told.outcome);
   }
-  const auto& locked = std::get<machine::Locked>(*told.outcome);
-  token_ = locked.lock.token;
-  // What is answered under a key may have been true long ago.
-  const bool has_fresh_lease =
-      (is_first && !request_.key) || stage_ == Stage::IsTurn || wanted_.lease == Duration{};
-  if (!has_fresh_lease) {
-    stage_ = Stage::IsTurn;
-    return go_on();
-  }
+  if (state != State::Held) return go_on();
   if (is_cancelled()) return leave();
   stage_ = Stage::IsTold;
   tell(*told.outcome);
@@ -149,7 +120,7 @@ void Campaign::answered(const Answered& told) {
 void Campaign::leave() {
   if (request_.key) return end();
   stage_ = Stage::Leaves;
-  ask(machine::Request{.key = {}, .operation = release(false)});
+  ask(machine::Request{.key = {}, .operation = wait_.release(false)});
 }
 
 Cancel Observation::start(Gateway& gateway, const CallContext& context, const Message& request,

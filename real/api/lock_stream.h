@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "core/client/lock_wait.h"
 #include "real/api/gateway.h"
 
 namespace pawl::real::api {
@@ -60,26 +61,20 @@ class Campaign final : public LockStream {
                       std::shared_ptr<ReplySink> sink);
 
  private:
-  enum class Stage { InLine, IsTurn, Leaves, IsTold };
+  enum class Stage : std::uint8_t { Waits, Leaves, IsTold };
 
   Campaign(Gateway& gateway, const CallContext& context, std::shared_ptr<ReplySink> sink,
            machine::Request request);
   void go_on() override;
   void answered(const Answered& answered) override;
-  void renew(Duration lease);
-  machine::LockRelease release(bool only_in_line) const;
   void leave();
 
   machine::Request request_;
-  const machine::LockAcquire& wanted_;
-  std::uint64_t token_ = 0;
+  client::LockWait wait_;
   Instant place_until_;
   /// When the renewal of the place was asked for that is under way.
   std::optional<Instant> renewed_at_;
-  Stage stage_ = Stage::InLine;
-  /// It was queued after this stream began, so no earlier call can have told the client that it holds the
-  /// lock.
-  bool has_waited_ = false;
+  Stage stage_ = Stage::Waits;
 };
 
 /// Tells who holds a lock, and again whenever that changes.

@@ -6,8 +6,8 @@
 
 #include "core/machine/name_kinds.h"
 #include "real/base/clock.h"
-#include "real/edges/resp/key_command.h"
-#include "real/edges/resp/sequence_command.h"
+#include "real/redis/key_command.h"
+#include "real/redis/sequence_command.h"
 
 namespace pawl::real::scripts {
 namespace {

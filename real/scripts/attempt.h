@@ -4,8 +4,8 @@
 #include <span>
 
 #include "core/transactions/optimistic.h"
-#include "real/edges/resp/commands.h"
-#include "real/edges/resp/key_command.h"
+#include "real/redis/commands.h"
+#include "real/redis/key_command.h"
 #include "real/scripts/job.h"
 
 namespace pawl::real::scripts {

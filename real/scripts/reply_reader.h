@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "real/edges/resp/commands.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::scripts {
 

@@ -49,6 +49,13 @@ def stack_reason(path, header):
     return f"sim/{SIM_STACK[own]} lies below sim/{SIM_STACK[other]}; move the shared declarations down"
 
 
+def port_reason(path, header):
+    """Why code that the ports use may not include a port; None if it may."""
+    if str(path).startswith(("real/scripts/", "real/redis/", "real/api/")) and header.startswith("real/edges/"):
+        return "the ports use this folder; move the shared declarations down"
+    return None
+
+
 def check_file(root, path):
     """Sentences, one for each forbidden include of `path` (relative to `root`)."""
     layer = layer_of(path)
@@ -56,7 +63,8 @@ def check_file(root, path):
     text = (root / path).read_text(encoding="utf-8", errors="replace")
     for number, line in enumerate(text.splitlines(), start=1):
         match = INCLUDE.match(line)
-        reason = match and (forbidden_reason(layer, match.group(1), match.group(2)) or stack_reason(path, match.group(2)))
+        reason = match and (forbidden_reason(layer, match.group(1), match.group(2)) or stack_reason(path, match.group(2))
+                            or port_reason(path, match.group(2)))
         if reason:
             found.append(f"{path}:{number}: forbidden include of {match.group(2)}: {reason}")
     return found

@@ -2,7 +2,7 @@
 // name, every document names it, and patterns mean what they mean in Redis. Method: the table is walked
 // through.
 
-#include "real/edges/resp/commands.h"
+#include "real/redis/commands.h"
 
 #include <gtest/gtest.h>
 

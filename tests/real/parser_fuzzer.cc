@@ -6,8 +6,8 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "real/edges/resp/parser.h"
-#include "real/edges/resp/sequence_command.h"
+#include "real/redis/parser.h"
+#include "real/redis/sequence_command.h"
 
 namespace {
 

@@ -1,7 +1,7 @@
 // Goal: the parser takes every sound command whole or in any two pieces, and refuses everything else at once,
 // with a sentence. Method: a table of inputs; each sound one is also cut at every byte.
 
-#include "real/edges/resp/parser.h"
+#include "real/redis/parser.h"
 
 #include <gtest/gtest.h>
 

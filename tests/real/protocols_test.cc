@@ -14,8 +14,8 @@
 
 #include "core/wire/pawl.pb.h"
 #include "real/edges/grpc/status.h"
-#include "real/edges/resp/commands.h"
-#include "real/edges/resp/reply.h"
+#include "real/redis/commands.h"
+#include "real/redis/reply.h"
 
 namespace pawl::real {
 namespace {

@@ -1,7 +1,7 @@
 // Goal: every option of the sequence commands reaches the ask it means, and every wrong use gets a sentence
 // that says how to write it. Method: a table of inline commands, shown as text.
 
-#include "real/edges/resp/sequence_command.h"
+#include "real/redis/sequence_command.h"
 
 #include <gtest/gtest.h>
 

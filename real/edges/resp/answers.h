@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "real/edges/resp/shape.h"
+#include "real/redis/shape.h"
 
 namespace pawl::real::resp {
 

@@ -10,9 +10,9 @@
 #include "core/machine/requests/request_key.h"
 #include "core/machine/roots.h"
 #include "real/edges/resp/key_answer.h"
-#include "real/edges/resp/key_replies.h"
 #include "real/edges/resp/responder.h"
 #include "real/edges/resp/topology.h"
+#include "real/redis/key_replies.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -72,7 +72,7 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
     when_not_leader = way_of(name_of(content), when_not_leader);
   }
   const CallerPtr& caller = single.responder->access().caller();
-  Origin origin{caller, caller->pipeline};
+  Origin origin{caller, single.runs_alone ? node::kNoPipeline : caller->pipeline};
   node_.ask({this, token_of(Of::Single, singles_.add(std::move(single)))}, std::move(content),
             when_not_leader, std::move(origin));
 }

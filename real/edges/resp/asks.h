@@ -17,9 +17,9 @@
 #include "real/edges/resp/left_lines.h"
 #include "real/edges/resp/listing.h"
 #include "real/edges/resp/node_side.h"
-#include "real/edges/resp/parser.h"
-#include "real/edges/resp/shape.h"
 #include "real/edges/resp/transfer_window.h"
+#include "real/redis/parser.h"
+#include "real/redis/shape.h"
 
 namespace pawl::real::resp {
 
@@ -37,6 +37,8 @@ struct Single {
   std::optional<std::uint16_t> slot{};
   /// A lock that is waited for by nobody but this connection, or given back.
   std::string line{};
+  /// Nothing else of its connection is pending until it is answered, so it needs no place in the log.
+  bool runs_alone = false;
 };
 inline constexpr std::size_t kWhole = SIZE_MAX;
 

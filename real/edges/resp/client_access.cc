@@ -23,21 +23,21 @@ bool uses_data(const CommandFacts& facts, Database database) {
          facts.name == "exec";
 }
 
-/// For the rights that a command's requests would reveal only late, or not at all.
+/// A command's own requests would reveal these rights only late, or not at all.
 auth::Denial check_in_advance(const auth::User* user, const Command& command, const CommandFacts& facts,
                               Database database) {
   const bool flushes = facts.name == "flushdb";
   const bool watches = facts.name == "watch" && !database.is_default();
   if (!flushes && !watches && facts.name != "dbsize") return std::nullopt;
   const std::string space = database.space();
-  if (watches) {
+  machine::Transaction work;
+  const auto add = [&](store::Step step) { work.steps.emplace_back(store::operation(std::move(step))); };
+  if (watches)
     for (const std::string_view key : command.arguments().subspan(1))
-      if (auto denial = auth::decide(user, auth::Right::Read, {.space = space, .key = key})) return denial;
-    return std::nullopt;
-  }
-  if (flushes)
-    if (auto denial = auth::decide(user, auth::Right::Write, {.space = space})) return denial;
-  return auth::decide(user, auth::Right::Read, {.space = space});
+      add({store::GetKeyRequest{.space = space, .key = std::string(key)}});
+  if (flushes) add({store::DeleteRangeRequest{.space = space}});
+  if (!watches) add({store::ScanKeysRequest{.space = space}});
+  return auth::decide(user, machine::Request{{}, std::move(work)});
 }
 
 /// As Redis without a password: the user default gets in with any.
@@ -98,9 +98,10 @@ const CallerPtr& ClientAccess::caller() {
   return caller_;
 }
 
-bool ClientAccess::has_right(auth::Right right, std::string_view name) {
+bool ClientAccess::allows(const node::Ask& ask) {
+  if (is_open()) return true;
   refresh();
-  return is_current_ && identity_ && !auth::decide(identity_->get(), right, {.space = "", .key = name});
+  return is_current_ && identity_ && !auth::decide(identity_->get(), ask);
 }
 
 auth::Denial ClientAccess::authorize(node::Ask& ask) {

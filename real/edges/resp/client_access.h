@@ -2,8 +2,8 @@
 // Who a Redis connection is, and what it may do. Belongs to the loop's thread.
 
 #include "real/auth/access.h"
-#include "real/edges/resp/commands.h"
 #include "real/host/caller.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 
@@ -32,7 +32,7 @@ class ClientAccess {
 
   bool is_open() const { return access_ == nullptr || access_->is_open(); }
   /// For the fast paths. Otherwise a command takes the general path, which reports the reason.
-  bool allows(auth::Right right, std::string_view name) { return is_open() || has_right(right, name); }
+  bool allows(const node::Ask& ask);
   /// Checks the command as such. Its requests go through authorize().
   Admission admit(const Command& command, const CommandFacts& facts);
   auth::Denial authorize(node::Ask& ask);
@@ -50,7 +50,6 @@ class ClientAccess {
  private:
   void adopt(auth::LoginPtr login);
   void refresh();
-  bool has_right(auth::Right right, std::string_view name);
   bool waits_for_policy();
   Admission refuse(const Error& error);
   Admission conclude_login(std::string_view user);

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "real/edges/resp/asks.h"
-#include "real/edges/resp/commands.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 namespace {

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "real/edges/resp/tracking.h"
+#include "real/redis/tracking.h"
 
 namespace pawl::real::resp {
 

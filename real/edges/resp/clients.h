@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/time.h"
-#include "real/edges/resp/reply.h"
+#include "real/redis/reply.h"
 
 namespace pawl::real::resp {
 

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "real/edges/resp/asks.h"
-#include "real/edges/resp/commands.h"
 #include "real/edges/resp/server_facts.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 

@@ -9,7 +9,7 @@
 #include "core/machine/store/operations.h"
 #include "core/node/ask.h"
 #include "real/edges/resp/continuation.h"
-#include "real/edges/resp/database.h"
+#include "real/redis/database.h"
 
 namespace pawl::real::resp {
 

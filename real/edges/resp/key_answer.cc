@@ -1,8 +1,8 @@
 #include "real/edges/resp/key_answer.h"
 
 #include "real/edges/resp/asks.h"
-#include "real/edges/resp/key_replies.h"
 #include "real/edges/resp/responder.h"
+#include "real/redis/key_replies.h"
 
 namespace pawl::real::resp {
 namespace {

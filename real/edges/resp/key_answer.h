@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "real/edges/resp/continuation.h"
-#include "real/edges/resp/key_command.h"
+#include "real/redis/key_command.h"
 
 namespace pawl::real::resp {
 

@@ -8,8 +8,8 @@
 #include "core/machine/store/operations.h"
 #include "real/edges/resp/asks.h"
 #include "real/edges/resp/budget.h"
-#include "real/edges/resp/commands.h"
 #include "real/edges/resp/topology.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "real/edges/resp/continuation.h"
-#include "real/edges/resp/database.h"
-#include "real/edges/resp/sequence_command.h"
+#include "real/redis/database.h"
+#include "real/redis/sequence_command.h"
 
 namespace pawl::real::resp {
 

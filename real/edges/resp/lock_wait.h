@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "core/client/lock_wait.h"
 #include "real/edges/resp/continuation.h"
 
 namespace pawl::real::resp {
@@ -14,10 +15,10 @@ namespace pawl::real::resp {
 class LockWait final : public Continuation {
  public:
   /// Of a LockAcquire.
-  explicit LockWait(const machine::Request& request);
+  explicit LockWait(const machine::Request& request) : wait_(request) {}
 
   bool answer(const machine::Outcome& outcome, const Single& single, Asks& asks, std::string& out) override;
-  bool finds_the_leader() const override { return token_ != 0; }
+  bool finds_the_leader() const override { return wait_.token() != 0; }
 
  private:
   /// Gives up the place if the caller has lost its right since it began to wait.
@@ -25,16 +26,7 @@ class LockWait final : public Continuation {
   bool refused(const Error& error, const Single& single, Asks& asks, std::string& out);
   void ask_on(const Single& single, Asks& asks) const;
 
-  std::string name_;
-  Duration lease_;
-  /// What is answered under a key may have been true long ago.
-  bool has_key_;
-  /// 0: it has no place yet.
-  std::uint64_t token_ = 0;
-  bool is_turn_ = false;
-  /// It was queued after this command began, so no earlier one can have told the client that it holds the
-  /// lock.
-  bool has_waited_ = false;
+  client::LockWait wait_;
   /// Questions in a row that no leader answered.
   int failures_ = 0;
 };

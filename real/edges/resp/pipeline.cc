@@ -3,13 +3,13 @@
 #include <utility>
 
 #include "core/machine/commit/footprint.h"
+#include "core/machine/commit/operations.h"
 #include "core/machine/roots.h"
 #include "core/machine/store/operations.h"
-#include "real/edges/resp/commands.h"
-#include "real/edges/resp/double_read.h"
 #include "real/edges/resp/key_answer.h"
 #include "real/edges/resp/lock_wait.h"
 #include "real/edges/resp/transaction.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -210,22 +210,19 @@ bool Pipeline::submit(node::Ask& content, std::shared_ptr<Continuation> then, Su
   const std::size_t bytes = std::max(sent + asks_.sizes().of_response(content, written_bytes_),
                                      options.is_slow ? TransferWindow::kEachMax : 0);
   if (!asks_.window().admits(responder_, bytes)) return false;
-  // Reading twice blocks the connection, so within one group a pipeline is faster through the log.
+  // A read beside the log blocks the connection, so within one group a pipeline is faster through the log.
   const bool is_only_command =
       responder_.pending_count() == 0 && ahead_.empty() && !responder_.wants_redirect();
-  const bool reads_twice = options.may_skip_log && (runs_alone || is_only_command) && request != nullptr &&
-                           can_read_twice(*request);
+  const bool skips_log =
+      options.may_skip_log && is_only_command && request != nullptr && commit::only_reads(*request);
   Single single{responder_.shared_from_this(), responder_.answers().expect(), kWhole, Shape::LastNumber,
                 std::move(then)};
   add_pending(request != nullptr ? Kind::Change : Kind::Look, bytes);
   written_bytes_ = std::max(written_bytes_, sent);
-  is_blocked_ = runs_alone || reads_twice;
-  if (reads_twice) {
-    read_twice(asks_, std::move(single), std::get<machine::Request>(std::move(content)));
-  } else {
-    asks_.ask(std::move(single), std::move(content),
-              runs_alone ? node::WhenNotLeader::Forward : when_not_leader());
-  }
+  is_blocked_ = runs_alone || skips_log;
+  single.runs_alone = skips_log;
+  asks_.ask(std::move(single), std::move(content),
+            runs_alone ? node::WhenNotLeader::Forward : when_not_leader());
   return true;
 }
 

@@ -2,7 +2,7 @@
 // Submits the requests of one connection so that each command sees the earlier ones.
 //
 // Writes keep their order in the log. A read that follows pending writes, or has a write behind it in the
-// received bytes, goes through the log with them; other reads query the leader without writing anything.
+// received bytes, goes through the log with them; other reads write nothing.
 // A request over several groups has no place in one log, so it runs alone.
 
 #include <cstdint>
@@ -10,16 +10,16 @@
 #include <string_view>
 
 #include "real/edges/resp/asks.h"
-#include "real/edges/resp/key_command.h"
 #include "real/edges/resp/responder.h"
-#include "real/edges/resp/sequence_command.h"
+#include "real/redis/key_command.h"
+#include "real/redis/sequence_command.h"
 
 namespace pawl::real::resp {
 
 struct SubmitOptions {
   /// Writing the reply is expensive, so few such commands may be pending.
   bool is_slow = false;
-  /// A transaction that only reads may run as in double_read.h.
+  /// A transaction that only reads needs no log entry if it runs alone.
   bool may_skip_log = false;
 };
 

@@ -8,10 +8,10 @@
 
 #include "real/edges/resp/answers.h"
 #include "real/edges/resp/client_access.h"
-#include "real/edges/resp/database.h"
 #include "real/edges/resp/lock_places.h"
-#include "real/edges/resp/reply.h"
 #include "real/edges/resp/transfer_window.h"
+#include "real/redis/database.h"
+#include "real/redis/reply.h"
 
 namespace pawl::real::resp {
 

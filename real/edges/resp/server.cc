@@ -103,6 +103,8 @@ std::optional<std::size_t> Server::value_size(std::string_view space, std::strin
   const std::string_view root = space.empty() ? machine::root_of(key) : space;
   const node::Group& group = host_.group(group_of_slot(machine::slot_of_root(root), group_count()));
   if (group.raft().is_hollow() || is_catching_up(group.raft())) return std::nullopt;
+  // Small values need no room in the window, and this lookup could not overlap its cache misses with others.
+  if (group.machine().keys().usage().evictable_bytes == 0) return 0;
   const store::Version* version = group.machine().keys().find(space, key);
   return version == nullptr ? 0 : version->value.size();
 }

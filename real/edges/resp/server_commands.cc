@@ -10,13 +10,13 @@
 #include "core/base/check.h"
 #include "real/base/clock.h"
 #include "real/edges/resp/asks.h"
-#include "real/edges/resp/command_answers.h"
-#include "real/edges/resp/commands.h"
 #include "real/edges/resp/flush.h"
 #include "real/edges/resp/key_answer.h"
-#include "real/edges/resp/key_replies.h"
 #include "real/edges/resp/server_facts.h"
 #include "real/edges/resp/topology.h"
+#include "real/redis/command_answers.h"
+#include "real/redis/commands.h"
+#include "real/redis/key_replies.h"
 
 namespace pawl::real::resp {
 namespace {

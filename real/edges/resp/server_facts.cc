@@ -8,8 +8,8 @@
 
 #include "core/base/version.h"
 #include "real/base/memory.h"
-#include "real/edges/resp/commands.h"
 #include "real/edges/resp/topology.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "real/edges/resp/client_command.h"
 #include "real/edges/resp/connection_commands.h"
-#include "real/edges/resp/sequence_command.h"
 #include "real/edges/resp/slowlog_command.h"
+#include "real/redis/sequence_command.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -134,12 +134,14 @@ bool Session::run(const Command& command) {
   const bool is_default_database = responder_->database().is_default();
   if (!transactions_.is_open() && is_default_database) {
     if (const std::int64_t by = combinable_count(command);
-        by > 0 && !asks_.incr_creates_key() && access.allows(auth::Right::Allocate, command[1])) {
+        by > 0 && !asks_.incr_creates_key() &&
+        (access.is_open() ||
+         access.allows(machine::Request{{}, machine::SequenceReserve{std::string(command[1]), by}}))) {
       client_.last_command = "incr";
       return pipeline_.run_increment(command[1], by);
     }
     if (command.size() == 2 && is_word(name, "GET") && is_sequence_name(command[1]) &&
-        access.allows(auth::Right::Read, command[1])) {
+        (access.is_open() || access.allows(machine::Query{machine::SequenceGet{std::string(command[1])}}))) {
       client_.last_command = "get";
       return pipeline_.run_look(command[1]);
     }

@@ -10,7 +10,6 @@
 #include <string_view>
 
 #include "real/edges/resp/client_state.h"
-#include "real/edges/resp/commands.h"
 #include "real/edges/resp/pipeline.h"
 #include "real/edges/resp/responder.h"
 #include "real/edges/resp/server_commands.h"
@@ -18,6 +17,7 @@
 #include "real/edges/resp/transaction_commands.h"
 #include "real/edges/resp/turn.h"
 #include "real/net/wrong_port.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "real/api/activity.h"
-#include "real/edges/resp/syntax.h"
+#include "real/redis/syntax.h"
 
 namespace pawl::real::resp {
 namespace {

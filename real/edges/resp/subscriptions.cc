@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "real/edges/resp/commands.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 namespace {

@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "real/edges/resp/budget.h"
-#include "real/edges/resp/parser.h"
 #include "real/edges/resp/responder.h"
+#include "real/redis/parser.h"
 
 namespace pawl::real::resp {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/address.h"
-#include "real/edges/resp/commands.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 namespace {

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "core/machine/slot.h"
-#include "real/edges/resp/parser.h"
-#include "real/edges/resp/reply.h"
 #include "real/host/edge.h"
+#include "real/redis/parser.h"
+#include "real/redis/reply.h"
 
 namespace pawl::real::resp {
 

@@ -7,8 +7,8 @@
 #include "core/base/limits.h"
 #include "real/edges/resp/asks.h"
 #include "real/edges/resp/key_answer.h"
-#include "real/edges/resp/remedies.h"
 #include "real/edges/resp/transaction_commands.h"
+#include "real/redis/remedies.h"
 
 namespace pawl::real::resp {
 namespace {

@@ -9,8 +9,8 @@
 
 #include "core/machine/operation.h"
 #include "real/edges/resp/continuation.h"
-#include "real/edges/resp/key_command.h"
-#include "real/edges/resp/sequence_command.h"
+#include "real/redis/key_command.h"
+#include "real/redis/sequence_command.h"
 #include "real/scripts/lua/interpreter.h"
 
 namespace pawl::real::resp {

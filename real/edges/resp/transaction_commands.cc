@@ -13,7 +13,7 @@
 #include "core/machine/store/operations.h"
 #include "core/transactions/preview.h"
 #include "real/edges/resp/asks.h"
-#include "real/edges/resp/commands.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "real/edges/resp/node_side.h"
-#include "real/edges/resp/parser.h"
+#include "real/redis/parser.h"
 
 namespace pawl::real::resp {
 

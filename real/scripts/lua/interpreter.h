@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "core/base/bytes.h"
-#include "real/edges/resp/parser.h"
-#include "real/edges/resp/reply.h"
+#include "real/redis/parser.h"
+#include "real/redis/reply.h"
 #include "real/scripts/budget.h"
 
 namespace pawl::real::scripts {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/marks.h"
+#include "core/client/lock_wait.h"
 #include "sim/pawl/client/scripts.h"
 #include "sim/pawl/model/roots.h"
 
@@ -145,6 +146,23 @@ void stand_in_line(PawlSession& me, const std::string& lock, std::uint64_t token
   }
 }
 
+/// Waits as the ports do for their clients, who count a whole lease from the last request.
+void wait_as_a_port(PawlSession& me, const machine::Request& acquire) {
+  using State = client::LockWait::State;
+  client::LockWait wait(acquire);
+  node::Ask next = acquire;
+  while (me.goes_on()) {
+    const SimTime sent = me.now();
+    const State state = wait.on_outcome(me.ask(std::move(next), kPatience));
+    if (state == State::Failed) return;
+    const machine::LockAcquire& wanted = wait.wanted();
+    if (state == State::Held)
+      return hold(me, {wanted.name, wait.token(), me.number(), sent + wanted.lease, wanted.holders_max});
+    me.sleep(me.choices().millis("client.holds", {1, 500}, Quiet::Least));
+    next = wait.needs_renewal() ? node::Ask(wait.renewal()) : node::Ask(wait.await());
+  }
+}
+
 /// Looks who holds the lock, and perhaps waits for somebody else.
 void watch(PawlSession& me, const std::string& name) {
   machine::LockGet get{name};
@@ -181,6 +199,10 @@ void locks_script(PawlSession& me) {
     if (me.choices().chance("client.shares", 400'000))
       acquire.holders_max =
           me.choices().chance("client.all", 500'000) ? 1000 : 2 + me.choices().choose("client.slots", 2);
+    if (acquire.wait > Duration{} && me.choices().chance("client.waits_as_a_port", 300'000)) {
+      wait_as_a_port(me, {me.fresh_key(), std::move(acquire)});
+      continue;
+    }
     const std::string lock = acquire.name;
     const std::uint64_t together = acquire.holders_max;
     const SimTime until = me.now() + acquire.lease;

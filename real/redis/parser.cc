@@ -1,4 +1,4 @@
-#include "real/edges/resp/parser.h"
+#include "real/redis/parser.h"
 
 #include <algorithm>
 #include <string>

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "real/edges/resp/parser.h"
+#include "real/redis/parser.h"
 
 namespace pawl::real::resp {
 

@@ -1,4 +1,4 @@
-#include "real/edges/resp/shape.h"
+#include "real/redis/shape.h"
 
 #include <algorithm>
 

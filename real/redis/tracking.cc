@@ -1,9 +1,9 @@
-#include "real/edges/resp/tracking.h"
+#include "real/redis/tracking.h"
 
 #include <utility>
 #include <vector>
 
-#include "real/edges/resp/commands.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 

@@ -1,4 +1,4 @@
-#include "real/edges/resp/key_command.h"
+#include "real/redis/key_command.h"
 
 #include <algorithm>
 #include <array>
@@ -7,8 +7,8 @@
 #include "core/machine/store/decimal.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/validate.h"
-#include "real/edges/resp/key_arguments.h"
-#include "real/edges/resp/key_replies.h"
+#include "real/redis/key_arguments.h"
+#include "real/redis/key_replies.h"
 
 namespace pawl::real::resp {
 namespace {

@@ -1,4 +1,4 @@
-#include "real/edges/resp/commands.h"
+#include "real/redis/commands.h"
 
 #include <algorithm>
 #include <charconv>

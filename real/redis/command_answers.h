@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "real/edges/resp/parser.h"
-#include "real/edges/resp/reply.h"
+#include "real/redis/parser.h"
+#include "real/redis/reply.h"
 
 namespace pawl::real::resp {
 

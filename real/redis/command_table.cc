@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "real/edges/resp/commands.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 namespace {

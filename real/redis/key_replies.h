@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 
-#include "real/edges/resp/key_command.h"
-#include "real/edges/resp/lcs.h"
+#include "real/redis/key_command.h"
+#include "real/redis/lcs.h"
 
 namespace pawl::real::resp::replies {
 

@@ -1,11 +1,11 @@
-#include "real/edges/resp/lock_command.h"
+#include "real/redis/lock_command.h"
 
 #include <algorithm>
 #include <optional>
 #include <utility>
 
 #include "core/base/limits.h"
-#include "real/edges/resp/commands.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 namespace {

@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "core/machine/operation.h"
-#include "real/edges/resp/commands.h"
-#include "real/edges/resp/database.h"
-#include "real/edges/resp/reply.h"
+#include "real/redis/commands.h"
+#include "real/redis/database.h"
+#include "real/redis/reply.h"
 
 namespace pawl::real::resp {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "real/edges/resp/sequence_command.h"
+#include "real/redis/sequence_command.h"
 
 namespace pawl::real::resp {
 

@@ -1,9 +1,9 @@
-#include "real/edges/resp/key_arguments.h"
+#include "real/redis/key_arguments.h"
 
 #include <initializer_list>
 #include <utility>
 
-#include "real/edges/resp/commands.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 namespace {

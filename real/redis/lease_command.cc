@@ -1,9 +1,9 @@
-#include "real/edges/resp/lease_command.h"
+#include "real/redis/lease_command.h"
 
 #include <utility>
 
-#include "real/edges/resp/commands.h"
-#include "real/edges/resp/lock_command.h"
+#include "real/redis/commands.h"
+#include "real/redis/lock_command.h"
 
 namespace pawl::real::resp {
 namespace {

@@ -4,7 +4,7 @@
 #include <expected>
 #include <string>
 
-#include "real/edges/resp/sequence_command.h"
+#include "real/redis/sequence_command.h"
 
 namespace pawl::real::resp {
 

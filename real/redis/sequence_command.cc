@@ -1,13 +1,13 @@
-#include "real/edges/resp/sequence_command.h"
+#include "real/redis/sequence_command.h"
 
 #include <array>
 #include <initializer_list>
 #include <utility>
 
 #include "core/base/overloaded.h"
-#include "real/edges/resp/commands.h"
-#include "real/edges/resp/lease_command.h"
-#include "real/edges/resp/lock_command.h"
+#include "real/redis/commands.h"
+#include "real/redis/lease_command.h"
+#include "real/redis/lock_command.h"
 
 namespace pawl::real::resp {
 namespace {

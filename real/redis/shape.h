@@ -6,7 +6,7 @@
 #include <string>
 
 #include "core/machine/operation.h"
-#include "real/edges/resp/reply.h"
+#include "real/redis/reply.h"
 
 namespace pawl::real::resp {
 

@@ -1,8 +1,8 @@
-#include "real/edges/resp/reply.h"
+#include "real/redis/reply.h"
 
 #include <charconv>
 
-#include "real/edges/resp/remedies.h"
+#include "real/redis/remedies.h"
 
 namespace pawl::real::resp {
 namespace {

@@ -1,12 +1,12 @@
-#include "real/edges/resp/command_answers.h"
+#include "real/redis/command_answers.h"
 
 #include <algorithm>
 #include <array>
 #include <span>
 #include <vector>
 
-#include "real/edges/resp/commands.h"
-#include "real/edges/resp/syntax.h"
+#include "real/redis/commands.h"
+#include "real/redis/syntax.h"
 
 namespace pawl::real::resp {
 namespace {

@@ -1,4 +1,4 @@
-#include "real/edges/resp/key_replies.h"
+#include "real/redis/key_replies.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "real/edges/resp/syntax.h"
+#include "real/redis/syntax.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,10 +1,10 @@
-#include "real/edges/resp/database.h"
+#include "real/redis/database.h"
 
 #include <utility>
 
 #include "core/machine/store/operations.h"
-#include "real/edges/resp/key_arguments.h"
-#include "real/edges/resp/key_command.h"
+#include "real/redis/key_arguments.h"
+#include "real/redis/key_command.h"
 
 namespace pawl::real::resp {
 

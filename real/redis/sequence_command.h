@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "core/node/ask.h"
-#include "real/edges/resp/parser.h"
-#include "real/edges/resp/shape.h"
+#include "real/redis/parser.h"
+#include "real/redis/shape.h"
 
 namespace pawl::real::resp {
 

@@ -1,11 +1,11 @@
-#include "real/edges/resp/lcs.h"
+#include "real/redis/lcs.h"
 
 #include <algorithm>
 #include <ranges>
 #include <utility>
 #include <vector>
 
-#include "real/edges/resp/commands.h"
+#include "real/redis/commands.h"
 
 namespace pawl::real::resp {
 namespace {

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "real/edges/resp/key_arguments.h"
-#include "real/edges/resp/reply.h"
+#include "real/redis/key_arguments.h"
+#include "real/redis/reply.h"
 
 namespace pawl::real::resp {
 
