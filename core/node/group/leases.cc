@@ -92,7 +92,6 @@ bool Leases::renew_in_memory(const machine::Request& request, const machine::Loc
   // The lock lasts as long as its session.
   if (holder.lease == Duration{}) return false;
   const ClusterTime read = ctx.time.read(ctx.now.monotonic);
-  book_.tell(holder, read + machine::with_drift(renew.lease));
   const bool is_plain = !request.key && !renew.owner && renew.lease == holder.lease;
   // The next leader may count from the last applied timestamp with a faster clock, while ours may be slow.
   // Without a timestamp from this term, its starting point is unknown.
@@ -101,6 +100,7 @@ bool Leases::renew_in_memory(const machine::Request& request, const machine::Loc
   const bool is_in_log = ctx.state.stamp().term == ctx.raft.term() && there <= holder.ends;
   PAWL_SOMETIMES("node.renewal-needs-no-entry", is_plain && is_in_log);
   PAWL_SOMETIMES("node.renewal-needs-an-entry", is_plain && !is_in_log);
+  if (is_plain && is_in_log) book_.tell(holder, read + machine::with_drift(renew.lease));
   return is_plain && is_in_log;
 }
 
@@ -110,6 +110,9 @@ void Leases::prepare_for_log(machine::Request& request, const machine::Lock* hol
   if (auto* renew = std::get_if<machine::LockRenew>(&request.operation)) {
     renew->is_generous = true;
     const machine::LockRowKey key{.name = renew->name, .token = renew->token};
+    // Only now, because a renewal that a limit refuses must not extend the lease.
+    if (holder != nullptr && holder->lease != Duration{})
+      book_.tell(*holder, ctx.time.read(ctx.now.monotonic) + machine::with_drift(renew->lease));
     if (!book_.has(key)) {
       book_.renews(key, next);
     } else if (holder == nullptr) {

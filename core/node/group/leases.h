@@ -23,7 +23,7 @@ class Leases {
   /// The claim to renew, if it holds its lock and no in-flight entry ends it. Valid until the next entry is
   /// applied.
   const machine::Lock* find_holder(const machine::LockRenew& renew, const StepContext& ctx) const;
-  /// Records the renewal. Returns true if the log already covers it, so that it needs no entry.
+  /// Records the renewal and returns true if the log already covers it, so that it needs no entry.
   bool renew_in_memory(const machine::Request& request, const machine::Lock& holder, const StepContext& ctx);
   /// Tracks a request that goes into the next entry, and marks a renewal as generous. `holder` is the result
   /// of find_holder().
