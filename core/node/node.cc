@@ -186,7 +186,8 @@ void Node::find_due(Instant now) {
     ++count;
   }
   for (std::uint64_t count = 0; count < options_.groups_per_step && !later_.empty(); later_.pop_front()) {
-    if (!places_[later_.front().value].is_for_later) continue;
+    // Even if it has taken a step meanwhile: with a second place in the queue, it would delay the others.
+    places_[later_.front().value].is_for_later = false;
     make_due(later_.front());
     ++count;
   }
@@ -200,7 +201,7 @@ void Node::step_due(Work& work) {
   PAWL_SOMETIMES("node.groups-share-a-step", due.size() > 1);
   for (const GroupId id : due) {
     Place& place = places_[id.value];
-    place.is_due = place.is_for_later = false;
+    place.is_due = false;
     // That wakes nobody.
     if (std::exchange(place.room_bytes, room_bytes_) != room_bytes_)
       place.inputs.emplace(place.inputs.begin(), DiskRoom{room_bytes_});
