@@ -73,6 +73,7 @@ void PawlNode::charge_time(Instant now, std::uint64_t work, Effects<Pawl>& effec
   constexpr Duration kSlowTimeMax = seconds(3);
   if (work == 0 || slow_time_ >= kSlowTimeMax || !choices.chance("node.slow_step", slow_step_ppm_)) return;
   stall_ = {now, now + std::min(kTimePerVisit * static_cast<std::int64_t>(work), kStepMax)};
+  slow_until_ = stall_->until;
   slow_time_ = slow_time_ + (stall_->until - now);
   busy_pulse_at_ = now + first().options().heartbeat_interval;
   effects.wake_at = std::min({effects.wake_at, busy_pulse_at_, stall_->until});

@@ -78,6 +78,8 @@ class PawlNode {
   std::optional<Effects<Pawl>> while_busy(Instant now);
   /// Of all such steps of this process so far.
   Duration slow_time() const { return slow_time_; }
+  /// When the last of them ends.
+  Instant slow_until() const { return slow_until_; }
   const node::Node& node() const { return node_; }
   /// By group.
   std::span<const GroupStep> groups() const { return steps_.all(); }
@@ -144,6 +146,7 @@ class PawlNode {
   /// The slow step that is under way, and when its host next tells the others.
   std::optional<node::Stall> stall_;
   Instant busy_pulse_at_;
+  Instant slow_until_;
   Duration slow_time_;
   std::uint64_t sent_ = 0;
   /// By sender and its start: the highest message number received.

@@ -120,7 +120,8 @@ void PawlOracles::look_at(GroupId group, const StepSeen<Pawl>& step) {
                                 .wake_at = seen.wake_at,
                                 .room_bytes = step.node.room_bytes(),
                                 .pulses = step.node.pulses(),
-                                .slow_time = step.node.slow_time()},
+                                .slow_time = step.node.slow_time(),
+                                .slow_until = step.node.slow_until()},
                                disks_[group.value]);
   if (!store_) return;
   if (seen.is_new) store_->ephemeral().stepped(group, step.node.node().group(group), step.shown.monotonic);

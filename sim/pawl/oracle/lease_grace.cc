@@ -35,7 +35,7 @@ void LeaseGrace::stepped(const NodeStep& step) {
   if (step.status.is_applying && !process.applying) process.applying = {step.status.applied, step.now};
   // The group takes part in a slow step, or learns of it in its next one.
   const Duration slow_step = step.slow_time - std::exchange(process.slow_time, step.slow_time);
-  if (slow_step > Duration{}) add_slow_work(step.now, step.now + slow_step);
+  if (slow_step > Duration{}) add_slow_work(step.slow_until - slow_step, step.slow_until);
   const LogIndex before = std::exchange(process.last, raft.last);
   if (raft.role == raft::Role::Leader && step.now <= process.slow_until + heartbeat_)
     for (LogIndex index = before.next(); index <= raft.last; index = index.next())

@@ -58,8 +58,9 @@ struct NodeStep {
   std::uint64_t room_bytes = 0;
   /// What its node has heard so far.
   std::span<const PulseHeard> pulses{};
-  /// What the slow steps of its process have taken so far.
+  /// What the slow steps of its process have taken so far, and when the last one ends.
   Duration slow_time{};
+  Instant slow_until{};
 };
 
 /// A group as its newest step left it.
