@@ -6,6 +6,7 @@
 
 #include "core/base/marks.h"
 #include "core/node/commit/coordinator.h"
+#include "core/node/group/apply_lag.h"
 #include "core/node/node.h"
 
 namespace pawl::node {
@@ -113,6 +114,11 @@ bool Node::can_lead(Instant now) const {
   const raft::Raft& first = raft_of(kFirstGroup);
   const DiskWatch& disk = places_.size() == 1 ? group(kFirstGroup).disk() : disk_;
   if (is_retiring_ || disk.hangs() || disk.is_unfit(now) || first.is_silent()) return false;
+  const auto reads_slowly = [&](const Place& it) {
+    return it.group.applied() < it.group.raft().last_index() && !it.group.has_entries_to_apply() &&
+           is_far_behind_commit(it.group.raft(), it.group.applied(), options_);
+  };
+  if (cache_.overflow() > 0 && std::ranges::any_of(places_, reads_slowly)) return false;
   return liveness_.has_quorum(first.members(), options_.raft.self);
 }
 

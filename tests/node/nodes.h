@@ -57,6 +57,9 @@ class Nodes {
   void cut(std::uint64_t id) { cut_.insert({id}); }
   /// Messages in this direction are lost.
   void cut_link(std::uint64_t from, std::uint64_t to) { cut_links_.emplace(NodeId{from}, NodeId{to}); }
+  /// From now on checkpoints become durable, so values are evicted. All of them must be `value`, and all
+  /// nodes but `slow` can read them.
+  void store_values(Bytes value, std::uint64_t slow) { stored_ = {std::move(value), {slow}}; }
   void heal() {
     cut_.clear();
     cut_links_.clear();
@@ -125,6 +128,11 @@ class Nodes {
     if (effects.write.must_sync) give(id.value, Persisted{effects.write.seq});
     for (const ReadRows& wanted : effects.read)
       give(id.value, all_rows(node(id.value).group(wanted.group), wanted));
+    for (const Persist& part : effects.write.parts)
+      if (stored_ && part.rows) give(id.value, RowsPersisted{part.rows->applied, part.group});
+    for (const ReadValues& wanted : effects.load)
+      if (stored_ && id != stored_->second)
+        give(id.value, ValuesRead{std::vector(wanted.values.size(), stored_->first), wanted.group});
     for (ClientReply& reply : effects.reply) answers_.emplace(reply.client, std::move(reply));
     for (const GroupEvents& of_group : effects.events) {
       for (const Event& event : of_group.events) {
@@ -147,6 +155,7 @@ class Nodes {
   std::set<std::pair<NodeId, NodeId>> cut_links_;
   std::map<NodeId, Duration> clocks_;
   std::map<ClientRef, ClientReply> answers_;
+  std::optional<std::pair<Bytes, NodeId>> stored_;
   ClientRef last_client_;
   std::set<GroupId> spoken_of_;
   std::size_t widest_write_ = 0;

@@ -6,6 +6,8 @@
 #include <variant>
 
 #include "core/base/marks.h"
+#include "core/node/group/apply_lag.h"
+#include "core/node/group/value_loader.h"
 
 namespace pawl::node {
 
@@ -41,12 +43,17 @@ bool DiskHealth::declines(const raft::Message& message) const {
 void DiskHealth::check(LeadershipTransfer& transfer, StepContext& ctx) {
   const Instant now = ctx.now.monotonic;
   report_disk_event(watch_.look(now), ctx);
-  const bool must_leave = ctx.raft.is_leader() && watch_.is_unfit(now) && !ctx.lifecycle.is_retiring;
+  const bool is_behind =
+      ctx.loader.has_entries() && is_far_behind_commit(ctx.raft, ctx.state.index(), ctx.options);
+  const bool reads_slowly = is_behind && !ctx.loader.has_ready_entries();
+  const bool must_leave =
+      ctx.raft.is_leader() && (watch_.is_unfit(now) || reads_slowly) && !ctx.lifecycle.is_retiring;
   // The retry delay does not carry over to a later leadership.
-  if (!must_leave) retry_transfer_at_ = {};
+  if (!must_leave && !(is_behind && ctx.raft.is_leader())) retry_transfer_at_ = {};
   if (!must_leave || now < retry_transfer_at_) return;
   PAWL_SOMETIMES("node.hands-over-for-its-full-disk", watch_.is_full());
   PAWL_SOMETIMES("node.hands-over-for-its-hung-disk", watch_.hangs());
+  PAWL_SOMETIMES("node.hands-over-for-its-slow-reads", reads_slowly);
   ctx.raft.transfer_leadership(now);
   // A follower with an unhealthy disk declines, so the next attempt asks another one.
   retry_transfer_at_ = now + ctx.options.disk.patience;

@@ -9,6 +9,7 @@
 
 #include "core/base/marks.h"
 #include "core/base/overloaded.h"
+#include "core/node/group/apply_lag.h"
 #include "core/node/group/readmission.h"
 
 namespace pawl::node {
@@ -161,6 +162,9 @@ bool Group::answer_index_request(Instant now, NodeId from, const IndexRequest& r
 
 void Group::dispatch_raft(const raft::Message& message, NodeId from, Choices& choices, StepContext& ctx) {
   if (disk_.declines(message)) return;
+  if (std::holds_alternative<raft::CampaignNow>(message) && loader_.has_entries() &&
+      !loader_.has_ready_entries() && is_far_behind_commit(raft_, state_.index(), options_))
+    return;
   transfer_.observe(message, ctx);
   quiescence_.observe(message, from, ctx);
   const auto* request = std::get_if<raft::AppendRequest>(&message);
