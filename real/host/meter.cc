@@ -27,6 +27,8 @@ void Meter::happened(const node::Event& event, GroupId group, Instant now) {
   const auto* inner = std::get_if<raft::Event>(&event);
   const auto* change = inner == nullptr ? nullptr : std::get_if<raft::RoleChanged>(inner);
   if (change == nullptr) return;
+  // Only a leader's successor skips the pre-vote.
+  if (change->from == raft::Role::Follower && change->to == raft::Role::Candidate) ++planned_elections_;
   const bool has_leader = change->leader != kNobody;
   if (has_leader && group == kFirstGroup) ++leaders_;
   if (has_leader) ++group_leaders_;

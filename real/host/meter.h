@@ -112,6 +112,7 @@ class Meter {
   void set_caught_up(bool is_caught_up) { is_caught_up_ = is_caught_up; }
   /// As leaders(), in all groups.
   std::uint64_t group_leaders() const { return group_leaders_; }
+  std::uint64_t planned_elections() const { return planned_elections_; }
   const node::CommitCounts& commits() const { return commits_; }
   void set_commits(const node::CommitCounts& commits) { commits_ = commits; }
 
@@ -119,6 +120,7 @@ class Meter {
   std::array<std::uint64_t, 1 + kErrorCodeCount> answers_{};
   std::uint64_t leaders_ = 0;
   std::uint64_t group_leaders_ = 0;
+  std::uint64_t planned_elections_ = 0;
   node::CommitCounts commits_;
   bool is_caught_up_ = true;
   std::uint64_t applied_ = 0;
