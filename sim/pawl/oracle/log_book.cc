@@ -58,10 +58,14 @@ void LogBook::booted(NodeId node, std::uint64_t, const DiskImage& image) {
     log.member = member;
   }
   // What was there before counts until the folder holds it again.
-  if (image.is_old())
-    lost_logs_[log.member] = log.terms;
-  else
+  if (image.is_old()) {
+    // After a further restart, the earlier log may still be the longer one.
+    std::vector<Term>& lost = lost_logs_[log.member];
+    lost.resize(std::max(lost.size(), log.terms.size()));
+    std::ranges::copy(log.terms, lost.begin());
+  } else {
     lost_logs_.erase(log.member);
+  }
   if (image.last().value > begin_.index.value + kEntriesMax) {
     log.terms.clear();
     return findings_->violated(
