@@ -148,10 +148,12 @@ QueryResponder::Local QueryResponder::answer_locally(Arrival& read, ClusterTime 
 }
 
 void QueryResponder::park_on_follower(machine::LockNews news, Awaiting::Kept kept, StepContext& ctx) {
-  if (std::holds_alternative<machine::StoreOperation>(kept.query) &&
-      parked_.count() + ctx.loader.count() >= ctx.options.waiting_count_max)
+  if (parked_.count() + ctx.loader.count() < ctx.options.waiting_count_max)
+    return parked_.add(ctx.now.monotonic + ctx.options.await_max, std::move(news), std::move(kept));
+  if (std::holds_alternative<machine::StoreOperation>(kept.query))
     return ctx.refuse(kept.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
-  parked_.add(ctx.now.monotonic + ctx.options.await_max, std::move(news), std::move(kept));
+  // An error could end the wait for a lock. This response is true, and its client asks again.
+  ctx.respond(kept.waiter, std::move(kept.outcome));
 }
 
 void QueryResponder::answer(WaitingQuery query, const Leases& leases, StepContext& ctx) {
