@@ -151,6 +151,8 @@ void SerialOrder::execute(const Executed& done) {
     Prepared& part = prepared_.try_emplace({group_.value, vote->number}, Prepared{moment()}).first->second;
     part.prepare = *commit::request_as<commit::Prepare>(done.request);
     part.vote = *vote;
+    // By the model, not by the vote.
+    part.vote.guard_ended = has_ended(part.prepare.guard);
   }
   if (const auto* decided = commit::reply_as<commit::Decided>(*done.outcome);
       decided != nullptr && !decided->instead)
@@ -229,8 +231,10 @@ void SerialOrder::decide(const commit::Decide& decision) {
 
   model::ClusterChoices choices{.timestamp = decision.timestamp,
                                 .received = writes_->first_received(request)};
+  bool had_lost_guard = false;
   for (const commit::HoldId& hold : holds) {
     const Prepared& part = prepared_.at({hold.group, hold.number});
+    had_lost_guard = had_lost_guard || part.vote.guard_ended;
     choices.moments[{hold.group}] = part.moment;
     choices.has_failed_condition |= part.vote.failed_condition.has_value();
     if (const auto& trial = decision.took_else ? part.vote.else_branch : part.vote.then_branch)
@@ -240,7 +244,8 @@ void SerialOrder::decide(const commit::Decide& decision) {
   const machine::Outcome expected = execution.run(request);
   if (decision.timestamp == 0 && expected) return;
   writes_->add_result(request, expected);
-  const bool has_lost_guard = has_ended(request.guard);
+  // A token that was not issued at the vote may have been passed since. That refusal is still recorded.
+  const bool has_lost_guard = has_ended(request.guard) && (had_lost_guard || !decision.record);
   // A refusal for lack of resources has no record.
   if (!has_lost_guard && (expected || decision.record)) writes_->remember(request, expected);
   if (decision.timestamp == 0) return;
