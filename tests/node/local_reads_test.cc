@@ -44,6 +44,26 @@ TEST(LocalReads, AFollowerSeesTheLastWriteAndForwardsOnlyBelowLevel4) {
   }
 }
 
+TEST(LocalReads, TheKeysOfTheLargestMgetCanBeReadTogetherButNotLogged) {
+  Nodes nodes = cluster_of(3);
+  for (const std::string tag : {"{tag}", "plain"}) {
+    machine::Transaction reads;
+    for (int i = 0; i < 16384; ++i)
+      reads.steps.emplace_back(store::operation({store::GetKeyRequest{
+          .key = tag + std::string(110, 'k') + std::to_string(i), .include_sequence = true}}));
+    for (std::uint64_t id = 1; id <= 3; ++id) {
+      const ClientRef client{(tag == "plain" ? 1000 : 2000) + id};
+      nodes.give(
+          id, FromClient{client, machine::Request{{}, reads}, WhenNotLeader::Forward, kNever, kNoPipeline});
+      nodes.pass(milliseconds(100));
+      ASSERT_NE(nodes.answer_to(client), nullptr);
+      EXPECT_TRUE(nodes.answer_to(client)->outcome.has_value());
+    }
+    if (tag != "{tag}") continue;
+    EXPECT_EQ(nodes.call(1, machine::Request{{}, reads}).outcome.error().code, ErrorCode::InvalidArgument);
+  }
+}
+
 TEST(LocalReads, WithThreeVotersTheyWakeNoGroup) {
   Nodes nodes = cluster_of(3);
   nodes.take_spoken_of();

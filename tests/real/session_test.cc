@@ -311,12 +311,13 @@ TEST(SessionsOfGroups, ACommandOverSeveralGroupsRunsAlone) {
   }
 }
 
-TEST(SessionsOfGroups, MgetStartsWithoutTheLog) {
+TEST(SessionsOfGroups, MgetIsOneReadOnlyTransaction) {
   Conversation four(4);
   told(four, "SET a 1;INCR b");
   four.send("MGET a b c\n");
-  ASSERT_EQ(four.asked.size(), 3U);
-  for (const auto& it : four.asked) EXPECT_TRUE(std::holds_alternative<machine::Query>(it.content));
+  ASSERT_EQ(four.asked.size(), 1U);
+  const auto& request = std::get<machine::Request>(four.asked.front().content);
+  EXPECT_EQ(std::get<machine::Transaction>(request.operation).steps.size(), 3U);
   EXPECT_EQ(told(four, ""), "[1 1 nil]");
 }
 

@@ -4,6 +4,7 @@
 #include "core/base/tunable.h"
 #include "core/machine/ranges/routing.h"
 #include "core/machine/store/ephemeral.h"
+#include "core/node/read_limits.h"
 
 namespace pawl::node {
 namespace {
@@ -23,8 +24,8 @@ bool Coordinator::is_historical(const Ask& content) {
 }
 
 void Coordinator::begin(FromClient input, const Options& options, FeatureLevel level) {
-  auto valid = std::visit([&](const auto& it) { return machine::validate(it, options.request_limits); },
-                          input.content);
+  const machine::RequestLimits limits = limits_outside_log(input.content, options.request_limits);
+  auto valid = std::visit([&](const auto& it) { return machine::validate(it, limits); }, input.content);
   if (const auto* write = std::get_if<machine::Request>(&input.content); valid && write != nullptr)
     valid = store::validate_ephemeral_scope(*write, options.groups);
   const auto* query = std::get_if<machine::Query>(&input.content);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/base/marks.h"
+#include "core/node/read_limits.h"
 
 namespace pawl::node {
 
@@ -24,8 +25,9 @@ void Forwarder::forward(Arrival& arrival, const raft::Status& status, LocalReads
     return;
   }
   // Validate here: encoding can make an invalid request valid, because an omitted 0 decodes as 1.
-  const auto valid = std::visit(
-      [&](const auto& it) { return machine::validate(it, ctx.options.request_limits); }, arrival.content);
+  const machine::RequestLimits limits = limits_outside_log(arrival.content, ctx.options.request_limits);
+  const auto valid =
+      std::visit([&](const auto& it) { return machine::validate(it, limits); }, arrival.content);
   if (!valid) {
     PAWL_SOMETIMES("node.does-not-forward-what-is-invalid");
     ctx.respond(arrival.waiter, std::unexpected(valid.error()));

@@ -12,6 +12,7 @@
 #include "core/machine/store/operations.h"
 #include "core/node/group/timekeeper.h"
 #include "core/node/group/value_loader.h"
+#include "core/node/read_limits.h"
 
 namespace pawl::node {
 namespace {
@@ -34,7 +35,7 @@ bool can_answer(const Arrival& arrival, const StepContext& ctx) {
   const bool may_read = std::holds_alternative<machine::Transaction>(request.operation) ||
                         commit::request_as<commit::Probe>(request) != nullptr;
   return may_read && is_unlogged(arrival, ctx) && !store::is_ephemeral(request) &&
-         machine::validate(request, limits).has_value();
+         machine::validate(request, limits_outside_log(arrival.content, limits)).has_value();
 }
 
 /// Moves the arrivals for which `take` returns true out of the step's.

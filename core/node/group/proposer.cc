@@ -15,6 +15,7 @@
 #include "core/machine/commit/probe.h"
 #include "core/machine/store/ephemeral.h"
 #include "core/node/group/timekeeper.h"
+#include "core/node/read_limits.h"
 
 namespace pawl::node {
 
@@ -121,13 +122,17 @@ void Proposer::add_write(Arrival& arrival, StepContext& ctx) {
                "the Raft log index has reached its maximum: no more writes are possible");
     return;
   }
-  if (auto valid = machine::validate(request, ctx.options.request_limits); !valid) {
+  const bool needs_no_entry = is_unlogged(arrival, ctx);
+  const machine::RequestLimits& limits = ctx.options.request_limits;
+  if (auto valid = needs_no_entry ? machine::validate(request, limits_outside_log(arrival.content, limits))
+                                  : machine::validate(request, limits);
+      !valid) {
     PAWL_SOMETIMES("node.refuses-an-invalid-request");
     PAWL_SOMETIMES("node.refuses-a-request-that-the-log-could-hold", machine::validate(request).has_value());
     ctx.respond(arrival.waiter, std::unexpected(std::move(valid.error())));
     return;
   }
-  if (is_unlogged(arrival, ctx)) {
+  if (needs_no_entry) {
     PAWL_SOMETIMES("node.transaction-only-reads-and-needs-no-entry",
                    std::holds_alternative<machine::Transaction>(request.operation));
     return add_query(query_for(arrival.waiter, std::move(request)), ctx);
