@@ -88,6 +88,17 @@ TEST(LocalReads, TwoOfFiveVotersAreNoQuorum) {
   EXPECT_FALSE(nodes.call(follower, get(kGroup)).outcome.has_value());
 }
 
+TEST(LocalReads, AVoterConfirmsOnlyItsCurrentTerm) {
+  const Nodes nodes = cluster_of(3);
+  const NodeId leader{nodes.leader(kGroup)};
+  const raft::Raft& voter = nodes.raft(leader.value % 3 + 1, kGroup);
+  for (const Term term : {Term{voter.term().value - 1}, voter.term(), voter.term().next()}) {
+    ReadMail mail;
+    answer_term_check(voter, leader, {kGroup, {term, {1}}}, mail);
+    EXPECT_EQ(mail.contains(leader), term == voter.term());
+  }
+}
+
 TEST(LocalReads, AReplicaThatLacksEntriesLeavesTheReadToTheLeader) {
   Nodes nodes = cluster_of(3);
   const std::uint64_t leader = nodes.leader(kGroup);
