@@ -16,8 +16,8 @@ inline constexpr FeatureLevel kStoreLevel = 2;
 /// leases after an outage, and absolute expiries that follow the voters' clocks when those go back.
 inline constexpr FeatureLevel kIsolationLevel = 3;
 /// A sequence's time to live is deleted with it, a queued read delays only transactions across groups, spaces
-/// and sequential prefixes can be deleted, the history shares values that were appended to or kept, and
-/// followers answer reads.
+/// and sequential prefixes can be deleted, the history shares values that were appended to or kept,
+/// followers answer reads, and a space can be imported.
 inline constexpr FeatureLevel kCleanupLevel = 4;
 /// The highest level that this binary supports.
 inline constexpr FeatureLevel kSupportedLevel = 4;

@@ -16,5 +16,6 @@ pawl_core_library(pawl_machine counting.cc fingerprint.cc quota.cc request_batch
              store/cold_value.cc store/needed_values.cc store/version_changes.cc
              store/sequential.cc streams/batch.cc streams/requests.cc streams/streams.cc
              name_kinds.cc store/catalog.cc entry_run.cc store/growth.cc store/recent_history.cc
+             store/importing.cc store/values_query.cc
              ${generated}
              LIBS pawl_base pawl_generated)

@@ -64,6 +64,13 @@ bool StateMachine::has_room_for(const Request& request, const Quota& quota) cons
         const Lock* claim = locks_.find({.name = renew.name, .token = renew.token});
         return takes_locks || !renew.owner || claim == nullptr || renew.owner->size() <= claim->owner.size();
       },
+      [&](const StoreOperation& it) {
+        const auto* step = store::request_as<store::ImportRequest>(it);
+        const auto is_kept = [&](const store::ImportedLease& lease) {
+          return lease.lease_ms == 0 || locks_.first_holder(lease.name) != nullptr;
+        };
+        return takes_locks || step == nullptr || std::ranges::all_of(step->leases, is_kept);
+      },
       [](const auto&) { return true; },
   };
   const auto* transaction = transaction_in(request);

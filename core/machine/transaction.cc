@@ -19,6 +19,7 @@
 #include "core/machine/name_kinds.h"
 #include "core/machine/responses.h"
 #include "core/machine/state_machine.h"
+#include "core/machine/store/importing.h"
 #include "core/machine/store/reader.h"
 #include "core/machine/store/writer.h"
 
@@ -164,6 +165,8 @@ void add_step_answer(Answer&& answer, std::vector<StepAnswer>& to) {
 
 std::expected<Branch, Error> StateMachine::choose_branch(const Transaction& transaction,
                                                          FeatureLevel level) const {
+  if (auto refusal = store::check_conditions_for_imports(*keys_, transaction))
+    return std::unexpected(*std::move(refusal));
   if (level >= kIsolationLevel)
     if (auto refusal = refuse_other_kind(*this, transaction))
       return std::unexpected(std::move(refusal->error()));

@@ -1,5 +1,6 @@
 #include "core/wire/store_codec.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -95,7 +96,8 @@ void append_version_fields(std::string_view space, const store::Version& from, s
   to.text(Row::kValueFieldNumber, from.value.view());
   to.varint(Row::kRevisionFieldNumber, from.position.revision);
   to.varint(Row::kOrdinalFieldNumber, from.position.ordinal);
-  to.varint(Row::kAgeFieldNumber, from.position.revision - from.create_revision);
+  to.varint(Row::kAgeFieldNumber,
+            std::max(from.position.revision, from.moved_revision) - from.create_revision);
   to.varint(Row::kTimestampFieldNumber, from.timestamp ^ from.position.revision);
   to.varint(Row::kVersionFieldNumber, from.count);
   to.zigzag(Row::kExpiresNsFieldNumber, from.expires().ns);
@@ -151,14 +153,17 @@ std::expected<machine::StoreRow, WireError> decode_record_row(const std::string&
 
 std::expected<machine::StoreRow, WireError> decode_version_row(const std::string& bytes) {
   commit_proto::VersionRow from;
-  if (!from.ParseFromString(bytes) || from.age() > from.revision()) return wrong("VersionRow: corrupt");
+  if (!from.ParseFromString(bytes)) return wrong("VersionRow: corrupt");
+  // Only an imported key has a revision above its position.
+  const std::uint64_t highest = std::max(from.revision(), from.moved_revision());
+  if (from.age() > highest) return wrong("VersionRow: corrupt");
   store::Lifetime lifetime{{from.expires_ns()}};
   if (from.has_session()) from_proto(*from.mutable_session(), lifetime.session.emplace());
   store::Version version{.key = from.key(),
                          .value = Bytes(from.value()),
                          .position = {from.revision(), from.ordinal()},
                          .timestamp = from.timestamp() ^ from.revision(),
-                         .create_revision = from.revision() - from.age(),
+                         .create_revision = highest - from.age(),
                          .count = from.version(),
                          .lifetime = lifetime.share(),
                          .borrowed_size = from.borrowed_size(),

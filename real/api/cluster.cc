@@ -100,6 +100,7 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   to.set_cluster_name(from.lineage.cluster);
   to.set_incarnation(from.lineage.incarnation);
   to.set_life(from.lineage.life);
+  to.set_cache_room_bytes(from.cache_room_bytes);
   to.set_waiting(from.lineage.waiting);
   for (const Fill& fill : from.fills) {
     v1::Fill& out = *to.add_fills();

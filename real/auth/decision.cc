@@ -8,6 +8,7 @@
 
 #include "core/machine/requests/request_key.h"
 #include "core/machine/store/operations.h"
+#include "core/machine/store/values_query.h"
 #include "real/auth/system_state.h"
 
 namespace pawl::real::auth {
@@ -128,7 +129,13 @@ class Decision {
   void check(const machine::StoreCondition& it) { need_read(*it.compare); }
   void check(const store::GetKeyRequest& it) { need_read(it); }
   void check(const store::KeyExistsRequest& it) { need_read(it); }
-  void check(const store::ScanKeysRequest& it) { need_read(it); }
+  void check(const store::ScanKeysRequest& it) {
+    if (it.during_import) need(Right::Admin, {.space = it.space}, Use::Read);
+    need_read(it);
+  }
+  void check(const store::ValuesQuery& it) {
+    store::for_each_key(it, [&](std::string_view key) { need_name(Right::Read, key); });
+  }
   void check(const store::ReadEventsRequest& it) { need_read(it); }
   /// Rights are on prefixes, so they also cover the key with a number appended.
   void check(const store::SetKeyRequest& it) {
@@ -148,6 +155,10 @@ class Decision {
   void check(const store::MoveRangeRequest& it) { need(Right::Admin, {.space = it.space}); }
   void check(const store::CompactRequest& it) { need(Right::Admin, {.space = it.space}); }
   void check(const store::DeleteSpaceRequest& it) { need(Right::Admin, {.space = it.space}); }
+  void check(const store::ImportRequest& it) {
+    need(Right::Admin, {.space = it.space});
+    for (const store::ImportedLease& lease : it.leases) need_name(Right::Lock, lease.name);
+  }
   void check(const store::DeleteCounterRequest& it) {
     need(Right::Admin, {.space = it.space, .prefix = it.key});
   }

@@ -109,6 +109,8 @@ NodeStatus node_status(const node::Node& node, const node::Options& options, con
   status.fills = limit_usage(node, options);
   status.node.timed_keys_max = options.retention.timed_max;
   status.cache_bytes = node.cache().bytes();
+  const std::uint64_t capacity = options.cache_bytes;
+  status.cache_room_bytes = capacity - std::min(capacity, status.node.store.evictable_bytes);
   status.replicas = node.group_count() > 1 ? node.placement().replicas() : kNodesMax;
   for (const auto& [id, address] : settings.members) {
     status.members.push_back({.id = id,

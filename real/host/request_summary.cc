@@ -9,13 +9,17 @@ namespace pawl::real {
 namespace {
 
 /// In the order of store::Step.
-constexpr auto kStoreOperationNames = std::to_array<std::string_view>(
-    {"get",           "exists",        "set",         "delete",          "extend",
-     "increment",     "append",        "scan",        "delete-range",    "get-space",
-     "compact",       "read-events",   "receipt",     "delete-space",    "delete-counter",
-     "stream create", "stream delete", "stream list", "stream describe", "stream append",
-     "stream read",   "stream commit", "stream trim", "range list",      "range split",
-     "range merge",   "range move"});
+constexpr auto kStoreOperationNames =
+    std::to_array<std::string_view>({"get",           "exists",       "set",
+                                     "delete",        "extend",       "increment",
+                                     "append",        "scan",         "delete-range",
+                                     "get-space",     "compact",      "read-events",
+                                     "receipt",       "delete-space", "delete-counter",
+                                     "import",        "get",          "stream create",
+                                     "stream delete", "stream list",  "stream describe",
+                                     "stream append", "stream read",  "stream commit",
+                                     "stream trim",   "range list",   "range split",
+                                     "range merge",   "range move"});
 static_assert(kStoreOperationNames.size() == std::variant_size_v<decltype(store::Step::value)>);
 
 template <class Request>

@@ -65,7 +65,8 @@ TEST_F(MemoryLimit, IsFoundUnderV1WhereOnlyASubtreeIsMounted) {
 TEST_F(MemoryLimit, ScalesOnlyTheDefaults) {
   EXPECT_EQ(default_numbers(std::nullopt), Numbers{});
   EXPECT_EQ(default_numbers(UINT64_MAX), Numbers{});
-  for (const NumberOption& option : kNumberOptions) EXPECT_GE(default_numbers(0).*option.value, option.min);
+  for (const NumberOption& option : kNumberOptions)
+    EXPECT_TRUE(option.allows(default_numbers(0).*option.value));
   const std::array<const char*, 3> flags{"pawld", "--remembered-keys", "10000000"};
   const Numbers numbers = read_config(3, flags.data(), default_numbers(512U << 20U)).value().numbers;
   EXPECT_EQ(numbers.quota_mb, 128U);

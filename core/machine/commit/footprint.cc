@@ -9,6 +9,7 @@
 #include "core/machine/slot.h"
 #include "core/machine/store/catalog.h"
 #include "core/machine/store/key_table.h"
+#include "core/machine/store/values_query.h"
 
 namespace pawl::commit {
 namespace {
@@ -66,7 +67,8 @@ FeatureLevel level_of_step(const auto& step) {
   const auto* reserve = std::get_if<machine::SequenceReserve>(&step);
   if (reserve != nullptr && reserve->on_missing == machine::OnMissing::CreateOrAddToKey) return kStoreLevel;
   if (store::request_as<store::DeleteSpaceRequest>(step) != nullptr ||
-      store::request_as<store::DeleteCounterRequest>(step) != nullptr)
+      store::request_as<store::DeleteCounterRequest>(step) != nullptr ||
+      store::request_as<store::ImportRequest>(step) != nullptr)
     return kCleanupLevel;
   const auto* offset = store::request_as<store::CommitOffsetRequest>(step);
   if (offset != nullptr && offset->if_stream_id != 0) return kIsolationLevel;
@@ -121,7 +123,13 @@ Claims claims_of(const machine::Query& query) {
   // Only a move changes the directory in a transaction. It holds the whole space, so any key meets it.
   if (const auto* list = store::request_as<store::ListRangesRequest>(query))
     return {{.root = list->space, .key = "#"}};
-  return {claim_of(*operation)};
+  const auto* values = store::request_as<store::ValuesQuery>(query);
+  if (values == nullptr) return {claim_of(*operation)};
+  Claims claims;
+  store::for_each_key(*values, [&](std::string_view key) {
+    claims.push_back({.root = std::string(machine::root_of(key)), .key = std::string(key)});
+  });
+  return claims;
 }
 
 Claims claims_of(const Prepare& prepare) {
@@ -175,6 +183,10 @@ FeatureLevel required_level(const machine::Request& request) {
 }
 
 FeatureLevel required_level(const machine::Query& query) {
+  const auto* scan = store::request_as<store::ScanKeysRequest>(query);
+  if ((scan != nullptr && (scan->of_session || scan->during_import)) ||
+      store::request_as<store::ValuesQuery>(query) != nullptr)
+    return kCleanupLevel;
   if (store::as_catalog_scan(query) != nullptr || is_in_memory_lock(query)) return kIsolationLevel;
   const auto* poll = store::request_as<store::ReadEventsRequest>(query);
   if (poll != nullptr && poll->ephemeral) return kIsolationLevel;

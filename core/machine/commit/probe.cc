@@ -11,6 +11,7 @@
 #include "core/machine/ranges/transfer.h"
 #include "core/machine/responses.h"
 #include "core/machine/store/cold_value.h"
+#include "core/machine/store/importing.h"
 #include "core/machine/store/needed_values.h"
 #include "core/machine/store/writer.h"
 
@@ -27,6 +28,7 @@ bool is_doomed_compare(const store::KeyTable& keys, const store::KeyCompare& com
   if (compare.number <= 0 || compare.ephemeral) return false;
   const auto number = static_cast<std::uint64_t>(compare.number);
   const store::Space& space = keys.space(compare.space);
+  if (space.is_importing()) return false;
   if (compare.key.empty())
     return compare.target == store::Target::UnchangedSince && !keys.work().is_exhausted() &&
            space.has_change_after(store::range_of(compare), number, keys.work());
@@ -149,7 +151,10 @@ std::optional<Outcome> refuse_if_doomed(const StateMachine& machine,
 
 void check_kinds(const StateMachine& machine, const machine::Transaction& part, Vote& vote) {
   if (vote.fenced) return;
-  vote.fenced = machine::refuse_other_kind(machine, part);
+  if (auto refusal = store::check_conditions_for_imports(machine.keys(), part))
+    vote.fenced = std::unexpected(*std::move(refusal));
+  else
+    vote.fenced = machine::refuse_other_kind(machine, part);
   if (vote.fenced) vote.failed_condition.reset();
 }
 

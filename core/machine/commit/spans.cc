@@ -8,6 +8,7 @@
 #include "core/machine/commit/operations.h"
 #include "core/machine/requests/request_key.h"
 #include "core/machine/store/key_table.h"
+#include "core/machine/store/values_query.h"
 
 namespace pawl::commit {
 namespace {
@@ -141,6 +142,10 @@ class SpanBuilder {
                   true);
   }
 
+  void add_keys(const std::string& /*name*/, const store::ValuesQuery& query) {
+    store::for_each_key(query, [&](std::string_view key) { add_selection(key, {"", key}, false); });
+  }
+
   void add_keys(const std::string& name, const store::DeleteCounterRequest& request) {
     add_partition_of(name, true);
     // It fails while keys have the prefix.
@@ -189,7 +194,8 @@ bool is_range_step(const machine::StoreOperation& operation) {
   const auto is_range = []<class Request>(const Request&) {
     return requires(Request it) { it.prefix; } || std::is_same_v<Request, store::DeleteStreamRequest> ||
            std::is_same_v<Request, store::TrimStreamRequest> ||
-           std::is_same_v<Request, store::DeleteSpaceRequest>;
+           std::is_same_v<Request, store::DeleteSpaceRequest> ||
+           std::is_same_v<Request, store::ImportRequest>;
   };
   return std::visit(is_range, operation.step->value);
 }

@@ -9,6 +9,7 @@
 #include "core/machine/commit/ledger.h"
 #include "core/machine/refuse.h"
 #include "core/machine/state_machine.h"
+#include "core/machine/store/importing.h"
 #include "core/machine/store/operations.h"
 
 namespace pawl::machine {
@@ -115,6 +116,8 @@ Outcome StateMachine::change(const LockRenew& renew, Applying& applying) {
   if (claim != nullptr && claim->ends <= now) claim = nullptr;
   PAWL_SOMETIMES("machine.lock-is-renewed-too-late", claim == nullptr);
   if (claim == nullptr) return refuse_fenced(renew.token);
+  if (store::is_imported_lease(*claim))
+    return std::unexpected(store::import_in_progress(root_of(renew.name)));
   const bool holds = locks_.is_holder({.name = renew.name, .token = renew.token});
   PAWL_SOMETIMES("machine.lock-is-renewed", holds);
   PAWL_SOMETIMES("machine.place-in-line-is-renewed", !holds);
@@ -140,6 +143,8 @@ Outcome StateMachine::change(const LockRelease& release, Applying& applying) {
   PAWL_SOMETIMES("machine.line-is-left", claim != nullptr && !locks_.is_holder(key));
   PAWL_SOMETIMES("machine.lock-is-released-too-late", claim == nullptr);
   if (claim == nullptr) return refuse_fenced(release.token);
+  if (store::is_imported_lease(*claim))
+    return std::unexpected(store::import_in_progress(root_of(release.name)));
   const bool goes_on = release.only_in_line && locks_.is_holder(key);
   PAWL_SOMETIMES("machine.place-in-line-is-a-holding-by-now", goes_on);
   if (goes_on) return Locked{.lock = *claim};

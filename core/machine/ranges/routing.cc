@@ -23,6 +23,10 @@ machine::Valid validate_ranged(const store::CompactRequest& /*request*/) {
   return machine::invalid("the history of a ranged space is compacted only automatically");
 }
 
+machine::Valid validate_ranged(const store::ImportRequest& /*request*/) {
+  return machine::invalid("nothing can be imported into a ranged space");
+}
+
 machine::Valid validate_ranged(const store::DeleteSpaceRequest& /*request*/) {
   return machine::invalid("a ranged space cannot be deleted");
 }

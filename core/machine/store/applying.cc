@@ -9,6 +9,7 @@
 #include "core/machine/commit/ledger.h"
 #include "core/machine/ranges/range_table.h"
 #include "core/machine/state_machine.h"
+#include "core/machine/store/importing.h"
 #include "core/machine/store/writer.h"
 
 namespace pawl::machine {
@@ -60,6 +61,15 @@ store::Writer StateMachine::writer(Applying& applying) {
 
 Outcome StateMachine::change(const StoreOperation& operation, Applying& applying) {
   store::Writer keys = writer(applying);
+  if (const auto* step = store::request_as<store::ImportRequest>(operation)) {
+    const store::LeaseIssuer issue = [&](const std::string& name) {
+      const std::uint64_t token = *take_number({What::Claim, name}, applying);
+      count_member(Member::Claim, name, 1);
+      return token;
+    };
+    return store::run_import(*step, {*keys_, locks_, issue, kNumberMax - counter_of(step->space),
+                                     applying.context.now, applying.timestamp});
+  }
   Outcome outcome = keys.write(*operation.step);
   if (!keys.deletes_sequence) return outcome;
   // The map keeps a view of the name, which must not point into the temporary below.

@@ -17,6 +17,14 @@ constexpr std::uint64_t kNumberBytesMax = 40;
 template <class T, class... Kinds>
 constexpr bool kIsAnyOf = (std::is_same_v<T, Kinds> || ...);
 
+/// An import can be abandoned or finished with a full quota.
+std::uint64_t brought_by(const KeyTable& keys, const ImportRequest& step) {
+  const Space& space = keys.space(step.space);
+  std::uint64_t bytes = keys.has_space(step.space) && !space.head().is_deleted ? 0 : step.space.size();
+  for (const ImportedKey& key : step.keys) bytes += key.version == 0 ? 0 : key.key.size() + key.value.size();
+  return bytes;
+}
+
 }  // namespace
 
 std::optional<Growth::Size> Growth::size_of(const KeyName& name) const {
@@ -111,6 +119,8 @@ void Growth::add(const machine::StoreOperation& operation) {
       grow(replaces_offset(keys_, it) ? 0 : encoded_size(it));
     else if constexpr (std::is_same_v<Request, CompactRequest>)
       grow(keys_.has_space(it.space) && !keys_.space(it.space).head().is_deleted ? 0 : it.space.size());
+    else if constexpr (std::is_same_v<Request, ImportRequest>)
+      grow(brought_by(keys_, it));
     else if constexpr (Request::kWrites &&
                        !kIsAnyOf<Request, DeleteRangeRequest, Receipt, DeleteStreamRequest, TrimStreamRequest,
                                  DeleteSpaceRequest, DeleteCounterRequest>)

@@ -100,7 +100,8 @@ std::uint64_t KeyTable::add(const std::string& name, Version version) {
   const std::uint64_t before = target.head().revision;
   const bool was_deleted = std::exchange(target.head().is_deleted, false);
   const auto& history = target.history();
-  if (!spans_groups(name) &&
+  PAWL_CHECK(!target.is_importing() || version.moved_revision != 0);
+  if (!spans_groups(name) && !target.is_importing() &&
       (history.empty() || !keeps_history(name) || history.back().current->timestamp != version.timestamp))
     ++target.head().revision;
   const std::uint64_t written =
@@ -311,8 +312,10 @@ std::uint64_t KeyTable::trim(const machine::ApplyContext& context, std::uint64_t
     PAWL_FAULT_POINT("store.history-is-trimmed");
     Tracked& tracked = spaces_.at(oldest->second);
     Space& space = modify(oldest->second);
-    const bool is_recent = !is_ephemeral_ && !space.head().name.contains('#') &&
-                           space.history().front().current->timestamp + recent_age_max >= now;
+    const bool is_recent =
+        !is_ephemeral_ && !space.head().name.contains('#') &&
+        space.history().front().current->position.revision > space.head().imported_revision &&
+        space.history().front().current->timestamp + recent_age_max >= now;
     recent_.on_drop(space, is_recent, context.now);
     drop_oldest(space);
     recount(tracked);
@@ -358,7 +361,8 @@ bool KeyTable::restore_space(const commit::SpaceHead& head) {
     return false;
   const std::uint64_t newest = spans_groups(head.name) ? clock_ : head.revision;
   if (newest == 0 || newest > kTimestampMax || head.first_read > newest ||
-      head.dropped_revision > head.first_read)
+      head.dropped_revision > head.first_read || head.imported_revision > head.first_read ||
+      (head.import_step != 0 && (spans_groups(head.name) || head.is_deleted)))
     return false;
   const auto [place, is_new] = spaces_.emplace(head.name, Tracked{.space = Space(head), .saved = head});
   recount(place->second);

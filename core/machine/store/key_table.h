@@ -68,6 +68,8 @@ class KeyTable {
   /// As put(), or as erase() if the count is 0.
   std::uint64_t add(const std::string& name, Version version);
   void compact(const CompactRequest& request);
+  /// For an import, which keeps the head valid itself (importing.h).
+  commit::SpaceHead& head_to_change(const std::string& name) { return modify(name).head(); }
   /// The key's newest value begins with its previous one. The next settle() lets the two share it.
   void note_shared_value(const std::string& name, std::string_view key);
 

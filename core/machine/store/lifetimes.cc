@@ -71,6 +71,12 @@ std::vector<KeyName> Lifetimes::expired(ClusterTime now, std::size_t count_max, 
   return names;
 }
 
+const std::set<KeyName>& Lifetimes::keys_of(const machine::Guard& session) const {
+  static const std::set<KeyName> kNone;
+  const auto found = by_session_.find({session.lock, session.token});
+  return found == by_session_.end() ? kNone : found->second;
+}
+
 bool Lifetimes::has_session_key(std::string_view root, const KeyRange& range) const {
   const auto first = default_space_session_keys_.lower_bound({std::string(root), range.start});
   return first != default_space_session_keys_.end() && first->first == root && range.contains(first->second);

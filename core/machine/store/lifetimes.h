@@ -47,6 +47,8 @@ class Lifetimes {
   std::vector<KeyName> orphans(const machine::LockTable& locks, const IsHeld& is_held);
   /// Orphans that were held may be free now.
   void hold_released() { unchecked_.merge(held_sessions_); }
+  /// Of all spaces, in order.
+  const std::set<KeyName>& keys_of(const machine::Guard& session) const;
   /// Whether a key of the default space with this partition key lies in the range and has a session.
   bool has_session_key(std::string_view root, const KeyRange& range) const;
 

@@ -8,6 +8,7 @@
 #include "core/machine/requests/request_key.h"
 #include "core/machine/roots.h"
 #include "core/machine/store/catalog.h"
+#include "core/machine/store/values_query.h"
 
 namespace pawl::store {
 namespace {
@@ -123,6 +124,12 @@ bool writes(const machine::StoreOperation& operation) {
 }
 
 bool is_reply_to(const machine::StoreOperation& operation, const machine::StoreResult& result) {
+  const auto* query = request_as<ValuesQuery>(operation);
+  if (const auto* reply = reply_as<ValuesQueryReply>(result); query != nullptr && reply != nullptr) {
+    std::size_t count = 0;
+    for_each_key(*query, [&](std::string_view) { ++count; });
+    return reply->values.size() == count && reply->found.size() == count;
+  }
   return std::visit([&]<class T>(const T&) { return reply_as<typename T::Reply>(result) != nullptr; },
                     operation.step->value);
 }

@@ -15,7 +15,9 @@
 #include "core/machine/ranges/routing.h"
 #include "core/machine/refuse.h"
 #include "core/machine/store/decimal.h"
+#include "core/machine/store/importing.h"
 #include "core/machine/store/past_view.h"
+#include "core/machine/store/values_query.h"
 #include "core/machine/streams/streams.h"
 
 namespace pawl::store {
@@ -106,7 +108,33 @@ Result<KeyExistsReply> execute(const Reader& reader, const KeyExistsRequest& req
   return KeyExistsReply{.exists = reader.keys.find(request.space, request.key) != nullptr};
 }
 
+Result<ValuesQueryReply> execute(const Reader& reader, const ValuesQuery& query) {
+  return read_values(reader, query);
+}
+
+/// A session has keys in at most two spaces: the default one, and the one that its partition key names.
+ScanKeysReply scan_session(const Reader& reader, const ScanKeysRequest& scan) {
+  const std::set<KeyName>& names = reader.keys.lifetimes().keys_of(*scan.of_session);
+  const Space& space = reader.keys.space(scan.space);
+  const KeyRange range = range_of(scan);
+  ScanKeysReply page{.revision = reader.keys.revision(scan.space)};
+  std::size_t bytes = 0;
+  for (auto it = names.lower_bound({scan.space, range.start});
+       it != names.end() && it->space == scan.space && range.contains(it->key) && page.next.empty(); ++it) {
+    KeyValue entry = *Found{space.newest(it->key), false}.entry(space, !scan.omit_values);
+    bytes += encoded_size(entry);
+    const bool is_last = !reader.keys.work().charge() && !page.entries.empty();
+    if (is_last || is_page_full(scan, page.entries.size(), bytes))
+      page.next = it->key;
+    else
+      page.entries.push_back(std::move(entry));
+  }
+  PAWL_SOMETIMES("store.scan-finds-the-keys-of-a-session", !page.entries.empty());
+  return page;
+}
+
 Result<ScanKeysReply> execute(const Reader& reader, const ScanKeysRequest& scan) {
+  if (scan.of_session) return scan_session(reader, scan);
   const auto view = view_for(reader, scan);
   if (!view) return std::unexpected(view.error());
   ScanKeysReply page{.revision = scan.ephemeral ? 0 : view->revision};
@@ -159,6 +187,7 @@ std::optional<KeptChanges> dropped_events(const Reader& reader, const ReadEvents
                                           Position from) {
   const Space& space = reader.keys.space(poll.space);
   if (poll.revision >= space.head().first_event) return KeptChanges{};
+  if (poll.revision <= space.head().imported_revision) return std::nullopt;
   // An ephemeral space leaves no trace of what it has dropped.
   if (!poll.continues || !reader.uses_recent_history || reader.keys.is_ephemeral() ||
       from <= reader.keys.recent().last_lost(poll.space, space))
@@ -305,6 +334,8 @@ machine::Outcome Reader::read(const Step& step) const {
     if constexpr (Request::kWrites) {
       return machine::refuse(ErrorCode::InvalidArgument, "a write was sent as a read");
     } else {
+      if (is_refused_by_import(keys, request))
+        return std::unexpected(import_in_progress(selection_of(request).space));
       if constexpr (!Request::kStandalone)
         if (const auto owned = check_owner(keys, step); !owned) return std::unexpected(owned.error());
       Result<typename Request::Reply> reply = execute(*this, request);
@@ -366,7 +397,8 @@ SpaceReply Reader::describe(std::string_view space) const {
           .keys = it.key_count(),
           .bytes = it.key_bytes(),
           .history_bytes = it.history_bytes(),
-          .manual = it.head().manual};
+          .manual = it.head().manual,
+          .importing = it.is_importing()};
 }
 
 }  // namespace pawl::store

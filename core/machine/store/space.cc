@@ -214,7 +214,10 @@ Change Space::add(Version version) {
     postponed_.assign(later, history_.cend());
     history_.erase(later, history_.end());
   }
-  const Position before = history_.empty() ? Position{} : history_.back().current->position;
+  // All versions of an import share one revision, although each step's leave the history.
+  const Position dropped =
+      is_importing() ? Position{head_.dropped_revision, head_.dropped_ordinal} : Position{};
+  const Position before = history_.empty() ? dropped : history_.back().current->position;
   version.position.ordinal = before.revision == version.position.revision ? before.ordinal + 1 : 0;
   const Change& change = history_.emplace_back(index(std::move(version), false));
   history_bytes_ += memory_of(change);
@@ -297,7 +300,9 @@ Change Space::drop_oldest() {
   if (dropped.count == 0 && deleted_.find(dropped.key) == &dropped) deleted_.erase(dropped.key);
   head_.dropped_revision = dropped.position.revision;
   head_.dropped_ordinal = dropped.position.ordinal;
-  head_.dropped_timestamp = dropped.timestamp;
+  // An import has set a timestamp that is later than all its changes.
+  if (head_.imported_revision == 0 || head_.dropped_timestamp < dropped.timestamp)
+    head_.dropped_timestamp = dropped.timestamp;
   head_.first_read = std::max(head_.first_read, dropped.position.revision);
   head_.first_event = std::max(head_.first_event, dropped.position.revision + 1);
   return change;

@@ -39,6 +39,7 @@ class Space {
 
   const commit::SpaceHead& head() const { return head_; }
   commit::SpaceHead& head() { return head_; }
+  bool is_importing() const { return head_.import_step != 0; }
   /// Ordered by position.
   const std::deque<Change>& history() const { return history_; }
   std::deque<Change>::const_iterator history_from(Position position) const;

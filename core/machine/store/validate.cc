@@ -7,9 +7,11 @@
 #include "core/machine/store/catalog.h"
 #include "core/machine/store/decimal.h"
 #include "core/machine/store/ephemeral.h"
+#include "core/machine/store/importing.h"
 #include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/store/sequential.h"
+#include "core/machine/store/values_query.h"
 
 namespace pawl::machine {
 namespace {
@@ -56,6 +58,16 @@ Valid validate_fields(const store::CompactRequest& compact) {
              : invalid("give revision, manual or skip_to");
 }
 
+Valid validate_fields(const store::ValuesQuery& query) { return store::validate_values_query(query); }
+
+Valid validate_fields(const store::ScanKeysRequest& scan) {
+  if (scan.as_of != 0 && scan.revision != 0) return invalid("give revision or as_of, not both");
+  const bool is_plain = !store::spans_groups(scan.space) && scan.as_of == 0 && scan.revision == 0 &&
+                        !scan.count && !scan.ephemeral;
+  if (is_plain || (!scan.of_session && !scan.during_import)) return {};
+  return invalid("of_session and during_import read the current keys of a named space, without a count");
+}
+
 Valid validate_fields(const store::DeleteSpaceRequest& request) {
   return store::is_system_space(request.space) ? invalid("a space of pawl itself cannot be deleted")
                                                : Valid{};
@@ -76,6 +88,9 @@ Valid validate_store_step(const StoreOperation& operation, bool has_number) {
     return invalid("a step uses an operation that is not allowed in a transaction");
   if (store::read_timestamp(operation) != 0)
     return invalid("a step of a transaction cannot read as of a timestamp");
+  const auto* scan = store::request_as<store::ScanKeysRequest>(operation);
+  if (scan != nullptr && (scan->of_session || scan->during_import))
+    return invalid("a step of a transaction cannot use of_session or during_import");
   const auto* set = store::request_as<store::SetKeyRequest>(operation);
   if (set != nullptr && set->append_number && !has_number)
     return invalid("append_number requires an earlier step that takes a number from a sequence");
@@ -96,12 +111,15 @@ Valid validate_operation(const StoreOperation& operation, const RequestLimits& l
   if (auto valid = store::validate_durability(operation); !valid) return valid;
   if (store::is_stream_step(*operation.step)) return store::validate_stream_step(*operation.step);
   if (const auto* scan = store::as_catalog_scan(operation);
-      scan != nullptr && scan->revision == 0 && scan->as_of == 0 && !scan->count && !scan->ephemeral)
+      scan != nullptr && scan->revision == 0 && scan->as_of == 0 && !scan->count && !scan->ephemeral &&
+      !scan->of_session && !scan->during_import)
     return {};
   if (auto valid = validate_space(store::selection_of(*operation.step).space); !valid) return valid;
   if (auto valid = ranges::validate(*operation.step); !valid) return valid;
   if (const auto* set = store::request_as<store::SetKeyRequest>(operation); set != nullptr && set->session)
     if (auto valid = validate_session(operation, *set->session, limits); !valid) return valid;
+  if (const auto* step = store::request_as<store::ImportRequest>(operation))
+    return store::validate_import(*step, limits);
   return std::visit([](const auto& request) { return validate_fields(request); }, operation.step->value);
 }
 

@@ -52,14 +52,15 @@ struct Version {
   /// Not 0 if a later version has kept this value or appended to it. The value is then this many bytes from
   /// the start of that one, and `value` is empty (Space::value_of).
   std::uint32_t borrowed_size = 0;
-  /// Not 0 if a range move added or deleted the key, which clients do not see as a change: the key's
-  /// revision before the move.
+  /// Not 0 if a range move or an import added or deleted the key, which clients do not see as a change: the
+  /// key's revision before that.
   std::uint64_t moved_revision = 0;
 
   // As clients see them.
   std::size_t size() const { return borrowed_size != 0 ? borrowed_size : value.size(); }
   std::uint64_t revision() const { return moved_revision != 0 ? moved_revision : position.revision; }
-  std::uint64_t written_at() const { return moved_revision != 0 ? moved_revision : timestamp; }
+  /// The revision of a moved key is a timestamp, and that of an imported one is not.
+  std::uint64_t written_at() const { return position.revision == timestamp ? revision() : timestamp; }
   ClusterTime expires() const { return lifetime ? lifetime->expires : ClusterTime{}; }
   const machine::Guard* session() const {
     return lifetime && lifetime->session ? &*lifetime->session : nullptr;

@@ -11,6 +11,7 @@
 #include "core/machine/roots.h"
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/decimal.h"
+#include "core/machine/store/importing.h"
 #include "core/machine/store/sequential.h"
 #include "core/machine/streams/streams.h"
 
@@ -293,7 +294,12 @@ Result<ReceiptReply> execute(Writer& writer, const Receipt& receipt) {
 
 machine::Outcome Writer::write(const Step& step) {
   const auto dispatch = [&]<class Request>(const Request& request) -> machine::Outcome {
-    if constexpr (Request::kWrites) {
+    if constexpr (std::is_same_v<Request, ImportRequest>) {
+      // It also changes locks, so the state machine runs it.
+      std::unreachable();
+    } else if constexpr (Request::kWrites) {
+      if (is_refused_by_import(keys, request))
+        return std::unexpected(import_in_progress(selection_of(request).space));
       Result<typename Request::Reply> reply = execute(*this, request);
       if (!reply) return std::unexpected(std::move(reply.error()));
       return result({*std::move(reply)});

@@ -13,6 +13,7 @@
 #include "core/base/marks.h"
 #include "core/base/tunable.h"
 #include "core/machine/commit/ledger.h"
+#include "core/machine/store/importing.h"
 #include "core/node/group/timekeeper.h"
 
 namespace pawl::node {
@@ -82,6 +83,7 @@ const machine::Lock* Leases::find_holder(const machine::LockRenew& renew, const 
   const machine::LockRowKey key{.name = renew.name, .token = renew.token};
   const machine::Lock* claim = ctx.state.machine().locks().find(key);
   if (claim == nullptr || book_.is_ending(key) || may_end_unbooked(book_, *claim, ctx)) return nullptr;
+  if (store::is_imported_lease(*claim)) return nullptr;
   if (claim->session && book_.is_ending({claim->session->lock, claim->session->token})) return nullptr;
   return ctx.state.machine().locks().is_holder(key) ? claim : nullptr;
 }

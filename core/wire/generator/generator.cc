@@ -143,15 +143,16 @@ class Generator {
     return type;
   }
 
-  /// A step without a method of its own is a write whose reply is named after it.
+  /// A step without a method of its own has a reply that is named after it. It writes, unless it is a query.
   void add_traits(const std::string& type, Code& code) {
     const auto found = methods_.find(type);
     const pb::MethodDescriptor* method = found == methods_.end() ? nullptr : found->second;
     const pb::Descriptor* reply =
         method != nullptr ? method->output_type() : file_.FindMessageTypeByName(type + "Reply");
     if (reply == nullptr) return;
-    const bool writes = method == nullptr || option(*method, "operation", "writes") != 0;
-    const bool standalone = method != nullptr && option(*method, "operation", "standalone") != 0;
+    const bool is_query = type.ends_with("Query");
+    const bool writes = method == nullptr ? !is_query : option(*method, "operation", "writes") != 0;
+    const bool standalone = method == nullptr ? is_query : option(*method, "operation", "standalone") != 0;
     code.members = fill("  using Reply = $0;\n  static constexpr bool kWrites = $1, kStandalone = $2;\n",
                         {add(*reply), writes ? "true" : "false", standalone ? "true" : "false"});
   }
@@ -245,6 +246,9 @@ class Generator {
       read =
           "m.$0.assign(std::move_iterator(p.mutable_$0()->begin()), "
           "std::move_iterator(p.mutable_$0()->end()));";
+    } else if (field.is_repeated() && type == "Bytes") {
+      write = "for (const auto& it : m.$0) p.add_$0(it.data(), it.size());";
+      read = "for (const auto& it : p.$0()) m.$0.emplace_back(it);";
     } else if (field.is_repeated()) {
       write = "for (const auto& it : m.$0) to_proto(it, *p.add_$0());";
       read = "for (auto& it : *p.mutable_$0()) ok = ok && from_proto(it, m.$0.emplace_back());";

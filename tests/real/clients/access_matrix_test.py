@@ -54,6 +54,7 @@ METHODS = {
     "Store.ListSpaces": [("user", {})],
     "Store.Compact": [("admin", {"space": "third"}), ("never", {"space": POLICY_SPACE})],
     "Store.DeleteSpace": [("admin", {"space": "third"}), ("never", {"space": POLICY_SPACE})],
+    "Store.Import": [("admin", {"space": "third", "step": 9}), ("never", {"space": POLICY_SPACE})],
     "Store.DeleteCounter": [("admin", KEY | {"space": "third"}), ("never", KEY | {"space": POLICY_SPACE})],
     **{f"Store.{verb}Stream": [("write", STREAM)] for verb in ("Create", "Delete", "Trim")},
     **{f"Store.{verb}Stream": [("read", STREAM)] for verb in ("Describe", "Read")},

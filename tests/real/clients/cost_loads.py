@@ -34,6 +34,8 @@ def sequence_life(d):
 
 def space_life(d):
     space = f"space-{next(numbers)}"
+    begun = d.call("Store.Import", space=space)
+    d.call("Store.Import", space=space, step=begun.step, finish_at=begun.revision + 1)
     key = d.call("Store.Set", space=space, key="job-", sequential=True).key
     d.call("Store.Delete", space=space, key=key)
     d.call("Store.DeleteCounter", space=space, key="job-")
