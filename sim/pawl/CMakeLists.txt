@@ -22,6 +22,7 @@ pawl_library(pawl_under_test
   oracle/cost.cc oracle/responses.cc store/accounting.cc store/key_ages.cc store/request_limits.cc store/told_leases.cc
   store/range_moves.cc store/workloads_ranges.cc
   store/progress.cc store/workloads_contention.cc store/workloads_malformed.cc
+  store/imports.cc store/workloads_import.cc
   LIBS pawl_sim pawl_sim_scenario pawl_node pawl_client pawl_transactions pawl_wire pawl_journal pawl_identity pawl_recovery pawl_scenario_proto)
 
 add_subdirectory(explore)

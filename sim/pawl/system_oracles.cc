@@ -201,7 +201,9 @@ void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked
   const ClientRef client{request.value};
   responses_->asked(node_of(host), client);
   if (precedence_) precedence_->asked();
-  if (store_) store_->asked(node_of(host), client, old_cluster_ ? as_modelled(asked.content) : asked.content);
+  if (store_)
+    store_->asked(node_of(host), client, old_cluster_ ? as_modelled(asked.content) : asked.content,
+                  asked.when_not_leader);
   if (!between_) return groups_.front().asked(node_of(host), {client, asked.content, asked.when_not_leader});
   if (!store_) between_->routing.asked(node_of(host), client, asked.content);
   between_->repose.asked();

@@ -37,7 +37,7 @@ class PawlSession final : public Session {
   /// Sends it once, to a node by choice, past core/client. The call ends by itself, soon or at its deadline.
   void ask_and_go_on(node::Ask ask);
   /// Like ask_and_go_on(), but to this node, which is to forward the request.
-  void pipe(HostId host, node::Ask ask);
+  void pipe(HostId host, node::Ask ask, node::WhenNotLeader way = node::WhenNotLeader::Forward);
   /// Waits until all those calls have ended.
   void await_all();
   /// Of a call that newest_call() named; none until it has ended.

@@ -87,6 +87,27 @@ void Locks::give_grace(const Moment& moment, const std::function<bool(const std:
   }
 }
 
+void Locks::import(const Moment& moment, const machine::Lock& lock) {
+  const Line* before = names_.newest(lock.name);
+  Line line = before == nullptr ? Line(1) : *before;
+  line.front() = {lock.owner, lock.token, lock.lease, held_until(moment.now, {})};
+  write(moment, lock.name, std::move(line));
+}
+
+void Locks::finish_import(const Moment& moment, const std::string& space) {
+  std::vector<std::pair<std::string, Line>> lines;
+  names_.each(moment.index, [&](const std::string& name, const Line& line) {
+    if (name.starts_with(space + "/") && is_imported(line.front())) lines.emplace_back(name, line);
+    return true;
+  });
+  for (auto& [name, line] : lines) {
+    Claim& claim = line.front();
+    claim.ends = held_until(moment.now, claim.lease);
+    holder_changes_.push_back({{name, claim.token}, true, claim.lease});
+    write(moment, name, std::move(line));
+  }
+}
+
 void Locks::begin_entry(const Moment& moment, std::size_t requests) {
   holder_changes_.clear();
   if (moment.outage.ns != 0) give_grace(moment, [](const std::string&) { return true; });
@@ -168,6 +189,7 @@ Outcome Locks::apply(const Moment& moment, const machine::Operation& operation,
       renew != nullptr ? renew->token : std::get<machine::LockRelease>(operation).token;
   const std::size_t place = place_of(moment, line, token);
   if (place == line.size()) return refusal(ErrorCode::Fenced);
+  if (is_imported(line[place])) return refusal(ErrorCode::Unsupported);
   if (renew == nullptr) {
     const bool goes_on = std::get<machine::LockRelease>(operation).only_in_line && place < holders(line);
     if (goes_on) return told(name, line[place]);

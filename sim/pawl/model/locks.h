@@ -23,6 +23,11 @@ struct HolderChange {
   std::optional<machine::Guard> session{};
 };
 
+/// Whether the lock is a lease of an import that is not finished.
+inline bool is_imported(const auto& claim) {
+  return claim.ends == ClusterTime{INT64_MAX / 2} && !claim.session;
+}
+
 /// When a holder's lease ends once the entry has made up for an outage.
 ClusterTime end_after_grace(ClusterTime ends, Duration lease, const Moment& moment);
 
@@ -45,6 +50,9 @@ class Locks {
                          const std::optional<machine::Guard>& guard, Counters& counters,
                          bool is_held_by_transaction = false);
   void give_grace(const Moment& moment, const std::function<bool(const std::string&)>& is_in_group);
+  /// Adds or replaces the only holder, whose lease does not run until finish_import().
+  void import(const Moment& moment, const machine::Lock& lock);
+  void finish_import(const Moment& moment, const std::string& space);
   /// The claim leaves its line, and before it all whose session it was; returns how many these are together.
   std::size_t end(const Moment& moment, const machine::Guard& claim);
   /// Whether the lock is held under that token.

@@ -73,6 +73,7 @@ class ServiceCheck {
   }
 
   std::string run(const std::function<void()>& disturb) {
+    finish_imports();
     check_scans();
     check_history();
     check_old_holders();
@@ -165,6 +166,25 @@ class ServiceCheck {
         written->revision <= rebuilt_.old.keys.revision(set->space))
       return "a space's revision is repeated";
     return nullptr;
+  }
+
+  /// A half-imported space stays closed until the operator ends its import.
+  void finish_imports() {
+    for (const std::string space : {"a", "b"}) {
+      const commit::SpaceHead head =
+          node_.machine(rebuilt_.old.keys.group_of({space, ""})).keys().space(space).head();
+      if (head.import_step == 0) continue;
+      const machine::Query scan = store::operation({store::ScanKeysRequest{space}});
+      if (const machine::Outcome outcome = node_.ask(scan); !has_failed_with(outcome, ErrorCode::Unsupported))
+        return fail("a half-imported space can be read", scan, outcome);
+      const machine::Request finish{{},
+                                    store::operation({store::ImportRequest{
+                                        .space = space,
+                                        .step = head.import_step,
+                                        .finish_at = std::max(head.revision, head.import_highest)}})};
+      if (const machine::Outcome outcome = node_.ask(finish); !outcome)
+        return fail("an import cannot be finished", finish, outcome);
+    }
   }
 
   /// Clients find each key, whichever group stores it. Those with a lifetime may end meanwhile.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/machine/store/operations.h"
+#include "core/machine/store/values_query.h"
 #include "core/machine/streams/batch.h"
 #include "sim/pawl/model/model.h"
 
@@ -47,10 +48,24 @@ machine::Outcome read_keys(const StateView& view, const store::KeyExistsRequest&
       {store::KeyExistsReply{!view.state.keys.live(keys_of(request), {view.serial}).empty()}});
 }
 
+machine::Outcome read_keys(const StateView& view, const store::ValuesQuery& query) {
+  store::ValuesQueryReply reply;
+  store::for_each_key(query, [&](std::string_view key) {
+    const auto entry = view.entry({"", std::string(key)});
+    reply.values.push_back(entry ? entry->value : Bytes());
+    reply.found.push_back(entry ? 1 : 0);
+  });
+  if (encoded_size(reply) > tunable::value_of("limit.response-bytes")) return failure(ErrorCode::Exhausted);
+  return store::result({reply});
+}
+
 machine::Outcome read_keys(const StateView& view, const store::ScanKeysRequest& scan) {
-  const auto at = point_of(view, scan);
+  const auto at = view.is_importing(scan.space) ? PointRead{{view.serial}, view.revision(scan.space)}
+                                                : point_of(view, scan);
   if (!at) return failure(at.error());
-  const auto found = view.state.keys.live(keys_of(scan), at->point);
+  auto found = view.state.keys.live(keys_of(scan), at->point);
+  if (scan.of_session)
+    std::erase_if(found, [&](const KeyWrite* it) { return it->entry.session != scan.of_session; });
   store::ScanKeysReply page{.revision = at->revision, .count = scan.count ? found.size() : 0};
   const std::uint64_t limit = scan.limit == 0 ? tunable::value_of("limit.default-page-keys") : scan.limit;
   for (const KeyWrite* write : found) {
@@ -71,7 +86,8 @@ machine::Outcome read_keys(const StateView& view, const store::GetSpaceRequest& 
                          .timestamp = view.state.keys.last_timestamp({request.space}, {view.serial}),
                          .first_revision = compaction.revision,
                          .keys = view.state.keys.live({request.space}, {view.serial}).size(),
-                         .manual = compaction.manual.value_or(false)}});
+                         .manual = compaction.manual.value_or(false),
+                         .importing = view.is_importing(request.space)}});
 }
 
 machine::Outcome read_keys(const StateView&, const auto&) { return failure(ErrorCode::InvalidArgument); }
@@ -200,6 +216,11 @@ machine::Outcome StateView::read(const machine::Query& query) const {
     return state.objects[serial].sequences.query(query, {});
   if (const store::Step& step = *std::get<machine::StoreOperation>(query).step; store::is_stream_step(step))
     return state.objects[serial].streams.read(step);
+  const auto* scan = store::request_as<store::ScanKeysRequest>(query);
+  if (is_importing(store::selection_of(*std::get<machine::StoreOperation>(query).step).space) &&
+      store::request_as<store::GetSpaceRequest>(query) == nullptr &&
+      (scan == nullptr || !scan->during_import))
+    return failure(ErrorCode::Unsupported);
   return std::visit([&](const auto& it) { return read_keys(*this, it); },
                     std::get<machine::StoreOperation>(query).step->value);
 }
@@ -214,6 +235,16 @@ machine::Outcome StateView::read_step(const machine::StoreOperation& step) const
 
 std::expected<machine::Branch, ErrorCode> StateView::choose(const machine::Transaction& transaction,
                                                             bool doubts_history) const {
+  const auto meets_import = [&](const machine::Condition& condition) {
+    const auto* it = std::get_if<machine::StoreCondition>(&condition);
+    return it != nullptr && is_importing(it->compare->space);
+  };
+  if (std::ranges::any_of(transaction.conditions, meets_import)) {
+    // Another group may find first that one of its conditions is false.
+    const auto is_false = [&](const machine::Condition& it) { return !meets_import(it) && !holds(it, true); };
+    const bool conflicts = doubts_history && !transaction.else_steps && std::ranges::any_of(transaction.conditions, is_false);
+    return std::unexpected(conflicts ? ErrorCode::Conflict : ErrorCode::Unsupported);
+  }
   bool has_undefined = false;
   for (const machine::Condition& condition : transaction.conditions) {
     if (is_undefined(*this, transaction, condition, doubts_history)) {
@@ -255,6 +286,7 @@ Expiry StateView::expiry(const KeyName& name) const {
 }
 
 std::uint64_t StateView::revision(const std::string& space) const {
+  if (is_importing(space)) return state.objects[serial].imports.at(space).revision;
   return has_timestamp_revisions(space) ? kAnyRevision : state.keys.revision(space, {serial});
 }
 

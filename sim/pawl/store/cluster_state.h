@@ -16,6 +16,16 @@ inline constexpr std::uint64_t kAnyRevision = 0;
 
 inline machine::Outcome failure(ErrorCode code) { return std::unexpected(Error{code, {}}); }
 
+/// An import that is under way.
+struct Import {
+  std::uint64_t step = 0;
+  std::string progress{};
+  /// Of the space.
+  std::uint64_t revision = 0;
+  /// Of any key that was imported; 0 before the first.
+  std::uint64_t highest = 0;
+};
+
 /// Everything except keys.
 struct Objects {
   Sequences sequences{Beginning{}};
@@ -33,6 +43,10 @@ struct Objects {
   std::map<GroupId, std::uint64_t> number_floors{};
   /// The named spaces that were written or compacted, and have not been erased since. True: it is deleted.
   std::map<std::string, bool> spaces{};
+  /// By space.
+  std::map<std::string, Import> imports{};
+  /// By space: where its latest import has left it.
+  std::map<std::string, std::uint64_t> imported_revisions{};
 
   std::optional<machine::Sequence> sequence(const KeyName& name) const;
   const machine::Lock* holder(const machine::Guard& guard) const { return locks.holder(guard); }
@@ -83,6 +97,9 @@ struct StateView {
   std::optional<store::KeyValue> entry(const KeyName& name) const;
   Expiry expiry(const KeyName& name) const;
   std::uint64_t revision(const std::string& space) const;
+  bool is_importing(std::string_view space) const {
+    return state.objects[serial].imports.contains(std::string(space));
+  }
 };
 
 /// Makes the page end before `next`, unless it ends earlier.

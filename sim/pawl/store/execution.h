@@ -19,6 +19,8 @@ struct ClusterChoices {
   SimTime received{};
   /// A prepared transaction holds the partition key of the lock that is renewed.
   bool is_lock_held = false;
+  /// Of the first new lease of an import.
+  std::uint64_t first_token = 0;
 };
 
 /// The changes are undone on destruction unless commit() was called.
@@ -97,6 +99,11 @@ class Execution {
   std::optional<Expiry> expiry(const KeyName& name, std::uint64_t ttl_ms, std::uint64_t expire_at_ms);
   /// No value deletes the name.
   Outcome put(Target& target, const std::optional<Bytes>& value);
+
+  // imports.cc
+  Outcome write(const store::ImportRequest& request);
+  bool allows(const store::ImportRequest& request) const;
+  void import_key(const std::string& space, const store::ImportedKey& key, Import& import);
 
   ClusterState& state_;
   Objects& objects_;

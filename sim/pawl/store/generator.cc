@@ -8,6 +8,7 @@
 
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/operations.h"
+#include "core/machine/store/values_query.h"
 #include "sim/pawl/store/oracle.h"
 #include "sim/world/clock.h"
 
@@ -245,6 +246,17 @@ store::ScanKeysRequest StoreGenerator::scan() {
   return request;
 }
 
+machine::Query StoreGenerator::values() {
+  store::ValuesQuery query{.key = sequence()};
+  store::pack_key(query.keys, query.key);
+  for (std::uint64_t more = below("store.values", 5); more > 0; --more) {
+    const model::KeySet next = key();
+    if (next.space.empty() && state_.keys.group_of({"", next.key}) == state_.keys.group_of({"", query.key}))
+      store::pack_key(query.keys, next.key);
+  }
+  return store::operation({query});
+}
+
 machine::Query StoreGenerator::read() {
   const auto maybe_earlier = [&](auto request) {
     const std::uint64_t when = below("store.when", 4);
@@ -262,6 +274,12 @@ machine::Query StoreGenerator::read() {
       poll.revision = revision(poll.space);
       poll.ordinal = static_cast<std::uint32_t>(below("store.ordinal", 2));
       return store::operation({poll});
+    }
+    case 5: return values();
+    case 6: {
+      store::ScanKeysRequest keys{.space = space(), .of_session = guard()};
+      keys.during_import = chance("store.during_import", 30);
+      return store::operation({keys});
     }
     default: return chance("store.scans", 50) ? maybe_earlier(scan()) : maybe_earlier(get());
   }

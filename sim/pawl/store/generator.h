@@ -45,6 +45,7 @@ class StoreGenerator {
   store::ExtendKeyRequest extend();
   store::GetKeyRequest get();
   store::ScanKeysRequest scan();
+  machine::Query values();
   machine::Step sequence_write();
   machine::Condition condition();
   std::vector<machine::Step> steps(std::uint64_t count);

@@ -65,6 +65,8 @@ struct KeyWrite {
   std::optional<std::uint32_t> ordinal{};
   /// The key's owner at that time, which keeps the event.
   GroupId group{};
+  /// It has no event.
+  bool is_imported = false;
 
   bool is_deletion() const { return entry.version == 0; }
 };
@@ -107,7 +109,13 @@ class KeyHistory {
   void skip(const std::string& space, std::uint64_t serial, std::uint64_t revision) {
     skips_.emplace(space, std::pair(serial, revision));
   }
-  /// The same for all named spaces of the group but those that exist.
+  /// Keys were imported at this revision of the space, which no watch may pass.
+  void mark_import(const std::string& space, std::uint64_t revision) { imports_.emplace(space, revision); }
+  bool has_import_within(const std::string& space, std::uint64_t from, std::uint64_t to) const {
+    const auto first = imports_.lower_bound({space, from});
+    return first != imports_.end() && *first < std::pair(space, to);
+  }
+  /// As skip(), for all named spaces of the group but those that exist.
   void raise_floor(GroupId group, std::set<std::string> existing, std::uint64_t serial,
                    std::uint64_t revision) {
     floors_.push_back({group, std::move(existing), serial, revision});
@@ -124,6 +132,7 @@ class KeyHistory {
   std::uint64_t last_move_ = 0;
   std::map<KeySet, std::uint64_t> seals_;
   std::multimap<std::string, std::pair<std::uint64_t, std::uint64_t>> skips_;
+  std::set<std::pair<std::string, std::uint64_t>> imports_;
   struct Floor {
     GroupId group;
     std::set<std::string> existing;

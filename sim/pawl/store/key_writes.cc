@@ -86,7 +86,10 @@ Outcome Execution::apply(const machine::StoreOperation& operation) {
     if constexpr (store::StreamRequest<Request>) {
       return objects_.streams.apply(*operation.step, moment({"", operation.name}).now, choices_.timestamp);
     } else if constexpr (Request::kWrites) {
-      return write(request);
+      constexpr bool kIsExempt =
+          std::is_same_v<Request, store::ImportRequest> || std::is_same_v<Request, store::Receipt>;
+      return !kIsExempt && objects_.imports.contains(request.space) ? failure(ErrorCode::Unsupported)
+                                                                    : write(request);
     } else {
       const KeySet& keys = touched_.emplace_back(keys_of(request));
       return view({keys.space, keys.key}).read_step(operation);

@@ -29,7 +29,7 @@ bool is_unavailable(const machine::Outcome& response) {
 
 }  // namespace
 
-void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask) {
+void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask, node::WhenNotLeader way) {
   if (const auto* request = std::get_if<machine::Request>(&ask)) {
     key_ages_.asked(client, *request);
     leases_.asked(client, *request);
@@ -41,6 +41,9 @@ void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask) {
   } else if (const auto* request = std::get_if<machine::Request>(&ask)) {
     call.earlier_results = writes_.received(*request, order_.state().serial());
     if (!commit::group_of(*request, plan_->options.groups)) uncoordinated_[node].push_back(*request);
+  } else if (way == node::WhenNotLeader::ReadStale) {
+    // Its response must have been true at some time.
+    call.start = {0, ClusterTime{-seconds(3600).ns}};
   } else {
     call.start = start_of(std::get<machine::Query>(ask));
   }
@@ -57,7 +60,8 @@ ReadStart StoreOracle::start_of(const machine::Query& query) const {
   if (const auto* poll = store::request_as<store::ReadEventsRequest>(query)) {
     const machine::Outcome position =
         replay.machine().query(store::operation({store::ReadEventsRequest{poll->space}}));
-    start.event_revision = store::reply_as<store::ReadEventsReply>(*position)->revision;
+    // It fails during an import.
+    if (position) start.event_revision = store::reply_as<store::ReadEventsReply>(*position)->revision;
   }
   return start;
 }

@@ -32,7 +32,7 @@ class StoreOracle {
   StoreOracle& operator=(const StoreOracle&) = delete;
 
   void booted(NodeId node) { uncoordinated_.erase(node); }
-  void asked(NodeId node, ClientRef client, const node::Ask& ask);
+  void asked(NodeId node, ClientRef client, const node::Ask& ask, node::WhenNotLeader way);
   // For each step of a node, in this order.
   void stepped(NodeId node, WallTime wall, std::span<const GroupStep> groups);
   void committed(GroupId group, const LogBook& logs, const node::Status& status,

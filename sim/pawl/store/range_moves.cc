@@ -83,7 +83,7 @@ void SerialOrder::check_arrivals(const GroupReplay::Step& step) {
   constexpr Duration kRounding = milliseconds(2);
   for (const machine::StoreRow& row : step.versions) {
     const store::Version& version = *row.version;
-    if (version.moved_revision == 0 || version.count == 0) continue;
+    if (!store::is_ranged(row.space) || version.moved_revision == 0 || version.count == 0) continue;
     PAWL_SOMETIMES("oracle.key-arrives-in-another-group");
     const model::KeyName name{row.space, version.key};
     const auto expected = in_transit_.extract(name);

@@ -110,6 +110,7 @@ struct ReadCheck {
     if (failed_with(ErrorCode::Compacted) && poll.revision < response.error().revision &&
         response.error().revision <= state.horizon(keys).first_event)
       return {};
+    if (failed_with(ErrorCode::Unsupported)) return linearizable(store::operation({poll}), start.serial);
     const auto* page = response ? store::reply_as<store::ReadEventsReply>(*response) : nullptr;
     if (page == nullptr) return "these events are available";
     if (!page->more && page->revision < start.event_revision) return "the page is stale";
@@ -210,13 +211,17 @@ std::string check_read(model::ClusterState& state, const machine::Query& query, 
 std::string check_events(const model::ClusterState& state, const EventRange& range,
                          std::span<const store::Event> events) {
   if (range.to < range.from) return "the position went back";
+  if (state.keys.has_import_within(range.keys.space, range.from.revision, range.to.revision))
+    return "the position has passed an import";
   std::map<store::Position, store::Event> by_position;
   for (const auto& [name, log] : state.keys.logs()) {
     if (!range.keys.contains(name, *range.keys.group)) continue;
     for (std::size_t at = 0; at < log.writes.size(); ++at) {
       const model::KeyWrite& write = log.writes[at];
       const store::Position position{write.entry.revision, write.ordinal.value_or(UINT32_MAX)};
-      if (write.group != range.keys.group || position < range.from || position >= range.to) continue;
+      if (write.is_imported || write.group != range.keys.group || position < range.from ||
+          position >= range.to)
+        continue;
       store::Event event{.deleted = write.is_deletion(), .entry = write.entry, .ordinal = position.ordinal};
       if (range.with_previous && at > 0 && !log.writes[at - 1].is_deletion())
         event.previous = log.writes[at - 1].entry;

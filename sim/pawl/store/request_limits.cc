@@ -134,6 +134,10 @@ class DemandCounter {
     if (request.return_previous) respond_with(keys);
   }
 
+  void count(const store::ImportRequest& step) {
+    demand_.visits += (step.keys.size() + step.leases.size()) * kVisitsPerWrite;
+  }
+
   void count(const store::Receipt& receipt) { demand_.response_bytes += receipt.response.size(); }
 
   template <class Request>

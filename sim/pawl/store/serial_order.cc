@@ -44,12 +44,18 @@ void add_numbers(const machine::Operation& operation, const machine::Outcome& ou
   });
 }
 
+bool has_moved(const machine::StoreRow& row) {
+  return store::is_ranged(row.space) && row.version->moved_revision != 0;
+}
+
 /// The spaces whose horizon already shows a compaction that the model has yet to execute.
 std::set<std::string> compacted_spaces(const GroupReplay::Step& step) {
   std::set<std::string> spaces;
   const auto add = [&](const GroupReplay::Executed& it) {
     const auto* compact = store::request_as<store::CompactRequest>(it.request.operation);
     if (it.outcome && compact != nullptr && compact->revision != 0) spaces.insert(compact->space);
+    if (const auto* import = store::request_as<store::ImportRequest>(it.request.operation))
+      spaces.insert(import->space);
   };
   if (step.request) add(*step.request);
   std::ranges::for_each(step.dequeued, add);
@@ -71,8 +77,7 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
   std::uint64_t changes = count_history();
   replays_[group.value].apply(command, [&](const GroupReplay::Step& step) {
     for (const machine::StoreRow& row : step.versions)
-      stored_[{row.version->moved_revision == 0 ? row.space : "#moved", row.version->key}].push_back(
-          row.version);
+      stored_[{has_moved(row) ? "#moved" : row.space, row.version->key}].push_back(row.version);
     changes += step.versions.size();
     progress_[group.value].observe(step, command->rules);
     if (step.begins_entry && command->outage.ns != 0) extend_leases();
@@ -92,7 +97,7 @@ void SerialOrder::apply(GroupId group, const Command* command, const LockObserve
     for (const machine::StoreRow& row : step.versions) {
       if (!store::keeps_history(row.space)) continue;
       state_.horizons.try_emplace({row.space, group});
-      if (!row.space.contains('#') && row.version->moved_revision == 0)
+      if (!row.space.contains('#') && !has_moved(row))
         check_version({row.space, row.version->key}, row.version);
     }
   });
@@ -163,6 +168,7 @@ std::uint64_t SerialOrder::timestamp_of(const std::string& name, const auto& ans
   if (const auto* it = store::reply_as<store::WriteReply>(answer)) return it->timestamp;
   if (const auto* it = store::reply_as<store::DeleteRangeReply>(answer)) return it->timestamp;
   if (const auto* it = store::reply_as<store::ReceiptReply>(answer)) return it->timestamp;
+  if (const auto* it = store::reply_as<store::ImportReply>(answer)) return it->timestamp;
   if (const auto* it = store::reply_as<store::AppendStreamReply>(answer)) return it->timestamp;
   if (const auto* it = store::reply_as<store::CreateStreamReply>(answer); it != nullptr && it->created)
     return replay(group_).machine().keys().clock();
@@ -196,6 +202,8 @@ void SerialOrder::execute_in_group(const Executed& done) {
                                 .received = writes_->first_received(request)};
   if (const auto* renew = std::get_if<machine::LockRenew>(&request.operation))
     choices.is_lock_held = replay(group_).machine().ledger().holds_whole_root(model::root_of(renew->name));
+  if (const auto* step = actual ? store::reply_as<store::ImportReply>(*actual) : nullptr)
+    choices.first_token = step->first_token;
   add_numbers(request.operation, actual, choices);
   for_each_change(request.operation, actual, [&](const std::string& name, const auto& answer) {
     choices.timestamp = std::max(choices.timestamp, timestamp_of(name, answer));
@@ -240,6 +248,8 @@ void SerialOrder::decide(const commit::Decide& decision) {
     if (const auto& trial = decision.took_else ? part.vote.else_branch : part.vote.then_branch)
       add_numbers(*part.prepare.part, *trial->outcome, choices);
   }
+  if (!state_.objects.back().imports.empty() && decision.record && !*decision.record)
+    choices.has_failed_condition = decision.record->error().code == ErrorCode::Conflict;
   model::Execution execution(state_, std::move(choices));
   const machine::Outcome expected = execution.run(request);
   if (decision.timestamp == 0 && expected) return;

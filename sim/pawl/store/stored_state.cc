@@ -126,7 +126,7 @@ void SerialOrder::check_version(const model::KeyName& name, const store::Version
   if (write == writes.end()) return mismatch("a change was stored that no request or expiry explains", name);
   const store::KeyValue entry{.key = version->key,
                               .value = version->value,
-                              .revision = version->position.revision,
+                              .revision = version->revision(),
                               .create_revision = version->create_revision,
                               .version = version->count,
                               .timestamp = version->timestamp,
@@ -260,6 +260,7 @@ void SerialOrder::follow_erased_spaces() {
   for (const std::string& space : erased) {
     state_.objects.back().spaces.erase(space);
     state_.objects.back().compactions.erase(space);
+    state_.objects.back().imported_revisions.erase(space);
     state_.horizons[{space, group_}] = state_.floors[group_];
   }
   state_.keys.raise_floor(group_, std::move(existing), state_.serial(), floor);
@@ -284,6 +285,8 @@ void SerialOrder::check_compaction(const std::string& space) {
   const store::CompactRequest requested = state_.objects.back().compaction(space);
   const bool starts_at_floor =
       head.dropped_ordinal == store::kFloorOrdinal && head.first_event <= revision_floors_[group_] + 1;
+  const auto& imported = state_.objects.back().imported_revisions;
+  if (imported.contains(space) && head.first_event == imported.at(space) + 1) return;
   if (starts_at_floor || head.first_event <= std::max(before.first_event, requested.revision)) return;
   const bool is_old =
       std::cmp_less(head.dropped_timestamp, moment().wall.ns / 1000 - limits.history_time.ns / 1000);
@@ -307,6 +310,7 @@ std::string SerialOrder::unfinished_work() const {
       return fmt::format("group {} has {} holds, {} queued requests and {} decisions", group.value,
                          ledger.holds().size(), ledger.queue().size(), ledger.decisions().size());
   }
+  if (!state_.objects.back().imports.empty()) return "an import is not finished";
   // A wrong wall clock can turn expire_at_ms into a very long time to live.
   constexpr Duration kSoon = seconds(5);
   const auto is_soon = [&](const model::Expiry& it) {

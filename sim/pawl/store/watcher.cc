@@ -84,6 +84,9 @@ class WatchClient {
     Watch watch{request_for<client::WatchSpec>(keys), {}, {}, draw_.chance("watch.slow", 30)};
     watch.spec.with_previous = draw_.chance("store.previous", 50);
     if (draw_.chance("watch.from_revision", 50)) watch.spec.from_revision = draw_.revision(keys.space);
+    // As on the etcd port, whose space is a named one.
+    watch.spec.may_read_stale =
+        !model::has_timestamp_revisions(keys.space) && draw_.chance("watch.stale", 40);
     for (GroupId group; group.value < groups_; group = group.next())
       if (state_.keys.only_group(keys).value_or(group) == group) watch.groups.push_back(group);
     watch.positions.assign(watch.groups.size(), {watch.spec.from_revision});
@@ -139,7 +142,9 @@ class WatchClient {
       if (!watch.is_slow || draw_.chance("watch.reads", 15)) hub_.acknowledge(id);
     const client::WatchOutput output = hub_.take(now());
     for (const client::WatchPoll& poll : output.polls) {
-      me_.pipe(host_, poll.query);
+      PAWL_SOMETIMES("client.watch-follows-a-replica-without-a-quorum", poll.may_be_stale);
+      me_.pipe(host_, poll.query,
+               poll.may_be_stale ? node::WhenNotLeader::ReadStale : node::WhenNotLeader::Forward);
       polls_.emplace(me_.newest_call(), poll.id);
     }
     for (const client::WatchBatch& batch : output.batches) check(watches_.at(batch.watcher), batch);

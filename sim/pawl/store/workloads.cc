@@ -159,6 +159,7 @@ void key_writer_script(PawlSession& me) {
     if (me.run().draws_boundaries && draw.chance("store.is_malformed", 15)) send_malformed_store_request(me);
     if (draw.chance("store.ends_timed_sequence", 4)) end_timed_sequence(me, draw);
     if (draw.chance("store.deletes_space", 5)) delete_space_or_prefix(me, draw);
+    if (draw.chance("store.imports", 3)) import_space(me, draw);
     if (!draw.chance("store.compacts", 4)) {
       submit(me, draw, std::visit(alone, draw.write()));
       continue;
@@ -176,6 +177,11 @@ void key_reader_script(PawlSession& me) {
   StoreGenerator draw(me);
   while (me.goes_on()) {
     me.think();
+    if (draw.chance("store.reads_stale", 10)) {
+      const HostId host{1 + draw.below("store.replica", me.run().hosts)};
+      me.pipe(host, store::operation({store::ScanKeysRequest{.space = draw.space()}}),
+              node::WhenNotLeader::ReadStale);
+    }
     for (machine::Query query = draw.read();;) {
       const machine::Outcome outcome = me.ask(query, kCallTimeout);
       const auto* page = outcome ? store::reply_as<store::ScanKeysReply>(*outcome) : nullptr;
@@ -245,8 +251,10 @@ void read_whole_store(PawlSession& me) {
   if (me.run().uses_ranges) finish_ranges(me);
   const SerialOrder& order = me.store_oracle().order();
   for (const SimTime deadline = me.now() + seconds(60); !order.unfinished_work().empty();
-       me.sleep(milliseconds(100)))
+       me.sleep(milliseconds(100))) {
     if (me.now() > deadline) return me.blame("a minute after the last request, " + order.unfinished_work());
+    finish_imports(me);
+  }
   for (GroupId group; group.value < me.run().options.groups; group = group.next()) {
     std::string fault = recount(order.replay(group).machine(), order.state(), group);
     if (fault.empty()) fault = delete_everything(order.replay(group), order.state(), group);

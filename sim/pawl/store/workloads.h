@@ -15,6 +15,10 @@ class StoreGenerator;
 /// For the scripts in other files.
 void submit_store_write(PawlSession& me, StoreGenerator& draw, machine::Operation operation);
 
+void import_space(PawlSession& me, StoreGenerator& draw);
+/// Tries once to take over and finish each import that is under way.
+void finish_imports(PawlSession& me);
+
 struct SimulatedScript {
   using RunStep = std::function<std::expected<machine::StepAnswer, Error>(const machine::Step&)>;
   using Body = std::function<std::expected<void, Error>(const RunStep&)>;
