@@ -52,10 +52,10 @@ void ClientRequests::move_to(std::vector<node::Input>& inputs, bool has_several_
 void ClientRequests::respond(node::ClientReply&& reply, Instant now) {
   const auto waiter = waiters_.take(reply.client);
   const bool is_metered = !waiter || waiter->since != kNever;
-  if (is_metered) meter_.answered(reply.outcome);
+  if (is_metered) meter_.answered(reply.outcome, waiter ? waiter->requests : 1);
   pacing_.answered(reply.client, now);
   if (!waiter) return;
-  if (is_metered) meter_.waited(now - waiter->since);
+  if (is_metered) meter_.waited(now - waiter->since, waiter->requests);
   tracer_.end(Waiters::slot_of(reply.client), reply.outcome, now);
   waiter->asker->answered(waiter->token, std::move(reply.outcome), node_of(reply.leader));
 }

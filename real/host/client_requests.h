@@ -25,7 +25,7 @@ class ClientRequests final : private Asker {
   /// `waiter.since` is when the request arrived, or kNever to leave it out of the metrics.
   void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader, Instant deadline,
            Origin origin) {
-    if (waiter.since != kNever) meter_.asked(content);
+    if (waiter.since != kNever) meter_.asked(content, waiter.requests);
     const ClientRef client = waiters_.add(waiter);
     if (origin.caller)
       tracer_.begin(Waiters::slot_of(client), std::move(origin.caller), content, origin.count, waiter.since);

@@ -134,6 +134,7 @@ struct NodeStatus {
   std::vector<std::string_view> suspensions{};
   /// In seconds since 1970; 0 if this node was never told of a backup.
   std::int64_t last_backup_time = 0;
+  std::uint64_t cache_room_bytes = 0;
 };
 
 inline std::uint64_t count_groups(const NodeStatus& status, bool GroupStatus::* property) {

@@ -25,11 +25,11 @@ class Histogram {
  public:
   static constexpr std::size_t kPlaces = 20;
 
-  void add(Duration took) {
+  void add(Duration took, std::uint32_t times = 1) {
     const auto units = static_cast<std::uint64_t>(took.ns < 0 ? 0 : took.ns) / kUnit;
     const auto place = static_cast<std::size_t>(std::bit_width(units));
-    ++counts_[place < kPlaces ? place : kPlaces - 1];
-    sum_ = sum_ + took;
+    counts_[place < kPlaces ? place : kPlaces - 1] += times;
+    sum_ = sum_ + took * std::int64_t{times};
   }
   std::uint64_t count(std::size_t place) const { return counts_[place]; }
   /// What is in a place took less than this; of the last one there is no bound.
@@ -61,16 +61,16 @@ class Meter {
   /// shorter.
   void wait_for_leaders(Duration patience) { patience_ = patience; }
 
-  void asked(const node::Ask& ask) {
+  void asked(const node::Ask& ask, std::uint32_t count = 1) {
     const auto* request = std::get_if<machine::Request>(&ask);
-    ++asked_[request != nullptr ? request->operation.index()
-                                : kOperations + std::get<machine::Query>(ask).index()];
+    asked_[request != nullptr ? request->operation.index()
+                              : kOperations + std::get<machine::Query>(ask).index()] += count;
   }
-  void waited(Duration time) { waits_.add(time); }
+  void waited(Duration time, std::uint32_t count = 1) { waits_.add(time, count); }
   /// The core reads no clock, so a step counts whole for each thing that it did.
   void stepped(Duration time, const node::NodeEffects& effects);
-  void answered(const machine::Outcome& outcome) {
-    ++answers_[outcome ? 0 : 1 + static_cast<std::size_t>(outcome.error().code)];
+  void answered(const machine::Outcome& outcome, std::uint32_t count = 1) {
+    answers_[outcome ? 0 : 1 + static_cast<std::size_t>(outcome.error().code)] += count;
   }
   void happened(const node::Event& event, GroupId group, Instant now);
   /// A write that somebody waits for went to the log; every one up to `seq` became durable.

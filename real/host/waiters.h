@@ -28,6 +28,8 @@ struct Waiter {
   std::uint64_t token = 0;
   /// The host's to say.
   Instant since{};
+  /// How many requests it stands for in the metrics.
+  std::uint32_t requests = 1;
 };
 
 /// Where a request comes from.

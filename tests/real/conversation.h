@@ -124,6 +124,9 @@ class Conversation final : private NodeSide, private Clients, private Touched, p
   std::optional<std::size_t> value_size(std::string_view /*space*/, std::string_view /*key*/) const override {
     return replica_value_size;
   }
+  bool reads_at_once(GroupId /*group*/, std::string_view /*key*/) const override {
+    return level >= kCleanupLevel;
+  }
   scripts::Runner& script_runner() override { return script_runner_; }
   void run_script(scripts::Job job, scripts::Runner::Done done) override {
     scripts::Controls controls;

@@ -3,11 +3,13 @@
 // is at the front goes straight to the connection's output; what is behind an unknown one waits here.
 
 #include <cstdint>
-#include <deque>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "core/base/bytes.h"
+#include "real/redis/reply.h"
 #include "real/redis/shape.h"
 
 namespace pawl::real::resp {
@@ -20,10 +22,10 @@ class Answers {
   /// `out` gets the bytes of all answers in order; it must outlive this object.
   explicit Answers(std::string& out) : out_(&out) {}
 
-  std::size_t waiting_count() const { return waiting_.size(); }
+  std::size_t waiting_count() const { return waiting_.size() - front_; }
   /// Of answers that are known and wait for one before them.
   std::size_t waiting_bytes() const { return waiting_bytes_; }
-  AnswerNumber last() const { return first_ + waiting_.size() - 1; }
+  AnswerNumber last() const { return first_ + waiting_count() - 1; }
 
   /// The next answer is known only later, in one piece.
   AnswerNumber expect() {
@@ -32,7 +34,7 @@ class Answers {
   }
 
   /// The part of the TransferWindow that an expected answer holds.
-  std::size_t& reserved_bytes(AnswerNumber number) { return waiting_[number - first_].reserved_bytes; }
+  std::size_t& reserved_bytes(AnswerNumber number) { return at(number).reserved_bytes; }
 
   /// The next answer is known now: `write(std::string&)` appends it.
   template <class Write>
@@ -54,23 +56,32 @@ class Answers {
       write(*out_);
       pop();
     } else {
-      Waiting& waiting = waiting_[number - first_];
+      Waiting& waiting = at(number);
       write(waiting.text);
       waiting_bytes_ += waiting.text.size();
       waiting.missing = 0;
     }
   }
 
+  /// The same with a bulk string. While it waits, the value is shared and not copied.
+  void settle_with_value(AnswerNumber number, const Bytes& value) {
+    if (number == first_) return settle(number, [&](std::string& out) { add_bulk(out, value.view()); });
+    Waiting& waiting = at(number);
+    waiting.value = value;
+    waiting_bytes_ += value.size();
+    waiting.missing = 0;
+  }
+
   /// The expected answer comes in `count` parts instead, which are joined when all are there.
   void split(AnswerNumber number, std::size_t count, Join join) {
-    Waiting& waiting = waiting_[number - first_];
+    Waiting& waiting = at(number);
     waiting.join = join;
     waiting.missing = count;
     waiting.parts.resize(count);
   }
 
   void settle_part(AnswerNumber number, std::size_t part, std::string text) {
-    Waiting& waiting = waiting_[number - first_];
+    Waiting& waiting = at(number);
     waiting.parts[part] = std::move(text);
     if (--waiting.missing > 0) return;
     const std::vector<std::string> parts = std::move(waiting.parts);
@@ -82,23 +93,32 @@ class Answers {
     std::size_t missing = 1;
     std::size_t reserved_bytes = 0;
     std::string text;
+    std::optional<Bytes> value;
     std::vector<std::string> parts;
     Join join = Join::Each;
   };
 
+  /// A connection keeps room for so many between its pipelines.
+  static constexpr std::size_t kKeptMax = 64;
+
+  Waiting& at(AnswerNumber number) { return waiting_[front_ + (number - first_)]; }
+
   void pop() {
-    waiting_.pop_front();
-    ++first_;
-    while (!waiting_.empty() && waiting_.front().missing == 0) {
-      *out_ += waiting_.front().text;
-      waiting_bytes_ -= waiting_.front().text.size();
-      waiting_.pop_front();
-      ++first_;
+    for (++front_, ++first_; front_ < waiting_.size() && waiting_[front_].missing == 0; ++front_, ++first_) {
+      const Waiting done = std::move(waiting_[front_]);
+      done.value ? add_bulk(*out_, done.value->view()) : void(*out_ += done.text);
+      waiting_bytes_ -= done.value ? done.value->size() : done.text.size();
     }
+    if (front_ < waiting_count()) return;
+    waiting_.erase(waiting_.begin(),
+                   waiting_.begin() + static_cast<std::ptrdiff_t>(std::exchange(front_, 0)));
+    if (waiting_.empty() && waiting_.capacity() > kKeptMax) waiting_.shrink_to_fit();
   }
 
   std::string* out_;
-  std::deque<Waiting> waiting_;
+  /// Those before `front_` are done. It is empty if all are.
+  std::vector<Waiting> waiting_;
+  std::size_t front_ = 0;
   std::size_t waiting_bytes_ = 0;
   AnswerNumber first_ = 1;
 };

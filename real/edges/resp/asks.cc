@@ -7,8 +7,10 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/machine/commit/footprint.h"
 #include "core/machine/requests/request_key.h"
 #include "core/machine/roots.h"
+#include "core/machine/store/values_query.h"
 #include "real/edges/resp/key_answer.h"
 #include "real/edges/resp/responder.h"
 #include "real/edges/resp/topology.h"
@@ -18,8 +20,8 @@ namespace pawl::real::resp {
 namespace {
 
 /// A token is a slot's number, and what is answered.
-enum class Of : std::uint8_t { Single, Group, NumbersOfMixed, LookOfMixed };
-constexpr unsigned kOfBits = 2;
+enum class Of : std::uint8_t { Single, Group, NumbersOfMixed, LookOfMixed, Batch };
+constexpr unsigned kOfBits = 3;
 std::uint64_t token_of(Of of, std::uint64_t slot) { return slot << kOfBits | static_cast<std::uint64_t>(of); }
 
 constexpr std::size_t kListingsMax = 8;
@@ -77,6 +79,15 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
             when_not_leader, std::move(origin));
 }
 
+void Asks::look(std::string_view name, std::size_t bytes, node::WhenNotLeader when_not_leader,
+                std::shared_ptr<Responder> responder) {
+  if (when_not_leader == node::WhenNotLeader::Forward && bytes <= GetBatches::kValueBytesMax) {
+    const GroupId group = commit::group_of_name(name, group_count());
+    if (node_.reads_at_once(group, name)) return gets_.add(group, name, bytes, std::move(responder));
+  }
+  looks_.add(name, 0, when_not_leader, responder);
+}
+
 void Asks::look_among_changes(std::string_view name, node::WhenNotLeader when_not_leader,
                               const std::shared_ptr<Responder>& responder) {
   if (combiner_.add_look_behind(name, when_not_leader, responder)) return;
@@ -126,6 +137,39 @@ void Asks::seal() {
     node_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(query), when_not_leader,
               std::move(origin));
   }
+  for (GetBatch& batch : gets_.take()) {
+    auto [query, origin] = batch.request(command_count());
+    const auto requests = static_cast<std::uint32_t>(batch.readers.size());
+    node_.ask(
+        {.asker = this, .token = token_of(Of::Batch, batches_.add(std::move(batch))), .requests = requests},
+        std::move(query), node::WhenNotLeader::Forward, std::move(origin));
+  }
+}
+
+void Asks::answer(GetBatch batch, const machine::Outcome& outcome) {
+  // The values have grown since their sizes were estimated.
+  if (!outcome && outcome.error().code == ErrorCode::Exhausted) return ask_one_by_one(batch);
+  const auto* reply = outcome ? store::reply_as<store::ValuesQueryReply>(*outcome) : nullptr;
+  for (std::size_t at = 0; at < batch.readers.size(); ++at) {
+    const auto& [responder, number] = batch.readers[at];
+    const Protocol protocol = responder->protocol();
+    if (reply == nullptr)
+      responder->settle(number, 1, [&](std::string& out) { add_get_outcome(out, outcome, protocol); });
+    else if (reply->found[at] == 0)
+      responder->settle(number, 1, [&](std::string& out) { add_nil(out, protocol); });
+    else
+      responder->settle_with_value(number, reply->values[at]);
+  }
+  gets_.recycle(std::move(batch));
+}
+
+void Asks::ask_one_by_one(const GetBatch& batch) {
+  std::string_view keys = batch.keys;
+  for (const auto& [responder, number] : batch.readers) {
+    Single single{responder, number, kWhole, Shape::CurrentOrNil, std::make_shared<GetAnswer>()};
+    node_.ask({this, token_of(Of::Single, singles_.add(std::move(single)))},
+              machine::Query(value_read(store::unpack_key(keys))), node::WhenNotLeader::Forward, {});
+  }
 }
 
 void Asks::answered(std::uint64_t token, machine::Outcome&& outcome, NodeId leader) {
@@ -134,6 +178,7 @@ void Asks::answered(std::uint64_t token, machine::Outcome&& outcome, NodeId lead
   if (outcome) sizes_.observe(*outcome);
   if (of == Of::Single) return answer(singles_.take(slot), outcome, leader);
   if (of == Of::Group) return answer(groups_.take(slot), outcome, leader, nullptr);
+  if (of == Of::Batch) return answer(batches_.take(slot), outcome);
   Mixed& half = mixed_.at(slot);
   (of == Of::NumbersOfMixed ? half.numbers : half.look) = std::move(outcome);
   if (leader != kNobody) half.leader = leader;

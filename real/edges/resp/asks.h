@@ -14,6 +14,7 @@
 #include "real/edges/resp/clients.h"
 #include "real/edges/resp/combiner.h"
 #include "real/edges/resp/continuation.h"
+#include "real/edges/resp/get_batches.h"
 #include "real/edges/resp/left_lines.h"
 #include "real/edges/resp/listing.h"
 #include "real/edges/resp/node_side.h"
@@ -61,11 +62,9 @@ class Asks final : public Asker {
                  const std::shared_ptr<Responder>& responder) {
     combiner_.add(name, by, when_not_leader, responder);
   }
-  /// GET.
-  void look(std::string_view name, node::WhenNotLeader when_not_leader,
-            const std::shared_ptr<Responder>& responder) {
-    looks_.add(name, 0, when_not_leader, responder);
-  }
+  /// GET, of a value of about `bytes`.
+  void look(std::string_view name, std::size_t bytes, node::WhenNotLeader when_not_leader,
+            std::shared_ptr<Responder> responder);
   /// The same through the log: behind all changes that were asked before it, and before all later ones.
   void look_among_changes(std::string_view name, node::WhenNotLeader when_not_leader,
                           const std::shared_ptr<Responder>& responder);
@@ -154,6 +153,8 @@ class Asks final : public Asker {
 
   void answer(const Group& group, const machine::Outcome& outcome, NodeId leader,
               const machine::Outcome* look);
+  void answer(GetBatch batch, const machine::Outcome& outcome);
+  void ask_one_by_one(const GetBatch& batch);
   std::string_view within_limit(std::string_view response, std::size_t buffered_bytes) const;
   void tell(const Group& group, const machine::Outcome& outcome, NodeId leader);
   void deal_out(const Group& group, const machine::Reserved& range);
@@ -184,6 +185,8 @@ class Asks final : public Asker {
   SizeEstimator sizes_{node_};
   Combiner combiner_;
   Combiner looks_;
+  GetBatches gets_;
+  Slots<GetBatch> batches_;
   Slots<Group> groups_;
   Slots<Mixed> mixed_;
   Slots<Single> singles_;

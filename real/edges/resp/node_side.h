@@ -33,6 +33,9 @@ class NodeSide {
   virtual bool has_store() const = 0;
   /// The length of a key's value in the local replica, which may lag; none without a replica.
   virtual std::optional<std::size_t> value_size(std::string_view space, std::string_view key) const = 0;
+  /// Whether a GET of the key may share a request with others: the cluster allows that, and by the local
+  /// replica it would wait neither for a transaction nor for the disk.
+  virtual bool reads_at_once(GroupId group, std::string_view key) const = 0;
   virtual scripts::Runner& script_runner() = 0;
   /// `done` is called on the loop's thread.
   virtual void run_script(scripts::Job job, scripts::Runner::Done done) = 0;

@@ -102,7 +102,7 @@ bool Pipeline::run_look(std::string_view name) {
   if (!asks_.window().admits(responder_, bytes)) return false;
   const Kind kind = kind_of_read();
   if (kind == Kind::Look) {
-    asks_.look(name, when_not_leader(), responder_.shared_from_this());
+    asks_.look(name, bytes, when_not_leader(), responder_.shared_from_this());
   } else {
     asks_.look_among_changes(name, when_not_leader(), responder_.shared_from_this());
   }

@@ -19,6 +19,9 @@ namespace pawl::real::resp {
 class Touched {
  public:
   virtual void touched() = 0;
+  /// As in ConnectionTable, for a session with subscriptions.
+  virtual std::string begin_watch() { return {}; }
+  virtual void end_watch() {}
 
  protected:
   ~Touched() = default;
@@ -80,6 +83,14 @@ class Responder : public std::enable_shared_from_this<Responder> {
     answers_.settle(number, write);
     owner_->touched();
   }
+  /// As a bulk string.
+  void settle_with_value(AnswerNumber number, const Bytes& value) {
+    if (is_closed_) return;
+    --pending_count_;
+    release(answers_.reserved_bytes(number));
+    answers_.settle_with_value(number, value);
+    owner_->touched();
+  }
   void split(AnswerNumber number, std::size_t count, Join join) {
     if (!is_closed_) answers_.split(number, count, join);
   }
@@ -89,6 +100,15 @@ class Responder : public std::enable_shared_from_this<Responder> {
     release(std::exchange(answers_.reserved_bytes(number), 0));
     answers_.settle_part(number, part, std::move(text));
     owner_->touched();
+  }
+
+  /// Returns why the connection cannot have subscriptions, or nothing.
+  std::string set_subscribed(bool is_subscribed) {
+    if (is_subscribed == is_subscribed_ || is_closed_) return {};
+    std::string refusal = is_subscribed ? owner_->begin_watch() : "";
+    if (!is_subscribed) owner_->end_watch();
+    if (refusal.empty()) is_subscribed_ = is_subscribed;
+    return refusal;
   }
 
   ClientAccess& access() { return access_; }
@@ -133,6 +153,7 @@ class Responder : public std::enable_shared_from_this<Responder> {
   Protocol protocol_ = Protocol::Resp2;
   Database database_;
   bool wants_redirect_ = false;
+  bool is_subscribed_ = false;
   bool is_closing_ = false;
   bool is_closed_ = false;
 };

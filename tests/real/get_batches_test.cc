@@ -1,0 +1,73 @@
+// GET commands that share a request. This program counts its allocations.
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <cstdlib>
+#include <new>
+
+#include "tests/real/conversation.h"
+
+namespace {
+std::atomic<std::size_t> allocations = 0;
+}
+
+// NOLINTBEGIN(cppcoreguidelines-no-malloc)
+void* operator new(std::size_t size) {
+  ++allocations;
+  if (void* memory = std::malloc(size)) return memory;
+  throw std::bad_alloc();
+}
+void* operator new(std::size_t size, const std::nothrow_t& /*tag*/) noexcept { return std::malloc(size); }
+void operator delete(void* memory) noexcept { std::free(memory); }
+void operator delete(void* memory, std::size_t /*size*/) noexcept { std::free(memory); }
+// NOLINTEND(cppcoreguidelines-no-malloc)
+
+namespace pawl::real::resp {
+namespace {
+
+TEST(GetBatches, ResponsesAreThoseOfSingleReads) {
+  for (const std::size_t groups : {1U, 4U}) {
+    for (const FeatureLevel level : {kIsolationLevel, kCleanupLevel}) {
+      Conversation conversation(groups);
+      conversation.level = level;
+      conversation.talk("SET a 1\r\nSET empty \"\"\r\nINCRBY counter 41\r\nSET b 22\r\n");
+      EXPECT_EQ(conversation.talk(
+                    "GET a\r\nGET none\r\nGET empty\r\nSTRLEN b\r\nGET counter\r\nGET b\r\nGET a\r\n"),
+                "$1\r\n1\r\n$-1\r\n$0\r\n\r\n:2\r\n$2\r\n41\r\n$2\r\n22\r\n$1\r\n1\r\n");
+      conversation.refusal = ErrorCode::Overloaded;
+      EXPECT_EQ(conversation.talk("GET a\r\nGET b\r\n"), "-OVERLOADED no\r\n-OVERLOADED no\r\n");
+    }
+  }
+}
+
+TEST(GetBatches, ValuesThatHaveGrownAreReadOneByOne) {
+  Conversation conversation(1);
+  const std::string value(1'200'000, 'v');
+  const std::string bulk = fmt::format("${}\r\n{}\r\n", value.size(), value);
+  conversation.talk("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n" + bulk);
+  for (int i = 0; i < 10; ++i) conversation.talk("GET other\r\n");
+  conversation.send("GET k\r\nGET k\r\nGET k\r\n");
+  EXPECT_EQ(conversation.asked.size(), 1U);
+  EXPECT_TRUE(conversation.talk("") == bulk + bulk + bulk);
+}
+
+TEST(GetBatches, ASingleReadAllocatesNothing) {
+  constexpr std::size_t kReads = 2048;
+  Conversation conversation(4);
+  std::string reads;
+  for (std::size_t n = 0; n < kReads; ++n) {
+    conversation.talk(fmt::format("SET a-rather-long-key-{} {:0100}\r\n", n, n));
+    reads += fmt::format("GET a-rather-long-key-{}\r\n", n);
+  }
+  const std::string expected = conversation.talk(reads);
+  const std::size_t before = allocations;
+  EXPECT_EQ(conversation.talk(reads), expected);
+  // What is left belongs to the batches and to growing buffers.
+  EXPECT_LT(allocations - before, kReads / 8);
+  EXPECT_EQ(expected.size(), kReads * 108);
+}
+
+}  // namespace
+}  // namespace pawl::real::resp
