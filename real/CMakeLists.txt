@@ -63,12 +63,13 @@ pawl_library(pawl_real_resp edges/resp/asks.cc edges/resp/client_command.cc edge
              edges/resp/transaction.cc edges/resp/transaction_commands.cc
              edges/resp/client_access.cc edges/resp/lock_places.cc edges/resp/pipeline.cc edges/resp/subscriptions.cc
              edges/resp/key_answer.cc edges/resp/transfer_window.cc edges/resp/script_commands.cc
-             edges/resp/flush.cc edges/resp/slowlog_command.cc
+             edges/resp/flush.cc edges/resp/get_batches.cc edges/resp/slowlog_command.cc
              LIBS pawl_real_api pawl_real_resp_text pawl_real_port)
 pawl_parses(pawl_real_resp)
 
 # What all client ports share.
-pawl_library(pawl_real_port edges/port/budget.cc edges/port/connection_table.cc edges/port/listener.cc LIBS pawl_real_host)
+pawl_library(pawl_real_port edges/port/budget.cc edges/port/connection_limit.cc
+             edges/port/connection_table.cc edges/port/listener.cc LIBS pawl_real_host)
 add_subdirectory(edges/http)
 
 add_subdirectory(auth)

@@ -28,7 +28,8 @@ ConnectionLimits connection_limits(std::size_t descriptors, ConnectionLimits wan
           .grpc = std::clamp(shared / 4, kEachMin, wanted.grpc),
           .http = http,
           .rest = std::max(rest, kEachMin),
-          .etcd = std::max(etcd, kEachMin)};
+          .etcd = std::max(etcd, kEachMin),
+          .data_ports = std::max(shared + rest + etcd, kEachMin)};
 }
 
 }  // namespace

@@ -12,6 +12,8 @@ struct ConnectionLimits {
   std::size_t http = 0;
   std::size_t rest = 0;
   std::size_t etcd = 0;
+  /// Of all ports but `http` together.
+  std::size_t data_ports = 0;
 };
 
 /// Raises the soft limit of open files to the hard one, and shares out what the node itself does not need, no

@@ -156,7 +156,7 @@ std::expected<Numbers, std::string> read_numbers(const ConfigFile& given, Number
   for (const NumberOption& option : kNumberOptions) {
     if (!given.GetReflection()->HasField(given, field_of(option.name))) continue;
     const std::uint32_t value = given.GetReflection()->GetUInt32(given, field_of(option.name));
-    if (value < option.min || value > option.max)
+    if (!option.allows(value))
       return std::unexpected(fmt::format("--{}: must be at least {} and at most {}, got {}", option.name,
                                          option.min, option.max, value));
     numbers.*option.value = value;

@@ -36,8 +36,8 @@ struct Numbers {
   std::uint32_t range_mb = 64;
   std::uint32_t disk_patience_ms = 5000;
   std::uint32_t scrub_seconds = 3600;
-  std::uint32_t resp_connections = 10'000;
-  std::uint32_t grpc_connections = 2'000;
+  std::uint32_t resp_connections = 0;
+  std::uint32_t grpc_connections = 0;
   std::uint32_t client_mb = 32;
   std::uint32_t clients_mb = 256;
   std::uint32_t all_clients_mb = 2048;
@@ -54,8 +54,8 @@ struct Numbers {
   std::uint32_t grpc_streams = 1000;
   std::uint32_t grpc_message_mb = 4;
   std::uint32_t grpc_memory_mb = 512;
-  std::uint32_t rest_connections = 2000;
-  std::uint32_t etcd_connections = 4000;
+  std::uint32_t rest_connections = 0;
+  std::uint32_t etcd_connections = 0;
   std::uint32_t etcd_history_seconds = 0;
   std::uint32_t etcd_history_revisions = 0;
   std::uint32_t max_txn_ops = 128;
@@ -78,6 +78,11 @@ struct NumberOption {
   std::uint32_t max;
   std::string_view about;
   Holds holds = Holds::FromStart;
+
+  /// A default of 0 may lie below the range.
+  constexpr bool allows(std::uint32_t number) const {
+    return (number >= min && number <= max) || (number == 0 && Numbers{}.*value == 0);
+  }
 };
 
 inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
@@ -134,13 +139,13 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
      "a leader transfers leadership when its disk stalls for this long"},
     {"scrub-seconds", &Numbers::scrub_seconds, 0, 31'536'000,
      "interval between scrubs, which verify all files needed for a restart; 0 disables"},
-    {"resp-connections", &Numbers::resp_connections, 16, 40000,
-     "maximum number of Redis connections, subject to the open file limit; at the limit the longest idle one "
-     "is closed",
+    {"resp-connections", &Numbers::resp_connections, 16, 64000,
+     "maximum number of Redis connections; 0 allows 10000, and as many more with a watch as open files and "
+     "memory permit",
      Holds::AtOnce},
-    {"grpc-connections", &Numbers::grpc_connections, 16, 8000,
-     "maximum number of gRPC connections, subject to the open file limit; at the limit the longest idle one "
-     "is closed",
+    {"grpc-connections", &Numbers::grpc_connections, 16, 64000,
+     "maximum number of gRPC connections; 0 allows 2000, and as many more with a watch as open files and "
+     "memory permit",
      Holds::AtOnce},
     {"client-mb", &Numbers::client_mb, 4, 4096,
      "memory limit per Redis client for unread responses and a queued transaction", Holds::AtOnce},
@@ -183,9 +188,9 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"grpc-message-mb", &Numbers::grpc_message_mb, 4, 16, "maximum size of a gRPC request message"},
     {"grpc-memory-mb", &Numbers::grpc_memory_mb, 64, 65536,
      "memory limit for the requests of all gRPC connections; above it large ones are rejected"},
-    {"etcd-connections", &Numbers::etcd_connections, 16, 16000,
-     "maximum number of etcd connections, subject to the open file limit; at the limit the longest idle one "
-     "is closed",
+    {"etcd-connections", &Numbers::etcd_connections, 16, 64000,
+     "maximum number of etcd connections; 0 allows 4000, and as many more with a watch as open files and "
+     "memory permit",
      Holds::AtOnce},
     {"etcd-history-seconds", &Numbers::etcd_history_seconds, 0, 31'536'000,
      "compact the history of etcd keys automatically, and keep this much of it; 0 disables", Holds::AtOnce},
@@ -195,9 +200,9 @@ inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"max-txn-ops", &Numbers::max_txn_ops, 1, 10'000,
      "maximum number of comparisons, and of operations in each branch, of an etcd transaction",
      Holds::AtOnce},
-    {"rest-connections", &Numbers::rest_connections, 16, 16000,
-     "maximum number of REST connections, subject to the open file limit; at the limit the longest idle one "
-     "is closed",
+    {"rest-connections", &Numbers::rest_connections, 16, 64000,
+     "maximum number of REST connections; 0 allows 2000, and as many more with a watch as open files and "
+     "memory permit",
      Holds::AtOnce},
     {"http-connections", &Numbers::http_connections, 4, 4096,
      "maximum number of HTTP connections; at the limit the longest idle one is closed", Holds::AtOnce},

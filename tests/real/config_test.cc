@@ -55,7 +55,7 @@ TEST(Config, EachNumberIsAFlagAndAFieldWithinItsRangeAndIsDocumented) {
   for (const NumberOption& option : kNumberOptions) {
     const std::string flag = fmt::format("--{}", option.name);
     const std::uint32_t usual = Numbers{}.*option.value;
-    const std::uint32_t in_file = usual < option.max ? usual + 1 : usual - 1;
+    const std::uint32_t in_file = usual < option.max ? std::max(usual, option.min) + 1 : usual - 1;
     const std::uint32_t in_flag = in_file + 1;
     std::string field(option.name);
     std::ranges::replace(field, '-', '_');

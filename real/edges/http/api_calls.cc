@@ -90,6 +90,9 @@ Task<std::optional<wire::ApiError>> call_stream(Exchange& exchange, api::Gateway
                                                 const api::Method& method, const api::CallContext& context,
                                                 api::MessagePtr request, SendReply send) {
   exchange.is_canceled_by_end_of_input = true;
+  if (method.descriptor->name() == "Watch" || method.descriptor->name() == "Observe")
+    if (std::string refusal = exchange.begin_watch(); !refusal.empty())
+      co_return wire::ApiError{{ErrorCode::Overloaded, std::move(refusal)}, {}};
   const auto inbox = std::make_shared<StreamInbox>(exchange.port.loop, exchange.changed);
   const api::Cancel cancel = method.stream(gateway, context, *request, inbox);
   request.reset();

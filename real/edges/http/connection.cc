@@ -62,7 +62,7 @@ void Connection::begin_session(bool is_http2) {
   const auto make_session = is_http2 ? http2_session : http1_session;
   tls::Identity client = stream_.identity();
   client.address = remote_address(stream_.socket());
-  session_ = make_session({port_, std::move(client), [this] { schedule_flush(); }});
+  session_ = make_session({port_, std::move(client), [this] { schedule_flush(); }, this});
   state_ = State::Serving;
   state_since_ = read_monotonic();
   if (is_asked_to_leave_) session_->ask_to_leave();

@@ -9,7 +9,9 @@
 
 namespace pawl::real::http {
 
-class Connection final : public ClientConnection, public std::enable_shared_from_this<Connection> {
+class Connection final : public ClientConnection,
+                         private WatchCounter,
+                         public std::enable_shared_from_this<Connection> {
  public:
   Connection(Port& port, ConnectionTable& table, tls::Stream stream);
 
@@ -26,6 +28,8 @@ class Connection final : public ClientConnection, public std::enable_shared_from
  private:
   enum class State : std::uint8_t { Detecting, Serving, Draining, Closed };
 
+  std::string begin_watch() override { return table_.begin_watch(*this); }
+  void end_watch() override { table_.end_watch(*this); }
   void read();
   void received(std::string_view bytes);
   void end_input();

@@ -75,13 +75,14 @@ void OutputBuffer::clear() {
   memory_.set(0);
 }
 
-Exchange::Exchange(Port& shared, tls::Identity client, std::function<void()> wake)
+Exchange::Exchange(Port& shared, tls::Identity client, std::function<void()> wake, WatchCounter* watches)
     : port(shared),
       identity(std::move(client)),
       input(shared.buffers.requests),
       changed(shared.loop),
       incomplete_since(read_monotonic()),
       wake_(std::move(wake)),
+      watches_(watches),
       output_(shared.buffers.responses) {}
 
 std::optional<Refusal> Exchange::check_body(std::uint64_t limit) const {
@@ -241,7 +242,19 @@ void Exchange::send_heartbeat_if_due(Instant now) {
     write(std::string(heartbeat_));
 }
 
+std::string Exchange::begin_watch() {
+  if (is_watch_ || watches_ == nullptr || !is_open()) return {};
+  std::string refusal = watches_->begin_watch();
+  is_watch_ = refusal.empty();
+  return refusal;
+}
+
+void Exchange::end_watch() {
+  if (std::exchange(is_watch_, false)) watches_->end_watch();
+}
+
 void Exchange::close() {
+  end_watch();
   wake_ = nullptr;
   // A response that is cut short must not end like a complete one.
   is_finished_ = false;

@@ -48,10 +48,20 @@ class OutputBuffer {
   Reservation memory_;
 };
 
+/// As ConnectionTable::begin_watch() and end_watch(), for one connection.
+class WatchCounter {
+ public:
+  virtual std::string begin_watch() = 0;
+  virtual void end_watch() = 0;
+
+ protected:
+  ~WatchCounter() = default;
+};
+
 class Exchange {
  public:
-  /// `wake` tells the connection that there is more to do.
-  Exchange(Port& shared, tls::Identity client, std::function<void()> wake);
+  /// `wake` tells the connection that there is more to do. Neither it nor `watches` is used after close().
+  Exchange(Port& shared, tls::Identity client, std::function<void()> wake, WatchCounter* watches = nullptr);
 
   // For the adapter. Its writes do nothing unless the exchange is open.
 
@@ -67,6 +77,9 @@ class Exchange {
   bool has_input_ended() const { return has_input_ended_; }
   /// Input was discarded for lack of memory.
   bool has_overflowed() const { return has_overflowed_; }
+
+  /// While the exchange is open, its connection is not evicted. Returns why there is no room, or nothing.
+  std::string begin_watch();
 
   void respond(HttpResponse response);
   void refuse(const Refusal& refusal) { respond(port.adapter.refusal(refusal)); }
@@ -124,8 +137,11 @@ class Exchange {
 
  private:
   std::optional<Refusal> check_body(std::uint64_t limit) const;
+  void end_watch();
 
   std::function<void()> wake_;
+  WatchCounter* watches_;
+  bool is_watch_ = false;
   std::optional<HttpResponse> head_;
   OutputBuffer output_;
   Fields trailers_;

@@ -94,7 +94,7 @@ class Http1Session final : public Session {
   bool is_serving() const { return state_ == State::Calling || state_ == State::Responding; }
 
   void begin_request() {
-    exchange_ = std::make_shared<Exchange>(context_.port, context_.identity, context_.wake);
+    exchange_ = std::make_shared<Exchange>(context_.port, context_.identity, context_.wake, context_.watches);
     reader_.emplace(context_.port.settings.head_bytes_max);
     idle_since_ = exchange_->incomplete_since;
     state_ = State::Head;

@@ -19,10 +19,13 @@ HttpResponse response_of(Page page) {
 
 }  // namespace
 
-Task<HttpResponse> monitoring_page(Port& port, Edge& edge, const Meter& meter, std::string path) {
+Task<HttpResponse> monitoring_page(Port& port, Edge& edge, const Meter& meter, std::string path,
+                                   MoreMetrics more_metrics) {
   const std::unique_ptr<NodeView> view = co_await view_node(port.loop, edge, meter);
   if (!view) co_return response_of({.status = 503, .body = fmt::format("{}\n", kNodeHasStopped)});
-  co_return response_of(page_at(path, view->status, view->meter, view->now, port.settings.tls.get()));
+  Page page = page_at(path, view->status, view->meter, view->now, port.settings.tls.get());
+  if (more_metrics != nullptr && path == "/metrics") page.body += more_metrics(view->status, view->meter);
+  co_return response_of(std::move(page));
 }
 
 std::optional<std::string> probed_page(const HttpRequest& request) {

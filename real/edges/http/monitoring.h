@@ -10,8 +10,11 @@
 
 namespace pawl::real::http {
 
+using MoreMetrics = std::string (*)(const NodeStatus&, const Meter&);
+
 /// The page at `path` of the node behind `edge`.
-Task<HttpResponse> monitoring_page(Port& port, Edge& edge, const Meter& meter, std::string path);
+Task<HttpResponse> monitoring_page(Port& port, Edge& edge, const Meter& meter, std::string path,
+                                   MoreMetrics more_metrics = nullptr);
 
 /// "/livez" or "/readyz" if the request is a health check. HAProxy's default check, `OPTIONS /`, gets the
 /// second.

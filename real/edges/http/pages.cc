@@ -253,21 +253,6 @@ void add_members(std::string& text, const NodeStatus& status) {
     text += fmt::format("{}{{member=\"{}\"}} {}\n", kName, member.id.value, member.is_connected ? 1 : 0);
 }
 
-void add_histogram(std::string& text, std::string_view name, std::string_view help,
-                   const Histogram& histogram) {
-  add_head(text, name, "histogram", help);
-  std::uint64_t sum = 0;
-  for (std::size_t place = 0; place < Histogram::kPlaces; ++place) {
-    sum += histogram.count(place);
-    const bool is_last = place + 1 == Histogram::kPlaces;
-    const auto below = static_cast<double>(Histogram::below(place).ns) / kSecond;
-    text +=
-        fmt::format("{}_bucket{{le=\"{}\"}} {}\n", name, is_last ? "+Inf" : fmt::format("{}", below), sum);
-  }
-  text += fmt::format("{}_sum {}\n{}_count {}\n", name, static_cast<double>(histogram.sum().ns) / kSecond,
-                      name, sum);
-}
-
 std::string metrics_text(const NodeStatus& status, const Meter& meter) {
   std::string text;
   for (const Figure& figure : kFigures) {
@@ -301,6 +286,21 @@ std::string metrics_text(const NodeStatus& status, const Meter& meter) {
 }
 
 }  // namespace
+
+void add_histogram(std::string& text, std::string_view name, std::string_view help,
+                   const Histogram& histogram) {
+  add_head(text, name, "histogram", help);
+  std::uint64_t sum = 0;
+  for (std::size_t place = 0; place < Histogram::kPlaces; ++place) {
+    sum += histogram.count(place);
+    const bool is_last = place + 1 == Histogram::kPlaces;
+    const auto below = static_cast<double>(Histogram::below(place).ns) / kSecond;
+    text +=
+        fmt::format("{}_bucket{{le=\"{}\"}} {}\n", name, is_last ? "+Inf" : fmt::format("{}", below), sum);
+  }
+  text += fmt::format("{}_sum {}\n{}_count {}\n", name, static_cast<double>(histogram.sum().ns) / kSecond,
+                      name, sum);
+}
 
 Page readiness(const NodeStatus& status, const Meter& meter, Instant now) {
   if (status.node.is_retiring) return {.status = 503, .body = "this node is shutting down\n"};

@@ -28,4 +28,8 @@ Page readiness(const NodeStatus& status, const Meter& meter, Instant now);
 Page page_at(std::string_view target, const NodeStatus& status, const Meter& meter, Instant now,
              const tls::Credentials* tls = nullptr);
 
+/// In Prometheus's text format.
+void add_histogram(std::string& text, std::string_view name, std::string_view help,
+                   const Histogram& histogram);
+
 }  // namespace pawl::real::http

@@ -51,7 +51,7 @@ class Server::Implementation {
   void apply_limits() {
     buffers.requests.set_limit(port.settings.request_bytes_max);
     buffers.responses.set_limit(port.settings.response_bytes_max);
-    if (listener) listener->set_limit(port.settings.connections_max);
+    if (listener) listener->set_limit(port.settings.connections_max, port.settings.watch_room);
   }
 
   void accept(tls::Stream stream, ConnectionTable& table) {
@@ -98,9 +98,10 @@ std::expected<void, Failure> Server::listen(const Log& log) {
   if (!socket) return std::unexpected(socket.error());
   self_->address = local_address(*socket);
   settings.address.port = self_->address.port;
-  self_->listener.emplace(*std::move(socket), kind,
-                          ListenerSettings{settings.connections_max, settings.keepalive, settings.tls}, log,
-                          std::bind_front(&Implementation::accept, self_.get()));
+  self_->listener.emplace(
+      *std::move(socket), kind,
+      ListenerSettings{settings.connections_max, settings.keepalive, settings.tls, settings.watch_room}, log,
+      std::bind_front(&Implementation::accept, self_.get()));
   return {};
 }
 

@@ -13,6 +13,7 @@ struct SessionContext {
   tls::Identity identity;
   /// Schedules a call of produce().
   std::function<void()> wake;
+  WatchCounter* watches = nullptr;
 };
 
 /// Its destructor cancels the open requests.

@@ -7,6 +7,7 @@
 #include "core/base/address.h"
 #include "core/base/time.h"
 #include "real/edges/port/budget.h"
+#include "real/edges/port/connection_limit.h"
 #include "real/tls/options.h"
 
 namespace pawl::real::http {
@@ -14,6 +15,7 @@ namespace pawl::real::http {
 struct Settings {
   /// Port 0: any free one.
   Address address;
+  /// Without a watch.
   std::size_t connections_max = 1000;
   /// Concurrent requests of an HTTP/2 connection; more wait in the client.
   std::uint32_t streams_max = 1000;
@@ -36,6 +38,7 @@ struct Settings {
   /// Null: plain text only.
   std::shared_ptr<tls::Credentials> tls{};
   std::shared_ptr<ClientMemory> memory{};
+  WatchRoom watch_room{};
 };
 
 }  // namespace pawl::real::http

@@ -21,14 +21,39 @@ void ConnectionTable::add(std::shared_ptr<ClientConnection> connection) {
   connection->list_ = &by_idleness_;
   connection->place_ = by_idleness_.insert(by_idleness_.end(), connection.get());
   connections_.emplace(last_id_, std::move(connection));
-  size_ = connections_.size();
+  recount();
   schedule_tick(kTickInterval);
 }
 
 void ConnectionTable::remove(ClientConnection& connection) {
   std::exchange(connection.list_, nullptr)->erase(connection.place_);
   connections_.erase(std::uint64_t{connection.table_id_});
+  recount();
+}
+
+void ConnectionTable::recount() {
   size_ = connections_.size();
+  limit_.count(connections_.size(), watching_.size());
+}
+
+std::string ConnectionTable::begin_watch(ClientConnection& connection) {
+  if (connection.list_ == nullptr || connection.list_ == &leaving_) return "the connection is being closed";
+  if (connection.watches_ == 0) {
+    if (std::string refusal = limit_.watch_refusal(); !refusal.empty()) {
+      warn_(refusal);
+      return refusal;
+    }
+    move(connection, watching_);
+    recount();
+  }
+  ++connection.watches_;
+  return {};
+}
+
+void ConnectionTable::end_watch(ClientConnection& connection) {
+  if (--connection.watches_ != 0 || connection.list_ != &watching_) return;
+  move(connection, by_idleness_);
+  recount();
 }
 
 void ConnectionTable::move(ClientConnection& connection, List& list) {
@@ -36,15 +61,18 @@ void ConnectionTable::move(ClientConnection& connection, List& list) {
 }
 
 void ConnectionTable::touch(ClientConnection& connection) {
-  if (connection.list_ != &leaving_) move(connection, by_idleness_);
+  if (connection.list_ != &leaving_ && connection.list_ != &watching_) move(connection, by_idleness_);
 }
 
 std::shared_ptr<ClientConnection> ConnectionTable::hold(const ClientConnection& connection) const {
   return connections_.at(connection.table_id_);
 }
 
-bool ConnectionTable::make_room(std::size_t limit) {
-  for (; connections_.size() - leaving_.size() >= limit; ++evicted_count_)
+bool ConnectionTable::make_room() {
+  const std::size_t limit = limit_.others_max();
+  if (connections_.size() - watching_.size() >= limit)
+    warn_("closing the longest idle connections (raise " + limit_.remedy() + " to allow more)");
+  for (; by_idleness_.size() + spared_.size() >= limit; ++evicted_count_)
     if (!evict_one(limit)) return false;
   return true;
 }

@@ -5,12 +5,15 @@
 #include <boost/asio/steady_timer.hpp>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "core/base/time.h"
+#include "real/edges/port/connection_limit.h"
 
 namespace pawl::real {
 
@@ -42,6 +45,7 @@ class ClientConnection {
   using List = std::list<ClientConnection*>;
 
   std::uint64_t table_id_ = 0;
+  std::size_t watches_ = 0;
   List* list_ = nullptr;
   List::iterator place_;
 };
@@ -50,7 +54,10 @@ class ConnectionTable {
  public:
   using Connections = std::map<std::uint64_t, std::shared_ptr<ClientConnection>>;
 
-  explicit ConnectionTable(const boost::asio::any_io_executor& executor) : timer_(executor) {}
+  /// `warn` logs that a limit is reached.
+  ConnectionTable(const boost::asio::any_io_executor& executor, ConnectionLimit& limit,
+                  std::function<void(const std::string&)> warn)
+      : limit_(limit), warn_(std::move(warn)), timer_(executor) {}
 
   /// The ID that the next connection gets.
   std::uint64_t next_id() const { return last_id_ + 1; }
@@ -59,7 +66,11 @@ class ConnectionTable {
   /// The client has sent something, so the connection is evicted last.
   void touch(ClientConnection& connection);
   /// Evicts connections until another one fits under the limit. False if that is impossible for now.
-  bool make_room(std::size_t limit);
+  bool make_room();
+  /// Until each such watch has ended, the connection is not evicted. Returns why there is no room, or
+  /// nothing.
+  std::string begin_watch(ClientConnection& connection);
+  void end_watch(ClientConnection& connection);
 
   const Connections& by_id() const { return connections_; }
   /// A copy, which stays valid while connections close.
@@ -77,7 +88,10 @@ class ConnectionTable {
   bool evict_one(std::size_t limit);
   void schedule_tick(Duration delay);
   void tick();
+  void recount();
 
+  ConnectionLimit& limit_;
+  std::function<void(const std::string&)> warn_;
   Connections connections_;
   std::atomic<std::size_t> size_ = 0;
   std::uint64_t last_id_ = 0;
@@ -88,6 +102,7 @@ class ConnectionTable {
   /// Those that would have been evicted, but have something to lose.
   List spared_;
   List leaving_;
+  List watching_;
   boost::asio::steady_timer timer_;
   bool is_tick_scheduled_ = false;
   /// The timeouts of connections up to this one have been checked in the current round.

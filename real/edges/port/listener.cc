@@ -18,29 +18,27 @@ constexpr Duration kLeaveTimeout = seconds(1);
 Listener::Listener(boost::asio::ip::tcp::acceptor socket, const PortKind& kind,
                    const ListenerSettings& settings, const Log& log, Serve serve)
     : kind_(kind),
-      limit_(settings.connections_max),
+      limit_(kind.flag, settings.connections_max, settings.watch_room),
       keepalive_(settings.keepalive),
       log_(log),
       serve_(std::move(serve)),
       poll_timer_(socket.get_executor()),
-      connections_(socket.get_executor()),
+      connections_(socket.get_executor(), limit_, std::bind_front(&Listener::warn_of_limit, this)),
       handshaker_(settings.tls, kind.protocol, kind.flag,
                   [this](tls::Stream stream) { accept(std::move(stream)); }),
       acceptor_(std::move(socket), std::string(kind.name) + " clients", log,
                 [this](Acceptor::Socket client) { handshaker_.take(std::move(client)); }) {}
 
+void Listener::warn_of_limit(const std::string& what) {
+  const auto line = seldom_.pass(
+      log_message("{} connection limit reached: {} limit={}", kind_.name, what, limit_.reported_max()),
+      read_monotonic());
+  if (line) log_.write(LogLevel::Warn, *line);
+}
+
 void Listener::accept(tls::Stream stream) {
   if (state_ == State::Stopped) return;
-  const std::size_t limit = limit_;
-  if (connections_.size() >= limit) {
-    const auto line = seldom_.pass(
-        log_message("{} connection limit reached: closing the longest idle connections (raise the open file "
-                    "limit to allow more) limit={}",
-                    kind_.name, limit),
-        read_monotonic());
-    if (line) log_.write(LogLevel::Warn, *line);
-  }
-  if (!connections_.make_room(limit)) {
+  if (!connections_.make_room()) {
     boost::system::error_code ignored;
     if (!kind_.refusal.empty()) stream.write_some(boost::asio::buffer(kind_.refusal), ignored);
     return;

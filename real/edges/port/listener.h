@@ -29,11 +29,13 @@ struct PortKind {
 };
 
 struct ListenerSettings {
+  /// Without a watch.
   std::size_t connections_max = 0;
   /// As for end_when_gone().
   Duration keepalive;
   /// Null: plain text only.
   std::shared_ptr<tls::Credentials> tls{};
+  WatchRoom watch_room{};
 };
 
 class Listener {
@@ -45,7 +47,7 @@ class Listener {
            const Log& log, Serve serve);
 
   /// Takes effect at the next connection.
-  void set_limit(std::size_t connections_max) { limit_ = connections_max; }
+  void set_limit(std::size_t connections_max, WatchRoom room) { limit_.set(connections_max, room); }
   /// Until then, clients wait in the listen backlog.
   void start() { acceptor_.start(); }
   /// Closes the socket, and then asks the clients to leave. Requests that are on their way are still served.
@@ -59,18 +61,19 @@ class Listener {
 
   const ConnectionTable& connections() const { return connections_; }
   /// Thread-safe.
-  Fill fill() const { return {kind_.connections_metric, connections_.size(), limit_}; }
+  Fill fill() const { return {kind_.connections_metric, connections_.size(), limit_.reported_max()}; }
 
  private:
   enum class State : std::uint8_t { Open, AskedToLeave, Stopped };
 
   void accept(tls::Stream stream);
+  void warn_of_limit(const std::string& what);
   void wait_until_settled(Instant deadline);
   /// Replaces the step that is pending.
   void poll(std::function<void()> step);
 
   PortKind kind_;
-  std::atomic<std::size_t> limit_;
+  ConnectionLimit limit_;
   Duration keepalive_;
   Log log_;
   Seldom seldom_;

@@ -62,6 +62,8 @@ class Connection final : public ClientConnection,
   void enforce_timeouts(Instant now) override;
 
   void touched() override;
+  std::string begin_watch() override { return table_.begin_watch(*this); }
+  void end_watch() override { table_.end_watch(*this); }
 
   /// Whether more may be asked and answered here.
   bool is_open() const { return phase_ == Phase::Open; }

@@ -6,10 +6,12 @@
 #include <utility>
 #include "real/api/gateway.h"
 
+#include "core/machine/commit/ledger.h"
 #include "core/machine/requests/request_key.h"
 #include "core/machine/store/key_table.h"
 #include "real/base/clock.h"
 #include "real/edges/resp/topology.h"
+#include "real/redis/key_command.h"
 
 namespace pawl::real::resp {
 namespace {
@@ -66,7 +68,7 @@ void Server::stop() {
 void Server::start() { listener_.start(); }
 
 void Server::change(const Settings& settings) {
-  listener_.set_limit(settings.listener.connections_max);
+  listener_.set_limit(settings.listener.connections_max, settings.listener.watch_room);
   surroundings_.patience = settings.patience;
   asks_.budget().set_limits(settings.client_bytes_max, settings.clients_bytes_max);
 }
@@ -109,8 +111,19 @@ std::optional<std::size_t> Server::value_size(std::string_view space, std::strin
   return version == nullptr ? 0 : version->value.size();
 }
 
+bool Server::reads_at_once(GroupId group, std::string_view key) const {
+  const node::Group& replica = host_.group(group);
+  if (!has_values_query_ || replica.raft().is_hollow()) return false;
+  const machine::StateMachine& state = replica.machine();
+  if (state.ledger().has_holds() && state.hold_before(value_read(key)) != 0) return false;
+  if (state.keys().usage().evictable_bytes == 0) return true;
+  const store::Version* version = state.keys().find("", key);
+  return version == nullptr || !version->value.is_cold();
+}
+
 void Server::work(Connection::Line& line, Instant until) {
   has_store_ = host_.serves_level(kStoreLevel);
+  has_values_query_ = host_.serves_level(kCleanupLevel);
   for (std::size_t i = line.size(); i > 0 && !host_.is_full(); --i) {
     const std::shared_ptr<Connection> connection = std::move(line.front());
     line.pop_front();

@@ -74,6 +74,7 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   bool can_serve() const override { return host_.meter().can_serve(read_monotonic()); }
   bool has_store() const override { return has_store_; }
   std::optional<std::size_t> value_size(std::string_view space, std::string_view key) const override;
+  bool reads_at_once(GroupId group, std::string_view key) const override;
   scripts::Runner& script_runner() override;
   void run_script(scripts::Job job, scripts::Runner::Done done) override;
   void run_script_as(const auth::LoginPtr& login, const Caller& caller, scripts::Job job,
@@ -95,6 +96,7 @@ class Server final : public TurnHook, public Clients, private NodeSide {
   api::Gateway& gateway_;
   boost::asio::any_io_executor loop_;
   bool has_store_ = false;
+  bool has_values_query_ = false;
   Asks asks_;
   Connection::Surroundings surroundings_;
   Listener listener_;

@@ -30,6 +30,8 @@ bool Subscriptions::subscribe(const Command& command) {
   for (const std::string_view channel : command.arguments().subspan(1)) {
     if (subscribed_.size() >= kSubscribedMax || channel.size() > kNameBytesMax)
       return responder_.say_error("ERR too many subscriptions, or the channel name is too long");
+    if (const std::string refusal = responder_.set_subscribed(true); !refusal.empty())
+      return responder_.say_error("OVERLOADED " + refusal);
     const bool is_pattern = command[0].front() == 'p' || command[0].front() == 'P';
     const bool is_heard = is_pattern ? is_like(kSwitchMaster, channel) : channel == kSwitchMaster;
     if (subscribed_.try_emplace({is_pattern, std::string(channel)}, is_heard).second)
@@ -51,6 +53,7 @@ bool Subscriptions::unsubscribe(const Command& command) {
     confirm(command[0], channel);
   }
   if (channels.empty()) confirm(command[0], std::nullopt);
+  if (subscribed_.empty()) responder_.set_subscribed(false);
   return true;
 }
 

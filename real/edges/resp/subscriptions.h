@@ -25,6 +25,7 @@ class Subscriptions {
   void clear() {
     subscribed_.clear();
     name_bytes_ = 0;
+    responder_.set_subscribed(false);
   }
   bool empty() const { return subscribed_.empty(); }
   std::size_t held_bytes() const { return name_bytes_; }
