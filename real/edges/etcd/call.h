@@ -44,6 +44,10 @@ class Call {
   /// For a caller who has not logged in: a large request finishes the call without being parsed.
   virtual void refuse_large_requests() = 0;
 
+  /// From now on the call's connection is not evicted. False if there is no room for that; the call is then
+  /// finished.
+  virtual bool begin_watch() { return true; }
+
   /// Also waits for congestion to end. False if no request follows.
   Task<bool> read(Message& request) {
     while (is_open()) {

@@ -206,6 +206,7 @@ Task<Status> observe_leaders(Context& context) {
   v3electionpb::LeaderRequest request;
   const bool has_request = co_await context.call->read(request);
   if (!has_request) co_return kNoRequest;
+  if (!context.call->begin_watch()) co_return kOk;
   const store::KeyRange candidates = store::range_of(request.name() + '/', "", "");
   v3electionpb::LeaderResponse leader;
   const EventVisitor until_deposed = [&](const store::Event& event) {

@@ -91,8 +91,9 @@ Task<machine::Outcome> Context::submit(node::Ask ask) {
 Task<Status> Context::read_space(store::SpaceReply& space) {
   const store::GetSpaceRequest request{.space = kSpace};
   const machine::Outcome outcome = co_await run(request);
-  if (outcome) space = reply_in<store::SpaceReply>(*outcome);
-  co_return status_of(outcome);
+  if (!outcome) co_return status_of(outcome);
+  space = reply_in<store::SpaceReply>(*outcome);
+  co_return space.importing ? kImporting : kOk;
 }
 
 Task<Status> Context::read_revision(pb::ResponseHeader& header) {

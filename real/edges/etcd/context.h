@@ -36,6 +36,7 @@ struct Backend {
   /// Null if the node has no disk.
   ReclaimSpace reclaim_space{};
   int txn_operations_max = 0;
+  bool is_sending_snapshot = false;
   /// The group has had no leader for longer than an ordinary election takes.
   bool is_leaderless = false;
   bool is_retired = false;

@@ -1,9 +1,6 @@
 #include "real/edges/etcd/leases.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <charconv>
 #include <deque>
 
 #include "real/edges/etcd/logins.h"
@@ -13,11 +10,6 @@
 namespace pawl::real::etcd {
 namespace {
 
-constexpr std::int64_t kTtlSecondsMin = 2;
-constexpr std::int64_t kTtlSecondsMax = 9'000'000'000;
-/// The longest time to live of a key: 100 years.
-constexpr std::int64_t kTimerSecondsMax = 3'155'760'000;
-constexpr const char* kTimerPrefix = "timers/";
 constexpr std::size_t kConcurrentRenewalsMax = 256;
 
 bool may_use_leases(const Context& context) {
@@ -26,17 +18,8 @@ bool may_use_leases(const Context& context) {
   }) || context.permits(auth::Right::Write, {});
 }
 
-bool has_timer(const Lease& lease) { return seconds(lease.ttl_seconds) > kLeaseMax; }
-
-/// The token is unique even if a lease ID is used again.
-std::string timer_key(const Lease& lease) { return fmt::format("{}{}", kTimerPrefix, lease.token); }
-
 Task<machine::Outcome> start_timer(Context& context, const Lease& lease) {
-  return context.run(store::SetKeyRequest{
-      .space = kMetaSpace,
-      .key = timer_key(lease),
-      .value = Bytes(lease_lock(lease.id)),
-      .ttl_ms = static_cast<std::uint64_t>(std::min(lease.ttl_seconds, kTimerSecondsMax)) * 1000});
+  return context.run(lease.timer());
 }
 
 Task<machine::Outcome> delete_timer(Context& context, const std::string& key) {
@@ -44,7 +27,7 @@ Task<machine::Outcome> delete_timer(Context& context, const std::string& key) {
 }
 
 Task<Status> read_timer(Context& context, const Lease& lease, Duration& left) {
-  const store::GetKeyRequest get{.space = kMetaSpace, .key = timer_key(lease)};
+  const store::GetKeyRequest get{.space = kMetaSpace, .key = lease.timer_key()};
   const machine::Outcome outcome = co_await context.run(get);
   if (!outcome) co_return status_of(outcome);
   const auto& timer = reply_in<store::GetKeyReply>(*outcome).entry;
@@ -60,7 +43,7 @@ Task<machine::Outcome> renew_lock(Context& context, const Lease& lease, Duration
 Task<Status> follow_timer(Context& context, const store::KeyValue& timer) {
   Lease lease;
   Status status = co_await find_lease(context, lease_id(timer.value.view()), lease);
-  if (status == kLeaseNotFound || (status.ok() && timer_key(lease) != timer.key))
+  if (status == kLeaseNotFound || (status.ok() && lease.timer_key() != timer.key))
     co_return status_of(co_await delete_timer(context, timer.key));
   Duration left;
   if (status.ok()) status = co_await read_timer(context, lease, left);
@@ -72,7 +55,7 @@ Task<Status> follow_timer(Context& context, const store::KeyValue& timer) {
 Task<Status> keep_alive(Context& context, pb::LeaseKeepAliveResponse& response) {
   Lease lease;
   Status status = co_await find_lease(context, response.id(), lease);
-  if (status.ok() && has_timer(lease)) status = status_of(co_await start_timer(context, lease));
+  if (status.ok() && lease.has_timer()) status = status_of(co_await start_timer(context, lease));
   if (status.ok()) status = status_of(co_await renew_lock(context, lease, seconds(lease.ttl_seconds)));
   if (status.ok()) response.set_ttl(lease.ttl_seconds);
   if (status == kLeaseNotFound) co_return kOk;
@@ -83,7 +66,7 @@ Task<Status> keep_alive(Context& context, pb::LeaseKeepAliveResponse& response) 
 Task<Status> find_attached_keys(Context& context, const Lease& lease,
                                 google::protobuf::RepeatedPtrField<std::string>& keys) {
   const machine::Guard session{lease_lock(lease.id), lease.token};
-  const store::ScanKeysRequest scan{.space = kSpace, .omit_values = true};
+  store::ScanKeysRequest scan{.space = kSpace, .omit_values = true, .of_session = session};
   bool is_permitted = true;
   const KeyVisitor collect = [&](const store::KeyValue& entry) {
     if (entry.session != session) return true;
@@ -91,12 +74,15 @@ Task<Status> find_attached_keys(Context& context, const Lease& lease,
     context.memory.add(sizeof entry.key + entry.key.size());
     return is_permitted = context.permits(auth::Right::Read, key_range(entry.key, ""));
   };
-  Status status;
-  do {
+  Status status = co_await for_each_key(context, scan, collect);
+  // Below feature level 4, a leader may not know of the index.
+  for (bool needs_scan = status.code == Code::FailedPrecondition; needs_scan;
+       needs_scan = status == kCompacted) {
+    scan.of_session.reset();
     keys.Clear();
     context.memory.set(0);
     status = co_await for_each_key(context, scan, collect);
-  } while (status == kCompacted);
+  }
   if (!is_permitted) co_return kPermissionDenied;
   co_return status;
 }
@@ -116,11 +102,8 @@ Task<Status> find_lease(Context& context, std::int64_t id, Lease& lease) {
   if (failed_with(outcome, ErrorCode::NotFound)) co_return kLeaseNotFound;
   if (!outcome) co_return status_of(outcome);
   const auto& locked = std::get<machine::Locked>(*outcome);
-  const std::string& owner = locked.lock.owner;
-  lease = {
-      .id = id, .token = locked.lock.token, .user = owner.substr(owner.find(' ') + 1), .left = locked.left};
-  std::from_chars(owner.data(), owner.data() + owner.size(), lease.ttl_seconds);
-  lease.ttl_seconds = std::clamp(lease.ttl_seconds, kTtlSecondsMin, kTtlSecondsMax);
+  lease = Lease::of(locked.lock);
+  lease.left = locked.left;
   co_return kOk;
 }
 
@@ -147,15 +130,14 @@ Task<Status> grant_lease(Context& context, const pb::LeaseGrantRequest& request,
   if (context.user) lease.user = context.user->name;
   if (Status status = co_await context.read_revision(*response.mutable_header()); !status.ok())
     co_return status;
-  const machine::LockAcquire acquire{.name = lease_lock(lease.id),
-                                     .owner = fmt::format("{} {}", lease.ttl_seconds, lease.user),
-                                     .lease = std::min(seconds(lease.ttl_seconds), kLeaseMax)};
+  const machine::LockAcquire acquire{
+      .name = lease_lock(lease.id), .owner = lease.owner(), .lease = lease.lock_lease()};
   const machine::Outcome outcome = co_await context.write(acquire);
   if (!outcome) co_return status_of(outcome);
   lease.token = std::get<machine::Locked>(*outcome).lock.token;
   response.set_id(lease.id);
   response.set_ttl(lease.ttl_seconds);
-  if (!has_timer(lease)) co_return kOk;
+  if (!lease.has_timer()) co_return kOk;
   // Even if the client has gone, the lease must not stay without its timer.
   Context uncancelable(context.backend);
   const machine::Outcome timer = co_await start_timer(uncancelable, lease);
@@ -174,7 +156,7 @@ Task<Status> revoke_lease(Context& context, const pb::LeaseRevokeRequest& reques
   if (status.ok()) status = status_of(co_await context.write(release));
   if (!status.ok()) co_return status;
   // If this fails, renew_long_leases() deletes the timer.
-  if (has_timer(lease)) co_await delete_timer(context, timer_key(lease));
+  if (lease.has_timer()) co_await delete_timer(context, lease.timer_key());
   status = co_await context.read_revision(*response.mutable_header());
   co_return status.ok() ? kOk : kTimedOut;
 }
@@ -184,7 +166,7 @@ Task<Status> describe_lease(Context& context, const pb::LeaseTimeToLiveRequest& 
   if (!may_use_leases(context)) co_return kPermissionDenied;
   Lease lease;
   Status status = co_await find_lease(context, request.id(), lease);
-  if (status.ok() && has_timer(lease)) status = co_await read_timer(context, lease, lease.left);
+  if (status.ok() && lease.has_timer()) status = co_await read_timer(context, lease, lease.left);
   if (status.ok() && request.keys())
     status = co_await find_attached_keys(context, lease, *response.mutable_keys());
   if (!status.ok() && status != kLeaseNotFound) co_return status;
@@ -199,19 +181,26 @@ Task<Status> describe_lease(Context& context, const pb::LeaseTimeToLiveRequest& 
 Task<Status> list_leases(Context& context, const pb::LeaseLeasesRequest& /*request*/,
                          pb::LeaseLeasesResponse& response) {
   if (!may_use_leases(context)) co_return kPermissionDenied;
+  const std::function<void(const Lease&)> add = [&](const Lease& lease) {
+    response.add_leases()->set_id(lease.id);
+    context.memory.add(sizeof(pb::LeaseStatus));
+  };
+  if (Status status = co_await for_each_lease(context, add); !status.ok()) co_return status;
+  co_return co_await context.read_revision(*response.mutable_header());
+}
+
+Task<Status> for_each_lease(Context& context, const std::function<void(const Lease&)>& visit) {
   machine::LockList list{.prefix = kLeasePrefix, .limit = kListPageMax};
   while (context.memory.fits()) {
     const machine::Outcome outcome = co_await context.query(list);
     if (!outcome) co_return status_of(outcome);
     const auto& page = std::get<machine::LocksListed>(*outcome);
     for (const machine::ListedClaim& claim : page.claims) {
-      if (const std::int64_t id = lease_id(claim.lock.name); id != 0 && claim.holds)
-        response.add_leases()->set_id(id);
+      if (const Lease lease = Lease::of(claim.lock); lease.id != 0 && claim.holds) visit(lease);
       list.after = claim.lock.name;
       list.after_token = claim.lock.token;
     }
-    if (!page.more) co_return co_await context.read_revision(*response.mutable_header());
-    context.memory.add(page.claims.size() * sizeof(pb::LeaseStatus));
+    if (!page.more) co_return kOk;
   }
   co_return kTooManyRequests;
 }

@@ -1,26 +1,15 @@
 #pragma once
-// The Lease service. A lease is a lock, which its keys have as their session. The lock's owner text holds the
-// granted TTL and the granting user.
-//
-// A lock lasts at most a day. A longer lease also has a timer, a key of kMetaSpace with the lease's TTL, and
-// every node renews the lock for as long as the timer has left. Renewals never shorten a lock, so they need
-// no coordination.
+// The Lease service (lease_format.h).
 
 #include "real/edges/etcd/context.h"
+#include "real/edges/etcd/lease_format.h"
 
 namespace pawl::real::etcd {
 
-struct Lease {
-  std::int64_t id = 0;
-  std::uint64_t token = 0;
-  std::int64_t ttl_seconds = 0;
-  /// Empty if access control was off.
-  std::string user{};
-  /// Of the lock.
-  Duration left{};
-};
-
 Task<Status> find_lease(Context& context, std::int64_t id, Lease& lease);
+/// Visits the leases in the order of their unsigned IDs. It stops with an error if `context.memory` is used
+/// up.
+Task<Status> for_each_lease(Context& context, const std::function<void(const Lease&)>& visit);
 /// Must run several times a day.
 Task<Status> renew_long_leases(Context& context);
 

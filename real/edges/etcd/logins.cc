@@ -122,6 +122,17 @@ Task<Status> identify(Context& context) {
   co_return metadata.certificate_name.empty() ? kNoUser : kPermissionDenied;
 }
 
+Task<Status> get_auth_status(Context& context, const pb::AuthStatusRequest& /*request*/,
+                             pb::AuthStatusResponse& response) {
+  if (Status status = co_await await_policy(context); !status.ok()) co_return status;
+  response.set_enabled(!context.backend.gateway.access().is_open());
+  const store::GetSpaceRequest policy{.space = std::string(auth::kPolicySpace)};
+  const machine::Outcome outcome = co_await context.run(policy);
+  if (!outcome) co_return status_of(outcome);
+  response.set_authrevision(reply_in<store::SpaceReply>(*outcome).revision);
+  co_return co_await context.read_revision(*response.mutable_header());
+}
+
 Task<Status> authenticate(Context& context, const pb::AuthenticateRequest& request,
                           pb::AuthenticateResponse& response) {
   context.login =

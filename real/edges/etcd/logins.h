@@ -13,5 +13,7 @@ Task<Status> identify(Context& context);
 
 Task<Status> authenticate(Context& context, const pb::AuthenticateRequest& request,
                           pb::AuthenticateResponse& response);
+Task<Status> get_auth_status(Context& context, const pb::AuthStatusRequest& request,
+                             pb::AuthStatusResponse& response);
 
 }  // namespace pawl::real::etcd

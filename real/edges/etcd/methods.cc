@@ -5,10 +5,12 @@
 
 #include "real/edges/etcd/cluster.h"
 #include "real/edges/etcd/concurrency.h"
+#include "real/edges/etcd/health.h"
 #include "real/edges/etcd/kv.h"
 #include "real/edges/etcd/leases.h"
 #include "real/edges/etcd/logins.h"
 #include "real/edges/etcd/serializable.h"
+#include "real/edges/etcd/snapshot/snapshot.h"
 #include "real/edges/etcd/txn.h"
 #include "real/edges/etcd/watch_stream.h"
 
@@ -77,7 +79,11 @@ constexpr auto kMethods = std::to_array<Method>({
     {"/etcdserverpb.Maintenance/Status", "maintenance/status", unary<get_status>, Method::Kind::Public},
     {"/etcdserverpb.Maintenance/Alarm", "maintenance/alarm", unary<list_alarms>, Method::Kind::Public},
     {"/etcdserverpb.Maintenance/Defragment", "maintenance/defragment", unary<defragment>},
+    {"/etcdserverpb.Maintenance/Snapshot", "maintenance/snapshot", send_snapshot, Method::Kind::Stream},
     {"/etcdserverpb.Auth/Authenticate", "auth/authenticate", unary<authenticate>, Method::Kind::Public},
+    {"/etcdserverpb.Auth/AuthStatus", "auth/status", unary<get_auth_status>, Method::Kind::Public},
+    {"/grpc.health.v1.Health/Check", "", check_grpc_health, Method::Kind::Public},
+    {"/grpc.health.v1.Health/Watch", "", watch_grpc_health, Method::Kind::PublicStream},
 });
 
 /// For the methods whose paths begin like these.
@@ -92,7 +98,6 @@ constexpr auto kSubstitutes = std::to_array<Substitute>({
     {"/etcdserverpb.Auth/Role", "auth/role/", "pawl role"},
     {"/etcdserverpb.Auth/Auth", "auth/", "pawl auth"},
     {"/etcdserverpb.Cluster/Member", "cluster/member/", "pawl member"},
-    {"/etcdserverpb.Maintenance/Snapshot", "maintenance/snapshot", "pawl backup"},
     {"/etcdserverpb.Maintenance/MoveLeader", "maintenance/transfer-leadership", "pawl leader transfer"},
     {"/etcdserverpb.Maintenance/Hash", "maintenance/hash", "pawl group list --format json"},
     {"/etcdserverpb.Maintenance/Downgrade", "maintenance/downgrade", "pawl upgrade"},
@@ -119,7 +124,7 @@ Status unimplemented(std::string_view path) {
 const Method* find_json_method(std::string_view path) {
   // The lease methods also have older paths.
   if (path.starts_with("kv/lease/")) path.remove_prefix(path.find('/') + 1);
-  return find_method(path, &Method::json_path);
+  return path.empty() ? nullptr : find_method(path, &Method::json_path);
 }
 
 }  // namespace pawl::real::etcd

@@ -14,6 +14,7 @@ struct Method {
   enum class Kind : std::uint8_t {
     /// Unary, and needs no credentials.
     Public,
+    PublicStream,
     Unary,
     /// Unary, and may wait without limit.
     Blocking,
@@ -23,12 +24,13 @@ struct Method {
   };
 
   std::string_view grpc_path;
-  /// Without the version prefix.
+  /// Without the version prefix; empty if there is none.
   std::string_view json_path;
   Task<Status> (*handler)(Context&);
   Kind kind = Kind::Unary;
 
-  bool is_stream() const { return kind == Kind::Stream || kind == Kind::Watch; }
+  bool is_stream() const { return kind == Kind::Stream || kind == Kind::Watch || kind == Kind::PublicStream; }
+  bool is_public() const { return kind == Kind::Public || kind == Kind::PublicStream; }
 };
 
 // Null if there is none.

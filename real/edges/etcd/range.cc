@@ -138,7 +138,7 @@ Task<Status> for_each_key(Context& context, const store::ScanKeysRequest& first,
     const auto& page = reply_in<store::ScanKeysReply>(*outcome);
     if (!std::ranges::all_of(page.entries, std::cref(visit)) || page.next.empty()) co_return kOk;
     scan.start = page.next;
-    scan.revision = page.revision;
+    if (!scan.of_session) scan.revision = page.revision;
   }
   co_return kTooManyRequests;
 }

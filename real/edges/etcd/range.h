@@ -39,7 +39,7 @@ Task<Status> read_range(Context& context, const pb::RangeRequest& request, std::
 
 /// Returns false to stop.
 using KeyVisitor = std::function<bool(const store::KeyValue&)>;
-/// Visits all pages of the scan at one revision.
+/// Visits all pages of the scan at one revision. Those of a session are each read at the current one.
 Task<Status> for_each_key(Context& context, const store::ScanKeysRequest& first, const KeyVisitor& visit);
 
 }  // namespace pawl::real::etcd

@@ -80,9 +80,9 @@ class StoreService final : public Service {
   Task<Status> run(const Method& method, std::unique_ptr<Call> call) {
     Context context(backend_, call.get());
     if (method.is_stream() || method.kind == Method::Kind::Blocking) long_calls_.insert(call.get());
-    if (method.kind == Method::Kind::Public) call->refuse_large_requests();
+    if (method.is_public()) call->refuse_large_requests();
     Status status;
-    if (method.kind != Method::Kind::Public && method.kind != Method::Kind::Watch) {
+    if (!method.is_public() && method.kind != Method::Kind::Watch) {
       if (!is_initialized_) status = co_await initialize(context);
       if (status.ok()) status = co_await identify(context);
     }
@@ -118,7 +118,7 @@ class StoreService final : public Service {
     const NodeStatus node = co_await read_node_status(backend_);
     Status status;
     if (space_group(node).leader == kNobody) status = co_await probe();
-    if (status.ok()) leader_seen_at_ = read_monotonic();
+    if (status.ok() || status == kImporting) leader_seen_at_ = read_monotonic();
     backend_.is_leaderless = read_monotonic() - leader_seen_at_ >= kLeaderlessTimeout;
     if (!backend_.is_leaderless) co_return kOk;
     for (Call* call : long_calls_)

@@ -25,6 +25,8 @@ inline constexpr KnownStatus kCanceled{Code::Canceled, "context canceled"};
 inline constexpr KnownStatus kNoRequest{Code::InvalidArgument, "pawl: the call has no request"};
 inline constexpr KnownStatus kUnimplemented{Code::Unimplemented, "pawl: this method is not implemented"};
 inline constexpr KnownStatus kResponseTooLarge{Code::ResourceExhausted, "pawl: the response is too large"};
+inline constexpr KnownStatus kImporting{
+    Code::FailedPrecondition, "pawl: an import into the space etcd is not finished; nothing was changed"};
 inline constexpr KnownStatus kEmptyKey{Code::InvalidArgument, "etcdserver: key is not provided"};
 inline constexpr KnownStatus kKeyNotFound{Code::InvalidArgument, "etcdserver: key not found"};
 inline constexpr KnownStatus kValueProvided{Code::InvalidArgument, "etcdserver: value is provided"};

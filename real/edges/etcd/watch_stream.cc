@@ -119,6 +119,7 @@ class WatchStream {
         co_return status;
       const Status identity = co_await identify(context_);
       if (!identity.ok() && !is_denial(identity)) co_return identity;
+      if (identity.ok() && !call_.begin_watch()) co_return kOk;
       for (const pb::WatchRequest& request : requests) {
         if (request.has_create_request()) create(request.create_request(), space, identity, is_stale);
         if (request.has_cancel_request())

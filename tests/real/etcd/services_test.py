@@ -10,7 +10,7 @@ from etcd_client import METHODS, ROOT, Gateway, Grpc, Refused, campaign, etcd, p
 from etcd_fixture import BIN, EtcdTest, pawl_only
 
 NO_LEASE = "etcdserver: requested lease not found"
-SERVED = {"Status", "MemberList", "Authenticate", "Alarm", "Defragment"} | {
+SERVED = {"Status", "MemberList", "Authenticate", "Alarm", "Defragment", "Snapshot"} | {
     name for name, method in METHODS.items()
     if method.path.split("/")[1].split(".")[1] in ("KV", "Watch", "Lease", "Lock", "Election")}
 

@@ -18,6 +18,13 @@ ExchangeCall::ExchangeCall(std::shared_ptr<http::Exchange> exchange, bool is_str
 
 void ExchangeCall::refuse_large_requests() { request_bytes_max_ = http::kAnonymousRequestBytesMax; }
 
+bool ExchangeCall::begin_watch() {
+  const std::string refusal = exchange_->begin_watch();
+  // After this code, etcd's client tries its next endpoint.
+  if (!refusal.empty()) finish({Code::Unavailable, "pawl: " + refusal});
+  return refusal.empty();
+}
+
 Call::Input ExchangeCall::try_read(Message& request) {
   if (exchange_->has_overflowed()) finish(kTooManyRequests);
   if (!is_open()) return Input::End;

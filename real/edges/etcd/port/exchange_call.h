@@ -19,6 +19,7 @@ class ExchangeCall : public Call {
   bool is_congested() const final { return exchange_->is_congested(); }
   Signal& changed() final { return exchange_->changed; }
   void refuse_large_requests() final;
+  bool begin_watch() final;
 
  protected:
   /// Consumes one message. False if it is incomplete.

@@ -2,6 +2,7 @@
 
 #include "real/edges/etcd/port/grpc_call.h"
 #include "real/edges/etcd/port/json_call.h"
+#include "real/edges/etcd/port/metrics.h"
 #include "real/edges/http/grpc_framing.h"
 #include "real/edges/http/monitoring.h"
 #include "real/edges/http/origin.h"
@@ -74,7 +75,8 @@ void EtcdPort::serve(std::shared_ptr<http::Exchange> exchange) {
 
 Task<bool> EtcdPort::serve_page(std::shared_ptr<http::Exchange> exchange) {
   std::string path = http::probed_page(exchange->request).value_or(exchange->request.path);
-  exchange->respond(co_await http::monitoring_page(exchange->port, *host_, host_->meter(), std::move(path)));
+  exchange->respond(
+      co_await http::monitoring_page(exchange->port, *host_, host_->meter(), std::move(path), etcd_metrics));
   co_return true;
 }
 
