@@ -10,6 +10,7 @@
 #include "core/base/limits.h"
 #include "core/wire/utf8.h"
 #include "real/cli/access_command.h"
+#include "real/cli/etcd/command.h"
 #include "real/cli/help.h"
 #include "real/cli/option_mistakes.h"
 #include "real/cli/resume_command.h"
@@ -202,6 +203,7 @@ std::pair<std::size_t, std::size_t> plain_count(Verb verb) {
     case Verb::Resume:
     case Verb::Export:
     case Verb::Import:
+    case Verb::Etcd:
     case Verb::Backup:
     case Verb::Status:
     case Verb::Store:
@@ -251,6 +253,7 @@ std::expected<Command, std::string> read_command_words(std::span<const std::stri
   if (usage->verb == Verb::Access) return parse_access_command(words);
   if (usage->verb == Verb::Run) return parse_run_command(words.subspan(1), input);
   if (usage->verb == Verb::Transact) return read_transact_words(words.subspan(1), input);
+  if (usage->verb == Verb::Etcd) return parse_etcd_command(words.subspan(1));
   if (usage->verb == Verb::Resume) return parse_resume_command(words.subspan(1));
   if (usage->verb == Verb::Export || usage->verb == Verb::Import || usage->verb == Verb::Backup)
     return parse_transfer_command(*usage, words.subspan(1), input);

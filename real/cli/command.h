@@ -49,6 +49,7 @@ enum class Verb : std::uint8_t {
   Resume,
   Export,
   Import,
+  Etcd,
   Store,
   Watch,
   Begin,
@@ -60,6 +61,7 @@ enum class Verb : std::uint8_t {
 };
 
 struct AccessCommand;
+struct EtcdCommand;
 struct ExportCommand;
 struct ImportCommand;
 struct ScriptCommand;
@@ -101,6 +103,7 @@ struct Command {
   std::shared_ptr<const ExportCommand> to_export{};
   /// Import.
   std::shared_ptr<const ImportCommand> to_import{};
+  std::shared_ptr<const EtcdCommand> etcd{};
   /// Resume: how many values each suspended sequence skips.
   std::optional<std::int64_t> skip{};
   /// Backup: how many remain in the directory.

@@ -85,6 +85,7 @@ constexpr std::string_view kExamples[] = {
     "resume sequence invoices 5000",
     "export shop/ --as-of 2030-01-31T14:04:00Z",
     "import shop.jsonl --dry-run",
+    "etcd import etcd-1:2379,etcd-2:2379 --follow",
     "help lock",
     "quit",
 };
@@ -109,6 +110,7 @@ std::string_view topic_of(const Usage& usage) {
     case Verb::VerifyBackup:
     case Verb::Export:
     case Verb::Import:
+    case Verb::Etcd:
     case Verb::Resume: return "Recovery";
     case Verb::Access: return "Security";
     case Verb::Help:

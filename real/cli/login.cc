@@ -32,16 +32,22 @@ Secret read_secret_file(const std::string& path) {
   return text;
 }
 
-Secret read_password(const std::string& file, bool is_new) {
+struct PasswordSource {
+  const char* variable;
+  const char* flags;
+  const char* prompt;
+  bool asks_twice = false;
+};
+
+Secret read_password(const std::string& file, const PasswordSource& source) {
   if (!file.empty()) return read_secret_file(file);
-  const char* variable = is_new ? "PAWL_NEW_PASSWORD" : "PAWL_PASSWORD";
-  if (std::string text = api::environment_text(variable); !text.empty()) return text;
+  if (std::string text = api::environment_text(source.variable); !text.empty()) return text;
   if (::isatty(STDIN_FILENO) == 0)
-    return std::unexpected(fmt::format("no terminal to ask for the password: set {} or use {}", variable,
-                                       is_new ? "--new-password-file or --no-password" : "--password-file"));
+    return std::unexpected(
+        fmt::format("no terminal to ask for the password: set {} or use {}", source.variable, source.flags));
   std::array<char, auth::kPasswordBytesMax + 1> typed{};
-  if (EVP_read_pw_string(typed.data(), auth::kPasswordBytesMax,
-                         is_new ? "New password: " : "Password: ", is_new ? 1 : 0) != 0)
+  if (EVP_read_pw_string(typed.data(), auth::kPasswordBytesMax, source.prompt, source.asks_twice ? 1 : 0) !=
+      0)
     return std::unexpected("no password was entered, or the two entries differ");
   return typed.data();
 }
@@ -72,13 +78,21 @@ std::expected<void, std::string> log_in(const LoginFlags& flags) {
   if (user.empty()) return std::unexpected("--password-file requires --user");
   if (user.contains(':'))
     return std::unexpected("--user takes only a name: set PAWL_PASSWORD or use --password-file");
-  const Secret password = read_password(flags.password_file, false);
+  const Secret password =
+      read_password(flags.password_file, {"PAWL_PASSWORD", "--password-file", "Password: "});
   if (!password) return std::unexpected(password.error());
   api::set_credentials(user, *password);
   follow_secret_file(user, flags.password_file);
   return {};
 }
 
-Secret read_new_password(const std::string& file) { return read_password(file, true); }
+Secret read_new_password(const std::string& file) {
+  return read_password(file,
+                       {"PAWL_NEW_PASSWORD", "--new-password-file or --no-password", "New password: ", true});
+}
+
+Secret read_source_password(const std::string& file) {
+  return read_password(file, {"PAWL_SOURCE_PASSWORD", "--source-password-file", "Password of etcd's user: "});
+}
 
 }  // namespace pawl::real::cli

@@ -16,5 +16,8 @@ struct LoginFlags {
 std::expected<void, std::string> log_in(const LoginFlags& flags);
 /// From `file` unless that is empty, else from PAWL_NEW_PASSWORD, else from the terminal.
 std::expected<std::string, std::string> read_new_password(const std::string& file);
+/// Of a user of etcd: from `file` unless that is empty, else from PAWL_SOURCE_PASSWORD, else from the
+/// terminal.
+std::expected<std::string, std::string> read_source_password(const std::string& file);
 
 }  // namespace pawl::real::cli

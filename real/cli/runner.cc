@@ -21,6 +21,7 @@
 #include "real/cli/backup_command.h"
 #include "real/cli/backup_export.h"
 #include "real/cli/cluster_export.h"
+#include "real/cli/etcd/command.h"
 #include "real/cli/groups.h"
 #include "real/cli/health.h"
 #include "real/cli/help.h"
@@ -123,6 +124,7 @@ int Runner::dispatch(const Command& command) {
       return command.to_export->backup ? export_from_backup(*command.to_export)
                                        : export_from_cluster(session_, flags_.timeout, *command.to_export);
     case Verb::Import: return report(run_import(session_, flags_, *command.to_import));
+    case Verb::Etcd: return report(run_etcd_command(session_, flags_, *command.etcd));
     case Verb::Resume: return report(run_resume(session_, flags_, command));
     case Verb::Lock:
     case Verb::ExtendLock:

@@ -9,7 +9,7 @@
 namespace pawl::real::cli {
 namespace {
 
-constexpr std::array<Usage, 41> kUsages{{
+constexpr std::array<Usage, 42> kUsages{{
     {Verb::ListSpaces, "list-spaces", "[PREFIX]",
      "list the named spaces in which you have any right, or those that start with PREFIX"},
     {Verb::Create, "create-sequence",
@@ -117,6 +117,13 @@ constexpr std::array<Usage, 41> kUsages{{
      "write the keys of an export, or of - for standard input; --overwrite replaces existing keys; --skip "
      "also "
      "imports sequences, which continue COUNT values after their exported ones"},
+    {Verb::Etcd, "etcd",
+     "import SOURCE [--follow] [--dry-run] [--source-ca FILE] [--source-cert FILE] [--source-key FILE] "
+     "[--source-user NAME] [--source-password-file FILE] | import --abandon",
+     "copy the keys, revisions and leases of the etcd at the addresses SOURCE into the space etcd, or resume "
+     "doing so; "
+     "--follow applies etcd's changes until Enter or SIGUSR1; --dry-run only checks that the data fits; "
+     "--abandon deletes an unfinished import"},
     {Verb::Help, "help", "[COMMAND]", "list the commands, or show the options of one"},
     {Verb::Quit, "quit", "", "exit the shell (also: exit, Ctrl-D)"},
     {Verb::Quit, "exit", "", ""},
