@@ -20,6 +20,10 @@ add_test(NAME kube_campaign
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/kube.py --bin ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(kube_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 900 SKIP_RETURN_CODE 77)
 
+add_test(NAME kube_move_campaign
+         COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/kube_move.py --bin ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(kube_move_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 900 SKIP_RETURN_CODE 77)
+
 add_test(NAME proxied_restart_campaign
          COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/proxied_restart.py --bin ${CMAKE_BINARY_DIR}/bin)
 set_tests_properties(proxied_restart_campaign PROPERTIES LABELS "real;campaign" TIMEOUT 900 SKIP_RETURN_CODE 77)

@@ -22,8 +22,8 @@ class ApiServer:
                         f"subjectAltName=IP:{nodes.LOOPBACK}", "-keyout", "key", "-out", "cert"],
                        cwd=self.directory, check=True, capture_output=True)
         self.tls = ssl.create_default_context(cafile=self.directory / "cert")
-        flags = {"etcd-servers": ",".join(f"http://{address}" for address in servers.addresses),
-                 **dict.fromkeys(("bind-address", "advertise-address", "external-hostname"), nodes.LOOPBACK),
+        self.servers = servers
+        flags = {**dict.fromkeys(("bind-address", "advertise-address", "external-hostname"), nodes.LOOPBACK),
                  "secure-port": self.port, "endpoint-reconciler-type": "none", "cert-dir": ".",
                  "service-cluster-ip-range": "127.0.1.0/24", "token-auth-file": "tokens", "anonymous-auth": "false",
                  "service-account-issuer": f"https://{nodes.LOOPBACK}:{self.port}",
@@ -35,7 +35,8 @@ class ApiServer:
     def running(self, *flags):
         log_path = self.directory / "kube.log"
         with open(log_path, "wb") as log:
-            process = nodes.start([*self.command, *flags], cwd=self.directory, env={}, stdout=log, stderr=log)
+            store = "--etcd-servers=" + ",".join(f"http://{address}" for address in self.servers.addresses)
+            process = nodes.start([*self.command, store, *flags], cwd=self.directory, env={}, stdout=log, stderr=log)
 
         def is_ready():
             campaign.require(process.poll() is None, "kube-apiserver exited")

@@ -1,4 +1,4 @@
-"""Clusters on loopback that serve the etcd API: pawl, or etcd itself. Both run with default flags."""
+"""Clusters on loopback that serve the etcd API: pawl, or etcd itself. Both have default flags unless told otherwise."""
 
 import abc
 import contextlib
@@ -8,7 +8,7 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from . import campaign, nodes
@@ -37,6 +37,8 @@ class Servers(abc.ABC):
         self.directory = directory
         self.addresses = free_addresses(count)
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        # For the members that start from now on.
+        self.flags: list[str] = []
 
     @abc.abstractmethod
     def start(self, member: int) -> None:
@@ -70,6 +72,7 @@ class Pawl(Servers):
 
     def start(self, member: int) -> None:
         node = self.cluster.nodes[member]
+        node.command += [flag for flag in self.flags if flag not in node.command]
         node.start()
         assert node.process
         self.processes[member] = node.process
@@ -89,11 +92,19 @@ class Etcd(Servers):
         command = [shutil.which("etcd"), "--name", f"n{member}",
                    "--initial-cluster", ",".join(f"n{i}={url}" for i, url in enumerate(self.peers)),
                    "--listen-client-urls", client, "--advertise-client-urls", client,
-                   "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer]
+                   "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, *self.flags]
         with open(self.directory / f"node-{member + 1}.log", "ab") as log:
             # etcd 3.4 starts on 64-bit Arm only with this variable.
             self.processes[member] = nodes.start(command, cwd=self.directory, stdout=log, stderr=log,
                                                  env={"ETCD_UNSUPPORTED_ARCH": "arm64"})
+
+    def restore(self, snapshot: pathlib.Path) -> None:
+        """Before the members start."""
+        for member, peer in enumerate(self.peers):
+            subprocess.run([shutil.which("etcdutl") or "etcdctl", "snapshot", "restore", str(snapshot),
+                            "--name", f"n{member}", "--initial-advertise-peer-urls", peer,
+                            "--initial-cluster", ",".join(f"n{i}={url}" for i, url in enumerate(self.peers))],
+                           cwd=self.directory, check=True, capture_output=True)
 
     def leader(self) -> int:
         self.wait_until_serving()
@@ -105,10 +116,14 @@ class Etcd(Servers):
 
 
 @contextlib.contextmanager
-def running(programs: pathlib.Path | None, count: int) -> Iterator[Servers]:
-    """A new cluster of pawl from the directory `programs`, or of etcd if that is None."""
+def running(programs: pathlib.Path | None, count: int, flags: Sequence[str] = (),
+            snapshot: pathlib.Path | None = None) -> Iterator[Servers]:
+    """A new cluster of pawl from the directory `programs`, or if that is None of etcd, empty or from a snapshot."""
     with tempfile.TemporaryDirectory(prefix="pawl-etcd-") as name:
         servers = Pawl(pathlib.Path(name), count, programs) if programs else Etcd(pathlib.Path(name), count)
+        servers.flags += flags
+        if snapshot and isinstance(servers, Etcd):
+            servers.restore(snapshot)
         try:
             for member in range(count):
                 servers.start(member)
