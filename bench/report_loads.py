@@ -2,9 +2,11 @@
 
 import contextlib
 import dataclasses
+import functools
 import json
 import os
 import pathlib
+import statistics
 import subprocess
 import tempfile
 import time
@@ -28,6 +30,8 @@ class Row:
     ours: Figure
     theirs: Figure
     unit: str = "/s"
+    # Of each round.
+    ratios: Sequence[float] = ()
 
 
 @dataclasses.dataclass(frozen=True)
@@ -35,6 +39,19 @@ class Settings:
     programs: pathlib.Path
     seconds: float
     key_counts: Sequence[int]
+    rounds: int
+
+
+def median_of(figures: Sequence[Figure]) -> Figure:
+    times = [it.cpu_us for it in figures if it.cpu_us is not None]
+    return Figure(statistics.median(it.value for it in figures), statistics.median(times) if times else None)
+
+
+def alternate(settings: Settings, title: str, ours: Callable[[], Figure], theirs: Callable[[], Figure],
+              unit: str = "/s") -> Row:
+    rounds = [(ours(), theirs()) for _ in range(settings.rounds)]
+    return Row(title, median_of([it[0] for it in rounds]), median_of([it[1] for it in rounds]), unit,
+               [a.value / b.value for a, b in rounds])
 
 
 def run(*command: object, stdin: bytes = b"") -> str:
@@ -85,26 +102,34 @@ def pids_of(servers: etcd.Servers) -> list[int]:
 
 
 @contextlib.contextmanager
-def running_pawl(settings: Settings) -> Iterator[etcd.Pawl]:
-    with etcd.running(settings.programs, 3) as servers:
+def running_pawl(settings: Settings, count: int = 3) -> Iterator[etcd.Pawl]:
+    with etcd.running(settings.programs, count) as servers:
         assert isinstance(servers, etcd.Pawl)
-        campaign.wait_for(lambda: len(set(servers.cluster.group_leaders())) == 3, "the leaders did not spread")
+        campaign.wait_for(lambda: len(set(servers.cluster.group_leaders())) == count, "the leaders did not spread")
         yield servers
 
 
 @contextlib.contextmanager
-def running_redis() -> Iterator[tuple[int, list[int]]]:
-    [port] = nodes.free_ports(1)
-    with tempfile.TemporaryDirectory(prefix="pawl-report-") as directory:
-        server = nodes.start(["redis-server", "--port", str(port), "--bind", nodes.LOOPBACK, "--save", "", "--dir",
-                              directory, "--appendonly", "yes", "--appendfsync", "always"], stdout=subprocess.DEVNULL)
-        try:
-            ping = ["redis-cli", "-p", str(port), "PING"]
-            campaign.wait_for(lambda: b"PONG" in subprocess.run(ping, capture_output=True).stdout, "no Redis")
-            yield port, [server.pid]
-        finally:
-            server.kill()
-            server.wait()
+def running_redis(count: int) -> Iterator[tuple[int, list[int]]]:
+    """A primary and its replicas."""
+    ports, pids = nodes.free_ports(count), []
+    with contextlib.ExitStack() as stack:
+        for port in ports:
+            directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="pawl-report-"))
+            replica = ["--replicaof", nodes.LOOPBACK, str(ports[0])] if port != ports[0] else []
+            server = stack.enter_context(nodes.start(
+                ["redis-server", "--port", str(port), "--bind", nodes.LOOPBACK, "--save", "", "--dir", directory,
+                 "--appendonly", "yes", "--appendfsync", "always", "--repl-diskless-sync-delay", "0", *replica],
+                stdout=subprocess.DEVNULL))
+            stack.callback(server.kill)
+            pids.append(server.pid)
+
+        def is_ready() -> bool:
+            info = subprocess.run(["redis-cli", "-p", str(ports[0]), "INFO", "replication"], capture_output=True).stdout
+            return b"role:master" in info and info.count(b"state=online") == count - 1
+
+        campaign.wait_for(is_ready, "Redis did not start")
+        yield ports[0], pids
 
 
 def redis_load(port: int, pids: Sequence[int], command: str, pipeline: int, names: int, requests: int) -> Figure:
@@ -116,14 +141,14 @@ def redis_load(port: int, pids: Sequence[int], command: str, pipeline: int, name
     return Figure(per_second, 1e6 * (cpu_seconds(pids) - before) / requests)
 
 
-def against_redis(settings: Settings) -> Iterator[Row]:
-    with running_pawl(settings) as pawl, running_redis() as redis:
+def against_redis(settings: Settings, node_count: int) -> Iterator[Row]:
+    with running_pawl(settings, node_count) as pawl, running_redis(node_count) as redis:
         servers = [(pawl.cluster.nodes[0].resp[1], pids_of(pawl)), redis]
 
         def compare(title: str, command: str, pipeline: int, names: int, per_second: int) -> Row:
             requests = int(per_second * settings.seconds)
-            ours, theirs = (redis_load(port, pids, command, pipeline, names, requests) for port, pids in servers)
-            return Row(title + (", pipelined" if pipeline > 1 else ""), ours, theirs)
+            ours, theirs = (functools.partial(redis_load, *it, command, pipeline, names, requests) for it in servers)
+            return alternate(settings, title + (", pipelined" if pipeline > 1 else ""), ours, theirs)
 
         def fill(command: str, numbers: range) -> None:
             for port, pids in servers:
@@ -131,7 +156,6 @@ def against_redis(settings: Settings) -> Iterator[Row]:
                 settle(pids)
 
         yield compare("`INCR` on one name", "incr", 16, 1, 400_000)
-        yield compare("`INCR` on one name", "incr", 1, 1, 30_000)
         for filled, count in zip([0, *settings.key_counts], settings.key_counts):
             fill("SET key:{:012} xxx\r\n", range(filled, count))
             fill("INCR counter:{:012}\r\n", range(filled, count))
@@ -141,6 +165,7 @@ def against_redis(settings: Settings) -> Iterator[Row]:
             yield compare(f"`SET` on {count:,} keys", "set", 16, count, 100_000)
             yield compare(f"`SET` on {count:,} keys", "set", 1, count, 20_000)
             yield compare(f"`GET` on {count:,} keys", "get", 16, count, 300_000)
+            yield compare(f"`GET` on {count:,} keys", "get", 1, count, 30_000)
 
 
 @contextlib.contextmanager
@@ -165,17 +190,20 @@ def etcd_api(settings: Settings) -> Iterator[Row]:
             servers.wait_until_serving()
             return Figure(json.loads(output)["pause_ms"])
 
-        yield Row("Write pause when the leader is killed", pause(pawl), pause(peer), "ms")
+        def compare(title: str, measure: Callable[[etcd.Servers], Figure], unit: str = "/s") -> Row:
+            return alternate(settings, title, lambda: measure(pawl), lambda: measure(peer), unit)
+
+        # etcd is fastest on a small store.
+        for title, workload in ("Put", "put"), ("Range", "range"), ("Compare-and-swap", "cas"):
+            yield compare(title, lambda it: timed(settings, pids_of(it), *command(it, workload)))
+        yield compare("Write pause when the leader is killed", pause, "ms")
         for count in settings.key_counts:
             for servers in pawl, peer:
                 run(*command(servers, "fill", "-keys", count))
                 settle(pids_of(servers))
-            for title, workload in ("Put", "put"), ("Range", "range"), ("Compare-and-swap", "cas"):
-                ours, theirs = (timed(settings, pids_of(it), *command(it, workload)) for it in (pawl, peer))
-                yield Row(f"{title}, {count:,} keys stored", ours, theirs)
-            ours, theirs = (Figure(1000 * json.loads(run(*command(it, "list", "-keys", count)))["seconds"])
-                            for it in (pawl, peer))
-            yield Row(f"Listing {count:,} keys", ours, theirs, "ms")
+            yield compare(f"Listing {count:,} keys",
+                          lambda it: Figure(1000 * json.loads(run(*command(it, "list", "-keys", count)))["seconds"]),
+                          "ms")
 
 
 def native_api(settings: Settings) -> Iterator[Row]:
@@ -197,29 +225,34 @@ def native_api(settings: Settings) -> Iterator[Row]:
         for system in "etcd", "pawl-exchange":
             result(system, "fill", *keys)
             result(system, "open-accounts", *keys, *accounts)
+
+        def compare(title: str, system: str, *words: Any) -> Row:
+            return alternate(settings, title, lambda: load(system, *words), lambda: load("etcd", *words))
+
+        def watch(system: str) -> Figure:
+            return Figure(result(system, "watch", "--clients", 1000, "--keys", 1)["p99_ms"])
+
         for title, workload in ("Put", "put"), ("Get", "get"):
-            theirs = load("etcd", workload, *keys)
-            yield Row(title, load("pawl-unary", workload, *keys), theirs)
-            yield Row(f"{title}, batched", load("pawl-exchange", workload, *keys), theirs)
+            yield compare(title, "pawl-unary", workload, *keys)
+            yield compare(f"{title}, batched", "pawl-exchange", workload, *keys)
         for title, count in ("Transfer across groups", 10_000), ("Transfer among 10 hot accounts", 10):
-            ours, theirs = (load(it, "transfer", "--keys", count, *accounts) for it in ("pawl-unary", "etcd"))
-            yield Row(title, ours, theirs)
-        ours, theirs = (Figure(result(it, "watch", "--clients", 1000, "--keys", 1)["p99_ms"])
-                        for it in ("pawl-unary", "etcd"))
-        yield Row("1,000 watchers of one key, p99", ours, theirs, "ms")
+            yield compare(title, "pawl-unary", "transfer", "--keys", count, *accounts)
+        yield alternate(settings, "1,000 watchers of one key, p99", lambda: watch("pawl-unary"),
+                        lambda: watch("etcd"), "ms")
         for title, mode, etcd_mode, clients in (("Lock and unlock", "apart", "apart", 64),
                                                 ("One lock, 100 contenders", "one", "one", 100),
                                                 ("Renewing 10,000 leases", "renew", "stream", 16)):
             flags = ["--clients", clients, "--seconds", settings.seconds, *["--leases", 10_000] * (mode == "renew")]
-            ours = timed(settings, pids_of(pawl), settings.programs / "pawl-load", "--json", "--locks", mode,
-                         "--endpoints", pawl.cluster.endpoints, *flags)
-            theirs = timed(settings, pids_of(peer), locks, "--locks", etcd_mode,
-                           "--endpoints", endpoints["etcd"], *flags)
-            yield Row(title, ours, theirs)
+            yield alternate(settings, title,
+                            lambda: timed(settings, pids_of(pawl), settings.programs / "pawl-load", "--json", "--locks",
+                                          mode, "--endpoints", pawl.cluster.endpoints, *flags),
+                            lambda: timed(settings, pids_of(peer), locks, "--locks", etcd_mode,
+                                          "--endpoints", endpoints["etcd"], *flags))
 
 
 SECTIONS: dict[str, tuple[str, Callable[[Settings], Iterator[Row]]]] = {
-    "redis": ("Redis", against_redis),
+    "redis-one": ("Redis", functools.partial(against_redis, node_count=1)),
+    "redis": ("Redis", functools.partial(against_redis, node_count=3)),
     "etcd": ("etcd", etcd_api),
     "grpc": ("etcd", native_api),
 }
