@@ -102,7 +102,8 @@ class Etcd(Servers):
         """Before the members start."""
         for member, peer in enumerate(self.peers):
             subprocess.run([shutil.which("etcdutl") or "etcdctl", "snapshot", "restore", str(snapshot),
-                            "--name", f"n{member}", "--initial-advertise-peer-urls", peer,
+                            "--name", f"n{member}", "--data-dir", f"n{member}.etcd",
+                            "--initial-advertise-peer-urls", peer,
                             "--initial-cluster", ",".join(f"n{i}={url}" for i, url in enumerate(self.peers))],
                            cwd=self.directory, check=True, capture_output=True)
 

@@ -112,6 +112,16 @@ class Quick(Base):
     def test_unfinished_import(self):
         (source, old), (target, new) = self.start(None), self.start(BIN)
         lease = old.LeaseGrant(TTL=3).ID
+        stop = threading.Event()
+
+        def renew():
+            while not stop.wait(0.3):
+                old.LeaseKeepAlive(ID=lease)
+
+        renewer = threading.Thread(target=renew)
+        renewer.start()
+        self.addCleanup(renewer.join)
+        self.addCleanup(stop.set)
         old.Put(key=b"leased", lease=lease)
         old.Put(key=b"gone")
         early_watch = self.watch(new, **EVERYTHING)
@@ -132,9 +142,7 @@ class Quick(Base):
         self.assertIn("is from etcd cluster", self.run_import(target, other.addresses[0], code=1))
 
         # The lease is older than its TTL by now, and etcd has compacted what the import has not seen.
-        for _ in range(8):
-            old.LeaseKeepAlive(ID=lease)
-            time.sleep(0.5)
+        time.sleep(3)
         old.DeleteRange(key=b"gone")
         old.Compact(revision=old.Put(key=b"later").header.revision)
         self.assertIn("reading all keys again", self.run_import(target, source.addresses[0]))
