@@ -299,14 +299,12 @@ class Http2Session final : public Session {
     if (streams_.size() >= kStreamsAlways && budget.is_full()) return false;
     Stream& stream = streams_.try_emplace(id, budget).first->second;
     stream.headers.set(kStreamBytes);
-    stream.exchange = std::make_shared<Exchange>(
-        context_.port, context_.identity,
-        [this, id] {
-          if (std::exchange(streams_.at(id).is_woken, true)) return;
-          woken_.push_back(id);
-          context_.wake();
-        },
-        context_.watches);
+    const auto wake = [this, id] {
+      if (std::exchange(streams_.at(id).is_woken, true)) return;
+      woken_.push_back(id);
+      context_.wake();
+    };
+    stream.exchange = std::make_shared<Exchange>(context_.port, context_.identity, wake, context_.watches);
     stream.exchange->request.version = HttpRequest::Version::Http2;
     return true;
   }
