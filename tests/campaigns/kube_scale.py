@@ -1,8 +1,8 @@
 """Runs a Kubernetes API server on three nodes for 30 minutes, with 1 GB of objects, 300 custom resource types, a
 compaction every minute and a leader kill every two.
 
-It fails if an acknowledged write is missing at the end, or if the nodes' memory does not level off. With --beside-etcd,
-a second API server gets the same load on three etcd members at the same time.
+It fails if an acknowledged write is missing at the end, or if the nodes' memory does not level off. With --etcd-minutes,
+three etcd members get the same load afterwards.
 
 Needs kube-apiserver on PATH (conda-forge's kubernetes-server), and exits with 77 without it.
 """
@@ -10,7 +10,6 @@ Needs kube-apiserver on PATH (conda-forge's kubernetes-server), and exits with 7
 import argparse
 import collections
 import concurrent.futures
-import contextlib
 import http.client
 import json
 import os
@@ -132,12 +131,12 @@ class Run:
         self.servers.start(leader)
         wait_for(lambda: self.servers.serves(leader), f"{self.name}: a member did not come back", 120)
 
-    def load(self):
+    def load(self, minutes):
         stop = threading.Event()
         with concurrent.futures.ThreadPoolExecutor(CLIENTS) as pool:
             clients = [pool.submit(self.client, number, stop) for number in range(CLIENTS)]
             try:
-                end = time.monotonic() + 60 * self.options.minutes
+                end = time.monotonic() + 60 * minutes
                 while time.monotonic() < end:
                     time.sleep(max(0, min(KILL_EVERY_S, end - time.monotonic())))
                     self.memory.append(max(map(resident_mib, self.servers.processes.values())))
@@ -150,14 +149,17 @@ class Run:
             client.result()
 
     def verify(self):
-        connection = Connection(self.api)
-        for path, step in self.steps.items():
-            stored = json.loads(connection.request("GET", path) or "{}").get("metadata", {}).get("annotations", {})
-            require(int(stored.get("step", 0)) >= step, f"{self.name}: {path} has {stored}, not step {step}")
         for kind, times in sorted(self.latencies.items()):
             cuts = statistics.quantiles(times, n=100)
             print(f"{self.name}: {kind}: {len(times)} requests, median {cuts[49] * 1000:.1f} ms, "
-                  f"p99 {cuts[98] * 1000:.0f} ms, longest {max(times):.1f} s")
+                  f"p99 {cuts[98] * 1000:.0f} ms, longest {max(times):.1f} s", flush=True)
+        connection = Connection(self.api)
+        for path, step in self.steps.items():
+            body = connection.request("GET", path) or connection.request("GET", path)
+            require(body, f"{self.name}: {path} could not be read")
+            stored = json.loads(body)["metadata"].get("annotations", {})
+            require(int(stored.get("step", 0)) >= step, f"{self.name}: {path} has {stored}, not step {step}")
+        print(f"{self.name}: all {len(self.steps)} updated objects have their last acknowledged update", flush=True)
         third = len(self.memory) // 3
         if self.name == "pawl" and third > 1:
             middle, last = statistics.median(self.memory[-2 * third:-third]), statistics.median(self.memory[-third:])
@@ -165,28 +167,25 @@ class Run:
 
 
 def run(options, program):
-    stores = {"pawl": (options.bin.resolve(), [])}
-    if options.beside_etcd:
-        stores["etcd"] = (None, [f"--quota-backend-bytes={8 << 30}"])
-    with contextlib.ExitStack() as stack:
-        runs = []
-        for name, (programs, flags) in stores.items():
-            api = ApiServer(program, stack.enter_context(etcd.running(programs, 3, flags)))
-            stack.enter_context(api.running("--etcd-compaction-interval=1m"))
-            runs.append(Run(name, api, options))
-            runs[-1].fill()
-        with concurrent.futures.ThreadPoolExecutor() as pool:
-            list(pool.map(Run.load, runs))
-        for it in reversed(runs):
-            it.verify()
+    stores = [("pawl", options.bin.resolve(), [], options.minutes),
+              ("etcd", None, [f"--quota-backend-bytes={8 << 30}"], options.etcd_minutes)]
+    # One after the other, because an API server on etcd needs up to 18 GB.
+    for name, programs, flags, minutes in (it for it in stores if it[-1] > 0):
+        with etcd.running(programs, 3, flags) as servers:
+            api = ApiServer(program, servers)
+            with api.running("--etcd-compaction-interval=1m"):
+                store = Run(name, api, options)
+                store.fill()
+                store.load(minutes)
+                store.verify()
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--bin", type=pathlib.Path, default=ROOT / "build/release/bin",
                         help="directory of pawld and pawl")
-    parser.add_argument("--beside-etcd", action="store_true", help="also run on etcd, to compare the latencies")
     parser.add_argument("--minutes", type=float, default=30, help="how long the load runs (30)")
+    parser.add_argument("--etcd-minutes", type=float, default=0, help="then run it this long on etcd, to compare (0)")
     parser.add_argument("--megabytes", type=int, default=1000, help="size of the objects (1000)")
     parser.add_argument("--types", type=int, default=300, help="number of custom resource types (300)")
     options = parser.parse_args()
