@@ -28,6 +28,11 @@ std::uint64_t count_parked(const Admission::Dependencies& deps, const StepContex
   return deps.parked_count() + ctx.queued.count() + ctx.loader.count();
 }
 
+/// A local read may be parked when it runs, so it needs a place too.
+std::uint64_t count_parked_or_local(const Admission::Dependencies& deps, const StepContext& ctx) {
+  return count_parked(deps, ctx) + deps.local_reads.load().count;
+}
+
 }  // namespace
 
 void Admission::receive(FromClient& input, StepContext& ctx) {
@@ -55,7 +60,8 @@ void Admission::admit(const Dependencies& deps, StepContext& ctx) {
   if (ctx.arrivals.empty() && held_.empty() && turns_.is_idle()) return;
   const ForwardedOut& outgoing = deps.forwarder.outgoing();
   const LocalReads::Load others{outgoing.waiting_count() + count_parked(deps, ctx), outgoing.waiting_bytes()};
-  deps.local_reads.take_stale(others, ctx);
+  const auto with_held = [&] { return LocalReads::Load{others.count + held_count(), others.bytes}; };
+  deps.local_reads.take_stale(with_held(), ctx);
   const raft::Status status = ctx.raft.status();
   const bool gives_turns =
       status.role == raft::Role::Leader && !ctx.lifecycle.is_retiring && !must_hold(status, deps, ctx);
@@ -76,11 +82,12 @@ void Admission::admit(const Dependencies& deps, StepContext& ctx) {
       ctx.refuse(arrival.waiter, ErrorCode::ShuttingDown, "this node is shutting down; try another node");
     }
   } else if (status.role == raft::Role::Leader) {
-    const Proposer::Backlog backlog{.count = held_count() + count_parked(deps, ctx), .bytes = held_bytes()};
+    const Proposer::Backlog backlog{.count = held_count() + count_parked_or_local(deps, ctx),
+                                    .bytes = held_bytes()};
     Proposer(deps.pending, deps.leases, deps.disk, backlog).admit(ctx);
     turns_.start_turns(ctx);
   } else {
-    deps.local_reads.take(others, ctx);
+    deps.local_reads.take(with_held(), ctx);
     for (Arrival& arrival : ctx.arrivals)
       deps.forwarder.forward(arrival, status, deps.local_reads.load(), ctx);
   }
@@ -149,7 +156,8 @@ void Admission::hold(const raft::Status& status, const Dependencies& deps, StepC
     }
     const std::uint64_t bytes = bytes_of(arrival.content);
     if (!has_place ||
-        deps.pending.count() + held_count() + count_parked(deps, ctx) >= ctx.options.waiting_count_max ||
+        deps.pending.count() + held_count() + count_parked_or_local(deps, ctx) >=
+            ctx.options.waiting_count_max ||
         deps.pending.bytes() + held_bytes_ + bytes > ctx.options.waiting_bytes_max) {
       ++ctx.refused;
       ctx.refuse(arrival.waiter, ErrorCode::Overloaded, "too many pending requests; retry later");
