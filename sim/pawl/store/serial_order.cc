@@ -240,14 +240,19 @@ void SerialOrder::decide(const commit::Decide& decision) {
   model::ClusterChoices choices{.timestamp = decision.timestamp,
                                 .received = writes_->first_received(request)};
   bool had_lost_guard = false;
+  bool meets_import = false;
   for (const commit::HoldId& hold : holds) {
     const Prepared& part = prepared_.at({hold.group, hold.number});
     had_lost_guard = had_lost_guard || part.vote.guard_ended;
+    meets_import = meets_import || (part.vote.fenced && !*part.vote.fenced &&
+                                    part.vote.fenced->error().code == ErrorCode::Unsupported);
     choices.moments[{hold.group}] = part.moment;
     choices.has_failed_condition |= part.vote.failed_condition.has_value();
     if (const auto& trial = decision.took_else ? part.vote.else_branch : part.vote.then_branch)
       add_numbers(*part.prepare.part, *trial->outcome, choices);
   }
+  // A group's refusal comes before another group's failed condition.
+  if (meets_import) choices.has_failed_condition = false;
   if (!state_.objects.back().imports.empty() && decision.record && !*decision.record)
     choices.has_failed_condition = decision.record->error().code == ErrorCode::Conflict;
   model::Execution execution(state_, std::move(choices));
