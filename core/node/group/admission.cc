@@ -60,8 +60,10 @@ void Admission::admit(const Dependencies& deps, StepContext& ctx) {
   if (ctx.arrivals.empty() && held_.empty() && turns_.is_idle()) return;
   const ForwardedOut& outgoing = deps.forwarder.outgoing();
   const LocalReads::Load others{outgoing.waiting_count() + count_parked(deps, ctx), outgoing.waiting_bytes()};
-  const auto with_held = [&] { return LocalReads::Load{others.count + held_count(), others.bytes}; };
-  deps.local_reads.take_stale(with_held(), ctx);
+  const auto all_others = [&] {
+    return LocalReads::Load{others.count + held_count() + deps.pending.count(), others.bytes};
+  };
+  deps.local_reads.take_stale(all_others(), ctx);
   const raft::Status status = ctx.raft.status();
   const bool gives_turns =
       status.role == raft::Role::Leader && !ctx.lifecycle.is_retiring && !must_hold(status, deps, ctx);
@@ -87,7 +89,7 @@ void Admission::admit(const Dependencies& deps, StepContext& ctx) {
     Proposer(deps.pending, deps.leases, deps.disk, backlog).admit(ctx);
     turns_.start_turns(ctx);
   } else {
-    deps.local_reads.take(with_held(), ctx);
+    deps.local_reads.take(all_others(), ctx);
     for (Arrival& arrival : ctx.arrivals)
       deps.forwarder.forward(arrival, status, deps.local_reads.load(), ctx);
   }
