@@ -223,7 +223,7 @@ class OneNode(WithFlags):
         self.assertIn(", 3.5.24, ", etcdctl("endpoint", "status", "--cluster"))
         self.assertIn("Finished defragmenting", etcdctl("defrag"))
         self.assertIn("use `pawl user`", etcdctl("user", "list"))
-        self.assertIn("use `pawl backup`", etcdctl("snapshot", "save", self.servers.directory / "snapshot"))
+        self.assertIn("Snapshot saved", etcdctl("snapshot", "save", self.servers.directory / "snapshot"))
         self.assertIn(b"use `pawl role`", self.gateway.raw("POST", "/v3/auth/role/list")[1])
         # As etcd's Go client 3.5.0 does.
         options = [("grpc.enable_http_proxy", 0), ("grpc.default_authority", f"#initially=[{self.address}]")]
