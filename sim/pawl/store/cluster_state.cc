@@ -242,7 +242,8 @@ std::expected<machine::Branch, ErrorCode> StateView::choose(const machine::Trans
   if (std::ranges::any_of(transaction.conditions, meets_import)) {
     // Another group may find first that one of its conditions is false.
     const auto is_false = [&](const machine::Condition& it) { return !meets_import(it) && !holds(it, true); };
-    const bool conflicts = doubts_history && !transaction.else_steps && std::ranges::any_of(transaction.conditions, is_false);
+    const bool conflicts =
+        doubts_history && !transaction.else_steps && std::ranges::any_of(transaction.conditions, is_false);
     return std::unexpected(conflicts ? ErrorCode::Conflict : ErrorCode::Unsupported);
   }
   bool has_undefined = false;
