@@ -14,7 +14,7 @@ class Campaign(unittest.TestCase):
     def test_is_clean_and_reaches_every_etcd_coverage_point(self):
         with tempfile.TemporaryDirectory() as folder:
             table = pathlib.Path(folder) / "marks.tsv"
-            done = subprocess.run([PROGRAM, "run", SCENARIO, "--runs", "30", "--no-evidence", "--marks-out", table],
+            done = subprocess.run([PROGRAM, "run", SCENARIO, "--runs", "120", "--no-evidence", "--marks-out", table],
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
             self.assertEqual(done.returncode, 0, done.stdout)
             rows = [line.split("\t") for line in table.read_text().splitlines() if line.startswith("etcd.")]
