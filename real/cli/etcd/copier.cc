@@ -51,7 +51,7 @@ void Copier::start_over() {
 }
 
 void Copier::save_progress() {
-  // An earlier key only makes whoever resumes read more.
+  // An earlier key only makes a resumed import read more.
   target_.set_progress(fmt::format("{} {}{}{}", cluster_, applied_, next_key_ ? ":" : "",
                                    next_key_.value_or("").substr(0, store::kKeySizeMax)));
 }

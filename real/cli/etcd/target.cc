@@ -150,7 +150,7 @@ std::uint64_t Target::finish(std::uint64_t revision) {
 
 std::uint64_t Target::abandon() {
   begin();
-  // Whoever resumes must not rely on what was copied.
+  // A resumed import must not rely on what was copied.
   progress_.clear();
   std::uint64_t count = 0;
   ProgressLine line;
