@@ -1,8 +1,8 @@
 """Runs a Kubernetes API server on three nodes for 30 minutes, with 1 GB of objects, 300 custom resource types, a
 compaction every minute and a leader kill every two.
 
-It fails if an acknowledged write is missing at the end, or if the nodes' memory does not level off. With --etcd-minutes,
-three etcd members get the same load afterwards.
+It fails if an acknowledged write is missing at the end, or if the nodes' memory does not level off. With
+--etcd-minutes, three etcd members get the same load afterwards.
 
 Needs kube-apiserver on PATH (conda-forge's kubernetes-server), and exits with 77 without it.
 """
