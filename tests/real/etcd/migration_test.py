@@ -6,6 +6,7 @@ import json
 import os
 import random
 import signal
+import shutil
 import subprocess
 import threading
 import time
@@ -71,7 +72,8 @@ class Base(EtcdTest):
         subprocess.run(["etcdctl", "--endpoints", target.addresses[0], "snapshot", "save", path], check=True,
                        capture_output=True)
         # This checks every page.
-        subprocess.run(["etcdctl", "snapshot", "status", path], check=True, capture_output=True)
+        subprocess.run([shutil.which("etcdutl") or "etcdctl", "snapshot", "status", path], check=True,
+                       capture_output=True)
         return path
 
 
