@@ -81,7 +81,7 @@ LAYERS = {
     "sim/external": Layer(
         pawl=("core/base", "sim", "checker"),
         headers=PROTOBUF + FMT + JSON,
-        libraries=FMT_LIB + JSON_LIB + (r"PkgConfig::seccomp", r"Zydis::Zydis"),
+        libraries=FMT_LIB + JSON_LIB + (r"PkgConfig::seccomp", r"PkgConfig::capstone"),
         system=True,
         forbidden=UNORDERED_HEADERS,
     ),
