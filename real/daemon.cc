@@ -191,7 +191,10 @@ class NodeRun {
       reload(config_, read_again_(), [&] { apply_limits(host); }, log_);
       if (certificates) certificates->reload(config_.tls->files);
     });
-    host.when_it_can_serve([&] { ports_.serve(host, disk_quota.reclaimer()); });
+    host.when_it_can_serve([&] {
+      ports_.serve(host, disk_quota.reclaimer());
+      if (config_.is_dev) print_endpoints(ports_.endpoints());
+    });
     peers.start();
     notify_started(log_);
 

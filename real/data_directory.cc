@@ -38,7 +38,7 @@ LogMessage loaded_message(const std::string& path, const std::vector<node::Boot>
 
 /// With all that must be there before its contents are read.
 std::expected<Folder, Failure> open_folder(const Config& config, const Log& log) {
-  if (config.storage == StorageKind::Memory)
+  if (config.storage == StorageKind::Memory && !config.is_dev)
     log.warn("storage is in memory: a restart loses this node's data");
   auto folder =
       Folder::open(config.data, {.cluster = config.cluster, .node = config.id, .storage = config.storage});

@@ -78,6 +78,7 @@ int main(int argc, char** argv) {
   const Log log(config->log, config->id, config->log_format);
   g_log = &log;
   flush_log_on_terminate();
+  if (config->stops_on_eof) stop_on_end_of_input();
   if (memory_limit && defaults != Numbers{}) {
     log.info(
         "scaled the default limits to the cgroup memory limit limit_mb={} quota_mb={} remembered_keys={} "

@@ -4,12 +4,16 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstddef>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <nlohmann/json.hpp>
 #include <string_view>
+#include <thread>
 
 namespace pawl::real {
 namespace {
@@ -56,6 +60,20 @@ void notify_started(const Log& log) {
   if (path == nullptr || *path == '\0') return;
   if (const int error = send_datagram(path, "READY=1"); error != 0)
     log.warn("cannot notify the service manager socket={} error={}", path, std::strerror(error));
+}
+
+void print_endpoints(const std::map<std::string, std::string>& endpoints) {
+  std::puts(nlohmann::json(endpoints).dump().c_str());
+  std::fflush(stdout);
+}
+
+void stop_on_end_of_input() {
+  std::thread([] {
+    std::array<char, 512> ignored{};
+    for (ssize_t count = 1; count > 0 || (count < 0 && errno == EINTR);)
+      count = ::read(STDIN_FILENO, ignored.data(), ignored.size());
+    ::kill(::getpid(), SIGTERM);
+  }).detach();
 }
 
 }  // namespace pawl::real

@@ -51,21 +51,22 @@ ClientAddresses ClientPorts::advertised_addresses(const Address& member) const {
 }
 
 void ClientPorts::attach(Host& host) {
-  const auto announce = [&](const char* clients, const Address& address) {
+  const auto announce = [&](const char* flag, const char* clients, const Address& address) {
+    endpoints_[flag] = text_of(address);
     log_.info("server listens for {} clients address={}", clients, text_of(address));
   };
   if (resp_socket_) {
-    announce("Redis", local_address(*resp_socket_));
+    announce("resp", "Redis", local_address(*resp_socket_));
     host.add(resp_.emplace(host, *gateway_, *std::exchange(resp_socket_, std::nullopt),
                            edge_settings(config_, tls_, memory_).resp, log_));
   }
   if (monitoring_) {
-    announce("HTTP", monitoring_->server().address());
+    announce("http", "HTTP", monitoring_->server().address());
     monitoring_->open(host, host.meter());
   }
-  if (rest_) announce("REST", rest_->server().address());
-  if (etcd_) announce("etcd", etcd_->server().address());
-  if (grpc_) announce("gRPC", grpc_->address());
+  if (rest_) announce("rest", "REST", rest_->server().address());
+  if (etcd_) announce("etcd", "etcd", etcd_->server().address());
+  if (grpc_) announce("grpc", "gRPC", grpc_->address());
   host.add(*this);
 }
 

@@ -4,8 +4,10 @@
 
 #include <expected>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "real/edges/etcd/port/server.h"
@@ -32,6 +34,8 @@ class ClientPorts final : public TurnHook {
 
   /// The monitoring port now reports on the node.
   void attach(Host& host);
+  /// Where each port that is on listens, by the name of its flag.
+  const std::map<std::string, std::string>& endpoints() const { return endpoints_; }
   /// Also call it after the configuration has changed.
   void apply_settings();
   /// Lets clients in.
@@ -67,6 +71,7 @@ class ClientPorts final : public TurnHook {
   std::unique_ptr<api::Server> grpc_;
   std::optional<rest::RestPort> rest_;
   std::optional<etcd::EtcdPort> etcd_;
+  std::map<std::string, std::string> endpoints_;
   bool is_stopping_ = false;
 };
 

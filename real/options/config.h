@@ -79,6 +79,9 @@ struct Config {
   LogFormat log_format = LogFormat::Text;
   std::optional<tls::Options> tls;
   Numbers numbers;
+  /// --dev: a test server, which prints its endpoints when it is ready.
+  bool is_dev = false;
+  bool stops_on_eof = false;
   bool operator==(const Config&) const = default;
 };
 
