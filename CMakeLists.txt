@@ -14,6 +14,7 @@ option(PAWL_REAL "Build the real host (needs Boost.Asio, gRPC, RocksDB)" ON)
 option(PAWL_TESTS "Build the tests" ON)
 option(PAWL_BENCH "Build the benchmarks" ON)
 option(PAWL_WERROR "Treat compiler warnings as errors" OFF)
+option(PAWL_PCH "Precompile the headers of libraries (clang only)" ON)
 option(PAWL_MARKS "Compile in the coverage points (core/base/marks.h)" ON)
 option(PAWL_LTO "Optimise pawl-sim when it is linked (g++, BOLT): two minutes more, for a third more runs" OFF)
 option(PAWL_COVERAGE "Count which lines and branches of the core run (g++; ci/coverage)" OFF)
@@ -31,11 +32,18 @@ set(CMAKE_CXX_FLAGS_DEV "-O0 -D_GLIBCXX_ASSERTIONS")
 set(CMAKE_CXX_FLAGS_SANITIZE "-O1 -g1 -D_GLIBCXX_ASSERTIONS")
 
 find_program(CCACHE ccache)
-if(CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-  # One cache serves every build folder and every clone: paths are taken relative to the source.
-  set(CMAKE_CXX_COMPILER_LAUNCHER
-      ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
-      CCACHE_SLOPPINESS=time_macros ${CCACHE})
+if(NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  if(PAWL_PCH AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT PAWL_SANITIZE)
+    set(pch_launcher ${CMAKE_SOURCE_DIR}/ci/cmake/with-precompiled-headers)
+  endif()
+  set(CMAKE_CXX_COMPILER_LAUNCHER env PAWL_PCH_DIR=${CMAKE_BINARY_DIR}/pch)
+  if(CCACHE)
+    # One cache serves every build folder and every clone: paths are taken relative to the source.
+    list(APPEND CMAKE_CXX_COMPILER_LAUNCHER CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+         CCACHE_SLOPPINESS=time_macros CCACHE_PREFIX=${pch_launcher} ${CCACHE})
+  else()
+    list(APPEND CMAKE_CXX_COMPILER_LAUNCHER ${pch_launcher})
+  endif()
 endif()
 if(PAWL_WERROR)
   list(PREPEND CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_SOURCE_DIR}/ci/cmake/fail-on-warning)
@@ -110,5 +118,6 @@ foreach(program pawld pawl pawl-sim pawl-check)
 endforeach()
 
 include(package)
+include(portable)
 include(install)
 include(links)

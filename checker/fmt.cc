@@ -9,6 +9,9 @@ template FMT_API dragonbox::decimal_fp<float> dragonbox::to_decimal(float x) noe
 template FMT_API dragonbox::decimal_fp<double> dragonbox::to_decimal(double x) noexcept;
 template FMT_API thousands_sep_result<char> thousands_sep_impl(locale_ref locale);
 template FMT_API char decimal_point_impl(locale_ref locale);
+#if FMT_VERSION < 110000
+template FMT_API std::locale locale_ref::get<std::locale>() const;
+#endif
 
 }  // namespace detail
 FMT_END_NAMESPACE
