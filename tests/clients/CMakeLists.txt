@@ -3,6 +3,9 @@ foreach(language cpp dotnet go python typescript)
   add_subdirectory(${language})
 endforeach()
 
+add_test(NAME dev_server_test COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/dev_server_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(dev_server_test PROPERTIES LABELS real TIMEOUT 600)
+
 add_test(NAME client_schemas COMMAND ${CMAKE_SOURCE_DIR}/ci/client-schemas --check)
 set_tests_properties(client_schemas PROPERTIES LABELS clients)
 

@@ -1,6 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 export type { AllocatorOptions, BlockAllocator } from "./allocator.js";
 export { PawlClient, type Txn } from "./client.js";
+export { startDevServer, type DevServer, type DevServerOptions } from "./dev-server.js";
 export { hasCode, mayHaveHappened, PawlError, type Certainty, type ErrorCode } from "./errors.js";
 export { newIdempotencyKey } from "./idempotency-key.js";
 export { text, type Bytes, type Input, type Int64 } from "./input.js";

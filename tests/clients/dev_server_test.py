@@ -1,0 +1,116 @@
+"""pawld --dev, and the fixture that each library has for it. Usage: dev_server_test.py BIN"""
+
+import json
+import os
+import pathlib
+import select
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.request
+
+BIN = pathlib.Path(sys.argv.pop(1)).resolve()
+HERE = pathlib.Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+# Each starts a server, prints its first number, and then closes it, or waits to be killed if $WAITS is set.
+PYTHON = """
+import os, time, pawl.testing
+with pawl.testing.DevServer(*os.environ["FLAGS"].split()) as server, server.client() as client:
+    print(client.next("orders", create=True), flush=True)
+    time.sleep(600 * ("WAITS" in os.environ))
+"""
+TYPESCRIPT = """
+const { PawlClient, startDevServer } = require(process.argv[1]);
+startDevServer({ flags: process.env.FLAGS.split(" ").filter(Boolean) }).then(async (server) => {
+  const pawl = new PawlClient({ endpoints: [server.endpoints.grpc] });
+  console.log(String(await pawl.sequences.next("orders", { create: true })));
+  await pawl.close();
+  if (!process.env.WAITS) await server.close();
+});
+"""
+
+
+class Test(unittest.TestCase):
+    def setUp(self):
+        self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.variables = os.environ | {"TMPDIR": str(self.directory), "HOME": str(self.directory), "FLAGS": "",
+                                       "PAWLD": str(BIN / "pawld"), "PYTHONPATH": str(ROOT / "real/clients/python")}
+
+    def start(self, *command, **variables):
+        process = self.enterContext(subprocess.Popen(
+            command, cwd=self.directory, env=self.variables | variables, text=True, stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE, stderr=subprocess.PIPE))
+        self.addCleanup(process.kill)
+        return process
+
+
+class Server(Test):
+    def test_several_serve_all_protocols_at_once_and_leave_nothing(self):
+        servers = [self.start(BIN / "pawld", "--dev") for _ in range(3)]
+        for server in servers:
+            at = json.loads(server.stdout.readline())
+            self.assertEqual(set(at), {"grpc", "resp", "rest", "etcd", "http"})
+            # Neither of these clients retries.
+            self.assertEqual(subprocess.check_output(["redis-cli", "-u", f"redis://{at['resp']}", "INCR", "n"]), b"1\n")
+            self.assertIn("header", json.load(HTTP.open(f"http://{at['etcd']}/v3/kv/put", b'{"key": "YQ=="}')))
+            self.assertIn(b'"n"', HTTP.open(f"http://{at['rest']}/v1/sequences").read())
+            self.assertEqual(HTTP.open(f"http://{at['http']}/livez").status, 200)
+            self.assertIn(b"next n 2", subprocess.check_output([BIN / "pawl", "--endpoints", at["grpc"],
+                                                                "next-sequence", "n"]))
+        for server in servers:
+            server.terminate()
+            self.assertEqual((*server.communicate(), server.returncode), ("", "", 0))
+        self.assertEqual(list(self.directory.iterdir()), [])
+
+    def test_flags_override_the_defaults(self):
+        server = self.start(BIN / "pawld", "--dev", "--etcd", "off", "--id", "7", "--stop-on-eof")
+        self.assertEqual(set(json.loads(server.stdout.readline())), {"grpc", "resp", "rest", "http"})
+        server.communicate()
+        self.assertEqual(server.returncode, 0)
+
+    def test_refuses_to_keep_data_or_join_others(self):
+        for flag in "--data=x", "--storage=sqlite", "--members=1=127.0.0.1:1", "--join=127.0.0.1:1":
+            with self.subTest(flag):
+                server = self.start(BIN / "pawld", "--dev", flag)
+                self.assertIn("--dev", server.communicate()[1])
+                self.assertEqual(server.returncode, 64)
+
+
+class Fixtures(Test):
+    @classmethod
+    def setUpClass(cls):
+        built = subprocess.check_output([HERE / "typescript/prepare"], text=True).strip()
+        go_test = ROOT / "build/clients/go/fixture.test"
+        subprocess.run([HERE / "go/sdk", "test", "-c", "-vet=off", "-o", go_test, "./fixture"], cwd=HERE / "go",
+                       check=True)
+        cls.programs = {"python": [sys.executable, "-B", "-c", PYTHON], "typescript": ["node", "-e", TYPESCRIPT, built],
+                        "go": [go_test]}
+
+    def test_the_server_ends_with_its_test(self):
+        for language, command in self.programs.items():
+            for is_killed in False, True:
+                with self.subTest(language, is_killed=is_killed):
+                    program = self.start(*command, **({"WAITS": "1"} if is_killed else {}))
+                    self.assertEqual(program.stdout.readline(), "1\n")
+                    if is_killed:
+                        program.kill()
+                    self.assertEqual(program.wait(60), -9 if is_killed else 0)
+                    # The server has the other end of this pipe too.
+                    poll = select.poll()
+                    poll.register(program.stderr, select.POLLHUP)
+                    self.assertTrue(poll.poll(60_000))
+
+    def test_failures_name_their_cause(self):
+        for language, command in self.programs.items():
+            for variables, cause in ({"PAWLD": "./missing"}, "./missing"), ({"FLAGS": "--data x"}, "--data"):
+                with self.subTest(language, cause=cause):
+                    program = self.start(*command, **variables)
+                    self.assertIn(cause, "".join(program.communicate(timeout=60)))
+                    self.assertEqual(program.returncode, 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
