@@ -1,6 +1,7 @@
 #include "sim/run/results.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <string_view>
 

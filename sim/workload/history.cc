@@ -1,6 +1,7 @@
 #include "sim/workload/history.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,7 @@
 #include "sim/workload/operation.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <span>
 
