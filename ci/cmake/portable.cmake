@@ -17,7 +17,8 @@ foreach(program pawld pawl pawl-sim)
   add_executable(${name} EXCLUDE_FROM_ALL $<TARGET_OBJECTS:${program}> real/portable/name_service.cc)
   get_target_property(libraries ${program} LINK_LIBRARIES)
   target_link_libraries(${name} PRIVATE ${libraries} $<TARGET_NAME_IF_EXISTS:pawl_portable_server> pawl_fmt)
-  set_target_properties(${name} PROPERTIES OUTPUT_NAME ${program} RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/portable
+  # With the program's own file name, Ninja would build this along with the ordinary target.
+  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/portable
                         CXX_LINKER_LAUNCHER ${CMAKE_SOURCE_DIR}/ci/cmake/link-statically SKIP_BUILD_RPATH ON
                         LINK_DEPENDS ${CMAKE_SOURCE_DIR}/ci/cmake/link-statically)
   add_dependencies(portable ${name})
