@@ -9,7 +9,7 @@ import sys
 import tempfile
 import unittest
 
-from support import DEB, attempt, eventually, output, require, skip
+from support import DEB, TARBALL, attempt, eventually, output, require, skip
 
 CLEAN_ENVIRONMENT = ("env", "-i", "PATH=/usr/sbin:/usr/bin", "HOME=/root", "container=pawl-test")
 AS_IMAGE_USER = ("setpriv", "--reuid=7420", "--regid=7420", "--clear-groups", "--no-new-privs")
@@ -108,10 +108,11 @@ class MachineTest(unittest.TestCase):
         return machine
 
     def container(self, name):
-        """A machine with the programs of the .deb and an empty data volume."""
+        """A machine with the programs of the tarball and an empty data volume."""
         unpacked = self.work / "unpacked"
         if not unpacked.exists():
-            output("dpkg-deb", "--extract", DEB, unpacked)
+            (unpacked / "usr").mkdir(parents=True)
+            output("tar", "-xzf", TARBALL, "-C", unpacked / "usr", "--strip-components=1")
         machine = Machine(self, name, ["sleep", "infinity"])
         output("cp", unpacked / "usr/bin/pawl", unpacked / "usr/bin/pawld", machine.root / "usr/bin")
         machine.shell("install -d -o 7420 -g 7420 /var/lib/pawl")

@@ -1,4 +1,4 @@
-"""Shared by the deployment tests. PAWL_DEB_DIRECTORY names the directory of the .deb."""
+"""Shared by the deployment tests. PAWL_DEB_DIRECTORY names the directory that ci/release has filled."""
 
 import os
 import pathlib
@@ -10,8 +10,9 @@ import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 DEPLOY = ROOT / "real/deploy"
-DEB = max(pathlib.Path(os.environ.get("PAWL_DEB_DIRECTORY", ROOT / "build/release")).resolve().glob("pawl_*.deb"),
+DEB = max(pathlib.Path(os.environ.get("PAWL_DEB_DIRECTORY", ROOT / "build/artifacts")).resolve().glob("pawl_*.deb"),
           key=os.path.getmtime)
+TARBALL = max(DEB.parent.glob("pawl-*.tar.gz"), key=os.path.getmtime)
 
 
 def skip(reason):
