@@ -52,6 +52,11 @@ external_test(sim_servers_test servers_test.py sim Examples Sockets.test_sockets
 external_test(sim_servers_campaign servers_test.py campaign Sockets Verdicts Slow)
 external_test(sim_servers_acceptance_campaign servers_acceptance_test.py campaign)
 set_tests_properties(sim_servers_acceptance_campaign PROPERTIES TIMEOUT 3600)
+if(PAWL_REAL AND NOT PAWL_SANITIZE)
+  external_test(sim_pawld_test ../../system/system_test.py sim Quick)
+  external_test(sim_pawld_campaign ../../system/system_test.py campaign Slow OwnApplication)
+  set_tests_properties(sim_pawld_campaign PROPERTIES TIMEOUT 5400)
+endif()
 external_test(sim_runtimes_test runtimes_test.py sim Quick)
 # The step `clients` of ci/test provides the .NET SDK.
 external_test(sim_slow_runtimes_test runtimes_test.py clients Slow)

@@ -232,6 +232,8 @@ async def perform(request, cancel):
         case "increment":
             delta = [int(request["delta"])] if "delta" in request else []
             return {"value": text(await call(client.increment, key, *delta))}
+        case "append":
+            return {"value": text((await call(client.append_stream, name, [request["value"]])).offset)}
         case "scan":
             entries = client.scan(request["prefix"], page_size=request["page"])
             return {"items": [text([entry.key, entry.value]) async for entry in each(entries)]}

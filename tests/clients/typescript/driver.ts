@@ -106,6 +106,9 @@ const operations: Record<string, (pawl: PawlClient, request: Request, options: C
   async increment(pawl, { key, delta }, options) {
     return { value: await pawl.keys.increment(key, integer(delta), options) };
   },
+  async append(pawl, { name, value }, options) {
+    return { value: (await pawl.streams.append(name, [value], options)).offset };
+  },
   async scan(pawl, { prefix, page }, options) {
     const items = [];
     for await (const { key, value } of pawl.keys.scan({ ...options, prefix, pageSize: page })) items.push([key, value]);

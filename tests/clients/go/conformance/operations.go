@@ -58,6 +58,9 @@ func (r *request) perform(ctx context.Context, c *pawl.Client) (object, error) {
 		return object{}, err
 	case "increment":
 		return value(c.Increment(ctx, pawl.IncrementOp{Key: r.Key, Delta: r.Delta}, options...))
+	case "append":
+		appended, err := c.AppendStream(ctx, pawl.AppendStreamOp{Stream: r.Name, Values: [][]byte{[]byte(r.Value)}}, options...)
+		return value(int64(appended.Offset), err)
 	case "scan":
 		items, scan := [][]string{}, c.Scan(ctx, pawl.ScanOp{Prefix: r.Prefix, PageSize: r.Page})
 		for scan.Next() {

@@ -1,0 +1,132 @@
+"""The driver of the scenarios here: an operator and applications on one host. Each run draws its own mix of them."""
+
+import argparse
+import asyncio
+import os
+import random
+import shutil
+import signal
+
+from books import Books
+from clients import Cli, Etcd, Failure, Library, Redis
+from cluster import Cluster
+from locks import Locks
+from procedures import Operator
+from report import check, log, now
+from workloads import Application, LargeValues, Watcher, read_everything
+
+PREVIOUS = "pawld-previous"
+# More would only cost time.
+LARGE_VALUES_MAX = 30
+
+
+class Run:
+    def __init__(self, hosts, seconds):
+        self.cluster = Cluster(hosts, random.random() < 0.4, now() + seconds)
+        self.books = Books()
+        self.operator, self.locks = Operator(self.cluster, self.books), Locks(self.books)
+        self.applications, self.watchers, self.large = [], [], None
+
+    async def repeat(self, step, pause, times=1 << 30):
+        for _ in range(times):
+            await asyncio.sleep(random.uniform(0, 2 * pause))
+            await step()
+
+    async def watch(self, application):
+        while True:
+            self.watchers.append(Watcher(application))
+            generation, task = self.books.generation, asyncio.create_task(self.watchers[-1].follow())
+            try:
+                while self.books.generation == generation:
+                    await asyncio.sleep(1)
+            finally:
+                task.cancel()
+
+    async def start_applications(self):
+        cluster = self.cluster
+        libraries = [Library(name, cluster) for name in random.sample(list(Library.PORTS), random.choice([1, 1, 2]))]
+        redis = Redis(cluster)
+        clients = [*libraries, redis, random.choice([Cli, Etcd])(cluster)]
+        log("clients:", *(client.name for client in clients))
+        await asyncio.gather(*(client.start() for client in clients))
+        self.applications = [Application(client, self.books) for client in clients]
+        for application in self.applications:
+            client = application.client
+            # The command-line clients start a process for each call.
+            for pause in [0.8] if isinstance(client, (Cli, Etcd)) else [0.12, 0.12]:
+                yield self.repeat(application.step, pause)
+            if isinstance(client, (Library, Etcd)):
+                yield self.watch(application)
+        for library in (libraries * 5)[:5]:
+            yield self.repeat(lambda library=library: self.locks.hold_scoped(library), 0.1)
+        for _ in range(2):
+            yield self.repeat(lambda: self.locks.hold_by_hand(redis), 0.3)
+        if random.random() < 0.2:
+            self.large = LargeValues(redis, self.books)
+            yield self.repeat(self.large.step, 0.05, LARGE_VALUES_MAX)
+
+    async def operate(self, is_old):
+        operator = self.operator
+        if is_old:
+            await operator.perform(operator.upgrade)
+        choices = operator.choices() if random.random() < 0.85 else []
+        while now() < self.cluster.faults_end:
+            await asyncio.sleep(random.uniform(0.5, 2.5))
+            if choices and now() < self.cluster.faults_end:
+                await operator.perform(random.choice(choices))
+
+    async def until_served(self, what, attempt):
+        deadline = self.cluster.deadline()
+        while not await attempt():
+            check("every client is served again", now() < deadline, what)
+            await asyncio.sleep(0.3)
+
+    async def finish(self):
+        async def increment(application):
+            return await application.increment() is not None
+
+        async def has_caught_up(watcher):
+            return not watcher.is_behind()
+
+        await asyncio.gather(*(self.until_served(it.client.name, lambda it=it: increment(it))
+                               for it in self.applications))
+        await asyncio.gather(*(self.until_served(f"the watch of {it.client.name}", lambda it=it: has_caught_up(it))
+                               for it in self.watchers))
+
+    async def run(self):
+        cluster = self.cluster
+        # The simulator ends the run only when this file is gone.
+        await cluster.ask(cluster.hosts[-1], {"busy": b""})
+        is_old = bool(shutil.which(PREVIOUS)) and random.random() < 0.12
+        await self.operator.deploy(PREVIOUS if is_old else "pawld")
+        await self.books.create_streams(cluster)
+        async with asyncio.TaskGroup() as group:
+            tasks = [group.create_task(work) async for work in self.start_applications()]
+            await self.operate(is_old)
+            await self.finish()
+            for task in tasks:
+                task.cancel()
+        self.locks.check()
+        await cluster.healthy()
+        await read_everything(self.books, cluster)
+        for key in self.large.digests if self.large else ():
+            try:
+                await self.large.verify(key)
+            except Failure as failure:
+                check("every client is served again", False, failure)
+        signal.signal(signal.SIGTERM, signal.SIG_IGN)
+        await cluster.shell(cluster.hosts[-1], "rm -f busy")
+        os._exit(0)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("seconds", type=float, help="warmup_ms and faults_ms together")
+    parser.add_argument("hosts", nargs="+", help="the members, and then a spare one")
+    arguments = parser.parse_args()
+    signal.signal(signal.SIGTERM, lambda *_: check("operation completes", False, "the run ended before its checks"))
+    asyncio.run(Run(arguments.hosts, arguments.seconds).run())
+
+
+if __name__ == "__main__":
+    main()

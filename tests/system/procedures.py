@@ -1,0 +1,257 @@
+"""The manual's procedures. Each starts and ends with a healthy cluster, while the faults and the clients go on."""
+
+import asyncio
+import pathlib
+import random
+import re
+import signal
+
+from cluster import GRPC, PASSWORD_FILE, Node, replace_file, run
+from report import check, log, now, reached
+
+STORAGES = "rocksdb", "sqlite"
+# A node reads its certificates every two seconds, and loads them once two readings agree.
+RELOAD_SECONDS = 4.5
+
+
+def digest_of(inspection):
+    return [line for line in inspection.output.splitlines() if line.startswith((b"log:", b"after", b"term", b"group"))]
+
+
+class Operator:
+    def __init__(self, cluster, books):
+        self.cluster, self.books = cluster, books
+        self.password = "first password"
+        # That of the simulated year.
+        self.epoch = 6
+
+    async def on_all(self, action):
+        await asyncio.gather(*map(action, self.cluster.nodes))
+
+    async def deploy(self, program):
+        """docs/deploy.md"""
+        cluster = self.cluster
+        storages = random.choice([["rocksdb"], ["sqlite"], STORAGES])
+        cluster.nodes = [Node(id, host, random.choice(storages), program, data=cluster.new_directory())
+                         for id, host in enumerate(cluster.hosts[:-1], 1)]
+        await asyncio.gather(*(cluster.shell(host, "mkdir -p var && sync") for host in cluster.hosts))
+        if cluster.is_secure:
+            directory = await cluster.new_certificates()
+            await cluster.trust(directory)
+            await cluster.use_certificates(directory)
+        for node in cluster.nodes:
+            node.flags = ["--members", cluster.members()]
+            reached(node.storage)
+        await self.on_all(cluster.start)
+        await cluster.healthy()
+        await self.set_up_logins()
+
+    async def set_up_logins(self):
+        if not self.cluster.is_secure:
+            return
+        replace_file(PASSWORD_FILE, self.password.encode())
+        commands = ["user add admin --no-password", "user grant admin admin", "role add app",
+                    "role grant app read,write,allocate,lock '' --space '*'", "user add app --no-password",
+                    "user grant app app", f"user passwd app --new-password-file {PASSWORD_FILE}", "auth enable"]
+        await self.cluster.until("--keep-going", input="\n".join(commands), accepts=lambda done: all(
+            "already-exists" in line for line in done.errors.splitlines()))
+        reached("TLS and logins")
+
+    async def restart(self, node, program):
+        """docs/upgrade.md"""
+        await self.cluster.until("health", node.id)
+        await self.cluster.stop(node)
+        node.program = program
+        await self.cluster.start(node)
+        await self.cluster.healthy()
+
+    async def rolling_restart(self):
+        for node in self.cluster.nodes:
+            await self.restart(node, node.program)
+
+    async def upgrade(self):
+        nodes, previous = self.cluster.nodes, self.cluster.nodes[0].program
+        if random.random() < 0.5:
+            tried = random.sample(nodes, random.randint(1, len(nodes)))
+            for program in "pawld", previous:
+                for node in tried:
+                    await self.restart(node, program)
+            reached("rollback")
+        for node in nodes:
+            await self.restart(node, "pawld")
+        await self.cluster.until("upgrade", "finalize")
+        await self.cluster.healthy()
+
+    async def replace_disk(self, node=None):
+        """docs/recovery.md"""
+        node = node or random.choice(self.cluster.nodes)
+        await self.cluster.stop(node, signal.SIGKILL)
+        node.data, node.storage = self.cluster.new_directory(), random.choice(STORAGES)
+        node.flags = self.cluster.join_flags(node)
+        await self.cluster.start(node)
+        await self.cluster.healthy()
+
+    async def replace_member(self):
+        """docs/membership.md"""
+        cluster = self.cluster
+        old = random.choice(cluster.nodes)
+        spare = next(host for host in cluster.hosts if all(node.host != host for node in cluster.nodes))
+        new = Node(max(node.id for node in cluster.nodes) + 1, spare, old.storage, old.program,
+                   data=cluster.new_directory())
+        new.flags = cluster.join_flags(new)
+        await (cluster.stop(old, signal.SIGKILL) if random.random() < 0.5 else cluster.start(old, may_exit=[65]))
+        await cluster.start(new)
+        cluster.nodes = [*(node for node in cluster.nodes if node is not old), new]
+        await cluster.until("member", "replace", old.id, new.id,
+                            accepts=lambda done: done.status == 0 or f"node {old.id} is not a member" in done.errors)
+        await cluster.healthy()
+        await cluster.stop(old)
+
+    async def move_directories(self):
+        """docs/recovery.md"""
+        async def move(node):
+            await self.cluster.stop(node)
+            old, node.data = node.data, self.cluster.new_directory()
+            await self.cluster.shell(node.host, f"rm -rf {node.data} && cp -a {old} {node.data} && sync")
+            await self.cluster.start(node)
+
+        nodes = self.cluster.nodes
+        await asyncio.gather(*map(move, random.choice([nodes, random.sample(nodes, 1)])))
+        await self.cluster.healthy()
+
+    async def corrupt_disk(self):
+        """Deletes a file or changes a byte of one node, and then follows docs/recovery.md."""
+        cluster, node = self.cluster, random.choice(self.cluster.nodes)
+        await cluster.stop(node, random.choice([signal.SIGTERM, signal.SIGKILL]))
+        inspect = f"{node.program} inspect {node.data}"
+        before = await cluster.shell(node.host, f"sync && {inspect} && sync")
+        listing = await cluster.shell(node.host, f"find {node.data} -type f -size +0 -printf '%p %s\\n'")
+        sizes = dict(sorted(map(str.split, listing.output.decode().splitlines())))
+        path = random.choice([*sizes, *(path for path in sizes if "/log/" in path)])
+        offset = random.randrange(min(int(sizes[path]), 1 << 20))
+        damage = random.choice([f"rm -f {path}", f"printf '~' | dd of={path} bs=1 seek={offset} conv=notrunc"])
+        await cluster.shell(node.host, f"{damage} && sync")
+        after = await cluster.shell(node.host, inspect, may_fail=True)
+        check("corruption is detected", after.status in (65, 74) or digest_of(after) == digest_of(before),
+              f"after {damage}, inspect gives {after}")
+        await cluster.start(node, may_exit=[65, 74])
+        deadline = cluster.deadline()
+        while await cluster.is_running(node):
+            if (await cluster.pawl("health")).status == 0:
+                await cluster.shell(node.host, f"rm -rf {node.data}/damaged && sync")
+                return await cluster.start(node)
+            check("operation completes", now() < deadline, f"node {node.id} is not rebuilt after {damage}")
+            await asyncio.sleep(0.7)
+        await self.replace_disk(node)
+
+    async def rotate_password(self):
+        """docs/access.md"""
+        cluster = self.cluster
+        replace_file("old-password", self.password.encode())
+        self.password = f"password {next(cluster.numbers)}"
+        replace_file("new-password", self.password.encode())
+        await cluster.until("user", "passwd", "app", "--new-password-file", "new-password")
+        replace_file(PASSWORD_FILE, self.password.encode())
+        await cluster.healthy()
+        for login in [], ["--user", "app", "--password-file", "old-password"]:
+            done = await run("pawl", "--endpoints", f"{random.choice(cluster.nodes).host}:{GRPC}", "--timeout", "2s",
+                             *cluster.tls_flags(), *login, "set", "intruder", "1")
+            check("login is required", done.status != 0, login)
+
+    async def replace_ca(self):
+        """docs/tls.md"""
+        cluster, new = self.cluster, await self.cluster.new_certificates()
+        await cluster.trust(cluster.certificates, new)
+        await asyncio.sleep(RELOAD_SECONDS)
+        await cluster.use_certificates(new)
+        await asyncio.sleep(RELOAD_SECONDS)
+        await cluster.trust(new)
+        await cluster.healthy()
+
+    async def restore(self):
+        """docs/recovery.md"""
+        cluster, began = self.cluster, now()
+        await cluster.until("backup", "pawl.backup")
+        damaged = bytearray(pathlib.Path("pawl.backup").read_bytes())
+        damaged[random.randrange(len(damaged))] ^= 1 << random.randrange(8)
+        replace_file("damaged.backup", damaged)
+        done = await run("pawl", "verify-backup", "damaged.backup")
+        check("corruption is detected", done.status in (65, 74), f"verify-backup gives {done}")
+        await asyncio.sleep(random.uniform(0, 1.5))
+        await self.on_all(lambda node: cluster.stop(node, signal.SIGKILL))
+        lost = self.books.lose_data(kept_until=began)
+        await self.rebuild("restore", "pawl.backup", {"pawl.backup": pathlib.Path("pawl.backup").read_bytes()})
+        await self.resume(lost)
+
+    async def recover(self):
+        """docs/recovery.md: from one directory that lacks writes, or from the final ones of a majority."""
+        cluster, nodes = self.cluster, self.cluster.nodes
+        survivors = random.sample(nodes, random.choice([1, len(nodes) // 2 + 1]))
+        await cluster.stop(survivors[0], signal.SIGKILL)
+        await asyncio.sleep(random.uniform(0, 2))
+        await self.on_all(lambda node: cluster.stop(node, signal.SIGKILL))
+        lost = self.books.lose_data(kept_until=None) if len(survivors) == 1 else None
+        self.books.history_may_be_compacted = True
+        first = min(nodes, key=lambda node: node.id)
+        for node in survivors:
+            if node is not first:
+                packed = await cluster.shell(node.host, f"tar -c --exclude=reserve {node.data} | gzip -1")
+                await cluster.shell(first.host, "tar -xzf node.tgz && sync", {"node.tgz": packed.output})
+        await self.rebuild("recover", " ".join(node.data for node in survivors))
+        reached("recovery with loss" if lost else "recovery without loss")
+        if lost:
+            await self.resume(lost)
+
+    async def rebuild(self, command, sources, files=None):
+        """Into all members at once, or into one node to which the others are added."""
+        cluster, nodes = self.cluster, self.cluster.nodes
+        first = min(nodes, key=lambda node: node.id)
+        for node in nodes:
+            node.data, node.flags = cluster.new_directory(), ["--members", cluster.members()]
+        command = f"{first.program} {command} --into {first.data} --storage {first.storage}"
+        has_members = b"--members" in (await run(*command.split()[:2], "--help")).output and random.random() < 0.7
+        members = f"--members {cluster.members()}" if has_members else ""
+        command = f"rm -rf {first.data} {first.data}.* && {command} {members} {sources}"
+        done = await cluster.shell(first.host, command, files, may_fail=True)
+        if "give --epoch" in done.errors:
+            self.epoch += 1
+            done = await cluster.shell(first.host, f"{command} --epoch {self.epoch}")
+        check("command succeeds", done.status == 0, f"{command}: {done}")
+        log(done.output.decode())
+        if has_members:
+            await self.on_all(cluster.start)
+            return await cluster.healthy()
+        first.id, first.flags = int(re.search(rb"pawld --id (\d+)", done.output)[1]), []
+        cluster.nodes = [first]
+        await cluster.start(first)
+        for id, node in enumerate((node for node in nodes if node is not first), first.id + 1):
+            node.id, node.flags = id, cluster.join_flags(node)
+            await cluster.start(node)
+            cluster.nodes = [*cluster.nodes, node]
+            await cluster.until("member", "add", id)
+        await cluster.until("group", "replicas", len(nodes))
+        await cluster.healthy()
+        reached("members are added")
+
+    async def resume(self, lost):
+        cluster = self.cluster
+        await self.set_up_logins()
+        await self.books.check_restored(lost, cluster)
+        # The clients are back before the operator has finished.
+        await asyncio.sleep(random.uniform(0.5, 2))
+        lines = [f"resume sequence {name} {self.books.generation * 1_000_000}" for name in lost.sequences]
+        # A line that an earlier try has carried out is refused as invalid.
+        await cluster.until("--keep-going", input="\n".join(lines), accepts=lambda done: done.status == 0 or all(
+            "invalid-argument" in line for line in done.errors.splitlines()))
+        await cluster.until("resume", "new-sequences", "new-spaces", "streams", "locks")
+        await self.books.create_streams(cluster)
+
+    def choices(self):
+        always = [self.rolling_restart, self.replace_disk, self.replace_member, self.move_directories,
+                  self.corrupt_disk, self.corrupt_disk, self.restore, self.recover]
+        return always + [self.rotate_password, self.replace_ca] * self.cluster.is_secure
+
+    async def perform(self, procedure):
+        log(f"== {procedure.__name__}")
+        await procedure()
+        reached(procedure.__name__.replace("_", " "))

@@ -1,0 +1,63 @@
+"""pawld in the simulator. Usage: system_test.py PAWL_SIM [TEST...]"""
+
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+
+sys.dont_write_bytecode = True
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent / "sim/external"))
+
+from harness import EXAMPLES, SIM, SimTest, main  # noqa: E402
+
+BIN = pathlib.Path(SIM).parent
+CLIENTS = "python", "go", "typescript", "CLI", "Redis"
+GOALS = {
+    "rocksdb", "sqlite", "TLS and logins", "large values", "a library signals a lost lock", "rolling restart",
+    "replace disk", "replace member", "move directories", "corrupt disk", "rotate password", "replace ca", "restore",
+    "recovery with loss", "recovery without loss", "members are added", "etcd: increment", "etcd: watch",
+    *(f"{client}: {step}" for client in CLIENTS for step in ("take number", "increment", "run script", "transfer")),
+    *(f"{client}: {step}" for client in CLIENTS[:3] for step in ("lock", "watch", "append", "audit"))}
+
+
+class Scenarios(SimTest):
+    def reached_by(self, scenario, runs, *options):
+        results = self.directory / "results.json"
+        done = subprocess.run([HERE / "sim", "run", HERE / f"{scenario}.textproto", "--runs", str(runs), "--json",
+                               results, "--out", HERE.parents[1] / "build/ci/failures", "--step-timeout", "60",
+                               *options], env=os.environ | {"PAWL_BIN": str(BIN)}, capture_output=True, text=True)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return {name.removeprefix("assertion reached: ")
+                for name in json.loads(results.read_text())["campaigns"][0]["floors"]}
+
+
+class Quick(Scenarios):
+    def test_a_few_seeds(self):
+        self.assertIn("Redis: take number", self.reached_by("three_nodes", 3, "--oracles-off", "deterministic"))
+
+    def test_the_planted_bugs_apply(self):
+        subprocess.run([HERE / "planted.py", "--check"], check=True)
+
+
+class Slow(Scenarios):
+    def test_every_client_and_procedure(self):
+        jobs = "--jobs", str(os.cpu_count())
+        reached = self.reached_by("three_nodes", 80, *jobs) | self.reached_by("five_nodes", 20, *jobs)
+        self.assertEqual(GOALS - reached, set())
+
+
+class OwnApplication(SimTest):
+    def test_a_missing_idempotency_key_is_found(self):
+        shutil.copytree(EXAMPLES / "servers", self.directory, dirs_exist_ok=True)
+        self.environment["PATH"] = f"{BIN}:{self.environment['PATH']}"
+        self.sim("run invoices.textproto --runs 20 --stop --no-evidence", code=1, says="not linearizable")
+        scenario = self.directory / "invoices.textproto"
+        scenario.write_text(scenario.read_text().replace('python3 invoices.py"', 'python3 invoices.py --keyed"'))
+        self.sim("run invoices.textproto --runs 5", says=" 0 violations, 0 unknown")
+
+
+if __name__ == "__main__":
+    main()
