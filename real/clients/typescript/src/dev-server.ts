@@ -21,8 +21,8 @@ export async function startDevServer(options: DevServerOptions = {}): Promise<De
   const { pawld = process.env.PAWLD ?? "pawld", flags = [], timeoutMs = 60_000 } = options;
   const child = spawn(pawld, ["--dev", "--stop-on-eof", ...flags], { stdio: ["pipe", "pipe", "inherit"] });
   const ended = new Promise<string>((resolve) => {
-    child.on("error", (error) => { resolve(`cannot run ${pawld}: ${error.message}; install pawl-bin, or set PAWLD`); });
-    child.on("close", (code, signal) => { resolve(`pawld exited with ${String(code ?? signal)}; its standard error says why`); });
+    child.on("error", (error) => resolve(`cannot run ${pawld}: ${error.message}; install pawl-bin, or set PAWLD`));
+    child.on("close", (code) => resolve(`pawld exited with ${code ?? "a signal"}; its standard error says why`));
   });
   const close = async () => {
     child.kill("SIGKILL");
@@ -31,9 +31,9 @@ export async function startDevServer(options: DevServerOptions = {}): Promise<De
   let timer: NodeJS.Timeout | undefined;
   try {
     const line = await new Promise<string>((resolve, reject) => {
-      timer = setTimeout(() => { reject(new Error(`pawld was not ready after ${String(timeoutMs)} ms`)); }, timeoutMs);
+      timer = setTimeout(() => reject(new Error(`pawld was not ready after ${timeoutMs} ms`)), timeoutMs);
       createInterface({ input: child.stdout }).once("line", resolve);
-      void ended.then((why) => { reject(new Error(why)); });
+      void ended.then((why) => reject(new Error(why)));
     });
     return { endpoints: JSON.parse(line) as DevServer["endpoints"], close, [Symbol.asyncDispose]: close };
   } catch (error) {
