@@ -83,12 +83,15 @@ class Examples(unittest.TestCase):
             self.check(Example(command), ROOT)
 
     @unittest.skipUnless(platform.machine() == "x86_64", "external nodes need x86-64")
-    def test_the_bug_in_the_readme_is_found(self):
+    def test_the_bugs_in_the_readme_are_found(self):
         command, verdict = blocks(read(README), "text")[0].removeprefix("$ ").splitlines()[:2]
-        # Shrinking is slow, and python3 may be a version manager's script. The numbers depend on the interpreter.
-        command = command.replace("--minimize", "--no-evidence").replace("python3", f"{sys.executable} -S")
-        finding = re.escape(verdict.split(": ", 2)[2].rpartition(": ")[0])
-        self.check(Example(command, output_pattern=f"(?s:.*VIOLATION .*{finding}.*)", exit_code=1), ROOT)
+        # The numbers depend on the programs' versions.
+        lost_write = re.sub(r"\d+", r"\\d+", re.escape(verdict.split(": ", 2)[2].rpartition(": ")[0]))
+        [in_prose] = re.findall(r"`(pawl-sim run [^`]+)`", prose(read(README)))
+        for command, finding in (command, lost_write), (in_prose, "stale read"):
+            # Shrinking is slow, and python3 may be a version manager's script.
+            command = command.replace("--minimize", "--no-evidence").replace("python3", f"{sys.executable} -S")
+            self.check(Example(command, output_pattern=f"(?s:.*VIOLATION .*{finding}.*)", exit_code=1), ROOT)
 
 
 if __name__ == "__main__":
