@@ -175,8 +175,9 @@ class Operator:
         damaged = bytearray(pathlib.Path("pawl.backup").read_bytes())
         damaged[random.randrange(len(damaged))] ^= 1 << random.randrange(8)
         replace_file("damaged.backup", damaged)
-        done = await run("pawl", "verify-backup", "damaged.backup")
-        check("corruption is detected", done.status in (65, 74), f"verify-backup gives {done}")
+        for command in "pawl verify-backup", "pawld restore --check":
+            done = await run(*command.split(), "damaged.backup")
+            check("corruption is detected", done.status in (65, 74), f"{command} gives {done}")
         await asyncio.sleep(random.uniform(0, 1.5))
         await self.on_all(lambda node: cluster.stop(node, signal.SIGKILL))
         lost = self.books.lose_data(kept_until=began)
