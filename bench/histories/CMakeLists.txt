@@ -1,4 +1,3 @@
 # Histories of any size, in Jepsen's EDN, for the figures of the checker.
 find_package(fmt REQUIRED)
 pawl_program(pawl-history-gen generate.cc LIBS fmt::fmt)
-pawl_program(pawl-history-measure measure.cc LIBS pawl_checker_decide pawl_checker_history fmt::fmt)
