@@ -1,6 +1,7 @@
-"""The measurements of bench/report. Each section starts default servers and yields a row per load."""
+"""The loads of the performance page, and their harness. Each section starts servers and yields a row per load."""
 
 import contextlib
+import csv
 import dataclasses
 import functools
 import json
@@ -10,7 +11,7 @@ import statistics
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Any
 
 from cluster import campaign, etcd, nodes
@@ -40,6 +41,11 @@ class Settings:
     seconds: float
     key_counts: Sequence[int]
     rounds: int
+    # The parts of a section to measure. Empty means all.
+    parts: Sequence[str] = ()
+
+    def includes(self, part: str) -> bool:
+        return not self.parts or part in self.parts
 
 
 def median_of(figures: Sequence[Figure]) -> Figure:
@@ -47,11 +53,14 @@ def median_of(figures: Sequence[Figure]) -> Figure:
     return Figure(statistics.median(it.value for it in figures), statistics.median(times) if times else None)
 
 
-def alternate(settings: Settings, title: str, ours: Callable[[], Figure], theirs: Callable[[], Figure],
-              unit: str = "/s") -> Row:
-    rounds = [(ours(), theirs()) for _ in range(settings.rounds)]
+def row_of(title: str, rounds: Sequence[tuple[Figure, Figure]], unit: str = "/s") -> Row:
     return Row(title, median_of([it[0] for it in rounds]), median_of([it[1] for it in rounds]), unit,
                [a.value / b.value for a, b in rounds])
+
+
+def alternate(settings: Settings, title: str, ours: Callable[[], Figure], theirs: Callable[[], Figure],
+              unit: str = "/s") -> Row:
+    return row_of(title, [(ours(), theirs()) for _ in range(settings.rounds)], unit)
 
 
 def run(*command: object, stdin: bytes = b"") -> str:
@@ -68,6 +77,20 @@ def cpu_seconds(pids: Sequence[int]) -> float:
 def resident_mib(pids: Sequence[int]) -> Figure:
     pages = max(int(pathlib.Path(f"/proc/{pid}/statm").read_text().split()[1]) for pid in pids)
     return Figure(pages * os.sysconf("SC_PAGE_SIZE") / 2**20)
+
+
+def memory_mb(node: Any, field: str = "VmRSS") -> float:
+    words = pathlib.Path(f"/proc/{node.process.pid}/status").read_text().split()
+    return int(words[words.index(field + ":") + 1]) * 1024 / 1e6
+
+
+def cpu_percent(cluster: Any, work: Callable[[], object]) -> str:
+    """Each node's use of a core during `work`."""
+    pids = [node.process.pid for node in cluster.nodes]
+    began, before = time.monotonic(), [cpu_seconds([pid]) for pid in pids]
+    work()
+    taken = time.monotonic() - began
+    return ", ".join(f"{(cpu_seconds([pid]) - used) / taken:.1%}" for pid, used in zip(pids, before))
 
 
 def settle(pids: Sequence[int]) -> None:
@@ -110,6 +133,22 @@ def running_pawl(settings: Settings, count: int = 3) -> Iterator[etcd.Pawl]:
 
 
 @contextlib.contextmanager
+def running_cluster(programs: pathlib.Path, count: int = 3, groups: int | None = None, flags: Sequence[str] = (),
+                    listener: str | None = None) -> Iterator[Any]:
+    """A nodes.Cluster without the etcd API. `listener` is a flag, given last, with a free address for each node."""
+    with tempfile.TemporaryDirectory(prefix="pawl-report-") as directory:
+        cluster = nodes.Cluster(programs / "pawld", programs / "pawl", pathlib.Path(directory), count, groups)
+        for node in cluster.nodes:
+            node.command += [*flags, listener, *etcd.free_addresses(1)] if listener else flags
+        try:
+            cluster.start()
+            cluster.leader(60)
+            yield cluster
+        finally:
+            cluster.kill()
+
+
+@contextlib.contextmanager
 def running_redis(count: int) -> Iterator[tuple[int, list[int]]]:
     """A primary and its replicas."""
     ports, pids = nodes.free_ports(count), []
@@ -132,13 +171,21 @@ def running_redis(count: int) -> Iterator[tuple[int, list[int]]]:
         yield ports[0], pids
 
 
+def pipe(port: int, commands: Iterable[str]) -> None:
+    run("redis-cli", "-p", port, "--pipe", stdin="".join(f"{it}\r\n" for it in commands).encode())
+
+
+def redis_benchmark(port: int, *flags: object) -> dict[str, str]:
+    """The columns of its result, such as rps and p99_latency_ms."""
+    return list(csv.DictReader(run("redis-benchmark", "-p", port, "--csv", *flags).splitlines()))[-1]
+
+
 def redis_load(port: int, pids: Sequence[int], command: str, pipeline: int, names: int, requests: int) -> Figure:
     before = cpu_seconds(pids)
-    output = run("redis-benchmark", "-p", port, "-t", command, "-c", 50, "-P", pipeline, "-n", requests, "--csv",
-                 *(["-r", names] if names > 1 else []))
+    result = redis_benchmark(port, "-t", command, "-c", 50, "-P", pipeline, "-n", requests,
+                             *(["-r", names] if names > 1 else []))
     settle(pids)
-    per_second = float(output.splitlines()[-1].split(",")[1].strip('"'))
-    return Figure(per_second, 1e6 * (cpu_seconds(pids) - before) / requests)
+    return Figure(float(result["rps"]), 1e6 * (cpu_seconds(pids) - before) / requests)
 
 
 def against_redis(settings: Settings, node_count: int) -> Iterator[Row]:
@@ -152,13 +199,13 @@ def against_redis(settings: Settings, node_count: int) -> Iterator[Row]:
 
         def fill(command: str, numbers: range) -> None:
             for port, pids in servers:
-                run("redis-cli", "-p", port, "--pipe", stdin="".join(command.format(it) for it in numbers).encode())
+                pipe(port, map(command.format, numbers))
                 settle(pids)
 
         yield compare("`INCR` on one name", "incr", 16, 1, 400_000)
         for filled, count in zip([0, *settings.key_counts], settings.key_counts):
-            fill("SET key:{:012} xxx\r\n", range(filled, count))
-            fill("INCR counter:{:012}\r\n", range(filled, count))
+            fill("SET key:{:012} xxx", range(filled, count))
+            fill("INCR counter:{:012}", range(filled, count))
             ours, theirs = (resident_mib(pids) for _, pids in servers)
             yield Row(f"Memory of a node, {count:,} keys and as many counters", ours, theirs, "MiB")
             yield compare(f"`INCR` on {count:,} names", "incr", 16, count, 150_000)
@@ -172,7 +219,7 @@ def against_redis(settings: Settings, node_count: int) -> Iterator[Row]:
 def go_program(name: str) -> Iterator[str]:
     with tempfile.TemporaryDirectory(prefix="pawl-report-") as directory:
         run("env", "GO111MODULE=off", "GOFLAGS=", "GOPATH=/usr/share/gocode",
-            "go", "build", "-o", f"{directory}/{name}", ROOT / "bench/peers" / name / "main.go")
+            "go", "build", "-o", f"{directory}/{name}", *(ROOT / "bench/peers" / name).glob("*.go"))
         yield f"{directory}/{name}"
 
 
@@ -195,8 +242,10 @@ def etcd_api(settings: Settings) -> Iterator[Row]:
 
         # etcd is fastest on a small store.
         for title, workload in ("Put", "put"), ("Range", "range"), ("Compare-and-swap", "cas"):
-            yield compare(title, lambda it: timed(settings, pids_of(it), *command(it, workload)))
-        yield compare("Write pause when the leader is killed", pause, "ms")
+            if settings.includes(workload):
+                yield compare(title, lambda it: timed(settings, pids_of(it), *command(it, workload)))
+        if settings.includes("pause"):
+            yield compare("Write pause when the leader is killed", pause, "ms")
         for count in settings.key_counts:
             for servers in pawl, peer:
                 run(*command(servers, "fill", "-keys", count))
@@ -207,7 +256,8 @@ def etcd_api(settings: Settings) -> Iterator[Row]:
 
 
 def native_api(settings: Settings) -> Iterator[Row]:
-    with go_program("etcd_locks") as locks, running_pawl(settings) as pawl, etcd.running(None, 3) as peer:
+    lock_client = go_program("etcd_load") if settings.includes("locks") else contextlib.nullcontext("")
+    with lock_client as locks, running_pawl(settings) as pawl, etcd.running(None, 3) as peer:
         endpoints = {"etcd": ",".join(peer.addresses)}
 
         def command(system: str, workload: str, *flags: object) -> list[object]:
@@ -232,27 +282,24 @@ def native_api(settings: Settings) -> Iterator[Row]:
         def watch(system: str) -> Figure:
             return Figure(result(system, "watch", "--clients", 1000, "--keys", 1)["p99_ms"])
 
-        for title, workload in ("Put", "put"), ("Get", "get"):
-            yield compare(title, "pawl-unary", workload, *keys)
-            yield compare(f"{title}, batched", "pawl-exchange", workload, *keys)
-        for title, count in ("Transfer across groups", 10_000), ("Transfer among 10 hot accounts", 10):
-            yield compare(title, "pawl-unary", "transfer", "--keys", count, *accounts)
-        yield alternate(settings, "1,000 watchers of one key, p99", lambda: watch("pawl-unary"),
-                        lambda: watch("etcd"), "ms")
-        for title, mode, etcd_mode, clients in (("Lock and unlock", "apart", "apart", 64),
-                                                ("One lock, 100 contenders", "one", "one", 100),
-                                                ("Renewing 10,000 leases", "renew", "stream", 16)):
+        if settings.includes("keys"):
+            for title, workload in ("Put", "put"), ("Get", "get"):
+                yield compare(title, "pawl-unary", workload, *keys)
+                yield compare(f"{title}, batched", "pawl-exchange", workload, *keys)
+        if settings.includes("transfers"):
+            for title, count in ("Transfer across groups", 10_000), ("Transfer among 10 hot accounts", 10):
+                yield compare(title, "pawl-unary", "transfer", "--keys", count, *accounts)
+        if settings.includes("watch"):
+            yield alternate(settings, "1,000 watchers of one key, p99", lambda: watch("pawl-unary"),
+                            lambda: watch("etcd"), "ms")
+        if not settings.includes("locks"):
+            return
+        for title, mode, clients in (("Lock and unlock", "apart", 64), ("One lock, 100 contenders", "one", 100),
+                                     ("Renewing 10,000 leases", "renew", 16)):
             flags = ["--clients", clients, "--seconds", settings.seconds, *["--leases", 10_000] * (mode == "renew")]
             yield alternate(settings, title,
                             lambda: timed(settings, pids_of(pawl), settings.programs / "pawl-load", "--json", "--locks",
                                           mode, "--endpoints", pawl.cluster.endpoints, *flags),
-                            lambda: timed(settings, pids_of(peer), locks, "--locks", etcd_mode,
-                                          "--endpoints", endpoints["etcd"], *flags))
-
-
-SECTIONS: dict[str, tuple[str, Callable[[Settings], Iterator[Row]]]] = {
-    "redis-one": ("Redis", functools.partial(against_redis, node_count=1)),
-    "redis": ("Redis", functools.partial(against_redis, node_count=3)),
-    "etcd": ("etcd", etcd_api),
-    "grpc": ("etcd", native_api),
-}
+                            lambda: timed(settings, pids_of(peer), locks, "-workload", mode, "-clients", clients,
+                                          "-endpoints", endpoints["etcd"], "-length", f"{settings.seconds}s",
+                                          "-leases", 10_000))

@@ -1,4 +1,4 @@
-// Load for bench/etcd and bench/report, through etcd's Go client. Prints one JSON object, and exits with 1 on a wrong result.
+// Load for bench/report, through etcd's Go client. Prints one JSON object, and exits with 1 on a wrong result.
 package main
 
 import (
@@ -9,7 +9,6 @@ import (
 	"log"
 	"math/rand"
 	"os"
-	"sort"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -87,27 +86,28 @@ func throughput(kv clientv3.KV, run operation, clients int, length time.Duration
 			put(ctx, kv, &keys[client][i])
 		}
 	})
-	latencies := make([][]float64, clients)
-	requests := int64(clients * keysPerClient)
+	result := closedLoop(clients, warmUp, length, func(client int) {
+		run(ctx, kv, &keys[client][rand.Intn(keysPerClient)])
+	})
+	result["requests"] += float64(clients * keysPerClient)
+	return result
+}
+
+// closedLoop repeats each client's step. Its "requests" include the warm-up.
+func closedLoop(clients int, warmUp, length time.Duration, step func(int)) map[string]float64 {
+	var requests, measured int64
 	start := time.Now().Add(warmUp)
 	inParallel(clients, func(client int) {
-		for sent := time.Now(); sent.Sub(start) < length; sent = time.Now() {
-			run(ctx, kv, &keys[client][rand.Intn(keysPerClient)])
+		for time.Since(start) < length {
+			step(client)
 			atomic.AddInt64(&requests, 1)
-			if now := time.Now(); now.After(start) {
-				latencies[client] = append(latencies[client], milliseconds(now.Sub(sent)))
+			if time.Now().After(start) {
+				atomic.AddInt64(&measured, 1)
 			}
 		}
 	})
-	elapsed := time.Since(start)
-	var all []float64
-	for _, some := range latencies {
-		all = append(all, some...)
-	}
-	sort.Float64s(all)
-	// "requests" includes the first puts and the warm-up.
-	return map[string]float64{"requests": float64(requests),
-		"per_second": float64(len(all)) / elapsed.Seconds(), "p50_ms": all[len(all)/2], "p99_ms": all[len(all)*99/100]}
+	perSecond := float64(measured) / time.Since(start).Seconds()
+	return map[string]float64{"requests": float64(requests), "per_second": perSecond}
 }
 
 // The loop is open, so a put that is lost with the leader does not add a client timeout to the pause.
@@ -182,32 +182,43 @@ func list(kv clientv3.KV, keys int) map[string]float64 {
 	return map[string]float64{"seconds": time.Since(start).Seconds()}
 }
 
+func connect(endpoints []string) *clientv3.Client {
+	client, err := clientv3.New(clientv3.Config{Endpoints: endpoints})
+	check(err)
+	return client
+}
+
 func main() {
-	endpoints := flag.String("endpoints", "", "comma-separated HOST:PORT")
-	workload := flag.String("workload", "", "put, range, cas, pause, fill or list")
+	addresses := flag.String("endpoints", "", "comma-separated HOST:PORT")
+	workload := flag.String("workload", "", "put, range, cas, pause, fill, list, apart, one or renew")
 	keys := flag.Int("keys", 100000, "number of keys for fill and list")
+	leases := flag.Int("leases", 10000, "number of leases for renew; at least one per client")
 	clients := flag.Int("clients", 64, "requests in flight")
 	length := flag.Duration("length", 2*time.Second, "length of the measurement")
 	leader := flag.Int("kill", 0, "process ID of the leader, which the pause workload kills")
 	flag.Parse()
-	run, closedLoop := map[string]operation{"put": put, "range": get, "cas": compareAndSwap}[*workload]
+	run, isPerKey := map[string]operation{"put": put, "range": get, "cas": compareAndSwap}[*workload]
 	overAllKeys, isBulk := map[string]func(clientv3.KV, int) map[string]float64{"fill": fill, "list": list}[*workload]
-	if *endpoints == "" || *clients < 1 || *length <= 0 || !(closedLoop || isBulk || *workload == "pause" && *leader > 1) {
+	isLocks := *workload == "apart" || *workload == "one" || *workload == "renew" && *leases >= *clients
+	isPause := *workload == "pause" && *leader > 1
+	if *addresses == "" || *clients < 1 || *length <= 0 || !(isPerKey || isBulk || isLocks || isPause) {
 		flag.Usage()
 		os.Exit(2)
 	}
-	if isBulk {
-		*length = 10 * time.Minute
+	timeout := *length + 30*time.Second
+	if isBulk || isLocks {
+		timeout += 10 * time.Minute
 	}
-	time.AfterFunc(*length+30*time.Second, func() { log.Fatal("the cluster does not respond") })
-	client, err := clientv3.New(clientv3.Config{Endpoints: strings.Split(*endpoints, ",")})
-	check(err)
-	output := json.NewEncoder(os.Stdout)
-	if closedLoop {
-		check(output.Encode(throughput(client, run, *clients, *length)))
-	} else if isBulk {
-		check(output.Encode(overAllKeys(client, *keys)))
-	} else {
-		check(output.Encode(pause(client, *leader)))
+	time.AfterFunc(timeout, func() { log.Fatal("the cluster does not respond") })
+	endpoints, output := strings.Split(*addresses, ","), json.NewEncoder(os.Stdout)
+	switch {
+	case isPerKey:
+		check(output.Encode(throughput(connect(endpoints), run, *clients, *length)))
+	case isBulk:
+		check(output.Encode(overAllKeys(connect(endpoints), *keys)))
+	case isLocks:
+		check(output.Encode(locks(endpoints, *workload, *clients, *leases, *length)))
+	default:
+		check(output.Encode(pause(connect(endpoints), *leader)))
 	}
 }
