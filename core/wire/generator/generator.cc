@@ -198,7 +198,7 @@ class Generator {
   }
 
   void add_field(const Field& field, Code& code) {
-    const std::string name(field.name());
+    const std::string name(std::string_view{field.name()});
     // machine::Request carries these for every kind of operation.
     if (name == "idempotency_key" || name == "options") return;
     const std::string type = element_type(field);
@@ -264,7 +264,7 @@ class Generator {
           std::string(field.has_presence() ? "" : "if (!$1.empty()) ") + "p.set_$0($1.data(), $1.size());";
       if (type == "Bytes") read = "m.$0 = Bytes(p.$0());";
     }
-    const std::string name(field.name());
+    const std::string name(std::string_view{field.name()});
     const bool is_optional = field.has_presence();
     code.write += fill((is_optional ? "  if (m.$0) " : "  ") + write + "\n",
                        {name, fill(is_optional ? "(*m.$0)" : "m.$0", {name})});
