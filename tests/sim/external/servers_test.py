@@ -78,7 +78,7 @@ class Sockets(ServerTest):
 
     def test_the_host_is_simulated(self):
         look = """
-import errno, os, pwd, time
+import ctypes, errno, os, pwd, time
 def refusal(action, *arguments):
     try: action(*arguments)
     except OSError as error: return errno.errorcode[error.errno]
@@ -86,6 +86,7 @@ open('/tmp/own', 'w')
 print(socket.gethostname(), s.getpeername(), os.getcwd(), os.path.realpath('../tmp/own'), os.listdir('/tmp'),
       time.gmtime(os.stat('/tmp/own').st_mtime).tm_year, os.statvfs('.').f_bavail, open('name').read())
 os.chown('name', 5, 5)
+ctypes.CDLL(None).setfsuid(5), ctypes.CDLL(None).setfsgid(5)
 print('user', os.getresuid(), os.getegid(), pwd.getpwuid(os.getuid())[0],
       [os.stat(it).st_uid for it in ('name', '/usr')])
 print(refusal(open, OUTSIDE, 'w'), refusal(os.mkdir, '/usr'), refusal(open, '/proc/uptime'),
