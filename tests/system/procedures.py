@@ -5,6 +5,7 @@ import pathlib
 import random
 import re
 import signal
+import time
 
 from cluster import GRPC, PASSWORD_FILE, Node, replace_file, run
 from report import check, log, now, reached
@@ -212,13 +213,15 @@ class Operator:
         command = f"{first.program} {command} --into {first.data} --storage {first.storage}"
         has_members = b"--members" in (await run(*command.split()[:2], "--help")).output and random.random() < 0.7
         members = f"--members {cluster.members()}" if has_members else ""
-        command = f"rm -rf {first.data} {first.data}.* && {command} {members} {sources}"
+        command = f"rm -rf {first.data} {first.data}.* && date +'clock %s' && {command} {members} {sources}"
         done = await cluster.shell(first.host, command, files, may_fail=True)
         if "give --epoch" in done.errors:
             self.epoch += 1
             done = await cluster.shell(first.host, f"{command} --epoch {self.epoch}")
         check("command succeeds", done.status == 0, f"{command}: {done}")
         log(done.output.decode())
+        # The manual asks for a correct clock. Where a fault has set it ahead, wait until its reading has come true.
+        await asyncio.sleep(int(re.match(rb"clock (\d+)", done.output)[1]) - time.time())
         if has_members:
             await self.on_all(cluster.start)
             return await cluster.healthy()
