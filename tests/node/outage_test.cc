@@ -102,6 +102,33 @@ TEST_F(Outage, ALeaderThatCouldNotWriteGivesGraceInItsOwnTerm) {
   EXPECT_FALSE(is_held("a"));
 }
 
+TEST_F(Outage, ASlowStepOfAnEarlierTermExtendsNothing) {
+  const auto hand_over = [&](std::uint64_t to) {
+    cluster.step(leader, HandOver{NodeId{to}});
+    cluster.settle();
+    leader = to;
+    acquire("first-of-" + std::to_string(to), seconds(20));
+  };
+  // The followers get this entry late, so their cluster time is behind the leader's.
+  cluster.ask(leader, machine::Request{{}, machine::LockAcquire{"late", "", seconds(20), {}}});
+  const Instant from = cluster.now().monotonic;
+  cluster.tick(milliseconds(200));
+  FixedChoices choices(0);
+  std::ignore =
+      cluster.node(leader).step(cluster.now(), {}, choices, {.stall = {from, cluster.now().monotonic}});
+  cluster.settle();
+
+  const std::uint64_t slow = leader;
+  hand_over(slow % 3 + 1);
+  hand_over(slow);
+  acquire("second", seconds(20));
+  Duration outage = seconds(1);
+  for (const Persist& write : cluster.written(leader))
+    for (const raft::Entry& entry : write.log.append)
+      if (entry.command) outage = entry.command->outage;
+  EXPECT_EQ(outage, Duration{});
+}
+
 TEST_F(Outage, ThereIsNoGraceBeforeTheUpgradeIsFinalized) {
   cluster = Cluster(3, options_at(kStoreLevel));
   leader = cluster.elect();

@@ -66,7 +66,11 @@ void Timekeeper::note_stall(const Stall& stall, const StepContext& ctx) {
   stalled_until_ = std::max(stalled_until_, now - (ctx.now.monotonic - stall.until));
 }
 
-void Timekeeper::sync_with_log(const StepContext& ctx) { clock_.heard(ctx.now.monotonic, newest_stamp(ctx)); }
+void Timekeeper::sync_with_log(const StepContext& ctx) {
+  clock_.heard(ctx.now.monotonic, newest_stamp(ctx));
+  // Another leader's entries can set the cluster time back, and an old stall would then count again.
+  if (!ctx.raft.is_leader()) stalled_from_ = stalled_until_ = {};
+}
 
 void Timekeeper::report_clock(NodeId leader, StepContext& ctx) {
   if (ctx.now.monotonic < report_at_) return;
