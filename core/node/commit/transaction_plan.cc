@@ -202,6 +202,9 @@ machine::Outcome TransactionPlan::combine(const Votes& votes) const {
   if (settings_.else_branch == ElseBranch::Certain) return combine_branch(votes, machine::Branch::Else);
   std::size_t failed = SIZE_MAX;
   const machine::Outcome* wrong_kind = nullptr;
+  // As within one group, a lost guard comes before all other refusals.
+  for (const auto& [group, vote] : votes)
+    if (vote.fenced && vote.fenced->error().code == ErrorCode::Fenced) return *vote.fenced;
   for (const auto& [group, vote] : votes) {
     if (vote.fenced && vote.fenced->error().code != ErrorCode::WrongType) return *vote.fenced;
     if (vote.fenced) wrong_kind = &*vote.fenced;
