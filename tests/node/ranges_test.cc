@@ -61,5 +61,25 @@ TEST(RangeBalancer, MeasuresAgainAfterWritesThatLeaveTheTotalUnchanged) {
   EXPECT_EQ(measurements_in(1000), 1) << "a refused split is tried again without another write";
 }
 
+TEST(RangeBalancer, RepeatsASplitThatTheQuotaRefusesWithoutMeasuringEachTime) {
+  store::KeyTable keys;
+  keys.put(ranged_space(), {.key = "a", .value = Bytes(std::string(2000, 'v')), .timestamp = 100});
+  Options options;
+  options.range_bytes = 1000;
+  RangeBalancer balancer(kFirstGroup);
+  int measurements = 0;
+  for (int tick = 0; tick < 150; ++tick) {
+    const std::vector<RangeBalancer::Job> jobs = balancer.inspect(keys, options);
+    ASSERT_EQ(jobs.size(), 1U) << tick;
+    machine::Outcome outcome = std::unexpected(Error{ErrorCode::QuotaExceeded, ""});
+    if (std::holds_alternative<RangeListing>(jobs.front().work)) {
+      ++measurements;
+      outcome = store::result({store::ListRangesReply{{{"", "", 0U}}, "m"}});
+    }
+    balancer.on_finished(ranged_space(), outcome);
+  }
+  EXPECT_EQ(measurements, 2);
+}
+
 }  // namespace
 }  // namespace pawl::node

@@ -16,8 +16,8 @@ TEST(TransactionPlan, ALostGuardComesBeforeTheRefusalOfAnyOtherGroup) {
   for (const ErrorCode other : {ErrorCode::Unsupported, ErrorCode::WrongType}) {
     for (const std::uint64_t guarded : {1U, 2U}) {
       TransactionPlan::Votes votes;
-      votes[GroupId{guarded}].fenced = machine::refuse(ErrorCode::Fenced, "");
-      votes[GroupId{3 - guarded}].fenced = machine::refuse(other, "");
+      votes[GroupId{guarded}].fenced = std::unexpected(Error{ErrorCode::Fenced, ""});
+      votes[GroupId{3 - guarded}].fenced = std::unexpected(Error{other, ""});
       EXPECT_EQ(plan.outcome(votes, 1).error().code, ErrorCode::Fenced);
     }
   }

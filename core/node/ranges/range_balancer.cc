@@ -54,7 +54,10 @@ std::optional<RangeBalancer::Job> RangeBalancer::next_split(const store::KeyTabl
                                                             const std::string& space,
                                                             const Options& options) {
   Progress& progress = spaces_[space];
-  if (const auto found = std::exchange(progress.oversized, std::nullopt)) {
+  constexpr std::uint64_t kTicksMin = 100;
+  // A split that the quota refuses is repeated until its measurement is old.
+  if (progress.oversized && progress.stale_ticks++ > kTicksMin) progress.oversized.reset();
+  if (const auto& found = progress.oversized) {
     PAWL_SOMETIMES("ranges.range-outgrows-the-limit");
     store::SplitRangeRequest split{space, found->middle,
                                    group_with_fewest(found->ranges, group_, options.groups)};
@@ -63,7 +66,6 @@ std::optional<RangeBalancer::Job> RangeBalancer::next_split(const store::KeyTabl
   }
   // Measuring visits every key, so it waits for substantial growth. Deletions in one range can hide the
   // growth of another, so it is also repeated at an interval in proportion to its cost.
-  constexpr std::uint64_t kTicksMin = 100;
   constexpr std::uint64_t kKeysPerTick = 100;
   const std::uint64_t bytes = keys.space(space).payload_bytes();
   if (bytes <= options.range_bytes) return std::nullopt;
@@ -80,9 +82,11 @@ std::optional<RangeBalancer::Job> RangeBalancer::next_split(const store::KeyTabl
 void RangeBalancer::on_finished(const std::string& space, const machine::Outcome& outcome) {
   Progress& progress = spaces_[space];
   progress.is_busy = false;
+  if (outcome || outcome.error().code != ErrorCode::QuotaExceeded) progress.oversized.reset();
   if (!outcome) {
     ++progress.failures;
-    // A quota lasts, so the next attempt waits for the interval. It can end without a write to this group.
+    // A quota lasts, so the next measurement waits for the interval. It can end without a write to this
+    // group.
     (outcome.error().code == ErrorCode::QuotaExceeded ? progress.measured_clock : progress.measured_bytes) =
         0;
   } else if (const auto* listing = store::reply_as<store::ListRangesReply>(*outcome)) {
