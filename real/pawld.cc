@@ -12,6 +12,7 @@
 
 #include "core/base/check.h"
 #include "real/base/memory_watch.h"
+#include "real/base/resolver.h"
 #include "real/daemon.h"
 #include "real/offline/offline.h"
 #include "real/options/memory_limit.h"
@@ -68,6 +69,7 @@ int main(int argc, char** argv) {
   // A file that may not grow any further is a write that fails.
   std::signal(SIGXFSZ, SIG_IGN);
   raise_file_limit();
+  ResolverChoice::use_c_library();
   const std::span<const char* const> words(argv, static_cast<std::size_t>(argc));
   if (const auto done = run_offline(words.subspan(1))) return end_with(*done);
   defer_hangups();

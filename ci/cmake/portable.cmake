@@ -22,7 +22,6 @@ foreach(program pawld pawl pawl-sim)
   add_executable(${name} EXCLUDE_FROM_ALL $<TARGET_OBJECTS:${program}> $<TARGET_OBJECTS:pawl_portable_names>)
   get_target_property(libraries ${program} LINK_LIBRARIES)
   target_link_libraries(${name} PRIVATE ${libraries} $<TARGET_NAME_IF_EXISTS:pawl_portable_server> pawl_fmt)
-  target_link_options(${name} PRIVATE -Wl,--wrap=secure_getenv)
   # With the program's own file name, Ninja would build this along with the ordinary target.
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/portable
                         CXX_LINKER_LAUNCHER ${CMAKE_SOURCE_DIR}/ci/cmake/link-statically SKIP_BUILD_RPATH ON

@@ -16,6 +16,7 @@
 #include "core/base/limits.h"
 #include "real/base/failure.h"
 #include "real/base/lease_clock.h"
+#include "real/base/resolver.h"
 #include "real/cli/output.h"
 #include "real/cli/signal_handlers.h"
 #include "real/cli/supervisor.h"
@@ -83,6 +84,7 @@ int run_under(api::Session& session, const client::LockGrant& taken,
   // A terminal sends Ctrl-C to the command as well, which decides what it means.
   const SignalHandlers keyboard({SIGINT}, [](int) {});
   const machine::Lock& lock = taken.lock;
+  ResolverChoice::hide_from_children();
   ::setenv("PAWL_LOCK", lock.name.c_str(), 1);
   ::setenv("PAWL_LOCK_TOKEN", std::to_string(lock.token).c_str(), 1);
   const Duration grace = nanoseconds(lock.lease.ns / 6);

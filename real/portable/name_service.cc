@@ -3,7 +3,6 @@
 
 #include <nss.h>
 
-#include <cstring>
 #include <initializer_list>
 
 namespace {
@@ -15,14 +14,3 @@ namespace {
 }
 
 }  // namespace
-
-// gRPC's own resolver asks DNS for IPv6 addresses even if /etc/hosts has the name, and takes seconds where no
-// DNS server runs. This selects the C library's without changing the environment of child processes. The
-// linker's --wrap prescribes both names.
-// NOLINTBEGIN(bugprone-reserved-identifier,readability-identifier-naming)
-extern "C" const char* __real_secure_getenv(const char* name);
-extern "C" const char* __wrap_secure_getenv(const char* name) {
-  const char* value = __real_secure_getenv(name);
-  return value == nullptr && std::strcmp(name, "GRPC_DNS_RESOLVER") == 0 ? "native" : value;
-}
-// NOLINTEND(bugprone-reserved-identifier,readability-identifier-naming)
