@@ -7,9 +7,9 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   find_package(PkgConfig REQUIRED)
   pkg_check_modules(seccomp REQUIRED IMPORTED_TARGET GLOBAL libseccomp)
   pkg_check_modules(capstone REQUIRED IMPORTED_TARGET GLOBAL capstone)
-  set(supervisor call_filter descriptors files futexes instructions io_waits kernel loader machine memory_map polling processes
-                 progress_watch random_sites shared_image signals socket_refusal streams supervisor system_files thread_table
-                 timers tracer transfers virtual_clock
+  set(supervisor call_filter descriptor_copies descriptors files futexes instructions io_waits kernel loader machine memory_map
+                 polling processes progress_watch random_sites shared_image signals socket_refusal streams supervisor system_files
+                 thread_table timers tracer transfers virtual_clock
                  call_log file_status paths relocation socket_options sockets transfer_call)
   list(TRANSFORM supervisor REPLACE ".+" "supervisor/\\0.cc")
   pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone)
