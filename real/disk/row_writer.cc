@@ -19,10 +19,12 @@ constexpr std::uint64_t kEntryBytesMax = 8U << 20U;
 constexpr std::uint64_t kLogBytesMax = 16U << 20U;
 /// Of entries. Many groups each bring a few rows at a time, and to wake for them costs more than they do.
 constexpr std::uint64_t kWorthWakingBytes = 128U << 10U;
-/// Values stay in memory until their rows are durable, so a longer backlog slows the journal. The pause is
-/// bounded, because the journal must continue while the checkpoint waits for disk space.
+/// Values stay in memory until their rows are durable, so a longer backlog slows the journal, in proportion
+/// to what each write adds. The pause is bounded, because the journal must continue while the checkpoint
+/// waits for disk space.
 constexpr std::uint64_t kBacklogBytesMax = 32U << 20U;
-constexpr std::chrono::milliseconds kBacklogPause{100};
+constexpr std::chrono::milliseconds kBacklogPausePerMib{100};
+constexpr std::chrono::milliseconds kBacklogPauseMax{800};
 
 /// On a thread of its own, for this one must be able to hurry again.
 std::expected<void, Failure> flush_in_the_pauses(RowStore& store) {
@@ -66,8 +68,15 @@ void RowWriter::write(node::RowsWrite rows, std::uint64_t log_bytes, GroupId gro
   {
     std::unique_lock lock(mutex_);
     // The rows of one journal write have the same `log_bytes`, and pause only once.
-    if (!waiting_.empty() && waiting_.back().log_bytes != log_bytes)
-      changed_.wait_for(lock, kBacklogPause, [&] { return waiting_bytes_ < kBacklogBytesMax; });
+    if (waiting_bytes_ >= kBacklogBytesMax && waiting_.back().log_bytes != log_bytes) {
+      std::uint64_t added = 0;
+      for (auto it = waiting_.rbegin(); it != waiting_.rend() && it->log_bytes == waiting_.back().log_bytes;
+           ++it)
+        added += it->rows.entry_bytes;
+      const auto pause = kBacklogPausePerMib * static_cast<std::int64_t>(1 + (added >> 20U));
+      changed_.wait_for(lock, std::min(pause, kBacklogPauseMax),
+                        [&] { return waiting_bytes_ < kBacklogBytesMax; });
+    }
     waiting_bytes_ += rows.entry_bytes;
     waiting_.push_back({std::move(rows), log_bytes, nullptr, group});
     is_called_ = is_called_ || !has_deadline_ || waiting_bytes_ >= kWorthWakingBytes;

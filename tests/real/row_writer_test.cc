@@ -58,5 +58,26 @@ TEST(RowWriter, RowsThatChangeAgainAndAgainAreFlushedAThirdAsOften) {
   EXPECT_EQ(store.backend().tables().size(), 3U);
 }
 
+TEST(RowWriter, ABacklogHoldsBackLargeWritesForLonger) {
+  const TemporaryFolder folder;
+  auto store = RowStore::open(folder / "rows", OpenMode::Create, no_failure).value();
+  Room room(folder / ".", [](std::uint64_t) {});
+  std::promise<void> is_blocked;
+  std::promise<void> unblock;
+  RowWriter writer(store, room, [](node::RowsPersisted) {}, no_failure);
+  writer.perform([&](RowStore&) -> std::expected<void, Failure> {
+    is_blocked.set_value();
+    unblock.get_future().wait();
+    return {};
+  });
+  is_blocked.get_future().wait();
+  for (std::uint64_t write = 1; write <= 8; ++write)
+    writer.write({{}, LogIndex{write}, ClusterTime{7}, 4U << 20U}, write);
+  const auto began = std::chrono::steady_clock::now();
+  writer.write({{}, LogIndex{9}, ClusterTime{7}, 1}, 9);
+  EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::milliseconds(400));
+  unblock.set_value();
+}
+
 }  // namespace
 }  // namespace pawl::real
