@@ -296,10 +296,12 @@ def native_api(settings: Settings) -> Iterator[Row]:
             return
         for title, mode, clients in (("Lock and unlock", "apart", 64), ("One lock, 100 contenders", "one", 100),
                                      ("Renewing 10,000 leases", "renew", 16)):
-            flags = ["--clients", clients, "--seconds", settings.seconds, *["--leases", 10_000] * (mode == "renew")]
+            # pawl logs the first renewal of each lease, so a short run would measure little else.
+            seconds = settings.seconds * (4 if mode == "renew" else 1)
+            flags = ["--clients", clients, "--seconds", seconds, *["--leases", 10_000] * (mode == "renew")]
             yield alternate(settings, title,
                             lambda: timed(settings, pids_of(pawl), settings.programs / "pawl-load", "--json", "--locks",
                                           mode, "--endpoints", pawl.cluster.endpoints, *flags),
                             lambda: timed(settings, pids_of(peer), locks, "-workload", mode, "-clients", clients,
-                                          "-endpoints", endpoints["etcd"], "-length", f"{settings.seconds}s",
+                                          "-endpoints", endpoints["etcd"], "-length", f"{seconds}s",
                                           "-leases", 10_000))
