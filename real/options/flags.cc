@@ -95,8 +95,10 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
     const auto set = [&to, name = option.name](std::uint32_t it) {
       to.GetReflection()->SetUInt32(&to, field_of(name), it);
     };
-    app.add_option_function<std::uint32_t>(fmt::format("--{}", option.name), set,
-                                           fmt::format("{} [{}]", option.about, Numbers{}.*option.value))
+    const std::string help =
+        fmt::format("{} ({} to {}{}) [{}]", option.about, option.min, option.max,
+                    option.holds == Holds::AtOnce ? ", reloads" : "", Numbers{}.*option.value);
+    app.add_option_function<std::uint32_t>(fmt::format("--{}", option.name), set, help)
         ->group("Limits and timeouts");
   }
 }

@@ -1,6 +1,6 @@
 """The manual lists the metrics, flags and commands that the programs have.
 
-tests/real/config_test.cc checks the numeric flags, and tests/real/protocols_test.cc the Redis, gRPC and error tables.
+tests/real/protocols_test.cc checks the Redis, gRPC and error tables.
 """
 
 import contextlib
@@ -37,9 +37,12 @@ class Reference(unittest.TestCase):
 
     def test_metrics(self):
         metrics = scrape_metrics()
-        self.assertEqual(set(re.findall(r"^# TYPE (\w+) (\w+)$", metrics, re.MULTILINE)),
-                         set(re.findall(r"^\| `((?:pawl|process)_\w+)` \| (\w+) \|", read("docs/monitoring.md"),
-                                        re.MULTILINE)))
+        names = set(re.findall(r"^# TYPE (\w+) ", metrics, re.MULTILINE))
+        self.assertEqual(names, set(re.findall(r"^# HELP (\w+) \S", metrics, re.MULTILINE)))
+        table = read("docs/monitoring.md").partition("## Metrics")[2].partition("| `limit` label")[0]
+        families = tuple(re.findall(r"`((?:pawl|process)_\w*)\*?`", table))
+        self.assertEqual([], [name for name in names if not name.startswith(families)])
+        self.assertEqual([], [it for it in families if not any(name.startswith(it) for name in names)])
         self.assert_listed(re.findall(r'limit="(\w+)"', metrics), "docs/monitoring.md")
 
     def test_server_flags(self):

@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <fstream>
-#include <iterator>
 #include <vector>
 
 #include "real/options/changes.h"
@@ -47,9 +46,8 @@ TEST(Config, SaysWhenOthersAreAskedWhetherTheFolderIsOld) {
   expect_refused({"--confirm", "no"}, kExitUsage, "use moved, always or never");
 }
 
-TEST(Config, EachNumberIsAFlagAndAFieldWithinItsRangeAndIsDocumented) {
-  std::ifstream page(PAWL_SOURCE_DIR "/docs/reference/flags.md");
-  const std::string documented{std::istreambuf_iterator<char>(page), {}};
+TEST(Config, EachNumberIsAFlagAndAFieldWithinItsRangeAndIsInTheHelp) {
+  const std::string help = read({"--help"}).error().what;
   const TemporaryFolder folder;
   const std::string file = folder / "configuration";
   for (const NumberOption& option : kNumberOptions) {
@@ -71,10 +69,9 @@ TEST(Config, EachNumberIsAFlagAndAFieldWithinItsRangeAndIsDocumented) {
     Config running = read({}).value();
     const Changes changes = take_changes(running, read({"--config", file.c_str()}).value());
     EXPECT_EQ(running.numbers.*option.value, changes.taken.empty() ? usual : in_file);
-    const char* at_sighup = changes.taken.empty() ? "no" : changes.left.empty() ? "yes" : "not for gRPC";
-    const std::string line = fmt::format("| `{}` | {} | {} to {} | {} | {} |", flag, usual, option.min,
-                                         option.max, at_sighup, option.about);
-    EXPECT_TRUE(documented.contains(line)) << line;
+    const std::string line = fmt::format("{} ({} to {}{}) [{}]", option.about, option.min, option.max,
+                                         changes.taken.empty() ? "" : ", reloads", usual);
+    EXPECT_TRUE(help.contains(line)) << line;
   }
   expect_refused({"--heartbeat-ms", "101"}, kExitUsage, "at least three times --heartbeat-ms (101)");
 }

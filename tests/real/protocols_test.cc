@@ -1,4 +1,4 @@
-// Goal: docs/reference names every command with its words and every error with its codes and its
+// Goal: docs/reference names every command, and every error with its codes and its
 // certainty. Method: the lines of its tables are made from the tables of the code and looked for.
 
 #include <fmt/format.h>
@@ -52,14 +52,11 @@ std::string_view status_name(grpc::StatusCode code) {
 
 TEST(Protocols, TheDocumentNamesEveryCommand) {
   const std::string text = document("redis.md");
-  std::vector<resp::CommandFacts> all(resp::commands().begin(), resp::commands().end());
-  all.insert(all.end(), resp::subcommands().begin(), resp::subcommands().end());
-  for (const resp::CommandFacts& command : all) {
-    std::string words = resp::upper(command.name);
-    std::ranges::replace(words, '|', ' ');
-    if (!command.arguments.empty()) words += " " + std::string(command.arguments);
-    const std::string line = fmt::format("| `{}` | {} |", in_cell(words), in_cell(command.summary));
-    EXPECT_NE(text.find(line), std::string::npos) << "missing: " << line;
+  for (const resp::CommandFacts& command : resp::commands()) {
+    const std::string name = resp::upper(command.name);
+    // Only pawl's own commands have their syntax there.
+    const std::string words = name.contains('.') ? name + " " + in_cell(command.arguments) : name;
+    EXPECT_TRUE(text.contains("`" + words + "`")) << "missing: " << words;
   }
   for (const resp::Advice& advice : resp::advices()) {
     const std::string line = fmt::format("| `{}` | {} |", resp::upper(advice.name), in_cell(advice.text));

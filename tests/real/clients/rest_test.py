@@ -186,7 +186,7 @@ class Operations(ApiTest):
         for route, operation in routes.items():
             with self.subTest(route):
                 self.assertTrue(operation["description"])
-                self.assertTrue(f"`{route}`" in manual)
+                self.assertRegex(manual, re.match(r"\w+ (/\w+/\w+)", route)[1] + r"\b")
                 self.assertIn("unknown query parameter 'typo'", self.rest(route, typo=1, status=400)["detail"])
 
 

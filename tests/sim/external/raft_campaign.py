@@ -1,6 +1,6 @@
 """`--nemesis all` on raft_node.cc: the correct node passes, and its planted bugs are found.
 
-Usage: raft_campaign.py PAWL_SIM [TEST...]. It prints the table of docs/simulator/any-language.md."""
+Usage: raft_campaign.py PAWL_SIM [TEST...]. It prints the cost of finding each bug."""
 
 import json
 import os
