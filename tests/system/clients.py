@@ -215,8 +215,9 @@ class Etcd:
         process = await asyncio.create_subprocess_exec(
             *self.command(self.cluster.hosts), "watch", "--prefix", prefix, "--rev", str(after + 1), stdout=-1,
             stderr=asyncio.subprocess.DEVNULL)
+        self.cluster.ca_readers.append(process)
         try:
-            while line := await process.stdout.readline():
+            while (line := await process.stdout.readline()).endswith(b"\n"):
                 response = json.loads(line) if line.startswith(b"{") else {}
                 if response.get("CompactRevision"):
                     raise Failure("COMPACTED", False)

@@ -54,6 +54,8 @@ class Cluster:
         # The directory of the certificates that are in use.
         self.certificates = None
         self.numbers = itertools.count(1)
+        # Client processes that read the CA file only once. They are restarted when it changes.
+        self.ca_readers = []
 
     def deadline(self):
         return max(now(), self.faults_end) + PATIENCE
@@ -141,6 +143,9 @@ class Cluster:
     async def trust(self, *directories):
         content = b"".join((directory / "ca.crt").read_bytes() for directory in directories)
         replace_file(CA, content)
+        for process in self.ca_readers:
+            if process.returncode is None:
+                process.kill()
         await asyncio.gather(*(self.ask(host, {CA: content}) for host in self.hosts))
 
     async def use_certificates(self, directory):

@@ -13,6 +13,8 @@ from report import check, log, now, reached
 STORAGES = "rocksdb", "sqlite"
 # A node reads its certificates every two seconds, and loads them once two readings agree.
 RELOAD_SECONDS = 4.5
+# Without -f, sync succeeds on a disk that has failed.
+SYNC = "sync -f ."
 
 
 def digest_of(inspection):
@@ -35,7 +37,7 @@ class Operator:
         storages = random.choice([["rocksdb"], ["sqlite"], STORAGES])
         cluster.nodes = [Node(id, host, random.choice(storages), program, data=cluster.new_directory())
                          for id, host in enumerate(cluster.hosts[:-1], 1)]
-        await asyncio.gather(*(cluster.shell(host, "mkdir -p var && sync") for host in cluster.hosts))
+        await asyncio.gather(*(cluster.shell(host, f"mkdir -p var && {SYNC}") for host in cluster.hosts))
         if cluster.is_secure:
             directory = await cluster.new_certificates()
             await cluster.trust(directory)
@@ -113,7 +115,7 @@ class Operator:
         async def move(node):
             await self.cluster.stop(node)
             old, node.data = node.data, self.cluster.new_directory()
-            await self.cluster.shell(node.host, f"rm -rf {node.data} && cp -a {old} {node.data} && sync")
+            await self.cluster.shell(node.host, f"rm -rf {node.data} && cp -a {old} {node.data} && {SYNC}")
             await self.cluster.start(node)
 
         nodes = self.cluster.nodes
@@ -125,13 +127,13 @@ class Operator:
         cluster, node = self.cluster, random.choice(self.cluster.nodes)
         await cluster.stop(node, random.choice([signal.SIGTERM, signal.SIGKILL]))
         inspect = f"{node.program} inspect {node.data}"
-        before = await cluster.shell(node.host, f"sync && {inspect} && sync")
+        before = await cluster.shell(node.host, f"{SYNC} && {inspect} && {SYNC}")
         listing = await cluster.shell(node.host, f"find {node.data} -type f -size +0 -printf '%p %s\\n'")
         sizes = dict(sorted(map(str.split, listing.output.decode().splitlines())))
         path = random.choice([*sizes, *(path for path in sizes if "/log/" in path)])
         offset = random.randrange(min(int(sizes[path]), 1 << 20))
         damage = random.choice([f"rm -f {path}", f"printf '~' | dd of={path} bs=1 seek={offset} conv=notrunc"])
-        await cluster.shell(node.host, f"{damage} && sync")
+        await cluster.shell(node.host, f"{damage} && {SYNC}")
         after = await cluster.shell(node.host, inspect, may_fail=True)
         check("corruption is detected", after.status in (65, 74) or digest_of(after) == digest_of(before),
               f"after {damage}, inspect gives {after}")
@@ -139,7 +141,7 @@ class Operator:
         deadline = cluster.deadline()
         while await cluster.is_running(node):
             if (await cluster.pawl("health")).status == 0:
-                await cluster.shell(node.host, f"rm -rf {node.data}/damaged && sync")
+                await cluster.shell(node.host, f"rm -rf {node.data}/damaged && {SYNC}")
                 return await cluster.start(node)
             check("operation completes", now() < deadline, f"node {node.id} is not rebuilt after {damage}")
             await asyncio.sleep(0.7)
@@ -198,7 +200,7 @@ class Operator:
         for node in survivors:
             if node is not first:
                 packed = await cluster.shell(node.host, f"tar -c --exclude=reserve {node.data} | gzip -1")
-                await cluster.shell(first.host, "tar -xzf node.tgz && sync", {"node.tgz": packed.output})
+                await cluster.shell(first.host, f"tar -xzf node.tgz && {SYNC}", {"node.tgz": packed.output})
         await self.rebuild("recover", " ".join(node.data for node in survivors))
         reached("recovery with loss" if lost else "recovery without loss")
         if lost:
