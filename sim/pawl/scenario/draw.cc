@@ -52,6 +52,8 @@ void draw_node(const proto::Cluster& cluster, Stream& choices, node::Options& op
                    options.disk.patience);
   knobs.draw_limit("unwritten_bytes", cluster.has_unwritten_bytes_max(), cluster.unwritten_bytes_max(),
                    options.disk.unwritten_bytes_max);
+  knobs.draw_limit("free_bytes", cluster.has_free_bytes_min(), cluster.free_bytes_min(),
+                   options.disk.room_least_bytes);
   knobs.draw_limit("lock_bytes", cluster.has_lock_bytes_max(), cluster.lock_bytes_max(),
                    options.quota.lock_bytes);
   knobs.draw_limit("sequence_bytes", cluster.has_sequence_bytes_max(), cluster.sequence_bytes_max(),
