@@ -32,6 +32,7 @@ from store_workloads import WORKLOADS, History
 PORTS = {"rest": 7424, "etcd": 2379, "http": 7423}
 # By how much the median of the last third may exceed that of the middle third: a share, and an amount.
 # Peaks would depend on whether a sample happens to fall into a compaction.
+# Idempotency records are kept for 24 hours, so they grow throughout the run.
 GROWTH_SHARE = 0.15
 GROWTH_AMOUNTS = {"memory MiB": 32, "disk MiB": 128, "threads": 4, "descriptors": 16}
 SECONDS_BETWEEN_FAULTS = 15
@@ -98,7 +99,8 @@ class Soak:
         return spare
 
     def expect(self, *words):
-        done = self.cluster.ask("--timeout", "50", *words)
+        # On a busy machine, a backup of 350 MB takes more than a minute.
+        done = self.cluster.ask("--timeout", "50", *words, timeout=600)
         require(done.returncode == 0, f"`pawl {' '.join(words)}` failed: {done.stdout}{done.stderr}")
 
     def replace_member(self):

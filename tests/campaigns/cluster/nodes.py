@@ -173,9 +173,9 @@ class Cluster:
         for node in self.nodes:
             node.start()
 
-    def ask(self, *words):
+    def ask(self, *words, timeout=60):
         return subprocess.run([self.pawl, *self.client_flags, "--endpoints", self.endpoints, "--format", "json", *words],
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=timeout)
 
     def group_leaders(self):
         """The id of each group's leader; empty while a group has none that runs."""
