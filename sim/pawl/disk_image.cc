@@ -1,6 +1,7 @@
 #include "sim/pawl/disk_image.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "core/base/marks.h"
 #include "core/machine/store/cold_value.h"
 #include "core/machine/store/row_tracker.h"
+#include "core/node/member_order.h"
 #include "core/wire/members.h"
 #include "core/wire/row.h"
 
@@ -293,6 +295,21 @@ std::optional<raft::Configuration> DiskImage::members() const {
   for (auto entry = log_.rbegin(); entry != log_.rend(); ++entry)
     if (entry->members != nullptr) return *entry->members;
   return members_;
+}
+
+std::vector<NodeId> DiskImage::stored_nodes() const {
+  std::vector<NodeId> nodes;
+  const auto add = [&](const raft::Configuration& members) {
+    std::ranges::copy(node::nodes_of(members), std::back_inserter(nodes));
+  };
+  for (auto entry = log_.rbegin(); entry != log_.rend(); ++entry) {
+    if (entry->members == nullptr) continue;
+    add(*entry->members);
+    if (entry->index <= committed_) return nodes;
+  }
+  if (!members_) return {};
+  add(*members_);
+  return nodes;
 }
 
 Term DiskImage::term_at(LogIndex index) const {

@@ -1,6 +1,7 @@
 #pragma once
 // What the disk of a node of pawl holds durably: term and vote, the log, the rows.
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -58,6 +59,9 @@ class DiskImage {
   const std::deque<raft::Entry>& log() const { return log_; }
   /// Who belongs to the group by the newest entry that says so; nothing: the founders.
   std::optional<raft::Configuration> members() const;
+  /// As node::Options::stored_nodes. pawld stores them at once, so they can be newer than the durable rows.
+  std::vector<NodeId> stored_nodes() const;
+  void note_committed(LogIndex index) { committed_ = std::max(committed_, index); }
 
  private:
   /// Rows that were written and are not durable: a crash loses them.
@@ -113,6 +117,7 @@ class DiskImage {
   std::deque<raft::Entry> log_;
   std::deque<WrittenRows> written_rows_;
   PersistSeq newest_;
+  LogIndex committed_;
   Rows rows_;
   /// A state that is not whole yet; a crash may lose it.
   Rows arriving_;

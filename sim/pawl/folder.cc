@@ -103,6 +103,11 @@ void Folder::apply(node::NodeWrite&& write) {
   PAWL_CHECK(part == write.parts.end());
 }
 
+void Folder::apply(HostWrite&& write) {
+  groups_.front().note_committed(write.committed);
+  apply(static_cast<node::NodeWrite&&>(write));
+}
+
 void Folder::crash(const node::NodeWrite* under_way, Stream& choices) {
   std::uint64_t torn = 0;
   if (under_way != nullptr && !files_ && groups_.size() > 1) {

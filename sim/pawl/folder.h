@@ -15,6 +15,12 @@
 
 namespace pawl::sim {
 
+/// A node's write, and what its host stores beside it.
+struct HostWrite : node::NodeWrite {
+  /// Of the first group. It determines DiskImage::stored_nodes().
+  LogIndex committed{};
+};
+
 using DiskLookup = std::variant<node::ReadRows, node::ReadValues>;
 
 class Folder {
@@ -45,6 +51,7 @@ class Folder {
   bool become_old(const Folder& newest);
   bool is_old() const { return groups_.front().is_old(); }
   void apply(node::NodeWrite&& write);
+  void apply(HostWrite&& write);
   /// Of the write that was under way any parts are there.
   void crash(const node::NodeWrite* under_way, Stream& choices);
   bool suffer(Stream& choices) const { return files_ && files_->suffer(choices); }

@@ -194,7 +194,7 @@ Effects<Pawl> PawlNode::effects_of(node::NodeEffects&& did) const {
   if (!did.write.parts.empty()) {
     const std::uint64_t number = did.write.seq.value;
     const bool is_urgent = did.write.must_sync;
-    effects.write.emplace(number, is_urgent, std::move(did.write));
+    effects.write.emplace(number, is_urgent, HostWrite{std::move(did.write), first().status().commit});
   }
   effects.send.reserve(did.send.size());
   for (node::Envelope& it : did.send)
@@ -231,7 +231,7 @@ void PawlNode::greet(Now now, Effects<Pawl>& effects) {
 
 /// What an operator may want of a leader at any time.
 void PawlNode::change_members(Instant at, std::vector<node::Input>& inputs, Choices& choices) {
-  take_in_guests(inputs);
+  take_in_guests(at, inputs);
   if (is_left_alone_at_last() && at >= operator_until_) return;
   if (choices.choose("members.change", steps_per_change_) != 1) return;
   if (sets_priorities_ && choices.choose("members.or_priority", 2) != 0) return set_priority(inputs, choices);
@@ -312,14 +312,18 @@ void PawlNode::order(const node::MemberOrder& wanted, std::vector<node::Input>& 
     inputs.emplace_back(node::ChangeMembers{*target});
 }
 
-/// Nodes that were removed while they had no folder wait until somebody adds them.
-void PawlNode::take_in_guests(std::vector<node::Input>& inputs) const {
+/// A node that was removed while it had no data directory is added again, a second after the operator sees
+/// it.
+void PawlNode::take_in_guests(Instant at, std::vector<node::Input>& inputs) {
   const std::vector<NodeId> nodes = node::nodes_of(first().members());
-  for (const auto& [host, peer] : peers_)
-    if (peer.member != node_of(host) && !std::ranges::binary_search(nodes, node_of(host)))
-      return order(
-          {.node = node_of(host), .folder = peer.member, .address = fmt::format("new-{}", host.value)},
-          inputs);
+  for (const auto& [host, peer] : peers_) {
+    if (peer.member == node_of(host) || std::ranges::binary_search(nodes, node_of(host))) continue;
+    takes_in_guests_from_ = std::min(takes_in_guests_from_, at + seconds(1));
+    if (at < takes_in_guests_from_) return;
+    return order({.node = node_of(host), .folder = peer.member, .address = fmt::format("new-{}", host.value)},
+                 inputs);
+  }
+  takes_in_guests_from_ = kNever;
 }
 
 /// Whether the member that the node is has lost its folder, as far as this one has heard.

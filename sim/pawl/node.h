@@ -113,7 +113,7 @@ class PawlNode {
   bool is_left_alone_at_last() const { return node_.group_count() > 1 || sets_priorities_; }
   void demote(const raft::Configuration& now, std::vector<node::Input>& inputs, Choices& choices) const;
   void order(const node::MemberOrder& wanted, std::vector<node::Input>& inputs) const;
-  void take_in_guests(std::vector<node::Input>& inputs) const;
+  void take_in_guests(Instant at, std::vector<node::Input>& inputs);
   bool is_lost(NodeId node) const;
 
   /// What another host is, as far as it has said so.
@@ -133,6 +133,7 @@ class PawlNode {
   std::uint64_t nodes_max_ = 0;
   bool demotes_ = true;
   std::uint64_t voters_min_ = 1;
+  Instant takes_in_guests_from_ = kNever;
   bool places_groups_ = false;
   bool sets_priorities_ = false;
   bool has_moved_a_group_ = false;

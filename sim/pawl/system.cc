@@ -233,6 +233,10 @@ PawlNode Pawl::boot(const Boot<Pawl>& boot, Choices& choices) {
   node::Options options = boot.plan.options;
   options.raft.self = boot.image.member_of(node_of(boot.host));
   options.raft.may_be_old = boot.image.is_old();
+  // A node that is still joining forgets nobody (identity::Membership::follow).
+  const DiskImage& first = boot.image.of(kFirstGroup);
+  if (const auto members = first.members(); members && members->is_member(options.raft.self))
+    options.stored_nodes = first.stored_nodes();
   options.life = mix(boot.life << 8U | boot.host.value);
   // Nodes are told differently how much to remember: it is their leader that counts.
   if (machine::Retention& kept = options.retention; (boot.host.value + boot.life) % 3 == 0) {

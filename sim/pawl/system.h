@@ -99,7 +99,7 @@ class PawlOracles {
 struct Pawl {
   using Node = PawlNode;
   using Message = PawlMessage;
-  using Write = node::NodeWrite;
+  using Write = HostWrite;
   using Image = Folder;
   using Lookup = DiskLookup;
   using Found = node::Input;
