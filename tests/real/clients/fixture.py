@@ -1,5 +1,7 @@
 """What the tests in this directory share. Each is run as: NAME_test.py BIN [unittest arguments]"""
 
+import contextlib
+import functools
 import pathlib
 import subprocess
 import sys
@@ -15,8 +17,14 @@ wait_for = campaign.wait_for
 
 
 class ClusterTest(unittest.TestCase):
+    @functools.cached_property
+    def directories(self):
+        """Entered before the first cluster starts, so they are removed only after all nodes have ended."""
+        return self.enterContext(contextlib.ExitStack())
+
     def directory(self):
-        return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pawl-clients-")))
+        path = self.directories.enter_context(tempfile.TemporaryDirectory(prefix="pawl-clients-"))
+        return pathlib.Path(path)
 
     def start(self, count, flags=lambda cluster: []):
         cluster = nodes.Cluster(BIN / "pawld", BIN / "pawl", self.directory(), count)

@@ -2,6 +2,7 @@
 
 import contextlib
 import http.client
+import functools
 import os
 import pathlib
 import subprocess
@@ -109,8 +110,14 @@ def traced(directory, calls, fault=""):
 
 
 class Test(unittest.TestCase):
+    @functools.cached_property
+    def directories(self):
+        """Entered before the first cluster starts, so they are removed only after all nodes have ended."""
+        return self.enterContext(contextlib.ExitStack())
+
     def directory(self):
-        return pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="pawl-test-"))).resolve()
+        path = self.directories.enter_context(tempfile.TemporaryDirectory(prefix="pawl-test-"))
+        return pathlib.Path(path).resolve()
 
     def cluster(self, size):
         cluster = new_cluster(self.directory(), size)
