@@ -24,7 +24,8 @@ function(conformance name labels)
   add_test(NAME conformance_${name}
            COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/conformance.py --bin ${CMAKE_BINARY_DIR}/bin
                    python python-asyncio typescript cpp go cli ${ARGN})
-  set_tests_properties(conformance_${name} PROPERTIES LABELS "${labels}" TIMEOUT 900)
+  # It runs 32 cases at once, many of them with short leases and timeouts.
+  set_tests_properties(conformance_${name} PROPERTIES LABELS "${labels}" TIMEOUT 900 PROCESSORS 4)
 endfunction()
 
 conformance(short real)

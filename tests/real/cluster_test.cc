@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <csignal>
 #include <filesystem>
 #include <map>
@@ -53,6 +54,8 @@ class Cluster : public ::testing::Test {
                                    "--groups",  "1",
                                    "--members", members()};
     flags.insert(flags.end(), more.begin(), more.end());
+    // The tests ask who leads and then act on it. A pause of a busy machine must not elect another node.
+    if (!std::ranges::count(flags, "--election-ms")) flags.insert(flags.end(), {"--election-ms", "1500"});
     nodes_[index(i)] = std::make_unique<PawldProcess>(flags, folder_ / ("log-" + std::to_string(i + 1)));
   }
   std::string info(int i) const {

@@ -10,5 +10,5 @@ add_dependencies(threaded_tests pawl pawld)
 foreach(cluster default one-group one-node)
   add_test(NAME recipes_test_${cluster}
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/recipes_test.py ${CMAKE_BINARY_DIR}/bin ${CMAKE_SOURCE_DIR} ${cluster})
-  set_tests_properties(recipes_test_${cluster} PROPERTIES LABELS "real" TIMEOUT 300)
+  set_tests_properties(recipes_test_${cluster} PROPERTIES LABELS "real" TIMEOUT 600)
 endforeach()

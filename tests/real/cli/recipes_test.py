@@ -85,6 +85,10 @@ class Killer(threading.Thread):
         leader.process.wait()
         self.has_enough.wait(0.3)
         leader.start()
+        # However slowly it starts, only one node is down at a time.
+        while not self.has_enough.is_set() and self.cluster.ask("health").returncode != 0:
+            self.cluster.check_alive()
+            self.has_enough.wait(0.1)
 
 
 class Place:

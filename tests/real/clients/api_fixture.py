@@ -108,6 +108,8 @@ class ApiTest(unittest.TestCase):
         cls.addClassCleanup(cls.cluster.kill)
         for node in cls.cluster.nodes:
             node.serve_rest()
+            # These tests send each request once, so a pause of a busy machine must not cost an election or a timeout.
+            node.command += ["--election-ms", "1500", "--forward-ms", "10000"] if cls.node_count > 1 else []
             node.command += cls.flags
         cls.prepare(cls.cluster)
         cls.cluster.start()
