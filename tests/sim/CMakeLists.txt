@@ -54,7 +54,7 @@ external_test(sim_servers_acceptance_campaign servers_acceptance_test.py campaig
 set_tests_properties(sim_servers_acceptance_campaign PROPERTIES TIMEOUT 3600)
 if(PAWL_REAL AND NOT PAWL_SANITIZE)
   external_test(sim_pawld_test ../../system/system_test.py sim Quick)
-  external_test(sim_pawld_campaign ../../system/system_test.py campaign Slow OwnApplication)
+  external_test(sim_pawld_campaign ../../system/system_test.py campaign Slow Regressions OwnApplication)
   set_tests_properties(sim_pawld_campaign PROPERTIES TIMEOUT 5400)
 endif()
 external_test(sim_runtimes_test runtimes_test.py sim Quick)

@@ -21,8 +21,9 @@ LARGE_VALUES_MAX = 30
 
 
 class Run:
-    def __init__(self, hosts, seconds):
-        self.cluster = Cluster(hosts, random.random() < 0.4, now() + seconds)
+    def __init__(self, options):
+        self.options = options
+        self.cluster = Cluster(options.hosts, options.secure or random.random() < 0.4, now() + options.seconds)
         self.books = Books()
         self.operator, self.locks = Operator(self.cluster, self.books), Locks(self.books)
         self.applications, self.watchers, self.large = [], [], None
@@ -46,7 +47,7 @@ class Run:
         cluster = self.cluster
         libraries = [Library(name, cluster) for name in random.sample(list(Library.PORTS), random.choice([1, 1, 2]))]
         redis = Redis(cluster)
-        clients = [*libraries, redis, random.choice([Cli, Etcd])(cluster)]
+        clients = [*libraries, redis, (Etcd if self.options.etcd else random.choice([Cli, Etcd]))(cluster)]
         log("clients:", *(client.name for client in clients))
         await asyncio.gather(*(client.start() for client in clients))
         self.applications = [Application(client, self.books) for client in clients]
@@ -70,6 +71,8 @@ class Run:
         if is_old:
             await operator.perform(operator.upgrade)
         choices = operator.choices() if random.random() < 0.85 else []
+        if self.options.procedure:
+            choices = [getattr(operator, self.options.procedure)]
         while now() < self.cluster.faults_end:
             await asyncio.sleep(random.uniform(0.5, 2.5))
             if choices and now() < self.cluster.faults_end:
@@ -123,9 +126,12 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seconds", type=float, help="warmup_ms and faults_ms together")
     parser.add_argument("hosts", nargs="+", help="the members, and then a spare one")
-    arguments = parser.parse_args()
+    parser.add_argument("--procedure", help="the operator's only procedure, such as replace_ca")
+    parser.add_argument("--secure", action="store_true", help="always use TLS and logins")
+    parser.add_argument("--etcd", action="store_true", help="always include the etcd client")
+    options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: check("operation completes", False, "the run ended before its checks"))
-    asyncio.run(Run(arguments.hosts, arguments.seconds).run())
+    asyncio.run(Run(options).run())
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -47,6 +48,26 @@ class Slow(Scenarios):
         jobs = "--jobs", str(os.cpu_count())
         reached = self.reached_by("three_nodes", 80, *jobs) | self.reached_by("five_nodes", 20, *jobs)
         self.assertEqual(GOALS - reached, set())
+
+
+class Regressions(Scenarios):
+    """A seed draws another run once a program changes, so these tests fix the procedure and the faults instead."""
+
+    def reached_with(self, driver, fault):
+        scenario = re.sub(r"(?m)^fault .*\n", "", (HERE / "three_nodes.textproto").read_text()) + f"fault {{ {fault} }}"
+        scenario = scenario.replace("-m main 11", f"-m {driver} 20").replace("faults_ms: 9000", "faults_ms: 18000")
+        if not driver.startswith("main"):
+            scenario = scenario.replace(' model: "sequencer"', "")
+        (self.directory / "aimed.textproto").write_text(scenario)
+        return self.reached_by(self.directory / "aimed", 1, "--oracles-off", "deterministic")
+
+    def test_an_etcd_watch_continues_after_the_ca_is_replaced(self):
+        self.assertIn("replace ca", self.reached_with("main --secure --etcd --procedure replace_ca",
+                                                      "kind: RESET every_ms { min: 300 max: 600 }"))
+
+    def test_the_operator_notices_a_failed_disk(self):
+        self.assertIn("synced files are read", self.reached_with("synced_files",
+                                                                 "kind: FAILED_DISK every_ms { min: 200 max: 400 }"))
 
 
 class OwnApplication(SimTest):
