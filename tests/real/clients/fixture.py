@@ -20,6 +20,7 @@ class ClusterTest(unittest.TestCase):
     @functools.cached_property
     def directories(self):
         """Entered before the first cluster starts, so they are removed only after all nodes have ended."""
+        self.addCleanup(delattr, self, "directories")
         return self.enterContext(contextlib.ExitStack())
 
     def directory(self):

@@ -113,6 +113,7 @@ class Test(unittest.TestCase):
     @functools.cached_property
     def directories(self):
         """Entered before the first cluster starts, so they are removed only after all nodes have ended."""
+        self.addCleanup(delattr, self, "directories")
         return self.enterContext(contextlib.ExitStack())
 
     def directory(self):
