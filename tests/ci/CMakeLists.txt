@@ -13,6 +13,9 @@ set_tests_properties(ci_marks_test PROPERTIES LABELS ci TIMEOUT 60)
 add_test(NAME ci_fold_mutants_test COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/fold_mutants_test.py)
 set_tests_properties(ci_fold_mutants_test PROPERTIES LABELS ci TIMEOUT 60)
 
+add_test(NAME ci_mutants_tree_test COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants_tree_test.py)
+set_tests_properties(ci_mutants_tree_test PROPERTIES LABELS ci TIMEOUT 300)
+
 add_test(NAME ci_mutation_score_test COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/mutation_score_test.py)
 set_tests_properties(ci_mutation_score_test PROPERTIES LABELS ci TIMEOUT 60)
 
