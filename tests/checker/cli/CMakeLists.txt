@@ -8,6 +8,7 @@ if(PAWL_SANITIZE STREQUAL "")
   # What a process under a sanitizer holds is the sanitizer's own affair.
   pawl_test(checker_memory_test memory_test.cc LABELS checker)
   add_dependencies(checker_memory_test pawl-check)
+  pawl_exhaustive_case(checker_memory_test Memory.IsKeptInEveryPhase)
 endif()
 foreach(name results manual)
   add_test(NAME checker_${name}_test COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py $<TARGET_FILE:pawl-check>)
