@@ -32,9 +32,10 @@ from store_workloads import WORKLOADS, History
 PORTS = {"rest": 7424, "etcd": 2379, "http": 7423}
 # By how much the median of the last third may exceed that of the middle third: a share, and an amount.
 # Peaks would depend on whether a sample happens to fall into a compaction.
-# Idempotency records are kept for 24 hours, so they grow throughout the run.
+# With the default retention, idempotency records (24 hours) and the history of keys (an hour) grow throughout the run.
 GROWTH_SHARE = 0.15
 GROWTH_AMOUNTS = {"memory MiB": 32, "disk MiB": 128, "threads": 4, "descriptors": 16}
+RETENTIONS = ("remembered", "history", "etcd-history")
 SECONDS_BETWEEN_FAULTS = 15
 
 
@@ -74,6 +75,8 @@ class Soak:
         cleanup.callback(self.cluster.kill)
         for node in self.cluster.nodes:
             node.command += [f"--{name}={node.resp[0]}:{port}" for name, port in PORTS.items()]
+            if options.retention:
+                node.command += [f"--{name}-seconds={options.retention}" for name in RETENTIONS]
         self.faults = store_faults.Faults(self.cluster, ["partition"], cleanup)
         certificates = self.cluster.use_tls()
         self.spare = self.set_last_node_aside()
@@ -168,6 +171,9 @@ def main():
     parser.add_argument("--bin", type=pathlib.Path, default=campaign.ROOT / "build/release/bin",
                         help="directory of the programs")
     parser.add_argument("--minutes", type=float, default=60, help="(60)")
+    parser.add_argument("--retention", type=int, metavar="SECONDS",
+                        help="keep idempotency records and history only this long (at least 120), "
+                             "so that any growth is a leak")
     options = parser.parse_args(namespace=argparse.Namespace(workloads=list(WORKLOADS), clients=1))
     options.checker = options.bin / "pawl-check"
     if not network.is_available():
