@@ -12,6 +12,7 @@
 
 #include "core/base/check.h"
 #include "real/base/memory_watch.h"
+#include "real/base/openssl_exit.h"
 #include "real/base/resolver.h"
 #include "real/daemon.h"
 #include "real/offline/offline.h"
@@ -70,6 +71,7 @@ int main(int argc, char** argv) {
   std::signal(SIGXFSZ, SIG_IGN);
   raise_file_limit();
   ResolverChoice::use_c_library();
+  keep_openssl_at_exit();
   const std::span<const char* const> words(argv, static_cast<std::size_t>(argc));
   if (const auto done = run_offline(words.subspan(1))) return end_with(*done);
   defer_hangups();

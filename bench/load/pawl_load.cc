@@ -10,6 +10,7 @@
 #include "bench/load/options.h"
 #include "bench/load/recorder.h"
 #include "bench/load/report.h"
+#include "real/base/openssl_exit.h"
 #include "real/base/resolver.h"
 #include "real/grpc/client_tls.h"
 
@@ -24,6 +25,7 @@ int stop(int exit_code, const std::string& text) {
 
 int main(int argc, char** argv) {
   pawl::real::ResolverChoice::use_c_library();
+  pawl::real::keep_openssl_at_exit();
   using namespace pawl::bench;
   std::signal(SIGPIPE, SIG_IGN);
   const auto options = read_load_options(argc, argv);

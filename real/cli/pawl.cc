@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <string_view>
 
+#include "real/base/openssl_exit.h"
 #include "real/base/resolver.h"
 #include "real/cli/certs.h"
 #include "real/cli/completion.h"
@@ -23,6 +24,7 @@ int main(int argc, char** argv) {
   if (argc > 2 && std::string_view(argv[1]) == kSupervise)
     return supervise(std::span(argv + 2, static_cast<std::size_t>(argc) - 2));
   pawl::real::ResolverChoice::use_c_library();
+  pawl::real::keep_openssl_at_exit();
   const SignalHandlers broken_pipes({SIGPIPE}, [](int) {});
   // With SIGCHLD ignored, the kernel would discard the exit status of children.
   std::signal(SIGCHLD, SIG_DFL);

@@ -15,7 +15,7 @@ struct ChannelTls {
   std::shared_ptr<const tls::Context> context;
 };
 
-/// Never destroyed, because OpenSSL's exit handler may run first.
+/// Never destroyed, because other threads may still open channels at exit.
 ChannelTls& process_tls() {
   static auto* const instance = new ChannelTls;
   return *instance;

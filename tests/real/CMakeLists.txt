@@ -67,7 +67,7 @@ endif()
 
 # A sanitizer must intercept calls first. Clang links AddressSanitizer into the program, ahead of any preloaded library.
 if(NOT PAWL_SANITIZE OR (PAWL_SANITIZE STREQUAL "address" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang"))
-  foreach(preloaded failing_calls slow_names wrong_clock)
+  foreach(preloaded failing_calls late_openssl slow_names wrong_clock)
     add_library(${preloaded} MODULE ${preloaded}.cc)
     target_link_libraries(${preloaded} PRIVATE pawl_warnings)
     if(PAWL_SANITIZE)

@@ -43,10 +43,10 @@ add_test(NAME cache_faults_test COMMAND ${cache_test} Campaign)
 set_tests_properties(cache_test PROPERTIES LABELS real TIMEOUT 300)
 set_tests_properties(cache_faults_test PROPERTIES LABELS campaign TIMEOUT 600)
 
-foreach(name tls_test tls_operations_test grpcurl_test)
+foreach(name tls_test tls_exit_test tls_operations_test grpcurl_test)
   add_test(NAME ${name} COMMAND ${PAWL_SYSTEM_PYTHON} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py ${CMAKE_BINARY_DIR}/bin)
 endforeach()
-set_tests_properties(tls_test PROPERTIES LABELS real TIMEOUT 300)
+set_tests_properties(tls_test tls_exit_test PROPERTIES LABELS real TIMEOUT 300)
 set_tests_properties(grpcurl_test PROPERTIES LABELS "real;campaign" TIMEOUT 300 SKIP_REGULAR_EXPRESSION "OK \\(skipped=")
 set_tests_properties(tls_operations_test PROPERTIES LABELS "real;campaign" TIMEOUT 600)
 

@@ -9,6 +9,7 @@
 #include <random>
 
 #include "real/base/clock.h"
+#include "real/base/openssl_exit.h"
 #include "real/clients/cpp/internal/entropy.h"
 #include "real/clients/cpp/internal/errors.h"
 
@@ -51,6 +52,7 @@ Endpoints::Endpoints(const ClientOptions& options, Settings settings)
       connect_timeout_(settings.connect_timeout),
       reporter_(options),
       credentials_(std::make_shared<const Credentials>(std::move(settings.credentials))) {
+  if (options.tls) real::keep_openssl_at_exit();
   for (const std::string& address : options.endpoints) {
     nodes_.push_back({address});
     // A proxy resolves names itself.
