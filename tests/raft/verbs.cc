@@ -245,10 +245,12 @@ void Environment::crash(const Command& command) {
   it.disk.pending.clear();
 }
 
+/// `restart 2 [applied=1]`: from what is on disk, or from an older checkpoint of the state.
 void Environment::restart(const Command& command) {
   const NodeId node = first_node(command);
   Machine& it = machine(node);
   if (it.raft) throw std::runtime_error("crash it first");
+  it.disk.applied = LogIndex{number_or(command.value_of("applied"), it.disk.applied.value)};
   it.applied = it.disk.applied;
   it.applied_handed_over = it.disk.applied;
   boot(node);

@@ -70,9 +70,3 @@ target_link_options(raft-node PRIVATE -static -fno-sanitize=all)
 external_test(sim_workloads_test workloads_test.py sim Lies Messages Aiming Maelstrom)
 external_test(sim_workloads_campaign workloads_test.py campaign Slow)
 external_test(sim_raft_campaign raft_campaign.py campaign)
-
-# All nodes restart while only the leader has the entry that removes it, and its checkpoint predates its promotion. It must still
-# campaign. Mutant 529 fails this run.
-add_test(NAME sim_removed_leader_restarts_test
-         COMMAND pawl-sim replay ${CMAKE_SOURCE_DIR}/scenarios/placement.textproto --seed 182 --quiet --no-evidence)
-set_tests_properties(sim_removed_leader_restarts_test PROPERTIES LABELS sim TIMEOUT 300)
