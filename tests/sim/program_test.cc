@@ -266,9 +266,18 @@ Said signalled(const std::string& arguments, const std::string& signal) {
                   signal + " $sim; wait $sim");
 }
 
+/// A run that lasts 3 s beyond the signal counts as unknown. These runs have about 100 events each.
+std::string brief_scenario() {
+  return scenario_file("brief.textproto",
+                       "title: \"t\" cluster { nodes: 1 } "
+                       "clients { script: NEXT think_us { min: 100000 max: 200000 } } "
+                       "span { faults_ms: 100 minority_away_percent: 0 } "
+                       "expect { faults_min: 0 acknowledged_min: 1 }");
+}
+
 TEST(Program, AnInterruptedCampaignSumsUpWhatItDid) {
   for (const char* jobs : {"1", "2"}) {
-    const Said said = signalled("run " + kQuiet + " --runs 1000000 --jobs " + jobs, "INT");
+    const Said said = signalled("run " + brief_scenario() + " --runs 1000000 --jobs " + jobs, "INT");
     EXPECT_EQ(said.code, 130) << said.text;
     EXPECT_TRUE(contains(said.text, "interrupted before all 1000000 runs were made")) << said.text;
     EXPECT_TRUE(contains(said.text, "0 violations, 0 unknown")) << said.text;
@@ -276,7 +285,7 @@ TEST(Program, AnInterruptedCampaignSumsUpWhatItDid) {
 }
 
 TEST(Program, ATerminatedCampaignSumsUpWhatItDid) {
-  const Said said = signalled("run " + kQuiet + " --runs 1000000", "TERM");
+  const Said said = signalled("run " + brief_scenario() + " --runs 1000000", "TERM");
   EXPECT_EQ(said.code, 143) << said.text;
   EXPECT_TRUE(contains(said.text, "0 violations, 0 unknown")) << said.text;
 }
