@@ -21,6 +21,7 @@ extern "C" const char* __tsan_default_suppressions() {
          "deadlock:libgrpc\n"
          // gRPC's threads pass TLS buffers to each other, and those stacks end in OpenSSL.
          "race:libcrypto\n"
+         "called_from_lib:libssl.so\n"
          // Nor is RocksDB. It counts the readers of its tables in atomics, so nothing that can be seen says
          // that an iterator had let go of what a flush or a compaction frees.
          "race:librocksdb\n"
