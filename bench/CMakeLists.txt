@@ -15,6 +15,8 @@ pawl_program(sync_bench sync_bench.cc LIBS fmt::fmt)
 
 if(PAWL_REAL)
   add_subdirectory(store_load)
+  pawl_program(store_load store_load/etcd_client.cc store_load/main.cc store_load/pawl_client.cc store_load/workloads.cc
+               LIBS store_load_proto pawl_real_grpc_client fmt::fmt CLI11::CLI11)
   pawl_program(rows_bench rows_bench.cc LIBS pawl_real_disk pawl_machine fmt::fmt)
   # Sanitizers want to come before the C library themselves.
   if(NOT PAWL_SANITIZE)
@@ -27,12 +29,12 @@ if(PAWL_REAL)
   pawl_program(pawl-load load/pawl_load.cc LIBS pawl_load)
   # As pawld. With thousands of calls under way the C library's allocator took a quarter of the generator's time.
   if(JEMALLOC AND NOT PAWL_SANITIZE)
-    target_link_options(pawl-load PRIVATE -Wl,--no-as-needed)
-    target_link_libraries(pawl-load PRIVATE jemalloc)
+    foreach(generator pawl-load store_load)
+      target_link_options(${generator} PRIVATE -Wl,--no-as-needed)
+      target_link_libraries(${generator} PRIVATE jemalloc)
+    endforeach()
   endif()
 endif()
 
 # Histories of any size for the checker.
-if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/histories/CMakeLists.txt)
-  add_subdirectory(histories)
-endif()
+add_subdirectory(histories)

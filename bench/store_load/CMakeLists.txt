@@ -1,4 +1,4 @@
-# The gRPC load program of bench/store.
+# The etcd messages that store_load sends.
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/etcd_subset.pb)
 add_custom_command(
   OUTPUT ${generated}.cc ${generated}.h
@@ -8,10 +8,3 @@ add_custom_command(
 add_library(store_load_proto STATIC ${generated}.cc)
 target_include_directories(store_load_proto SYSTEM PUBLIC ${CMAKE_BINARY_DIR})
 target_link_libraries(store_load_proto PUBLIC protobuf::libprotobuf)
-
-pawl_program(store_load etcd_client.cc main.cc pawl_client.cc workloads.cc
-             LIBS store_load_proto pawl_real_grpc_client fmt::fmt CLI11::CLI11)
-if(JEMALLOC AND NOT PAWL_SANITIZE)
-  target_link_options(store_load PRIVATE -Wl,--no-as-needed)
-  target_link_libraries(store_load PRIVATE jemalloc)
-endif()
