@@ -142,6 +142,56 @@ def use_stream_ids(cluster: nodes.Cluster, name: str) -> list[Request]:
     return [[f"POST /v1/streams/{name}-again:commit", {"consumer": "c", "offset": 1, "if_stream_id": stream_id}]]
 
 
+def use_level_4(cluster: nodes.Cluster, name: str) -> list[Request]:
+    """Values that versions share, deleted spaces, prefixes and timed sequences, and imports."""
+    node = cluster.nodes[0]
+    for line in (
+        "set log " + "x" * 2000 + " --space @-shared", "append log a --space @-shared", "append log b --space @-shared",
+        "extend log --ttl 500h --space @-shared", "set k 1 --space @-gone", "delete k --space @-gone",
+        "delete-space @-gone", "set @/jobs/n one --sequential", "delete-range @/jobs/", "delete-counter @/jobs/n",
+        *(f"{verb} @-{fate}{options}" for fate in ("deleted", "altered")
+          for verb, options in (("create-sequence", ""), ("extend", " --ttl 500h --include-sequence"))),
+        "delete-sequence @-deleted", "alter-sequence @-altered --restart 50",
+    ):
+        pawl(cluster, line.replace("@", name))
+    finishes = []
+    for space in f"{name}-imported", f"{name}-importing":
+        step = ok(node, "POST /v1/space:import", {"space": space})["step"]
+        key = {"key": b64("k"), "value": b64("v"), "revision": 70, "create_revision": 60, "version": 3,
+               "lease": f"{space}/lease"}
+        step = ok(node, "POST /v1/space:import", {"space": space, "step": step, "progress": b64("half"), "keys": [key],
+                                                  "leases": [{"name": f"{space}/lease", "lease_ms": 86400000}]})["step"]
+        finishes.append(["POST /v1/space:import", {"space": space, "step": step, "finish_at": 99}])
+    ok(node, *finishes[0])
+    paths = (*(f"keys/log?space=@-shared&revision={revision}" for revision in range(2, 6)), "keys?space=@-imported",
+             "keys/@-altered?include_sequence", "keys?space=@-importing")
+    return [finishes[1], *([f"GET /v1/{path}".replace("@", name)] for path in paths)]
+
+
+def make_export(prefix: str) -> None:
+    """What `pawl export` writes, with the replies of a cluster that has imported it."""
+    with one_node() as (cluster, node):
+        start(node)
+        for line in ("set app/text caf\u00e9", "set app/timed t --ttl 900h", "set app/k 1 --space named",
+                     "lock app/owner 86400000", "set app/owned mine --session app/owner",
+                     "create-sequence app/down 9000 -2 --min 0", "next-sequence app/down",
+                     f"create-sequence app/large {2**62}", "next-sequence app/large"):
+            pawl(cluster, line)
+        ok(node, "POST /v1/transactions", {"steps": [{"set": {"key": "YXBwL/8A", "value": "AP4NCg=="}}]})
+        exported = pawl(cluster, "export app/") + pawl(cluster, "export app/ --space named")
+    with one_node() as (cluster, node):
+        start(node)
+        (cluster.folder / "export.jsonl").write_text(exported)
+        pawl(cluster, f"import {cluster.folder / 'export.jsonl'} --skip 10")
+        node.kill()
+        reads = [["GET /v1/keys?prefix=app/"], ["GET /v1/keys?space=named"], ["GET /v1/sequences?prefix=app/"]]
+        replies = record(node, reads)
+        for entry in (it for _, reply in replies for it in reply.get("entries", [])):
+            for field in "revision", "create_revision", "timestamp":
+                del entry[field]
+        archive.pack(f"{prefix}-export", {"export.jsonl": exported.encode()}, replies)
+
+
 def add_logins(cluster: nodes.Cluster) -> list[Request]:
     """Returns requests that turn access control on, and then use a stored password and a stored token."""
     ok(cluster.nodes[0], "PUT /v1/users/root", {"password": "password-of-root"})
@@ -172,14 +222,14 @@ def files_with_hold(cluster: nodes.Cluster) -> dict[str, bytes]:
     return files | {"inspect.txt": report, "written-at": b"%d" % time.time()}
 
 
-def kill_before_decision(node: nodes.Node, attempts: int = 6) -> None:
+def kill_before_decision(node: nodes.Node, attempts: int = 20) -> None:
     """Kills the node between its journal writes of Prepare and Decide."""
     time.sleep(3)  # Earlier transactions log their last entries.
     segment = min(node.data.rglob("*.segment"))
     with subprocess.Popen(["strace", "-f", "-o", "/dev/null", "-p", str(node.process.pid), "-P", segment,
                            "-e", "inject=pwrite64:signal=KILL:when=2"], stderr=subprocess.PIPE) as tracer:
         tracer.stderr.readline()
-        time.sleep(1)
+        time.sleep(0.2)
         reply = support.ask_once(node, "MSET logged1/key undecided-1 logged2/key undecided-2")
         node.kill()
     assert reply == "-UNREACHABLE", reply
@@ -234,6 +284,7 @@ def make_directory(prefix: str, storage: str) -> None:
         if prefix != "format8":
             pawl(cluster, "next-sequence numbers --create")
             continued += use_stream_ids(cluster, "stored")
+            continued += use_level_4(cluster, "stored") if prefix != "format9" else []
             write_blocks(node)
             stop_with_checkpoint(node)
             start(node)
@@ -242,6 +293,7 @@ def make_directory(prefix: str, storage: str) -> None:
         start(node)
         if prefix != "format8":
             continued += use_stream_ids(cluster, "logged")
+            continued += use_level_4(cluster, "logged") if prefix != "format9" else []
         reads += write_data(cluster, "logged")
         continued += begin_client_work(node, "logged")
         continued += [[f"PUT /v1/keys/{name}/queue/n?sequential", "two"] for name in ("stored", "logged")]
@@ -280,6 +332,8 @@ def main() -> None:
         jobs = [pool.submit(make_directory, prefix, storage) for storage in ("rocksdb", "sqlite")]
         if prefix == "format8":
             jobs += [pool.submit(make_stuck_hold, prefix, ending) for ending in ("killed", "stopped")]
+        elif prefix != "format9":
+            jobs.append(pool.submit(make_export, prefix))
     for job in jobs:
         job.result()
 

@@ -1,5 +1,6 @@
 """Data directories and backups of the store give the replies that their own release gave (make_store_fixtures.py)."""
 
+import itertools
 import re
 import shutil
 
@@ -68,17 +69,27 @@ class ReleasedStore(support.Test):
     def test_backup(self) -> None:
         self.check("backup")
 
+    def test_export(self) -> None:
+        cluster = self.cluster(1)
+        node = add_ports(cluster)
+        replies = archive.unpack("format10-export", cluster.folder)
+        start(node)
+        done = cluster.ask("--timeout", "50", "import", str(cluster.folder / "export.jsonl"), "--skip", "10")
+        self.assertEqual(done.returncode, 0, done)
+        for request, released in replies:
+            self.assertEqual(released_fields(call(node, *request)[1], released), released)
+
     def test_suspensions_stay_in_force_until_they_are_ended(self) -> None:
-        for source in "directory", "backup":
+        for fixture, source in itertools.product(("format9-suspended", "format10-suspended"), ("directory", "backup")):
             cluster = self.cluster(1)
             node = add_ports(cluster)
-            replies = archive.unpack("format9-suspended", cluster.folder)
+            replies = archive.unpack(fixture, cluster.folder)
             if source == "backup":
                 shutil.rmtree(node.data)
                 self.pawld("restore", "--into", node.data, cluster.folder / "pawl.backup")
             start(node)
             for request, (status, released) in replies:
-                with self.subTest(source=source, request=request[0]):
+                with self.subTest(fixture=fixture, source=source, request=request[0]):
                     got, reply = call(node, *request)
                     self.assertEqual((got, reply.get("code")), (status, released["code"]))
             for words in "sequence numbers 500", "new-sequences new-spaces sequential-keys streams locks":
