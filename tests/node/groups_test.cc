@@ -268,6 +268,19 @@ TEST(Groups, WhatIsSaidOfOneThatThereIsNotIsDisbelieved) {
   }
 }
 
+TEST(Groups, AHostMayNameTheFirstGroupWhateverTheirNumber) {
+  for (const std::uint64_t groups : {std::uint64_t{1}, kGroups}) {
+    Options options;
+    options.groups = groups;
+    Nodes nodes(3, options);
+    const raft::Message heartbeat = raft::AppendRequest{.term = {9}};
+    nodes.give(1, FromPeer{{2}, {About{kFirstGroup}, heartbeat}});
+    nodes.pass(milliseconds(1));
+    EXPECT_EQ(nodes.count_disbelieved(), 0U);
+    EXPECT_EQ(nodes.raft(1, kFirstGroup).term(), Term{9});
+  }
+}
+
 TEST(Groups, ATermOutOfReachIsALieToNobodyButWhoHasOne) {
   Nodes nodes(3, Options{});
   const raft::Message vote = raft::VoteRequest{{1ULL << 32U}, raft::Round::Vote, raft::Urgency::Patient, {}};

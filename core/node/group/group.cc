@@ -119,7 +119,8 @@ void Group::dispatch_peer(FromPeer& input, Choices& choices, StepContext& ctx) {
     raft_.is_leader() ? ctx.arrivals.reserve(input.messages.size())
                       : ctx.effects.reply.reserve(input.messages.size());
   for (PeerMessage& message : input.messages) {
-    if (std::holds_alternative<About>(message)) {
+    // A node with one group passes its peers' messages on as they are.
+    if (const auto* about = std::get_if<About>(&message); about != nullptr && about->group != ctx.group) {
       ctx.effects.events.emplace_back(
           raft::Disbelieved{.node = input.from, .what = "message for an unknown group"});
       return;
