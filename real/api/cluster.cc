@@ -102,6 +102,12 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   to.set_life(from.lineage.life);
   to.set_cache_room_bytes(from.cache_room_bytes);
   to.set_waiting(from.lineage.waiting);
+  for (const RejectedPeer& peer : from.rejected_peers) {
+    v1::RejectedPeer& out = *to.add_rejected_peers();
+    out.set_id(peer.id.value);
+    out.set_count(peer.count);
+    out.set_reason(peer.reason);
+  }
   for (const Fill& fill : from.fills) {
     v1::Fill& out = *to.add_fills();
     out.set_name(std::string(fill.name));

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <iterator>
 #include <nlohmann/json.hpp>
 #include <ranges>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "real/base/clock_offset.h"
 #include "real/base/failure.h"
 #include "real/base/store_limits.h"
+#include "real/cli/member_checks.h"
 
 namespace pawl::real::cli {
 namespace {
@@ -26,6 +28,7 @@ constexpr int kExitNotServing = 2;
 
 std::string state_of_node(const NodeSurvey& node) {
   if (!node.problem.empty()) return node.problem;
+  if (node.status.rejected_peers_size() > 0) return "rejects messages";
   return node.groups_behind > 0 ? "not in sync" : "ok";
 }
 
@@ -57,7 +60,8 @@ HealthSummary summarize(const Survey& survey) {
     if (can_stop(survey, {id})) summary.stoppable.insert(id);
     // Only the second node of two remains a learner.
     const bool awaits_promotion = survey.nodes.size() > 2 && !survey.groups.front().voters.contains(id);
-    is_degraded = is_degraded || node.groups_behind > 0 || awaits_promotion;
+    is_degraded =
+        is_degraded || node.groups_behind > 0 || awaits_promotion || node.status.rejected_peers_size() > 0;
   }
   if (summary.serving < survey.groups.size()) {
     summary.state = "unavailable";
@@ -88,6 +92,7 @@ void add_clock_warnings(const Survey& survey, std::vector<std::string>& warnings
 /// They do not affect the exit code.
 std::vector<std::string> health_warnings(const Survey& survey) {
   std::vector<std::string> warnings = survey.warnings;
+  std::ranges::move(rejection_warnings(survey), std::back_inserter(warnings));
   for (const auto& [id, node] : survey.nodes)
     for (const v1::Fill& limit : node.status.fills())
       if (refuses_keys(limit.name(), limit.used(), limit.max()))

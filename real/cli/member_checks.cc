@@ -13,6 +13,19 @@ std::string growth_warning(const v1::StatusReply& leader, MemberAction action) {
          "and every node will hold all data. For more, create a new cluster with --groups\n";
 }
 
+std::vector<std::string> rejection_warnings(const Survey& survey, std::uint64_t involved) {
+  std::vector<std::string> warnings;
+  for (const auto& [id, node] : survey.nodes)
+    for (const v1::RejectedPeer& peer : node.status.rejected_peers())
+      if (involved == 0 || involved == id || involved == peer.id())
+        warnings.push_back(
+            fmt::format("node {} keeps rejecting the messages of node {} ({} times, last: {}); check their "
+                        "versions, their "
+                        "logs and the network between them",
+                        id, peer.id(), peer.count(), peer.reason()));
+  return warnings;
+}
+
 std::string old_nodes_text(const Survey& survey) {
   std::uint32_t highest = 0;
   for (const auto& [id, node] : survey.nodes) highest = std::max(highest, node.status.supported_level());

@@ -330,14 +330,18 @@ class Operator {
   v1::StatusRequest question_;
 };
 
-MemberAnswer out_of_time(Format format, const std::string& refusal, const std::string& state, bool has_asked,
-                         std::string_view progress_command) {
+MemberAnswer out_of_time(const Flags& flags, const MemberCommand& command, const std::string& refusal,
+                         const std::string& state, bool has_asked, std::string_view progress_command) {
+  const Format format = flags.format;
   if (!refusal.empty()) return answer_of(format, has_asked ? 2 : 1, "refused: " + refusal);
   if (state.empty()) {
     return answer_of(
         format, has_asked ? 2 : kExitUnavailable,
         "no leader: this command needs a majority of the voters; pawl status shows which nodes respond");
   }
+  const std::uint64_t awaited = command.action == MemberAction::Replace ? command.successor : command.node;
+  if (const auto rejections = rejection_warnings(survey_cluster(flags), awaited); !rejections.empty())
+    return answer_of(format, 2, fmt::format("stuck: {}; {}", state, rejections.front()));
   return answer_of(format, 2,
                    fmt::format("not done yet: {}; the change continues, and pawl {} shows its progress",
                                state, progress_command));
@@ -407,6 +411,10 @@ MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
       if (command.action == MemberAction::Finalize && !step.done.empty())
         if (const std::string old = old_nodes_text(survey_cluster(flags)); !old.empty())
           step = {.done = {}, .refusal = old, .change = {}, .state = {}};
+      // A learner that stops a few entries behind looks as if it had the log.
+      if (command.action == MemberAction::Add && !step.done.empty() && !view->votes(command.node) &&
+          !rejection_warnings(survey_cluster(flags), command.node).empty())
+        step = wait(fmt::format("node {} is a learner", command.node));
       if (!step.done.empty()) return answer_of(flags.format, 0, step.done);
       if (!step.refusal.empty()) return answer_of(flags.format, 1, "refused: " + step.refusal);
       state = step.state;
@@ -428,7 +436,7 @@ MemberAnswer manage_members(const Flags& flags, const MemberCommand& command) {
       refusal.clear();
     }
     if (!leader.has_time())
-      return out_of_time(flags.format, refusal, state, course.has_asked, progress_command);
+      return out_of_time(flags, command, refusal, state, course.has_asked, progress_command);
     leader.pause();
   }
 }

@@ -151,6 +151,13 @@ groups:
         annotations:
           summary: The clock of member {{ $labels.member }} differs from the voters' median by 5 seconds or more.
 
+      - alert: PawlRejectsPeerMessages
+        expr: pawl_peers_rejected_repeatedly > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: The node keeps rejecting a peer's messages, so it may never catch up; pawl health names the peer.
+
       - alert: PawlSuspendedAfterRestore
         expr: pawl_suspended == 1
         for: 5m

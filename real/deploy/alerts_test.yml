@@ -280,6 +280,19 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'pawl_peers_rejected_repeatedly{instance="good"}', values: '0+0x10'}
+      - {series: 'pawl_peers_rejected_repeatedly{instance="bad"}', values: '1+0x10'}
+    alert_rule_test:
+      - {alertname: PawlRejectsPeerMessages, eval_time: 1m}
+      - alertname: PawlRejectsPeerMessages
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {instance: bad, severity: warning}
+            exp_annotations:
+              summary: "The node keeps rejecting a peer's messages, so it may never catch up; pawl health names the peer."
+
+  - interval: 1m
+    input_series:
       - {series: 'pawl_suspended{instance="good",what="locks"}', values: '0+0x30'}
       - {series: 'pawl_suspended{instance="bad",what="locks"}', values: '1+0x30'}
     alert_rule_test:

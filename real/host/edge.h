@@ -85,6 +85,14 @@ struct MemberStatus {
   std::optional<Duration> clock_offset{};
 };
 
+/// A peer whose messages this node keeps rejecting as invalid.
+struct RejectedPeer {
+  NodeId id;
+  std::uint64_t count = 0;
+  /// Of the latest rejection.
+  std::string reason;
+};
+
 /// How much of a limit is used.
 struct Fill {
   std::string_view name;
@@ -135,6 +143,7 @@ struct NodeStatus {
   /// In seconds since 1970; 0 if this node was never told of a backup.
   std::int64_t last_backup_time = 0;
   std::uint64_t cache_room_bytes = 0;
+  std::vector<RejectedPeer> rejected_peers{};
 };
 
 inline std::uint64_t count_groups(const NodeStatus& status, bool GroupStatus::* property) {

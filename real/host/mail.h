@@ -36,6 +36,7 @@ class Mail {
   /// Why this restored node must refuse all requests (Acquaintances::yields); empty if it may serve.
   virtual const std::string& yield_reason() const = 0;
   virtual std::uint64_t refused_count() const = 0;
+  virtual std::vector<RejectedPeer> rejected_peers() const = 0;
   /// See core/identity/finalization.cc. Returns why finalization cannot begin.
   virtual std::optional<Error> begin_finalization() = 0;
   virtual std::optional<raft::Configuration> continue_finalization() = 0;

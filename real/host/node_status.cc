@@ -124,6 +124,7 @@ NodeStatus node_status(const node::Node& node, const node::Options& options, con
   status.lineage = mail.lineage();
   status.suspensions = suspensions_in(node);
   status.peers_refused = mail.refused_count();
+  status.rejected_peers = mail.rejected_peers();
   for (const Guest& guest : mail.guests()) {
     status.guests.push_back({.id = guest.node,
                              .peer_address = text_of(guest.address),

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/base/member_id.h"
+#include "real/base/clock.h"
 #include "real/disk/members_file.h"
 #include "real/peers/peers.h"
 
@@ -67,8 +68,11 @@ void Peers::hang_up(NodeId member, std::string_view what) {
   for (const auto& [number, reader] : readers_)
     if (reader.node == node_of(member)) its.push_back(reader.connection);
   refused_count_ += its.size();
+  if (!its.empty()) rejections_.add(node_of(member), what, read_monotonic());
   for (const auto& connection : its) connection->end(fmt::format("invalid message: {}", what));
 }
+
+std::vector<RejectedPeer> Peers::rejected_peers() const { return rejections_.repeated(read_monotonic()); }
 
 ClientAddresses Peers::client_addresses(NodeId member) const {
   const wire::Greeting* greeting = others_.greeting_of(node_of(member));

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "real/base/clock.h"
 #include "real/peers/identity_text.h"
 
 namespace pawl::real {
@@ -123,7 +124,10 @@ void Peers::ended(Connection connection, const std::string& remote, const std::s
   const auto speaker = readers_.find(connection);
   if (speaker == readers_.end()) return;
   const bool has_greeted = speaker->second.node != kNobody || speaker->second.is_from_source;
-  if (speaker->second.connection->has_said_nonsense()) ++refused_count_;
+  if (speaker->second.connection->has_said_nonsense()) {
+    ++refused_count_;
+    if (speaker->second.node != kNobody) rejections_.add(speaker->second.node, why, read_monotonic());
+  }
   readers_.erase(speaker);
   others_.ended(connection);
   if (has_greeted) do_what_follows();

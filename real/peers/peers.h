@@ -24,6 +24,7 @@
 #include "real/peers/kept_cluster.h"
 #include "real/peers/peer_link.h"
 #include "real/peers/peer_reader.h"
+#include "real/peers/rejections.h"
 #include "real/tls/handshaker.h"
 
 namespace pawl::real {
@@ -52,6 +53,7 @@ class Peers final : public Mail {
   Lineage lineage() const override;
   const std::string& yield_reason() const override { return yield_reason_; }
   std::uint64_t refused_count() const override { return refused_count_; }
+  std::vector<RejectedPeer> rejected_peers() const override;
   std::optional<Error> begin_finalization() override;
   std::optional<raft::Configuration> continue_finalization() override;
 
@@ -123,6 +125,7 @@ class Peers final : public Mail {
   std::map<Connection, Reader> readers_;
   Connection last_reader_;
   std::uint64_t refused_count_ = 0;
+  Rejections rejections_;
   std::map<NodeId, Newest> newest_;
   Seldom seldom_;
   std::string logged_birth_;

@@ -7,7 +7,7 @@ pawl_test(real_backend_test backend_test.cc LIBS pawl_sanitizer pawl_real_disk L
 pawl_test(real_recovery_test recovery_test.cc LIBS pawl_real_offline)
 pawl_test(real_whole_rows_test whole_rows_test.cc LIBS pawl_real_disk pawl_node)
 pawl_test(real_config_test config_test.cc memory_limit_test.cc shared_clock_test.cc LIBS pawl_real_config)
-pawl_test(real_host_test acceptor_test.cc crowds_test.cc held_parts_test.cc pacing_test.cc peer_reader_test.cc stand_in_test.cc state_rate_test.cc thrift_test.cc LIBS pawl_real_host pawld_process LABELS threads)
+pawl_test(real_host_test acceptor_test.cc crowds_test.cc held_parts_test.cc pacing_test.cc peer_reader_test.cc rejections_test.cc stand_in_test.cc state_rate_test.cc thrift_test.cc LIBS pawl_real_host pawld_process LABELS threads)
 pawl_test(real_pages_test pages_test.cc LIBS pawl_real_pages)
 pawl_test(real_json_printer_test json_printer_test.cc LIBS pawl_sanitizer pawl_real_rest)
 pawl_fuzzer(resp_parser_fuzzer parser_fuzzer.cc LIBS pawl_real_resp_text pawl_machine)

@@ -161,6 +161,9 @@ constexpr std::array kFigures = std::to_array<Figure>({
     {"pawl_peers_refused_total", "counter",
      "Number of peer connections closed because of an invalid handshake or message.",
      [](const NodeStatus& it, const Meter&) { return it.peers_refused; }},
+    {"pawl_peers_rejected_repeatedly", "gauge",
+     "Number of peers whose messages this node keeps rejecting as invalid.",
+     [](const NodeStatus& it, const Meter&) -> std::uint64_t { return it.rejected_peers.size(); }},
 });
 
 void add_head(std::string& text, std::string_view name, std::string_view type, std::string_view help) {

@@ -14,6 +14,8 @@ class Direction:
 
     def __init__(self):
         self.bytes_per_second = math.inf
+        self.delay_s = 0
+        self.corrupts = None
         self.changed = threading.Condition()
         self.allowance = math.inf
         self.marker = None
@@ -37,7 +39,7 @@ class Direction:
             self.allowance = 0 if self.marker and self.marker in data else self.allowance - count
             self.busy_until = max(self.busy_until, time.monotonic()) + count / self.bytes_per_second
             delay = self.busy_until - time.monotonic()
-        time.sleep(max(0, delay))
+        time.sleep(max(0, delay) + self.delay_s)
         return count
 
 
@@ -80,6 +82,8 @@ class Link:
 def relay(source, sink, direction):
     with contextlib.suppress(OSError):
         while data := source.recv(CHUNK_BYTES):
+            if direction.corrupts:
+                data = data.replace(direction.corrupts, direction.corrupts.swapcase())
             while data:
                 count = direction.admit(data)
                 # The source can still read a response after the sink has gone.
