@@ -54,14 +54,14 @@ class Cluster {
   const std::vector<Digest>& discarded() const { return discarded_; }
 
   /// Gives the node inputs; its effects wait.
-  void step(std::uint64_t id, std::vector<Input> inputs) {
+  void step(std::uint64_t id, std::vector<Input> inputs, Stall stall = {}) {
     Place& place = places_.at(NodeId{id});
     FixedChoices choices(node_of(NodeId{id}).value * 50);
     Now mine = now();
     mine.wall = mine.wall + clocks_[NodeId{id}];
     for (const NodeId guest : members_)
       if (is_guest(guest) && guest != NodeId{id}) inputs.emplace_back(GuestHeard{guest});
-    Effects effects = place.node.step(mine, std::move(inputs), choices);
+    Effects effects = place.node.step(mine, std::move(inputs), choices, {.stall = stall});
     if (effects.persist) {
       place.writes.push_back(*effects.persist);
       place.written.push_back(*std::move(effects.persist));
@@ -79,6 +79,15 @@ class Cluster {
     step(id, std::move(inputs));
   }
 
+  /// The node's last step takes that long. Its next one has the request, if one has arrived meanwhile.
+  ClientRef stall(std::uint64_t id, Duration duration, std::optional<Ask> request = std::nullopt) {
+    const Instant from = std::exchange(time_, time_ + duration);
+    const ClientRef client{next_client_++};
+    std::vector<Input> inputs;
+    if (request) inputs.emplace_back(FromClient{client, *std::move(request)});
+    step(id, std::move(inputs), {from, time_});
+    return client;
+  }
   /// Time passes; every node looks at its timers.
   void tick(Duration duration) {
     time_ = time_ + duration;

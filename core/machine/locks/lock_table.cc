@@ -172,6 +172,13 @@ void LockTable::extend_after_outage(ClusterTime now, Duration outage) {
   for (const auto& [place, ends] : extended) set_end(place, ends);
 }
 
+std::vector<const Lock*> LockTable::holders_ending(ClusterTime from, ClusterTime until) const {
+  std::vector<const Lock*> holders;
+  for (auto it = ends_.lower_bound({from + nanoseconds(1), {}}); it != ends_.end() && it->first < until; ++it)
+    if (is_holder(it->second)) holders.push_back(find(it->second));
+  return holders;
+}
+
 void LockTable::end(const LockRowKey& key, ClusterTime now) {
   for (auto session = under_.find(key); session != under_.end(); session = under_.find(key)) {
     PAWL_SOMETIMES("machine.lock-ends-with-its-session");

@@ -57,6 +57,8 @@ class LockTable {
   /// Each holder whose lease ran when the outage began keeps its lock from `now` on for at least its lease or
   /// the length of the outage, whichever is shorter.
   void extend_after_outage(ClusterTime now, Duration outage);
+  /// The holders whose leases end after `from` and before `until`. Valid until the table changes.
+  std::vector<const Lock*> holders_ending(ClusterTime from, ClusterTime until) const;
 
   /// Whether a lock must not expire for now; null if none must.
   using IsFrozen = std::function<bool(std::string_view name)>;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/limits.h"
 #include "core/base/marks.h"
 #include "core/base/tunable.h"
 
@@ -39,6 +40,23 @@ void LeaseBook::start_over(LogIndex index) {
   std::erase_if(told_, [](const auto& it) { return !it.second.is_ending; });
 }
 
+void LeaseBook::allow_for_slow_work(ClusterTime now, Duration length, const machine::LockTable& locks) {
+  slow_work_ended_ = now;
+  const ClusterTime latest = now + machine::with_drift(std::min(length, kLeaseMax));
+  grace_until_ = std::max(grace_until_, latest);
+  for (const machine::Lock* holder : locks.holders_ending(now - length, latest))
+    if (!has({holder->name, holder->token})) tell(*holder, holder->ends);
+}
+
+void LeaseBook::postpone(const machine::Lock& claim, ClusterTime now, Told& told) const {
+  const ClusterTime until = std::min(grace_until_, slow_work_ended_ + machine::with_drift(claim.lease));
+  if (until <= now) return;
+  PAWL_SOMETIMES("node.lease-ends-although-the-leader-stays-busy", told.postponements == kPostponementsMax);
+  if (told.postponements == kPostponementsMax) return;
+  ++told.postponements;
+  told.until = until;
+}
+
 void LeaseBook::tell(const machine::Lock& claim, ClusterTime until) {
   const Claim key{claim.name, claim.token};
   const auto known = told_.find(key);
@@ -46,6 +64,7 @@ void LeaseBook::tell(const machine::Lock& claim, ClusterTime until) {
   if (known != told_.end() && known->second.is_ending) return;
   if (known != told_.end()) {
     known->second.until = std::max(known->second.until, until);
+    known->second.postponements = 0;
     return;
   }
   const bool may_be_told_more = applied_ < first_own_ || renewed_by_.contains(key);
@@ -77,8 +96,10 @@ std::vector<machine::LockRelease> LeaseBook::take_over(ClusterTime now, const ma
   std::uint64_t count = 0;
   while (count < count_max && !looks_.empty() && looks_.begin()->first <= now) {
     const Claim claim = std::move(looks_.extract(looks_.begin()).value().second);
-    const Told& told = told_.at(claim);
+    Told& told = told_.at(claim);
     PAWL_SOMETIMES("node.lease-was-renewed-in-memory", told.until > now);
+    if (const machine::Lock* held = told.until <= now ? locks.find(claim) : nullptr)
+      postpone(*held, now, told);
     if (told.until > now) {
       looks_.emplace(told.until, claim);
     } else if (locks.find(claim) != nullptr) {

@@ -5,6 +5,10 @@
 //
 // Whoever comes to lead begins an empty book. What was told before is never more than the log says, and so
 // long such a lease goes on then: when leaders change leases may last longer, never shorter.
+//
+// After slow work, an entry extends every lease that is about to end, because its renewal may have been
+// waiting. The log would do that for as long as the leader stays busy, so those leases enter the book too,
+// which postpones each only a few times between two renewals.
 
 #include <algorithm>
 #include <cstdint>
@@ -24,6 +28,8 @@ namespace pawl::node {
 class LeaseBook {
  public:
   using Claim = machine::LockRowKey;
+  /// A renewal can wait behind more than one slow step: in its port, in a follower, and in the leader.
+  static constexpr std::uint32_t kPostponementsMax = 3;
 
   /// This node leads `term`; its log goes to `last`, and is applied up to `applied`. To be told before
   /// anything else, in every step.
@@ -32,6 +38,8 @@ class LeaseBook {
   /// Entry `index` will extend the leases after an outage. From now on they end as the log says, until they
   /// are renewed after that entry.
   void start_over(LogIndex index);
+  /// An entry made at `now` extends the leases for slow work that took `length`.
+  void allow_for_slow_work(ClusterTime now, Duration length, const machine::LockTable& locks);
 
   /// The claim holds its lock, and its holder is told so until then. It comes into the book unless an entry
   /// is under way that may tell it more.
@@ -66,7 +74,12 @@ class LeaseBook {
   struct Told {
     ClusterTime until;
     bool is_ending = false;
+    /// Since its last renewal.
+    std::uint32_t postponements = 0;
   };
+
+  /// Gives a lease that is over the time that slow work has taken from its holder, if it may have more.
+  void postpone(const machine::Lock& claim, ClusterTime now, Told& told) const;
 
   Term term_;
   LogIndex applied_;
@@ -80,6 +93,9 @@ class LeaseBook {
   std::set<std::pair<ClusterTime, Claim>> looks_;
   std::deque<std::pair<LogIndex, Claim>> ending_;
   std::multiset<Claim> ending_claims_;
+  /// When slow work last ended, and until when all slow work so far extends a lease that is long enough.
+  ClusterTime slow_work_ended_;
+  ClusterTime grace_until_;
 };
 
 }  // namespace pawl::node

@@ -34,8 +34,12 @@ void Leases::refresh(const StepContext& ctx) {
   const auto& queue = ctx.state.machine().ledger().queue();
   const LogIndex executed = queue.empty() ? ctx.state.index() : LogIndex{queue.begin()->second->index - 1};
   if (ctx.raft.is_leader()) book_.lead(ctx.raft.term(), executed, ctx.raft.last_index());
-  if (ctx.raft.is_leader() && ctx.time.outage(ctx) > Duration{})
-    book_.start_over(ctx.raft.last_index().next());
+  if (const Duration outage = ctx.raft.is_leader() ? ctx.time.outage(ctx) : Duration{}; outage > Duration{}) {
+    if (ctx.time.is_outage_slow_work(ctx))
+      book_.allow_for_slow_work(ctx.time.read(ctx.now.monotonic), outage, ctx.state.machine().locks());
+    else
+      book_.start_over(ctx.raft.last_index().next());
+  }
   if (book_.count() > 0) book_.tidy(ctx.state.machine().locks());
 }
 

@@ -57,6 +57,15 @@ Duration Timekeeper::outage(const StepContext& ctx) const {
   return std::max(was_silent ? gap : Duration{}, follows_stall ? stall + since_stall : Duration{});
 }
 
+bool Timekeeper::is_outage_slow_work(const StepContext& ctx) const {
+  const Stamp newest = newest_stamp(ctx);
+  if (newest.entry.term != ctx.raft.term()) return false;
+  const Duration stall = std::max(stalled_until_ - std::max(stalled_from_, newest.time), Duration{});
+  const Duration silence = read(ctx.now.monotonic) - newest.time - stall;
+  const Duration interval = ctx.options.lease_checkpoint_interval;
+  return interval == Duration{} || silence <= interval + ctx.options.raft.election_timeout;
+}
+
 void Timekeeper::note_stall(const Stall& stall, const StepContext& ctx) {
   if (!ctx.raft.is_leader()) return;
   const ClusterTime now = read(ctx.now.monotonic);

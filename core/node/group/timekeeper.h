@@ -23,6 +23,8 @@ class Timekeeper {
   /// if this one has missed the lease checkpoint by an election timeout. Slow work is an outage too, for all
   /// entries up to the first one after it.
   Duration outage(const StepContext& ctx) const;
+  /// While there is an outage: whether there would be none without slow work.
+  bool is_outage_slow_work(const StepContext& ctx) const;
   /// The group answered no renewal in that time: its node was in one step, or it was applying one entry.
   void note_stall(const Stall& stall, const StepContext& ctx);
   /// Call whenever the log may have a newer timestamp.
