@@ -215,6 +215,7 @@ struct ClientReply {
   machine::Outcome outcome;
   /// With NotLeader: who leads the group of its name, as far as is known; kNobody if not.
   NodeId leader;
+  ReadStamp stamp{};
 };
 
 /// A command was applied (for metrics and oracles).

@@ -44,6 +44,7 @@ Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& ch
       cache_(options.cache_bytes, options.groups),
       disk_quota_(options.groups),
       clocks_(options.raft.self),
+      pipelines_(options),
       liveness_(options.raft.election_timeout),
       placement_(options.raft.members, options.groups, options.replicas),
       disk_(options.disk),
@@ -77,7 +78,9 @@ Node::Node(const Options& options, std::vector<Boot> boots, Now now, Choices& ch
 
 const CommitCounts& Node::commit_counts() const { return coordinator_->counts(); }
 
-std::uint64_t Node::count_waiting() const { return std::max(waiting_count_, coordinator_->task_count()); }
+std::uint64_t Node::count_waiting() const {
+  return std::max({waiting_count_, coordinator_->task_count(), pipelines_.count()});
+}
 
 ClockReport Node::clock_report(Now now) const {
   const Calendar& clocks = places_.size() == 1 ? group(kFirstGroup).clocks() : clocks_;
@@ -91,6 +94,7 @@ ClockReport Node::clock_report(Now now) const {
 NodeEffects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices, Witness* witness) {
   NodeEffects effects;
   Work work{.now = now, .choices = choices, .witness = witness, .effects = effects};
+  pipelines_.admit(now.monotonic, inputs, effects.reply);
   if (places_.size() == 1) {
     step_the_only(std::move(inputs), work);
     post(work);
@@ -107,6 +111,8 @@ NodeEffects Node::step(Now now, std::vector<Input>&& inputs, Choices& choices, W
     if (!due_.empty() || !later_.empty()) effects.wake_at = now.monotonic;
     effects.wake_at = std::max(effects.wake_at, now.monotonic);
   }
+  pipelines_.order(now.monotonic, effects.reply);
+  if (pipelines_.needs_step()) effects.wake_at = std::min(effects.wake_at, now.monotonic + microseconds(1));
   if (!effects.write.parts.empty()) finish_write(work);
   if (cache_.trim()) effects.wake_at = std::min(effects.wake_at, now.monotonic + microseconds(100));
   return effects;

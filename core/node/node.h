@@ -27,6 +27,7 @@
 #include "core/node/group/group.h"
 #include "core/node/listing.h"
 #include "core/node/liveness.h"
+#include "core/node/pipelines.h"
 #include "core/node/placement.h"
 #include "core/node/steward.h"
 #include "core/node/workload.h"
@@ -219,6 +220,7 @@ class Node {
   /// Who has a part in which of the writes that are under way.
   std::deque<std::pair<PersistSeq, GroupId>> writers_;
   std::map<ClientRef, Listing> listings_;
+  Pipelines pipelines_;
   Liveness liveness_;
   /// The members of group 0 of which placement_ was made.
   raft::Configuration placed_by_;

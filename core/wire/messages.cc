@@ -231,8 +231,11 @@ ReadMessage read_forwarded_outcome(proto::ForwardedOutcome& from) {
   if (!from.has_outcome()) return wrong("ForwardedOutcome.outcome is missing");
   auto outcome = read_outcome(*from.mutable_outcome());
   if (!outcome) return std::unexpected(outcome.error());
-  return node::ForwardedOutcome{
-      .id = from.id(), .life = from.life(), .outcome = std::move(*outcome), .as_of = {from.as_of()}};
+  return node::ForwardedOutcome{.id = from.id(),
+                                .life = from.life(),
+                                .outcome = std::move(*outcome),
+                                .as_of = {from.as_of()},
+                                .read_number = from.read_number()};
 }
 
 void write_since(const raft::MembersSince& from, proto::MembersSince& to) {
@@ -297,6 +300,7 @@ void write_message(const node::PeerMessage& from, EntryCache& cache, proto::Peer
             out.set_id(outcome.id);
             out.set_life(outcome.life);
             out.set_as_of(outcome.as_of.value);
+            out.set_read_number(outcome.read_number);
             write_outcome(outcome.outcome, *out.mutable_outcome());
           },
           [&](const node::StateDigest& state) {

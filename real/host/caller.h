@@ -23,7 +23,7 @@ using CallerPtr = std::shared_ptr<const Caller>;
 /// other more than necessary.
 inline node::ConnectionId new_pipeline() {
   static std::atomic<node::ConnectionId> count = 0;
-  return node::kNoPipeline + 1 + count++ % (1U << 31U);
+  return node::kNoPipeline + 1 + count++ % (node::kMixesReadsAndWrites / 2);
 }
 
 }  // namespace pawl::real

@@ -21,6 +21,7 @@ class Conversation final : private NodeSide, private Clients, private Touched, p
     Waiter waiter;
     node::Ask content;
     node::WhenNotLeader when_not_leader;
+    node::ConnectionId pipeline = node::kAnyConnection;
   };
 
   /// At node 1 of three, which leads all groups.
@@ -109,9 +110,8 @@ class Conversation final : private NodeSide, private Clients, private Touched, p
   }
 
   Activity& activity() override { return activity_; }
-  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader,
-           Origin /*origin*/) override {
-    asked.push_back({waiter, std::move(content), when_not_leader});
+  void ask(Waiter waiter, node::Ask&& content, node::WhenNotLeader when_not_leader, Origin origin) override {
+    asked.push_back({waiter, std::move(content), when_not_leader, origin.pipeline});
   }
   NodeStatus status() const override { return view; }
   std::uint64_t group_count() const override { return view.groups.size(); }

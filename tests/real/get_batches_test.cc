@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <atomic>
 #include <cstdlib>
 #include <new>
@@ -51,6 +52,44 @@ TEST(GetBatches, ValuesThatHaveGrownAreReadOneByOne) {
   conversation.send("GET k\r\nGET k\r\nGET k\r\n");
   EXPECT_EQ(conversation.asked.size(), 1U);
   EXPECT_TRUE(conversation.talk("") == bulk + bulk + bulk);
+}
+
+TEST(GetBatches, AConnectionHasOneSharedRequestPendingOrOnlyItsOwn) {
+  std::string many;
+  for (int i = 0; i < 1000; ++i) many += "GET a\r\n";
+  const std::vector<std::vector<std::string>> pipelines{{"GET a\r\n", "GET a\r\n"},
+                                                        {"GET a\r\nSTRLEN a\r\nGET a\r\n"},
+                                                        {"STRLEN a\r\n", "GET a\r\nGET b\r\n"},
+                                                        {many.substr(0, 7 * 300)},
+                                                        {many, many},
+                                                        {many + "TTL a\r\n" + many}};
+  for (const FeatureLevel level : {kIsolationLevel, kCleanupLevel}) {
+    for (const auto& pieces : pipelines) {
+      Conversation conversation(1);
+      conversation.level = level;
+      for (const std::string& piece : pieces) conversation.send(piece);
+      const auto is_own = [](const auto& it) { return it.pipeline > node::kNoPipeline; };
+      EXPECT_TRUE(conversation.asked.size() == 1 || std::ranges::all_of(conversation.asked, is_own));
+      conversation.talk("");
+      EXPECT_EQ(conversation.unread(), "");
+    }
+  }
+}
+
+TEST(GetBatches, BatchesBehindOneThatIsReadAgainAreReadAgainToo) {
+  Conversation conversation(1);
+  conversation.talk("SET a old\r\n");
+  std::string reads;
+  for (int i = 0; i < 700; ++i) reads += "GET a\r\n";
+  conversation.send(reads);
+  ASSERT_EQ(conversation.asked.size(), 3U);
+  const Waiter first = conversation.asked.front().waiter;
+  conversation.asked.erase(conversation.asked.begin());
+  first.asker->answered(first.token, std::unexpected(Error{ErrorCode::Exhausted, ""}), kNobody);
+  const Waiter second = conversation.asked.front().waiter;
+  conversation.asked.erase(conversation.asked.begin());
+  second.asker->answered(second.token, std::unexpected(Error{ErrorCode::Overloaded, "stale"}), kNobody);
+  EXPECT_EQ(conversation.talk("").size(), 700 * std::string("$3\r\nold\r\n").size());
 }
 
 TEST(GetBatches, ASingleReadAllocatesNothing) {

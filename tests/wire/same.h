@@ -111,7 +111,8 @@ inline bool same(const node::PeerMessage& a, const node::PeerMessage& b) {
           },
           [&](const node::ForwardedOutcome& x) {
             const auto& y = std::get<node::ForwardedOutcome>(b);
-            return x.id == y.id && x.life == y.life && x.outcome == y.outcome && x.as_of == y.as_of;
+            return x.id == y.id && x.life == y.life && x.outcome == y.outcome && x.as_of == y.as_of &&
+                   x.read_number == y.read_number;
           },
           [&](const node::StateDigest& x) {
             const auto& y = std::get<node::StateDigest>(b);

@@ -87,6 +87,7 @@ void Forwarder::on_applied(const Command& command, std::vector<machine::Outcome>
       if (!outgoing_.waits_for(origin.first_id + i)) continue;
       PAWL_SOMETIMES("node.forwarded-request-is-found-in-the-log");
       ForwardedOutcome found{origin.first_id + i, ctx.options.life, std::move(outcomes[origin.position + i])};
+      found.read_number = ReadStamp::kUnordered;
       on_response(found, queries, leases, ctx);
     }
   }

@@ -31,7 +31,7 @@ ForwardedRequest ForwardedOut::begin(Instant now, Instant since, ClientRef clien
   ++waiting_count_;
   waiting_bytes_ += bytes_of(content);
   waiting_.emplace_back(
-      Waiting{{client, content, since, Known::Nothing, client_deadline}, leader, term, now + timeout_});
+      Waiting{{client, content, since, Known::Nothing, client_deadline, term}, leader, now + timeout_});
   return ForwardedRequest{.id = id, .life = life_, .term = term, .content = std::move(content)};
 }
 

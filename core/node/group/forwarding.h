@@ -41,6 +41,8 @@ struct ForwardedOutcome {
   machine::Outcome outcome;
   /// It tells nothing new, and is true as of this entry: who asked may wait for more (awaiting.h). 0: final.
   LogIndex as_of{};
+  /// As ReadStamp::number. Releases before 0.4 leave it zero.
+  std::uint64_t read_number = 0;
 };
 
 /// The follower's side: who waits for which forwarded request.
@@ -63,6 +65,8 @@ class ForwardedOut {
     Known known = Known::Nothing;
     /// As FromClient::deadline.
     Instant client_deadline = kNever;
+    /// Of the leader that it was sent to.
+    Term term{};
   };
 
   /// Registers a client and makes the message for `leader` of `term`. `since`: as in Unanswered.
@@ -86,7 +90,7 @@ class ForwardedOut {
   /// Entries were passed over: they may hold any of those that wait now.
   void note_skipped_entries() { first_traced_ = next_id(); }
   /// Whether anybody waits who asked a leadership before `term`.
-  bool has_any_before(Term term) const { return !waiting_.empty() && waiting_.front()->term < term; }
+  bool has_any_before(Term term) const { return !waiting_.empty() && waiting_.front()->who.term < term; }
   /// Those, in their order, once an entry of `term` is applied; they are forgotten. Who has been under way
   /// for longer than the timeout does not go again.
   std::vector<Unanswered> take_all_before(Term term, Instant now);
@@ -103,7 +107,6 @@ class ForwardedOut {
   struct Waiting {
     Unanswered who;
     NodeId leader;
-    Term term;
     Instant deadline;
   };
   std::uint64_t next_id() const { return first_id_ + waiting_.size(); }

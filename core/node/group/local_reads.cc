@@ -174,9 +174,7 @@ void LocalReads::serve(QueryResponder& queries, StepContext& ctx) {
 
 bool LocalReads::answer(Batch& batch, QueryResponder& queries, StepContext& ctx) {
   const Instant now = ctx.now.monotonic;
-  const ClusterTime time = batch.is_stale()
-                               ? ctx.time.read(now)
-                               : std::max(batch.time + (now - batch.answered_at), ctx.state.time());
+  const ClusterTime time = batch.is_stale() ? ctx.time.read(now) : time_for(batch, ctx);
   for (; batch.next < batch.reads.size(); ++batch.next) {
     if (batch.next % store::KeyPrefetch::kKeysMax == 0)
       prefetch(std::span(batch.reads).subspan(batch.next), ctx);
@@ -194,6 +192,13 @@ bool LocalReads::answer(Batch& batch, QueryResponder& queries, StepContext& ctx)
     load_.bytes -= bytes_of(read.content);
   }
   return true;
+}
+
+/// An index that took longer to arrive must not bring back a key that an earlier read saw expire.
+ClusterTime LocalReads::time_for(const Batch& batch, const StepContext& ctx) {
+  const ClusterTime time = std::max(batch.time + (ctx.now.monotonic - batch.answered_at), ctx.state.time());
+  if (std::exchange(latest_read_term_, batch.term) != batch.term) latest_read_time_ = time;
+  return latest_read_time_ = std::max(latest_read_time_, time);
 }
 
 void LocalReads::give_up(Arrival& read, StepContext& ctx) {

@@ -61,6 +61,7 @@ class LocalReads {
   void add(Arrival&& arrival, Batch& batch);
   /// False if the step has no more work to spare.
   bool answer(Batch& batch, QueryResponder& queries, StepContext& ctx);
+  ClusterTime time_for(const Batch& batch, const StepContext& ctx);
   void give_up(Arrival& read, StepContext& ctx);
 
   /// In the order of their requests.
@@ -71,6 +72,8 @@ class LocalReads {
   LogIndex known_index_;
   Term known_term_;
   NodeId known_leader_;
+  Term latest_read_term_;
+  ClusterTime latest_read_time_;
 };
 
 }  // namespace pawl::node

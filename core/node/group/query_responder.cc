@@ -93,6 +93,7 @@ void send_through_log(WaitingQuery query, StepContext& ctx) {
   machine::Request request = query.is_transaction
                                  ? transaction_in(query)
                                  : commit::request({}, {commit::LoggedRead{std::move(query.query)}});
+  query.waiter.stamp.number = ReadStamp::kUnordered;
   ctx.logged_reads.emplace_back(query.waiter, std::move(request), when, ctx.raft.term());
 }
 
@@ -137,6 +138,7 @@ QueryResponder::Local QueryResponder::answer_locally(Arrival& read, ClusterTime 
   // The leader's recent history may go further back.
   if (!may_be_stale && !*outcome && outcome->error().code == ErrorCode::Compacted)
     return leave(Local::NeedsLeader);
+  read.waiter.stamp.number = ++last_read_number_;
   auto news = query.message ? std::nullopt : machine::StateMachine::awaited(query.query, *outcome);
   PAWL_SOMETIMES("reads.local-poll-waits-for-a-change", news.has_value());
   if (news && !ctx.lifecycle.is_retiring)
@@ -181,6 +183,7 @@ std::optional<machine::Outcome> QueryResponder::evaluate(BlockedReads::Read& rea
       return query.message ? answer_message(query, ctx.time.read(ctx.now.monotonic), ctx)
                            : leases.evaluate(query.query, ctx);
     });
+    query.waiter.stamp.number = outcome ? ++last_read_number_ : 0;
     if (outcome) return outcome;
     blocked_.wait_for_step(std::move(read));
   }
@@ -244,7 +247,10 @@ void QueryResponder::relay(const ForwardedOut::Unanswered& request, ForwardedOut
           {Waiter{.client = request.client}, *query, std::move(response.outcome), response.as_of}, ctx);
     }
   }
-  ctx.respond(Waiter{.client = request.client}, std::move(response.outcome));
+  // An older leader does not number its reads. Its responses then count in the order in which they arrive.
+  const bool is_unnumbered = query != nullptr && response.read_number == 0;
+  const ReadStamp stamp{request.term, is_unnumbered ? ++last_read_number_ : response.read_number};
+  ctx.respond(Waiter{.client = request.client, .stamp = stamp}, std::move(response.outcome));
 }
 
 void QueryResponder::answer_due(AppliedState& state, const Leases& leases, StepContext& ctx) {

@@ -66,6 +66,7 @@ class QueryResponder {
   std::vector<std::pair<WaitingQuery, machine::Outcome>> evaluated_;
   /// Until then a query may be parked at a follower.
   Instant parked_elsewhere_until_;
+  std::uint64_t last_read_number_ = ReadStamp::kUnordered;
   bool must_broadcast_ = false;
 };
 

@@ -32,12 +32,12 @@ void StepContext::respond(const Waiter& waiter, machine::Outcome&& outcome) {
     PAWL_SOMETIMES("node.refuses-a-node-that-forwarded", !outcome);
     mail_to(waiter.peer)
         .emplace_back(std::in_place_type<ForwardedOutcome>, waiter.forwarded_id, waiter.forwarded_life,
-                      std::move(outcome));
+                      std::move(outcome), LogIndex{}, waiter.stamp.number);
     return;
   }
   const bool wants_hint = !outcome && outcome.error().code == ErrorCode::NotLeader;
   const NodeId leader = wants_hint ? raft.leader() : kNobody;
-  effects.reply.emplace_back(waiter.client, std::move(outcome), leader);
+  effects.reply.emplace_back(waiter.client, std::move(outcome), leader, waiter.stamp);
 }
 
 void StepContext::refuse(const Waiter& waiter, ErrorCode code, std::string detail) {

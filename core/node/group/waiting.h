@@ -9,6 +9,7 @@
 
 #include "core/base/ids.h"
 #include "core/machine/operation.h"
+#include "core/node/ask.h"
 #include "core/raft/raft.h"
 
 namespace pawl::node {
@@ -19,6 +20,8 @@ struct Waiter {
   NodeId peer{};
   std::uint64_t forwarded_id = 0;
   std::uint64_t forwarded_life = 0;
+  /// Set when its read is evaluated, which can be long before the response leaves.
+  ReadStamp stamp{};
 };
 
 /// The requests of one entry, in the entry's order.

@@ -35,7 +35,7 @@ class BatchStreams::Stream {
     // The calls are authenticated once, and have no deadline of their own.
     call.context = with_login(std::move(call.context));
     call.context.deadline = kNever;
-    call.context.pipeline = new_pipeline();
+    call.context.pipeline = new_pipeline() | node::kMixesReadsAndWrites;
     owner_.streams_.emplace(id_, this);
   }
   Stream(const Stream&) = delete;

@@ -79,13 +79,20 @@ void Asks::ask(Single single, node::Ask content, node::WhenNotLeader when_not_le
             when_not_leader, std::move(origin));
 }
 
-void Asks::look(std::string_view name, std::size_t bytes, node::WhenNotLeader when_not_leader,
-                std::shared_ptr<Responder> responder) {
-  if (when_not_leader == node::WhenNotLeader::Forward && bytes <= GetBatches::kValueBytesMax) {
-    const GroupId group = commit::group_of_name(name, group_count());
-    if (node_.reads_at_once(group, name)) return gets_.add(group, name, bytes, std::move(responder));
-  }
-  looks_.add(name, 0, when_not_leader, responder);
+std::optional<GroupId> Asks::batch_group(std::string_view name, std::size_t bytes,
+                                         node::WhenNotLeader when_not_leader) const {
+  if (when_not_leader != node::WhenNotLeader::Forward || bytes > GetBatches::kValueBytesMax)
+    return std::nullopt;
+  const GroupId group = commit::group_of_name(name, group_count());
+  return node_.reads_at_once(group, name) ? std::optional(group) : std::nullopt;
+}
+
+void Asks::look_in_order(std::string_view name, node::WhenNotLeader when_not_leader,
+                         const std::shared_ptr<Responder>& responder) {
+  const CallerPtr& caller = responder->access().caller();
+  const Share share{.responder = responder, .answer = responder->answers().expect(), .by = 0};
+  ask_look({.name = std::string(name), .when_not_leader = when_not_leader, .shares = {share}},
+           {caller, caller->pipeline});
 }
 
 void Asks::look_among_changes(std::string_view name, node::WhenNotLeader when_not_leader,
@@ -130,14 +137,23 @@ void Asks::seal() {
     node_.ask({this, token_of(Of::LookOfMixed, slot)}, std::move(look), when_not_leader, {});
   }
   for (Group& group : looks_.take()) {
-    machine::Query query =
-        has_store() ? machine::Query(value_read(group.name)) : machine::SequenceGet{group.name};
-    const node::WhenNotLeader when_not_leader = way_of(group.name, group.when_not_leader);
     Origin origin = origin_of(group, command_count());
-    node_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(query), when_not_leader,
-              std::move(origin));
+    ask_look(std::move(group), std::move(origin));
   }
-  for (GetBatch& batch : gets_.take()) {
+  ask_batches(shared_gets_);
+  ask_batches(pipelined_gets_);
+}
+
+void Asks::ask_look(Group group, Origin origin) {
+  machine::Query query =
+      has_store() ? machine::Query(value_read(group.name)) : machine::SequenceGet{group.name};
+  const node::WhenNotLeader when_not_leader = way_of(group.name, group.when_not_leader);
+  node_.ask({this, token_of(Of::Group, groups_.add(std::move(group)))}, std::move(query), when_not_leader,
+            std::move(origin));
+}
+
+void Asks::ask_batches(GetBatches& gets) {
+  for (GetBatch& batch : gets.take()) {
     auto [query, origin] = batch.request(command_count());
     const auto requests = static_cast<std::uint32_t>(batch.readers.size());
     node_.ask(
@@ -149,6 +165,9 @@ void Asks::seal() {
 void Asks::answer(GetBatch batch, const machine::Outcome& outcome) {
   // The values have grown since their sizes were estimated.
   if (!outcome && outcome.error().code == ErrorCode::Exhausted) return ask_one_by_one(batch);
+  // The values of an earlier batch are being read again, and will be newer than these.
+  if (batch.is_pipelined && batch.readers.front().responder->is_repeating_gets())
+    return ask_one_by_one(batch);
   const auto* reply = outcome ? store::reply_as<store::ValuesQueryReply>(*outcome) : nullptr;
   for (std::size_t at = 0; at < batch.readers.size(); ++at) {
     const auto& [responder, number] = batch.readers[at];
@@ -160,15 +179,18 @@ void Asks::answer(GetBatch batch, const machine::Outcome& outcome) {
     else
       responder->settle_with_value(number, reply->values[at]);
   }
-  gets_.recycle(std::move(batch));
+  GetBatches& gets = batch.is_pipelined ? pipelined_gets_ : shared_gets_;
+  gets.recycle(std::move(batch));
 }
 
 void Asks::ask_one_by_one(const GetBatch& batch) {
   std::string_view keys = batch.keys;
   for (const auto& [responder, number] : batch.readers) {
     Single single{responder, number, kWhole, Shape::CurrentOrNil, std::make_shared<GetAnswer>()};
+    responder->set_repeating_gets(true);
     node_.ask({this, token_of(Of::Single, singles_.add(std::move(single)))},
-              machine::Query(value_read(store::unpack_key(keys))), node::WhenNotLeader::Forward, {});
+              machine::Query(value_read(store::unpack_key(keys))), node::WhenNotLeader::Forward,
+              {.pipeline = responder->access().caller()->pipeline});
   }
 }
 

@@ -62,9 +62,20 @@ class Asks final : public Asker {
                  const std::shared_ptr<Responder>& responder) {
     combiner_.add(name, by, when_not_leader, responder);
   }
-  /// GET, of a value of about `bytes`.
-  void look(std::string_view name, std::size_t bytes, node::WhenNotLeader when_not_leader,
-            std::shared_ptr<Responder> responder);
+  /// The group whose batch can take a GET of a value of about `bytes`; none if it needs a request of its own.
+  std::optional<GroupId> batch_group(std::string_view name, std::size_t bytes,
+                                     node::WhenNotLeader when_not_leader) const;
+  /// The node does not order these with any other read.
+  GetBatches& shared_gets() { return shared_gets_; }
+  GetBatches& pipelined_gets() { return pipelined_gets_; }
+  /// A GET that is combined with those of the same name from other connections, and ordered with nothing.
+  void look(std::string_view name, node::WhenNotLeader when_not_leader,
+            const std::shared_ptr<Responder>& responder) {
+    looks_.add(name, 0, when_not_leader, responder);
+  }
+  /// A GET that the node keeps in order with the other reads of its connection.
+  void look_in_order(std::string_view name, node::WhenNotLeader when_not_leader,
+                     const std::shared_ptr<Responder>& responder);
   /// The same through the log: behind all changes that were asked before it, and before all later ones.
   void look_among_changes(std::string_view name, node::WhenNotLeader when_not_leader,
                           const std::shared_ptr<Responder>& responder);
@@ -151,6 +162,8 @@ class Asks final : public Asker {
     NodeId leader{};
   };
 
+  void ask_look(Group group, Origin origin);
+  void ask_batches(GetBatches& gets);
   void answer(const Group& group, const machine::Outcome& outcome, NodeId leader,
               const machine::Outcome* look);
   void answer(GetBatch batch, const machine::Outcome& outcome);
@@ -185,7 +198,8 @@ class Asks final : public Asker {
   SizeEstimator sizes_{node_};
   Combiner combiner_;
   Combiner looks_;
-  GetBatches gets_;
+  GetBatches shared_gets_{GetBatches::Readers::AnyConnections};
+  GetBatches pipelined_gets_{GetBatches::Readers::OneConnection};
   Slots<GetBatch> batches_;
   Slots<Group> groups_;
   Slots<Mixed> mixed_;

@@ -18,6 +18,8 @@ namespace {
 constexpr std::size_t kPartsMax = 16384;
 /// Who only reads is spared the reading ahead after so many pipelines.
 constexpr int kVainLooksAheadMax = 8;
+/// A longer pipeline, of about a hundred GETs, fills batches by itself.
+constexpr std::size_t kSharedAheadBytesMax = 4096;
 
 /// The lock that is waited for, if the place in line is to end with the connection: who names a key comes
 /// back, and who has a session is alive for as long as that. Or the one that is given back.
@@ -89,6 +91,27 @@ Pipeline::Kind Pipeline::kind_of_read() {
   return is_change_ahead() ? Kind::Change : Kind::Look;
 }
 
+/// Not behind GETs in batches: those are shared, or may have to be read again.
+bool Pipeline::may_look() const {
+  return responder_.pending_count() == 0 || asked_kind_ == Kind::Change || asked_kind_ == Kind::Look;
+}
+
+std::optional<Pipeline::Kind> Pipeline::kind_of_get(std::optional<GroupId> group) {
+  if (responder_.pending_count() == 0) {
+    responder_.set_repeating_gets(false);
+    const bool has_waited = std::exchange(has_waited_for_shared_, false);
+    if (!group) return has_waited || !ahead_.empty() ? Kind::Look : Kind::SharedGets;
+    return has_waited || ahead_.size() > kSharedAheadBytesMax ? Kind::PipelinedGets : Kind::SharedGets;
+  }
+  if (asked_kind_ == Kind::Look) return Kind::Look;
+  if (asked_kind_ == Kind::PipelinedGets)
+    return group && !responder_.is_repeating_gets() ? std::optional(asked_kind_) : std::nullopt;
+  const GetBatches& shared = asks_.shared_gets();
+  if (group && shared.generation() == shared_generation_ && !shared.is_full(*group)) return asked_kind_;
+  has_waited_for_shared_ = true;
+  return std::nullopt;
+}
+
 void Pipeline::add_pending(Kind kind, std::size_t reserved_bytes) {
   if (responder_.pending_count() == 0) written_bytes_ /= 2;
   asked_kind_ = kind;
@@ -100,19 +123,30 @@ bool Pipeline::run_look(std::string_view name) {
   if (responder_.pending_count() >= kPendingMax) return false;
   const std::size_t bytes = asks_.has_store() ? asks_.sizes().of_value("", name, written_bytes_) : 0;
   if (!asks_.window().admits(responder_, bytes)) return false;
-  const Kind kind = kind_of_read();
-  if (kind == Kind::Look) {
-    asks_.look(name, bytes, when_not_leader(), responder_.shared_from_this());
-  } else {
+  if (kind_of_read() == Kind::Change) {
     asks_.look_among_changes(name, when_not_leader(), responder_.shared_from_this());
+    add_pending(Kind::Change, bytes);
+    return true;
   }
-  add_pending(kind, bytes);
+  const std::optional<GroupId> group = asks_.batch_group(name, bytes, when_not_leader());
+  const std::optional<Kind> kind = kind_of_get(group);
+  if (!kind) return false;
+  if (kind == Kind::Look) {
+    asks_.look_in_order(name, when_not_leader(), responder_.shared_from_this());
+  } else if (group) {
+    GetBatches& gets = kind == Kind::SharedGets ? asks_.shared_gets() : asks_.pipelined_gets();
+    gets.add(*group, name, bytes, responder_.shared_from_this());
+  } else {
+    asks_.look(name, when_not_leader(), responder_.shared_from_this());
+  }
+  shared_generation_ = group ? asks_.shared_gets().generation() : 0;
+  add_pending(*kind, bytes);
   return true;
 }
 
 bool Pipeline::ask(KeyCommand command) {
   const bool is_query =
-      is_single_read(command) && !command.guard && !command.idempotency_key && kind_of_read() == Kind::Look;
+      is_single_read(command) && !command.guard && !command.idempotency_key && kind_of_read() != Kind::Change;
   node::Ask content =
       is_query
           ? node::Ask(machine::Query(std::get<machine::StoreOperation>(std::move(command.steps.front()))))
@@ -148,7 +182,7 @@ bool Pipeline::ask(SequenceCommand command) {
 bool Pipeline::ask_looks(SequenceCommand command) {
   const auto& query = std::get<machine::Query>(command.content);
   const bool lists = machine::is_listing(query);
-  if (responder_.pending_count() >= kPendingMax) return false;
+  if (responder_.pending_count() >= kPendingMax || !may_look()) return false;
   if (lists && (responder_.pending_count() > 0 || !asks_.may_list(responder_.shared_from_this())))
     return false;
   // Only looks at sequences can go through the log; the others wait for the answers of changes.
@@ -158,6 +192,7 @@ bool Pipeline::ask_looks(SequenceCommand command) {
   if (fits_in_log && responder_.pending_count() == 0 && is_change_ahead())
     return ask_together(std::move(command));
   asked_kind_ = Kind::Look;
+  is_blocked_ = lists;
   if (!command.more.empty() || command.join != Join::Each) return ask_parts(std::move(command));
   Single single{responder_.shared_from_this(), responder_.answers().expect(), kWhole, command.shape};
   if (command.is_of_one_lock)
@@ -200,7 +235,8 @@ bool Pipeline::spans_groups(const node::Ask& content) const {
 
 bool Pipeline::submit(node::Ask& content, std::shared_ptr<Continuation> then, SubmitOptions options) {
   const auto* request = std::get_if<machine::Request>(&content);
-  if (responder_.pending_count() >= kPendingMax || (request != nullptr && !may_change())) return false;
+  if (responder_.pending_count() >= kPendingMax || !(request != nullptr ? may_change() : may_look()))
+    return false;
   if (request != nullptr && !asks_.has_store() && asks_.group_count() > 1 && !machine::common_root(*request))
     return responder_.say_error("CROSSSLOT Keys in request don't hash to the same slot: " +
                                 node::several_roots().detail);
@@ -244,6 +280,7 @@ bool Pipeline::ask_alone(std::shared_ptr<Continuation> then, machine::Query firs
 bool Pipeline::list(std::shared_ptr<Continuation> then, machine::Query first) {
   if (responder_.pending_count() > 0 || !asks_.may_list(responder_.shared_from_this())) return false;
   asked_kind_ = Kind::Look;
+  is_blocked_ = true;
   asks_.ask(
       {responder_.shared_from_this(), responder_.answers().expect(), kWhole, Shape::Page, std::move(then)},
       std::move(first), when_not_leader());

@@ -4,9 +4,13 @@
 // Writes keep their order in the log. A read that follows pending writes, or has a write behind it in the
 // received bytes, goes through the log with them; other reads write nothing.
 // A request over several groups has no place in one log, so it runs alone.
+//
+// The node keeps the reads of a connection in order (core/node/pipelines.h). It cannot do that for a request
+// that serves many connections, so GETs share one only if their connection has no other read pending.
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "real/edges/resp/asks.h"
@@ -56,10 +60,21 @@ class Pipeline {
 
  private:
   /// The pending requests are all of one kind.
-  enum class Kind : std::uint8_t { Change, Look };
+  enum class Kind : std::uint8_t {
+    Change,
+    /// Reads with a request each.
+    Look,
+    /// GETs in batches of this connection alone.
+    PipelinedGets,
+    /// GETs in requests that other connections share.
+    SharedGets,
+  };
 
   bool is_change_ahead();
   Kind kind_of_read();
+  bool may_look() const;
+  /// How a GET that needs no log entry is sent; none if it has to wait. `group` is Asks::batch_group().
+  std::optional<Kind> kind_of_get(std::optional<GroupId> group);
   bool spans_groups(const node::Ask& content) const;
   void add_pending(Kind kind, std::size_t reserved_bytes);
   bool ask_looks(SequenceCommand command);
@@ -77,6 +92,10 @@ class Pipeline {
   /// The size of the largest recent write, which the local replica may not show yet.
   std::size_t written_bytes_ = 0;
   Kind asked_kind_ = Kind::Change;
+  /// GetBatches::generation() of the pending SharedGets; zero if they are not in a batch.
+  std::uint64_t shared_generation_ = 0;
+  /// A GET had to wait for shared ones, so the client is one that does not wait for its responses.
+  bool has_waited_for_shared_ = false;
   bool is_blocked_ = false;
 };
 

@@ -75,6 +75,9 @@ class Responder : public std::enable_shared_from_this<Responder> {
   /// Records a request that was submitted alone, not combined with others.
   void has_asked(AnswerNumber number) { last_asked_ = number; }
   bool has_asked_behind(AnswerNumber number) const { return last_asked_ > number; }
+  /// Whether a batch of its pending GETs is being read again, one by one.
+  bool is_repeating_gets() const { return is_repeating_gets_; }
+  void set_repeating_gets(bool is_repeating) { is_repeating_gets_ = is_repeating; }
   template <class Write>
   void settle(AnswerNumber number, std::size_t commands, const Write& write) {
     if (is_closed_) return;
@@ -153,6 +156,7 @@ class Responder : public std::enable_shared_from_this<Responder> {
   Protocol protocol_ = Protocol::Resp2;
   Database database_;
   bool wants_redirect_ = false;
+  bool is_repeating_gets_ = false;
   bool is_subscribed_ = false;
   bool is_closing_ = false;
   bool is_closed_ = false;
