@@ -43,7 +43,8 @@ Effects<Pawl> PawlNode::step(Now now, std::vector<Input<Pawl>>&& inputs, Choices
   if (disk_quota_bytes_ != 0)
     node_.set_volume(
         {.free_bytes = std::min(room_bytes_, node::Volume().free_bytes), .quota_bytes = disk_quota_bytes_});
-  if (const auto stall = std::exchange(stall_, std::nullopt)) node_.note_step_time(stall->from, stall->until);
+  ended_stall_ = std::exchange(stall_, std::nullopt);
+  if (ended_stall_) node_.note_step_time(ended_stall_->from, ended_stall_->until);
   const std::uint64_t work_before = slow_step_ppm_ == 0 ? 0 : work_done();
   steps_.begin();
   node::NodeEffects did = node_.step(now, std::move(taken), choices, &steps_);
@@ -69,10 +70,8 @@ std::uint64_t PawlNode::work_done() const {
 /// A few keys stand for many: a write takes longer than an election timeout.
 void PawlNode::charge_time(Instant now, std::uint64_t work, Effects<Pawl>& effects, Choices& choices) {
   constexpr Duration kTimePerVisit = milliseconds(60);
-  constexpr Duration kStepMax = milliseconds(1500);
-  constexpr Duration kSlowTimeMax = seconds(3);
-  if (work == 0 || slow_time_ >= kSlowTimeMax || !choices.chance("node.slow_step", slow_step_ppm_)) return;
-  stall_ = {now, now + std::min(kTimePerVisit * static_cast<std::int64_t>(work), kStepMax)};
+  if (work == 0 || slow_time_ >= slow_time_max_ || !choices.chance("node.slow_step", slow_step_ppm_)) return;
+  stall_ = {now, now + std::min(kTimePerVisit * static_cast<std::int64_t>(work), slow_step_max_)};
   slow_until_ = stall_->until;
   slow_time_ = slow_time_ + (stall_->until - now);
   busy_pulse_at_ = now + first().options().heartbeat_interval;

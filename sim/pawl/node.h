@@ -70,6 +70,8 @@ class PawlNode {
         has_ordered_links_(plan.has_ordered_links),
         disk_quota_bytes_(plan.disk_quota_bytes),
         slow_step_ppm_(plan.slow_step_ppm),
+        slow_step_max_(plan.slow_step_max),
+        slow_time_max_(plan.slow_time_max),
         steps_(node_) {}
 
   Effects<Pawl> step(Now now, std::vector<Input<Pawl>>&& inputs, Choices& choices);
@@ -80,6 +82,8 @@ class PawlNode {
   Duration slow_time() const { return slow_time_; }
   /// When the last of them ends.
   Instant slow_until() const { return slow_until_; }
+  /// The step before the newest, if it was slow.
+  const std::optional<node::Stall>& ended_stall() const { return ended_stall_; }
   const node::Node& node() const { return node_; }
   /// By group.
   std::span<const GroupStep> groups() const { return steps_.all(); }
@@ -144,6 +148,9 @@ class PawlNode {
   bool has_ordered_links_ = false;
   std::uint64_t disk_quota_bytes_ = 0;
   std::uint64_t slow_step_ppm_ = 0;
+  Duration slow_step_max_;
+  Duration slow_time_max_;
+  std::optional<node::Stall> ended_stall_;
   /// The slow step that is under way, and when its host next tells the others.
   std::optional<node::Stall> stall_;
   Instant busy_pulse_at_;

@@ -34,7 +34,7 @@ enum class Script : std::uint8_t {
   Hoarder,           ///< many locks at once
   Keeper,            ///< renews and force-releases locks that others took
   Renewer,           ///< renews around the expiry and during elections
-  Pipeline,          ///< a series of writes to one node, without waiting for the responses
+  Pipeline,          ///< a series of requests to one node, without waiting for the responses
   KeyWriter,         ///< single writes to keys and sequences
   KeyReader,         ///< gets and scans, current and historical
   KeyTransactions,   ///< transactions on keys and sequences of any groups
@@ -125,6 +125,9 @@ struct Plan : RunPlan {
   std::uint64_t disk_quota_bytes = 0;
   /// Of the steps that visit keys: those that take time for it.
   std::uint64_t slow_step_ppm = 0;
+  /// The longest such step, and all of one process together.
+  Duration slow_step_max = milliseconds(1500);
+  Duration slow_time_max = seconds(3);
   std::uint64_t cached_bytes_max = 1U << 20U;
   std::uint64_t frame_bytes_max = kFrameBytesMax;
   /// Only where logs are bytes: so many further groups rest in the journal of each first folder.

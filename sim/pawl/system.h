@@ -34,6 +34,7 @@ Beginning beginning_of(GroupId group, const Plan& plan);
 
 class Cost;
 class OldCluster;
+class ReplyOrder;
 class Responses;
 class StoreOracle;
 
@@ -80,6 +81,7 @@ class PawlOracles {
   /// None: nobody says who is to lead.
   std::optional<Precedence> precedence_;
   std::shared_ptr<StoreOracle> store_;
+  std::shared_ptr<ReplyOrder> reply_order_;
   std::shared_ptr<OldCluster> old_cluster_;
   std::shared_ptr<Responses> responses_;
   std::shared_ptr<Cost> cost_;

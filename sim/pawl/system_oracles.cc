@@ -9,6 +9,7 @@
 #include "sim/pawl/oracle/responses.h"
 #include "sim/pawl/restore/old_cluster.h"
 #include "sim/pawl/store/oracle.h"
+#include "sim/pawl/store/reply_order.h"
 #include "sim/pawl/system.h"
 
 namespace pawl::sim {
@@ -40,6 +41,7 @@ PawlOracles::PawlOracles(const Plan& plan, Findings& findings) : findings_(&find
   }
   if (groups_.size() > 1) between_.emplace(plan.hosts, plan.options, findings);
   if (plan.uses_store()) store_ = std::make_shared<StoreOracle>(plan, findings);
+  if (plan.uses_store()) reply_order_ = std::make_shared<ReplyOrder>(findings);
   if (OldCluster::is_needed_by(plan)) old_cluster_ = std::make_shared<OldCluster>(plan);
   responses_ = std::make_shared<Responses>(plan, findings);
   if (Cost::is_limited_by(plan)) cost_ = std::make_shared<Cost>(plan, findings);
@@ -64,6 +66,7 @@ void PawlOracles::booted(HostId host, std::uint64_t life, const PawlNode& node, 
   }
   phases_.started(id, life);
   if (store_) store_->booted(id);
+  if (reply_order_) reply_order_->booted(id);
   if (old_cluster_) old_cluster_->booted(host, folder);
   if (disk_growth_) disk_growth_->booted(id, node.node());
   if (!between_) return;
@@ -86,6 +89,7 @@ void PawlOracles::stepped(const StepSeen<Pawl>& step) {
   for (const Answer<Pawl>& answer : step.effects.answer) {
     responses_->answered(answer.reply.client);
     if (cost_) cost_->answered(answer.reply);
+    if (reply_order_) reply_order_->answered(answer.reply, store_->order().state().keys);
   }
   if (old_cluster_) old_cluster_->stepped(step.host, step.node.node(), store_->order());
   if (disk_growth_)
@@ -121,7 +125,8 @@ void PawlOracles::look_at(GroupId group, const StepSeen<Pawl>& step) {
                                 .room_bytes = step.node.room_bytes(),
                                 .pulses = step.node.pulses(),
                                 .slow_time = step.node.slow_time(),
-                                .slow_until = step.node.slow_until()},
+                                .slow_until = step.node.slow_until(),
+                                .follows = step.node.ended_stall()},
                                disks_[group.value]);
   if (!store_) return;
   if (seen.is_new) store_->ephemeral().stepped(group, step.node.node().group(group), step.shown.monotonic);
@@ -201,6 +206,9 @@ void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked
   const ClientRef client{request.value};
   responses_->asked(node_of(host), client);
   if (precedence_) precedence_->asked();
+  if (reply_order_ && asked.connection != node::kNoPipeline)
+    reply_order_->asked(node_of(host),
+                        {client, asked.content, asked.when_not_leader, kNever, asked.connection});
   if (store_)
     store_->asked(node_of(host), client, old_cluster_ ? as_modelled(asked.content) : asked.content,
                   asked.when_not_leader);

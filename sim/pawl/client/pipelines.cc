@@ -1,9 +1,13 @@
-// Clients that send a series of writes to one node without waiting for responses, as a Redis pipeline does
-// (oracle/pipeline_order.h).
+// Clients that send a series of requests to one node without waiting for responses, as a Redis pipeline does
+// (oracle/pipeline_order.h, store/reply_order.h).
 
 #include <fmt/format.h>
 
+#include <optional>
+
 #include "sim/pawl/client/scripts.h"
+#include "sim/pawl/store/generator.h"
+#include "sim/pawl/store/workloads.h"
 
 namespace pawl::sim {
 namespace {
@@ -39,8 +43,14 @@ void pipe_release_and_renewal(PawlSession& me, HostId host) {
 
 void pipeline_script(PawlSession& me) {
   create_all(me);
+  std::optional<StoreGenerator> draw;
+  if (me.run().uses_store()) draw.emplace(me);
   while (me.goes_on()) {
     me.think();
+    if (draw && draw->chance("client.pipes_keys", 75)) {
+      pipe_keys(me, *draw);
+      continue;
+    }
     const HostId host{1 + me.choices().choose("client.direct", me.run().hosts)};
     if (me.choices().chance("client.pipes_a_lock", 300'000))
       pipe_release_and_renewal(me, host);

@@ -171,10 +171,10 @@ void PawlSession::ask_and_go_on(node::Ask ask) {
   send_unawaited(record, host, {std::move(ask), choose_way()});
 }
 
-void PawlSession::pipe(HostId host, node::Ask ask, node::WhenNotLeader way) {
+void PawlSession::pipe(HostId host, node::Ask ask, node::WhenNotLeader way, node::ConnectionId kind) {
   const std::size_t record = begin_unawaited(ask);
   const auto connection = static_cast<node::ConnectionId>(node::kNoPipeline + 1 + number());
-  send_unawaited(record, host, {std::move(ask), way, connection});
+  send_unawaited(record, host, {std::move(ask), way, connection | kind});
 }
 
 std::size_t PawlSession::begin_unawaited(const node::Ask& ask) {

@@ -36,8 +36,10 @@ class PawlSession final : public Session {
   machine::Outcome ask_directly(node::Ask ask, Duration deadline);
   /// Sends it once, to a node by choice, past core/client. The call ends by itself, soon or at its deadline.
   void ask_and_go_on(node::Ask ask);
-  /// Like ask_and_go_on(), but to this node, which is to forward the request.
-  void pipe(HostId host, node::Ask ask, node::WhenNotLeader way = node::WhenNotLeader::Forward);
+  /// Like ask_and_go_on(), but to this node, which is to forward the request. `kind` is zero or
+  /// node::kMixesReadsAndWrites; each has its own connection.
+  void pipe(HostId host, node::Ask ask, node::WhenNotLeader way = node::WhenNotLeader::Forward,
+            node::ConnectionId kind = 0);
   /// Waits until all those calls have ended.
   void await_all();
   /// Of a call that newest_call() named; none until it has ended.

@@ -73,6 +73,12 @@ void LeasePromises::committed(const CommittedEntry& entry) {
   }
 }
 
+bool LeasePromises::has_expired_after(const Claim& claim, SimTime time) const {
+  const auto holder = holders_.find(claim);
+  return drift_ppm_max_ <= kDriftLimitPpm && holder != holders_.end() && holder->second.expired_at &&
+         holder->second.lease.lease != Duration{} && end_of(holder->second.lease) > time;
+}
+
 /// Rounds down by at least a microsecond, because the simulated clocks round too.
 SimTime LeasePromises::end_of(const Promise& promise) const {
   constexpr std::int64_t kMillion = 1'000'000;

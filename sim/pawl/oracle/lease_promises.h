@@ -34,8 +34,11 @@ class LeasePromises {
   void committed(const CommittedEntry& entry);
   void leader_elected() { ++elections_; }
 
- private:
   using Claim = std::pair<std::string, std::uint64_t>;
+  /// Whether the claim has expired, and had been promised beyond `time`.
+  bool has_expired_after(const Claim& claim, SimTime time) const;
+
+ private:
   struct Promise {
     std::string_view source{};
     SimTime from{};

@@ -25,6 +25,7 @@ Oracles::Oracles(std::uint32_t nodes, const node::Options& options, const Beginn
       attention_(nodes, options.raft.election_timeout, findings),
       leases_(assumptions.drift_ppm_max, findings),
       grace_(options, beginning.index, findings),
+      lease_bound_(options, beginning.index, findings),
       member_changes_(nodes, group, options.raft.election_timeout, findings),
       seen_(nodes + 1),
       begin_(beginning.index),
@@ -67,6 +68,7 @@ void Oracles::booted(NodeId node, std::uint64_t life, const node::Group& machine
 void Oracles::stepped(const NodeStep& step, std::span<const DiskImage* const> disks) {
   const DiskImage& disk = *disks[step.node.value - 1];
   grace_.stepped(step);
+  lease_bound_.stepped(step);
   if (has_changed(step))
     check_change(step, disks);
   else if (const auto broken = raft::broken_leading(step.machine.raft(), step.status.raft))
@@ -135,6 +137,7 @@ void Oracles::check_change(const NodeStep& step, std::span<const DiskImage* cons
   }
   check_invariants(step);
   grace_.read_log(logs_, logs_.committed_last());
+  lease_bound_.read_log(logs_, logs_.committed_last());
   logs_.committed(step.node, step.status.raft, disks);
   // Raft thesis 4.1: a change of members goes with its entry.
   if (step.persist != nullptr && (step.persist->log.truncate_from || step.persist->log.reset_to) &&

@@ -15,6 +15,7 @@
 #include "sim/pawl/oracle/bounds.h"
 #include "sim/pawl/oracle/claims_kept.h"
 #include "sim/pawl/oracle/election.h"
+#include "sim/pawl/oracle/lease_bound.h"
 #include "sim/pawl/oracle/lease_grace.h"
 #include "sim/pawl/oracle/lease_promises.h"
 #include "sim/pawl/oracle/log_book.h"
@@ -50,6 +51,7 @@ class Oracles {
   void executed(const CommittedEntry& entry) {
     leases_.committed(entry);
     grace_.committed(logs_, entry);
+    lease_bound_.committed(logs_, entry, leases_);
   }
   /// Messages leave the node now.
   void leaving(NodeId from, NodeId to, const std::vector<node::PeerMessage>& messages,
@@ -98,6 +100,7 @@ class Oracles {
   Attention attention_;
   LeasePromises leases_;
   LeaseGrace grace_;
+  LeaseBound lease_bound_;
   MemberChanges member_changes_;
   /// Only where links are ordered.
   std::optional<PipelineOrder> pipelines_;

@@ -38,7 +38,11 @@ std::span<const OracleRule> rules_of_pawl() {
       {kLeaseGrace,
        "After an outage, each holder has its lease or the length of the outage, whichever is shorter, to "
        "renew. "
-       "Nothing else extends a lease."},
+       "Nothing but outages and slow work extends a lease."},
+      {kLeaseBound,
+       "A holder has time to renew after a slow step. A lease that nobody renews ends at most three leases "
+       "and "
+       "four slow steps late, however busy the leader is."},
       {kGuidance, "A node that knows the leader names it, and forwards requests to it when asked to."},
       {kBounds, "A node's stored and in-flight data stay within the configured limits."},
       {kService,
@@ -70,7 +74,8 @@ std::span<const OracleRule> rules_of_pawl() {
        "changes. "
        "It repeats no token or number unless the operator chose a skip that allows it."},
       {kPipeline,
-       "Writes that one node forwards to a group take effect in their order of arrival, or not at all."},
+       "Writes that one node forwards to a group take effect in their order of arrival, or not at all. "
+       "A response shows at least what the earlier ones on its connection and partition key showed."},
       {kSerializable,
        "Responses, events and stored keys match a model that runs the requests of all groups one at a time, "
        "each between its arrival and its response."},

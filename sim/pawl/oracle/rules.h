@@ -24,6 +24,7 @@ inline constexpr std::string_view kModel = "answers-by-model";
 inline constexpr std::string_view kRefused = "refused-did-not-happen";
 inline constexpr std::string_view kOneHolder = "one-holder-per-lock";
 inline constexpr std::string_view kLeaseGrace = "leases-survive-outages";
+inline constexpr std::string_view kLeaseBound = "leases-end-under-load";
 inline constexpr std::string_view kGuidance = "shows-the-way";
 inline constexpr std::string_view kBounds = "within-bounds";
 inline constexpr std::string_view kService = "in-good-time";

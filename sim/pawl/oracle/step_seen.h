@@ -2,6 +2,7 @@
 // One step of one node, as the oracles see it: before its effects are performed.
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -61,6 +62,8 @@ struct NodeStep {
   /// What the slow steps of its process have taken so far, and when the last one ends.
   Duration slow_time{};
   Instant slow_until{};
+  /// The node's step before this one, if that was slow.
+  std::optional<node::Stall> follows{};
 };
 
 /// A group as its newest step left it.

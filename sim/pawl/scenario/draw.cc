@@ -300,6 +300,10 @@ Plan Scenario::draw(Stream& choices) const {
                   plan.steps_per_change);
   draw_outer_limits(cluster, choices, plan);
   plan.slow_step_ppm = ppm_one_of("slow_step", cluster.slow_step_permille(), choices, 0);
+  Knobs(cluster, choices)
+      .draw_time("slow_step_ms", cluster.has_slow_step_ms(), cluster.slow_step_ms(), plan.slow_step_max);
+  Knobs(cluster, choices)
+      .draw_time("slow_time_ms", cluster.has_slow_time_ms(), cluster.slow_time_ms(), plan.slow_time_max);
   plan.lies_ppm = std::uint64_t{cluster.lies_permille()} * 1'000;
   plan.lost_view_ppm = std::uint64_t{cluster.lost_view_permille()} * 1'000;
   plan.turn_us = one_of("turn", cluster.turn_us(), plan.turn_us, choices);

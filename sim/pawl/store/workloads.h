@@ -52,6 +52,9 @@ void contender_script(PawlSession& me);
 void hog_script(PawlSession& me);
 void bystander_script(PawlSession& me);
 
+/// Sends a series of requests to one node, and waits for none of them.
+void pipe_keys(PawlSession& me, StoreGenerator& draw);
+
 void send_malformed_store_request(PawlSession& me);
 
 /// After the faults: every move and every split by size must finish.

@@ -76,7 +76,7 @@ Numbers numbers_of(node::PeerMessage& part) {
   Numbers numbers;
   std::visit(Overloaded{[&](raft::Message& it) { add(it, numbers); },
                         [&](node::ForwardedRequest& it) { numbers = {&it.id, &it.life, &it.term.value}; },
-                        [&](node::ForwardedOutcome& it) { numbers = {&it.id, &it.life}; },
+                        [&](node::ForwardedOutcome& it) { numbers = {&it.id, &it.life, &it.read_number}; },
                         [&](node::StateDigest& it) { numbers = {&it.index.value, &it.digest.low}; },
                         [](node::ClockReading&) {}, [&](node::ReadRound& it) { add(it, numbers); },
                         [&](node::Rest& it) { numbers = {&it.term.value, &it.last.value, &it.life}; },

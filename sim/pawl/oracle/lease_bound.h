@@ -1,0 +1,70 @@
+#pragma once
+// Checks both limits on what slow work does to a lease (docs/locks.md). The step after a slow one ends no
+// lease that was running when that began, so a renewal that has waited is in time. And however busy the
+// leader stays, a lease that nobody renews ends within three leases and four slow steps.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+#include "sim/oracle/findings.h"
+#include "sim/pawl/oracle/committed_entry.h"
+#include "sim/pawl/oracle/lease_promises.h"
+#include "sim/pawl/oracle/log_book.h"
+#include "sim/pawl/oracle/step_seen.h"
+
+namespace pawl::sim {
+
+class LeaseBound {
+ public:
+  /// The log begins behind `begin`.
+  LeaseBound(const node::Options& options, LogIndex begin, Findings& findings);
+
+  void stepped(const NodeStep& step);
+  /// Reads the committed log up to `last`. What the earlier entries did to locks has been reported.
+  void read_log(const LogBook& logs, LogIndex last);
+  void committed(const LogBook& logs, const CommittedEntry& entry, const LeasePromises& promises);
+
+ private:
+  using Claim = std::pair<std::string, std::uint64_t>;
+  struct Holder {
+    /// The longest one that it has asked for.
+    Duration lease{};
+    /// When its lease ends in the log, without and with the extensions for slow work.
+    ClusterTime due{};
+    ClusterTime ends{};
+    /// The entries since `due` in which the leader has ended other leases. One entry can end only a few.
+    std::int64_t turns_waited = 0;
+  };
+  struct Leadership {
+    LogIndex last{};
+    /// The longest time from making an entry to running its requests.
+    Duration write_time{};
+    /// The longest time between two entries of which the second makes up for slow work.
+    Duration slow_step{};
+    /// The leader could not log an expiry at some time.
+    bool was_hindered = false;
+  };
+
+  void begin_entry(Term term, const Command& command);
+  void check_overdue(const Claim& claim, const Holder& holder, const Leadership& leadership) const;
+
+  Findings* findings_;
+  bool gives_grace_;
+  /// As in LeaseGrace.
+  Duration silence_max_;
+  Duration heartbeat_;
+  /// How long a request can wait for a transaction.
+  Duration queue_time_max_;
+  std::map<Term, Leadership> leaderships_;
+  /// For the entries of a step that follows a slow one: when that began, at the latest.
+  std::map<std::pair<Term, LogIndex>, SimTime> slow_step_before_;
+  LogIndex index_;
+  /// Of the latest entry with a command.
+  Term term_;
+  ClusterTime now_;
+  std::map<Claim, Holder> holders_;
+};
+
+}  // namespace pawl::sim
