@@ -63,7 +63,10 @@ void LeaseGrace::begin_entry(Term term, const Command& command) {
         oracle::kLeaseGrace,
         fmt::format("entry {} extends leases for an outage of {} us; the log shows one of {} us",
                     index_.value, command.outage.ns / 1000, outage.ns / 1000));
+  // The log cannot tell a long step from an outage, but slow work postpones a lease only three times.
+  const bool is_slow_work = !is_new_leader && slow_work > Duration{} && gap - slow_work <= silence_max_;
   for (auto& [claim, holder] : holders_) {
+    if (command.outage > Duration{} && is_slow_work && ++holder.slow_work_graces > 3) continue;
     if (outage == Duration{} || holder.is_ending || holder.ends <= before) continue;
     PAWL_SOMETIMES("oracle.outage-outlasts-a-lease", holder.ends <= now_);
     holder.grace_ends = std::max(holder.grace_ends, now_ + std::min(holder.lease, outage));
@@ -108,6 +111,7 @@ void LeaseGrace::note_renewals(const CommittedEntry& entry) {
     if (holder == holders_.end()) continue;
     // The response may be a stored one, from before later renewals.
     holder->second.lease = std::min(holder->second.lease, locked->lock.lease);
+    if (locked->lock.ends > holder->second.ends) holder->second.slow_work_graces = 0;
     holder->second.ends = std::max(holder->second.ends, locked->lock.ends);
   }
 }

@@ -47,6 +47,8 @@ class LeaseGrace {
     ClusterTime grace_ends{};
     /// The log has the leader's release of it, which may wait for a hold.
     bool is_ending = false;
+    /// The entries that have made up for slow work since its last logged renewal.
+    std::uint32_t slow_work_graces = 0;
   };
 
   void begin_entry(Term term, const Command& command);
