@@ -5,7 +5,7 @@ if(PAWL_COVERAGE)
   add_compile_options(--coverage -O0)
 endif()
 
-pawl_library(pawl_base base/address.cc base/check.cc base/digest.cc base/error.cc)
+pawl_library(pawl_base base/address.cc base/check.cc base/digest.cc base/error.cc base/utc_text.cc)
 pawl_library(pawl_version base/version.cc)
 pawl_knows_version(base/version.cc)
 

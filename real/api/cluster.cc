@@ -82,6 +82,8 @@ void write_status(const NodeStatus& from, v1::StatusReply& to) {
   to.set_waiting_bytes(from.node.waiting_bytes);
   to.set_oldest_hold_ms(static_cast<std::uint64_t>(from.node.oldest_hold.ns / milliseconds(1).ns));
   to.set_timestamps_ahead_ms(static_cast<std::uint64_t>(from.timestamps_ahead.ns / milliseconds(1).ns));
+  to.set_voters_clock_ms(static_cast<std::uint64_t>(from.voters_clock.ns / milliseconds(1).ns));
+  to.set_keys_expired_to_ms(static_cast<std::uint64_t>(from.keys_expired_to.ns / milliseconds(1).ns));
   to.set_write_us(static_cast<std::uint64_t>(from.write_time.ns / 1000));
   to.set_digest(digest_text(from.node.digest));
   to.set_retiring(from.node.is_retiring);

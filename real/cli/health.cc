@@ -13,6 +13,8 @@
 
 #include "core/base/feature_level.h"
 #include "core/base/limits.h"
+#include "core/base/utc_text.h"
+#include "real/base/clock.h"
 #include "real/base/clock_offset.h"
 #include "real/base/failure.h"
 #include "real/base/store_limits.h"
@@ -89,6 +91,24 @@ void add_clock_warnings(const Survey& survey, std::vector<std::string>& warnings
                     status.timestamps_ahead_ms() / 1000));
 }
 
+/// Clients date their keys by their own clocks, so this machine's counts as well as the voters'.
+void add_expired_keys_warning(const Survey& survey, std::vector<std::string>& warnings) {
+  constexpr std::uint64_t kLatestMs = INT64_MAX / milliseconds(1).ns;
+  std::uint64_t expired_to_ms = 0;
+  for (const auto& [id, node] : survey.nodes)
+    expired_to_ms = std::max(expired_to_ms, std::min(node.status.keys_expired_to_ms(), kLatestMs));
+  const WallTime expired_to = WallTime{} + milliseconds(static_cast<std::int64_t>(expired_to_ms));
+  const auto leader = survey.nodes.find(survey.groups.front().leader);
+  // An earlier release reports no clock.
+  const std::uint64_t voters_ms = leader == survey.nodes.end() ? 0 : leader->second.status.voters_clock_ms();
+  const bool is_ahead_of_voters = voters_ms != 0 && expired_to_ms > voters_ms;
+  if (!is_ahead_of_voters && expired_to <= read_wall()) return;
+  warnings.push_back(
+      fmt::format("writes with UUIDv7 idempotency keys fail until {}: the cluster was restored or recovered "
+                  "on a clock that was ahead{}",
+                  utc_second_after(expired_to), is_ahead_of_voters ? "" : " of this machine's"));
+}
+
 /// They do not affect the exit code.
 std::vector<std::string> health_warnings(const Survey& survey) {
   std::vector<std::string> warnings = survey.warnings;
@@ -108,6 +128,7 @@ std::vector<std::string> health_warnings(const Survey& survey) {
         "run `pawl upgrade finalize`",
         oldest_hold_ms / 1000));
   add_clock_warnings(survey, warnings);
+  add_expired_keys_warning(survey, warnings);
   return warnings;
 }
 

@@ -138,6 +138,9 @@ struct NodeStatus {
   std::uint64_t cache_bytes = 0;
   /// As in node::ClockReport.
   Duration timestamps_ahead{};
+  WallTime voters_clock{};
+  /// The latest time up to which a restore has expired the UUIDv7 keys of a group; 0 if there is none.
+  WallTime keys_expired_to{};
   /// Those in force after a restore, as `pawl resume` names them. Static.
   std::vector<std::string_view> suspensions{};
   /// In seconds since 1970; 0 if this node was never told of a backup.

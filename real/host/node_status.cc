@@ -31,6 +31,7 @@ void add_counts(const node::Status& group, node::Status& all) {
 
 void add_clocks(const node::ClockReport& report, NodeStatus& status) {
   status.timestamps_ahead = report.timestamps_ahead;
+  status.voters_clock = std::max(report.median, WallTime{});
   for (const node::ClockOffset& offset : report.offsets) {
     const auto member = std::ranges::find(status.members, node_of(offset.member), &MemberStatus::id);
     if (member != status.members.end()) member->clock_offset = offset.ahead;
@@ -63,6 +64,7 @@ void add_groups(const node::Node& node, NodeStatus& status) {
                              .level = group.raft().settled_members().members.level,
                              .default_keys = group.machine().keys().space("").key_count(),
                              .expiring_keys = own.store.expiring_keys});
+    status.keys_expired_to = std::max(status.keys_expired_to, group.machine().answered().keys_expired_to());
     if (id == kFirstGroup) {
       status.groups.back().wanted_nodes = status.groups.back().nodes;
       status.node = own;

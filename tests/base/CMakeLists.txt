@@ -1,4 +1,4 @@
-pawl_test(base_test check_test.cc digest_test.cc error_test.cc no_marks_test.cc text_order_test.cc time_test.cc LIBS pawl_base LABELS core)
+pawl_test(base_test check_test.cc digest_test.cc error_test.cc no_marks_test.cc text_order_test.cc time_test.cc utc_text_test.cc LIBS pawl_base LABELS core)
 if(PAWL_MARKS)
   find_package(Threads REQUIRED)
   pawl_test(base_marks_test marks_test.cc LIBS pawl_marks Threads::Threads LABELS core threads)

@@ -1,11 +1,13 @@
 #include "core/machine/requests/answered_requests.h"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 #include "core/base/check.h"
 #include "core/base/limits.h"
 #include "core/base/marks.h"
+#include "core/base/utc_text.h"
 #include "core/machine/refuse.h"
 
 namespace pawl::machine {
@@ -34,6 +36,20 @@ WallTime latest_to_forget(const ApplyContext& context) {
 }
 
 bool is_timed(const RequestKey& key) { return std::holds_alternative<TimedKey>(key); }
+
+/// A restore expires all keys up to its own clock's reading, `all_expired_to`. While that is ahead, a new key
+/// does not help. The voters cannot tell if their clocks are as far ahead, so the text names the time anyway.
+std::string expired_key_text(WallTime key_time, WallTime all_expired_to, const ApplyContext& context) {
+  std::string text =
+      "the idempotency key has expired: check whether the first attempt succeeded, then use a new key";
+  if (key_time > all_expired_to) return text;
+  const std::string until = utc_second_after(all_expired_to);
+  if (all_expired_to <= context.voters_clock())
+    return text + ". Keys fail until " + until +
+           "; if that is still to come, the cluster was restored or recovered on a clock that was ahead";
+  return "the idempotency key has expired, and all writes with UUIDv7 keys fail until " + until +
+         ": the cluster was restored or recovered on a clock that was ahead";
+}
 
 }  // namespace
 
@@ -88,9 +104,7 @@ std::optional<Outcome> AnsweredRequests::recognise(const ApplyContext& context, 
   if (const std::optional<WallTime> time = time_of(asked.key)) {
     if (*time <= expired_to(root_in(asked.fingerprint))) {
       PAWL_SOMETIMES("machine.key-is-expired");
-      return refuse(
-          ErrorCode::KeyExpired,
-          "the idempotency key has expired: check whether the first attempt succeeded, then use a new key");
+      return refuse(ErrorCode::KeyExpired, expired_key_text(*time, keys_expired_to_, context));
     }
     if (is_too_far_ahead(*time, context.wall, context.retention.key_ahead_max)) {
       PAWL_SOMETIMES("machine.key-is-from-the-future");

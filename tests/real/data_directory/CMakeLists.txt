@@ -29,5 +29,8 @@ quick_and_long(restore_procedure Long)
 set_tests_properties(restore_procedure_campaign PROPERTIES TIMEOUT 1800)
 quick_and_long(disk_quota SmallVolumes)
 quick_and_long(bad_time Long)
+add_test(NAME restore_clock_test
+         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/restore_clock_test.py ${CMAKE_BINARY_DIR}/bin)
+set_tests_properties(restore_clock_test PROPERTIES LABELS "real" TIMEOUT 600)
 quick_and_long(lost_files Long)
 quick_and_long(scheduled_backup Long)
