@@ -1,6 +1,7 @@
 """The manual's procedures. Each starts and ends with a healthy cluster, while the faults and the clients go on."""
 
 import asyncio
+import datetime
 import pathlib
 import random
 import re
@@ -15,6 +16,8 @@ STORAGES = "rocksdb", "sqlite"
 RELOAD_SECONDS = 4.5
 # Without -f, sync succeeds on a disk that has failed.
 SYNC = "sync -f ."
+# The operator overlooks a clock that is ahead by fewer seconds.
+CLOCK_TOLERANCE = 30
 
 
 def digest_of(inspection):
@@ -184,7 +187,8 @@ class Operator:
         await asyncio.sleep(random.uniform(0, 1.5))
         await self.on_all(lambda node: cluster.stop(node, signal.SIGKILL))
         lost = self.books.lose_data(kept_until=began)
-        await self.rebuild("restore", "pawl.backup", {"pawl.backup": pathlib.Path("pawl.backup").read_bytes()})
+        first = await self.choose_first_member()
+        await self.rebuild(first, "restore", "pawl.backup", {"pawl.backup": pathlib.Path("pawl.backup").read_bytes()})
         await self.resume(lost)
 
     async def recover(self):
@@ -196,40 +200,59 @@ class Operator:
         await self.on_all(lambda node: cluster.stop(node, signal.SIGKILL))
         lost = self.books.lose_data(kept_until=None) if len(survivors) == 1 else None
         self.books.history_may_be_compacted = True
-        first = min(nodes, key=lambda node: node.id)
+        first = await self.choose_first_member()
         for node in survivors:
             if node is not first:
                 packed = await cluster.shell(node.host, f"tar -c --exclude=reserve {node.data} | gzip -1")
                 await cluster.shell(first.host, f"tar -xzf node.tgz && {SYNC}", {"node.tgz": packed.output})
-        await self.rebuild("recover", " ".join(node.data for node in survivors))
+        await self.rebuild(first, "recover", " ".join(node.data for node in survivors))
         reached("recovery with loss" if lost else "recovery without loss")
         if lost:
             await self.resume(lost)
 
-    async def rebuild(self, command, sources, files=None):
+    async def choose_first_member(self):
+        """The manual asks for a correct clock on the machine that restores. That one gets the lowest ID."""
+        async def seconds_ahead(node):
+            return int((await self.cluster.shell(node.host, "date +%s")).output) - time.time()
+
+        nodes = self.cluster.nodes
+        lowest = min(nodes, key=lambda node: node.id)
+        if await seconds_ahead(lowest) < CLOCK_TOLERANCE:
+            return lowest
+        offsets = await asyncio.gather(*map(seconds_ahead, nodes))
+        best = nodes[offsets.index(min(offsets))]
+        best.id, lowest.id = lowest.id, best.id
+        reached("restore on another machine")
+        return best
+
+    async def wait_for_keyed_writes(self):
+        """Waits for a healthy cluster, and then until the time that it names after a restore on a wrong clock."""
+        while until := re.search(r"keys fail until (\S+Z)", (await self.cluster.until("health")).output.decode()):
+            reached("restore on a clock that is ahead")
+            await asyncio.sleep(max(datetime.datetime.fromisoformat(until[1]).timestamp() - time.time(), 0.7))
+
+    async def rebuild(self, first, command, sources, files=None):
         """Into all members at once, or into one node to which the others are added."""
         cluster, nodes = self.cluster, self.cluster.nodes
-        first = min(nodes, key=lambda node: node.id)
         for node in nodes:
             node.data, node.flags = cluster.new_directory(), ["--members", cluster.members()]
         command = f"{first.program} {command} --into {first.data} --storage {first.storage}"
         has_members = b"--members" in (await run(*command.split()[:2], "--help")).output and random.random() < 0.7
         members = f"--members {cluster.members()}" if has_members else ""
-        command = f"rm -rf {first.data} {first.data}.* && date +'clock %s' && {command} {members} {sources}"
+        command = f"rm -rf {first.data} {first.data}.* && {command} {members} {sources}"
         done = await cluster.shell(first.host, command, files, may_fail=True)
         if "give --epoch" in done.errors:
             self.epoch += 1
             done = await cluster.shell(first.host, f"{command} --epoch {self.epoch}")
         check("command succeeds", done.status == 0, f"{command}: {done}")
         log(done.output.decode())
-        # The manual asks for a correct clock. Where a fault has set it ahead, wait until its reading has come true.
-        await asyncio.sleep(int(re.match(rb"clock (\d+)", done.output)[1]) - time.time())
         if has_members:
             await self.on_all(cluster.start)
-            return await cluster.healthy()
+            return await self.wait_for_keyed_writes()
         first.id, first.flags = int(re.search(rb"pawld --id (\d+)", done.output)[1]), []
         cluster.nodes = [first]
         await cluster.start(first)
+        await self.wait_for_keyed_writes()
         for id, node in enumerate((node for node in nodes if node is not first), first.id + 1):
             node.id, node.flags = id, cluster.join_flags(node)
             await cluster.start(node)

@@ -65,6 +65,10 @@ class Regressions(Scenarios):
         self.assertIn("replace ca", self.reached_with("main --secure --etcd --procedure replace_ca",
                                                       "kind: RESET every_ms { min: 300 max: 600 }"))
 
+    def test_health_names_the_time_to_wait_for_after_a_restore(self):
+        self.assertIn("restore on a clock that is ahead", self.reached_with(
+            "main --procedure restore", "kind: CLOCK_JUMP every_ms { min: 100 max: 200 } jump_ms { min: 400 max: 800 }"))
+
     def test_the_operator_notices_a_failed_disk(self):
         self.assertIn("synced files are read", self.reached_with("synced_files",
                                                                  "kind: FAILED_DISK every_ms { min: 200 max: 400 }"))
