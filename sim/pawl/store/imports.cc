@@ -82,8 +82,10 @@ machine::Outcome Execution::write(const store::ImportRequest& request) {
     const machine::Lock* lock = objects_.holder({lease.name, 0});
     if (lease.lease_ms != 0 || lock == nullptr || !is_imported(*lock)) continue;
     const machine::Guard claim{lock->name, lock->token};
-    if (std::ranges::none_of(state_.keys.live({space}),
-                             [&](const KeyWrite* it) { return it->entry.session == claim; }))
+    const auto is_attached = [&](const KeyWrite* it) { return it->entry.session == claim; };
+    // Keys of the default space can have it as their session too.
+    if (std::ranges::none_of(state_.keys.live({space}), is_attached) &&
+        std::ranges::none_of(state_.keys.live(KeySet{}), is_attached))
       objects_.locks.change([&](Locks& locks) { locks.end(now, claim); });
   }
 
