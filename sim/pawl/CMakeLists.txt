@@ -23,6 +23,8 @@ pawl_library(pawl_under_test
   store/range_moves.cc store/workloads_ranges.cc
   store/progress.cc store/workloads_contention.cc store/workloads_malformed.cc
   store/imports.cc store/workloads_import.cc
+  audit/entry_forecast.cc audit/forks.cc audit/hashes.cc audit/node_audit.cc audit/operator_orders.cc audit/reports.cc
+  audit/retry_audit.cc audit/watch_audit.cc store/workloads_edges.cc
   LIBS pawl_sim pawl_sim_scenario pawl_node pawl_client pawl_transactions pawl_wire pawl_journal pawl_identity pawl_recovery pawl_scenario_proto)
 
 add_subdirectory(explore)
@@ -38,7 +40,7 @@ set_source_files_properties(
   oracle/answers.cc oracle/bounds.cc oracle/claims_kept.cc oracle/log_book.cc oracle/oracles.cc
   oracle/promises.cc oracle/quotas.cc
   PROPERTIES UNITY_GROUP step)
-pawl_together(pawl_under_test "^client/" "^oracle/" "^restore/" "^scenario/" "^store/(generator|stream_workloads|watcher|workloads)" "^store/"
+pawl_together(pawl_under_test "^audit/" "^client/" "^oracle/" "^restore/" "^scenario/" "^store/(generator|stream_workloads|watcher|workloads)" "^store/"
               "^(wire/|log_files|render|tell|model/(answered|model|roots))")
 set_target_properties(pawl_under_test PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
 include(whole_program)

@@ -49,6 +49,7 @@ void GroupSteps::begin() {
     step.events.clear();
     step.asked.clear();
     step.replies.clear();
+    step.free_bytes.clear();
   }
 }
 
@@ -59,6 +60,8 @@ void GroupSteps::before_step(GroupId group, std::span<const node::Input> inputs)
   step.is_new = true;
   for (const node::Input& input : inputs) {
     hear(input, step.heard);
+    if (const auto* it = std::get_if<node::Persisted>(&input)) step.persisted = it->seq;
+    if (const auto* it = std::get_if<node::DiskRoom>(&input)) step.free_bytes.push_back(it->bytes);
     const auto* asked = std::get_if<node::FromClient>(&input);
     if (asked != nullptr && steps_.size() > 1) step.asked.push_back(*asked);
   }

@@ -50,6 +50,9 @@ enum class Script : std::uint8_t {
   Streams = 230,     ///< appends, reads and consumer transactions
   SequentialKeys,    ///< sequential keys, alone and in transactions
   Ranges = 240,      ///< splits, merges and moves ranges
+  BulkKeys = 250,    ///< as many keys as it takes to reach a limit
+  Edges,             ///< requests on both sides of a boundary
+  Rival,             ///< requests that conflict with a prepared transaction
   Restores = 80,     ///< takes backups, and restores them later
   Recovers,          ///< recovers from some of the nodes' disks
 };
@@ -154,6 +157,8 @@ struct Plan : RunPlan {
   /// An operator raises the feature level during the run.
   bool upgrades = false;
   bool draws_boundaries = false;
+  /// Oracles try out copies of groups, rows and memberships (audit/node_audit.h).
+  bool forks = false;
 };
 
 }  // namespace pawl::sim

@@ -33,6 +33,7 @@ namespace pawl::sim {
 Beginning beginning_of(GroupId group, const Plan& plan);
 
 class Cost;
+class NodeAudit;
 class OldCluster;
 class Responses;
 class StoreOracle;
@@ -83,6 +84,7 @@ class PawlOracles {
   std::shared_ptr<OldCluster> old_cluster_;
   std::shared_ptr<Responses> responses_;
   std::shared_ptr<Cost> cost_;
+  std::shared_ptr<NodeAudit> audit_;
   std::optional<DiskGrowth> disk_growth_;
   DiskImage empty_;
   /// By group and node: what its folder holds.

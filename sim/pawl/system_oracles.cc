@@ -5,6 +5,7 @@
 #include "core/base/check.h"
 #include "core/base/marks.h"
 #include "sim/base/strikes.h"
+#include "sim/pawl/audit/node_audit.h"
 #include "sim/pawl/oracle/cost.h"
 #include "sim/pawl/oracle/responses.h"
 #include "sim/pawl/restore/old_cluster.h"
@@ -42,6 +43,7 @@ PawlOracles::PawlOracles(const Plan& plan, Findings& findings) : findings_(&find
   if (plan.uses_store()) store_ = std::make_shared<StoreOracle>(plan, findings);
   if (OldCluster::is_needed_by(plan)) old_cluster_ = std::make_shared<OldCluster>(plan);
   responses_ = std::make_shared<Responses>(plan, findings);
+  audit_ = std::make_shared<NodeAudit>(plan, findings);
   if (Cost::is_limited_by(plan)) cost_ = std::make_shared<Cost>(plan, findings);
   if (plan.disk_quota_bytes != 0) disk_growth_.emplace(plan.hosts, plan.disk_quota_bytes, findings);
   if (plan.sets_priorities) precedence_.emplace(plan.hosts, plan.options, findings);
@@ -63,6 +65,7 @@ void PawlOracles::booted(HostId host, std::uint64_t life, const PawlNode& node, 
     in_group(group, [&](Oracles& it) { it.booted(id, life, node.node().group(group), folder.of(group)); });
   }
   phases_.started(id, life);
+  audit_->booted(host, node);
   if (store_) store_->booted(id);
   if (old_cluster_) old_cluster_->booted(host, folder);
   if (disk_growth_) disk_growth_->booted(id, node.node());
@@ -95,6 +98,7 @@ void PawlOracles::stepped(const StepSeen<Pawl>& step) {
   const node::Persist* persist = written_by(kFirstGroup, step.effects);
   phases_.stepped(node_of(step.host), step.node.node().group(kFirstGroup), step.node.status().raft, persist);
   mark_stamp(step, persist);
+  audit_->stepped(step);
 }
 
 void PawlOracles::look_at(GroupId group, const StepSeen<Pawl>& step) {
@@ -200,6 +204,7 @@ void PawlOracles::died(HostId host) {
 void PawlOracles::asked(HostId host, RequestId request, const PawlRequest& asked) {
   const ClientRef client{request.value};
   responses_->asked(node_of(host), client);
+  audit_->asked(asked.content);
   if (precedence_) precedence_->asked();
   if (store_)
     store_->asked(node_of(host), client, old_cluster_ ? as_modelled(asked.content) : asked.content,

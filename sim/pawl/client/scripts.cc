@@ -11,6 +11,7 @@
 #include "sim/pawl/oracle/repose.h"
 #include "sim/pawl/restore/disasters.h"
 #include "sim/pawl/store/workloads.h"
+#include "sim/pawl/store/workloads_edges.h"
 
 namespace pawl::sim {
 namespace {
@@ -283,6 +284,9 @@ PawlSession::Body script_of(Script script) {
     case Script::Ranges: return ranges_script;
     case Script::EphemeralLocks: return ephemeral_locks_script;
     case Script::EphemeralWatcher: return watcher_script;
+    case Script::BulkKeys: return bulk_keys_script;
+    case Script::Edges: return edges_script;
+    case Script::Rival: return rival_script;
     case Script::Restores: return restores_script;
     case Script::Recovers: return recovers_script;
   }

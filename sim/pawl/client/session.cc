@@ -34,7 +34,8 @@ PawlSession::PawlSession(const Setup& setup, const ClientPlan& plan, Clients<Paw
     : Session(setup),
       plan_(plan),
       clients_(&clients),
-      client_(options_of(clients.plan(), setup.choices)),
+      options_(options_of(clients.plan(), setup.choices)),
+      client_(options_),
       process_(clients.history().fresh_process()),
       wall_off_(choices().millis("client.wall", plan.wall_off_ms, Quiet::Nearest0)) {
   // Two keys must not be equal, however quiet the run is.
@@ -77,6 +78,7 @@ machine::Outcome PawlSession::ask(node::Ask ask, Duration deadline) {
   const std::size_t record = clients_->history().begin(process_, ask, now());
   begins_call(record);
   if (has_groups() && !run().uses_store()) ways_.begin(model::group_of(ask, run().options.groups));
+  retries_ = RetryAudit(options_, clock().monotonic + deadline);
   call_ = client_.begin(clock(), {std::move(ask), deadline}, choices());
   if (choices().chance("client.dies", goes_on() ? plan_.death_ppm : 0))
     dies_at_ = now() + choices().millis("client.dies_after", {0, 1'000}, Quiet::Most);
@@ -104,7 +106,8 @@ machine::Outcome PawlSession::die(std::size_t record) {
     if (is_seen) clients_->give_up(request);
   attempts_.clear();
   call_.reset();
-  client_ = client::Client(options_of(run(), choices()));
+  options_ = options_of(run(), choices());
+  client_ = client::Client(options_);
   ways_ = {};
   machine::Outcome outcome = std::unexpected(Error{ErrorCode::TimedOut, "the client died"});
   end_call(record, outcome, 1);
@@ -232,6 +235,7 @@ void PawlSession::received(RequestId request, node::ClientReply&& reply, bool) {
     told.groups = run().options.groups;
     ways_.learn_of_groups();
   }
+  retries_.received(told);
   client_.received(clock(), std::move(told), choices());
   go_on_if_done();
 }
@@ -243,6 +247,7 @@ void PawlSession::failed(RequestId request, Reached reached) {
   const auto attempt = attempts_.extract(request);
   if (attempt.empty()) return;
   ways_.forget();
+  retries_.transport_failed(attempt.mapped());
   client_.transport_failed(clock(), attempt.mapped(),
                            reached == Reached::No ? client::Sent::No : client::Sent::Maybe, choices());
   go_on_if_done();
@@ -258,6 +263,7 @@ void PawlSession::tick() {
   end_late_ones();
   if (direct_ && direct_until_ <= now())
     return end_direct(std::unexpected(Error{ErrorCode::TimedOut, "the request timed out"}));
+  retries_.woken(clock().monotonic);
   client_.wake(clock(), choices());
   go_on_if_done();
 }
@@ -274,11 +280,15 @@ void PawlSession::pump() {
     else if (auto* done = std::get_if<client::Done>(&action); done->call == call_)
       done_ = std::move(*done);
   }
+  if (call_ && !done_)
+    if (const std::string fault = retries_.waits(clock().monotonic, client_.wake_at()); !fault.empty())
+      blame(fault);
   plan_timer();
 }
 
 void PawlSession::send(client::Send&& send) {
   if (send.timeout <= Duration{}) blame("retried a call after its deadline");
+  if (const std::string fault = retries_.sent(clock().monotonic, send); !fault.empty()) blame(fault);
   if (!ways_.goes_to(send.endpoint))
     blame("did not send the request to the node that last served this group");
   const bool forwards = choices().chance("client.forward", plan_.forward_ppm);

@@ -10,6 +10,7 @@
 
 #include "core/client/client.h"
 #include "sim/client/session.h"
+#include "sim/pawl/audit/retry_audit.h"
 #include "sim/pawl/oracle/guarded.h"
 #include "sim/pawl/oracle/ways.h"
 #include "sim/pawl/plan.h"
@@ -86,7 +87,9 @@ class PawlSession final : public Session {
 
   ClientPlan plan_;
   Clients<Pawl>* clients_;
+  client::Options options_;
   client::Client client_;
+  RetryAudit retries_;
   Ways ways_;
   std::int64_t process_;
   /// The attempts of core/client by the requests that carry them.

@@ -6,7 +6,7 @@ namespace pawl::sim {
 
 std::span<const OracleRule> rules_of_pawl() {
   using namespace oracle;
-  static constexpr std::array<OracleRule, 35> kRules{{
+  static constexpr std::array<OracleRule, 39> kRules{{
       {kInvariant,
        "A node's Raft invariants hold after every step, and the node applies each committed entry once."},
       {kOneLeader,
@@ -45,6 +45,16 @@ std::span<const OracleRule> rules_of_pawl() {
        "Clients are served within the scenario's latency limits, both without faults and after a single "
        "fault."},
       {kAlarm, "No node reports data loss, divergence or a full disk that did not occur."},
+      {kReports,
+       "A node reports a hung or full disk, what it has applied, and its totals, and confirms only its own "
+       "term."},
+      {kTimers, "A group has no response to give, entry to log or key to expire before its timer fires."},
+      {kDifferences,
+       "Every field of a row or request changes its hash, and a replica stops serving once no majority can "
+       "share its digest."},
+      {kWatches,
+       "A watch gets one batch at a time and regular progress, ends only for a cause, and leaves nothing "
+       "behind."},
       {kRouting,
        "A request is served by the group of its partition key, and refused if it spans several keys. A "
        "listing merges the names of all groups in order."},

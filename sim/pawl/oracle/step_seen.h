@@ -74,6 +74,9 @@ struct GroupStep {
   /// Only where there are several groups: else they are the node's.
   std::vector<node::FromClient> asked{};
   std::vector<node::ClientReply> replies{};
+  /// What it was told of its disk: the newest durable write so far, and the free space in that step.
+  PersistSeq persisted{};
+  std::vector<std::uint64_t> free_bytes{};
 };
 
 /// Of a node with several groups.

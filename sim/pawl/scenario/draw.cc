@@ -338,6 +338,8 @@ Plan Scenario::draw(Stream& choices) const {
   plan.service = service_of(scenario.expect());
   if (cluster.has_level_3_percent() && has("level_3", cluster.level_3_percent(), choices))
     plan.options.raft.members.level = kIsolationLevel;
+  plan.forks = cluster.has_forks_percent() && has("forks", cluster.forks_percent(), choices);
+  if (plan.forks) plan.options.digest_every = std::min<std::uint64_t>(plan.options.digest_every, 4);
   draw_store(scenario, choices, plan);
   if (extra_client_ != nullptr && plan.uses_store()) {
     ClientPlan& extra = plan.clients.emplace_back();

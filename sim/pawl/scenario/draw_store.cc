@@ -61,6 +61,10 @@ void draw_store(const proto::Scenario& scenario, Stream& choices, Plan& plan) {
   plan.has_bystanders = plan.has_clients(Script::Bystander);
   plan.draws_boundaries = has("boundaries", cluster.boundaries_percent(), choices);
   plan.options.traces_ephemeral_keys = true;
+  // Only this script has enough keys to use up a budget, so the two should meet more often than by chance.
+  if (plan.has_clients(Script::BulkKeys) && cluster.has_visits_max() && has("least_visits", 40, choices))
+    plan.options.visits_max =
+        static_cast<std::uint64_t>(std::clamp<std::int64_t>(cluster.visits_max().min(), 1, UINT32_MAX));
   Knobs knobs(cluster, choices);
   knobs.draw_limit("disk_quota", cluster.has_disk_quota_bytes(), cluster.disk_quota_bytes(),
                    plan.disk_quota_bytes);

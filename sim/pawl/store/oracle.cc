@@ -11,6 +11,7 @@
 #include "core/machine/commit/operations.h"
 #include "core/machine/ranges/routing.h"
 #include "core/machine/store/operations.h"
+#include "sim/pawl/audit/entry_forecast.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/store/refusals.h"
@@ -96,7 +97,10 @@ void StoreOracle::committed(GroupId group, const LogBook& logs, const node::Stat
   const GroupReplay& replay = order_.replay(group);
   if (replay.context().index == logs.committed_last()) return;
   while (replay.context().index < logs.committed_last()) {
-    order_.apply(group, logs.committed_command(replay.context().index.next()), observe);
+    const Command* command = logs.committed_command(replay.context().index.next());
+    const EntryForecast forecast(replay.machine(), command);
+    order_.apply(group, command, observe);
+    forecast.check(replay.context().index, *findings_);
     peak_bytes_[group.value] = std::max(peak_bytes_[group.value], replay.machine().sequence_bytes());
   }
   if (status.applied == logs.committed_last() && !status.is_hollow &&

@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "core/base/marks.h"
 #include "core/base/tunable.h"
+#include "core/machine/ranges/range_table.h"
 #include "core/machine/store/key_table.h"
 #include "core/machine/store/operations.h"
 #include "sim/pawl/oracle/rules.h"
@@ -13,6 +15,30 @@
 #include "sim/pawl/store/serial_order.h"
 
 namespace pawl::sim {
+namespace {
+
+/// Whether the directory shows what a successful command has asked for and reported.
+bool is_in_directory(const machine::Operation& command, const machine::Answer& answer,
+                     const store::KeyTable& keys) {
+  const store::Selection named = store::selection_of(*std::get<machine::StoreOperation>(command).step);
+  const std::vector<store::RangeInfo> listed = ranges::RangeTable(keys, named.space).directory();
+  const auto& reply = *store::reply_as<store::RangeChangeReply>(answer);
+  const auto moving = std::ranges::count_if(listed, [](const auto& it) { return it.moving_to.has_value(); });
+  if (reply.ranges != listed.size() || std::cmp_not_equal(reply.moving, moving)) return false;
+  const auto range =
+      std::ranges::find_if(listed, [&](const auto& it) { return it.end.empty() || named.key < it.end; });
+  if (range == listed.end()) return false;
+  const auto is_bound_for = [&](std::optional<std::uint32_t> group) {
+    return range->moving_to == group || (!range->moving_to && range->group == group);
+  };
+  if (const auto* move = store::request_as<store::MoveRangeRequest>(command))
+    return is_bound_for(move->group);
+  if (const auto* split = store::request_as<store::SplitRangeRequest>(command))
+    return range->start == named.key && (!split->group || is_bound_for(split->group));
+  return range->start != named.key;
+}
+
+}  // namespace
 
 bool SerialOrder::accept_range_command(const Executed& done) {
   const auto is_command = []<class T>(const T&) {
@@ -43,6 +69,9 @@ bool SerialOrder::is_range_result_allowed(const machine::Request& request, const
   const auto parts = static_cast<std::uint64_t>(std::ranges::count_if(
       prepared_, [](const auto& it) { return it.second.prepare.transfer.has_value(); }));
   if (outcome) {
+    // Later requests of this step may have changed the directory again.
+    if (upcoming_.empty() && !is_in_directory(request.operation, *outcome, replay(group_).machine().keys()))
+      return false;
     if (split != nullptr) splits.insert(split->key);
     if (merge != nullptr && splits.erase(merge->key) == 0 && parts == 0) return false;
     const std::uint64_t ranges = store::reply_as<store::RangeChangeReply>(*outcome)->ranges;

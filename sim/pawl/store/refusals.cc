@@ -5,6 +5,7 @@
 #include "core/machine/commit/footprint.h"
 #include "core/machine/requests/request_table.h"
 #include "core/machine/store/cold_value.h"
+#include "core/machine/store/operations.h"
 #include "core/machine/store/work.h"
 #include "core/machine/store/writer.h"
 #include "core/machine/validate.h"
@@ -38,6 +39,21 @@ DataView data_at(const model::ClusterState& state, std::uint64_t serial) {
   return data;
 }
 
+/// A poll ignores its group where only one can hold its keys.
+bool names_a_wrong_group(const node::Ask& ask, std::uint64_t groups) {
+  if (const auto* query = std::get_if<machine::Query>(&ask)) {
+    if (const auto* poll = store::request_as<store::ReadEventsRequest>(*query))
+      return poll->group >= groups && model::has_timestamp_revisions(poll->space) && poll->prefix.empty();
+    const auto* list = store::request_as<store::ListRangesRequest>(*query);
+    return list != nullptr && list->group >= groups;
+  }
+  const machine::Operation& operation = std::get<machine::Request>(ask).operation;
+  std::optional<std::uint32_t> destination;
+  if (const auto* split = store::request_as<store::SplitRangeRequest>(operation)) destination = split->group;
+  if (const auto* move = store::request_as<store::MoveRangeRequest>(operation)) destination = move->group;
+  return destination && (groups == 1 || *destination >= groups);
+}
+
 }  // namespace
 
 bool exceeds_a_limit(const model::ClusterState& state, std::uint64_t first, const machine::Request& request,
@@ -69,7 +85,7 @@ bool is_well_formed(const node::Ask& ask, const Plan& plan) {
   const auto validate = [&](const auto& it) {
     return machine::validate(it, plan.options.request_limits).has_value();
   };
-  if (!std::visit(validate, ask)) return false;
+  if (!std::visit(validate, ask) || names_a_wrong_group(ask, plan.options.groups)) return false;
   const auto* request = std::get_if<machine::Request>(&ask);
   return request == nullptr || !request->guard || !model::Locks::is_one(request->operation) ||
          plan.options.groups == 1 ||

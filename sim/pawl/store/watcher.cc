@@ -6,6 +6,7 @@
 
 #include "core/base/marks.h"
 #include "core/client/watch_hub.h"
+#include "sim/pawl/audit/watch_audit.h"
 #include "sim/pawl/store/generator.h"
 #include "sim/pawl/store/oracle.h"
 #include "sim/pawl/store/workloads.h"
@@ -20,29 +21,32 @@ class WatchClient {
         draw_(me),
         state_(me.store_oracle().order().state()),
         groups_(me.run().options.groups),
-        hub_(groups_) {}
+        hub_(new_hub({})) {}
 
   void run() {
     connect();
     while (me_.goes_on()) {
       if (watches_.size() < 3) add(new_watch());
       exchange();
+      if (!watches_.empty() && draw_.chance("watch.cancels", 3))
+        hub_.remove(watches_.extract(watches_.begin()).key());
+      if (draw_.chance("watch.asks_for_progress", 10)) hub_.request_progress(last_id_);
       me_.think();
       if (draw_.chance("watch.reconnects", 4)) connect();
     }
   }
 
-  void replay_ranged_space() {
+  void replay(const std::string& space) {
     connect();
-    const std::uint64_t first = std::max<std::uint64_t>(state_.horizon({model::kRangedSpace}).first_event, 1);
-    Watch watch{request_for<client::WatchSpec>({model::kRangedSpace}), {}, {}};
+    const std::uint64_t first = std::max<std::uint64_t>(state_.horizon({space}).first_event, 1);
+    Watch watch{request_for<client::WatchSpec>({space}), {}, {}};
     watch.spec.from_revision = first;
     for (GroupId group; group.value < groups_; group = group.next()) watch.groups.push_back(group);
     watch.positions.assign(groups_, {first});
     add(std::move(watch));
     for (const SimTime deadline = me_.now() + seconds(60);
          !watches_.empty() && !has_caught_up(watches_.begin()->second);) {
-      if (me_.now() > deadline) return me_.blame("a watch on the ranged space does not catch up");
+      if (me_.now() > deadline) return me_.blame("a watch on a whole space does not catch up");
       const client::WatchId before = last_id_;
       exchange();
       // The node may have left the cluster.
@@ -66,6 +70,13 @@ class WatchClient {
   };
 
   Instant now() const { return {me_.now().ns + 1}; }
+
+  AuditedWatchHub new_hub(const client::WatchOptions& options) const {
+    const auto report = [&me = me_](const std::string& fault) {
+      me.store_oracle().report(oracle::kWatches, fault);
+    };
+    return {groups_, options, now(), report};
+  }
 
   Watch new_ephemeral_watch() {
     client::WatchSpec spec{.with_previous = true, .ephemeral = true};
@@ -106,7 +117,10 @@ class WatchClient {
     if (draw_.chance("watch.small_buffer", 50)) options.buffer_bytes = 600;
     if (draw_.chance("watch.small_tail", 50)) options.tail_bytes = 600;
     if (draw_.chance("watch.small_total", 30)) options.total_bytes = 600;
-    hub_ = client::WatchHub(groups_, options);
+    if (draw_.chance("watch.few_lanes", 15)) options.lanes_max = groups_ + 1;
+    if (draw_.chance("watch.impatient", 30)) options.unread_timeout = milliseconds(400);
+    hub_.shut_down(now());
+    hub_ = new_hub(options);
     polls_.clear();
     for (auto& [id, watch] : std::exchange(watches_, {})) {
       if (!watch.spec.cursor.empty()) try_damaged_cursor(watch.spec);
@@ -147,8 +161,11 @@ class WatchClient {
                poll.may_be_stale ? node::WhenNotLeader::ReadStale : node::WhenNotLeader::Forward);
       polls_.emplace(me_.newest_call(), poll.id);
     }
-    for (const client::WatchBatch& batch : output.batches) check(watches_.at(batch.watcher), batch);
+    // The hub's audit has reported what is for no watch of this client.
+    for (const client::WatchBatch& batch : output.batches)
+      if (watches_.contains(batch.watcher)) check(watches_.at(batch.watcher), batch);
     for (const client::WatchEnd& end : output.ends) {
+      if (!watches_.contains(end.watcher)) continue;
       Watch watch = std::move(watches_.extract(end.watcher).mapped());
       if (end.error.code == ErrorCode::Compacted)
         check_compacted(watch);
@@ -230,7 +247,7 @@ class WatchClient {
   StoreGenerator draw_;
   const model::ClusterState& state_;
   std::uint64_t groups_;
-  client::WatchHub hub_;
+  AuditedWatchHub hub_;
   HostId host_;
   client::WatchId last_id_;
   std::map<client::WatchId, Watch> watches_;
@@ -240,7 +257,7 @@ class WatchClient {
 
 }  // namespace
 
-void replay_ranged_space(PawlSession& me) { WatchClient(me).replay_ranged_space(); }
+void replay_space(PawlSession& me, const std::string& space) { WatchClient(me).replay(space); }
 
 void watcher_script(PawlSession& me) { WatchClient(me).run(); }
 

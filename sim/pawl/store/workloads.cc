@@ -261,6 +261,7 @@ void read_whole_store(PawlSession& me) {
     if (!fault.empty())
       me.store_oracle().report(oracle::kAccounting, fmt::format("group {}: {}", group.value, fault));
   }
+  if (me.run().has_clients(Script::Watcher)) replay_space(me, "");
   for (const char* space : {"", "a", "b"})
     read_revision(me, {store::ScanKeysRequest{.space = space, .limit = 10'000}});
 }

@@ -53,11 +53,12 @@ void hog_script(PawlSession& me);
 void bystander_script(PawlSession& me);
 
 void send_malformed_store_request(PawlSession& me);
+void send_all_malformed_store_requests(PawlSession& me);
 
 /// After the faults: every move and every split by size must finish.
 void finish_ranges(PawlSession& me);
-/// Watches all retained history, which must arrive in time.
-void replay_ranged_space(PawlSession& me);
+/// Watches all retained history of the default or the ranged space, which must arrive in time.
+void replay_space(PawlSession& me, const std::string& space);
 
 /// Ends a run: waits without a request until all transactions and expiries are finished, then reads every
 /// key.

@@ -100,7 +100,7 @@ void finish_ranges(PawlSession& me) {
   if (!await_ranges(me, fill.steps.size())) return;
   (void)me.ask(machine::Request{me.fresh_key(), fill}, kRangeCallTimeout);
   if (!await_ranges(me, fill.steps.size())) return;
-  replay_ranged_space(me);
+  replay_space(me, kRangedSpace);
   (void)me.ask(machine::Query(store::operation({store::ScanKeysRequest{.space = kRangedSpace}})),
                kRangeCallTimeout);
 }

@@ -99,8 +99,11 @@ bool WriteChecks::is_replay(const machine::Request& request, const machine::Outc
   if (!is_same) return is(ErrorCode::KeyReused);
   // The record of a large response keeps only that the request was done.
   if (response && !outcome && outcome.error().code == ErrorCode::AlreadyDone) return true;
+  const auto* done = outcome ? std::get_if<machine::Transacted>(&*outcome) : nullptr;
+  const bool took_else = done != nullptr && done->branch == machine::Branch::Else;
   return model::matches(outcome, response) ||
-         (is(ErrorCode::AlreadyDone) && may_be_shortened(outcome, answer_bytes_max_));
+         (is(ErrorCode::AlreadyDone) && response.error().took_else == took_else &&
+          may_be_shortened(outcome, answer_bytes_max_));
 }
 
 }  // namespace pawl::sim
