@@ -14,6 +14,11 @@ const tunable::Limit kDeliveryAttempts({"limit.delivery-attempts", 4, 1, 2});
 /// After a doomed transaction, so many others check their conditions before they take holds.
 constexpr int kChecksAfterRefusal = 16;
 
+/// Streams have no history, so only a transaction sees all partitions at one point in time.
+bool needs_holds(const machine::Query& query) {
+  return store::request_as<store::DescribeStreamRequest>(query) != nullptr;
+}
+
 }  // namespace
 
 const tunable::Limit kRangeLookupsMax({"limit.range-lookups", 8, 1, 2});
@@ -39,10 +44,12 @@ void Coordinator::begin(FromClient input, const Options& options, FeatureLevel l
                       .deadline = input.deadline,
                       .owner = next_id(),
                       .settings = {.level = level, .checks_conditions_first = checks_left_ > 0}};
-  if (query != nullptr) return start(caller, work_for(*query, options.groups), options);
-  start(caller,
-        TransactionDriver(std::get<machine::Request>(std::move(input.content)), options, caller.owner,
-                          directories_, caller.settings),
+  if (query != nullptr && !needs_holds(*query))
+    return start(caller, work_for(*query, options.groups), options);
+  machine::Request request = query != nullptr
+                                 ? machine::Request{{}, std::get<machine::StoreOperation>(*query)}
+                                 : std::get<machine::Request>(std::move(input.content));
+  start(caller, TransactionDriver(std::move(request), options, caller.owner, directories_, caller.settings),
         options);
 }
 

@@ -28,6 +28,14 @@ bool is_unavailable(const machine::Outcome& response) {
          code == TimedOut;
 }
 
+/// The description of a stream that spans groups runs as a transaction of one step.
+std::optional<machine::Request> transaction_behind(const node::Ask& ask, std::uint64_t groups) {
+  const auto* query = std::get_if<machine::Query>(&ask);
+  const auto* describe = query == nullptr ? nullptr : store::request_as<store::DescribeStreamRequest>(*query);
+  if (describe == nullptr || describe->partition || groups == 1) return std::nullopt;
+  return machine::Request{{}, std::get<machine::StoreOperation>(*query)};
+}
+
 }  // namespace
 
 void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask, node::WhenNotLeader way) {
@@ -47,6 +55,10 @@ void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask, nod
     call.start = {0, ClusterTime{-seconds(3600).ns}};
   } else {
     call.start = start_of(std::get<machine::Query>(ask));
+    if (auto transaction = transaction_behind(ask, plan_->options.groups)) {
+      writes_.received(*transaction, order_.state().serial());
+      uncoordinated_[node].push_back(*std::move(transaction));
+    }
   }
   calls_.insert_or_assign(client, std::move(call));
 }
@@ -144,6 +156,9 @@ std::string StoreOracle::check(const Call& call, const machine::Outcome& respons
   }
   const auto* query = std::get_if<machine::Query>(&call.ask);
   if (query == nullptr) return check_write(call, response);
+  if (const auto transaction = transaction_behind(call.ask, plan_->options.groups);
+      transaction && exceeds_a_limit(order_.state(), call.start.serial, *transaction, response))
+    return {};
   return is_unavailable(response) ? "" : check_read(order_.state(), *query, call.start, response);
 }
 

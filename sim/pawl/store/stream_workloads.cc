@@ -107,12 +107,18 @@ class StreamClient {
     send(transaction);
   }
 
+  void describe() {
+    store::DescribeStreamRequest request{stream_, partition_, "c"};
+    if (draw_.chance("stream.describes_all", 50)) request.partition.reset();
+    std::ignore = query({request});
+  }
+
   void administer() {
     switch (draw_.below("stream.administers", 5)) {
       case 1: return send(store::operation({store::DeleteStreamRequest{stream_}}));
       case 2: return send(create());
       case 3: std::ignore = query({store::ListStreamsRequest{stream_}}); return;
-      case 4: std::ignore = query({store::DescribeStreamRequest{stream_, partition_, "c"}}); return;
+      case 4: return describe();
       default: return send(store::operation({store::TrimStreamRequest{stream_, some_offset(), partition_}}));
     }
   }

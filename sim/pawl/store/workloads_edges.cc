@@ -112,7 +112,7 @@ void rival_of(PawlSession& me, StoreGenerator& draw, const machine::StoreOperati
   const auto rival = [&]<class Request>(const Request& it) -> std::optional<store::Step> {
     if constexpr (requires { it.stream; }) {
       if (draw.chance("rival.deletes_stream", 20)) return store::Step{store::DeleteStreamRequest{it.stream}};
-      return store::Step{store::DescribeStreamRequest{it.stream, 0, "c"}};
+      return store::Step{store::DescribeStreamRequest{it.stream, std::nullopt, "c"}};
     } else if constexpr (std::is_same_v<Request, store::Receipt> || !requires { it.key; }) {
       return std::nullopt;
     } else {
