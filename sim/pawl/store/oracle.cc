@@ -11,6 +11,7 @@
 #include "core/machine/commit/operations.h"
 #include "core/machine/ranges/routing.h"
 #include "core/machine/store/operations.h"
+#include "sim/pawl/audit/entry_forecast.h"
 #include "sim/pawl/oracle/rules.h"
 #include "sim/pawl/render.h"
 #include "sim/pawl/store/refusals.h"
@@ -25,6 +26,14 @@ bool is_unavailable(const machine::Outcome& response) {
   const ErrorCode code = response.error().code;
   return code == NotLeader || code == Overloaded || code == ShuttingDown || code == LeadershipLost ||
          code == TimedOut;
+}
+
+/// The description of a stream that spans groups runs as a transaction of one step.
+std::optional<machine::Request> transaction_behind(const node::Ask& ask, std::uint64_t groups) {
+  const auto* query = std::get_if<machine::Query>(&ask);
+  const auto* describe = query == nullptr ? nullptr : store::request_as<store::DescribeStreamRequest>(*query);
+  if (describe == nullptr || describe->partition || groups == 1) return std::nullopt;
+  return machine::Request{{}, std::get<machine::StoreOperation>(*query)};
 }
 
 }  // namespace
@@ -46,6 +55,10 @@ void StoreOracle::asked(NodeId node, ClientRef client, const node::Ask& ask, nod
     call.start = {0, ClusterTime{-seconds(3600).ns}};
   } else {
     call.start = start_of(std::get<machine::Query>(ask));
+    if (auto transaction = transaction_behind(ask, plan_->options.groups)) {
+      writes_.received(*transaction, order_.state().serial());
+      uncoordinated_[node].push_back(*std::move(transaction));
+    }
   }
   calls_.insert_or_assign(client, std::move(call));
 }
@@ -96,7 +109,10 @@ void StoreOracle::committed(GroupId group, const LogBook& logs, const node::Stat
   const GroupReplay& replay = order_.replay(group);
   if (replay.context().index == logs.committed_last()) return;
   while (replay.context().index < logs.committed_last()) {
-    order_.apply(group, logs.committed_command(replay.context().index.next()), observe);
+    const Command* command = logs.committed_command(replay.context().index.next());
+    const EntryForecast forecast(replay.machine(), command);
+    order_.apply(group, command, observe);
+    forecast.check(replay.context().index, *findings_);
     peak_bytes_[group.value] = std::max(peak_bytes_[group.value], replay.machine().sequence_bytes());
   }
   if (status.applied == logs.committed_last() && !status.is_hollow &&
@@ -140,6 +156,9 @@ std::string StoreOracle::check(const Call& call, const machine::Outcome& respons
   }
   const auto* query = std::get_if<machine::Query>(&call.ask);
   if (query == nullptr) return check_write(call, response);
+  if (const auto transaction = transaction_behind(call.ask, plan_->options.groups);
+      transaction && exceeds_a_limit(order_.state(), call.start.serial, *transaction, response))
+    return {};
   return is_unavailable(response) ? "" : check_read(order_.state(), *query, call.start, response);
 }
 
