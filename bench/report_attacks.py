@@ -19,6 +19,8 @@ from cluster import campaign, nodes, pauses, probe
 from report_loads import memory_mb, redis_benchmark, running_cluster
 
 IP_BIND_ADDRESS_NO_PORT = 24
+# Not that of the well-behaved clients.
+OTHER_ADDRESS = "127.0.0.2"
 HTTP2_PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + bytes([0, 0, 0, 4, 0, 0, 0, 0, 0])
 # The listener, the number of connections, what each sends first, what it keeps sending, and the interval in seconds.
 HELD = {
@@ -42,7 +44,7 @@ def flood(address: tuple[str, int], ready: Event, parent: int) -> None:
     while os.getppid() == parent:
         connections.append(connection := socket.socket())
         connection.setsockopt(socket.IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, 1)
-        connection.bind(("127.0.0.2", 0))
+        connection.bind((OTHER_ADDRESS, 0))
         connection.setblocking(False)
         # A reset leaves no port in TIME_WAIT.
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
@@ -51,7 +53,7 @@ def flood(address: tuple[str, int], ready: Event, parent: int) -> None:
             connections.popleft().close()
 
 
-def hold(address: tuple[str, int], ready: Event, parent: int, name: str) -> None:
+def hold(address: tuple[str, int], ready: Event, parent: int, name: str, source: str) -> None:
     """Keeps the connections of one attack open, and replaces those that the node closes."""
     _, count, first, more, interval = HELD[name]
 
@@ -66,7 +68,7 @@ def hold(address: tuple[str, int], ready: Event, parent: int, name: str) -> None
         connections = list(filter(is_open, connections))
         with contextlib.suppress(OSError):
             while len(connections) < count:
-                connection = socket.create_connection(address, 1)
+                connection = socket.create_connection(address, 1, (source, 0) if source == OTHER_ADDRESS else None)
                 connection.sendall(first)
                 connection.setblocking(False)
                 connections.append(connection)
@@ -76,12 +78,12 @@ def hold(address: tuple[str, int], ready: Event, parent: int, name: str) -> None
 
 
 @contextlib.contextmanager
-def attacking(node: Any, names: Sequence[str]) -> Iterator[None]:
+def attacking(node: Any, names: Sequence[str], source: str) -> Iterator[None]:
     events = {name: multiprocessing.Event() for name in names}
     with contextlib.ExitStack() as stack:
         for name, ready in events.items():
             common = address_of(node, PORT_OF[name]), ready, os.getpid()
-            process = (multiprocessing.Process(target=hold, args=(*common, name)) if name in HELD
+            process = (multiprocessing.Process(target=hold, args=(*common, name, source)) if name in HELD
                        else multiprocessing.Process(target=flood, args=common))
             process.start()
             stack.callback(process.join)
@@ -115,7 +117,7 @@ def new_client_seconds(cluster: Any, node: Any) -> float:
 
 
 def attack(programs: pathlib.Path, seconds: float = 5, rest: float = 60,
-           attacks: Sequence[str] = tuple(PORT_OF)) -> Iterator[str]:
+           attacks: Sequence[str] = tuple(PORT_OF), source: str = nodes.LOOPBACK) -> Iterator[str]:
     """Eight INCR clients, and new clients of each protocol, at a leader that misbehaving clients load.
     Each attack runs alone, and then all but the floods together."""
     resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
@@ -126,7 +128,7 @@ def attack(programs: pathlib.Path, seconds: float = 5, rest: float = 60,
         phases: list[list[str]] = [[], *([it] for it in attacks)]
         for names in phases + [held] * (len(held) > 1):
             leader, term = cluster.leader(30), pauses.groups_of(cluster)[0]["term"]
-            with attacking(leader, names):
+            with attacking(leader, names, source):
                 longest, until = 0.0, time.monotonic() + seconds
                 while time.monotonic() < until:
                     longest = max(longest, new_client_seconds(cluster, leader))

@@ -9,6 +9,7 @@ import os
 import pathlib
 import statistics
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -17,6 +18,9 @@ from typing import Any
 from cluster import campaign, etcd, nodes
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
+GO_PATH = pathlib.Path("/usr/share/gocode")
+# What redis-cli and redis-benchmark need for each port of a secured cluster.
+REDIS_TLS_FLAGS: dict[int, list[str]] = {}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,9 +47,21 @@ class Settings:
     rounds: int
     # The parts of a section to measure. Empty means all.
     parts: Sequence[str] = ()
+    # report_options.py describes these.
+    scale: float = 1
+    secure: bool = False
+    clients: int = 64
+    rivals: int = 100
+    keepers: int = 16
+    leases: int = 10_000
+    go_path: pathlib.Path = GO_PATH
 
     def includes(self, part: str) -> bool:
         return not self.parts or part in self.parts
+
+
+def scaled(count: int, scale: float) -> int:
+    return count if scale == 1 else max(10, int(count * scale))
 
 
 def median_of(figures: Sequence[Figure]) -> Figure:
@@ -112,9 +128,9 @@ def timed(settings: Settings, pids: Sequence[int], *command: object) -> Figure:
             time.sleep(0.02)
         output.seek(0)
         text = output.read().decode()
-    campaign.require(process.returncode == 0, f"{command[0]} failed: {text[-400:]}")
+    campaign.require(process.returncode == 0, f"`{' '.join(process.args)}` failed: {text[-400:]}")
     result = json.loads(text[text.index("{"):])
-    campaign.require(result["per_second"] > 0 and not result.get("errors"), f"{command[0]} failed: {text[-400:]}")
+    campaign.require(result["per_second"] > 0 and not result.get("errors"), f"a load failed: {text[-400:]}")
     first, *_, last = (it for it in samples if 0.1 <= (samples[-1][0] - it[0]) / settings.seconds <= 0.9)
     settle(pids)
     return Figure(result["per_second"], 1e6 * (last[1] - first[1]) / (last[0] - first[0]) / result["per_second"])
@@ -125,8 +141,40 @@ def pids_of(servers: etcd.Servers) -> list[int]:
 
 
 @contextlib.contextmanager
+def started(cluster: Any, secure: bool) -> Iterator[None]:
+    try:
+        if secure:
+            flags = ["--tls", *cluster.start_secured().tool_flags()]
+            REDIS_TLS_FLAGS.update({node.resp[1]: flags for node in cluster.nodes})
+        else:
+            cluster.start()
+        cluster.leader(60)
+        yield
+    finally:
+        cluster.kill()
+        for node in cluster.nodes:
+            REDIS_TLS_FLAGS.pop(node.resp[1], None)
+
+
+def logged_in(cluster: Any) -> list[str]:
+    """Goes before a command of pawl or store_load, and gives it the certificates of a secured cluster."""
+    pairs = (flag.removeprefix("--tls-").partition("=") for flag in cluster.client_flags)
+    return ["env", *(f"PAWL_TLS_{kind.upper()}={path}" for kind, _, path in pairs)]
+
+
+@contextlib.contextmanager
+def running_secured_pawl(programs: pathlib.Path, count: int) -> Iterator[etcd.Servers]:
+    with tempfile.TemporaryDirectory(prefix="pawl-report-") as directory:
+        servers = etcd.Pawl(pathlib.Path(directory), count, programs)
+        with started(servers.cluster, secure=True):
+            servers.processes = {i: node.process for i, node in enumerate(servers.cluster.nodes) if node.process}
+            yield servers
+
+
+@contextlib.contextmanager
 def running_pawl(settings: Settings, count: int = 3) -> Iterator[etcd.Pawl]:
-    with etcd.running(settings.programs, count) as servers:
+    with (running_secured_pawl(settings.programs, count) if settings.secure
+          else etcd.running(settings.programs, count)) as servers:
         assert isinstance(servers, etcd.Pawl)
         campaign.wait_for(lambda: len(set(servers.cluster.group_leaders())) == count, "the leaders did not spread")
         yield servers
@@ -134,18 +182,22 @@ def running_pawl(settings: Settings, count: int = 3) -> Iterator[etcd.Pawl]:
 
 @contextlib.contextmanager
 def running_cluster(programs: pathlib.Path, count: int = 3, groups: int | None = None, flags: Sequence[str] = (),
-                    listener: str | None = None) -> Iterator[Any]:
-    """A nodes.Cluster without the etcd API. `listener` is a flag, given last, with a free address for each node."""
-    with tempfile.TemporaryDirectory(prefix="pawl-report-") as directory:
+                    listener: str | None = None, secure: bool = False,
+                    kept_in: pathlib.Path | None = None) -> Iterator[Any]:
+    """A nodes.Cluster without the etcd API. `listener` is a flag, given last, with a free address for each node.
+    With `kept_in`, the data and logs stay in a new directory below it."""
+    with contextlib.ExitStack() as stack:
+        if kept_in:
+            kept_in.mkdir(parents=True, exist_ok=True)
+            directory = tempfile.mkdtemp(prefix="pawl-report-", dir=kept_in)
+            print(f"data and logs: {directory}", file=sys.stderr)
+        else:
+            directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="pawl-report-"))
         cluster = nodes.Cluster(programs / "pawld", programs / "pawl", pathlib.Path(directory), count, groups)
         for node in cluster.nodes:
             node.command += [*flags, listener, *etcd.free_addresses(1)] if listener else flags
-        try:
-            cluster.start()
-            cluster.leader(60)
+        with started(cluster, secure):
             yield cluster
-        finally:
-            cluster.kill()
 
 
 @contextlib.contextmanager
@@ -172,12 +224,14 @@ def running_redis(count: int) -> Iterator[tuple[int, list[int]]]:
 
 
 def pipe(port: int, commands: Iterable[str]) -> None:
-    run("redis-cli", "-p", port, "--pipe", stdin="".join(f"{it}\r\n" for it in commands).encode())
+    run("redis-cli", "-p", port, *REDIS_TLS_FLAGS.get(port, []), "--pipe",
+        stdin="".join(f"{it}\r\n" for it in commands).encode())
 
 
 def redis_benchmark(port: int, *flags: object) -> dict[str, str]:
     """The columns of its result, such as rps and p99_latency_ms."""
-    return list(csv.DictReader(run("redis-benchmark", "-p", port, "--csv", *flags).splitlines()))[-1]
+    output = run("redis-benchmark", "-p", port, *REDIS_TLS_FLAGS.get(port, []), "--csv", *flags)
+    return list(csv.DictReader(output.splitlines()))[-1]
 
 
 def redis_load(port: int, pids: Sequence[int], command: str, pipeline: int, names: int, requests: int) -> Figure:
@@ -216,9 +270,9 @@ def against_redis(settings: Settings, node_count: int) -> Iterator[Row]:
 
 
 @contextlib.contextmanager
-def go_program(name: str) -> Iterator[str]:
+def go_program(name: str, go_path: pathlib.Path = GO_PATH) -> Iterator[str]:
     with tempfile.TemporaryDirectory(prefix="pawl-report-") as directory:
-        run("env", "GO111MODULE=off", "GOFLAGS=", "GOPATH=/usr/share/gocode",
+        run("env", "GO111MODULE=off", "GOFLAGS=", f"GOPATH={go_path.resolve()}",
             "go", "build", "-o", f"{directory}/{name}", *(ROOT / "bench/peers" / name).glob("*.go"))
         yield f"{directory}/{name}"
 
@@ -243,7 +297,8 @@ def etcd_api(settings: Settings) -> Iterator[Row]:
         # etcd is fastest on a small store.
         for title, workload in ("Put", "put"), ("Range", "range"), ("Compare-and-swap", "cas"):
             if settings.includes(workload):
-                yield compare(title, lambda it: timed(settings, pids_of(it), *command(it, workload)))
+                yield compare(title, lambda it: timed(settings, pids_of(it),
+                                                      *command(it, workload, "-clients", settings.clients)))
         if settings.includes("pause"):
             yield compare("Write pause when the leader is killed", pause, "ms")
         for count in settings.key_counts:
@@ -256,13 +311,14 @@ def etcd_api(settings: Settings) -> Iterator[Row]:
 
 
 def native_api(settings: Settings) -> Iterator[Row]:
-    lock_client = go_program("etcd_load") if settings.includes("locks") else contextlib.nullcontext("")
+    lock_client = (go_program("etcd_load", settings.go_path) if settings.includes("locks")
+                   else contextlib.nullcontext(""))
     with lock_client as locks, running_pawl(settings) as pawl, etcd.running(None, 3) as peer:
         endpoints = {"etcd": ",".join(peer.addresses)}
 
         def command(system: str, workload: str, *flags: object) -> list[object]:
-            return [settings.programs / "store_load", system, workload, "--seconds", settings.seconds,
-                    "--endpoints", endpoints.get(system, pawl.cluster.endpoints), *flags]
+            return [*logged_in(pawl.cluster), settings.programs / "store_load", system, workload,
+                    "--seconds", settings.seconds, "--endpoints", endpoints.get(system, pawl.cluster.endpoints), *flags]
 
         def load(system: str, workload: str, *flags: object) -> Figure:
             return timed(settings, pids_of(peer if system == "etcd" else pawl), *command(system, workload, *flags))
@@ -270,7 +326,8 @@ def native_api(settings: Settings) -> Iterator[Row]:
         def result(system: str, workload: str, *flags: object) -> Any:
             return json.loads(run(*command(system, workload, *flags)) or "null")
 
-        keys = ("--keys", 10_000)
+        key_count, watchers = scaled(10_000, settings.scale), scaled(1000, settings.scale)
+        keys = ("--keys", key_count)
         accounts = ("--prefix", "account-", "--across-groups", len(pawl.cluster.group_leaders()))
         for system in "etcd", "pawl-exchange":
             result(system, "fill", *keys)
@@ -280,28 +337,29 @@ def native_api(settings: Settings) -> Iterator[Row]:
             return alternate(settings, title, lambda: load(system, *words), lambda: load("etcd", *words))
 
         def watch(system: str) -> Figure:
-            return Figure(result(system, "watch", "--clients", 1000, "--keys", 1)["p99_ms"])
+            return Figure(result(system, "watch", "--clients", watchers, "--keys", 1)["p99_ms"])
 
         if settings.includes("keys"):
             for title, workload in ("Put", "put"), ("Get", "get"):
                 yield compare(title, "pawl-unary", workload, *keys)
                 yield compare(f"{title}, batched", "pawl-exchange", workload, *keys)
         if settings.includes("transfers"):
-            for title, count in ("Transfer across groups", 10_000), ("Transfer among 10 hot accounts", 10):
+            for title, count in ("Transfer across groups", key_count), ("Transfer among 10 hot accounts", 10):
                 yield compare(title, "pawl-unary", "transfer", "--keys", count, *accounts)
         if settings.includes("watch"):
-            yield alternate(settings, "1,000 watchers of one key, p99", lambda: watch("pawl-unary"),
+            yield alternate(settings, f"{watchers:,} watchers of one key, p99", lambda: watch("pawl-unary"),
                             lambda: watch("etcd"), "ms")
         if not settings.includes("locks"):
             return
-        for title, mode, clients in (("Lock and unlock", "apart", 64), ("One lock, 100 contenders", "one", 100),
-                                     ("Renewing 10,000 leases", "renew", 16)):
+        for title, mode, clients in (("Lock and unlock", "apart", settings.clients),
+                                     (f"One lock, {settings.rivals} contenders", "one", settings.rivals),
+                                     (f"Renewing {settings.leases:,} leases", "renew", settings.keepers)):
             # pawl logs the first renewal of each lease, so a short run would measure little else.
             seconds = settings.seconds * (4 if mode == "renew" else 1)
-            flags = ["--clients", clients, "--seconds", seconds, *["--leases", 10_000] * (mode == "renew")]
+            flags = ["--clients", clients, "--seconds", seconds, *["--leases", settings.leases] * (mode == "renew")]
             yield alternate(settings, title,
                             lambda: timed(settings, pids_of(pawl), settings.programs / "pawl-load", "--json", "--locks",
                                           mode, "--endpoints", pawl.cluster.endpoints, *flags),
                             lambda: timed(settings, pids_of(peer), locks, "-workload", mode, "-clients", clients,
                                           "-endpoints", endpoints["etcd"], "-length", f"{seconds}s",
-                                          "-leases", 10_000))
+                                          "-leases", settings.leases))

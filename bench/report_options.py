@@ -1,4 +1,4 @@
-"""The command line of bench/report and its aliases. An option is refused unless a selected section takes it."""
+"""The command line of bench/report and its aliases. The parameters of a section are its options."""
 
 import argparse
 import dataclasses
@@ -12,18 +12,22 @@ import textwrap
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from report_attacks import PORT_OF
+from cluster import nodes
+from report_aliases import Selection, add_alias_options, apply_alias_options, named_sections, note
+from report_attacks import OTHER_ADDRESS, PORT_OF
 from report_loads import ROOT
 from report_pauses import SCENARIOS
-from report_sections import ALIASES, PAGE_SECTIONS, SECTIONS
+from report_sections import ALIASES, OPTIONAL_SECTIONS, PAGE_SECTIONS, SECTIONS
 
 
 @dataclasses.dataclass(frozen=True)
 class Options:
     programs: pathlib.Path
-    # The arguments for each section, in the order of measurement.
-    sections: dict[str, dict[str, Any]]
+    sections: Selection
     write: bool
+    json: pathlib.Path | None
+    # The programs with which every section runs a second time.
+    old: pathlib.Path | None
 
 
 def at_least(least: float, kind: type = int) -> Callable[[str], Any]:
@@ -34,11 +38,27 @@ def at_least(least: float, kind: type = int) -> Callable[[str], Any]:
     return number
 
 
+def programs_in(text: str) -> pathlib.Path:
+    """A directory of programs, or a source tree in which they are built."""
+    built = pathlib.Path(text) / "build/release/bin"
+    return built if built.is_dir() else pathlib.Path(text)
+
+
 SECTION_OPTIONS: dict[str, dict[str, Any]] = {
-    "seconds": dict(type=at_least(0.5, float), help="approximate length of each load"),
+    "seconds": dict(type=at_least(0.1, float), help="approximate length of each load"),
     "rounds": dict(type=at_least(1), help="repetitions of each load, kill or restart"),
-    "keys": dict(type=at_least(2), nargs="+", help="numbers of keys, sequences, leases or requests"),
-    "clients": dict(type=at_least(1), help="connections"),
+    "keys": dict(type=at_least(1), nargs="+", help="numbers of keys, sequences, leases or requests"),
+    "scale": dict(type=at_least(0.001, float), help="factor on the numbers of keys, watchers and records"),
+    "secure": dict(action="store_true", default=None, help="run pawl, but not its peers, with TLS and logins"),
+    "clients": dict(type=at_least(1), help="concurrent clients; for locks, those with a lock of their own"),
+    "rivals": dict(type=at_least(1), help="clients that want the same lock"),
+    "keepers": dict(type=at_least(1), help="clients that renew leases"),
+    "leases": dict(type=at_least(1), help="leases that they renew"),
+    "go_path": dict(type=pathlib.Path, metavar="DIRECTORY", help="GOPATH with etcd's client"),
+    "lease": dict(type=at_least(1), metavar="SECONDS", help="length of each lease"),
+    "every": dict(type=at_least(1), metavar="SECONDS", help="time between two renewals of a lease"),
+    "folder": dict(type=pathlib.Path, metavar="DIRECTORY", help="keep the nodes' data and logs there"),
+    "source": dict(choices=(nodes.LOOPBACK, OTHER_ADDRESS), help="address of the attackers that hold connections"),
     "groups": dict(type=at_least(1), nargs="+", help="a cluster with each of these numbers of groups"),
     "signals": dict(choices=("KILL", "STOP", "TERM"), nargs="+", help="signals for the leader"),
     "scenarios": dict(choices=SCENARIOS, nargs="+", help="kinds of partition"),
@@ -48,11 +68,10 @@ SECTION_OPTIONS: dict[str, dict[str, Any]] = {
     "storage": dict(help="the node's back end"),
     "attacks": dict(choices=PORT_OF, nargs="+", metavar="ATTACK", help=", ".join(PORT_OF)),
     "rest": dict(type=at_least(0, float), help="seconds from the last attack to the measurement of memory"),
-    "old": dict(type=pathlib.Path, metavar="DIRECTORY", help="directory of an earlier release's pawld and pawl"),
 }
 # Further names that one alias has for an option.
 SYNONYMS = {("etcd", "rounds"): ["--turns"], ("restart", "rounds"): ["--kills"], ("leases", "keys"): ["--leases"],
-            ("partitions", "scenarios"): ["--stories"]}
+            ("partitions", "scenarios"): ["--stories"], ("attack", "source"): ["--from"]}
 
 
 def flag_of(name: str) -> str:
@@ -62,7 +81,7 @@ def flag_of(name: str) -> str:
 def describe(name: str) -> str:
     section = SECTIONS[name]
     flags = (f"{flag_of(option)} {' '.join(map(str, value)) if isinstance(value, tuple) else value}"
-             for option, value in section.defaults().items() if value is not None)
+             for option, value in section.defaults().items() if value is not None and value is not False)
     summary = section.summary or inspect.getdoc(section.measure) or ""
     return f"{'  '.join([name, *flags])}\n{textwrap.indent(summary, '    ')}"
 
@@ -77,19 +96,57 @@ def make_parser(alias: str | None, offered: Sequence[str], description: str) -> 
     for name, details in SECTION_OPTIONS.items():
         if any(name in SECTIONS[it].defaults() for it in offered):
             parser.add_argument(flag_of(name), *SYNONYMS.get((alias or "", name), []), **details)
-    parser.set_defaults(peers=[], write=False)
-    if not alias:
-        parser.add_argument("--peers", type=pathlib.Path, nargs="+", default=[], metavar="DIRECTORY",
-                            help="where to look for redis-server and etcd before PATH")
+    parser.add_argument("--old", type=programs_in, metavar="DIRECTORY",
+                        help="an earlier release's pawld and pawl, or its built tree: section incr compares with it; "
+                        "without that section, each runs again with it")
+    parser.add_argument("--peers", type=pathlib.Path, nargs="+", default=[], metavar="DIRECTORY",
+                        help="where to look for redis-server and etcd before PATH")
+    parser.add_argument("--json", type=pathlib.Path, metavar="FILE", help="also write all results to this file")
+    parser.set_defaults(write=False)
+    if alias:
+        add_alias_options(parser, alias, at_least(1))
+    else:
         parser.add_argument("--write", action="store_true", help="also update the page and its chart")
     return parser
+
+
+def select(parser: argparse.ArgumentParser, options: argparse.Namespace, alias: str | None) -> Selection:
+    sections: Selection = {it: {} for it in named_sections(options) or (ALIASES[alias] if alias else PAGE_SECTIONS)}
+    for option in SECTION_OPTIONS:
+        if (value := getattr(options, option, None)) is None:
+            continue
+        if not (users := [it for it in sections if option in SECTIONS[it].defaults()]):
+            # Release 0.2.0 accepted these with any section.
+            if not alias and option not in ("seconds", "keys"):
+                parser.error(f"{flag_of(option)} is not an option of the selected sections: {', '.join(sections)}")
+            note(f"{flag_of(option)} has no effect on the selected sections: {', '.join(sections)}")
+        for name in users:
+            sections[name][option] = value
+    apply_alias_options(options, sections)
+    if options.old and "incr" in sections:
+        sections["incr"]["old"] = options.old
+    return sections
+
+
+def find_programs(parser: argparse.ArgumentParser, options: argparse.Namespace, sections: Selection) -> None:
+    needs = {"pawld", "pawl", *(program for it in sections for program in SECTIONS[it].needs)}
+    own = needs & {"pawld", "pawl", "pawl-load", "store_load"}
+    if options.peers and not (all(it.is_dir() for it in options.peers) and needs & {"redis-server", "etcd"}):
+        parser.error("--peers takes directories, and requires a section that runs Redis or etcd")
+    os.environ["PATH"] = os.pathsep.join([*(str(it.resolve()) for it in options.peers), os.environ["PATH"]])
+    if missing := sorted(it for it in own if not (options.bin / it).is_file()):
+        parser.error(f"programs are missing: run `ci/build release {' '.join(missing)}`")
+    if missing := sorted(it for it in needs - own if not shutil.which(it)):
+        parser.error(f"{', '.join(missing)} not found: run `ci/install bench`")
+    if options.old and not all((options.old / it).is_file() for it in ("pawld", "pawl")):
+        parser.error(f"--old: {options.old} does not hold pawld and pawl")
 
 
 def parse_options(description: str) -> Options:
     """An alias passes `--alias NAME` first."""
     words = sys.argv[1:]
     alias = words[1] if len(words) > 1 and words[0] == "--alias" and words[1] in ALIASES else None
-    offered = ALIASES[alias] if alias else list(SECTIONS)
+    offered = [*ALIASES[alias], *OPTIONAL_SECTIONS.get(alias, ())] if alias else list(SECTIONS)
     parser = make_parser(alias, offered, description)
     options, unknown = parser.parse_known_intermixed_args(words[2:] if alias else words)
     if unknown:
@@ -98,20 +155,8 @@ def parse_options(description: str) -> Options:
         parser.error(f"the sections are {', '.join(offered)}")
     if options.write and options.sections:
         parser.error(f"--write measures {', '.join(PAGE_SECTIONS)}, and takes no section")
-    sections: dict[str, dict[str, Any]] = {it: {} for it in options.sections or (offered if alias else PAGE_SECTIONS)}
-    for option in SECTION_OPTIONS:
-        if (value := getattr(options, option, None)) is not None:
-            if not (users := [it for it in sections if option in SECTIONS[it].defaults()]):
-                parser.error(f"{flag_of(option)} is not an option of the selected sections: {', '.join(sections)}")
-            for name in users:
-                sections[name][option] = value
-    needs = {"pawld", "pawl", *(program for it in sections for program in SECTIONS[it].needs)}
-    own = needs & {"pawld", "pawl", "pawl-load", "store_load"}
-    if options.peers and not (all(it.is_dir() for it in options.peers) and needs & {"redis-server", "etcd"}):
-        parser.error("--peers takes directories, and requires a section that runs Redis or etcd")
-    os.environ["PATH"] = os.pathsep.join([*(str(it.resolve()) for it in options.peers), os.environ["PATH"]])
-    if missing := sorted(it for it in needs - own if not shutil.which(it)):
-        parser.error(f"{', '.join(missing)} not found: run `ci/install bench`")
-    if missing := sorted(it for it in own if not (options.bin / it).is_file()):
-        parser.error(f"programs are missing: run `ci/build release {' '.join(missing)}`")
-    return Options(options.bin, sections, options.write)
+    if options.json and (options.json.is_dir() or not os.access(options.json.parent, os.W_OK)):
+        parser.error(f"--json: cannot write {options.json}")
+    sections = select(parser, options, alias)
+    find_programs(parser, options, sections)
+    return Options(options.bin, sections, options.write, options.json, None if "incr" in sections else options.old)

@@ -2,15 +2,18 @@
 
 import contextlib
 import itertools
+import json
 import math
 import pathlib
 import signal
+import subprocess
 import tempfile
 import time
 from collections.abc import Iterator, Sequence
 from typing import Any
 
-from cluster import network, nodes, pauses, probe
+from cluster import campaign, network, nodes, pauses, probe
+from report_groups import running_groups
 from report_loads import run, running_cluster
 
 # The number of nodes in each.
@@ -40,6 +43,26 @@ def failover(programs: pathlib.Path, rounds: int = 20, signals: Sequence[str] = 
             results = [[one_round(it, count, name) for count, it in clusters.items()] for _ in range(rounds)]
             for count, own in zip(clusters, zip(*results)):
                 yield f"| SIG{name} | {count} | {' | '.join(map(pauses.cell, zip(*own)))} |"
+
+
+def busy(programs: pathlib.Path, seconds: float = 60, groups: Sequence[int] = (1, 16)) -> Iterator[str]:
+    """Elections and failed calls while eight busy loops compete with the nodes for the cores. None should occur."""
+    def terms(cluster: Any) -> int:
+        return sum(it["term"] for it in pauses.groups_of(cluster))
+
+    with contextlib.ExitStack() as stack:
+        clusters = [stack.enter_context(running_groups(programs, count)) for count in groups]
+        before = list(map(terms, clusters))
+        for _ in range(8):
+            stack.callback(stack.enter_context(nodes.start(["sh", "-c", "while :; do :; done"])).kill)
+        loads = [nodes.start([programs / "pawl-load", "--endpoints", it.endpoints, "--clients", "4", "--rate", "200",
+                              "--seconds", str(seconds), "--json"], stdout=subprocess.PIPE) for it in clusters]
+        for count, cluster, had, load in zip(groups, clusters, before, loads):
+            campaign.require(output := load.communicate()[0], "pawl-load failed")
+            result = json.loads(output)
+            yield (f"groups {count}: {terms(cluster) - had} elections in {seconds:g} s; {result['ok']} numbers, "
+                   f"{result['failed'] + result['unknown']} calls failed, "
+                   f"the longest {result['latency_ms']['max']:.0f} ms")
 
 
 def partition(programs: pathlib.Path, cluster: Any, scenario: str, groups: int) -> tuple[float, float, float]:

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Any
 
 from cluster import campaign, pipeline, probe
-from report_loads import memory_mb, pipe, run, running_cluster
+from report_loads import memory_mb, pipe, run, running_cluster, scaled
 
 VALUE_BYTES = 4096
 PIPELINE = 256
@@ -28,29 +28,32 @@ def restart(node: Any) -> str:
     return f"serves after {1000 * seconds:.0f} ms, {memory_of(node)}"
 
 
-def after_operations(programs: pathlib.Path, rounds: int = 4, keys: Sequence[int] = (100_000,)) -> Iterator[str]:
+def after_operations(programs: pathlib.Path, rounds: int = 4, keys: Sequence[int] = (100_000,),
+                     folder: pathlib.Path | None = None) -> Iterator[str]:
     """Restarts after every --keys requests on one sequence, with and without idempotency keys."""
     for count, mode in ((count, mode) for count in keys for mode in ("on", "off")):
-        with running_cluster(programs, 1) as cluster:
+        with running_cluster(programs, 1, kept_in=folder) as cluster:
             for number in range(1, rounds + 1):
                 run(programs / "pawl-load", "--endpoints", cluster.endpoints, "--clients", 256, "--keys", mode,
                     "--ops", count, "--seconds", 600)
                 yield f"{number * count:,} requests, idempotency keys {mode}: {restart(cluster.nodes[0])}"
 
 
-def with_sequences(programs: pathlib.Path, rounds: int = 4, keys: Sequence[int] = (1_000_000,)) -> Iterator[str]:
+def with_sequences(programs: pathlib.Path, rounds: int = 4, keys: Sequence[int] = (1_000_000,),
+                   folder: pathlib.Path | None = None) -> Iterator[str]:
     """Restarts with --keys sequences, created in random order."""
     for count in keys:
-        with running_cluster(programs, 1) as cluster:
+        with running_cluster(programs, 1, kept_in=folder) as cluster:
             pipe(cluster.nodes[0].resp[1], (f"INCR counter:{it:012}" for it in random.sample(range(count), count)))
             for _ in range(rounds):
                 yield f"{count:,} sequences: {restart(cluster.nodes[0])}"
 
 
-def with_records(programs: pathlib.Path, rounds: int = 4, keys: Sequence[int] = (10_000_000,)) -> Iterator[str]:
+def with_records(programs: pathlib.Path, rounds: int = 4, keys: Sequence[int] = (10_000_000,),
+                 folder: pathlib.Path | None = None) -> Iterator[str]:
     """Restarts with --keys UUIDv7 idempotency records. After each, a retry must get its first response."""
     for count in keys:
-        with running_cluster(programs, 1) as cluster:
+        with running_cluster(programs, 1, kept_in=folder) as cluster:
             node, request = cluster.nodes[0], f"SEQ.NEXT n KEY {pipeline.key()}"
             _, first = pipeline.Client(0, [node.resp]).ask(["SEQ.CREATE n", request])
             yield f"no records: {memory_of(node)}"
@@ -59,6 +62,19 @@ def with_records(programs: pathlib.Path, rounds: int = 4, keys: Sequence[int] = 
             for _ in range(rounds):
                 yield f"{count:,} records: {restart(node)}"
                 campaign.require(pipeline.Client(0, [node.resp]).ask([request]) == [first], "a record was lost")
+
+
+def with_rows(programs: pathlib.Path, rounds: int = 4, scale: float = 1,
+              folder: pathlib.Path | None = None) -> Iterator[str]:
+    """Restarts with five million sequences that have 16-byte names, and with 2 GiB of 1 KiB names. Each is counted."""
+    for count, name_bytes in (scaled(5_000_000, scale), 16), (scaled(1 << 21, scale), 1024):
+        with running_cluster(programs, 1, flags=["--quota-mb", "8192"], kept_in=folder) as cluster:
+            node, numbers = cluster.nodes[0], random.sample(range(count), count)
+            for first in range(0, count, 100_000):
+                pipe(node.resp[1], (f"INCR {it:0{name_bytes}}" for it in numbers[first:first + 100_000]))
+            for _ in range(rounds):
+                yield f"{count:,} names of {name_bytes} bytes: {restart(node)}"
+                campaign.require(probe.ask_once(node.resp, "DBSIZE", timeout_s=TIMEOUT_S) == count, "a name was lost")
 
 
 def bulk(data: bytes) -> bytes:

@@ -14,7 +14,7 @@ import report_pauses
 import report_restarts
 import report_service
 import report_store
-from report_loads import Row, Settings
+from report_loads import GO_PATH, Row, Settings
 
 Measure = Callable[..., Iterator[Row | str]]
 Load = Callable[[Settings], Iterator[Row]]
@@ -45,11 +45,30 @@ def parts_of(load: Load, *parts: str) -> Measure:
     return measure
 
 
+def etcd_workload(part: str) -> Measure:
+    def measure(programs: pathlib.Path, seconds: float = 3, rounds: int = 3, clients: int = 64) -> Iterator[Row]:
+        return report_loads.etcd_api(Settings(programs, seconds, [], rounds, [part], clients=clients))
+    return measure
+
+
+def store_workload(part: str) -> Measure:
+    def measure(programs: pathlib.Path, seconds: float = 3, rounds: int = 3, scale: float = 1,
+                secure: bool = False) -> Iterator[Row]:
+        return report_loads.native_api(Settings(programs, seconds, [], rounds, [part], scale, secure))
+    return measure
+
+
+def locks(programs: pathlib.Path, seconds: float = 3, rounds: int = 3, clients: int = 64, rivals: int = 100,
+          keepers: int = 16, leases: int = 10_000, go_path: pathlib.Path = GO_PATH) -> Iterator[Row]:
+    return report_loads.native_api(Settings(programs, seconds, [], rounds, ["locks"], clients=clients, rivals=rivals,
+                                            keepers=keepers, leases=leases, go_path=go_path))
+
+
 REDIS_TOOLS = ("redis-benchmark", "redis-cli")
 REDIS = ("redis-server", *REDIS_TOOLS)
 ETCD = ("etcd", "go")
 GRPC = (*ETCD, "store_load", "pawl-load")
-ETCD_PARTS = ("put", "range", "cas", "pause")
+ETCD_WORKLOADS = ("put", "range", "cas")
 
 PAGE_SECTIONS = {
     "redis-one": Section(with_sizes(functools.partial(report_loads.against_redis, node_count=1)), REDIS, "Redis",
@@ -61,11 +80,11 @@ PAGE_SECTIONS = {
 }
 SECTIONS = {
     **PAGE_SECTIONS,
-    **{part: Section(parts_of(report_loads.etcd_api, part), ETCD, "etcd", "A row of section etcd.")
-       for part in ETCD_PARTS},
-    **{part: Section(parts_of(report_loads.native_api, part), ["etcd", "store_load"], "etcd", "Rows of section grpc.")
+    **{part: Section(etcd_workload(part), ETCD, "etcd", "A row of section etcd.") for part in ETCD_WORKLOADS},
+    "pause": Section(parts_of(report_loads.etcd_api, "pause"), ETCD, "etcd", "A row of section etcd."),
+    **{part: Section(store_workload(part), ["etcd", "store_load"], "etcd", "Rows of section grpc.")
        for part in ("keys", "transfers", "watch")},
-    "locks": Section(parts_of(report_loads.native_api, "locks"), GRPC, "etcd", "Rows of section grpc."),
+    "locks": Section(locks, GRPC, "etcd", "Rows of section grpc."),
     "ephemeral": Section(report_store.ephemeral, ["store_load"], "Persistent keys"),
     "sequential": Section(report_store.sequential, ["store_load", "java", "javac"], "ZooKeeper"),
     "streams": Section(report_store.streams, ["store_load", *REDIS], "Redis"),
@@ -81,8 +100,10 @@ SECTIONS = {
     "operations": Section(report_restarts.after_operations, ["pawl-load"]),
     "sequences": Section(report_restarts.with_sequences, REDIS_TOOLS),
     "records": Section(report_restarts.with_records, REDIS_TOOLS),
+    "rows": Section(report_restarts.with_rows, REDIS_TOOLS),
     "cache": Section(report_restarts.beyond_cache),
     "failover": Section(report_pauses.failover, ["pawl-load"]),
+    "busy": Section(report_pauses.busy, ["pawl-load"]),
     "partitions": Section(report_pauses.partitions, ["pawl-load"]),
     "overload": Section(report_service.overload, ["pawl-load"]),
     "leases": Section(report_service.leases),
@@ -93,9 +114,11 @@ SECTIONS = {
 # Without arguments, an alias runs all of its sections.
 ALIASES = {
     "compare": ("redis-one", "redis", "put"),
-    "etcd": ETCD_PARTS,
+    "etcd": (*ETCD_WORKLOADS, "pause"),
     "store": ("ephemeral", "keys", "watch", "transfers", "sequential", "streams", "set", "memory", "backup", "incr"),
     "groups": ("idle", "balance", "share", "speed", "apart"),
     "restart": ("operations", "sequences"),
     **{it: (it,) for it in ("attack", "cache", "failover", "leases", "locks", "overload", "partitions", "pipelines")},
 }
+# An alias runs these only when they are named.
+OPTIONAL_SECTIONS = {"failover": ("busy",), "restart": ("records", "rows")}

@@ -16,7 +16,6 @@ from cluster import campaign, pipeline, probe
 from report_loads import Figure, Row, Settings, alternate, cpu_percent, running_cluster
 
 DEPTH = 16
-LEASE_MS = "60000"
 LEASE_BATCH = 1000
 
 
@@ -43,15 +42,16 @@ def overload(programs: pathlib.Path, seconds: float = 2, rounds: int = 3) -> Ite
             yield f"recovered after {time.monotonic() - ended:.1f} s"
 
 
-def leases(programs: pathlib.Path, seconds: float = 40, keys: Sequence[int] = (100_000,)) -> Iterator[str]:
-    """CPU use while one connection renews each of --keys leases of 60 s every 20 s, up to 1,000 per request.
+def leases(programs: pathlib.Path, seconds: float = 40, keys: Sequence[int] = (100_000,), lease: int = 60,
+           every: int = 20) -> Iterator[str]:
+    """CPU use while one connection renews each of --keys leases, up to 1,000 per request.
     The measurement starts when all have been renewed once."""
     def renew(length: float) -> None:
         began = time.monotonic()
         for second in range(math.ceil(length)):
-            due = granted[second % 20::20]
+            due = granted[second % every::every]
             for batch in (due[at:at + LEASE_BATCH] for at in range(0, len(due), LEASE_BATCH)):
-                renewed = connection.ask("LEASE.KEEPALIVE", LEASE_MS, *itertools.chain(*batch)).count(1)
+                renewed = connection.ask("LEASE.KEEPALIVE", str(1000 * lease), *itertools.chain(*batch)).count(1)
                 campaign.require(renewed == len(batch), "a lease was lost")
             time.sleep(max(0, began + min(second + 1, length) - time.monotonic()))
         campaign.require(time.monotonic() - began <= 1.05 * length, "the renewals fell behind their schedule")
@@ -62,11 +62,11 @@ def leases(programs: pathlib.Path, seconds: float = 40, keys: Sequence[int] = (1
             client = pipeline.Client(0, [leader.resp])
             for first in range(0, count, LEASE_BATCH):
                 names = [f"lease-{it}" for it in range(first, min(first + LEASE_BATCH, count))]
-                tokens = client.ask([f"LEASE.GRANT {name} {LEASE_MS} KEY {pipeline.key()}" for name in names])
+                tokens = client.ask([f"LEASE.GRANT {name} {1000 * lease} KEY {pipeline.key()}" for name in names])
                 campaign.require(all(it.startswith(":") for it in tokens), f"a lease was refused: {min(tokens)}")
                 granted += zip(names, (it[1:] for it in tokens))
             with probe.Connection(leader.resp, 20) as connection:
-                renew(20)
+                renew(every)
                 used = cpu_percent(cluster, lambda: renew(seconds))
             yield f"{count:,} leases, per node: {used} of a core; node {leader.id} leads"
 
