@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "core/base/plural.h"
 #include "real/backup/file.h"
 #include "real/base/random_choices.h"
 #include "real/cli/backup_rotation.h"
@@ -182,8 +183,8 @@ int report_backup(Format format, std::string_view verb, const std::string& path,
                        {"cluster_name", header.cluster_name()},
                        {"time", result->time()}},
                       0);
-  return print(fmt::format("{} {}: {} bytes, {} groups of cluster {} as of {}\n", verb, path, result->bytes(),
-                           header.groups(), header.cluster_name(), result->time()),
+  return print(fmt::format("{} {}: {} bytes, {} of cluster {} as of {}\n", verb, path, result->bytes(),
+                           quantity(header.groups(), "group"), header.cluster_name(), result->time()),
                0);
 }
 

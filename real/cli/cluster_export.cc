@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/plural.h"
 #include "core/machine/store/operations.h"
 #include "core/machine/validate.h"
 #include "core/wire/utf8.h"
@@ -28,10 +29,10 @@ class ClusterExport {
     if (!done) return report(done.error());
     if (unknown_ttl_count_ > 0)
       write_error(
-          fmt::format("pawl: {} keys have changed since the snapshot, so they are exported without a time to "
-                      "live; to get "
+          fmt::format("pawl: {} changed since the snapshot, so {} exported without a time to live; to get "
                       "it, take a backup and export with --from and --as-of\n",
-                      unknown_ttl_count_));
+                      quantity(unknown_ttl_count_, "key") + (unknown_ttl_count_ == 1 ? " has" : " have"),
+                      unknown_ttl_count_ == 1 ? "it is" : "they are"));
     const int code = output_.finish();
     if (!lacks_sequences_) return code;
     write_error(

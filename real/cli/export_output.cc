@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "core/base/plural.h"
 #include "real/cli/output.h"
 
 namespace pawl::real::cli {
@@ -36,7 +37,7 @@ void ExportOutput::flush() {
 }
 
 std::string ExportOutput::counts() const {
-  return fmt::format("{} keys and {} sequences", key_count_, sequence_count_);
+  return fmt::format("{} and {}", quantity(key_count_, "key"), quantity(sequence_count_, "sequence"));
 }
 
 }  // namespace pawl::real::cli

@@ -7,6 +7,7 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
+#include "core/base/plural.h"
 #include "core/machine/store/operations.h"
 #include "core/recovery/suspension.h"
 #include "real/cli/output.h"
@@ -63,7 +64,7 @@ std::expected<int, Error> resume_all_sequences(SuspendedSequences& sequences, co
   const auto skipped = sequences.skip(skip);
   if (!skipped) return std::unexpected(skipped.error());
   if (const auto left = sequences.list(1); !left) return std::unexpected(left.error());
-  std::string text = fmt::format("resumed {} sequences", skipped->resumed);
+  std::string text = "resumed " + quantity(skipped->resumed, "sequence");
   for (const std::string& name : skipped->too_short)
     text += fmt::format("\n{} stays suspended: it has too few values left for this skip",
                         resume_json(name, true));

@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
+#include "core/base/plural.h"
 #include "core/wire/store_api.h"
 #include "core/wire/utf8.h"
 #include "real/cli/store_table.h"
@@ -159,8 +160,9 @@ std::string ranges_text(const v1::ListRangesReply& list) {
     const auto bound = [](const std::string& key, const char* open) {
       return key.empty() ? open : '"' + escape_bytes(key) + '"';
     };
-    text += fmt::format("{} to {}: group {}, {} keys, {} bytes{}\n", bound(range.start(), "start"),
-                        bound(range.end(), "end"), range.group(), range.keys(), range.bytes(),
+    text += fmt::format("{} to {}: group {}, {}, {}{}\n", bound(range.start(), "start"),
+                        bound(range.end(), "end"), range.group(), quantity(range.keys(), "key"),
+                        quantity(range.bytes(), "byte"),
                         range.has_moving_to() ? fmt::format(", moving to group {}", range.moving_to()) : "");
   }
   return list.middle().empty() ? text : fmt::format("{}middle {}\n", text, escape_bytes(list.middle()));

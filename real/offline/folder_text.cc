@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/member_id.h"
+#include "core/base/plural.h"
 
 namespace pawl::real {
 namespace {
@@ -79,8 +80,8 @@ std::string group_text(const GroupView& group, const GroupTotals& state) {
           : fmt::format("log: entries {} to {}, last term {}\n", first, last.index.value, last.term.value);
   text += fmt::format("checkpoint: at entry {}\n", boot.raft.applied.value);
   if (const auto store = state.store; store.bytes + store.history_bytes + store.holds > 0)
-    text += fmt::format("store: {} keys in {} bytes, {} bytes of history, {} holds of open transactions\n",
-                        store.keys, store.bytes, store.history_bytes, store.holds);
+    text += fmt::format("store: {} in {} bytes, {} bytes of history, {} holds of open transactions\n",
+                        quantity(store.keys, "key"), store.bytes, store.history_bytes, store.holds);
   return text + fmt::format(
                     "after the last entry: {} sequences, {} lock holders and waiters, {} idempotency "
                     "records, digest {}\n",

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/plural.h"
 #include "core/recovery/lost_writes.h"
 #include "real/base/clock.h"
 #include "real/disk/members_file.h"
@@ -115,8 +116,8 @@ std::string completeness_advice(const Recovered& recovered) {
         "WARNING: some of the data directories are copies. If a node ran after its copy was made, sequence "
         "values will repeat: discard the result and recover again with --stale.\n";
   if (recovered.level >= kStoreLevel)
-    text += fmt::format("Recovered {} keys, then settled {} holds of open transactions.\n", recovered.keys,
-                        recovered.holds.count);
+    text += fmt::format("Recovered {}, then settled {} of open transactions.\n",
+                        quantity(recovered.keys, "key"), quantity(recovered.holds.count, "hold"));
   return text;
 }
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/plural.h"
 #include "real/backup/replay.h"
 #include "real/base/defaults.h"
 #include "real/offline/recovered_directory.h"
@@ -29,8 +30,9 @@ constexpr RecoverySyntax kRestoreSyntax{
     .is_restore = true};
 
 std::string describe_backup(const backup::Replayed& replayed) {
-  return fmt::format("{} sequences and {} keys in {} groups, as of {}", replayed.sequences, replayed.keys,
-                     replayed.states.size(), replayed.contents.time());
+  return fmt::format("{} and {} in {}, as of {}", quantity(replayed.sequences, "sequence"),
+                     quantity(replayed.keys, "key"), quantity(replayed.states.size(), "group"),
+                     replayed.contents.time());
 }
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "core/base/address.h"
+#include "core/base/plural.h"
 #include "real/cli/etcd/copier.h"
 #include "real/cli/etcd/size_check.h"
 #include "real/cli/output.h"
@@ -64,7 +65,7 @@ void check_target(const store::SpaceReply& space, etcd_import::Source& source, e
   const auto refuse = [](const std::string& reason) {
     throw Failure{{ErrorCode::Conflict, reason + "; import into a new cluster"}};
   };
-  if (space.keys != 0) refuse(fmt::format("pawl's space etcd already holds {} keys", space.keys));
+  if (space.keys != 0) refuse(fmt::format("pawl's space etcd already holds {}", quantity(space.keys, "key")));
   target.for_each_lease([&](const etcd::Lease&) { refuse("pawl's etcd port already has leases"); });
   const std::uint64_t revision = source.header().revision;
   // The keys need a revision at which nobody has seen the space empty.
@@ -95,8 +96,8 @@ int import_etcd(etcd_import::Target& target, const Flags& flags, const EtcdComma
         etcd_import::check_sizes(source, flags, space.importing ? space.bytes : 0);
     if (command.is_dry_run)
       return report(flags, {{"keys", sizes.keys}, {"bytes", sizes.payload_bytes}, {"leases", sizes.leases}},
-                    fmt::format("{} keys of {} bytes and {} leases fit; nothing was changed", sizes.keys,
-                                sizes.payload_bytes, sizes.leases));
+                    fmt::format("{} of {} and {} fit; nothing was changed", quantity(sizes.keys, "key"),
+                                quantity(sizes.payload_bytes, "byte"), quantity(sizes.leases, "lease")));
   }
   try {
     etcd_import::Copier copier(source, target);
@@ -108,8 +109,8 @@ int import_etcd(etcd_import::Target& target, const Flags& flags, const EtcdComma
           "pawl: etcd has moved on to revision {}; its changes after revision {} are not copied\n",
           done.source_revision, done.revision));
     return report(flags, {{"keys", done.keys}, {"leases", done.leases}, {"revision", done.revision}},
-                  fmt::format("imported {} keys and {} leases; both sides were equal at revision {}",
-                              done.keys, done.leases, done.revision));
+                  fmt::format("imported {} and {}; both sides were equal at revision {}",
+                              quantity(done.keys, "key"), quantity(done.leases, "lease"), done.revision));
   } catch (Failure& failure) {
     if (target.is_importing())
       failure.error.detail +=
@@ -175,7 +176,8 @@ std::expected<int, Error> run_etcd_command(api::Session& session, const Flags& f
     return std::unexpected(Error{ErrorCode::NotFound, "no import is under way"});
   const std::uint64_t deleted = target.abandon();
   return report(flags, {{"deleted", deleted}},
-                fmt::format("the import is abandoned; {} keys were deleted", deleted));
+                fmt::format("the import is abandoned; {} {} deleted", quantity(deleted, "key"),
+                            deleted == 1 ? "was" : "were"));
 } catch (const Failure& failure) {
   return std::unexpected(failure.error);
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/plural.h"
+
 namespace pawl::real::cli::etcd_import {
 namespace {
 
@@ -156,7 +158,7 @@ std::uint64_t Target::abandon() {
   ProgressLine line;
   for_each_key("", "", [&](const store::KeyValue& entry) {
     stage_deletion(entry.key);
-    line.show("deleted {} keys", ++count);
+    line.show("deleted {}", quantity(++count, "key"));
   });
   flush();
   for_each_lease([&](const etcd::Lease& lease) { stage_lease_removal(lease.id); });

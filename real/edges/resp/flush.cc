@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/check.h"
+#include "core/base/plural.h"
 #include "real/edges/resp/asks.h"
 
 namespace pawl::real::resp {
@@ -75,8 +76,8 @@ std::optional<node::Ask> Flush::skip_to_old_key(const store::ScanKeysReply& page
 void Flush::add_failure(std::string& out, const Error& error) const {
   if (deleted_count_ == 0) return add_error(out, error);
   // The error's own code might say that nothing was changed.
-  add_error(out, fmt::format("ERR FLUSHDB stopped after deleting {} keys, send it again: {}: {}",
-                             deleted_count_, name(error.code), error.detail));
+  add_error(out, fmt::format("ERR FLUSHDB stopped after deleting {}, send it again: {}: {}",
+                             quantity(deleted_count_, "key"), name(error.code), error.detail));
 }
 
 }  // namespace pawl::real::resp

@@ -106,7 +106,7 @@ class Quick(RangeTest):
         run(f"range split ranged:c m --group {other}")
         space.settled()
         self.assertEqual(run("range list ranged:c"),
-                         f'start to "m": group {home}, 0 keys, 0 bytes\n"m" to end: group {other}, 1 keys, 5 bytes\n')
+                         f'start to "m": group {home}, 0 keys, 0 bytes\n"m" to end: group {other}, 1 key, 5 bytes\n')
         self.assertIn("same group", run("range merge ranged:c m", code=1))
         run(f"range move ranged:c --group {other}")
         space.settled()

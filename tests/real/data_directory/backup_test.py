@@ -217,7 +217,7 @@ class Quick(BackupTest):
         ask(node, "SET key precious")
         self.pawl(node, "backup", self.file)
         self.assertIn("3 groups", self.pawl(node, "verify-backup", self.file))
-        self.assertIn("1 keys", self.pawld("restore", "--check", self.file))
+        self.assertIn("1 key in", self.pawld("restore", "--check", self.file))
         good = self.file.read_bytes()
         frames = frames_of(good)
         bad, into = self.directory() / "bad", self.directory() / "new"
