@@ -10,6 +10,7 @@
 #include <cstring>
 #include <filesystem>
 
+#include "core/base/help_layout.h"
 #include "real/base/failure.h"
 #include "real/cli/output.h"
 #include "real/cli/words.h"
@@ -162,7 +163,7 @@ int run_certs(int argc, const char* const* argv) {
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {
-    return write_out(app.help(), 0);
+    return write_out(lay_out_help(app.help()), 0);
   } catch (const CLI::ParseError& error) {
     return certs_failure(kExitUsage, fmt::format("{}; see pawl certs --help", error.what()));
   }

@@ -57,6 +57,7 @@ struct Arguments {
   bool clock = false;
   bool create = false;
   bool in_memory = false;
+  bool ephemeral = false;
   /// What stands behind --.
   std::vector<std::string> program;
 };
@@ -96,7 +97,10 @@ std::expected<Arguments, std::string> sort_arguments(const Usage& usage, std::sp
       sorted.create = true;
       continue;
     }
-    if (word == "--ephemeral" && usage.word.contains("lock")) continue;
+    if (word == "--ephemeral" && usage.word.contains("lock")) {
+      sorted.ephemeral = true;
+      continue;
+    }
     if (word == "--in-memory" && usage.arguments.contains(word)) {
       sorted.in_memory = true;
       continue;
@@ -338,6 +342,10 @@ std::expected<Command, std::string> read_command_words(std::span<const std::stri
     if (*times < 1) return wrong(fmt::format("--times is {}: must be at least 1", *times));
     command.lock.times = static_cast<std::uint64_t>(*times);
   }
+  if (arguments->ephemeral && !arguments->in_memory)
+    command.notes.emplace_back(
+        "--ephemeral has no effect, and the lock is persistent; for a lock in the leader's memory, use "
+        "--in-memory");
   if (usage->verb == Verb::Timestamp) command.name = kTimestamps;
   if (!plain.empty()) command.name = plain.front();
   const bool takes_plain_key = usage->verb == Verb::Next || usage->verb == Verb::Reserve ||

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "core/base/address.h"
+#include "core/base/help_layout.h"
 #include "core/base/version.h"
 #include "real/base/defaults.h"
 #include "real/cli/help.h"
@@ -67,9 +68,11 @@ std::string footer() {
   std::string text = "Commands, for the shell or the command line (pawl next-sequence orders):\n";
   for (const Usage& usage : usages()) {
     if (usage.meaning.empty()) continue;
-    text += fmt::format("  {} {}\n        {}\n", usage.word, usage.arguments, usage.meaning);
+    text += wrap_words("  ", fmt::format("{} {}", usage.word, usage.arguments), 12);
+    text += fmt::format("        {}\n", usage.meaning);
   }
-  text += "  certs DIR [--node HOST[,HOST...]]... [--client NAME]... [--valid-for DURATION]\n";
+  text +=
+      wrap_words("  ", "certs DIR [--node HOST[,HOST...]]... [--client NAME]... [--valid-for DURATION]", 12);
   text += "        create a CA and TLS certificates (only as the first argument of pawl)\n";
   text += "pawl COMMAND --help shows the OPTIONS of a command, and an example.\n";
   text += "Lock commands can also be written as flags: pawl --lock deploy 30s.\n";
@@ -293,10 +296,10 @@ std::expected<Flags, Failure> read_flags(int argc, const char* const* argv) {
     const StoreSyntax* syntax = find_store_command(command);
     const std::string help =
         command.empty() ? "" : help_text(syntax == nullptr ? command.front() : syntax->word);
-    return std::unexpected(Failure{0, help.empty() ? overview_text() : help});
+    return std::unexpected(Failure{0, help.empty() ? overview_text() : lay_out_help(help)});
   } catch (const CLI::CallForAllHelp&) {
     app.footer(footer());
-    return std::unexpected(Failure{0, app.help()});
+    return std::unexpected(Failure{0, lay_out_help(app.help())});
   } catch (const CLI::CallForVersion& version) {
     return std::unexpected(Failure{0, version.what()});
   } catch (const CLI::ParseError& error) {

@@ -1,20 +1,17 @@
 #include "real/cli/help.h"
 
-#include <absl/strings/str_split.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <utility>
 
+#include "core/base/help_layout.h"
 #include "real/base/defaults.h"
 #include "real/cli/command.h"
 #include "real/cli/store_table.h"
 
 namespace pawl::real::cli {
 namespace {
-
-constexpr std::size_t kScreenColumns = 80;
 
 constexpr std::string_view kTopics[] = {"Keys",    "Streams",  "Sequences", "Locks", "Transactions",
                                         "Cluster", "Recovery", "Security",  "Shell"};
@@ -123,17 +120,6 @@ void add_once(std::vector<std::string>& words, std::string_view word) {
   if (std::ranges::count(words, word) == 0) words.emplace_back(word);
 }
 
-/// Fills lines of the screen's width. Every line but the first begins with `indent` spaces.
-std::string wrapped(std::string line, std::string_view words, std::size_t indent) {
-  std::string text;
-  for (const std::string_view word : std::vector<std::string>(absl::StrSplit(std::string(words), ' '))) {
-    if (line.size() + 1 + word.size() > kScreenColumns)
-      text += std::exchange(line, std::string(indent - 1, ' ')) + "\n";
-    line.append(" ").append(word);
-  }
-  return text + line + "\n";
-}
-
 std::string examples_of(std::string_view command, Verb verb) {
   const bool needs_shell =
       verb == Verb::Begin || verb == Verb::Commit || verb == Verb::Rollback || verb == Verb::Quit;
@@ -150,7 +136,7 @@ std::string command_list() {
     text += fmt::format("{}{}:\n", text.empty() ? "" : "\n", topic);
     for (const Usage& usage : usages())
       if (topic_of(usage) == topic && !usage.meaning.empty())
-        text += fmt::format("{} {}\n{}", usage.word, usage.arguments, wrapped("   ", usage.meaning, 4));
+        text += fmt::format("{} {}\n{}", usage.word, usage.arguments, wrap_words("    ", usage.meaning, 4));
   }
   return text;
 }
@@ -164,7 +150,7 @@ std::string overview_text() {
     for (const Usage& usage : usages())
       if (topic_of(usage) == topic && !usage.meaning.empty()) add_once(commands, first_word(usage.word));
     if (topic == "Security") commands.emplace_back("certs");
-    text += wrapped(fmt::format("  {:<13}", topic), fmt::format("{}", fmt::join(commands, " ")), 16);
+    text += wrap_words(fmt::format("  {:<14}", topic), fmt::format("{}", fmt::join(commands, " ")), 16);
   }
   return text + fmt::format(
                     "\n"
@@ -184,7 +170,7 @@ std::string help_text(std::string_view word) {
   const auto usage = std::ranges::find(all, word == "exit" ? "quit" : word, &Usage::word);
   if (usage == all.end()) return subcommand_help(word) + examples_of(word, Verb::Store);
   std::string text =
-      fmt::format("usage: {} {}\n{}", usage->word, usage->arguments, wrapped("   ", usage->meaning, 4));
+      fmt::format("usage: {} {}\n{}", usage->word, usage->arguments, wrap_words("    ", usage->meaning, 4));
   if (usage->arguments.contains("LEASE")) text += "\nA duration has a unit, as in 500ms, 10s or 1h30m.\n";
   return text + examples_of(usage->word, usage->verb);
 }

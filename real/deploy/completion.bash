@@ -14,14 +14,12 @@ _pawl_complete_client() {
 _pawl_complete() {
   local program=${COMP_WORDS[0]} current=${COMP_WORDS[COMP_CWORD]} help commands command='' word candidates=''
   help=$("$program" --help 2>/dev/null)
-  commands=$(sed -nE '/^(Subcommands|Commands)/I,$ s/^  ([a-z][a-z-]*).*/\1/p' <<<"$help")
-  if [[ $program == *pawld ]]; then commands=$(grep -oP '(`|^  )pawld \K[a-z]+' <<<"$help"); fi
+  commands=$(sed -nE '/^(Subcommands|Commands)/I,/^$/ s/^  ([a-z][a-z-]*).*/\1/p' <<<"$help")
   for word in "${COMP_WORDS[@]:1:COMP_CWORD-1}"; do
     if [ -z "$command" ] && grep -qxF -- "$word" <<<"$commands"; then command=$word; fi
   done
   if [[ $current == -* ]]; then
-    # Only pawl-sim has separate help texts for its commands.
-    if [[ -n $command && $program == *-sim ]]; then help=$("$program" "$command" --help 2>/dev/null); fi
+    if [[ -n $command ]]; then help=$("$program" "$command" --help 2>/dev/null); fi
     candidates=$(grep -oE -- '--[a-z][a-z0-9-]*' <<<"$help")
   elif [[ -z $command && ${COMP_WORDS[COMP_CWORD - 1]} != -* ]]; then
     candidates=$commands

@@ -9,12 +9,12 @@ from collections.abc import Iterator
 SUMMARIES = {
     "pawl": "command-line client of the pawl coordination service",
     "pawl-check": "check a history for linearizability or transaction isolation",
-    "pawl-sim": "deterministic simulator of a pawl cluster",
+    "pawl-sim": "deterministic simulator of distributed programs",
     "pawld": "node of the pawl coordination service",
 }
 # Finds, in a program's help, the commands that have a --help of their own.
 COMMANDS = {"pawl": r"^  ([a-z][\w-]*(?: [a-z]+)?) .*\[OPTIONS\]$", "pawl-sim": r"^  ([a-z]+)  ",
-            "pawld": r"`pawld ([a-z]+)"}
+            "pawld": r"^  ([a-z]+)  "}
 ESCAPES = str.maketrans({"\\": r"\e", "-": r"\-", "'": r"\(aq", "`": r"\(ga", '"': r"\(dq", "^": r"\(ha"})
 
 

@@ -12,6 +12,7 @@
 #include "real/offline/migration.h"
 #include "real/offline/recovery.h"
 #include "real/offline/restore.h"
+#include "real/options/help.h"
 
 namespace pawl::real {
 namespace {
@@ -60,10 +61,7 @@ Failure inspect(std::span<const char* const> words) {
   return Failure{0, format == "json" ? folder_json(*view, *totals) : folder_text(*view, *totals)};
 }
 
-}  // namespace
-
-std::optional<Failure> run_offline(std::span<const char* const> words) {
-  if (words.empty()) return std::nullopt;
+std::optional<Failure> run_command(std::span<const char* const> words) {
   const std::string_view command = words.front();
   if (command == "inspect") return inspect(words.subspan(1));
   if (command != "recover" && command != "migrate" && command != "restore") return std::nullopt;
@@ -78,6 +76,17 @@ std::optional<Failure> run_offline(std::span<const char* const> words) {
   if (!recovery) return recovery.error();
   const auto told = recover(*recovery, progress);
   return told ? Failure{0, *told} : told.error();
+}
+
+}  // namespace
+
+std::optional<Failure> run_offline(std::span<const char* const> words) {
+  if (words.empty()) return std::nullopt;
+  std::optional<Failure> result = run_command(words);
+  // A command responds to --help with its usage.
+  if (result && result->exit_code == 0 && result->what.starts_with("usage: pawld "))
+    result->what = offline_command_help(words.front(), result->what);
+  return result;
 }
 
 }  // namespace pawl::real

@@ -23,6 +23,7 @@
 #include "real/options/config.pb.h"
 #include "real/options/dev_options.h"
 #include "real/options/flags.h"
+#include "real/options/help.h"
 #include "real/options/storage_options.h"
 #include "real/options/tls_options.h"
 
@@ -277,6 +278,15 @@ std::expected<Config, std::string> assemble(const ConfigFile& given, const Numbe
   return config;
 }
 
+std::vector<FlagHelp> flags_of(const CLI::App& app) {
+  std::vector<FlagHelp> flags;
+  for (const CLI::Option* option : app.get_options())
+    flags.push_back({.names = option->get_name(false, true),
+                     .value_type = option->get_type_name(),
+                     .description = option->get_description()});
+  return flags;
+}
+
 }  // namespace
 
 std::expected<std::map<NodeId, Address>, std::string> parse_members(const std::vector<std::string>& texts) {
@@ -317,11 +327,11 @@ std::expected<std::map<NodeId, Address>, std::string> parse_members(const std::v
 }
 
 std::expected<Config, Failure> read_config(int argc, const char* const* argv, const Numbers& defaults) {
-  CLI::App app{
-      "pawld: a node of the pawl coordination service. Without flags it runs a single-node cluster."};
+  CLI::App app;
   ConfigFile flags;
   std::string file;
-  app.set_version_flag("--version", std::string("pawld ") + program_version());
+  app.set_help_flag("-h,--help", "print this text");
+  app.set_version_flag("--version", std::string("pawld ") + program_version(), "print the version");
   app.add_option("--config", file,
                  "configuration file in protobuf text format, with fields named after these flags");
   bool is_dev = false;
@@ -331,17 +341,11 @@ std::expected<Config, Failure> read_config(int argc, const char* const* argv, co
       "run a test server: in memory, on free ports of all protocols, which it prints as one JSON line");
   app.add_flag("--stop-on-eof", stops_on_eof,
                "stop when standard input ends, as when the parent process dies");
-  app.footer(
-      "Offline commands: `pawld inspect DIR` verifies a stopped node's data directory; `pawld recover` "
-      "creates a new cluster from surviving data directories after quorum loss; `pawld restore` creates one "
-      "from a backup file; `pawld migrate` converts "
-      "data directories of format 1. Under a cgroup memory limit below 4 GiB, the default memory budgets "
-      "shrink in proportion.");
   declare_flags(app, flags);
   try {
     app.parse(argc, argv);
   } catch (const CLI::CallForHelp&) {
-    return std::unexpected(Failure{0, app.help()});
+    return std::unexpected(Failure{0, server_help(flags_of(app))});
   } catch (const CLI::CallForVersion& version) {
     return std::unexpected(Failure{0, version.what()});
   } catch (const CLI::ParseError& error) {

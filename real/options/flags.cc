@@ -98,8 +98,7 @@ void declare_flags(CLI::App& app, ConfigFile& to) {
     const std::string help =
         fmt::format("{} ({} to {}{}) [{}]", option.about, option.min, option.max,
                     option.holds == Holds::AtOnce ? ", reloads" : "", Numbers{}.*option.value);
-    app.add_option_function<std::uint32_t>(fmt::format("--{}", option.name), set, help)
-        ->group("Limits and timeouts");
+    app.add_option_function<std::uint32_t>(fmt::format("--{}", option.name), set, help);
   }
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 // The limits and timeouts that an operator can set. One table makes their flags, their help, their fields in
-// the file and the check of their ranges; a test holds docs/reference/flags.md to it.
+// the file and the check of their ranges; docs/reference/flags.md is generated from that help.
 
 #include <array>
 #include <cstdint>
@@ -87,7 +87,8 @@ struct NumberOption {
 
 inline constexpr auto kNumberOptions = std::to_array<NumberOption>({
     {"bootstrap-level", &Numbers::bootstrap_level, kBaseLevel, kSupportedLevel,
-     "feature level of a new cluster; set 1 on all initial members to allow a rollback to an older release"},
+     "feature level of a new cluster; to allow a rollback, give all initial members the older release's "
+     "highest level"},
     {"election-ms", &Numbers::election_ms, 50, 60'000,
      "election timeout; a follower starts an election after one to two timeouts without a leader"},
     {"heartbeat-ms", &Numbers::heartbeat_ms, 5, 20'000, "leader heartbeat interval"},

@@ -47,7 +47,10 @@ TEST(Config, SaysWhenOthersAreAskedWhetherTheFolderIsOld) {
 }
 
 TEST(Config, EachNumberIsAFlagAndAFieldWithinItsRangeAndIsInTheHelp) {
-  const std::string help = read({"--help"}).error().what;
+  std::string help = read({"--help"}).error().what;
+  std::ranges::replace(help, '\n', ' ');
+  help.erase(std::ranges::unique(help, [](char a, char b) { return a == ' ' && b == ' '; }).begin(),
+             help.end());
   const TemporaryFolder folder;
   const std::string file = folder / "configuration";
   for (const NumberOption& option : kNumberOptions) {

@@ -22,7 +22,7 @@ class Help(unittest.TestCase):
         overview = output(BIN / "pawl", "--help")
         self.assertLessEqual(len(overview.splitlines()), 24)
         self.assertLessEqual(max(map(len, overview.splitlines())), 80)
-        commands = re.findall(r"^  ([a-z][a-z-]+)\b.*\n {8}\S", output(BIN / "pawl", "--help-all"), re.MULTILINE)
+        commands = re.findall(r"^  ([a-z][a-z-]+)\b.*\n {8,}\S", output(BIN / "pawl", "--help-all"), re.MULTILINE)
         self.assertIn("lock", commands)
         self.assertEqual(set(), set(commands) - set(overview.split()))
 

@@ -156,7 +156,9 @@ class Failover(EphemeralTest):
         self.pawl("lock job --ephemeral", 1)
         self.pawl(f"unlock job --token {token} --ephemeral")
         self.assertIn("not held", self.pawl(create, 1))
-        self.assertGreater(json.loads(self.pawl("lock job --ephemeral"))["token"], token)
+        granted, note = self.pawl("lock job --ephemeral").splitlines()
+        self.assertGreater(json.loads(granted)["token"], token)
+        self.assertIn("use --in-memory", note)
 
 
 class LeaderLoss(EphemeralTest):
