@@ -29,7 +29,7 @@ def run(programs: pathlib.Path, program: str, *arguments: str, check: bool = Tru
 
 def row_of(term: str, description: str) -> Row:
     """Removes what the versions of CLI11 print differently: validators, defaults and relations between options."""
-    term = re.sub(r":\{.*?\}|:\w+ in \[.*?\]| (REQUIRED|Needs:|Excludes:).*", "", term)
+    term = re.sub(r":\{.*?\}| (REQUIRED|Needs:|Excludes:).*", "", term)
     default = re.search(r"(?:=| \[)([^\]\s]+)\]?$", term)
     text = " ".join(description.split()) + (f" [{default[1]}]" if default else "")
     return Row(term[:default.start()] if default else term, text)
@@ -97,10 +97,10 @@ def simulator_commands(programs: pathlib.Path) -> str:
     """An option that several commands share stands in full only under the first."""
     overview = run(programs, "pawl-sim", "--help")
     blocks, described = [], dict[Row, str]()
-    for command in sections_of(overview)["Subcommands"]:
+    for command in sections_of(overview)["Commands"]:
         help_text = run(programs, "pawl-sim", command.term, "--help")
         sections = sections_of(help_text)
-        usage = re.findall(r"^Usage: (.*)", help_text, re.MULTILINE)
+        usage = [*re.findall(r"^Usage: (.*)", help_text, re.MULTILINE), *(it.term for it in sections.pop("Example"))]
         blocks += [f"### pawl-sim {command.term}", sentence(command.description), text_block("\n".join(usage))]
         shared: dict[str, list[str]] = {}
         for title, rows in sections.items():

@@ -3,7 +3,7 @@ find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 pawl_library(pawl_sim_cli
-  cause.cc complain.cc expedition.cc failing_run.cc files.cc hash.cc interrupt.cc knobs.cc minimal.cc minimize.cc options.cc program.cc
+  cause.cc complain.cc expedition.cc failing_run.cc files.cc hash.cc help.cc interrupt.cc knobs.cc minimal.cc minimize.cc options.cc program.cc
   merge.cc read_results.cc replay.cc run.cc run_limit.cc totals.cc verdict.cc
   LIBS pawl_sim)
 # Headers only: nobody who links this needs it.

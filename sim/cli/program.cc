@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <filesystem>
 #include <limits>
 #include <memory>
 #include <system_error>
@@ -10,6 +11,7 @@
 
 #include "core/base/overloaded.h"
 #include "sim/cli/complain.h"
+#include "sim/cli/help.h"
 #include "sim/cli/verbs.h"
 
 namespace pawl::sim {
@@ -62,7 +64,6 @@ CLI::App* add_verb(CLI::App& app, const Verb& verb) {
 int simulate(const Subject& subject, int argc, char** argv) {
   CLI::App app(subject.about);
   app.set_version_flag("--version", subject.version);
-  app.footer(kExitCodes);
   app.require_subcommand(1);
   std::vector<Verb> verbs = verbs_of(subject, argv[0]);
   // A system's own verb replaces a built-in one of the same name.
@@ -71,7 +72,12 @@ int simulate(const Subject& subject, int argc, char** argv) {
   });
   verbs.insert(verbs.end(), subject.verbs.begin(), subject.verbs.end());
   std::vector<CLI::App*> commands;
-  for (const Verb& verb : verbs) commands.push_back(add_verb(app, verb));
+  const std::string program = std::filesystem::path(argv[0]).filename();
+  for (const Verb& verb : verbs) {
+    commands.push_back(add_verb(app, verb));
+    commands.back()->formatter_fn([&](const auto&...) { return verb_help(program, verb); });
+  }
+  app.formatter_fn([&](const auto&...) { return program_help(program, subject.about, verbs); });
   try {
     app.parse(argc, argv);
   } catch (const CLI::RequiredError& error) {

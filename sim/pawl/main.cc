@@ -10,6 +10,26 @@
 #include "sim/pawl/site/scenario.h"
 #include "sim/scenario/text.h"
 
+namespace {
+
+constexpr const char* kAbout =
+    "pawl-sim runs a cluster on simulated time, networks and disks, injects faults, and checks the result. A "
+    "seed decides every fault, so a failure can be replayed and shrunk.\n"
+    "\n"
+    "It runs real servers, such as etcd or Redis, unmodified. A scenario file names their commands and "
+    "clients.\n"
+    "  pawl-sim run sentinel.textproto --runs 20 --stop --minimize\n"
+    "\n"
+    "It runs external nodes, which are programs in any language that speak Maelstrom's protocol.\n"
+    "  pawl-sim run --workload lin-kv --runs 20 --stop -- python3 kv.py\n"
+    "\n"
+    "It also runs pawl's own nodes.\n"
+    "  pawl-sim run everything.textproto --runs 100\n"
+    "\n"
+    "These files are installed in share/pawl/examples/nodes and share/pawl/scenarios.";
+
+}  // namespace
+
 int main(int argc, char** argv) {
   using namespace pawl::sim;
   const auto read = [](const std::string& path) {
@@ -17,9 +37,7 @@ int main(int argc, char** argv) {
                                                               : read_scenario(path);
   };
   const Subject subject{.version = std::string("pawl-sim ") + pawl::program_version(),
-                        .about =
-                            "pawl-sim runs a simulated cluster under faults and checks its guarantees. The "
-                            "nodes are pawl's, or any program that speaks Maelstrom's protocol.",
+                        .about = kAbout,
                         .read = read,
                         .rules = rules_of_pawl(),
                         .phases = phase_names(),

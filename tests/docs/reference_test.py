@@ -63,7 +63,7 @@ class Generated(unittest.TestCase):
 class Help(unittest.TestCase):
     def test_lines_fit_and_each_command_has_an_example(self):
         self.assertLessEqual(max(map(len, help_of("pawl", "--help-all").splitlines())), 80)
-        for program, command in [("pawld", "restore")]:
+        for program, command in ("pawld", "restore"), ("pawl-sim", "run"):
             overview = help_of(program)
             commands = re.findall(r"^  ([a-z]+)  ", overview, re.MULTILINE)
             self.assertIn(command, commands)
