@@ -10,7 +10,9 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
   set(supervisor call_filter descriptor_copies descriptors files futexes instructions io_waits kernel loader machine memory_map
                  polling processes progress_watch random_sites shared_image signals socket_refusal streams supervisor system_files
                  thread_table timers tracer transfers virtual_clock
-                 call_log file_status paths relocation socket_options sockets transfer_call)
+                 call_log file_status paths relocation socket_options sockets transfer_call
+                 call_table descriptor_rows machine_rows memory_rows process_rows signal_rows time_rows
+                 file_rows socket_rows)
   list(TRANSFORM supervisor REPLACE ".+" "supervisor/\\0.cc")
   pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone)
 else()
@@ -30,7 +32,7 @@ pawl_library(pawl_maelstrom
 
 pawl_library(pawl_sim_external
   all_faults.cc command.cc command_line.cc consistency_models.cc flags.cc program_node.cc scenario.cc system.cc test_verb.cc
-  machine_settings.cc storm_watch.cc thread_choices.cc
+  gap_list.cc machine_settings.cc storm_watch.cc thread_choices.cc
   servers/antithesis.cc servers/cluster_reader.cc servers/cluster_run.cc servers/driver_history.cc servers/host_machine.cc
   servers/running_command.cc servers/server_host.cc servers/server_scenario.cc servers/server_system.cc
   LIBS pawl_maelstrom pawl_sim_disk pawl_sim_net pawl_supervisor pawl_sim_cli pawl_sim_scenario)

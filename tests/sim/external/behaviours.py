@@ -1,11 +1,13 @@
 """Prints how system calls behave. The output must be the same on Linux and under the supervisor.
 
 No result depends on speed: waits have lower bounds only. Run it in an empty directory.
+calls_test.py runs every file *behaviours.py. The rows of the table of system calls name their functions.
 """
 
 import ctypes
 import errno
 import fcntl
+import functools
 import mmap
 import os
 import select
@@ -13,6 +15,7 @@ import signal
 import socket
 import struct
 import subprocess
+import sys
 import threading
 import time
 
@@ -40,6 +43,25 @@ def waits(seconds, action):
 
 def later(action, *arguments):
     threading.Timer(0.01, action, arguments).start()
+
+
+def run(cases):
+    """Runs those that the command line names, or all."""
+    os.write(2, b"behaviour start: \n")
+    for each in cases:
+        if each.__name__ in sys.argv or len(sys.argv) == 1:
+            os.write(2, f"behaviour {each.__name__}: {each()}\n".encode())
+
+
+def differs(expected):
+    """For a case whose result in the simulator is meant to be `expected`, whatever it is on Linux."""
+    def decorate(function):
+        @functools.wraps(function)
+        def wrapper():
+            result = function()
+            return expected if "ON_LINUX" in os.environ else result
+        return wrapper
+    return decorate
 
 
 def new_file(name, flags=0):
@@ -213,5 +235,4 @@ def names():
 
 
 if __name__ == "__main__":
-    for each in CASES:
-        os.write(2, f"behaviour {each.__name__}: {each()}\n".encode())
+    run(CASES)

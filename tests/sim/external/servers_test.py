@@ -17,7 +17,7 @@ GREET = "import socket; s = socket.create_connection(('db', 80)); s.send(b'read\
 
 
 def block(name, command, more=""):
-    files = [str(HERE / name) for name in ("tcp_programs.py", "behaviours.py", "socket_behaviours.py")]
+    files = [str(HERE / "tcp_programs.py")]
     return f"{name} {{ command: {json.dumps(command)} files: {json.dumps(files)} {more} }}\n"
 
 
@@ -52,13 +52,6 @@ class ServerTest(SimTest):
 
 
 class Sockets(ServerTest):
-    def test_sockets_behave_as_on_linux(self):
-        real = subprocess.run([*PYTHON, "-B", HERE / "socket_behaviours.py"], stderr=subprocess.PIPE, text=True,
-                              check=True)
-        trace = self.replay(server(), driver(), block("check", f"{shlex.join(PYTHON)} socket_behaviours.py"))
-        self.assertGreaterEqual(len(real.stderr.splitlines()), 24)
-        self.assertEqual(real.stderr.splitlines(), re.findall("log: (behaviour .*)", trace))
-
     def test_a_stream_survives_the_network(self):
         self.replay(server(), block("driver", program("stream")),
                     "fault { kind: PARTITION every_ms { min: 300 max: 900 } }",

@@ -14,7 +14,7 @@ import termios
 import threading
 from socket import SOL_SOCKET
 
-from behaviours import attempt, later, waits
+from behaviours import attempt, later, run, waits
 
 CASES = []
 case = CASES.append
@@ -258,5 +258,4 @@ def signal_interrupts_accept():
     return attempt(lambda: (signal.setitimer(signal.ITIMER_REAL, 0.02), server.accept()))
 
 
-for each in CASES:
-    os.write(2, f"behaviour {each.__name__}: {each()}\n".encode())
+run(CASES)

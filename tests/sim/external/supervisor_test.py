@@ -38,14 +38,6 @@ class Machine(SimTest):
         subprocess.run([compiler, "-pthread", *flags, HERE / "runtimes" / source, "-o", self.directory / "node"],
                        check=True)
 
-    def test_system_calls_behave_as_on_linux(self):
-        program = [*PYTHON, str(HERE / "behaviours.py")]
-        (self.directory / "real").mkdir()
-        real = subprocess.run(program, cwd=self.directory / "real", stderr=subprocess.PIPE, text=True, check=True)
-        trace = self.sim(f"replay -w echo {ONE}", ["sh", "-c", f"{shlex.join(program)} && {shlex.join(echo(''))}"])
-        self.assertGreater(len(real.stderr.splitlines()), 15)
-        self.assertEqual(real.stderr.splitlines(), re.findall("stderr: (behaviour .*)", trace))
-
     def test_cpus(self):
         report = echo("print('cpus', len(os.sched_getaffinity(0)), os.cpu_count(), "
                       "open('/proc/cpuinfo').read().count('processor'), file=sys.stderr)")
