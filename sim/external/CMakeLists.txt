@@ -1,7 +1,7 @@
 # Unmodified programs, which speak Maelstrom's protocol or TCP, as systems under test of pawl-sim.
 find_package(nlohmann_json REQUIRED)
 
-pawl_library(pawl_sim_net net/host_network.cc net/socket.cc net/tcp_connection.cc LIBS pawl_base fmt::fmt)
+pawl_library(pawl_sim_net net/host_network.cc net/segmentation.cc net/socket.cc net/tcp_connection.cc LIBS pawl_base fmt::fmt)
 
 if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   find_package(PkgConfig REQUIRED)
@@ -12,7 +12,7 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
                  thread_table timers tracer transfers virtual_clock
                  call_log file_status paths relocation socket_options sockets transfer_call
                  call_table descriptor_rows machine_rows memory_rows process_rows signal_rows time_rows
-                 file_rows socket_rows)
+                 file_attributes file_locks file_names file_rows listings socket_rows)
   list(TRANSFORM supervisor REPLACE ".+" "supervisor/\\0.cc")
   pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone)
 else()
@@ -20,7 +20,8 @@ else()
 endif()
 
 pawl_library(pawl_sim_disk
-  disk/data_directory.cc disk/disk_image.cc disk/file_content.cc disk/names.cc disk/temporary_directory.cc disk/written_ranges.cc
+  disk/data_directory.cc disk/disk_image.cc disk/file_content.cc disk/file_table.cc disk/live_names.cc disk/losses.cc
+  disk/names.cc disk/temporary_directory.cc disk/written_ranges.cc
   LIBS pawl_sim)
 
 pawl_library(pawl_maelstrom

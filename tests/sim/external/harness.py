@@ -24,7 +24,7 @@ class SimTest(unittest.TestCase):
         self.directory = pathlib.Path(directory.name)
         self.scratch = self.directory / "scratch"
         self.scratch.mkdir()
-        self.environment = {**os.environ, "TMPDIR": str(self.scratch)}
+        self.environment = {**os.environ, "TMPDIR": str(self.scratch), "PAWL_SIM_CHECK_NAMES": "1"}
 
     def sim(self, arguments, command=(), code=0, says="", **options):
         """Checks the exit code and the output, and returns the output."""

@@ -14,7 +14,7 @@ import termios
 import threading
 from socket import SOL_SOCKET
 
-from behaviours import attempt, later, run, waits
+from behaviours import attempt, later, libc, run, waits
 
 CASES = []
 case = CASES.append
@@ -120,6 +120,63 @@ def options():
     end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     return ([end.getsockopt(SOL_SOCKET, name) for name in (socket.SO_TYPE, socket.SO_DOMAIN, socket.SO_ACCEPTCONN)],
             end.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY), attempt(end.getsockopt, SOL_SOCKET, 9999))
+
+
+@case
+def old_accept():
+    server = listener()
+    with socket.create_connection(server.getsockname()):
+        return libc.accept(server.fileno(), None, None) > 0
+
+
+@case
+def reported_options():
+    def peer(end):
+        return struct.unpack("3i", end.getsockopt(SOL_SOCKET, socket.SO_PEERCRED, 12))
+    names = socket.SO_ERROR, socket.SO_TYPE, socket.SO_DOMAIN, socket.SO_PROTOCOL, socket.SO_ACCEPTCONN
+    return ([pair()[0].getsockopt(SOL_SOCKET, name) for name in names], peer(pair()[0]),
+            peer(socket.socketpair()[0]) == (os.getpid(), os.getuid(), os.getgid()))
+
+
+@case
+def stored_options():
+    def stored(level, name, value):
+        end, number = socket.socket(), getattr(socket, name)
+        return name, attempt(lambda: end.setsockopt(level, number, value) or end.getsockopt(
+            level, number, *([] if isinstance(value, int) else [len(value)])))
+    seconds = struct.pack("ll", 2, 0)
+    return ([stored(SOL_SOCKET, f"SO_{name}", value) for name, value in dict(
+                REUSEADDR=5, REUSEPORT=1, KEEPALIVE=5, LINGER=struct.pack("ii", 1, 3), RCVTIMEO=seconds, SNDTIMEO=seconds,
+                SNDBUF=9000, RCVBUF=9000, RCVLOWAT=1, BROADCAST=1, OOBINLINE=1, PRIORITY=3).items()],
+            [stored(socket.IPPROTO_IP, "IP_TOS", 16), stored(socket.IPPROTO_IP, "IP_BIND_ADDRESS_NO_PORT", 1)],
+            [stored(socket.IPPROTO_TCP, f"TCP_{name}", value) for name, value in dict(
+                NODELAY=5, CORK=1, QUICKACK=1, NOTSENT_LOWAT=99, DEFER_ACCEPT=1, MAXSEG=500, KEEPIDLE=9, KEEPINTVL=9,
+                KEEPCNT=9, USER_TIMEOUT=9).items()],
+            [stored(socket.IPPROTO_TCP, f"TCP_{name}", -1) for name in ("MAXSEG", "KEEPIDLE", "KEEPCNT", "USER_TIMEOUT")])
+
+
+@case
+def listeners_share_a_port():
+    first = socket.create_server(("127.0.0.1", 0), reuse_port=True)
+    second = socket.create_server(first.getsockname(), reuse_port=True)
+    clients = [socket.create_connection(first.getsockname()) for _ in range(60)]
+    return len(clients), [events(it, select.POLLIN)[0] for it in (first, second)]
+
+
+@case
+def socket_pairs_time_out():
+    a, _ = socket.socketpair()
+    for name in (socket.SO_RCVTIMEO, socket.SO_SNDTIMEO):
+        a.setsockopt(SOL_SOCKET, name, struct.pack("ll", 0, 50_000))
+    return waits(0.04, lambda: attempt(a.recv, 1)), waits(0.04, lambda: a.send(bytes(20 << 20)) < 20 << 20)
+
+
+@case
+def nothing_is_urgent():
+    a, b = pair()
+    a.send(b"x")
+    return (attempt(b.recv, 1, socket.MSG_OOB), attempt(b.recv, 1, socket.MSG_ERRQUEUE), b.recv(1),
+            attempt(socket.socket().shutdown, socket.SHUT_WR))
 
 
 @case
