@@ -10,6 +10,7 @@
 #include "sim/base/strings.h"
 #include "sim/cli/files.h"
 #include "sim/cli/interrupt.h"
+#include "sim/cli/saved_failure.h"
 #include "sim/cli/verdict.h"
 #include "sim/evidence/evidence.h"
 
@@ -34,8 +35,7 @@ void tell(std::FILE* out, const Minimized& minimized) {
 /// The scenario with these choices, and a word on what they show.
 std::string regression_text(const ScenarioFile& scenario, const Minimized& minimized) {
   const Smallest& smallest = minimized.smallest;
-  return fmt::format("# The choices at the end reproduce exactly one run, which violated `{}`:\n# {}\n",
-                     smallest.failure.oracle, single_line(smallest.result.violation->detail)) +
+  return saved_failure_header(smallest.failure.oracle, smallest.result.violation->detail) +
          scenario.text_with(smallest.choices);
 }
 

@@ -8,6 +8,7 @@
 #include "sim/cli/complain.h"
 #include "sim/cli/files.h"
 #include "sim/cli/options.h"
+#include "sim/cli/saved_failure.h"
 #include "sim/cli/verdict.h"
 #include "sim/run/determinism.h"
 
@@ -45,6 +46,8 @@ bool tell_fit(const AskedToReplay& asked, const RunSettings& settings, const Lis
 ExitCode judge(const AskedToReplay& asked, const Runner& runner, RunSettings settings,
                const RunResult& result) {
   fmt::print("{}", figures_text(result));
+  if (!result.violation && asked.invocation.choices.empty())
+    tell_if_not_reproduced(stdout, asked.invocation.scenario);
   settings.trace = nullptr;
   const EvidencePlace place = place_of(asked.invocation, asked.seed, asked.evidence);
   if (asked.wants_report && !result.violation &&

@@ -18,6 +18,7 @@
 #include "sim/cli/minimal.h"
 #include "sim/cli/options.h"
 #include "sim/cli/run_limit.h"
+#include "sim/cli/saved_failure.h"
 #include "sim/cli/totals.h"
 #include "sim/cli/verdict.h"
 #include "sim/run/determinism.h"
@@ -134,6 +135,7 @@ class Campaign {
     report_.cost.wall = Clock::now() - begin;
     report_.cost.processor = cpu_time_with_workers() - processor_begin;
     if (untold_ > 0) fmt::print(asked_.out, "... and {} more\n", untold_);
+    if (violations_ == 0 && !report_.was_interrupted) tell_if_not_reproduced(asked_.out, scenario_.path);
     return std::move(report_);
   }
 

@@ -12,6 +12,7 @@ if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_6
                  thread_table timers tracer transfers virtual_clock
                  call_log file_status paths relocation socket_options sockets transfer_call
                  call_table descriptor_rows machine_rows memory_rows process_rows signal_rows time_rows
+                 cpu_clocks cpuid_trap family resource_limits scheduling
                  file_attributes file_locks file_names file_rows listings socket_rows)
   list(TRANSFORM supervisor REPLACE ".+" "supervisor/\\0.cc")
   pawl_library(pawl_supervisor ${supervisor} LIBS pawl_base pawl_sim_net fmt::fmt PkgConfig::seccomp PkgConfig::capstone)

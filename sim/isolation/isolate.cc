@@ -14,10 +14,12 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <system_error>
 
 #include "sim/base/exit_code.h"
 #include "sim/base/strings.h"
+#include "sim/isolation/child_activity.h"
 #include "sim/isolation/remote_run.h"
 #include "sim/oracle/builtin.h"
 
@@ -41,7 +43,9 @@ std::string crash_detail(const Worker::Outcome& outcome, RunProgress::Stage stag
   std::string detail = outcome.death.empty() ? "the worker's memory was corrupted" : outcome.death;
   if (outcome.has_timed_out) detail = "a step did not finish within --step-timeout";
   if (outcome.has_timed_out && outcome.was_child_busy)
-    return detail + ": the node's program keeps running without waiting for input or for time to pass";
+    detail += ": the node's program keeps running without waiting for input or for time to pass";
+  if (!outcome.child_activity.empty())
+    return fmt::format("{}; {}", detail, single_line(outcome.child_activity));
   if (stage == RunProgress::Stage::Start) detail += " at startup";
   if (stage == RunProgress::Stage::Check) detail += " while checking or cleaning up the run";
   const std::string line = diagnostic_line(outcome.standard_error);
@@ -228,6 +232,13 @@ RunnerSource isolate(const RunnerSource& source, std::uint32_t runners_max, cons
 void note_running_child(int process_id) {
   if (isolation::Heartbeat* heartbeat = isolation::own_heartbeat())
     heartbeat->running_child.store(process_id, std::memory_order_relaxed);
+}
+
+void note_child_activity(std::string_view text) {
+  isolation::Heartbeat* const heartbeat = isolation::own_heartbeat();
+  if (heartbeat == nullptr) return;
+  const std::span<char> room = heartbeat->child_activity;
+  room[text.copy(room.data(), room.size() - 1)] = '\0';
 }
 
 std::chrono::nanoseconds cpu_time_with_workers() {

@@ -198,6 +198,7 @@ Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds s
   }
   heartbeat_->steps = 0;
   heartbeat_->running_child = 0;
+  heartbeat_->child_activity = {};
   heartbeat_->children_cpu_ns = 0;
   log_.append(request);
   const auto cpu_before = cpu_time();
@@ -210,6 +211,7 @@ Worker::Outcome Worker::run(std::string_view request, std::chrono::nanoseconds s
       std::max(cpu_time(), cpu_before) - cpu_before + std::chrono::nanoseconds(heartbeat_->children_cpu_ns);
   if (is_abandoned) kill(worker_, SIGKILL);
   const Packet end = is_abandoned ? receive_death(socket_) : receive_packet(socket_);
+  if (outcome.has_timed_out) outcome.child_activity = heartbeat_->child_activity.data();
   outcome.output = log_.take();
   outcome.standard_error = standard_error_.take();
   if (!end.is_death()) return outcome;

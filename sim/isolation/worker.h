@@ -6,6 +6,7 @@
 
 #include <sys/types.h>
 
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -25,6 +26,8 @@ struct Heartbeat {
   std::atomic<bool> is_long_step = false;
   /// The process to which the worker last handed the CPU; 0: none.
   std::atomic<pid_t> running_child = 0;
+  /// What that process is doing, as a C string. It is read only once the worker has died.
+  std::array<char, 1024> child_activity{};
   /// The CPU time of the processes that this job started and reaped.
   std::atomic<std::int64_t> children_cpu_ns = 0;
 };
@@ -47,6 +50,8 @@ class Worker {
     bool was_stopped = false;
     /// A child of the worker used much of the time of the step that timed out.
     bool was_child_busy = false;
+    /// From note_child_activity, if a step timed out.
+    std::string child_activity;
     std::chrono::nanoseconds cpu_time{};
     /// Roughly the CPU time of the slowest ordinary step that ended.
     std::chrono::nanoseconds slowest_step{};

@@ -57,6 +57,7 @@ external_test(sim_servers_test servers_test.py sim Examples
 external_test(sim_servers_campaign servers_test.py campaign Sockets Verdicts Slow)
 external_test(sim_variation_test variation_test.py sim Quick)
 external_test(sim_variation_campaign variation_test.py campaign Slow)
+external_test(sim_cpython_campaign cpython_test.py campaign)
 external_test(sim_servers_acceptance_campaign servers_acceptance_test.py campaign)
 set_tests_properties(sim_servers_acceptance_campaign PROPERTIES TIMEOUT 3600)
 if(PAWL_REAL AND NOT PAWL_SANITIZE)

@@ -64,6 +64,36 @@ def differs(expected):
     return decorate
 
 
+def call(number, *arguments):
+    """A system call that the C library or Python would not make in this form."""
+    return raw(libc.syscall(number, *(ctypes.c_long(it) if isinstance(it, int) else it for it in arguments)))
+
+
+def spawn(action):
+    """Returns the ID of a child process that exits with the result of `action`."""
+    if (child := os.fork()) == 0:
+        try:
+            os._exit(action() or 0)
+        except BaseException:
+            sys.excepthook(*sys.exc_info())
+            os._exit(99)
+    return child
+
+
+def in_child(function):
+    """For a case that changes its process."""
+    @functools.wraps(function)
+    def wrapper():
+        reader, writer = os.pipe()
+        child = spawn(lambda: os.write(writer, str(function()).encode()) and 0)
+        os.close(writer)
+        assert os.waitpid(child, 0) == (child, 0)
+        result = os.read(reader, 9999).decode()
+        os.close(reader)
+        return result
+    return wrapper
+
+
 def new_file(name, flags=0):
     return os.open(name, os.O_RDWR | os.O_CREAT | flags)
 

@@ -7,6 +7,7 @@ PAWL_SIM. With REWRITE=1 in the environment, the reference page is written inste
 
 import collections
 import functools
+import itertools
 import json
 import os
 import pathlib
@@ -60,6 +61,25 @@ def calls_on_linux(program):
             else:
                 numbers = [] if call == "write" else re.findall(r"\b(?:0x\w+|0)\b", rest.partition(")")[0])
                 calls.add((call, (*(int(number, 16) for number in numbers), *[0] * 6)))
+
+
+def reference_page():
+    """The page's own introduction, and then the table."""
+    lines = [PAGE.read_text().partition("\n## ")[0].rstrip()]
+    for section, rows in itertools.groupby(table(), lambda row: row["section"]):
+        lines += ["", f"## {section}", "", "| Call | Treatment | Effect or reason | Test |", "|---|---|---|---|"]
+        seen = set()
+        for row in rows:
+            calls = ", ".join(f"`{call}`" for call in row["calls"].split())
+            option = f"`{row['option']}`" if row["option"].isupper() else row["option"]
+            is_rest = not option and row["calls"] in seen
+            seen.add(row["calls"])
+            treatment = row["treatment"] + (f": `{row['error']}`" if row["error"] else "")
+            reason = row["reason"][0].upper() + row["reason"][1:].rstrip(".") + "."
+            cells = (calls + (f" {option}" if option else ", otherwise" if is_rest else ""),
+                     treatment + " (hosts)" * row["is_for_hosts"], reason, ", ".join(row["test"].split()))
+            lines.append(f"| {' | '.join(cells)} |")
+    return "\n".join(lines) + "\n"
 
 
 class CallsTest(SimTest):
@@ -117,6 +137,11 @@ class Table(CallsTest):
                               if not any((call, id(row)) in made[case] for case in row["test"].split())])
         self.assertEqual(set(), {case for row in table() for case in row["test"].split() if not made[case]}
                          - {"refusals"})
+
+    def test_the_reference_page_is_current(self):
+        if "REWRITE" in os.environ:
+            PAGE.write_text(reference_page())
+        self.assertEqual(reference_page(), PAGE.read_text(), "run this test with REWRITE=1")
 
     def attempts(self, *treatments):
         """Yields each row of these kinds, each of its calls, and Python code that makes the call."""

@@ -251,6 +251,8 @@ class Commands(SimTest):
         self.sim(replay.replace("replay", "cause --seconds 1 --no-evidence", 1), code=1, says="share of runs")
         node.write_text(source.replace(' or request["type"] == "read"', ""))
         self.passes("-w lin-kv --time-limit 3 --runs 3", command)
+        for verb in ("run", "replay --quiet"):
+            self.sim(f"{verb} small.textproto", says="saved for a violation of `.*`, and no longer reproduces it")
 
     def test_standard_error_is_text_in_the_timeline(self):
         self.sim(f"run -w echo {ONE}", echo("raise ValueError('</script><b>')"), 1)
